@@ -3,13 +3,14 @@ import {
   type ClusterTable,
   emptyFolderText,
   isReachable,
-  sharesOf,
+  lacksFolder,
   decodeIdLost,
   decodeRefused,
   encodeHeartbeat,
   encodeLeave,
   encodeTableRequest,
   type Endpoints,
+  type FolderReport,
   type MemberRole,
   type MemberStats,
   type MoveProgress,
@@ -49,8 +50,8 @@ export interface ClusterMemberHost {
   moves(): readonly MoveProgress[];
   /** Of storage nodes that replicate. */
   replication?(): ReplicationStanding;
-  /** Of storage nodes that keep their entries: see {@link Heartbeat.keptClusterId}. */
-  keptClusterId?(): string | undefined;
+  /** Of storage nodes that keep their entries. */
+  folder?(): FolderReport;
   /** Of storage nodes: see {@link PingReply.turnMs}. */
   turnMs?(): number;
   /** A newer table arrived. */
@@ -142,7 +143,6 @@ export class ClusterMember {
     if (this.stopped) return;
     const { featureLevel, cluster, nodeId, role, softwareVersion, endpoints, zone, weight } = this.options;
     const { capabilities = [] } = this.options;
-    const keptClusterId = this.host.keptClusterId?.();
     const heartbeat = encodeHeartbeat({
       featureLevel,
       cluster,
@@ -160,7 +160,7 @@ export class ClusterMember {
       moves: this.host.moves(),
       capabilities: [...CAPABILITIES[role], ...capabilities],
       ...(this.host.replication === undefined ? {} : { replication: this.host.replication() }),
-      ...(keptClusterId === undefined ? {} : { keptClusterId }),
+      ...this.host.folder?.(),
     });
     this.bus.publish(this.subjects.heartbeat, heartbeat);
   }
@@ -209,7 +209,7 @@ export class ClusterMember {
   }
 
   private get keptClusterId(): string {
-    return this.host.keptClusterId?.() ?? '';
+    return this.host.folder?.().keptClusterId ?? '';
   }
 
   /** Entries of one cluster make a node no member of another one, whatever is configured. */
@@ -297,10 +297,9 @@ export class ClusterMember {
     if (isCounted && !wasCounted) this.probes.start();
     else if (wasCounted && !isCounted) this.host.onIdLost('later');
     else if (!isCounted) this.seekHolder();
-    if (isCounted) this.refusal = '';
-    if (isCounted || this.host.keptClusterId?.() !== '') return;
     const { nodeId } = this.options;
-    if (sharesOf(routing.table, nodeId) > 0) this.waitFor(emptyFolderText(nodeId));
+    if (isCounted) this.refusal = '';
+    else if (lacksFolder(routing.table, nodeId, this.host.folder?.() ?? {})) this.waitFor(emptyFolderText(nodeId));
   }
 
   /** The earlier process may have ended without a word: then this one gets its place soon. */

@@ -93,7 +93,7 @@ function start({ answers = [], keptClusterId, clusterId = '' }: Circumstances = 
       moves: () => [{ partition: 3, bytesCopied: 99 }],
       onTable: (routing) => seen.push(routing),
       onIdLost: (to) => lost.push(to),
-      keptClusterId: () => keptClusterId,
+      folder: () => (keptClusterId === undefined ? {} : { keptClusterId }),
     },
     77,
   );

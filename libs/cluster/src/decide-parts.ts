@@ -3,6 +3,7 @@ import type { RefusalCode } from './cluster-change.js';
 import type { Decision, Refusal } from './cluster-command.js';
 import type { ClusterEvent } from './cluster-event.js';
 import { NO_NODE, type ClusterTable, type TableNode } from './cluster-table.js';
+import type { FolderReport } from './heartbeat.js';
 
 export const NOTHING_TO_DO: Decision = { ok: true, events: [] };
 
@@ -22,6 +23,16 @@ export function refusedAs(code: RefusalCode, reason: string): Refusal {
 
 export function nodeOf(table: ClusterTable, nodeId: string): TableNode | undefined {
   return table.nodes.find((node) => node.nodeId === nodeId);
+}
+
+/**
+ * Whether a process that is not yet the node comes without what the cluster counts on. An empty folder lacks nothing where the process
+ * that the table names has had it: that one ended before it stored anything.
+ */
+export function lacksFolder(table: ClusterTable, nodeId: string, folder: FolderReport): boolean {
+  const known = nodeOf(table, nodeId);
+  if (known === undefined || folder.keptClusterId !== '') return false;
+  return folder.predecessors?.includes(known.incarnation) !== true && sharesOf(table, nodeId) > 0;
 }
 
 /** Why a process may not take a storage node's place that comes without what the node had. */

@@ -71,6 +71,7 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
       })),
       capabilities: [...heartbeat.capabilities],
       ...(heartbeat.keptClusterId === undefined ? {} : { keptClusterId: heartbeat.keptClusterId }),
+      predecessors: heartbeat.predecessors?.map(BigInt) ?? [],
       laggingCount: heartbeat.replication === undefined ? 0 : heartbeat.replication.laggingCount + 1,
       lagging:
         heartbeat.replication?.lagging.slice(0, CLUSTER_LIMITS.maxReportedLagging).map((each) => ({ ...each })) ?? [],
@@ -122,7 +123,13 @@ function toHeartbeat(bytes: Uint8Array): Heartbeat {
     ...(message.keptClusterId === undefined
       ? {}
       : { keptClusterId: message.keptClusterId === '' ? '' : toToken(message.keptClusterId, 'kept cluster id') }),
+    ...(message.predecessors.length === 0 ? {} : { predecessors: toPredecessors(message.predecessors) }),
   };
+}
+
+function toPredecessors(incarnations: readonly bigint[]): number[] {
+  check(incarnations.length <= CLUSTER_LIMITS.maxPredecessors, 'too many predecessors');
+  return incarnations.map((incarnation) => toNumber(incarnation, 'predecessor'));
 }
 
 function toStanding({ laggingCount, lagging, clockErrorMs }: HeartbeatMessage): ReplicationStanding {

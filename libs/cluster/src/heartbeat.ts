@@ -34,7 +34,12 @@ export interface Heartbeat {
    * there was nothing.
    */
   readonly keptClusterId?: string;
+  /** Where that is empty: incarnations of the earlier processes that had the same data folder, and saved no table in it. */
+  readonly predecessors?: readonly number[];
 }
+
+/** What a storage node has found in its data folder. */
+export type FolderReport = Pick<Heartbeat, 'keptClusterId' | 'predecessors'>;
 
 /**
  * How the partitions stand that a storage node is primary of, or is to be, under the table that its heartbeat names. Only

@@ -1,4 +1,4 @@
-export { emptyFolderText, sharesOf } from './decide-parts.js';
+export { emptyFolderText, lacksFolder, sharesOf } from './decide-parts.js';
 export { encodeClusterTable, decodeClusterTable, isPartitionCount } from './cluster-table-codec.js';
 export {
   canAgree,
@@ -17,6 +17,7 @@ export {
 export { decodeHeartbeat, encodeHeartbeat } from './heartbeat-codec.js';
 export {
   NO_STATS,
+  type FolderReport,
   type Heartbeat,
   type LaggingPartition,
   type MemberStats,

@@ -56,6 +56,8 @@ export const CLUSTER_LIMITS = {
   maxProbeTimeoutMs: 60_000,
   /** Names of capabilities in a heartbeat. */
   maxCapabilities: 32,
+  /** Earlier processes with the same data folder that a heartbeat names. */
+  maxPredecessors: 64,
   /** Databases whose keys a heartbeat counts. */
   maxDatabases: 256,
   /** Moves that a heartbeat reports. */

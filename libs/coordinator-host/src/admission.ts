@@ -3,9 +3,9 @@ import {
   emptyFolderText,
   isLive,
   isReachable,
+  lacksFolder,
   numberedStores,
   REPLICATION,
-  sharesOf,
   ZSTD,
   wantedOwners,
   type ClusterTable,
@@ -167,9 +167,7 @@ export class Admission {
       if (holder === 'asked') return undefined;
       if (holder === 'alive') return idTakenText(known);
     }
-    if (!isCurrent && heartbeat.keptClusterId === '' && sharesOf(table, heartbeat.nodeId) > 0) {
-      return emptyFolderText(heartbeat.nodeId);
-    }
+    if (!isCurrent && lacksFolder(table, heartbeat.nodeId, heartbeat)) return emptyFolderText(heartbeat.nodeId);
     if (known !== undefined && isReturning(known, isCurrent) && this.judge.isHeld(known.nodeId, nowMs)) {
       if (isCurrent) this.listener.onMemberHeard(heartbeat, nowMs);
       return 'it has come and gone too often, and is held back for a while';

@@ -7,6 +7,7 @@ import { CLOCK_SCENARIOS } from './clock-scenarios.js';
 import { COORDINATOR_SCENARIOS } from './coordinator-scenarios.js';
 import { DRAIN_SCENARIOS } from './drain-scenarios.js';
 import { FEWER_COPIES_SCENARIOS } from './fewer-copies-scenarios.js';
+import { FOLDER_SCENARIOS } from './folder-scenarios.js';
 import { LOST_MAJORITY_SCENARIOS } from './lost-majority-scenarios.js';
 import { MEMBERSHIP_SCENARIOS } from './membership-scenarios.js';
 import { MEMORY_SCENARIOS } from './memory-scenarios.js';
@@ -261,6 +262,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...FEWER_COPIES_SCENARIOS,
   ...LOST_MAJORITY_SCENARIOS,
   ...MEMBERSHIP_SCENARIOS,
+  ...FOLDER_SCENARIOS,
   ...MEMORY_SCENARIOS,
   ...DRAIN_SCENARIOS,
   ...COORDINATOR_SCENARIOS,

@@ -362,6 +362,7 @@ export class StorageHost {
     return new NodePersistence({
       ports: { ...ports, disk: nodeStores.tier?.paced(disk) ?? disk },
       nodeId: options.nodeId,
+      incarnation: this.incarnation,
       settings,
       stores: nodeStores,
       hybridClock: this.hybridClock,
@@ -390,7 +391,7 @@ export class StorageHost {
       stats: () => memberStats(this.nodeParts, counts, this.intake.links.size, ports.processUsage, durability),
       moves: () => [...this.moveSource.progress(), ...(this.replication?.progress() ?? [])],
       replication: () => this.replication?.standing() ?? { laggingCount: 0, lagging: [] },
-      keptClusterId: () => this.persistence?.keptClusterId,
+      folder: () => this.persistence?.folder ?? {},
       onTable: (routing) => this.tables.take(routing),
       onIdLost: (to) => this.onIdLost(to),
     };

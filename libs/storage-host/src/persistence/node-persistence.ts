@@ -1,6 +1,6 @@
 /** What a storage node keeps on its disk: the table of its stores, and the log of what happened to their entries. */
 import { type ChangeId, latestId } from '#libs/change-feed';
-import type { ClusterTable, RoutingTable } from '#libs/cluster';
+import type { ClusterTable, FolderReport, RoutingTable } from '#libs/cluster';
 import { drawIncarnation } from '#libs/cluster-member';
 import type { Clock, Disk, Logger, Rng, Timers } from '#libs/ports';
 import { KeptSpans } from '../changes/kept-spans.js';
@@ -28,6 +28,7 @@ export interface NodePersistenceParts {
     readonly logger: Logger;
   };
   readonly nodeId: string;
+  readonly incarnation: number;
   readonly settings: PersistenceOptions;
   readonly stores: NodeStores;
   /** Times of the node's batches: it goes on behind what the log holds. */
@@ -70,9 +71,10 @@ export class NodePersistence {
     this.log = new NodeLog({ stores, timers, logger, nodeId, wallClock, clock: hybridClock });
   }
 
-  /** The cluster whose entries were here at the start; empty where there was nothing, undefined where that does not matter. */
-  get keptClusterId(): string | undefined {
-    return this.parts.settings.acceptsLoss === true ? undefined : this.savedTable.clusterId;
+  /** What was here at the start; nothing is said where that does not matter. */
+  get folder(): FolderReport {
+    const { clusterId: keptClusterId, predecessors } = this.savedTable;
+    return this.parts.settings.acceptsLoss === true ? {} : { keptClusterId, predecessors };
   }
 
   /** What is being read; undefined once it is. */
@@ -120,7 +122,7 @@ export class NodePersistence {
         this.recoveryMs = clock.monotonicMs() - beganAtMs;
         this.foreign.load(() => {
           if (opening.lacksChanges) this.foreign.lose(stores.positions.partitionCount, this.now());
-          done(undefined);
+          savedTable.noteStart(this.parts.incarnation, () => done(undefined));
         });
       });
     });

@@ -2,7 +2,8 @@
  * What a storage node must know to read its own log: how many partitions there are, the seed of the keys' hash, the stores, and the settings that were
  * changed at run time, since the node's memory is one of them.
  * Kept beside the log as a cluster table without members and owners, which a coordinator tells anew; replaced as a whole,
- * before the first event of a new store.
+ * before the first event of a new store. Until there is a table the file names the processes that have started here, so that the one write
+ * that makes the folder a cluster's also ends its claim to have lost nothing.
  */
 import {
   type ClusterTable,
@@ -14,12 +15,15 @@ import {
 import { DecodeError, equalBytes, UnsupportedVersionError } from '#libs/kernel';
 import type { Disk } from '#libs/ports';
 import { checked, withChecksum } from './checked-bytes.js';
+import { decodeFirstStarts, encodeFirstStarts, isFirstStarts } from './first-starts.js';
 
 const TABLE_FILE = 'stores.table';
 
 export class SavedTable {
   /** Of the table that was there at the start; empty where none was. */
   clusterId = '';
+  /** Where none was: the processes that have had the folder before. */
+  predecessors: readonly number[] = [];
   private saved: Uint8Array = new Uint8Array(0);
   /** The last one that said nothing new. */
   private known: ClusterTable | undefined;
@@ -32,10 +36,7 @@ export class SavedTable {
       if (error?.code === 'not-found') return done(undefined);
       if (error !== undefined) return done(error);
       try {
-        const table = decodeClusterTable(checked(bytes));
-        this.saved = bytes;
-        this.clusterId = table.clusterId;
-        done(undefined, table);
+        done(undefined, this.read(bytes));
       } catch (cause) {
         if (!(cause instanceof DecodeError)) throw cause;
         const problem = `${TABLE_FILE} in the data folder does not read: ${cause.message}`;
@@ -45,6 +46,27 @@ export class SavedTable {
         done(new Error(message, { cause }));
       }
     });
+  }
+
+  private read(bytes: Uint8Array): ClusterTable | undefined {
+    const content = checked(bytes);
+    if (isFirstStarts(content)) {
+      this.predecessors = decodeFirstStarts(content);
+      return undefined;
+    }
+    const table = decodeClusterTable(content);
+    this.saved = bytes;
+    this.clusterId = table.clusterId;
+    return table;
+  }
+
+  /**
+   * To be done before the cluster hears of the process; writes nothing where there is a table. A disk that refuses does not keep the node
+   * from starting: at worst its next process is taken for one that has lost its folder.
+   */
+  noteStart(incarnation: number, done: () => void): void {
+    if (this.clusterId !== '') return done();
+    this.disk.writeFileAtomic(TABLE_FILE, withChecksum(encodeFirstStarts([...this.predecessors, incarnation])), done);
   }
 
   /** What to say where there is a log, and not this. */
