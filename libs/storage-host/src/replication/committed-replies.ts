@@ -10,37 +10,8 @@ import { ReplyWriter } from '#libs/resp';
 import { beginRepliesFrame, beginReply, endReply, finishRepliesFrame, REPLY_STATUS } from '#libs/wire';
 import type { GatewayLink } from '../gateway-link.js';
 import type { ReplyFrames } from '../reply-frames.js';
-
-/** What a reply tells of: a group, up to which record. */
-export interface Observed {
-  readonly group: number;
-  readonly sequence: number;
-}
-
-export interface HeldReply {
-  readonly link: GatewayLink;
-  readonly incarnation: number;
-  readonly operationId: number;
-  /** Of WaitList; `isCount`: the answer is how many replicas have it, whether that is enough or not. */
-  readonly level: number;
-  readonly isCount: boolean;
-  /** The operation has written something, which another primary may have or not. */
-  readonly hasChanged: boolean;
-  /** The reply's record, as a frame carries it. */
-  readonly record: Uint8Array;
-  /** A large value that belongs into it at a place, and is sent from where it lies; empty for none, at its end. */
-  readonly lent: Uint8Array;
-  readonly lentAt: number;
-  readonly observed: readonly Observed[];
-  /** By this node's monotonic clock. */
-  readonly executedAtMs: number;
-  readonly deadlineMs: number;
-}
-
-interface Waiting extends HeldReply {
-  /** Groups that have not got as far. */
-  left: number;
-}
+import type { ObservedGroups } from './observed-groups.js';
+import { type WaitingReply, WaitingReplyPool } from './waiting-reply.js';
 
 interface Outgoing {
   readonly writer: ReplyWriter;
@@ -57,13 +28,14 @@ const FRAME_BYTES = 256 * 1024;
 
 export class CommittedReplies implements WaitListener {
   private readonly waits: WaitList;
-  private readonly replies = new Map<number, Waiting>();
+  private readonly pool = new WaitingReplyPool();
   /** Committed, but this node may not have been the primary when they were executed. */
-  private readonly unleased = new Map<number, Waiting>();
+  private readonly unleased = new Set<WaitingReply>();
   /** While a group is being abandoned. */
-  private readonly abandoned: [number, Waiting][] = [];
+  private readonly abandoned = new Set<WaitingReply>();
   private readonly outgoing = new Map<GatewayLink, Outgoing>();
-  private lastToken = 0;
+  /** At most one for each gateway that was answered in the same turn. */
+  private readonly spareWriters: ReplyWriter[] = [];
 
   constructor(
     groupCount: number,
@@ -76,10 +48,6 @@ export class CommittedReplies implements WaitListener {
     this.waits = new WaitList(groupCount, tracker, this);
   }
 
-  get count(): number {
-    return this.replies.size;
-  }
-
   /** Whether a record is where the level wants it. */
   isReached(group: number, sequence: number, level: number): boolean {
     return this.waits.isReached(group, sequence, level);
@@ -90,25 +58,38 @@ export class CommittedReplies implements WaitListener {
     return this.validUntilMs[group] > executedAtMs;
   }
 
+  /** Whether a reply that tells of these groups may leave at once. */
+  mayLeave(observed: ObservedGroups, level: number, executedAtMs: number): boolean {
+    const { groups, sequences, count } = observed;
+    for (let i = 0; i < count; i++) if (!this.isReached(groups[i], sequences[i], level)) return false;
+    return this.wasPrimary(observed, executedAtMs);
+  }
+
   /** Whether clients wait for what was read or written in the group. */
   isAwaited(group: number): boolean {
     if (this.waits.isAwaited(group)) return true;
-    for (const { observed } of this.unleased.values()) if (observed.some((each) => each.group === group)) return true;
+    for (const { observed } of this.unleased) if (observed.has(group)) return true;
     return false;
   }
 
-  /** Holds a reply back; false where too much waits already. */
-  add(reply: HeldReply): boolean {
+  /** A reply to be filled in and given to {@link add}. */
+  begin(link: GatewayLink, operationId: number): WaitingReply {
+    return this.pool.take(link, operationId);
+  }
+
+  /** Holds a reply back until a level of WaitList is reached; false where too much waits already. */
+  add(reply: WaitingReply, level: number): boolean {
     const { waits } = this;
-    const { level, deadlineMs, record } = reply;
-    const token = ++this.lastToken;
-    const missing = reply.observed.filter(({ group, sequence }) => !waits.isReached(group, sequence, level));
-    (missing.length > 0 ? this.replies : this.unleased).set(token, { ...reply, left: missing.length });
-    for (const { group, sequence } of missing) {
-      if (waits.add(group, sequence, level, deadlineMs, record.length, token)) continue;
-      this.replies.delete(token);
-      return false;
+    const { groups, sequences, count } = reply.observed;
+    for (let i = 0; i < count; i++) {
+      if (waits.isReached(groups[i], sequences[i], level)) continue;
+      if (!waits.add(groups[i], sequences[i], level, reply.deadlineMs, reply.recordBytes, reply.token)) {
+        this.finish(reply);
+        return false;
+      }
+      reply.waits++;
     }
+    if (reply.waits === 0) this.unleased.add(reply);
     return true;
   }
 
@@ -123,15 +104,14 @@ export class CommittedReplies implements WaitListener {
    */
   abandon(group: number, last: number): void {
     this.waits.abandon(group);
-    for (const [token, reply] of this.unleased) {
-      if (reply.observed.some((each) => each.group === group)) this.abandoned.push([token, reply]);
-    }
-    for (const [token, reply] of this.abandoned.splice(0)) {
+    for (const reply of this.unleased) if (reply.observed.has(group)) this.abandoned.add(reply);
+    for (const reply of this.abandoned) {
       const { isCount, hasChanged, observed } = reply;
-      const isLast = observed.length === 1 && observed[0].sequence === last;
-      if (isLast && !isCount && !hasChanged) this.passOn(token, reply);
-      else this.refuse(token, reply, OTHER_PRIMARY);
+      const isLast = observed.count === 1 && observed.sequences[0] === last;
+      if (isLast && !isCount && !hasChanged) this.passOn(reply);
+      else this.refuse(reply, OTHER_PRIMARY);
     }
+    this.abandoned.clear();
   }
 
   /** Lets go what has a lease by now, and what is overdue; sends what has come up. */
@@ -144,89 +124,102 @@ export class CommittedReplies implements WaitListener {
   }
 
   private settleUnleased(nowMs: number): void {
-    for (const [token, reply] of this.unleased) {
-      if (reply.isCount || this.wasPrimary(reply)) this.answer(token, reply);
-      else if (reply.deadlineMs <= nowMs) this.refuse(token, reply, NO_LEASE);
+    for (const reply of this.unleased) {
+      if (!this.answerIfLeased(reply) && reply.deadlineMs <= nowMs) this.refuse(reply, NO_LEASE);
     }
   }
 
   onReached(token: number): void {
-    const reply = this.replies.get(token);
-    if (reply === undefined || --reply.left > 0) return;
-    if (reply.isCount || this.wasPrimary(reply)) this.answer(token, reply);
-    else {
-      this.replies.delete(token);
-      this.unleased.set(token, reply);
-    }
+    const reply = this.endWait(token);
+    if (reply?.waits === 0 && !this.answerIfLeased(reply)) this.unleased.add(reply);
   }
 
   onOverdue(token: number, reached: number, required: number): void {
-    const reply = this.replies.get(token);
+    const reply = this.endWait(token);
     if (reply === undefined) return;
-    if (reply.isCount) this.answer(token, reply);
-    else this.refuse(token, reply, noReplicasText(reached, required));
+    if (reply.isCount) this.answerCount(reply);
+    else this.refuse(reply, noReplicasText(reached, required));
   }
 
   onAbandoned(token: number): void {
-    const reply = this.replies.get(token);
-    if (reply !== undefined) this.abandoned.push([token, reply]);
+    const reply = this.endWait(token);
+    if (reply !== undefined) this.abandoned.add(reply);
   }
 
-  private wasPrimary({ observed, executedAtMs }: Waiting): boolean {
-    return observed.every(({ group }) => this.isLeased(group, executedAtMs));
+  /** The reply waits for one group less; undefined where it was answered already, because of another one. */
+  private endWait(token: number): WaitingReply | undefined {
+    const reply = this.pool.at(token);
+    reply.waits--;
+    if (!reply.isAnswered) return reply;
+    if (reply.waits === 0) this.pool.giveBack(reply);
+    return undefined;
   }
 
-  private answer(token: number, reply: Waiting): void {
-    this.forget(token);
-    if (reply.isCount) return this.write(reply, (writer) => writer.integer(this.replicasWith(reply)));
-    const { writer } = this.frameFor(reply);
-    const { record, lent, lentAt } = reply;
-    writer.bytes(record, 0, lentAt);
-    if (lent.length > 0) writer.lend(lent);
-    writer.bytes(record, lentAt, record.length - lentAt);
-    this.written(reply);
+  private wasPrimary({ groups, count }: ObservedGroups, executedAtMs: number): boolean {
+    for (let i = 0; i < count; i++) if (!this.isLeased(groups[i], executedAtMs)) return false;
+    return true;
   }
 
-  private refuse(token: number, reply: Waiting, text: string): void {
-    this.forget(token);
+  /** A count of replicas needs no lease. */
+  private answerIfLeased(reply: WaitingReply): boolean {
+    if (reply.isCount) this.answerCount(reply);
+    else if (this.wasPrimary(reply.observed, reply.executedAtMs)) this.answer(reply);
+    return reply.isAnswered;
+  }
+
+  private answer(reply: WaitingReply): void {
+    const outgoing = this.frameFor(reply);
+    reply.writeRecord(outgoing.writer);
+    this.written(reply, outgoing);
+  }
+
+  private answerCount(reply: WaitingReply): void {
+    const { groups, sequences, count } = reply.observed;
+    const replicas = groups.slice(0, count).map((group, i) => this.tracker.ownersWith(group, sequences[i], false));
+    this.write(reply, (writer) => writer.integer(Math.min(...replicas)));
+  }
+
+  private refuse(reply: WaitingReply, text: string): void {
     this.write(reply, (writer) => writer.error(text));
   }
 
   /** As if it had not been executed: its gateway asks whoever is the primary now. */
-  private passOn(token: number, reply: Waiting): void {
-    this.forget(token);
+  private passOn(reply: WaitingReply): void {
     this.write(reply, () => undefined, REPLY_STATUS.stale);
   }
 
-  private forget(token: number): void {
-    this.replies.delete(token);
-    this.unleased.delete(token);
+  private finish(reply: WaitingReply): void {
+    if (this.unleased.size > 0) this.unleased.delete(reply);
+    reply.finish();
+    if (reply.waits === 0) this.pool.giveBack(reply);
   }
 
-  private replicasWith({ observed }: Waiting): number {
-    return Math.min(...observed.map(({ group, sequence }) => this.tracker.ownersWith(group, sequence, false)));
-  }
-
-  private write(reply: Waiting, body: (writer: ReplyWriter) => void, status: number = REPLY_STATUS.executed): void {
-    const { writer } = this.frameFor(reply);
+  private write(
+    reply: WaitingReply,
+    body: (writer: ReplyWriter) => void,
+    status: number = REPLY_STATUS.executed,
+  ): void {
+    const outgoing = this.frameFor(reply);
+    const { writer } = outgoing;
     const at = beginReply(writer);
     body(writer);
     endReply(writer, at, reply.operationId, status);
-    this.written(reply);
+    this.written(reply, outgoing);
   }
 
-  private frameFor({ link, incarnation }: Waiting): Outgoing {
+  private frameFor({ link, incarnation }: WaitingReply): Outgoing {
     const known = this.outgoing.get(link);
     if (known?.incarnation === incarnation) return known;
     if (known !== undefined) this.send(link, known);
-    const outgoing = { writer: new ReplyWriter(0), incarnation, count: 0 };
+    const outgoing = { writer: this.spareWriters.pop() ?? new ReplyWriter(0), incarnation, count: 0 };
     beginRepliesFrame(outgoing.writer);
     this.outgoing.set(link, outgoing);
     return outgoing;
   }
 
-  private written({ link }: Waiting): void {
-    const outgoing = this.outgoing.get(link) as Outgoing;
+  private written(reply: WaitingReply, outgoing: Outgoing): void {
+    const { link } = reply;
+    this.finish(reply);
     outgoing.count++;
     if (outgoing.writer.length + outgoing.writer.lent.length < FRAME_BYTES) return;
     this.send(link, outgoing);
@@ -236,5 +229,7 @@ export class CommittedReplies implements WaitListener {
   private send(link: GatewayLink, { writer, incarnation, count }: Outgoing): void {
     finishRepliesFrame(writer, incarnation, this.tableVersion(), count);
     link.sender.send(this.frames.copy(writer));
+    writer.reset();
+    this.spareWriters.push(writer);
   }
 }

@@ -14,12 +14,13 @@ import {
 } from '#libs/wire';
 import type { GatewayLink } from '../gateway-link.js';
 import type { StoreShards } from '../store-shards.js';
-import type { CommittedReplies, HeldReply, Observed } from './committed-replies.js';
+import type { CommittedReplies } from './committed-replies.js';
 import type { GroupLeadership } from './group-leadership.js';
+import { ObservedGroups } from './observed-groups.js';
+import type { WaitingReply } from './waiting-reply.js';
 
 /** The part of its gateway's patience for which an operation waits here: the answer that it was in vain has to arrive as well. */
 const PATIENCE = 0.8;
-const NO_BYTES = new Uint8Array(0);
 
 /** What WAIT asks for. */
 export interface AwaitedReplicas {
@@ -28,6 +29,9 @@ export interface AwaitedReplicas {
 }
 
 export class ReplyGate {
+  /** Of the operation at hand. */
+  private readonly observed = new ObservedGroups();
+
   constructor(
     private readonly leadership: GroupLeadership,
     private readonly positions: GroupPositions,
@@ -51,16 +55,13 @@ export class ReplyGate {
     if (level === CONSISTENCY.one) return false;
     const waitLevel = level === CONSISTENCY.all ? WAIT_LEVELS.all : WAIT_LEVELS.quorum;
     const observed = this.observedBy(reader, store);
-    if (observed.length === 0) return false;
-    const { replies } = this;
+    if (observed.count === 0) return false;
     // After the execution: the lease must have held until then.
     const nowMs = this.clock.monotonicMs();
-    const isThere = observed.every(
-      ({ group, sequence }) => replies.isReached(group, sequence, waitLevel) && replies.isLeased(group, nowMs),
-    );
-    if (isThere) return false;
-    const patienceMs = reader.deadlineMs * PATIENCE;
-    return this.hold(reader, link, reply, at, waitLevel, { isCount: false, hasChanged }, observed, nowMs, patienceMs);
+    if (this.replies.mayLeave(observed, waitLevel, nowMs)) return false;
+    const waiting = this.begin(reader, link, nowMs, reader.deadlineMs * PATIENCE);
+    waiting.hasChanged = hasChanged;
+    return this.hold(waiting, waitLevel, reply, at);
   }
 
   /**
@@ -68,7 +69,7 @@ export class ReplyGate {
    * this node is the only owner of one of its partitions.
    */
   reliesOnLog(reader: OperationsReader, store: StoreShards): boolean {
-    return levelOf(reader, store) !== CONSISTENCY.one && this.observedBy(reader, store).length <= reader.routeCount;
+    return levelOf(reader, store) !== CONSISTENCY.one && this.observedBy(reader, store).count <= reader.routeCount;
   }
 
   /** Answers, once they have it or the time is over, how many replicas have everything that was written until now. */
@@ -80,64 +81,43 @@ export class ReplyGate {
     at: number,
     { count, timeoutMs }: AwaitedReplicas,
   ): boolean {
-    const observed = this.observedBy(reader, store);
-    if (observed.length === 0) return false;
-    const nowMs = this.clock.monotonicMs();
-    const patienceMs = count > 0 ? timeoutMs : 0;
-    const kind = { isCount: true, hasChanged: false };
-    return this.hold(reader, link, reply, at, WAIT_LEVELS.replicas(count), kind, observed, nowMs, patienceMs);
+    if (this.observedBy(reader, store).count === 0) return false;
+    const waiting = this.begin(reader, link, this.clock.monotonicMs(), count > 0 ? timeoutMs : 0);
+    waiting.isCount = true;
+    return this.hold(waiting, WAIT_LEVELS.replicas(count), reply, at);
   }
 
-  private hold(
-    reader: OperationsReader,
-    link: GatewayLink,
-    reply: ReplyWriter,
-    at: number,
-    level: number,
-    kind: Pick<HeldReply, 'isCount' | 'hasChanged'>,
-    observed: readonly Observed[],
-    executedAtMs: number,
-    patienceMs: number,
-  ): boolean {
-    const { operationId } = reader;
-    const { incarnation } = link;
-    const record = reply.buffer.slice(at, reply.length);
-    const { lent } = reply;
-    const lentAt = lent.length > 0 ? reply.lentAt - at : record.length;
-    const deadlineMs = executedAtMs + patienceMs;
-    const held = {
-      link,
-      incarnation,
-      operationId,
-      level,
-      ...kind,
-      record,
-      lent,
-      lentAt,
-      observed,
-      executedAtMs,
-      deadlineMs,
-    };
-    reply.length = at;
-    reply.lend(NO_BYTES);
-    if (this.replies.add(held)) return true;
+  /** The reply of a read of what has just been observed. */
+  private begin(reader: OperationsReader, link: GatewayLink, executedAtMs: number, patienceMs: number): WaitingReply {
+    const waiting = this.replies.begin(link, reader.operationId);
+    waiting.observed.copyFrom(this.observed);
+    waiting.isCount = waiting.hasChanged = false;
+    waiting.executedAtMs = executedAtMs;
+    waiting.deadlineMs = executedAtMs + patienceMs;
+    return waiting;
+  }
+
+  private hold(waiting: WaitingReply, level: number, reply: ReplyWriter, at: number): boolean {
+    const { operationId } = waiting;
+    waiting.takeRecord(reply, at);
+    if (this.replies.add(waiting, level)) return true;
     const refusedAt = beginReply(reply);
     reply.error(`${errorText('NO_REPLICAS')}: too many replies wait for replicas`);
     endReply(reply, refusedAt, operationId, REPLY_STATUS.executed);
     return false;
   }
 
-  /** Where the groups of the operation's partitions stand that this node leads with others. */
-  private observedBy(reader: OperationsReader, store: StoreShards): readonly Observed[] {
-    const observed: Observed[] = [];
-    this.observe(reader.partition, store, observed);
-    for (let i = 0; i < reader.routeCount; i++) this.observe(reader.routePartition(i), store, observed);
-    return observed;
+  /** Where the groups of the operation's partitions stand that this node leads with others; valid until the next call. */
+  private observedBy(reader: OperationsReader, store: StoreShards): ObservedGroups {
+    this.observed.count = 0;
+    this.observe(reader.partition, store);
+    for (let i = 0; i < reader.routeCount; i++) this.observe(reader.routePartition(i), store);
+    return this.observed;
   }
 
-  private observe(partition: number, store: StoreShards, into: Observed[]): void {
+  private observe(partition: number, store: StoreShards): void {
     const group = store.groupIn(partition);
-    if (this.leadership.tracker.leads(group)) into.push({ group, sequence: this.positions.sequences[group] });
+    if (this.leadership.tracker.leads(group)) this.observed.add(group, this.positions.sequences[group]);
   }
 }
 
