@@ -77,7 +77,7 @@ const NO_ORIGIN: EventOrigin = { epochs: new Uint32Array(SLOT_COUNT), groups: ne
  * `body…` fields tell where the last record's body lies, so that it can be applied without decoding it again.
  */
 export class EventBatch {
-  readonly writer = new ByteWriter(64 * 1024);
+  readonly writer = new ByteWriter(4 * 1024);
   origin: EventOrigin = NO_ORIGIN;
   /** Whether flushes whose replies wait for replicas are marked as such: whoever gets the records has to read format 3. */
   marksFlushes = true;

@@ -12,6 +12,7 @@ import type { Position } from '#libs/ownership';
 import { REPLICATION_BOUNDS } from './bounds.js';
 import { GroupPositions } from './group-positions.js';
 import { NO_GROUP } from './group.js';
+import { grown } from './grown.js';
 import type { TailOutcome, TailStart, TailVisitor } from './primary-side.js';
 import { endOfFitting } from './record-cut.js';
 import { RecordRuns } from './record-runs.js';
@@ -23,6 +24,8 @@ const LOW_TIME_WORD = 3;
 const HIGH_TIME_WORD = 4;
 const OVERWRITTEN = -Infinity;
 const NO_ENTRY = -1;
+/** Of the ring, until more is needed. */
+const FIRST_BYTES = 128 * 1024;
 
 export class Backlog {
   private readonly capacity: number;
@@ -160,15 +163,16 @@ export class Backlog {
     return 'read';
   }
 
-  private allocate(): void {
-    this.ring = new Uint8Array(this.capacity);
+  /** In two steps, so that a node which is hardly written to needs little, and none ever copies much. */
+  private growTo(bytes: number): void {
+    const { capacity } = this;
+    this.ring = grown(this.ring, new Uint8Array(bytes > FIRST_BYTES ? capacity : Math.min(FIRST_BYTES, capacity)));
     this.view = new DataView(this.ring.buffer);
     this.words = new Uint32Array(this.ring.buffer);
   }
 
   private add(runs: RecordRuns, run: number, wallMs: number, logical: number): void {
-    if (this.ring.length === 0) this.allocate();
-    const { capacity, words, places } = this;
+    const { capacity, places } = this;
     const group = runs.groups[run];
     const length = runs.ends[run] - runs.offsets[run];
     const size = HEADER_BYTES + Math.ceil(length / 4) * 4;
@@ -183,7 +187,8 @@ export class Backlog {
       this.end += capacity - this.offset;
       this.offset = 0;
     }
-    const { end, offset } = this;
+    if (this.offset + size > this.ring.length) this.growTo(this.offset + size);
+    const { end, offset, words } = this;
     const word = offset / 4;
     const back = end - before > capacity ? 0 : end - before;
     if (back === 0) this.baseMs[group] = beforeMs;

@@ -38,6 +38,15 @@ function append(backlog: Backlog, records: readonly TestRecord[], wallMs = 1_000
 }
 
 describe('Backlog', () => {
+  it('keeps its first records while it grows', () => {
+    const backlog = new Backlog(PARTITIONS);
+    const records = run(2, 1, 2, 5_000);
+    append(backlog, [start(2, 1, [0, 0])]);
+    for (const record of records) append(backlog, [record]);
+    const expected = encode(records);
+    expect(tailOf(backlog, 2, { epoch: 1, sequence: 1 }).records).toEqual(positionsIn(expected, 0, expected.length));
+  });
+
   it('has what a replica lacks, by its turns', () => {
     const backlog = new Backlog(PARTITIONS);
     append(backlog, [start(2, 1, [0, 0]), ...run(10, 4, 8, 9), ...run(2, 1, 2, 3)], 2 ** 48 - 1, 0xffff);

@@ -7,6 +7,7 @@ import { BOUNDS, DecodeError } from '#libs/kernel';
 import { REPLICATION_BOUNDS } from './bounds.js';
 import type { GroupPositions } from './group-positions.js';
 import { groupOf, NO_GROUP } from './group.js';
+import { grown } from './grown.js';
 
 const { maxFactor } = REPLICATION_BOUNDS;
 const FIRST_RUNS = 256;
@@ -148,9 +149,4 @@ export class RecordRuns {
     this.wallMs = grown(this.wallMs, new Float64Array(length));
     this.logicals = grown(this.logicals, new Uint16Array(length));
   }
-}
-
-function grown<T extends { set(source: T): void }>(from: T, into: T): T {
-  into.set(from);
-  return into;
 }

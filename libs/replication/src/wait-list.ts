@@ -8,6 +8,7 @@
 import { assert } from '#libs/kernel';
 import { REPLICATION_BOUNDS, type ReplicationBounds } from './bounds.js';
 import type { CommitTracker } from './commit-tracker.js';
+import { grown } from './grown.js';
 
 const NONE = -1;
 const { maxFactor } = REPLICATION_BOUNDS;
@@ -21,6 +22,8 @@ export const WAIT_LEVELS = {
 } as const;
 
 const LEVELS = 2 + maxFactor;
+/** They double as they are needed: on most nodes nothing ever waits. */
+const FIRST_SLOTS = 4;
 
 /** Hears of each token once. It must not call the list before it has returned. */
 export interface WaitListener {
@@ -37,15 +40,15 @@ export class WaitList {
   bytes = 0;
   private readonly capacity: number;
   private readonly maxBytes: number;
-  private readonly groups: Uint32Array;
-  private readonly levels: Uint8Array;
-  private readonly sequences: Float64Array;
+  private groups = new Uint32Array(FIRST_SLOTS);
+  private levels = new Uint8Array(FIRST_SLOTS);
+  private sequences = new Float64Array(FIRST_SLOTS);
   /** Infinity in free slots. */
-  private readonly deadlinesMs: Float64Array;
-  private readonly sizes: Float64Array;
-  private readonly tokens: Float64Array;
-  private readonly next: Int32Array;
-  private readonly previous: Int32Array;
+  private deadlinesMs = new Float64Array(FIRST_SLOTS);
+  private sizes = new Float64Array(FIRST_SLOTS);
+  private tokens = new Float64Array(FIRST_SLOTS);
+  private next = new Int32Array(FIRST_SLOTS);
+  private previous = new Int32Array(FIRST_SLOTS);
   /** By group and level. */
   private readonly heads: Int32Array;
   private readonly tails: Int32Array;
@@ -66,14 +69,6 @@ export class WaitList {
   ) {
     this.capacity = maxWaiting;
     this.maxBytes = maxWaitingBytes;
-    this.groups = new Uint32Array(maxWaiting);
-    this.levels = new Uint8Array(maxWaiting);
-    this.sequences = new Float64Array(maxWaiting);
-    this.deadlinesMs = new Float64Array(maxWaiting);
-    this.sizes = new Float64Array(maxWaiting);
-    this.tokens = new Float64Array(maxWaiting);
-    this.next = new Int32Array(maxWaiting);
-    this.previous = new Int32Array(maxWaiting);
     this.heads = new Int32Array(groupCount * LEVELS).fill(NONE);
     this.tails = new Int32Array(groupCount * LEVELS).fill(NONE);
     this.waiting = new Uint16Array(groupCount);
@@ -159,9 +154,25 @@ export class WaitList {
 
   private takeSlot(): number {
     const slot = this.free;
-    if (slot === NONE) return this.used++;
+    if (slot === NONE) return this.newSlot();
     this.free = this.next[slot];
     return slot;
+  }
+
+  private newSlot(): number {
+    if (this.used === this.groups.length) this.grow(Math.min(2 * this.used, this.capacity));
+    return this.used++;
+  }
+
+  private grow(slots: number): void {
+    this.groups = grown(this.groups, new Uint32Array(slots));
+    this.levels = grown(this.levels, new Uint8Array(slots));
+    this.sequences = grown(this.sequences, new Float64Array(slots));
+    this.deadlinesMs = grown(this.deadlinesMs, new Float64Array(slots));
+    this.sizes = grown(this.sizes, new Float64Array(slots));
+    this.tokens = grown(this.tokens, new Float64Array(slots));
+    this.next = grown(this.next, new Int32Array(slots));
+    this.previous = grown(this.previous, new Int32Array(slots));
   }
 
   private insert(slot: number, list: number): void {

@@ -1,4 +1,6 @@
 const SLAB_BYTES = 1024 * 1024;
+/** Many links carry little, or live shortly. The first slab is not used again. */
+const FIRST_SLAB_BYTES = 64 * 1024;
 /** Frames above this have a buffer of their own. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 4;
 const MAX_FREE_SLABS = 4;
@@ -15,7 +17,7 @@ interface Slab {
  * owner cannot tell when the last reader is done are simply not given back, and their slabs are garbage in time.
  */
 export class FrameSlab {
-  private slab: Slab = { bytes: new Uint8Array(SLAB_BYTES), live: 0 };
+  private slab: Slab = { bytes: new Uint8Array(FIRST_SLAB_BYTES), live: 0 };
   private used = 0;
   private readonly free: Uint8Array[] = [];
   /** Full slabs by their memory; weak, so that one whose frames are not given back can be collected. */
@@ -31,7 +33,7 @@ export class FrameSlab {
   /** Memory for a frame, which the caller fills: anything may lie in it. */
   take(length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
-    if (this.used + length > SLAB_BYTES) this.renew();
+    if (this.used + length > this.slab.bytes.length) this.renew();
     const frame = this.slab.bytes.subarray(this.used, this.used + length);
     this.used += length;
     this.slab.live++;
@@ -48,8 +50,10 @@ export class FrameSlab {
 
   private renew(): void {
     this.used = 0;
-    if (this.slab.live === 0) return;
-    this.full.set(this.slab.bytes.buffer, this.slab);
+    if (this.slab.bytes.length === SLAB_BYTES) {
+      if (this.slab.live === 0) return;
+      this.full.set(this.slab.bytes.buffer, this.slab);
+    }
     this.slab = { bytes: this.free.pop() ?? new Uint8Array(SLAB_BYTES), live: 0 };
   }
 }

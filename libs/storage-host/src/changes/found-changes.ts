@@ -52,7 +52,7 @@ export class FoundChanges {
     }
     const last = changes[count - 1];
     const hasMore = count < changes.length && compareIds(changes[count], upTo) <= 0;
-    this.keep(changes.slice(count));
+    if (count > 0) this.keep(changes.slice(count));
     return hasMore ? { ms: last.ms, sequence: last.sequence } : undefined;
   }
 

@@ -90,7 +90,7 @@ export class LaneCursor {
     const closed = this.closed();
     let upTo = this.lanes.length === 0 ? closed : LAST_ID;
     for (const lane of this.lanes) upTo = earlierId(upTo, lane.horizon(closed));
-    const into = new ByteWriter(LEAST_PIECE_BYTES);
+    const into = new ByteWriter();
     const last = this.found.take(after, upTo, maxBytes, into);
     this.from = after;
     this.last = { upTo: laterId(last ?? upTo, after), changes: into.written() };

@@ -201,7 +201,7 @@ export class NodeChanges implements LogFollower {
     if (tail === undefined || this.levels[storeId] === FEED_LEVELS.off) return done(nothing);
     const bytes = Math.min(maxBytes, ANSWER_BYTES);
     if (compareIds(after, tail.floor) >= 0) {
-      const into = new ByteWriter(4096);
+      const into = new ByteWriter();
       const upTo = tail.read(after, storeId, bytes, into) ?? laterId(after, tail.closed(nowMs));
       return done({ ...nothing, upTo, first: this.wholeFrom, changes: into.written() });
     }
