@@ -38,7 +38,8 @@ every key is read, and the recorded history is judged: linearizability of every 
   --seed <n>           what the faults and the load are drawn from (a random one, which is printed)
   --faults <list>      of ${FAULT_KINDS.join(', ')} (${DEFAULT_KINDS.join(', ')});
                        disk fills the disks of storage nodes; that and partition need Linux with
-                       namespaces, and root or namespaces for users
+                       namespaces, and root or namespaces for users; io has writes and syncs of their files
+                       fail with EIO, and needs Linux, strace and the right to trace
   --storage <n>        storage nodes; one more joins and leaves (${PRESET.storage})
   --coordinators <n>   1, 3 or 5 (${PRESET.coordinators})
   --gateways <n>       (${PRESET.gateways})

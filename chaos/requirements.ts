@@ -1,6 +1,7 @@
 /** What a run needs that is no part of the repository; asked before anything starts, so that no fault is left out in silence. */
 import { findNatsServer } from './cluster/cluster-scripts.js';
 import { type FaultKind, PRIVILEGED_KINDS } from './nemesis/fault.js';
+import { ioObstacle } from './world/io-errors.js';
 import { namespaceObstacle } from './world/own-namespaces.js';
 
 /** One line for each thing that is missing, with what to do about it. */
@@ -15,5 +16,7 @@ export function missingFor(faults: readonly FaultKind[], env: NodeJS.ProcessEnv)
   const obstacle = privileged.length === 0 ? undefined : namespaceObstacle();
   if (obstacle !== undefined)
     missing.push(`--faults ${privileged.join()}: ${obstacle}. Without --faults everything else runs.`);
+  const noErrors = faults.includes('io') ? ioObstacle(env) : undefined;
+  if (noErrors !== undefined) missing.push(`--faults io: ${noErrors}. Without --faults everything else runs.`);
   return missing;
 }

@@ -2,7 +2,7 @@
  * The cluster that is hit: nats-server, coordinators, storage nodes and gateways as processes, and one storage node more that
  * joins and leaves. It notes every process that ends without having been told to, which none may.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
 import type { Address } from '../load/chaos-connection.js';
@@ -33,6 +33,7 @@ export interface ClusterSize {
 
 /** Draining, and what follows on SIGTERM. */
 const STOP_LIMIT_MS = 60_000;
+const METRICS_LIMIT_MS = 5_000;
 /** Small files, so that a run rotates segments and takes checkpoints all the time. */
 const SERVICE_FLAGS = ['--persistence-segment-bytes', '256kb', '--persistence-checkpoint-bytes', '256kb'];
 
@@ -127,6 +128,22 @@ export class ChaosCluster {
       }
     }
     throw failure;
+  }
+
+  /** Whether a storage node answers, and says that its log does not refuse. */
+  async takesWrites(id: string): Promise<boolean> {
+    const url = `http://${this.world.hostOf(id)}:${this.of(id).ports.admin}/metrics`;
+    try {
+      const response = await fetch(url, { signal: AbortSignal.timeout(METRICS_LIMIT_MS) });
+      return /^hypercache_log_refusing(\{.*\})? 0$/m.test(await response.text());
+    } catch {
+      return false;
+    }
+  }
+
+  /** Beside the logs of the processes. */
+  addToLog(name: string, text: string): void {
+    appendFileSync(join(this.folders.logs, `${name}.log`), text);
   }
 
   /** See {@link Starts.bringUp}. */

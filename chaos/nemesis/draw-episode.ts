@@ -3,10 +3,10 @@
  * meanwhile, so a seed gives the same faults on any machine; only how many of them fit the time differs.
  *
  * At most two faults overlap: with more, hardly a request is answered, and little is learned. Where the first one moves
- * partitions or fills a disk, the second may hit the very node that it is about, which chance would rarely do.
+ * partitions or is about a disk, the second may hit the very node that it is about, which chance would rarely do.
  */
 import { SimRng } from '#libs/simulator';
-import { CUTS, type Episode, type Fault, type FaultAction, type FaultKind, NATS } from './fault.js';
+import { CUTS, type Episode, type Fault, type FaultAction, type FaultKind, IO_WAYS, NATS } from './fault.js';
 
 /** Who may be hit. */
 export interface Cast {
@@ -33,6 +33,8 @@ const DURATIONS_MS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   nats: [100, 4_000],
   partition: [200, 6_000],
   disk: [500, 5_000],
+  // Longer than the second between two syncs of the log.
+  io: [1_500, 5_000],
   join: [1_000, 9_000],
   drain: [300, 6_000],
 };
@@ -82,6 +84,8 @@ function drawAction(rng: SimRng, kind: FaultKind): FaultAction {
       return { kind, way: rng.chance(0.7) ? 'kill' : 'pause' };
     case 'partition':
       return { kind, way: rng.chance(0.5) ? 'both' : rng.pick(CUTS) };
+    case 'io':
+      return { kind, way: rng.pick(IO_WAYS) };
     case 'drain':
       return { kind, way: rng.chance(0.5) ? 'command' : 'stop' };
     default:
@@ -97,6 +101,7 @@ function drawTargets(rng: SimRng, cast: Cast, kind: FaultKind, hitsStorage: bool
     case 'join':
       return [newcomer];
     case 'disk':
+    case 'io':
     case 'drain':
       return [rng.pick(storage)];
     case 'pause':
@@ -120,7 +125,7 @@ function aimed(rng: SimRng, second: Fault, first: Fault): Fault {
 const hitsProcesses = ({ kind }: Fault): boolean => kind === 'kill' || kind === 'pause' || kind === 'partition';
 /** Whether a node can suffer from it and from something else at once. */
 const isAboutItsNode = (fault: Fault): boolean =>
-  fault.kind === 'join' || fault.kind === 'disk' || (fault.kind === 'drain' && fault.way === 'command');
+  ['join', 'disk', 'io'].includes(fault.kind) || (fault.kind === 'drain' && fault.way === 'command');
 
 function canOverlap(first: Fault, second: Fault): boolean {
   if (isAboutItsNode(first) && hitsProcesses(second)) return true;

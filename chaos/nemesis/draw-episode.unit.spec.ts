@@ -52,7 +52,7 @@ describe('episodesOf', () => {
     for (const kind of ['kill', 'pause', 'partition'] as const) {
       expect(hit(kind).sort()).toEqual([...everybody, CAST.newcomer].sort());
     }
-    for (const kind of ['disk', 'drain'] as const) expect(hit(kind).sort()).toEqual(CAST.storage);
+    for (const kind of ['disk', 'io', 'drain'] as const) expect(hit(kind).sort()).toEqual(CAST.storage);
     expect(hit('join')).toEqual([CAST.newcomer]);
     expect(hit('nats')).toEqual([NATS]);
   });
@@ -63,6 +63,12 @@ describe('episodesOf', () => {
       expect(lastsMs).toBeGreaterThanOrEqual(200);
       expect(lastsMs).toBeLessThanOrEqual(5_000);
     }
+  });
+
+  it('fails writes, syncs or both, for longer than a log goes without a sync', () => {
+    const errors = faults.filter((fault) => fault.kind === 'io');
+    expect(new Set(errors.map(({ way }) => way))).toEqual(new Set(['writes', 'syncs', 'both']));
+    for (const { lastsMs } of errors) expect(lastsMs).toBeGreaterThan(1_000);
   });
 
   it('lets one or two faults overlap, the second beginning before the first is to be healed', () => {
@@ -83,7 +89,7 @@ describe('episodesOf', () => {
     } of many) {
       // prettier-ignore
       if (second === undefined || !second.targets.some((target) => first.targets.includes(target))) continue;
-      expect(['join', 'disk', 'drain']).toContain(first.kind);
+      expect(['join', 'disk', 'io', 'drain']).toContain(first.kind);
       expect(['kill', 'pause', 'partition']).toContain(second.kind);
     }
   });
@@ -94,6 +100,9 @@ describe('episodesOf', () => {
     );
     expect(describeFault({ kind: 'partition', way: 'in', targets: ['a', 'b'], delayMs: 0, lastsMs: 300 })).toBe(
       'cut a, b from the bus for 0.3 s, inbound only',
+    );
+    expect(describeFault({ kind: 'io', way: 'both', targets: ['a'], delayMs: 0, lastsMs: 2_000 })).toBe(
+      'fail the writes and syncs of a for 2.0 s',
     );
     for (const fault of faults) expect(describeFault(fault)).toMatch(/\d s/);
   });

@@ -1,11 +1,12 @@
 /** What goes wrong in a run: faults as values, drawn before they happen, so that they can be printed and lived again. */
 
-export const FAULT_KINDS = ['kill', 'pause', 'nats', 'partition', 'disk', 'join', 'drain'] as const;
+export const FAULT_KINDS = ['kill', 'pause', 'nats', 'partition', 'disk', 'io', 'join', 'drain'] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /** Those that need network or mount namespaces of their own. */
 export const PRIVILEGED_KINDS: readonly FaultKind[] = ['partition', 'disk'];
-export const DEFAULT_KINDS = FAULT_KINDS.filter((kind) => !PRIVILEGED_KINDS.includes(kind));
+/** Those that need nothing but nats-server. */
+export const DEFAULT_KINDS = FAULT_KINDS.filter((kind) => !PRIVILEGED_KINDS.includes(kind) && kind !== 'io');
 
 /** The bus as a target, beside the services' names. */
 export const NATS = 'nats';
@@ -14,10 +15,15 @@ export const NATS = 'nats';
 export const CUTS = ['both', 'in', 'out'] as const;
 export type Cut = (typeof CUTS)[number];
 
+/** Which calls on a storage node's files fail. */
+export const IO_WAYS = ['writes', 'syncs', 'both'] as const;
+export type IoWay = (typeof IO_WAYS)[number];
+
 export type FaultAction =
   | { readonly kind: 'kill' | 'pause' | 'disk' | 'join' }
   | { readonly kind: 'nats'; readonly way: 'kill' | 'pause' }
   | { readonly kind: 'partition'; readonly way: Cut }
+  | { readonly kind: 'io'; readonly way: IoWay }
   /** An operator's wish that is taken back, or SIGTERM to a process that comes back. */
   | { readonly kind: 'drain'; readonly way: 'command' | 'stop' };
 
@@ -52,6 +58,8 @@ export function describeFault(fault: Fault): string {
       return `cut ${who} from the bus for ${lasting}${fault.way === 'both' ? '' : `, ${fault.way}bound only`}`;
     case 'disk':
       return `fill the disk of ${who} for ${lasting}`;
+    case 'io':
+      return `fail the ${fault.way === 'both' ? 'writes and syncs' : fault.way} of ${who} for ${lasting}`;
     case 'join':
       return `let ${who} join for ${lasting}`;
     case 'drain':

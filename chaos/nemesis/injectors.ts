@@ -1,8 +1,9 @@
 /** How each fault is begun and healed. An injector answers what heals it; healing has its own time limits. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChaosCluster } from '../cluster/chaos-cluster.js';
+import { failCalls, injectedIn } from '../world/io-errors.js';
 import type { World } from '../world/world.js';
-import { type Fault, type FaultKind, NATS } from './fault.js';
+import { type Fault, type FaultKind, type IoWay, NATS } from './fault.js';
 
 export interface Scene {
   readonly cluster: ChaosCluster;
@@ -14,12 +15,14 @@ export interface Scene {
 export type Heal = () => Promise<void>;
 type Injector = (fault: Fault, scene: Scene) => Promise<Heal>;
 
-/** Nothing was done: who was to be hit is not there, or the cluster refuses. */
+/** Nothing was done: who was to be hit is not there, the cluster refuses, or healing shows that nothing was hit. */
 export class NotDone extends Error {
   override readonly name = 'NotDone';
 }
 
 const UNDRAIN_LIMIT_MS = 60_000;
+/** A log that has failed tries again every 5 s at the longest, and may need a checkpoint then. */
+const WRITING_LIMIT_MS = 30_000;
 const RETRY_MS = 250;
 /** A full disk fills up again as often as the node makes room on it. */
 const REFILL_MS = 100;
@@ -47,6 +50,10 @@ export const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
       clearInterval(refilling);
       for (const folder of folders) world.emptyDisk(folder);
     };
+  },
+  io: async (fault, scene) => {
+    const [id] = readyOnes(fault.targets, scene);
+    return failing(id, fault.kind === 'io' ? fault.way : 'both', scene);
   },
   join: async ({ targets: [newcomer] }, scene) => {
     if (scene.cluster.of(newcomer).isRunning) throw new NotDone('it is there already');
@@ -80,6 +87,33 @@ async function paused(ids: readonly string[], { cluster }: Scene): Promise<Heal>
   return async () => {
     for (const id of ids) cluster.of(id).signal('SIGCONT');
   };
+}
+
+async function failing(id: string, way: IoWay, { cluster, note }: Scene): Promise<Heal> {
+  const { pid } = cluster.of(id);
+  if (pid === undefined) throw new NotDone(`${id} does not run`);
+  const end = await failCalls(pid, cluster.dataFolderOf(id), way).catch((error: Error) => {
+    throw new NotDone(error.message);
+  });
+  return async () => {
+    const trace = await end();
+    cluster.addToLog(`${id}.strace`, trace);
+    const count = injectedIn(trace);
+    if (count === 0) throw new NotDone('no call was hit');
+    note(`calls that failed: ${count}`);
+    await writingAgain(id, pid, cluster);
+  };
+}
+
+/** The reads at the end would not show a node that refuses writes for good, and its next kill would hide it. */
+async function writingAgain(id: string, pid: number, cluster: ChaosCluster): Promise<void> {
+  const deadlineMs = performance.now() + WRITING_LIMIT_MS;
+  while (cluster.of(id).pid === pid && !(await cluster.takesWrites(id))) {
+    if (performance.now() > deadlineMs) {
+      throw new Error(`${id} takes no writes ${WRITING_LIMIT_MS / 1_000} s after its disk works again`);
+    }
+    await sleep(RETRY_MS);
+  }
 }
 
 async function broughtUp(id: string, { cluster, note }: Scene): Promise<void> {

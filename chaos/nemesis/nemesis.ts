@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChaosCluster } from '../cluster/chaos-cluster.js';
 import type { World } from '../world/world.js';
 import type { Episode, Fault, FaultKind } from './fault.js';
-import { type Heal, INJECTORS, NotDone } from './injectors.js';
-import { describeEntry, type FaultEntry, type Journal } from './journal.js';
+import { INJECTORS, NotDone } from './injectors.js';
+import { describeEntry, type Journal } from './journal.js';
 
 /** What keeps a process from starting while it lasts. */
 const EXCUSES: readonly FaultKind[] = ['nats', 'partition', 'disk'];
@@ -62,29 +62,17 @@ export class Nemesis {
     const entry = this.journal.begin(fault);
     const note = (text: string): void => void entry.notes.push(text);
     try {
-      const heal = await this.begin(fault, entry, note);
-      if (heal !== undefined) {
-        await this.lasting(fault.lastsMs);
-        await heal();
-      }
+      const heal = await INJECTORS[fault.kind](fault, { cluster: this.cluster, world: this.world, note });
+      await this.lasting(fault.lastsMs);
+      await heal();
     } catch (error) {
-      this.findings.push(`not healed: ${describeEntry(entry)}: ${(error as Error).message}`);
+      if (error instanceof NotDone) entry.spared = error.message;
+      else this.findings.push(`not healed: ${describeEntry(entry)}: ${(error as Error).message}`);
     }
     this.journal.healed(entry);
     this.onEntry(describeEntry(entry));
     if (episode.faults.some(({ kind }) => EXCUSES.includes(kind))) return;
     for (const text of entry.notes) if (START_FAILED.test(text)) this.findings.push(`${describeEntry(entry)}`);
-  }
-
-  /** What heals it; undefined where nothing was done. */
-  private async begin(fault: Fault, entry: FaultEntry, note: (text: string) => void): Promise<Heal | undefined> {
-    try {
-      return await INJECTORS[fault.kind](fault, { cluster: this.cluster, world: this.world, note });
-    } catch (error) {
-      if (!(error instanceof NotDone)) throw error;
-      entry.spared = error.message;
-      return undefined;
-    }
   }
 
   /** The newcomer is drained before it leaves: who is only stopped keeps its copies, for its return. */
