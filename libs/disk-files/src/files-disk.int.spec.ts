@@ -83,6 +83,31 @@ describe('FilesDisk', () => {
     expect(await openAndSync()).toBeUndefined();
   });
 
+  it('takes new changes in a folder whose sync has failed, and keeps the name in doubt that it was for', async () => {
+    const { calls, failNextSync } = breakableCalls();
+    const disk = new FilesDisk(await temporaryFolder(), { calls });
+    const create = (path: string): Promise<DiskError | undefined> =>
+      errorOf<void>((done) => disk.open(path, { create: true }, (e, file) => (e ? done(e) : file.close(done))));
+    failNextSync();
+    expect((await create('f'))?.code).toBe('io');
+    expect(await create('g')).toBeUndefined();
+    expect(await errorOf<void>((done) => disk.writeFileAtomic('g', bytes('x'), done))).toBeUndefined();
+    expect(await errorOf<void>((done) => disk.rename('g', 'h', done))).toBeUndefined();
+    expect(await errorOf<void>((done) => disk.remove('h', done))).toBeUndefined();
+    expect((await create('f'))?.code).toBe('io');
+  });
+
+  it('fails a change where a sync of its folder has failed meanwhile, for another one', async () => {
+    const { calls, failNextSync } = breakableCalls();
+    const rename = ((from: string, to: string, done: fs.NoParamCallback) => {
+      fs.renameSync(from, to);
+      failNextSync();
+      disk.open('other', { create: true }, () => done(null));
+    }) as FileSystemCalls['rename'];
+    const disk: FilesDisk = new FilesDisk(await temporaryFolder(), { calls: { ...calls, rename } });
+    expect((await errorOf<void>((done) => disk.writeFileAtomic('f', bytes('x'), done)))?.code).toBe('io');
+  });
+
   it('keeps the old content and no temporary file when a replacement cannot be synced', async () => {
     const folder = await temporaryFolder();
     const { calls, failNextSync } = breakableCalls();
