@@ -32,7 +32,8 @@ export interface SuffixAsked {
   readonly maxBytes: number;
   readonly vector: VersionVector;
   /**
-   * Asks for what came before the vector's only record, of a log that has that one: since this millisecond, or where it is 0 behind `after`.
+   * Asks for what came before the vector's first record, of a log that shares that one or a later one: since this millisecond, or where
+   * it is 0 behind `after`.
    */
   readonly sinceMs?: number;
 }

@@ -81,6 +81,33 @@ describe('the changes of a store with copies', () => {
     expect(follower.keys).toEqual(keysFrom(0, 35));
   });
 
+  it.each([
+    ['many epochs', 20, []],
+    ['a checkpoint and a restart', 2, NODES],
+  ])('are told from before the primary had a copy also after %s', (_, epochs, restarted) => {
+    const persistence = { ...PERSISTENCE, segmentBytes: MIB / 64, checkpointBytes: MIB / 64, retentionBytes: MIB };
+    const rig = new ReplicatedBench({ persistence, backlogBytes: 512 }, { changes: 'keys' });
+    const follower = new FeedFollower(rig.bench);
+    const longKeys = keysFrom(25, 100).map((key) => key.padEnd(500));
+    rig.own(['s1', 's2']);
+    write(rig, 's1', keysFrom(0, 5));
+    follower.poll(NODES);
+    write(rig, 's1', keysFrom(5, 20));
+    rig.learn('s3', 1);
+    rig.wait(1_000);
+    rig.own(NODES);
+    for (let i = 0; i < epochs; i++) rig.lead('s3');
+    write(rig, 's3', longKeys);
+    rig.wait(3_000);
+    for (const node of restarted) rig.bench.kill(node);
+    for (const node of restarted) rig.start(node);
+    rig.wait(2_000);
+    rig.lead('s3');
+    for (let i = 0; i < 30; i++) follower.poll(NODES);
+    expect(follower.trimmed).toBeUndefined();
+    expect(follower.keys).toEqual([...keysFrom(0, 25), ...longKeys]);
+  });
+
   it('are not said to be gone while an owner that is away may have them', () => {
     const rig = new ReplicatedBench({ persistence: PERSISTENCE, backlogBytes: 512 }, { changes: 'keys' });
     const { bench } = rig;

@@ -35,7 +35,12 @@ export class CommittedFeeds {
     const { unkept } = this;
     const { replication, partitionCount, data, subjects, clock, timers, closed, sinkOf } = parts;
     const { leadership, records } = replication;
-    const fellows = new FellowRecords({ data, subjects, fellowsOf: (group) => leadership.othersOf(group) });
+    const fellows = new FellowRecords({
+      data,
+      subjects,
+      fellowsOf: (group) => leadership.othersOf(group),
+      vectorOf: (group) => leadership.positions.vector(group),
+    });
     const groups = new LedGroups({ leadership, records, fellows, unkept, partitionCount });
     this.changes = new CommittedChanges({ groups, partitionCount, closed, nowMs: () => clock.monotonicMs() });
     if (sinkOf !== undefined) this.outlets = new CommittedOutlets({ groups, partitionCount, timers, sinkOf });

@@ -5,7 +5,6 @@
 import {
   BATCH_HEAD_BYTES,
   CONFLICT_BOUNDS,
-  contains,
   decodeSuffixAsked,
   encodeSuffixAnswer,
   lastCommon,
@@ -49,7 +48,8 @@ export class SuffixLender {
   private answerBefore(asked: SuffixAsked, sinceMs: number, reply: (frame: Uint8Array) => void): void {
     const { group, vector, after } = asked;
     const { positions, records } = this.parts;
-    if (vector.length === 0 || !contains(positions.vector(group), vector[0])) return reply(encodeSuffixAnswer(GONE));
+    const shared = lastCommon(positions.vector(group), vector);
+    if (shared === undefined || comparePositions(shared, vector[0]) < 0) return reply(encodeSuffixAnswer(GONE));
     if (sinceMs === 0) return this.read(asked, after, reply);
     records.find(group, sinceMs, (start) => {
       if (start.wholeFromMs >= sinceMs) reply(encodeSuffixAnswer(goneBefore(start)));

@@ -32,6 +32,8 @@ export interface FellowRecordsParts {
   readonly subjects: Subjects;
   /** Nodes that may have the group's records, this one left out. */
   fellowsOf(group: number): Iterable<string>;
+  /** The last record of each epoch in this node's log, as far as it knows them. */
+  vectorOf(group: number): readonly Position[];
 }
 
 export class FellowRecords {
@@ -55,7 +57,7 @@ export class FellowRecords {
   ): void {
     this.common.set(group, common);
     const sinceMs = Math.max(BEGINNING_MS, wallMs);
-    this.ask({ group, after: common, maxBytes: 1, vector: [common], sinceMs }, (answer, isSure) =>
+    this.ask({ group, after: common, maxBytes: 1, vector: this.vectorFrom(group, common), sinceMs }, (answer, isSure) =>
       done(answer && { after: answer.common, wholeFromMs: wholeFromMs(answer) }, isSure),
     );
   }
@@ -65,10 +67,16 @@ export class FellowRecords {
     const common = this.common.get(group);
     if (common === undefined) return done('gone');
     const bytes = Math.min(maxBytes, CONFLICT_BOUNDS.pageBytes);
-    this.ask({ group, after, maxBytes: bytes, vector: [common], sinceMs: 0 }, (answer) => {
+    this.ask({ group, after, maxBytes: bytes, vector: this.vectorFrom(group, common), sinceMs: 0 }, (answer) => {
       const isThere = answer !== undefined && answer.outcome !== 'gone';
       done(isThere && this.visitAll(answer, common.sequence, visit) ? 'read' : 'gone');
     });
+  }
+
+  /** Fellows forget old epochs sooner than their records: a later record that they share shows as well that they have the common one. */
+  private vectorFrom(group: number, common: Position): readonly Position[] {
+    const later = this.parts.vectorOf(group).filter(({ epoch }) => epoch > common.epoch);
+    return [common, ...later.slice(1 - CONFLICT_BOUNDS.maxEpochs)];
   }
 
   /** False where the records do not read. */

@@ -61,7 +61,7 @@ export class GroupLeadership implements ShardLog {
   /** Grows whenever this node begins or ceases to lead a group; and the same by group. */
   generation = 0;
   readonly generations: Uint32Array;
-  private readonly positions: GroupPositions;
+  readonly positions: GroupPositions;
   /** By group, the newest that the table has. */
   private readonly assignments = new Map<number, PartitionAssignment>();
   private readonly starting = new Map<number, Start>();
