@@ -22,9 +22,10 @@ const PERMISSIONS = [
   ['channels', '&*'],
 ] as const;
 
-function run({ reply, request, users }: GatewayContext): void {
+function run(context: GatewayContext): void {
+  const { reply, request } = context;
   const wanted = argumentText(request, 2);
-  const user = users().find(({ name }) => name === wanted);
+  const user = context.users().find(({ name }) => name === wanted);
   if (user === undefined) return reply.nullArray();
   const flags = [user.isEnabled ? 'on' : 'off', ...(user.isOpen ? ['nopass'] : [])];
   reply.mapHeader(3 + PERMISSIONS.length);

@@ -11,8 +11,9 @@ export const aclList = defineGatewayCommand({
   since: '6.0.0',
   summary: 'Returns all users with their rules.',
   complexity: 'O(N) where N is the number of users.',
-  run: ({ reply, users }) => {
-    const all = users();
+  run: (context) => {
+    const { reply } = context;
+    const all = context.users();
     reply.arrayHeader(all.length);
     for (const user of all) reply.bulkText(lineOf(user));
   },

@@ -10,8 +10,9 @@ export const aclUsers = defineGatewayCommand({
   since: '6.0.0',
   summary: 'Returns the names of all users.',
   complexity: 'O(N) where N is the number of users.',
-  run: ({ reply, users }) => {
-    const all = users();
+  run: (context) => {
+    const { reply } = context;
+    const all = context.users();
     reply.arrayHeader(all.length);
     for (const { name } of all) reply.bulkText(name);
   },
