@@ -135,8 +135,15 @@ export class ClientConnections implements ClientRegistry {
     sendDelayed();
   }
 
+  /** No listener is below this call to catch what a command throws, which must cost its connection and no more. */
   resumeStalled(): void {
-    for (const session of this.stalled) this.resume(session);
+    for (const session of this.stalled) {
+      try {
+        this.resume(session);
+      } catch (error) {
+        this.closeFailed(session, error);
+      }
+    }
   }
 
   /** CLIENT KILL and QUIT: another client goes at once, the one whose command is under way after its reply. */
@@ -215,6 +222,13 @@ export class ClientConnections implements ClientRegistry {
     session.isDirty = true;
     this.dirty.push(session);
     this.parts.turn.open();
+  }
+
+  private closeFailed(session: GatewaySession, error: unknown): void {
+    const details = { remoteAddress: session.remoteAddress };
+    this.parts.logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', { error, details });
+    this.current = undefined;
+    this.close(session);
   }
 
   private closeSlow(session: GatewaySession): void {
