@@ -226,7 +226,7 @@ export interface NearFilterFigures {
 
 /** A user as a gateway knows it. */
 export interface KnownUser extends ClusterUser {
-  /** From the gateway's configuration, and not changed at run time. */
+  /** The gateway's configuration has one of this name, whether it was changed at run time or not. */
   readonly isConfigured: boolean;
 }
 

@@ -36,7 +36,7 @@ export class UserDirectory {
   all(): readonly KnownUser[] {
     return Array.from(this.users.values(), (user) => ({
       ...user,
-      isConfigured: !this.changed.includes(user),
+      isConfigured: this.configured.has(user.name),
     })).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
