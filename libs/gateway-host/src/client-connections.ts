@@ -42,6 +42,7 @@ export class ClientConnections implements ClientRegistry {
   private readonly closing: GatewaySession[] = [];
   private readonly buffers = new OutputBuffers();
   private dirty: GatewaySession[] = [];
+  private hasTable = false;
   private lastId = 0;
   private current: GatewaySession | undefined;
 
@@ -49,11 +50,17 @@ export class ClientConnections implements ClientRegistry {
     this.users = new UserDirectory(parts.options.users);
   }
 
-  /** As in Redis, users that were removed lose their connections, and those that were switched off keep them. */
+  /**
+   * As in Redis, users that were removed lose their connections, and those that were switched off keep them. Who came before the
+   * first table was let in by the configuration alone, and is judged again.
+   */
   onTable({ table }: RoutingTable): void {
+    const isFirst = !this.hasTable;
+    this.hasTable = true;
     if (!this.users.follow(table.users)) return;
     for (const session of this.open.values()) {
-      if (session.authenticated && !this.users.has(session.user)) this.close(session);
+      const isRefused = isFirst && session.login !== undefined && !this.users.admits(session.login);
+      if (isRefused || (session.authenticated && !this.users.has(session.user))) this.close(session);
     }
   }
 

@@ -33,7 +33,7 @@ import type { GatewayOptions } from './options.js';
 import { ClientChannels } from './pubsub/client-channels.js';
 import type { PubSub } from './pubsub/pubsub.js';
 import type { Restores } from './restores.js';
-import { DEFAULT_USER, type UserDirectory } from './user-directory.js';
+import { DEFAULT_USER, loginOf, type UserDirectory, WITHOUT_PASSWORD } from './user-directory.js';
 
 /** What the host lets gateway commands do to connections. */
 export interface ClientRegistry {
@@ -201,7 +201,10 @@ export class CommandContext implements GatewayContext {
   }
 
   verifyPassword(user: string, password: string): boolean {
-    return this.registry.users.verify(user, password);
+    const login = loginOf(user, password);
+    if (!this.registry.users.admits(login)) return false;
+    this.target.login = login;
+    return true;
   }
 
   resetSession(): void {
@@ -212,6 +215,7 @@ export class CommandContext implements GatewayContext {
     target.database = 0;
     target.user = DEFAULT_USER;
     target.authenticated = !this.passwordRequired;
+    if (target.authenticated) target.login = WITHOUT_PASSWORD;
     target.noEvict = false;
     target.noTouch = false;
     target.consistency = undefined;

@@ -352,6 +352,8 @@ export class GatewayHost {
 
   private onTable(routing: RoutingTable): void {
     this.onNewTable(routing.table);
+    // What clients began before their logins could be judged must not find a route.
+    if (this.router.routing === undefined) this.nested.run(this);
     for (const part of [this.view, this.router, this.nearFilters, this.connections]) part.onTable(routing);
     this.connections.runner = this.nearFilters.isActive ? this.nearRunner : this.runner;
     this.changes.onTable(routing.tableVersion);

@@ -8,6 +8,7 @@ import type { OutputBuffers } from './output-buffers.js';
 import type { SessionSubscriptions } from './pubsub/session-subscriptions.js';
 import { type ReplySink, UnwantedReplies } from './reply-sink.js';
 import type { SessionReads } from './session-reads.js';
+import { type Login, WITHOUT_PASSWORD } from './user-directory.js';
 import { WrittenPartitions } from './written-partitions.js';
 
 export type ReplyMode = 'on' | 'off' | 'skip';
@@ -39,6 +40,8 @@ export class GatewaySession implements ClientSession, ReplySink {
   store: string;
   storeId: number;
   user = 'default';
+  /** The last one that let it in. It outlasts a logout, as commands that wait do. */
+  login: Login | undefined;
   noEvict = false;
   noTouch = false;
   replyMode: ReplyMode = 'on';
@@ -91,6 +94,7 @@ export class GatewaySession implements ClientSession, ReplySink {
     private readonly buffers: OutputBuffers,
     private readonly events: SessionEvents,
   ) {
+    this.login = authenticated ? WITHOUT_PASSWORD : undefined;
     this.store = defaultStore.name;
     this.storeId = defaultStore.id;
     this.lastCommandAtMs = connectedAtMs;

@@ -10,6 +10,20 @@ export const DEFAULT_USER = 'default';
 
 const NOBODY: readonly ClusterUser[] = [];
 
+/** What a client has shown to be let in. */
+export interface Login {
+  readonly name: string;
+  /** Empty where it gave no password. */
+  readonly hash: string;
+}
+
+export const WITHOUT_PASSWORD: Login = { name: DEFAULT_USER, hash: '' };
+
+/** `password` as it was sent, one char per byte. */
+export function loginOf(name: string, password: string): Login {
+  return { name, hash: passwordHash(latin1Bytes(password)) };
+}
+
 export class UserDirectory {
   private readonly configured: ReadonlyMap<string, ClusterUser>;
   private users: ReadonlyMap<string, ClusterUser>;
@@ -52,11 +66,9 @@ export class UserDirectory {
     return true;
   }
 
-  /** `password` as it was sent, one char per byte. */
-  verify(name: string, password: string): boolean {
+  admits({ name, hash: given }: Login): boolean {
     const user = this.users.get(name);
     if (user === undefined || !user.isEnabled) return false;
-    const given = passwordHash(latin1Bytes(password));
     return user.isOpen || user.passwordHashes.some((hash) => equalInConstantTime(hash, given));
   }
 }
