@@ -23,6 +23,7 @@ import {
 } from './store-definition.js';
 import { EVICTION_SCOPES, POLICY_NAMES } from './store-policies.js';
 import { fromUser, toUser } from './user-codec.js';
+import { isUserEdit } from './user-edits.js';
 import { FORMAT_VERSION } from './versions.js';
 
 const BOUNDS_OF_REQUEST = {
@@ -93,7 +94,7 @@ function fromChange(change: ClusterChange): MessageInitShape<typeof ChangeSchema
     case 'ResetSetting':
       return { change: { case: 'resetSetting', value: { path: change.path } } };
     case 'ChangeUser':
-      return { change: { case: 'changeUser', value: fromUser(change.user) } };
+      return { change: { case: 'changeUser', value: { initial: fromUser(change.initial), edits: [...change.edits] } } };
     case 'RemoveUser':
       return { change: { case: 'removeUser', value: { name: change.name } } };
     case 'DrainNode':
@@ -171,8 +172,12 @@ function toChange({ change }: ChangeMessage): ClusterChange {
       return { type: 'ChangeSetting', path: change.value.path, value: change.value.value };
     case 'resetSetting':
       return { type: 'ResetSetting', path: change.value.path };
-    case 'changeUser':
-      return { type: 'ChangeUser', user: toUser(change.value) };
+    case 'changeUser': {
+      const { initial, edits } = change.value;
+      check(initial !== undefined, 'a change of a user: without the user');
+      check(edits.every(isUserEdit), 'a change of a user: unknown edit');
+      return { type: 'ChangeUser', initial: toUser(initial), edits };
+    }
     case 'removeUser':
       return { type: 'RemoveUser', name: change.value.name };
     case 'drainNode':

@@ -51,7 +51,8 @@ const CHANGES: readonly ClusterChange[] = [
   { type: 'ResetSetting', path: 'logging.level' },
   {
     type: 'ChangeUser',
-    user: { name: 'ann', isEnabled: true, isOpen: false, passwordHashes: ['ab'.repeat(32), '0f'.repeat(32)] },
+    edits: ['off', `!${'ab'.repeat(32)}`],
+    initial: { name: 'ann', isEnabled: true, isOpen: false, passwordHashes: ['ab'.repeat(32), '0f'.repeat(32)] },
   },
   { type: 'RemoveUser', name: 'ann' },
   { type: 'DrainNode', nodeId: 'st1' },

@@ -1,5 +1,6 @@
 /** What people and their tools change while a cluster runs: stores, settings of all nodes, and who owns what. */
 import type { StoreChanges, StoreDefinition } from './store-definition.js';
+import type { UserEdit } from './user-edits.js';
 import type { ClusterUser } from './user.js';
 
 export type ClusterChange =
@@ -10,8 +11,8 @@ export type ClusterChange =
   /** The coordinator knows no settings: whoever asks has checked path and value. */
   | { readonly type: 'ChangeSetting'; readonly path: string; readonly value: string }
   | { readonly type: 'ResetSetting'; readonly path: string }
-  /** In place of the user of that name, if there is one. */
-  | { readonly type: 'ChangeUser'; readonly user: ClusterUser }
+  /** Edits the cluster's user of that name, or `initial` where it has none. */
+  | { readonly type: 'ChangeUser'; readonly initial: ClusterUser; readonly edits: readonly UserEdit[] }
   /** Where a gateway's configuration has one of the name, that one counts again. */
   | { readonly type: 'RemoveUser'; readonly name: string }
   | NodeChange;

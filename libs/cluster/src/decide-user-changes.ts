@@ -5,6 +5,7 @@ import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterTable } from './cluster-table.js';
 import { refusedAs as refused } from './decide-parts.js';
 import { CLUSTER_LIMITS } from './limits.js';
+import { editedUser } from './user-edits.js';
 import { type ClusterUser, userFault } from './user.js';
 import { isUsed } from './versions.js';
 
@@ -23,10 +24,11 @@ export function decideUserChange(
     const { name } = change;
     return users.some((user) => user.name === name) ? { type: 'UserRemoved', name, requestId } : undefined;
   }
-  const { user } = change;
+  const { initial, edits } = change;
+  const before = users.find(({ name }) => name === initial.name);
+  const user = edits.reduce(editedUser, before ?? initial);
   const fault = userFault(user);
   if (fault !== undefined) return refused('invalid', fault);
-  const before = users.find(({ name }) => name === user.name);
   if (before === undefined && users.length >= CLUSTER_LIMITS.maxUsers) {
     return refused('full', `${CLUSTER_LIMITS.maxUsers} users have been changed already, and no more are allowed`);
   }

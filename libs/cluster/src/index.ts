@@ -93,7 +93,8 @@ export {
 } from './replication.js';
 export { canSpare } from './spared-owner.js';
 export { canBegin, safeFactors, storeHiddenBy, storesGoneWith, storesMissingAt, withPlaceOf } from './store-copies.js';
-export { type ClusterUser, isPasswordHash, passwordHash, userFault } from './user.js';
+export { type ClusterUser, passwordHash, userFault } from './user.js';
+export { editedUser, isUserEdit, newUser, type UserEdit } from './user-edits.js';
 export {
   CAPABILITIES,
   FEATURE_LEVEL,

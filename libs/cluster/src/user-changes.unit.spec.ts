@@ -6,6 +6,7 @@ import { decideChanges } from './decide-changes.js';
 import { evolveAll } from './evolve.js';
 import { CLUSTER_LIMITS } from './limits.js';
 import { formedWith } from './several-owners.support.spec.js';
+import type { UserEdit } from './user-edits.js';
 import { type ClusterUser, passwordHash } from './user.js';
 import { FEATURES } from './versions.js';
 
@@ -15,7 +16,7 @@ const ANN: ClusterUser = {
   isOpen: false,
   passwordHashes: [passwordHash(utf8Bytes('x'))],
 };
-const change = (user: ClusterUser): ClusterChange => ({ type: 'ChangeUser', user });
+const change = (initial: ClusterUser, ...edits: UserEdit[]): ClusterChange => ({ type: 'ChangeUser', initial, edits });
 const remove = (name: string): ClusterChange => ({ type: 'RemoveUser', name });
 
 const formed = formedWith(['a'], [[0]]);
@@ -42,9 +43,9 @@ describe('users of the cluster', () => {
     expect(decodeClusterTable(encodeClusterTable(table!)).users).toEqual(table?.users);
   });
 
-  it('are replaced as a whole, and leave nothing behind', () => {
+  it('are edited as the cluster has them, and leave nothing behind', () => {
     const other = { ...ANN, isOpen: true, passwordHashes: [] };
-    expect(after(change(ANN), change(other)).table?.users).toEqual([other]);
+    expect(after(change(ANN), change({ ...ANN, isEnabled: false }, 'nopass')).table?.users).toEqual([other]);
     expect(after(change(ANN), remove('ann')).table).not.toHaveProperty('users');
   });
 

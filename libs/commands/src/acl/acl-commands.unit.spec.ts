@@ -1,4 +1,4 @@
-import { passwordHash } from '#libs/cluster';
+import { editedUser, passwordHash } from '#libs/cluster';
 import { utf8Bytes } from '#libs/kernel';
 import { decoded } from '../testing/decoded.js';
 import { GatewayBench } from '../testing/gateway-bench.js';
@@ -16,7 +16,10 @@ beforeEach(() => {
 describe('ACL SETUSER', () => {
   const madeBy = (...rules: string[]): unknown => {
     expect(bench.run(`ACL SETUSER ${rules.join(' ')}`)).toBe('+OK\r\n');
-    return bench.changes.at(-1);
+    const change = bench.changes.at(-1);
+    if (change?.type !== 'ChangeUser') return change;
+    const { type, initial, edits } = change;
+    return { type, user: edits.reduce(editedUser, initial.name === ANN.name ? ANN : initial) };
   };
 
   it('makes a user that can do nothing until it is told to', () => {

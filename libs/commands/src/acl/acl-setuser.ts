@@ -1,10 +1,10 @@
-import { userFault } from '#libs/cluster';
+import { editedUser, newUser, type UserEdit, userFault } from '#libs/cluster';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { failWith } from '../replies.js';
 import { argumentText, MAX_TEXT_BYTES, quotedText } from '../request.js';
 import { replyToChange } from '../store/change-reply.js';
-import { newUser, withRule } from './user-rules.js';
+import { editOfRule } from './user-rules.js';
 
 /** ACL SETUSER name [rule…]: makes a user or changes one, at every gateway. Answered once the cluster has it and this gateway knows. */
 export const aclSetuser = defineGatewayCommand({
@@ -29,20 +29,26 @@ function run(context: GatewayContext): void {
   const { request } = context;
   const name = argumentText(request, 2);
   if (/[\s\0]/.test(name)) return void failWith(context, BAD_NAME);
-  let user = context.users().find((each) => each.name === name) ?? newUser(name);
+  const known = context.users().find((each) => each.name === name);
+  const edits: UserEdit[] = [];
+  // This gateway's copy only serves to tell faults: it may be out of date.
+  let user = known ?? newUser(name);
   for (let i = 3; i < request.count; i++) {
     const outcome =
-      request.lengths[i] > MAX_TEXT_BYTES ? { fault: 'it is too long' } : withRule(user, argumentText(request, i));
-    if ('fault' in outcome) {
+      request.lengths[i] > MAX_TEXT_BYTES ? { fault: 'it is too long' } : editOfRule(user, argumentText(request, i));
+    if (outcome === undefined) continue;
+    if (typeof outcome !== 'string') {
       const text = `ERR Error in ACL SETUSER modifier '${quotedRule(context, i)}': ${outcome.fault}`;
       return void failWith(context, text);
     }
-    user = outcome;
+    edits.push(outcome);
+    user = editedUser(user, outcome);
   }
   // A request with such a user would not even be read, and not answered.
   const fault = userFault(user);
   if (fault !== undefined) return void failWith(context, `ERR ${fault}`);
-  context.changeCluster([{ type: 'ChangeUser', user }], replyToChange);
+  const initial = known?.isConfigured === true ? known : newUser(name);
+  context.changeCluster([{ type: 'ChangeUser', initial, edits }], replyToChange);
 }
 
 /** Passwords are shown to nobody. */

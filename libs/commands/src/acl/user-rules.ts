@@ -1,9 +1,9 @@
 /** The rules of ACL SETUSER. Users have no permissions of their own here, so of those there is only everything. */
-import { type ClusterUser, isPasswordHash, passwordHash } from '#libs/cluster';
+import { type ClusterUser, isUserEdit, passwordHash, type UserEdit } from '#libs/cluster';
 import { latin1Bytes } from '#libs/kernel';
 
-/** Undefined where the rule is fine; else why not, in Redis's words where it has some. */
-type Outcome = ClusterUser | { readonly fault: string };
+/** Undefined where the rule changes nothing; a fault is in Redis's words where it has some. */
+type Outcome = UserEdit | undefined | { readonly fault: string };
 
 /** What everybody may do, and who begins anew with nothing is given when it is enabled. */
 const EVERYTHING = new Set(['~*', 'allkeys', '&*', 'allchannels', '+@all', 'allcommands', 'clearselectors']);
@@ -13,33 +13,18 @@ const NO_PERMISSIONS =
   'users may use all commands, keys and channels here; allowed are on, off, nopass, resetpass, reset, ' +
   '>password, <password, #hash, !hash, ~*, &* and +@all';
 
-/** A user that has no password yet, and cannot log in. */
-export function newUser(name: string): ClusterUser {
-  return { name, isEnabled: false, isOpen: false, passwordHashes: [] };
+/** What a rule does to a user. `rule` as it was sent, one char per byte. */
+export function editOfRule(user: ClusterUser, rule: string): Outcome {
+  if (EVERYTHING.has(rule.toLowerCase())) return undefined;
+  const edit = normalized(rule);
+  if (!isUserEdit(edit)) return { fault: /^[#!]/.test(edit) ? HASH_FAULT : NO_PERMISSIONS };
+  const isUnknown = edit.startsWith('!') && !user.passwordHashes.includes(edit.slice(1));
+  return isUnknown ? { fault: UNKNOWN_PASSWORD } : edit;
 }
 
-/** `rule` as it was sent, one char per byte. */
-export function withRule(user: ClusterUser, rule: string): Outcome {
-  const word = rule.toLowerCase();
-  if (word === 'on' || word === 'off') return { ...user, isEnabled: word === 'on' };
-  if (word === 'nopass') return { ...user, isOpen: true, passwordHashes: [] };
-  if (word === 'resetpass') return { ...user, isOpen: false, passwordHashes: [] };
-  if (word === 'reset') return newUser(user.name);
-  if (EVERYTHING.has(word)) return user;
-  const [kind, rest] = [rule[0], rule.slice(1)];
-  if (kind === '>') return withHash(user, passwordHash(latin1Bytes(rest)));
-  if (kind === '<') return withoutHash(user, passwordHash(latin1Bytes(rest)));
-  if (kind !== '#' && kind !== '!') return { fault: NO_PERMISSIONS };
-  if (!isPasswordHash(rest)) return { fault: HASH_FAULT };
-  return kind === '#' ? withHash(user, rest) : withoutHash(user, rest);
-}
-
-function withHash(user: ClusterUser, hash: string): ClusterUser {
-  const others = user.passwordHashes.filter((each) => each !== hash);
-  return { ...user, isOpen: false, passwordHashes: [...others, hash] };
-}
-
-function withoutHash(user: ClusterUser, hash: string): Outcome {
-  const passwordHashes = user.passwordHashes.filter((each) => each !== hash);
-  return passwordHashes.length < user.passwordHashes.length ? { ...user, passwordHashes } : { fault: UNKNOWN_PASSWORD };
+/** Words in lower case, and passwords as hashes: they do not leave the gateway. */
+function normalized(rule: string): string {
+  const kind = rule[0];
+  if (kind === '>' || kind === '<') return (kind === '>' ? '#' : '!') + passwordHash(latin1Bytes(rule.slice(1)));
+  return kind === '#' || kind === '!' ? rule : rule.toLowerCase();
 }

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/changes.proto.
  */
 export const file_hypercache_control_v1_changes: GenFile = /*@__PURE__*/
-  fileDesc("CiNoeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2hhbmdlcy5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIn8KDUNoYW5nZVJlcXVlc3QSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SEgoKY2x1c3Rlcl9pZBgCIAEoCRISCgpyZXF1ZXN0X2lkGAMgASgJEi4KB2NoYW5nZXMYBCADKAsyHS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuQ2hhbmdlIsEGCgZDaGFuZ2USOgoMY3JlYXRlX3N0b3JlGAEgASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JlRmllbGRzSAASOQoLYWx0ZXJfc3RvcmUYAiABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVGaWVsZHNIABI2Cgpkcm9wX3N0b3JlGAMgASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLkRyb3BTdG9yZUgAEj4KDmNoYW5nZV9zZXR0aW5nGAQgASgLMiQuaHlwZXJjYWNoZS5jb250cm9sLnYxLkNoYW5nZVNldHRpbmdIABI8Cg1yZXNldF9zZXR0aW5nGAUgASgLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlc2V0U2V0dGluZ0gAEjUKCmRyYWluX25vZGUYBiABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZU5hbWVIABI3Cgx1bmRyYWluX25vZGUYByABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZU5hbWVIABI4Cgtmb3JnZXRfbm9kZRgIIAEoCzIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb3JnZXROb2RlSAASOgoMbW92ZV9wcmltYXJ5GAkgASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcmltYXJ5SAASNQoJcmViYWxhbmNlGAogASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlYmFsYW5jZUgAEjcKDGNhbmNlbF9tb3ZlcxgLIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlTmFtZUgAEjkKDmZhaWxfb3Zlcl9ub2RlGAwgASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVOYW1lSAASNwoLY2hhbmdlX3VzZXIYDSABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVVc2VySAASNgoLcmVtb3ZlX3VzZXIYDiABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVXNlck5hbWVIAEIICgZjaGFuZ2UiGAoIVXNlck5hbWUSDAoEbmFtZRgBIAEoCSIbCghOb2RlTmFtZRIPCgdub2RlX2lkGAEgASgJIiwKCkZvcmdldE5vZGUSDwoHbm9kZV9pZBgBIAEoCRINCgVmb3JjZRgCIAEoCCIwCgtNb3ZlUHJpbWFyeRIRCglwYXJ0aXRpb24YASABKA0SDgoGdGFyZ2V0GAIgASgJIgsKCVJlYmFsYW5jZSKgCQoLU3RvcmVGaWVsZHMSDAoEbmFtZRgBIAEoCRIRCgR0eXBlGAIgASgJSACIAQESHwoSbWVtb3J5X2xpbWl0X2J5dGVzGAMgASgESAGIAQESGwoOZGVmYXVsdF90dGxfbXMYBCABKARIAogBARIdChVyZXBsYWNlc190dGxfcHJlZml4ZXMYBSABKAgSNgoMdHRsX3ByZWZpeGVzGAYgAygLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlR0bFByZWZpeBJCChJ0dGxfcHJlZml4X2NoYW5nZXMYByADKAsyJi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVHRsUHJlZml4Q2hhbmdlEhMKBnBvbGljeRgIIAEoCUgDiAEBEhsKDmV2aWN0aW9uX3Njb3BlGAkgASgJSASIAQESGAoLaWRsZV90dGxfbXMYCiABKARIBYgBARIXCgptYXhfdHRsX21zGAsgASgESAaIAQESGwoOZmlsdGVyX2VuYWJsZWQYDCABKAhIB4gBARInChpmaWx0ZXJfZmFsc2VfcG9zaXRpdmVfcmF0ZRgNIAEoAUgIiAEBEhcKCnRpbWVzdGFtcHMYDiABKAhICYgBARIlChhmaWx0ZXJfbmVhcl9zdGFsZW5lc3NfbXMYDyABKA1ICogBARIVCghyZXBsaWNhcxgQIAEoDUgLiAEBEhgKC2NvbnNpc3RlbmN5GBEgASgJSAyIAQESFQoIZmFpbG92ZXIYEiABKAlIDYgBARIUCgdjaGFuZ2VzGBMgASgJSA6IAQESFgoJaXNfdGllcmVkGBQgASgISA+IAQESGwoObWF4X2Rpc2tfYnl0ZXMYFSABKARIEIgBARIWCgljb25mbGljdHMYICABKAlIEYgBARIXCgpoaXN0b3J5X21zGBYgASgESBKIAQESHgoRbWF4X2hpc3RvcnlfYnl0ZXMYFyABKARIE4gBARIeChFzdGFuZHNfZm9yX3JhbmRvbRghIAEoCEgUiAEBEiEKFHJlcGxpY2Ffc3RhbGVuZXNzX21zGCIgASgNSBWIAQFCBwoFX3R5cGVCFQoTX21lbW9yeV9saW1pdF9ieXRlc0IRCg9fZGVmYXVsdF90dGxfbXNCCQoHX3BvbGljeUIRCg9fZXZpY3Rpb25fc2NvcGVCDgoMX2lkbGVfdHRsX21zQg0KC19tYXhfdHRsX21zQhEKD19maWx0ZXJfZW5hYmxlZEIdChtfZmlsdGVyX2ZhbHNlX3Bvc2l0aXZlX3JhdGVCDQoLX3RpbWVzdGFtcHNCGwoZX2ZpbHRlcl9uZWFyX3N0YWxlbmVzc19tc0ILCglfcmVwbGljYXNCDgoMX2NvbnNpc3RlbmN5QgsKCV9mYWlsb3ZlckIKCghfY2hhbmdlc0IMCgpfaXNfdGllcmVkQhEKD19tYXhfZGlza19ieXRlc0IMCgpfY29uZmxpY3RzQg0KC19oaXN0b3J5X21zQhQKEl9tYXhfaGlzdG9yeV9ieXRlc0IUChJfc3RhbmRzX2Zvcl9yYW5kb21CFwoVX3JlcGxpY2Ffc3RhbGVuZXNzX21zIisKCVR0bFByZWZpeBIOCgZwcmVmaXgYASABKAkSDgoGdHRsX21zGAIgASgEIkEKD1R0bFByZWZpeENoYW5nZRIOCgZwcmVmaXgYASABKAkSEwoGdHRsX21zGAIgASgESACIAQFCCQoHX3R0bF9tcyIZCglEcm9wU3RvcmUSDAoEbmFtZRgBIAEoCSIsCg1DaGFuZ2VTZXR0aW5nEgwKBHBhdGgYASABKAkSDQoFdmFsdWUYAiABKAkiHAoMUmVzZXRTZXR0aW5nEgwKBHBhdGgYASABKAkijwEKC0NoYW5nZVJlcGx5EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhAKCGFjY2VwdGVkGAIgASgIEi8KB3JlZnVzYWwYAyABKA4yHi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVmdXNhbBIOCgZyZWFzb24YBCABKAkSFQoNdGFibGVfdmVyc2lvbhgFIAEoBCrSAQoHUmVmdXNhbBIXChNSRUZVU0FMX1VOU1BFQ0lGSUVEEAASEwoPUkVGVVNBTF9JTlZBTElEEAESEgoOUkVGVVNBTF9FWElTVFMQAhITCg9SRUZVU0FMX1VOS05PV04QAxIQCgxSRUZVU0FMX0ZVTEwQBBIXChNSRUZVU0FMX1VOQVZBSUxBQkxFEAUSFQoRUkVGVVNBTF9OT19RVU9SVU0QBhIYChRSRUZVU0FMX1VOS05PV05fTk9ERRAHEhQKEFJFRlVTQUxfQ09ORkxJQ1QQCGIGcHJvdG8z", [file_hypercache_control_v1_cluster_table]);
+  fileDesc("CiNoeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2hhbmdlcy5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIn8KDUNoYW5nZVJlcXVlc3QSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SEgoKY2x1c3Rlcl9pZBgCIAEoCRISCgpyZXF1ZXN0X2lkGAMgASgJEi4KB2NoYW5nZXMYBCADKAsyHS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuQ2hhbmdlIscGCgZDaGFuZ2USOgoMY3JlYXRlX3N0b3JlGAEgASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JlRmllbGRzSAASOQoLYWx0ZXJfc3RvcmUYAiABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVGaWVsZHNIABI2Cgpkcm9wX3N0b3JlGAMgASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLkRyb3BTdG9yZUgAEj4KDmNoYW5nZV9zZXR0aW5nGAQgASgLMiQuaHlwZXJjYWNoZS5jb250cm9sLnYxLkNoYW5nZVNldHRpbmdIABI8Cg1yZXNldF9zZXR0aW5nGAUgASgLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlc2V0U2V0dGluZ0gAEjUKCmRyYWluX25vZGUYBiABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZU5hbWVIABI3Cgx1bmRyYWluX25vZGUYByABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZU5hbWVIABI4Cgtmb3JnZXRfbm9kZRgIIAEoCzIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb3JnZXROb2RlSAASOgoMbW92ZV9wcmltYXJ5GAkgASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcmltYXJ5SAASNQoJcmViYWxhbmNlGAogASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlYmFsYW5jZUgAEjcKDGNhbmNlbF9tb3ZlcxgLIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlTmFtZUgAEjkKDmZhaWxfb3Zlcl9ub2RlGAwgASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVOYW1lSAASNgoLcmVtb3ZlX3VzZXIYDiABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVXNlck5hbWVIABI3CgtjaGFuZ2VfdXNlchgPIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5Vc2VyRWRpdHNIAEIICgZjaGFuZ2VKBAgNEA4iTQoJVXNlckVkaXRzEjEKB2luaXRpYWwYASABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVVc2VyEg0KBWVkaXRzGAIgAygJIhgKCFVzZXJOYW1lEgwKBG5hbWUYASABKAkiGwoITm9kZU5hbWUSDwoHbm9kZV9pZBgBIAEoCSIsCgpGb3JnZXROb2RlEg8KB25vZGVfaWQYASABKAkSDQoFZm9yY2UYAiABKAgiMAoLTW92ZVByaW1hcnkSEQoJcGFydGl0aW9uGAEgASgNEg4KBnRhcmdldBgCIAEoCSILCglSZWJhbGFuY2UioAkKC1N0b3JlRmllbGRzEgwKBG5hbWUYASABKAkSEQoEdHlwZRgCIAEoCUgAiAEBEh8KEm1lbW9yeV9saW1pdF9ieXRlcxgDIAEoBEgBiAEBEhsKDmRlZmF1bHRfdHRsX21zGAQgASgESAKIAQESHQoVcmVwbGFjZXNfdHRsX3ByZWZpeGVzGAUgASgIEjYKDHR0bF9wcmVmaXhlcxgGIAMoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UdGxQcmVmaXgSQgoSdHRsX3ByZWZpeF9jaGFuZ2VzGAcgAygLMiYuaHlwZXJjYWNoZS5jb250cm9sLnYxLlR0bFByZWZpeENoYW5nZRITCgZwb2xpY3kYCCABKAlIA4gBARIbCg5ldmljdGlvbl9zY29wZRgJIAEoCUgEiAEBEhgKC2lkbGVfdHRsX21zGAogASgESAWIAQESFwoKbWF4X3R0bF9tcxgLIAEoBEgGiAEBEhsKDmZpbHRlcl9lbmFibGVkGAwgASgISAeIAQESJwoaZmlsdGVyX2ZhbHNlX3Bvc2l0aXZlX3JhdGUYDSABKAFICIgBARIXCgp0aW1lc3RhbXBzGA4gASgISAmIAQESJQoYZmlsdGVyX25lYXJfc3RhbGVuZXNzX21zGA8gASgNSAqIAQESFQoIcmVwbGljYXMYECABKA1IC4gBARIYCgtjb25zaXN0ZW5jeRgRIAEoCUgMiAEBEhUKCGZhaWxvdmVyGBIgASgJSA2IAQESFAoHY2hhbmdlcxgTIAEoCUgOiAEBEhYKCWlzX3RpZXJlZBgUIAEoCEgPiAEBEhsKDm1heF9kaXNrX2J5dGVzGBUgASgESBCIAQESFgoJY29uZmxpY3RzGCAgASgJSBGIAQESFwoKaGlzdG9yeV9tcxgWIAEoBEgSiAEBEh4KEW1heF9oaXN0b3J5X2J5dGVzGBcgASgESBOIAQESHgoRc3RhbmRzX2Zvcl9yYW5kb20YISABKAhIFIgBARIhChRyZXBsaWNhX3N0YWxlbmVzc19tcxgiIAEoDUgViAEBQgcKBV90eXBlQhUKE19tZW1vcnlfbGltaXRfYnl0ZXNCEQoPX2RlZmF1bHRfdHRsX21zQgkKB19wb2xpY3lCEQoPX2V2aWN0aW9uX3Njb3BlQg4KDF9pZGxlX3R0bF9tc0INCgtfbWF4X3R0bF9tc0IRCg9fZmlsdGVyX2VuYWJsZWRCHQobX2ZpbHRlcl9mYWxzZV9wb3NpdGl2ZV9yYXRlQg0KC190aW1lc3RhbXBzQhsKGV9maWx0ZXJfbmVhcl9zdGFsZW5lc3NfbXNCCwoJX3JlcGxpY2FzQg4KDF9jb25zaXN0ZW5jeUILCglfZmFpbG92ZXJCCgoIX2NoYW5nZXNCDAoKX2lzX3RpZXJlZEIRCg9fbWF4X2Rpc2tfYnl0ZXNCDAoKX2NvbmZsaWN0c0INCgtfaGlzdG9yeV9tc0IUChJfbWF4X2hpc3RvcnlfYnl0ZXNCFAoSX3N0YW5kc19mb3JfcmFuZG9tQhcKFV9yZXBsaWNhX3N0YWxlbmVzc19tcyIrCglUdGxQcmVmaXgSDgoGcHJlZml4GAEgASgJEg4KBnR0bF9tcxgCIAEoBCJBCg9UdGxQcmVmaXhDaGFuZ2USDgoGcHJlZml4GAEgASgJEhMKBnR0bF9tcxgCIAEoBEgAiAEBQgkKB190dGxfbXMiGQoJRHJvcFN0b3JlEgwKBG5hbWUYASABKAkiLAoNQ2hhbmdlU2V0dGluZxIMCgRwYXRoGAEgASgJEg0KBXZhbHVlGAIgASgJIhwKDFJlc2V0U2V0dGluZxIMCgRwYXRoGAEgASgJIo8BCgtDaGFuZ2VSZXBseRIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIQCghhY2NlcHRlZBgCIAEoCBIvCgdyZWZ1c2FsGAMgASgOMh4uaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlZnVzYWwSDgoGcmVhc29uGAQgASgJEhUKDXRhYmxlX3ZlcnNpb24YBSABKAQq0gEKB1JlZnVzYWwSFwoTUkVGVVNBTF9VTlNQRUNJRklFRBAAEhMKD1JFRlVTQUxfSU5WQUxJRBABEhIKDlJFRlVTQUxfRVhJU1RTEAISEwoPUkVGVVNBTF9VTktOT1dOEAMSEAoMUkVGVVNBTF9GVUxMEAQSFwoTUkVGVVNBTF9VTkFWQUlMQUJMRRAFEhUKEVJFRlVTQUxfTk9fUVVPUlVNEAYSGAoUUkVGVVNBTF9VTktOT1dOX05PREUQBxIUChBSRUZVU0FMX0NPTkZMSUNUEAhiBnByb3RvMw", [file_hypercache_control_v1_cluster_table]);
 
 /**
  * Asks a coordinator to change stores, settings or who owns what: all of it or nothing.
@@ -133,18 +133,16 @@ export type Change = Message<"hypercache.control.v1.Change"> & {
     case: "failOverNode";
   } | {
     /**
-     * In place of the user of that name, if there is one.
-     *
-     * @generated from field: hypercache.control.v1.TableUser change_user = 13;
-     */
-    value: TableUser;
-    case: "changeUser";
-  } | {
-    /**
      * @generated from field: hypercache.control.v1.UserName remove_user = 14;
      */
     value: UserName;
     case: "removeUser";
+  } | {
+    /**
+     * @generated from field: hypercache.control.v1.UserEdits change_user = 15;
+     */
+    value: UserEdits;
+    case: "changeUser";
   } | { case: undefined; value?: undefined };
 };
 
@@ -154,6 +152,32 @@ export type Change = Message<"hypercache.control.v1.Change"> & {
  */
 export const ChangeSchema: GenMessage<Change> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_changes, 1);
+
+/**
+ * @generated from message hypercache.control.v1.UserEdits
+ */
+export type UserEdits = Message<"hypercache.control.v1.UserEdits"> & {
+  /**
+   * What is edited where the cluster has no user of this name.
+   *
+   * @generated from field: hypercache.control.v1.TableUser initial = 1;
+   */
+  initial?: TableUser | undefined;
+
+  /**
+   * In order: on, off, nopass, resetpass, reset, #<hash>, !<hash>.
+   *
+   * @generated from field: repeated string edits = 2;
+   */
+  edits: string[];
+};
+
+/**
+ * Describes the message hypercache.control.v1.UserEdits.
+ * Use `create(UserEditsSchema)` to create a new message.
+ */
+export const UserEditsSchema: GenMessage<UserEdits> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_changes, 2);
 
 /**
  * @generated from message hypercache.control.v1.UserName
@@ -170,7 +194,7 @@ export type UserName = Message<"hypercache.control.v1.UserName"> & {
  * Use `create(UserNameSchema)` to create a new message.
  */
 export const UserNameSchema: GenMessage<UserName> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 2);
+  messageDesc(file_hypercache_control_v1_changes, 3);
 
 /**
  * @generated from message hypercache.control.v1.NodeName
@@ -187,7 +211,7 @@ export type NodeName = Message<"hypercache.control.v1.NodeName"> & {
  * Use `create(NodeNameSchema)` to create a new message.
  */
 export const NodeNameSchema: GenMessage<NodeName> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 3);
+  messageDesc(file_hypercache_control_v1_changes, 4);
 
 /**
  * @generated from message hypercache.control.v1.ForgetNode
@@ -211,7 +235,7 @@ export type ForgetNode = Message<"hypercache.control.v1.ForgetNode"> & {
  * Use `create(ForgetNodeSchema)` to create a new message.
  */
 export const ForgetNodeSchema: GenMessage<ForgetNode> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 4);
+  messageDesc(file_hypercache_control_v1_changes, 5);
 
 /**
  * @generated from message hypercache.control.v1.MovePrimary
@@ -235,7 +259,7 @@ export type MovePrimary = Message<"hypercache.control.v1.MovePrimary"> & {
  * Use `create(MovePrimarySchema)` to create a new message.
  */
 export const MovePrimarySchema: GenMessage<MovePrimary> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 5);
+  messageDesc(file_hypercache_control_v1_changes, 6);
 
 /**
  * @generated from message hypercache.control.v1.Rebalance
@@ -248,7 +272,7 @@ export type Rebalance = Message<"hypercache.control.v1.Rebalance"> & {
  * Use `create(RebalanceSchema)` to create a new message.
  */
 export const RebalanceSchema: GenMessage<Rebalance> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 6);
+  messageDesc(file_hypercache_control_v1_changes, 7);
 
 /**
  * A new store, whose fields are all there, or what is changed of one.
@@ -398,7 +422,7 @@ export type StoreFields = Message<"hypercache.control.v1.StoreFields"> & {
  * Use `create(StoreFieldsSchema)` to create a new message.
  */
 export const StoreFieldsSchema: GenMessage<StoreFields> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 7);
+  messageDesc(file_hypercache_control_v1_changes, 8);
 
 /**
  * @generated from message hypercache.control.v1.TtlPrefix
@@ -420,7 +444,7 @@ export type TtlPrefix = Message<"hypercache.control.v1.TtlPrefix"> & {
  * Use `create(TtlPrefixSchema)` to create a new message.
  */
 export const TtlPrefixSchema: GenMessage<TtlPrefix> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 8);
+  messageDesc(file_hypercache_control_v1_changes, 9);
 
 /**
  * @generated from message hypercache.control.v1.TtlPrefixChange
@@ -444,7 +468,7 @@ export type TtlPrefixChange = Message<"hypercache.control.v1.TtlPrefixChange"> &
  * Use `create(TtlPrefixChangeSchema)` to create a new message.
  */
 export const TtlPrefixChangeSchema: GenMessage<TtlPrefixChange> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 9);
+  messageDesc(file_hypercache_control_v1_changes, 10);
 
 /**
  * @generated from message hypercache.control.v1.DropStore
@@ -461,7 +485,7 @@ export type DropStore = Message<"hypercache.control.v1.DropStore"> & {
  * Use `create(DropStoreSchema)` to create a new message.
  */
 export const DropStoreSchema: GenMessage<DropStore> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 10);
+  messageDesc(file_hypercache_control_v1_changes, 11);
 
 /**
  * @generated from message hypercache.control.v1.ChangeSetting
@@ -483,7 +507,7 @@ export type ChangeSetting = Message<"hypercache.control.v1.ChangeSetting"> & {
  * Use `create(ChangeSettingSchema)` to create a new message.
  */
 export const ChangeSettingSchema: GenMessage<ChangeSetting> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 11);
+  messageDesc(file_hypercache_control_v1_changes, 12);
 
 /**
  * @generated from message hypercache.control.v1.ResetSetting
@@ -500,7 +524,7 @@ export type ResetSetting = Message<"hypercache.control.v1.ResetSetting"> & {
  * Use `create(ResetSettingSchema)` to create a new message.
  */
 export const ResetSettingSchema: GenMessage<ResetSetting> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 12);
+  messageDesc(file_hypercache_control_v1_changes, 13);
 
 /**
  * @generated from message hypercache.control.v1.ChangeReply
@@ -541,7 +565,7 @@ export type ChangeReply = Message<"hypercache.control.v1.ChangeReply"> & {
  * Use `create(ChangeReplySchema)` to create a new message.
  */
 export const ChangeReplySchema: GenMessage<ChangeReply> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 13);
+  messageDesc(file_hypercache_control_v1_changes, 14);
 
 /**
  * @generated from enum hypercache.control.v1.Refusal
