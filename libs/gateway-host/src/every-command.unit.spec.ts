@@ -1,4 +1,5 @@
 /** The context of the commands' own specs is made of closures; here they meet the real one. */
+import { EVENT_KINDS } from '#libs/cluster';
 import { ALL_COMMANDS } from '#libs/commands';
 import { formed } from './whole-stack.support.spec.js';
 
@@ -14,6 +15,10 @@ describe('commands that a gateway answers itself', () => {
         expect(session.totalCommands).toBeGreaterThan(0);
       }
     }
+  });
+
+  it('name every type of event in CLUSTER HELP', () => {
+    expect(formed().client().call('cluster help')).toContain(`<${EVENT_KINDS.join('|')}>`);
   });
 
   it('tell who the users are', () => {
