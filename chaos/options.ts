@@ -16,7 +16,7 @@ export interface ChaosOptions {
   readonly gateways: number;
   readonly keys: number;
   readonly clients: number;
-  /** Of each entry; with more than one, operations ask for QUORUM. */
+  /** Of each entry. */
   readonly copies: number;
   /** An absolute path. */
   readonly results: string;
@@ -45,7 +45,7 @@ every key is read, and the recorded history is judged: linearizability of every 
   --gateways <n>       (${PRESET.gateways})
   --keys <n>           a quarter of them counters (${PRESET.keys})
   --clients <n>        connections, spread over the gateways (${PRESET.clients})
-  --copies <n>         of each entry; with more than one, every operation is at QUORUM (${PRESET.copies})
+  --copies <n>         of each entry; with more than one, or the faults disk or io, every operation is at QUORUM (${PRESET.copies})
   --results <folder>   for the history, the faults, the report and the logs (data/chaos/<time>-<seed>)
   --help               this text
 
@@ -79,8 +79,10 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
   };
 }
 
-/** At which operations are done: with one copy there is nobody else to ask. */
-export const levelFor = (copies: number): Level => (copies > 1 ? 'QUORUM' : 'ONE');
+/** The lowest level at which keys are linearizable in such a run: where disks fail, reads at ONE may show what a kill takes back. */
+export function levelFor({ copies, faults }: Pick<ChaosOptions, 'copies' | 'faults'>): Level {
+  return copies > 1 || faults.includes('disk') || faults.includes('io') ? 'QUORUM' : 'ONE';
+}
 
 /** The command that repeats the run, without its place for results. */
 export function repetitionOf(options: ChaosOptions): string {

@@ -39,10 +39,11 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   });
   process.once('exit', () => cluster.endAtOnce());
   progress(`seed ${seed}, ${faults.join(', ')}, ${minutes} minutes; results in ${results}`);
-  await cluster.start();
+  const level = levelFor(options);
+  await cluster.start(level);
   progress('the cluster is ready');
 
-  const recorder = new Recorder(levelFor(options.copies));
+  const recorder = new Recorder(level);
   const journal = new Journal(() => recorder.nowMs());
   const nemesis = new Nemesis(cluster, world, journal, progress);
   resources.add(() => keep(results, recorder, journal));

@@ -4,11 +4,11 @@
  */
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Level } from '#libs/linearizability';
 import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
 import type { Address } from '../load/chaos-connection.js';
 import { NATS } from '../nemesis/fault.js';
 import type { Cast } from '../nemesis/draw-episode.js';
-import { levelFor } from '../options.js';
 import type { World } from '../world/world.js';
 import {
   type ClusterProcess,
@@ -27,7 +27,7 @@ export interface ClusterSize {
   readonly storage: number;
   readonly coordinators: number;
   readonly gateways: number;
-  /** Of each entry; with more than one, operations are at QUORUM. */
+  /** Of each entry. */
   readonly copies: number;
 }
 
@@ -45,7 +45,6 @@ export class ChaosCluster {
   private readonly starts = new Starts();
   private readonly options: MemberOptions;
   private readonly folders: Folders;
-  private readonly copies: number;
 
   constructor(
     size: ClusterSize,
@@ -53,7 +52,6 @@ export class ChaosCluster {
     private readonly world: World,
   ) {
     const { storage, coordinators, gateways, copies } = size;
-    this.copies = copies;
     const named = (prefix: string, count: number): string[] =>
       Array.from({ length: count }, (_, i) => `${prefix}-${i + 1}`);
     this.cast = {
@@ -89,7 +87,7 @@ export class ChaosCluster {
   }
 
   /** Settles once all but the newcomer are ready. */
-  async start(): Promise<void> {
+  async start(level: Level): Promise<void> {
     const nats = this.add(natsMember(findNatsServer(process.env), this.options, this.folders));
     await this.starts.start(nats);
     for (const settings of serviceMembers(this.options, this.folders, '')) this.add(settings);
@@ -97,8 +95,7 @@ export class ChaosCluster {
     await Promise.all(
       this.services.filter((id) => id !== this.cast.newcomer).map((id) => this.starts.start(this.of(id))),
     );
-    if (levelFor(this.copies) === 'QUORUM')
-      await this.ask((view) => view.alterStore('default', { consistency: 'quorum' }));
+    if (level === 'QUORUM') await this.ask((view) => view.alterStore('default', { consistency: 'quorum' }));
   }
 
   of(id: string): ClusterProcess {

@@ -1,17 +1,18 @@
 import { historyLines } from '#libs/linearizability';
-import { levelFor } from '../options.js';
+import { type ChaosOptions, levelFor } from '../options.js';
 import { readOf } from './operation.js';
 import { Recorder } from './recorder.js';
 
-const levelsOf = (copies: number): unknown[] => {
-  const recorder = new Recorder(levelFor(copies));
+const levelsOf = (copies: number, faults: ChaosOptions['faults'] = ['kill']): unknown[] => {
+  const recorder = new Recorder(levelFor({ copies, faults }));
   recorder.invoke(recorder.newClient(), readOf('r0'));
   return [...historyLines(recorder.history)].map((line) => (JSON.parse(line) as { level?: string }).level);
 };
 
 describe('Recorder', () => {
-  it('writes down at which level operations were done, which is QUORUM with copies', () => {
+  it('writes down at which level operations were done, which is QUORUM with copies or failing disks', () => {
     expect(levelsOf(3)).toEqual(['QUORUM']);
+    expect(levelsOf(1, ['kill', 'io'])).toEqual(['QUORUM']);
     // ONE is what lines leave out.
     expect(levelsOf(1)).toEqual([undefined]);
   });
