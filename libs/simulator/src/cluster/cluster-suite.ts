@@ -24,7 +24,7 @@ const LEAST: Readonly<Record<Size, number>> = {
 export const CLUSTER_SUITE: LifeSuite<ClusterPlan> = {
   name: 'cluster',
   tells: 'whole clusters of production hosts, with clients and operators, in virtual time',
-  version: 8,
+  version: 9,
   defaultSeconds: DEFAULT_SECONDS,
   leastSeconds: LEAST_SECONDS,
   mutants: CLUSTER_MUTANTS.map((mutant) => ({ copies: 1, ...mutant })),

@@ -40,7 +40,8 @@ export class LifeTotals {
   private pace(elapsedMs: number): string {
     const simulated = (this.simulatedMs / 1000).toFixed(0);
     const speed = (this.simulatedMs / Math.max(1, this.cpuMs)).toFixed(0);
-    return `${simulated} simulated s in ${(elapsedMs / 1000).toFixed(1)} s; ${speed} x real time on one core`;
+    const overall = (this.simulatedMs / Math.max(1, elapsedMs)).toFixed(0);
+    return `${simulated} simulated s in ${(elapsedMs / 1000).toFixed(1)} s; ${speed} x real time on one core, ${overall} x by the clock`;
   }
 }
 
