@@ -29,6 +29,17 @@ function published() {
   return { rig, jetStream };
 }
 
+/** s3 becomes an owner after 25 writes, of which the follower has seen 5. */
+function copyLate(rig: ReplicatedBench, follower: FeedFollower): void {
+  rig.own(['s1', 's2']);
+  write(rig, 's1', keysFrom(0, 5));
+  follower.poll(NODES);
+  write(rig, 's1', keysFrom(5, 20));
+  rig.learn('s3', 1);
+  rig.wait(1_000);
+  rig.own(NODES);
+}
+
 describe('the changes of a store with copies', () => {
   it('are shown once a majority has them, so that none is seen which a failover takes back', () => {
     const rig = new ReplicatedBench({}, { changes: 'keys' });
@@ -66,13 +77,7 @@ describe('the changes of a store with copies', () => {
     const rig = new ReplicatedBench({}, { changes: 'keys' });
     const { bench } = rig;
     const follower = new FeedFollower(bench);
-    rig.own(['s1', 's2']);
-    write(rig, 's1', keysFrom(0, 5));
-    follower.poll(NODES);
-    write(rig, 's1', keysFrom(5, 20));
-    rig.learn('s3', 1);
-    rig.wait(1_000);
-    rig.own(NODES);
+    copyLate(rig, follower);
     write(rig, 's1', keysFrom(25, 5));
     rig.lead('s3');
     write(rig, 's3', keysFrom(30, 5));
@@ -89,13 +94,7 @@ describe('the changes of a store with copies', () => {
     const rig = new ReplicatedBench({ persistence, backlogBytes: 512 }, { changes: 'keys' });
     const follower = new FeedFollower(rig.bench);
     const longKeys = keysFrom(25, 100).map((key) => key.padEnd(500));
-    rig.own(['s1', 's2']);
-    write(rig, 's1', keysFrom(0, 5));
-    follower.poll(NODES);
-    write(rig, 's1', keysFrom(5, 20));
-    rig.learn('s3', 1);
-    rig.wait(1_000);
-    rig.own(NODES);
+    copyLate(rig, follower);
     for (let i = 0; i < epochs; i++) rig.lead('s3');
     write(rig, 's3', longKeys);
     rig.wait(3_000);

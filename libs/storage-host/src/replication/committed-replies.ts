@@ -48,11 +48,6 @@ export class CommittedReplies implements WaitListener {
     this.waits = new WaitList(groupCount, tracker, this);
   }
 
-  /** Whether a record is where the level wants it. */
-  isReached(group: number, sequence: number, level: number): boolean {
-    return this.waits.isReached(group, sequence, level);
-  }
-
   /** Whether this node was certainly the group's primary at that time. */
   isLeased(group: number, executedAtMs: number): boolean {
     return this.validUntilMs[group] > executedAtMs;
@@ -61,7 +56,7 @@ export class CommittedReplies implements WaitListener {
   /** Whether a reply that tells of these groups may leave at once. */
   mayLeave(observed: ObservedGroups, level: number, executedAtMs: number): boolean {
     const { groups, sequences, count } = observed;
-    for (let i = 0; i < count; i++) if (!this.isReached(groups[i], sequences[i], level)) return false;
+    for (let i = 0; i < count; i++) if (!this.waits.isReached(groups[i], sequences[i], level)) return false;
     return this.wasPrimary(observed, executedAtMs);
   }
 
