@@ -6,6 +6,7 @@ import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Level } from '#libs/linearizability';
 import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
+import { metricOf } from '../../bench/lib/metrics.js';
 import type { Address } from '../load/chaos-connection.js';
 import { NATS } from '../nemesis/fault.js';
 import type { Cast } from '../nemesis/draw-episode.js';
@@ -33,7 +34,6 @@ export interface ClusterSize {
 
 /** Draining, and what follows on SIGTERM. */
 const STOP_LIMIT_MS = 60_000;
-const METRICS_LIMIT_MS = 5_000;
 /** Small files, so that a run rotates segments and takes checkpoints all the time. */
 const SERVICE_FLAGS = ['--persistence-segment-bytes', '256kb', '--persistence-checkpoint-bytes', '256kb'];
 
@@ -129,13 +129,9 @@ export class ChaosCluster {
 
   /** Whether a storage node answers, and says that its log does not refuse. */
   async takesWrites(id: string): Promise<boolean> {
-    const url = `http://${this.world.hostOf(id)}:${this.of(id).ports.admin}/metrics`;
-    try {
-      const response = await fetch(url, { signal: AbortSignal.timeout(METRICS_LIMIT_MS) });
-      return /^hypercache_log_refusing(\{.*\})? 0$/m.test(await response.text());
-    } catch {
-      return false;
-    }
+    const { admin } = this.of(id).ports;
+    if (admin === undefined) return false;
+    return (await metricOf(admin, 'hypercache_log_refusing', this.world.hostOf(id))) === 0;
   }
 
   /** Beside the logs of the processes. */
