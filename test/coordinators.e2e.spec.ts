@@ -8,10 +8,13 @@ import type { Printable } from './support/raw-connection.js';
 import type { ServiceProcess } from './support/service-process.js';
 import { eventually, until } from './support/until.js';
 
+/** Beside other specs a leader may get no core for longer than the default 150 ms, and would be replaced for that. */
+const PATIENT = { HC_RAFT_ELECTION_TIMEOUT_MIN_MS: '600', HC_RAFT_ELECTION_TIMEOUT_MAX_MS: '1200' };
+
 let cluster: HyperCacheCluster;
 
 beforeAll(async () => {
-  cluster = await startCluster({ coordinators: 3, storageNodes: 2, gateways: 1 });
+  cluster = await startCluster({ coordinators: 3, storageNodes: 2, gateways: 1, environment: PATIENT });
 }, 120_000);
 afterAll(() => cluster?.stop());
 
@@ -50,13 +53,16 @@ async function allHaveApplied(): Promise<void> {
 
 describe('three coordinators', () => {
   it('agree: one leads, all have what was changed, and the gateway names the leader', async () => {
-    const first = await leader();
+    await leader();
     expect(await run('STORE', 'CREATE', 'one')).toBe('OK');
     // Before that the group does not outlive the loss of one.
-    await eventually('all three vote', async () => expect(await metric(first, 'hypercache_raft_voters')).toBe(3));
+    await eventually('all three vote', async () => {
+      expect(await metric(await leader(), 'hypercache_raft_voters')).toBe(3);
+    });
     await allHaveApplied();
     await eventually('the gateway names the leader', async () => {
-      expect(JSON.stringify(await run('CLUSTER', 'LEADER'))).toContain(`"${first.id}"`);
+      const { id } = await leader();
+      expect(JSON.stringify(await run('CLUSTER', 'LEADER'))).toContain(`"${id}"`);
     });
   }, 60_000);
 
@@ -67,7 +73,7 @@ describe('three coordinators', () => {
     const second = await leader();
     const electionMs = performance.now() - killedAt;
     expect(second).not.toBe(first);
-    // 150 to 300 ms of silence and a round of votes; the rest is for a machine that is busy with other tests.
+    // The election timeout of silence and a round of votes; the rest is for a machine that is busy with other tests.
     expect(electionMs).toBeLessThan(5_000);
     expect(await run('STORE', 'CREATE', 'two')).toBe('OK');
     expect(await run('SET', 'key', 'value')).toBe('OK');
