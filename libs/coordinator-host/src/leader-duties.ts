@@ -78,7 +78,10 @@ export class LeaderDuties {
       if (current?.epoch !== epoch || table?.nodes[current.primary]?.nodeId !== nodeId) continue;
       this.count.failedPromotions++;
       this.retries.failed(failure, nodeId, nowMs);
-      this.parts.log.log('WARN', 'REPLICATION', `a candidate could not begin: ${reason}`, { nodeId });
+      this.parts.log.log('WARN', 'REPLICATION', `a candidate could not begin: ${reason}`, {
+        nodeId,
+        details: { partition, epoch },
+      });
     }
   }
 

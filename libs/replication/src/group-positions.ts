@@ -2,7 +2,7 @@
  * Where the logs of this node's groups end, as arrays by group: the last record that it wrote as a primary or took as a replica,
  * durable or not. One instance serves a node: its links, its intakes, and whoever executes its writes.
  */
-import type { Position } from '#libs/ownership';
+import { comparePositions, type Position } from '#libs/ownership';
 import { EpochEnds } from './epoch-ends.js';
 import { GROUPS_PER_PARTITION } from './group.js';
 
@@ -62,6 +62,17 @@ export class GroupPositions {
     this.floorEpochs[group] = epoch;
     this.floorSequences[group] = sequence;
     this.ends.forget(group);
+  }
+
+  /**
+   * A copy as of this position takes the place of what the group has. Nothing of it is acknowledged before it is whole, so the floor does not
+   * rise: candidates would else wait for records that only the copy's source has, which may never return.
+   */
+  beginCopy(group: number, at: Position): void {
+    const before = this.floor(group);
+    const { epoch, sequence } = comparePositions(before, at) < 0 ? before : at;
+    this.set(group, at.epoch, at.sequence);
+    this.void(group, epoch, sequence);
   }
 
   /**

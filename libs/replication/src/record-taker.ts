@@ -188,8 +188,7 @@ export class RecordTaker {
   }
 
   private beginCopy({ group, afterEpoch, afterSequence }: ReplicateReader): void {
-    this.positions.set(group, afterEpoch, afterSequence);
-    this.positions.void(group, afterEpoch, afterSequence);
+    this.positions.beginCopy(group, { epoch: afterEpoch, sequence: afterSequence });
     this.sessions.copies[group] = this.positions.copies[group];
     this.host.beginCopy(group, afterEpoch, afterSequence);
   }

@@ -526,6 +526,21 @@ describe('a copy', () => {
     expect(bench.positions.last(A)).toEqual({ epoch: 1, sequence: 22 });
   });
 
+  it('that nobody ends asks for no more than was here, since its source may be the only one to have more', () => {
+    const bench = opened();
+    bench.receive(bench.group(copyBegin, A, 1, [1, 20]), bench.records(...run(A, 1, 21)));
+    expect(bench.positions.floor(A)).toEqual({ epoch: 1, sequence: 3 });
+    bench.receive(bench.group(copyBegin, A, 1, [1, 22]));
+    expect(bench.positions.floor(A)).toEqual({ epoch: 1, sequence: 3 });
+  });
+
+  it('asks for all that its source has where nobody knows what was here', () => {
+    const bench = opened();
+    bench.positions.lose(A);
+    bench.receive(bench.group(copyBegin, A, 1, [1, 20]));
+    expect(bench.positions.floor(A)).toEqual({ epoch: 1, sequence: 20 });
+  });
+
   it('that ends elsewhere than it has come is incomplete', () => {
     const bench = opened();
     bench.receive(bench.group(copyBegin, A, 1, [1, 20]), bench.group(copyEnd, A, 1, [1, 21])).sync();

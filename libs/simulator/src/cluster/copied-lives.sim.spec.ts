@@ -40,4 +40,9 @@ describe('a cluster with three copies of each entry, in trouble', () => {
     () => expect(problemsOf(liveFrom(RANDOM_START, RANDOM))).toEqual([]),
     TIMEOUT_MS,
   );
+
+  it('serves a partition whose primary was forgotten while it copied to one of the other two owners', () => {
+    // The half-made copy asked for records that only the forgotten node had.
+    expect(runClusterLife(drawClusterPlan(103_813)).problem).toBeUndefined();
+  });
 });

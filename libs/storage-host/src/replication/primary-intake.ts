@@ -69,9 +69,9 @@ export class PrimaryIntake implements ReplicaHost {
     this.apply(records, offset, length, wallMs);
   }
 
-  beginCopy(group: number, epoch: number, sequence: number): void {
+  beginCopy(group: number): void {
     this.clear(group);
-    this.parts.log.copyBegun(group, epoch, sequence);
+    this.logVoid(group);
   }
 
   takeCopy(group: number, records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
@@ -152,6 +152,10 @@ export class PrimaryIntake implements ReplicaHost {
     this.refused.add(group);
     this.intake.refuse(group, reason);
     if (reason === REFUSAL_REASONS.noRoom) this.clear(group);
+    this.logVoid(group);
+  }
+
+  private logVoid(group: number): void {
     const { epoch, sequence } = this.parts.positions.floor(group);
     this.parts.log.copyBegun(group, epoch, sequence);
   }
