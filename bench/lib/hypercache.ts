@@ -39,6 +39,8 @@ interface ClusterFile {
 
 /** What `npm start` gives every service, see scripts/lib/node-flags.mjs. */
 const NODE_FLAGS = ['--max-semi-space-size=4', '--initial-old-space-size=96'];
+/** What `npm run cluster` gives its nats-server, see scripts/lib/cluster-nats.mjs. */
+const NATS_ENVIRONMENT = { GOGC: '800', GOMEMLIMIT: '1GiB' };
 /** It stops four groups of processes one after the other. */
 const CLUSTER_STOP_LIMIT_MS = 60_000;
 
@@ -95,6 +97,7 @@ export async function startNats(folder: string, resources: Resources): Promise<{
       command: findProgram('nats-server'),
       args: ['-a', LOOPBACK, '-p', String(port)],
       logFile: join(folder, 'nats.log'),
+      env: { ...NATS_ENVIRONMENT, ...plainEnvironment() },
     },
     resources,
   );

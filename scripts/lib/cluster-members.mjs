@@ -2,7 +2,7 @@
 // variable and file, so that what the user exported for them cannot mix up their ports and names.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { natsArguments, reportedNatsPort } from './cluster-nats.mjs';
+import { NATS_ENVIRONMENT, natsArguments, reportedNatsPort } from './cluster-nats.mjs';
 import { inRoot } from './paths.mjs';
 import { NODE_FLAGS, NODE_TUNABLES } from './node-flags.mjs';
 
@@ -27,7 +27,7 @@ export function natsMember(program, options, folders) {
     launch: ({ ports }) => ({
       command: program,
       args: natsArguments(ports.nats ?? options.natsPort, folders, options.natsHost),
-      env: process.env,
+      env: { ...NATS_ENVIRONMENT, ...process.env },
       ipc: false,
     }),
     readReport: ({ pid }) => {

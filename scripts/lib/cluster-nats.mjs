@@ -5,6 +5,11 @@ import { delimiter, join } from 'node:path';
 
 /** Without a password it listens for nobody else, whatever address the services listen on. */
 export const NATS_HOST = '127.0.0.1';
+/**
+ * nats-server keeps next to nothing alive, so Go would collect its garbage after every 4 MB of messages: half of the server's
+ * time in user space. The limit is for JetStream, whose heap would else grow ninefold. Whoever sets the variables decides.
+ */
+export const NATS_ENVIRONMENT = { GOGC: '800', GOMEMLIMIT: '1GiB' };
 /** Debian puts servers where the PATH of an ordinary user does not look. */
 const FURTHER_FOLDERS = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/homebrew/bin'];
 const NOT_FOUND = `nats-server was not found. Install it: "sudo apt-get install nats-server" (Debian, Ubuntu), "brew install nats-server" (macOS), or the program from https://nats.io/download/ on PATH or named by NATS_SERVER. NATS_URL=nats://host:4222 uses a server that runs already.`;
