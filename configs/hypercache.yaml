@@ -153,7 +153,7 @@ persistence: # What survives a restart
   enabled: true # Whether a storage node keeps its entries over restarts, in a log of all changes.
   appendfsync: everysec # When that log is forced to the disk: before a write is acknowledged, every second, or when the system likes.
   segment_bytes: 64mb # A file of the log has about this size; what the last checkpoint holds is removed by whole files.
-  checkpoint_bytes: 64mb # A checkpoint, which shortens the log, is taken after so much log, and not before the log has the size of the last one.
+  checkpoint_bytes: 256mb # A checkpoint, which shortens the log, is taken after so much log, and not before the log has the size of the last one.
   retention_bytes: 256mb # So much log is kept behind the last checkpoint, for replicas that were away and for readers of changes.
   on_damage: heal # Where a storage node finds its log damaged: heal reads it up to there and copies everything anew from other owners; refuse ends the start, as nodes without replicas do unless accept_loss is set.
   accept_loss: false # Whether a storage node whose data folder has been lost takes its place again, with an empty one, and one whose log is damaged goes on with what is left of it: what no other node has is gone then. Otherwise the one waits until it has its folder back or is forgotten, and the other does not start.

@@ -90,7 +90,7 @@ export class PersistenceConfig {
     min: 64 * 1_024,
     max: 1_024 ** 4,
   })
-  checkpointBytes = 64 * 1_024 ** 2;
+  checkpointBytes = 256 * 1_024 ** 2;
 
   @BytesSetting({
     doc: 'So much log is kept behind the last checkpoint, for replicas that were away and for readers of changes.',
