@@ -6,11 +6,9 @@ import { NODES, ReplicatedBench } from './replicated-bench.support.spec.js';
 const QUORUM = consistencyFlags(CONSISTENCY.quorum);
 
 describe('a storage node with replicas', () => {
-  it('serves once the owners have agreed, and sends them what it writes', () => {
-    const { bench, ...rig } = new ReplicatedBench();
-    const gateway = bench.gateway('s1');
+  it('serves once the owners have agreed', () => {
+    const gateway = new ReplicatedBench().bench.gateway('s1');
     expect(gateway.call(['set', 'a', '1'], ['get', 'a'])).toEqual(['+OK\r\n', '$1\r\n1\r\n']);
-    expect(rig).toBeDefined();
   });
 
   it('copies what it writes to all owners', () => {
