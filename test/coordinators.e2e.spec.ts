@@ -86,6 +86,8 @@ describe('three coordinators', () => {
     const last = await leader();
     const others = running().filter((service) => service !== last);
     await Promise.all(others.map((service) => service.kill()));
+    // Until then it takes changes into its log, and their outcome is unknown.
+    await until('the last one has resigned', async () => (await metric(last, 'hypercache_raft_is_leader')) === 0);
     expect(await run('STORE', 'CREATE', 'three')).toMatch(/^-CLUSTERDOWN no quorum/);
     expect(await run('SET', 'key', 'again')).toBe('OK');
     expect(await run('GET', 'key')).toBe('again');
@@ -97,6 +99,7 @@ describe('three coordinators', () => {
     await cluster.whenReady();
     const names = await storeNames();
     for (const name of ['one', 'two', 'four']) expect(names).toContain(name);
+    expect(names).not.toContain('three');
   }, 90_000);
 
   it('refuse a coordinator that has lost its disk until it is forgotten', async () => {

@@ -24,6 +24,7 @@ const RETRY_MS = 50;
 /** Wait for one answer before the same request is sent again: longer than it takes to be told that nobody leads. */
 export const ATTEMPT_MS = 2 * NO_QUORUM_AFTER_MS;
 const REQUEST_ID_BYTES = 16;
+const MAY_FOLLOW = 'the outcome is unknown: the change may be made once they have a leader again';
 
 export interface ClusterChangesParts {
   readonly bus: Bus;
@@ -115,8 +116,13 @@ export class ClusterChanges {
       change.mayBeDone = true;
       return this.later(change, RETRY_MS, () => this.send(change));
     }
-    if (!reply.accepted) return this.finish(change, refused(reply.code, reply.reason));
-    this.await(change, reply.tableVersion);
+    if (reply.accepted) return this.await(change, reply.tableVersion);
+    // The last leader may have the change in its log, which the next one commits.
+    const isOpen = reply.code === 'no-quorum' && change.mayBeDone;
+    this.finish(
+      change,
+      isOpen ? refused('timeout', `${reply.reason}; ${MAY_FOLLOW}`) : refused(reply.code, reply.reason),
+    );
   }
 
   private await(change: PendingChange, tableVersion: number): void {

@@ -111,6 +111,17 @@ describe('changes that a gateway asks for', () => {
     expect(ATTEMPT_MS).toBeGreaterThan(NO_QUORUM_AFTER_MS);
   });
 
+  it('do not say that nothing was changed where a leader may have taken the change before it lost its quorum', () => {
+    const { time, network, answers, request, outcomes } = start();
+    answers.push('silence', { accepted: false, code: 'no-quorum', reason: 'nobody leads' });
+    request();
+    time.advance(ATTEMPT_MS + 1);
+    network.settle();
+    expect(outcomes).toEqual([
+      { ok: false, code: 'timeout', reason: expect.stringMatching(/^nobody leads; .*unknown/) },
+    ]);
+  });
+
   it('wait for a coordinator that comes back, and otherwise say that nothing was changed', () => {
     const absent = start({ isThere: false });
     absent.request();
