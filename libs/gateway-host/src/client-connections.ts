@@ -60,8 +60,15 @@ export class ClientConnections implements ClientRegistry {
     if (!this.users.follow(table.users)) return;
     for (const session of this.open.values()) {
       const isRefused = isFirst && session.login !== undefined && !this.users.admits(session.login);
-      if (isRefused || (session.authenticated && !this.users.has(session.user))) this.close(session);
+      if (isRefused) this.close(session);
+      else if (session.authenticated && !this.users.has(session.user)) this.dismiss(session);
     }
+  }
+
+  /** Who removes its own user hears that this was done, as in Redis; no other reply is waited for. */
+  private dismiss(session: GatewaySession): void {
+    if (session.awaitsChange && session.unanswered === 1) session.closeAfterReplies();
+    else this.close(session);
   }
 
   stores(): readonly TableStore[] {

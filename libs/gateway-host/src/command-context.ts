@@ -131,7 +131,9 @@ export class CommandContext implements GatewayContext {
     const { target, registry, later } = this;
     this.deferred = (finish) => {
       registry.block(target);
+      target.awaitsChange = true;
       later.change(changes, (outcome) => {
+        target.awaitsChange = false;
         finish((reply) => answer(reply, outcome));
         registry.unblock(target);
       });

@@ -42,6 +42,8 @@ export class GatewaySession implements ClientSession, ReplySink {
   user = 'default';
   /** The last one that let it in. It outlasts a logout, as commands that wait do. */
   login: Login | undefined;
+  /** Its last command changes the cluster, and is not answered yet. */
+  awaitsChange = false;
   noEvict = false;
   noTouch = false;
   replyMode: ReplyMode = 'on';

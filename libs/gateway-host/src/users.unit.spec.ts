@@ -23,6 +23,17 @@ describe('a configured user', () => {
   });
 });
 
+describe('a user that removes itself', () => {
+  it('is answered, and executes nothing more', () => {
+    const cluster = formed();
+    const client = cluster.client('g1');
+    client.call('acl setuser p on >x', 'auth p x');
+    expect(client.call('acl deluser p', 'set a 1')).toBe(':1\r\n');
+    expect(client.socket.isEnded).toBe(true);
+    expect(cluster.client('g1').call('get a')).toBe('$-1\r\n');
+  });
+});
+
 describe('changes of one user at two gateways at once', () => {
   function userAfter(first: string, second: string): string {
     const cluster = formed();

@@ -63,8 +63,13 @@ describe('ACL SETUSER', () => {
 describe('ACL DELUSER', () => {
   it('removes those that there are, and answers how many', () => {
     expect(bench.run('ACL DELUSER ann nobody ann')).toBe(':1\r\n');
-    expect(bench.changes).toEqual([{ type: 'RemoveUser', name: 'ann' }]);
+    expect(bench.changes).toEqual(['ann', 'nobody'].map((name) => ({ type: 'RemoveUser', name })));
     expect(bench.run('ACL DELUSER nobody')).toBe(':0\r\n');
+  });
+
+  it('does not pass over a user that this gateway has not heard of while the cluster is out of reach', () => {
+    bench.outcome = { ok: false, code: 'unavailable', reason: 'nobody is there' };
+    expect(bench.run('ACL DELUSER eve')).toBe('-CLUSTERDOWN nobody is there\r\n');
   });
 
   it('cannot remove those of the configuration', () => {

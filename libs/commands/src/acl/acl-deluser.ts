@@ -1,3 +1,4 @@
+import { newUser, userFault } from '#libs/cluster';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { failWith } from '../replies.js';
@@ -29,10 +30,12 @@ function run(context: GatewayContext): void {
     const way = `remove it from security.users there, or use ACL SETUSER ${configured.name} off`;
     return void failWith(context, `ERR User '${configured.name}' is in this gateway's configuration: ${way}`);
   }
-  if (known.length === 0) return reply.integer(0);
-  const changes = known.map(({ name }) => ({ type: 'RemoveUser', name }) as const);
+  // Also those that this gateway does not know: its copy may be out of date, and a removal must not be passed over in silence.
+  const names = [...asked].filter((name) => userFault(newUser(name)) === undefined);
+  if (names.length === 0) return reply.integer(0);
+  const changes = names.map((name) => ({ type: 'RemoveUser', name }) as const);
   context.changeCluster(changes, (later, outcome) => {
-    if (outcome.ok) later.integer(changes.length);
+    if (outcome.ok) later.integer(known.length);
     else replyToChange(later, outcome);
   });
 }
