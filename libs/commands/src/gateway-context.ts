@@ -60,6 +60,8 @@ export interface ClusterNodeView {
   readonly host: string;
   readonly respPort: number;
   readonly state: 'up' | 'suspect' | 'down';
+  /** It is down since it was stopped in order. */
+  readonly hasLeft?: boolean;
   readonly isSelf: boolean;
   readonly partitionCount: number;
 }

@@ -147,6 +147,7 @@ export class GatewayClusterView implements ClusterView {
         host: node.endpoints.host,
         respPort: node.endpoints.respPort,
         state: stateOf(node.status),
+        ...(node.status === 'left' && { hasLeft: true }),
         isSelf: false,
         partitionCount: routing.partitionsOf(index).length,
       };

@@ -31,7 +31,9 @@ function run(context: GatewayContext): void {
 }
 
 function clusterFields(cluster: ClusterView): Field[] {
-  const { mode, clusterId, tableVersion, partitionCount, nodes } = cluster;
+  const { mode, clusterId, tableVersion, partitionCount } = cluster;
+  // A gateway that was stopped in order holds nothing, so nobody misses it.
+  const nodes = cluster.nodes.filter(({ role, hasLeft }) => role !== 'gateway' || hasLeft !== true);
   const count = (role: string): number => nodes.filter((node) => node.role === role).length;
   const countUp = (role: string): number =>
     nodes.filter((node) => node.role === role && node.state === 'up' && !isGoneUnnoticed(cluster, node)).length;

@@ -310,6 +310,12 @@ describe('statistics', () => {
     expect(overview()).toMatchObject({ coordinators_up: 2, storage_nodes_up: 1 });
   });
 
+  it('do not count a gateway that was stopped in order as one that is missing', () => {
+    const gone = [true, false].map((hasLeft) => gatewayNode(`g-${hasLeft}`, { state: 'down', hasLeft }));
+    bench.nodes = [...bench.nodes, ...gone];
+    expect(Object.fromEntries(fieldsOf(bench.run('CLUSTER_INFO')))).toMatchObject({ gateways: 2, gateways_up: 1 });
+  });
+
   it('are nothing where a reply is not what it should be', () => {
     expect(summariesOf(null).size).toBe(0);
     expect(summariesOf([[1, 2], 'x', [['n'], [['s']]]]).get('s')?.nodes).toBeUndefined();
