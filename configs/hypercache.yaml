@@ -156,7 +156,7 @@ persistence: # What survives a restart
   checkpoint_bytes: 256mb # A checkpoint, which shortens the log, is taken after so much log, and not before the log has the size of the last one.
   retention_bytes: 256mb # So much log is kept behind the last checkpoint, for replicas that were away and for readers of changes.
   on_damage: heal # Where a storage node finds its log damaged: heal reads it up to there and copies everything anew from other owners; refuse ends the start, as nodes without replicas do unless accept_loss is set.
-  accept_loss: false # Whether a storage node whose data folder has been lost takes its place again, with an empty one, and one whose log is damaged goes on with what is left of it: what no other node has is gone then. Otherwise the one waits until it has its folder back or is forgotten, and the other does not start.
+  accept_loss: false # Whether a storage node whose data folder has been lost takes its place again, with an empty one, and one whose log is damaged goes on with what is left of it: what no other node has is gone then. Otherwise the one waits until it has its folder back or is forgotten, and the other does not start. A node that shares a store of failover: safe with others is not let in empty even so: it has to be forgotten.
 
 changes: # Change feeds of stores
   notify_keyspace_events: '' # Which changes of keys are messages on the channels __keyspace@… and __keyevent@…, in the letters of Redis’s notify-keyspace-events; empty for none.

@@ -40,7 +40,7 @@ export function emptyFolderText(nodeId: string): string {
   return (
     `the cluster counts on what "${nodeId}" has stored, and this process has an empty data folder. ` +
     `Start it with that folder, or with another node id. Where the folder is lost: CLUSTER FORGET ${nodeId} once it is down, ` +
-    'or, where no other node has its entries, start it with HC_PERSISTENCE_ACCEPT_LOSS=yes'
+    'or, where it shares no store of failover safe with other nodes, start it with HC_PERSISTENCE_ACCEPT_LOSS=yes'
   );
 }
 

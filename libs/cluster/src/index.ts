@@ -92,7 +92,16 @@ export {
   type ReplicationShortage,
 } from './replication.js';
 export { canSpare } from './spared-owner.js';
-export { canBegin, safeFactors, storeHiddenBy, storesGoneWith, storesMissingAt, withPlaceOf } from './store-copies.js';
+export {
+  canBegin,
+  hasSafeCopies,
+  mayReturnEmpty,
+  safeFactors,
+  storeHiddenBy,
+  storesGoneWith,
+  storesMissingAt,
+  withPlaceOf,
+} from './store-copies.js';
 export { type ClusterUser, passwordHash, userFault } from './user.js';
 export { editedUser, isUserEdit, newUser, type UserEdit } from './user-edits.js';
 export {

@@ -73,6 +73,21 @@ export function safeFactors({ stores }: Pick<ClusterTable, 'stores'>): readonly 
   return [...new Set(stores.filter(({ failover }) => failover === 'safe').map(({ replicas }) => replicas))];
 }
 
+/** Whether some store counts on a majority of several copies. */
+export function hasSafeCopies(table: Pick<ClusterTable, 'stores'>): boolean {
+  return safeFactors(table).some((factor) => factor > 1);
+}
+
+/**
+ * Whether a node may take its place again with nothing. Not where it would count in a majority, with owners that lack what it has acknowledged: it
+ * is to be forgotten then, unless it cannot be, as the only owner of something.
+ */
+export function mayReturnEmpty(table: ClusterTable, nodeId: string): boolean {
+  const isOnlyOwner = ({ owners }: TablePartition): boolean =>
+    owners.length === 1 && table.nodes[owners[0]].nodeId === nodeId;
+  return !hasSafeCopies(table) || table.partitions.some(isOnlyOwner);
+}
+
 /**
  * Whether enough of the nodes are there that have, or had, copies of what this owner has: a primary that cannot begin with one of its
  * stores serves none. `factors`: see {@link safeFactors}.

@@ -106,7 +106,7 @@ export class PersistenceConfig {
   onDamage: DamagePolicy = 'heal';
 
   @BooleanSetting({
-    doc: 'Whether a storage node whose data folder has been lost takes its place again, with an empty one, and one whose log is damaged goes on with what is left of it: what no other node has is gone then. Otherwise the one waits until it has its folder back or is forgotten, and the other does not start.',
+    doc: 'Whether a storage node whose data folder has been lost takes its place again, with an empty one, and one whose log is damaged goes on with what is left of it: what no other node has is gone then. Otherwise the one waits until it has its folder back or is forgotten, and the other does not start. A node that shares a store of `failover: safe` with others is not let in empty even so: it has to be forgotten.',
   })
   acceptLoss = false;
 }

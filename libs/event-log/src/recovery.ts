@@ -64,7 +64,9 @@ export class Recovery {
       this.logId = (typeof manifest === 'object' ? manifest.logId : heads[0]) ?? this.newLogId;
       const foreign = this.foreignFile();
       if (foreign !== undefined) return this.refuse(foreign);
-      this.tryNext(basesOf(found));
+      const read = (): void => this.tryNext(basesOf(found));
+      if (this.isBlank && this.visitor.onBlank !== undefined) this.visitor.onBlank(read);
+      else read();
     });
   }
 

@@ -391,7 +391,7 @@ export class StorageHost {
       stats: () => memberStats(this.nodeParts, counts, this.intake.links.size, ports.processUsage, durability),
       moves: () => [...this.moveSource.progress(), ...(this.replication?.progress() ?? [])],
       replication: () => this.replication?.standing() ?? { laggingCount: 0, lagging: [] },
-      folder: () => this.persistence?.folder ?? {},
+      folder: () => this.persistence?.folder(this.member.routing?.table) ?? {},
       onTable: (routing) => this.tables.take(routing),
       onIdLost: (to) => this.onIdLost(to),
     };

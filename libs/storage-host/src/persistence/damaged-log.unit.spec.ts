@@ -1,9 +1,10 @@
 /** A node whose log was damaged while it was down: other owners have what it held, or nobody has. */
 import { FIRST_ID } from '#libs/change-feed';
+import { decodeHeartbeat, type TableStore } from '#libs/cluster';
 import { MemoryDisk } from '#libs/disk-memory';
 import { EVENT_FORMAT_VERSION, EventBatch } from '#libs/events';
 import type { Disk } from '#libs/ports';
-import { MIB, StorageBench } from '../storage-bench.support.spec.js';
+import { MIB, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
 import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 
 const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
@@ -12,8 +13,17 @@ const FIRST_CHECKPOINT = 'events/checkpoint/0000000000000001.ckp';
 const KEYS = Array.from({ length: 200 }, (_, i) => `key${i}`);
 
 class Rig extends ReplicatedBench {
-  constructor(healsDamage = true) {
-    super({ persistence: { ...PERSISTENCE, healsDamage } });
+  constructor(healsDamage = true, store: Partial<TableStore> = {}) {
+    super({ persistence: { ...PERSISTENCE, healsDamage } }, store);
+  }
+
+  /** As whoever moves the folder `events` away. */
+  removeLog(node: string): void {
+    const disk = this.disks.get(node)!;
+    for (const folder of ['events', 'events/log', 'events/checkpoint']) {
+      disk.list(folder, (_, names) => names.forEach((name) => disk.remove(`${folder}/${name}`, () => undefined)));
+      this.bench.network.settle();
+    }
   }
 
   set(node: string, keys: readonly string[], value: string): void {
@@ -181,6 +191,59 @@ describe('a node whose log was damaged while it was down', () => {
     expect(rig.bench.startErrors.map(({ message }) => message)).toEqual([
       expect.stringMatching(new RegExp(`^${FIRST_SEGMENT}: .*byte [0-9]+.* Bring the file back`)),
     ]);
+  });
+});
+
+describe('a node whose log was taken away while it was down', () => {
+  const SAFE = { consistency: 'quorum', failover: 'safe' } as const;
+
+  it('has no say about what was committed in a safe store until it has been copied, also after another restart', () => {
+    const rig = new Rig(true, SAFE);
+    rig.set('s1', KEYS, 'old');
+    rig.bench.kill('s3');
+    rig.set('s1', KEYS, 'new');
+    rig.bench.kill('s1');
+    rig.bench.kill('s2');
+    rig.removeLog('s2');
+    rig.start('s2');
+    rig.bench.kill('s2');
+    rig.start('s2');
+    rig.start('s3');
+    expect(rig.bench.startErrors).toEqual([]);
+    rig.lead('s3');
+    rig.wait(5_000);
+    rig.start('s1');
+    rig.lead('s1');
+    rig.wait(3_000);
+    expect(rig.bench.gateway('s1', 9, 'late').call(['get', 'key3'])).toEqual(['$3\r\nnew\r\n']);
+    expect(NODES.map((node) => rig.entries(node))).toEqual([200, 200, 200]);
+    expect(rig.notices('s2')).toEqual([]);
+  });
+
+  it('begins empty where stores are available, though all others do too, and warns', () => {
+    const rig = new Rig();
+    rig.set('s1', KEYS, 'old');
+    for (const node of NODES) rig.bench.kill(node);
+    for (const node of NODES) rig.removeLog(node);
+    for (const node of NODES) rig.start(node);
+    rig.lead('s2');
+    expect(rig.bench.gateway('s2', 9, 'late').call(['get', 'key3'])).toEqual(['$-1\r\n']);
+    expect(rig.bench.logger.lines.filter(({ message }) => message.startsWith('the log is gone'))).toHaveLength(3);
+  });
+
+  it.each([
+    ['hides that its folder is empty where stores are available', {}, undefined],
+    ['does not hide that its folder is empty where others count on it for a safe store', SAFE, ''],
+  ])('and that accepts the loss %s', (_, store, keptClusterId) => {
+    const rig = new Rig(true, store);
+    const { bench } = rig;
+    bench.kill('s2');
+    const disk = new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) });
+    bench.node('s2', { persistence: { ...PERSISTENCE, acceptsLoss: true } }, disk);
+    bench.publishTable();
+    rig.wait(2_000);
+    const heartbeats = bench.network.payloadsOf(SUBJECTS.heartbeat).map(decodeHeartbeat);
+    expect(heartbeats.findLast(({ nodeId }) => nodeId === 's2')?.keptClusterId).toBe(keptClusterId);
   });
 });
 

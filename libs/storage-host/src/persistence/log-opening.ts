@@ -10,7 +10,7 @@ import {
   type OnDamage,
   type RecoveryReport,
 } from '#libs/event-log';
-import type { ClusterTable } from '#libs/cluster';
+import { type ClusterTable, hasSafeCopies } from '#libs/cluster';
 import type { Clock, Disk, Logger } from '#libs/ports';
 import { factorOf, GROUPS_PER_PARTITION } from '#libs/replication';
 import type { NodeStores } from '../node-stores.js';
@@ -20,7 +20,7 @@ import type { DamageMark } from './damage-mark.js';
 import type { HybridClock } from './hybrid-clock.js';
 import { LeftOutGroups } from './left-out.js';
 import type { NodeLog } from './node-log.js';
-import { Restorer } from './restorer.js';
+import { Restorer, type RestorerParts } from './restorer.js';
 import type { SavedTable } from './saved-table.js';
 
 /** The progress is logged so often. */
@@ -76,7 +76,10 @@ export class LogOpening {
   private open(table: ClusterTable | undefined, onDamage: OnDamage, done: (error: Error | undefined) => void): void {
     const { disk, logOptions, nodeLog, mark, savedTable, stores } = this.parts;
     const ownership = table === undefined ? undefined : this.parts.prepare(table);
-    const restorer = this.restorerFor(ownership);
+    const restorer = this.restorerFor(ownership, (goOn) => {
+      if (table === undefined) goOn();
+      else this.noteGone(table, (error) => (error === undefined ? goOn() : done(error)));
+    });
     // Histories may not have read all of it yet.
     const retainsAtStart = table?.stores.some(({ historyMs }) => historyMs > 0) ?? false;
     const log = new EventLog(disk, { ...logOptions, retainsAtStart }, nodeLog);
@@ -92,7 +95,7 @@ export class LogOpening {
       this.parts.hybridClock.witness(report.latest.wallMs, report.latest.logical);
       nodeLog.use(log);
       this.tell(restorer, report);
-      this.lacksChanges = report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
+      this.lacksChanges ||= report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
       if (restorer.short.size > 0) this.spareShort(restorer);
       // What has made way would come back with the next start.
       else if (stores.remover.unrecorded > 0) nodeLog.checkpoints.request();
@@ -103,19 +106,39 @@ export class LogOpening {
 
   /** What is damaged can come from other owners, where every store has copies elsewhere; or it is lost, where that is accepted. */
   private refused(table: ClusterTable, error: EventLogError, done: (error: Error | undefined) => void): void {
-    const { disk, mark, healsDamage, acceptsLoss } = this.parts;
+    const { mark, healsDamage, acceptsLoss } = this.parts;
     const isDamage = error.code === 'damaged' || error.code === 'missing';
     const isHealed = healsDamage && table.stores.every(({ replicas }) => replicas >= 2);
     if (!isDamage || !(isHealed || acceptsLoss)) return done(error);
-    // Only who has had fellow owners has ever sealed anything.
-    openSeals(disk, table.partitions.length * GROUPS_PER_PARTITION, (sealError, { stored }) => {
-      const isAlone = stored.every((epoch) => epoch === 0);
+    this.askIfAlone(table, (sealError, isAlone) => {
       if (sealError !== undefined || (isAlone && !acceptsLoss)) return done(error);
       if (isAlone) return this.open(table, 'stop-there', done);
       mark.set(error.fault, (markError) => {
         if (markError !== undefined) done(markError);
         else this.open(table, 'stop-there', done);
       });
+    });
+  }
+
+  /**
+   * The node has been in a cluster, and somebody has taken its log away. Where a store waits for a majority that is damage like any other: this
+   * node would else vouch for a copy that lacks what it has acknowledged. Other stores go on with whatever is left, even nothing.
+   */
+  private noteGone(table: ClusterTable, done: (error: Error | undefined) => void): void {
+    const { mark, logger, nodeId } = this.parts;
+    this.lacksChanges = true;
+    logger.log('WARN', 'PERSISTENCE', 'the log is gone: this node begins empty', { nodeId });
+    if (!hasSafeCopies(table)) return done(undefined);
+    this.askIfAlone(table, (error, isAlone) => {
+      if (error !== undefined || isAlone) done(error);
+      else mark.set('its files are gone', done);
+    });
+  }
+
+  /** Only who has had fellow owners has ever sealed anything. */
+  private askIfAlone(table: ClusterTable, done: (error: Error | undefined, isAlone: boolean) => void): void {
+    openSeals(this.parts.disk, table.partitions.length * GROUPS_PER_PARTITION, (error, { stored }) => {
+      done(error, error === undefined && stored.every((epoch) => epoch === 0));
     });
   }
 
@@ -153,13 +176,14 @@ export class LogOpening {
   }
 
   /** Without a table there can be no log: the stores that its records belong to are not known. */
-  private restorerFor(ownership: PartitionOwnership | undefined): Restorer {
+  private restorerFor(ownership: PartitionOwnership | undefined, onBlank: RestorerParts['onBlank']): Restorer {
     const { stores, hybridClock, shardTimeMs } = this.parts;
     return new Restorer({
       stores,
       ownership,
       clock: hybridClock,
       nowMs: shardTimeMs(),
+      onBlank,
       onProgress: (doneBytes, totalBytes) => this.report(doneBytes, totalBytes),
     });
   }

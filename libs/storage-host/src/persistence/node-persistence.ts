@@ -1,6 +1,6 @@
 /** What a storage node keeps on its disk: the table of its stores, and the log of what happened to their entries. */
 import { type ChangeId, latestId } from '#libs/change-feed';
-import type { ClusterTable, FolderReport, RoutingTable } from '#libs/cluster';
+import { type ClusterTable, type FolderReport, mayReturnEmpty, type RoutingTable } from '#libs/cluster';
 import { drawIncarnation } from '#libs/cluster-member';
 import type { Clock, Disk, Logger, Rng, Timers } from '#libs/ports';
 import { KeptSpans } from '../changes/kept-spans.js';
@@ -71,10 +71,12 @@ export class NodePersistence {
     this.log = new NodeLog({ stores, timers, logger, nodeId, wallClock, clock: hybridClock });
   }
 
-  /** What was here at the start; nothing is said where that does not matter. */
-  get folder(): FolderReport {
+  /** What was here at the start; nothing is said where that does not matter, as far as the newest table tells. */
+  folder(table: ClusterTable | undefined): FolderReport {
+    const { settings, nodeId } = this.parts;
     const { clusterId: keptClusterId, predecessors } = this.savedTable;
-    return this.parts.settings.acceptsLoss === true ? {} : { keptClusterId, predecessors };
+    const isHarmless = keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId));
+    return settings.acceptsLoss === true && isHarmless ? {} : { keptClusterId, predecessors };
   }
 
   /** What is being read; undefined once it is. */

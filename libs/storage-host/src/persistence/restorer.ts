@@ -18,6 +18,8 @@ export interface RestorerParts {
   readonly ownership: PartitionOwnership | undefined;
   readonly clock: HybridClock;
   readonly nowMs: number;
+  /** See {@link RecoveryVisitor.onBlank}. */
+  onBlank(goOn: () => void): void;
   /** Bytes read so far, and of all that is to be read. */
   onProgress(doneBytes: number, totalBytes: number): void;
 }
@@ -39,6 +41,10 @@ export class Restorer implements RecoveryVisitor {
 
   constructor(private readonly parts: RestorerParts) {
     this.applier = new EventApplier(parts.stores.pressured);
+  }
+
+  onBlank(goOn: () => void): void {
+    this.parts.onBlank(goOn);
   }
 
   onStart(): void {
