@@ -1,6 +1,7 @@
 /** Replicas that were away for longer than the primary's memory reaches back. */
 import { MemoryDisk } from '#libs/disk-memory';
-import { MIB } from '../storage-bench.support.spec.js';
+import { REPLICATION_BOUNDS } from '#libs/replication';
+import { MIB, SUBJECTS } from '../storage-bench.support.spec.js';
 import { ReplicatedBench } from './replicated-bench.support.spec.js';
 
 const KIB = 1024;
@@ -93,6 +94,30 @@ describe('a replica that was away', () => {
     overflowBacklog(rig);
     write(rig, 'last');
     expect(copiesUntilItIsBack(rig)).toBeGreaterThan(0);
+    expect(valuesAt(rig, 's3')).toEqual(all('last'));
+  });
+});
+
+describe('a replica that is slow', () => {
+  it('has no more than a window kept for it, holds nobody up, and gets the rest from the log', () => {
+    const persistence = { sync: 'everysec', segmentBytes: 8 * MIB, checkpointBytes: 256 * MIB } as const;
+    const rig = new ReplicatedBench({ backlogBytes: BACKLOG_BYTES, persistence });
+    const { network, hosts } = rig.bench;
+    write(rig, 'first');
+    const link = hosts.get('s1')!.replication!.links.to('s3').link;
+    const { copiesBegun } = link;
+    network.rule = ({ subject }) => (subject === SUBJECTS.replicate('s3', 's1') ? 'keep' : 'deliver');
+    const value = 'x'.repeat(64 * KIB);
+    for (let bytes = 0; bytes <= REPLICATION_BOUNDS.windowBytes; bytes += KEYS.length * value.length) {
+      write(rig, value);
+      expect(link.lagBytes).toBeLessThanOrEqual(REPLICATION_BOUNDS.windowBytes);
+    }
+    write(rig, 'last');
+    expect(link.overruns).toBe(1);
+    network.rule = () => 'deliver';
+    network.release();
+    rig.wait(5_000);
+    expect([link.lackingGroups, link.lagFrames, link.copiesBegun]).toEqual([0, 0, copiesBegun]);
     expect(valuesAt(rig, 's3')).toEqual(all('last'));
   });
 });
