@@ -70,11 +70,12 @@ export class OwnershipNode {
     });
   }
 
-  /** The partition as the coordinators' table has it. Of what is known already only the absent may be news; what is older is none. */
+  /** The partition as the coordinators' table has it. Of what is known already only the absent may be news, and that the outgoing are out; what is older is none. */
   assign(assignment: PartitionAssignment, nowMs: number): void {
     checkAssignment(assignment);
     const { partition, epoch } = assignment;
-    if (epoch === this.assigned[partition]) this.promotionOf(partition, epoch)?.excuse(absentOf(assignment), nowMs);
+    this.promotionOf(partition, epoch)?.excuse(absentOf(assignment), nowMs);
+    if (assignment.outgoing.length === 0) this.promotionOf(partition, epoch)?.dismissOutgoing(nowMs);
     if (epoch <= this.assigned[partition] || this.farewells.holdsBack(assignment, nowMs)) return;
     this.follow(assignment, nowMs);
   }
@@ -124,6 +125,7 @@ export class OwnershipNode {
    */
   leadAlone(partition: number, epoch: number, nowMs: number): boolean {
     const { self, times, rules, actions } = this;
+    this.promotionOf(partition, epoch)?.dismissOutgoing(nowMs);
     if (epoch <= this.assigned[partition]) return this.stateOf(partition, epoch) === 'serving';
     this.farewells.drop(partition);
     this.assigned[partition] = epoch;
@@ -291,6 +293,7 @@ export class OwnershipNode {
   }
 
   private onSeal(from: string, { partition, epoch }: SealRequest): void {
+    if (!this.log.isHeld(partition)) return;
     if (this.grantor.seal(partition, epoch, from)) return this.stop(partition, epoch, 'superseded');
     const sealedEpoch = this.grantor.knownEpoch(partition);
     this.outbox.answerSeal(from, { partition, epoch, sealedEpoch, last: NOWHERE });
@@ -298,6 +301,7 @@ export class OwnershipNode {
 
   private answerSeals(nowMs: number): void {
     for (const { partition, epoch, to } of this.grantor.takeDue(nowMs)) {
+      if (!this.log.isHeld(partition)) continue;
       const last = this.log.lastPosition(partition);
       if (to === this.self && !this.log.isWhole(partition)) this.promotionOf(partition, epoch)?.onIncomplete(nowMs);
       else if (last === undefined) continue;
@@ -325,6 +329,7 @@ export class OwnershipNode {
   private onRenew(from: string, round: number, records: readonly RenewRequest[], nowMs: number): void {
     const answers: RenewAnswer[] = [];
     for (const { partition, epoch } of records) {
+      if (!this.log.isHeld(partition)) continue;
       const verdict = this.grantor.grant(partition, epoch, nowMs);
       const sealedEpoch = this.grantor.knownEpoch(partition);
       this.stop(partition, sealedEpoch, 'superseded');

@@ -20,6 +20,7 @@ class Rig {
   readonly told: string[] = [];
   readonly sent: (OwnershipMessage & { readonly to: string })[] = [];
   last: Position = NOWHERE;
+  isHeld = true;
   isWhole = true;
   isAwaited = false;
 
@@ -35,6 +36,7 @@ class Rig {
       log: {
         lastPosition: () => this.last,
         isAwaited: () => this.isAwaited,
+        isHeld: () => this.isHeld,
         isWhole: () => this.isWhole,
         fetchTail: ({ partition, epoch, from, upTo, attempt }) =>
           this.asked.push(`fetch ${partition} in ${epoch} from ${from} to ${upTo.sequence}@${upTo.epoch} #${attempt}`),
@@ -367,5 +369,17 @@ describe('OwnershipNode as a primary', () => {
     rig.settle(900);
     expect(rig.told).toEqual(['stop 0 2 superseded']);
     expect([rig.node.holds(0, 900), rig.node.isServing(0)]).toEqual([false, false]);
+  });
+});
+
+describe('a node that has no part in a partition', () => {
+  it('neither seals nor promises', () => {
+    const rig = new Rig('b');
+    rig.isHeld = false;
+    const records = [{ partition: 0, epoch: 2 }];
+    rig.receive({ type: 'seal', from: 'a', records }, leaseMs);
+    rig.tick(2 * leaseMs);
+    rig.receive({ type: 'renew', from: 'a', round: 1, records }, 2 * leaseMs);
+    expect([rig.sent, rig.node.sealedEpoch(0)]).toEqual([[], 0]);
   });
 });

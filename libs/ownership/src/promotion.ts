@@ -52,6 +52,7 @@ export class Promotion {
   private fetches = 0;
   private source: string | undefined;
   private absent: readonly string[];
+  private asksOutgoing: boolean;
 
   /** Asks all owners at once, or a predecessor first; `isAlone`: there is nobody to ask, so that it serves already. */
   constructor(
@@ -64,6 +65,7 @@ export class Promotion {
     isAlone = false,
   ) {
     this.absent = absentOf(assignment);
+    this.asksOutgoing = assignment.outgoing.length > 0 && rules.sealsOutgoing;
     this.asked = [...new Set([...assignment.owners, ...assignment.outgoing])];
     const { predecessor = self } = assignment;
     const isSucceeding = predecessor !== self && this.asked.includes(predecessor);
@@ -108,6 +110,12 @@ export class Promotion {
     if (this.state === 'sealing' && this.isSealed()) this.afterSealing(nowMs);
   }
 
+  /** The coordinators have let the owners before go: these give up what they had, and answer no more. */
+  dismissOutgoing(nowMs: number): void {
+    this.asksOutgoing = false;
+    if (this.state === 'sealing' && this.isSealed()) this.afterSealing(nowMs);
+  }
+
   /** The answer to a request for a tail. A source that cannot give it away counts only where another log reaches as far. */
   onTail(attempt: number, isWhole: boolean, nowMs: number): void {
     if (this.state !== 'fetching' || attempt !== this.fetches) return;
@@ -147,7 +155,7 @@ export class Promotion {
     if (furthest === undefined) return false;
     const isEnough = (set: readonly string[]): boolean => this.isSealedBy(set, furthest);
     if (this.isIncomplete) return isEnough(outgoing);
-    return isEnough(owners) && (outgoing.length === 0 || !this.rules.sealsOutgoing || isEnough(outgoing));
+    return isEnough(owners) && (!this.asksOutgoing || isEnough(outgoing));
   }
 
   /**

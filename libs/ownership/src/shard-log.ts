@@ -37,6 +37,11 @@ export interface ShardLog {
   lastPosition(partition: number): Position | undefined;
   /** Whether somebody waits until records that this node has written as the primary are committed. */
   isAwaited(partition: number): boolean;
+  /**
+   * Whether this node has, or is to have, the partition. Otherwise it neither seals nor promises for anybody: who asks may take it for an
+   * owner that has had records, and this process may have come in that one's place with nothing.
+   */
+  isHeld(partition: number): boolean;
   /** False while a copy is under way: the log can neither be led nor lent. */
   isWhole(partition: number): boolean;
   /**

@@ -480,6 +480,7 @@ describe('ownership', () => {
       log: {
         lastPosition: () => NOWHERE,
         isAwaited: () => false,
+        isHeld: () => true,
         isWhole: () => true,
         fetchTail: () => undefined,
         lendTail: () => undefined,

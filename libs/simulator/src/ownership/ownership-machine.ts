@@ -106,6 +106,7 @@ export class OwnershipMachine implements Subject, ShardSurroundings {
       log: {
         lastPosition: (partition) => this.shards[partition].lastPosition,
         isAwaited: (partition) => this.shards[partition].isAwaited,
+        isHeld: () => true,
         isWhole: (partition) => !this.shards[partition].hasForgotten,
         fetchTail: (tail) => this.shards[tail.partition].fetch(tail),
         // The model's machines ask each other by messages of their own.

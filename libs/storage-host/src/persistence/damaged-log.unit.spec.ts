@@ -4,7 +4,7 @@ import { decodeHeartbeat, type TableStore } from '#libs/cluster';
 import { MemoryDisk } from '#libs/disk-memory';
 import { EVENT_FORMAT_VERSION, EventBatch } from '#libs/events';
 import type { Disk } from '#libs/ports';
-import { MIB, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
+import { DEFAULT_STORE, MIB, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
 import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 
 const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
@@ -17,13 +17,8 @@ class Rig extends ReplicatedBench {
     super({ persistence: { ...PERSISTENCE, healsDamage } }, store);
   }
 
-  /** As whoever moves the folder `events` away. */
   removeLog(node: string): void {
-    const disk = this.disks.get(node)!;
-    for (const folder of ['events', 'events/log', 'events/checkpoint']) {
-      disk.list(folder, (_, names) => names.forEach((name) => disk.remove(`${folder}/${name}`, () => undefined)));
-      this.bench.network.settle();
-    }
+    removeLog(this.bench, this.disks.get(node)!);
   }
 
   set(node: string, keys: readonly string[], value: string): void {
@@ -57,6 +52,14 @@ class Rig extends ReplicatedBench {
 }
 
 let gateways = 0;
+
+/** As whoever moves the folder `events` away. */
+function removeLog(bench: StorageBench, disk: Disk): void {
+  for (const folder of ['events', 'events/log', 'events/checkpoint']) {
+    disk.list(folder, (_, names) => names.forEach((name) => disk.remove(`${folder}/${name}`, () => undefined)));
+    bench.network.settle();
+  }
+}
 
 function change(bench: StorageBench, disk: Disk, path: string, how: (bytes: Uint8Array) => Uint8Array): void {
   disk.readFile(path, (error, bytes) => {
@@ -197,13 +200,23 @@ describe('a node whose log was damaged while it was down', () => {
 describe('a node whose log was taken away while it was down', () => {
   const SAFE = { consistency: 'quorum', failover: 'safe' } as const;
 
-  it('has no say about what was committed in a safe store until it has been copied, also after another restart', () => {
+  /** Only s1 and s2 have "new", and all are down. */
+  function withOneBehind(): Rig {
     const rig = new Rig(true, SAFE);
     rig.set('s1', KEYS, 'old');
     rig.bench.kill('s3');
     rig.set('s1', KEYS, 'new');
     rig.bench.kill('s1');
     rig.bench.kill('s2');
+    return rig;
+  }
+
+  it.each([
+    ['also after another restart', []],
+    ['also without its seals', ['seals.bin']],
+  ])('has no say about what was committed in a safe store until it has been copied, %s', (_, alsoGone) => {
+    const rig = withOneBehind();
+    for (const file of alsoGone) rig.disks.get('s2')!.remove(file, () => undefined);
     rig.removeLog('s2');
     rig.start('s2');
     rig.bench.kill('s2');
@@ -218,6 +231,43 @@ describe('a node whose log was taken away while it was down', () => {
     expect(rig.bench.gateway('s1', 9, 'late').call(['get', 'key3'])).toEqual(['$3\r\nnew\r\n']);
     expect(NODES.map((node) => rig.entries(node))).toEqual([200, 200, 200]);
     expect(rig.notices('s2')).toEqual([]);
+  });
+
+  it('says nothing to candidates while it waits with an empty folder to be let in', () => {
+    const rig = withOneBehind();
+    const { bench } = rig;
+    rig.start('s3');
+    rig.start('s2');
+    const counted = bench.hosts.get('s2')!.incarnation;
+    bench.kill('s2');
+    bench.node('s2', { persistence: PERSISTENCE }, new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) }));
+    const lead = (owner: string, epoch: number): void => {
+      for (let partition = 0; partition < 4; partition++) bench.plan(partition, { owner, epoch });
+      bench.publishTable((nodeId) => (nodeId === 's2' ? counted : bench.hosts.get(nodeId)!.incarnation));
+      rig.wait(5_000);
+    };
+    lead('s3', 10);
+    bench.kill('s2');
+    rig.start('s1');
+    lead('s1', 11);
+    expect(bench.gateway('s1', 9, 'late').call(['get', 'key3'])).toEqual(['$3\r\nnew\r\n']);
+  });
+
+  it('begins empty where it has never had fellow owners, though a safe store wants some', () => {
+    const bench = new StorageBench();
+    bench.stores = [{ ...DEFAULT_STORE, ...SAFE, replicas: 3 }];
+    const disk = new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) });
+    const start = (): void => {
+      bench.node('s1', { persistence: PERSISTENCE }, disk);
+      bench.publishTable();
+    };
+    start();
+    bench.kill('s1');
+    removeLog(bench, disk);
+    start();
+    expect(bench.gateway('s1').call(['set', 'a', '1'], ['get', 'a'])).toEqual(['+OK\r\n', '$1\r\n1\r\n']);
+    bench.time.advance(2_000);
+    expect(bench.hosts.get('s1')?.notices()).toEqual([]);
   });
 
   it('begins empty where stores are available, though all others do too, and warns', () => {

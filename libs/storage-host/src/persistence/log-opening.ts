@@ -106,11 +106,13 @@ export class LogOpening {
 
   /** What is damaged can come from other owners, where every store has copies elsewhere; or it is lost, where that is accepted. */
   private refused(table: ClusterTable, error: EventLogError, done: (error: Error | undefined) => void): void {
-    const { mark, healsDamage, acceptsLoss } = this.parts;
+    const { disk, mark, healsDamage, acceptsLoss } = this.parts;
     const isDamage = error.code === 'damaged' || error.code === 'missing';
     const isHealed = healsDamage && table.stores.every(({ replicas }) => replicas >= 2);
     if (!isDamage || !(isHealed || acceptsLoss)) return done(error);
-    this.askIfAlone(table, (sealError, isAlone) => {
+    // Only who has had fellow owners has ever sealed anything.
+    openSeals(disk, table.partitions.length * GROUPS_PER_PARTITION, (sealError, { stored }) => {
+      const isAlone = stored.every((epoch) => epoch === 0);
       if (sealError !== undefined || (isAlone && !acceptsLoss)) return done(error);
       if (isAlone) return this.open(table, 'stop-there', done);
       mark.set(error.fault, (markError) => {
@@ -128,18 +130,9 @@ export class LogOpening {
     const { mark, logger, nodeId } = this.parts;
     this.lacksChanges = true;
     logger.log('WARN', 'PERSISTENCE', 'the log is gone: this node begins empty', { nodeId });
-    if (!hasSafeCopies(table)) return done(undefined);
-    this.askIfAlone(table, (error, isAlone) => {
-      if (error !== undefined || isAlone) done(error);
-      else mark.set('its files are gone', done);
-    });
-  }
-
-  /** Only who has had fellow owners has ever sealed anything. */
-  private askIfAlone(table: ClusterTable, done: (error: Error | undefined, isAlone: boolean) => void): void {
-    openSeals(this.parts.disk, table.partitions.length * GROUPS_PER_PARTITION, (error, { stored }) => {
-      done(error, error === undefined && stored.every((epoch) => epoch === 0));
-    });
+    // Whether it has had fellow owners its seals cannot tell: they may have gone with the log.
+    if (hasSafeCopies(table)) mark.set('its files are gone', done);
+    else done(undefined);
   }
 
   /** What was restored is as it was at some time, and may lack what this node has acknowledged since. */

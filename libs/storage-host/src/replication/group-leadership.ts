@@ -17,7 +17,7 @@ import {
   type TailLoan,
   type TailRequest,
 } from '#libs/ownership';
-import { CommitTracker, type GroupPositions } from '#libs/replication';
+import { CommitTracker, type GroupPositions, partitionOf } from '#libs/replication';
 import type { NodeStores } from '../node-stores.js';
 import { assignmentOf, isStillThere } from './group-roles.js';
 import { NodeNumbers } from './node-numbers.js';
@@ -28,6 +28,8 @@ export interface GroupLeadershipParts {
   readonly stores: NodeStores;
   readonly seals: Seals;
   nowMs(): number;
+  /** Whether this process is, or is to be, an owner of the partition. */
+  holds(partition: number): boolean;
   /** Puts a frame on the bus for another owner. */
   send(to: string, frame: Uint8Array): void;
   /** Seals could not be saved: what waits for them goes on waiting, and they are saved again. */
@@ -187,6 +189,12 @@ export class GroupLeadership implements ShardLog {
 
   isAwaited(group: number): boolean {
     return this.parts.isAwaited(group);
+  }
+
+  /** What a start has found in the log counts before a table names the process. */
+  isHeld(group: number): boolean {
+    const { epochs, incomplete } = this.positions;
+    return epochs[group] > 0 || incomplete[group] === 1 || this.parts.holds(partitionOf(group));
   }
 
   /** A sole owner goes on with what is left. */

@@ -366,7 +366,7 @@ export class NodeReplication {
     const { parts } = this;
     const { ports, subjects, nodeId, stores, seals } = parts;
     return new GroupLeadership({
-      ...{ nodeId, stores, seals },
+      ...{ nodeId, stores, seals, holds: (partition) => parts.holds(partition) },
       nowMs: () => this.nowMs,
       send: (to, frame) => ports.control.publish(subjects.ownership(to), frame),
       onSealsRefused: (error) => this.tellRefused(error),
