@@ -33,7 +33,10 @@ export function decideChanges(
 ): Decision {
   if (requestId !== '' && before.requests.has(requestId)) return { ok: true, events: [] };
   if (changes.length > CLUSTER_LIMITS.maxChangesAtOnce) {
-    return refused('full', `${changes.length} changes at once; at most ${CLUSTER_LIMITS.maxChangesAtOnce} are taken`);
+    return refused(
+      'invalid',
+      `${changes.length} changes at once; at most ${CLUSTER_LIMITS.maxChangesAtOnce} are taken`,
+    );
   }
   const known = { coordinators, lost, wrongClocks };
   const events: ClusterEvent[] = [];

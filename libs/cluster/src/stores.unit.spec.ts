@@ -266,7 +266,7 @@ describe('changes', () => {
         FORMED,
         Array.from({ length: 65 }, () => createOf('b')),
       ),
-    ).toMatch(/^full: 65 changes/);
+    ).toMatch(/^invalid: 65 changes/);
   });
 
   it('are bounded in stores, prefixes and settings', () => {

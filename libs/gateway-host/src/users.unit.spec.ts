@@ -23,6 +23,14 @@ describe('a configured user', () => {
   });
 });
 
+describe('more users than one request can remove', () => {
+  it('are refused with the limit', () => {
+    const names = Array.from({ length: 65 }, (_, i) => `u${i}`).join(' ');
+    const reply = formed().client('g1').call(`acl deluser ${names}`);
+    expect(reply).toBe('-ERR 65 changes at once; at most 64 are taken\r\n');
+  });
+});
+
 describe('a user that removes itself', () => {
   it('is answered, and executes nothing more', () => {
     const cluster = formed();

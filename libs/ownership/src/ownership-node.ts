@@ -74,8 +74,9 @@ export class OwnershipNode {
   assign(assignment: PartitionAssignment, nowMs: number): void {
     checkAssignment(assignment);
     const { partition, epoch } = assignment;
-    this.promotionOf(partition, epoch)?.excuse(absentOf(assignment), nowMs);
-    if (assignment.outgoing.length === 0) this.promotionOf(partition, epoch)?.dismissOutgoing(nowMs);
+    const promotion = this.promotionOf(partition, epoch);
+    promotion?.excuse(absentOf(assignment), nowMs);
+    if (assignment.outgoing.length === 0) promotion?.dismissOutgoing(nowMs);
     if (epoch <= this.assigned[partition] || this.farewells.holdsBack(assignment, nowMs)) return;
     this.follow(assignment, nowMs);
   }

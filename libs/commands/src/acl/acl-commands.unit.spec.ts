@@ -72,11 +72,6 @@ describe('ACL DELUSER', () => {
     expect(bench.run('ACL DELUSER eve')).toBe('-CLUSTERDOWN nobody is there\r\n');
   });
 
-  it('says how many names it takes at a time', () => {
-    const names = Array.from({ length: 65 }, (_, i) => `u${i}`);
-    expect(bench.run(`ACL DELUSER ${names.join(' ')}`)).toBe('-ERR remove at most 64 users at a time\r\n');
-  });
-
   it('cannot remove those of the configuration', () => {
     bench.users = [{ ...ANN, isConfigured: true }, DEFAULT];
     expect(bench.run('ACL DELUSER default')).toBe("-ERR The 'default' user cannot be removed\r\n");

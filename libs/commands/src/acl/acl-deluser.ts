@@ -1,4 +1,4 @@
-import { CLUSTER_LIMITS, newUser, userFault } from '#libs/cluster';
+import { newUser, userFault } from '#libs/cluster';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { failWith } from '../replies.js';
@@ -33,9 +33,6 @@ function run(context: GatewayContext): void {
   // Also those that this gateway does not know: its copy may be out of date, and a removal must not be passed over in silence.
   const names = [...asked].filter((name) => userFault(newUser(name)) === undefined);
   if (names.length === 0) return reply.integer(0);
-  const { maxChangesAtOnce } = CLUSTER_LIMITS;
-  if (names.length > maxChangesAtOnce)
-    return void failWith(context, `ERR remove at most ${maxChangesAtOnce} users at a time`);
   const changes = names.map((name) => ({ type: 'RemoveUser', name }) as const);
   context.changeCluster(changes, (later, outcome) => {
     if (outcome.ok) later.integer(known.length);

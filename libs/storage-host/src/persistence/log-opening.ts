@@ -47,7 +47,7 @@ export interface LogOpeningParts {
 }
 
 export class LogOpening {
-  /** Whether the log has been cut where it held more than a write that was under way. */
+  /** Whether the log is gone, or has been cut where it held more than a write that was under way. */
   lacksChanges = false;
   private percent = 0;
   private beganAtMs = 0;

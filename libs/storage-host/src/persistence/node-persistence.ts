@@ -75,8 +75,9 @@ export class NodePersistence {
   folder(table: ClusterTable | undefined): FolderReport {
     const { settings, nodeId } = this.parts;
     const { clusterId: keptClusterId, predecessors } = this.savedTable;
-    const isHarmless = keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId));
-    return settings.acceptsLoss === true && isHarmless ? {} : { keptClusterId, predecessors };
+    const report = { keptClusterId, predecessors };
+    if (settings.acceptsLoss !== true) return report;
+    return keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId)) ? {} : report;
   }
 
   /** What is being read; undefined once it is. */
