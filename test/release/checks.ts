@@ -1,0 +1,58 @@
+// The reads that compare a running deployment with what a release recorded.
+import { withRaw } from '../client-cases/target.js';
+import type { Printable, RawConnection } from '../support/raw-connection.js';
+import type { ServiceProcess } from '../support/service-process.js';
+import { eventually } from '../support/until.js';
+import type { Check, Expected } from './fixture.js';
+
+const RETRYABLE_ERROR = /^-(?:TRYAGAIN|CLUSTERDOWN|LOADING|TIMEOUT|NOREPLICAS)/;
+
+/** Retries only while the service reports that it is not available yet. */
+export function run(raw: RawConnection, command: readonly string[]): Promise<Printable> {
+  return eventually(`${command[0]} is served`, async () => {
+    const reply = await raw.run(...command);
+    if (typeof reply === 'string' && RETRYABLE_ERROR.test(reply)) throw new Error(reply);
+    return reply;
+  });
+}
+
+/** Returns the reads with their current replies. */
+export function read(gateway: ServiceProcess, reads: readonly Omit<Check, 'reply'>[]): Promise<Check[]> {
+  return withRaw(gateway.ports.respPort, async (raw) => {
+    const checks: Check[] = [];
+    for (const { database, command, omitted } of reads) {
+      if (database !== checks.at(-1)?.database) expect(await run(raw, ['SELECT', database])).toBe('OK');
+      const reply = await run(raw, command);
+      const stable = Array.isArray(reply) ? reply.filter((_, index) => !omitted?.includes(index)) : reply;
+      checks.push({ database, command, omitted, reply: stable });
+    }
+    return checks;
+  });
+}
+
+export async function featureLevelOf(gateway: ServiceProcess): Promise<number> {
+  const info = String(await withRaw(gateway.ports.respPort, (raw) => run(raw, ['CLUSTER', 'INFO'])));
+  expect(info).toContain('hypercache_feature_level:');
+  return Number(/hypercache_feature_level:(\d+)/.exec(info)?.[1]);
+}
+
+export async function storeDefinition(gateway: ServiceProcess, name: string): Promise<Record<string, unknown>> {
+  const url = `http://127.0.0.1:${gateway.ports.httpPort}/api/v1/stores/${name}`;
+  const response = await fetch(url, { headers: { connection: 'close' } });
+  expect(response.status).toBe(200);
+  const definition = (await response.json()) as Record<string, unknown>;
+  delete definition['statistics'];
+  return definition;
+}
+
+export async function expectContents(gateway: ServiceProcess, expected: Expected): Promise<void> {
+  for (const [name, definition] of Object.entries(expected.stores)) {
+    expect(await storeDefinition(gateway, name)).toMatchObject(definition);
+  }
+  const actual = await read(gateway, expected.checks);
+  for (const [index, check] of expected.checks.entries()) expect(actual[index]).toEqual(check);
+  for (const { user, password, accepted } of expected.logins) {
+    const reply = await withRaw(gateway.ports.respPort, (raw) => raw.run('AUTH', user, password));
+    expect([user, reply]).toEqual([user, accepted ? 'OK' : expect.stringMatching(/^-WRONGPASS/)]);
+  }
+}
