@@ -1,110 +1,157 @@
-// The rings of the code as import rules. Which lib lies in which ring stands in scripts/lib/rings.json, and nowhere else.
-// Specs and test helpers may reach across rings (a host's spec may use a real adapter), but never past a lib's index.
-const rings = require('./scripts/lib/rings.json');
+// Import rules. The folders under libs/ are groups of libs, and this file defines which group may import which.
+// Specs may import any group (a host's spec may use a real adapter), but only through a lib's index.
 
-const allLibs = Object.values(rings).flatMap((ring) => ring.libs);
-const libsPath = (libs) => `^libs/(${libs.join('|')})/`;
+/** Groups that perform no I/O, lowest first. Each may import itself and the groups before it. */
+const PURE_GROUPS = ['foundation', 'protocol', 'control', 'data', 'durability', 'commands', 'hosts'];
+
+/** The groups that each group may import. */
+const GROUPS = {
+  ...Object.fromEntries(PURE_GROUPS.map((group, index) => [group, PURE_GROUPS.slice(0, index + 1)])),
+  adapters: ['foundation'],
+  server: [...PURE_GROUPS, 'adapters', 'server'],
+  testing: [...PURE_GROUPS, 'testing'],
+  cache: [],
+};
+
+/**
+ * The folders inside each host, lowest first. A folder may import only the folders before it, so no two folders import each other.
+ * The files at the top of a host construct it and may import every folder.
+ */
+const HOST_FOLDERS = {};
+
+const anyOf = (names) => `(?:${names.join('|')})`;
+const inLibs = (folders) => `^libs/${anyOf(folders)}/`;
+
+/** Captures the folder of a lib: `libs/<group>/<lib>`, or `libs/<group>` for a group that is a single lib. */
+const LIB = '^(libs/commands|libs/cache|libs/[^/]+/[^/]+)/src/';
+const LIB_INDEX = `${LIB}index\\.ts$`;
 const SPECS = '\\.(spec|contract)\\.ts$';
-const NPM_ALLOWED_IN_PURE_RINGS = '^node_modules/(@noble/hashes|@bufbuild/protobuf)/';
+const PURE = inLibs([...PURE_GROUPS, 'testing/linearizability']);
+const PURE_PACKAGES = '^node_modules/(@noble/hashes|@bufbuild/protobuf)/';
+const HOSTS = inLibs(['hosts/gateway-host', 'hosts/storage-host', 'hosts/coordinator-host']);
+/** Ports, and the libs below the hosts that use them. */
+const PORT_USERS = inLibs([
+  'foundation/ports',
+  'control/raft-log',
+  'durability/event-log',
+  'durability/ownership-files',
+]);
 
-/** A lib of a ring imports itself and the rings that its row names; every other lib is out of its reach. */
-function ringRule([name, ring]) {
-  const reachable = ring.mayImport.flatMap((other) => rings[other].libs);
+function groupRule([group, allowed]) {
   return {
-    name: `ring-${name}`,
-    comment: `The ring "${name}" may import: ${ring.mayImport.join(', ') || 'nothing'}.`,
-    severity: 'error',
-    from: { path: libsPath(ring.libs), pathNot: SPECS },
-    to: {
-      path: '^(libs|apps|bench|chaos|test)/',
-      pathNot: ['^libs/$1/', ...(reachable.length > 0 ? [libsPath(reachable)] : [])],
-    },
+    name: `group-${group}`,
+    comment: `The group "${group}" may import: ${allowed.join(', ') || 'nothing'}.`,
+    from: { path: `^(libs/${group}/[^/]+)/`, pathNot: SPECS },
+    to: { path: '^(libs|apps|bench|chaos|test)/', pathNot: ['^$1/', ...allowed.map((other) => `^libs/${other}/`)] },
   };
 }
 
-const pureLibs = Object.values(rings).flatMap((ring) => (ring.pure ? ring.libs : []));
+function hostFolderRules([host, folders]) {
+  const source = `^libs/hosts/${host}/src/`;
+  const ordered = folders.map((folder, index) => ({
+    name: 'host-folder-order',
+    comment: `In ${host}, "${folder}" may import only the folders before it in HOST_FOLDERS.`,
+    from: { path: `${source}${folder}/`, pathNot: SPECS },
+    to: { path: source, pathNot: `${source}${anyOf(folders.slice(0, index + 1))}/` },
+  }));
+  const unlisted = {
+    name: 'host-folder-unlisted',
+    comment: 'Add the folder to HOST_FOLDERS in .dependency-cruiser.cjs.',
+    from: { path: `${source}.+/`, pathNot: [SPECS, `${source}${anyOf(folders)}/`] },
+    to: {},
+  };
+  return [...ordered, unlisted];
+}
+
+const RULES = [
+  ...Object.entries(GROUPS).map(groupRule),
+  ...Object.entries(HOST_FOLDERS).flatMap(hostFolderRules),
+  {
+    name: 'lib-without-group',
+    comment: 'Move the lib into one of the groups in .dependency-cruiser.cjs.',
+    from: { path: '^libs/', pathNot: inLibs(Object.keys(GROUPS)) },
+    to: {},
+  },
+  {
+    name: 'import-of-lib-without-group',
+    comment: 'Move the lib into one of the groups in .dependency-cruiser.cjs.',
+    from: {},
+    to: { path: '^libs/', pathNot: inLibs(Object.keys(GROUPS)) },
+  },
+  {
+    name: 'core-uses-no-ports',
+    comment:
+      'The core takes time and randomness as inputs and returns effects. Only hosts and file formats call ports.',
+    from: { path: PURE, pathNot: [SPECS, PORT_USERS, '^libs/hosts/'] },
+    to: { path: PORT_USERS },
+  },
+  {
+    name: 'hosts-are-independent',
+    comment: 'Hosts communicate over the bus. Only service wiring and the simulator import them.',
+    from: {
+      path: '^(libs/[^/]+/[^/]+)/',
+      pathNot: [SPECS, inLibs(['server/service', 'server/rest', 'testing/simulator'])],
+    },
+    to: { path: HOSTS, pathNot: '^$1/' },
+  },
+  {
+    name: 'pure-no-builtins',
+    comment: 'Pure groups perform no I/O, so they import no Node built-ins.',
+    from: { path: PURE, pathNot: SPECS },
+    to: { dependencyTypes: ['core'] },
+  },
+  {
+    name: 'pure-no-packages',
+    comment: 'Pure groups import only the packages in PURE_PACKAGES.',
+    from: { path: PURE, pathNot: SPECS },
+    to: { path: '^node_modules/', pathNot: PURE_PACKAGES },
+  },
+  {
+    name: 'no-deep-import-between-libs',
+    comment: "A lib's index.ts is its public API.",
+    from: { path: LIB },
+    to: { path: '^libs/', pathNot: ['^$1/', LIB_INDEX] },
+  },
+  {
+    name: 'no-deep-import-from-outside',
+    comment: "A lib's index.ts is its public API.",
+    from: { path: '^(apps|bench|chaos|test)/' },
+    to: { path: '^libs/', pathNot: LIB_INDEX },
+  },
+  {
+    name: 'libs-by-name',
+    comment: 'Import another lib as "#libs/<group>/<lib>", not by a relative path.',
+    from: { path: LIB },
+    to: { path: '^libs/', pathNot: '^$1/', dependencyTypesNot: ['aliased-subpath-import'] },
+  },
+  {
+    name: 'nobody-imports-apps',
+    from: { pathNot: '^apps/' },
+    to: { path: '^apps/' },
+  },
+  {
+    name: 'apps-do-not-import-each-other',
+    comment: 'Code that two apps share belongs in libs/server/service.',
+    from: { path: '^apps/([^/]+)/' },
+    to: { path: '^apps/', pathNot: '^apps/$1/' },
+  },
+  {
+    name: 'apps-import-no-test-code',
+    from: { path: '^apps/', pathNot: SPECS },
+    to: { path: ['^(test|bench|chaos)/', '^libs/testing/'] },
+  },
+  {
+    name: 'no-dev-dependency-in-production',
+    comment: 'Production code imports only the packages under "dependencies" in package.json.',
+    from: { path: '^(apps|libs)/', pathNot: [SPECS, inLibs(['testing/ports-contract', 'testing/test-ports'])] },
+    to: { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['npm', 'type-import', 'type-only'] },
+  },
+  { name: 'no-circular', from: {}, to: { circular: true } },
+  { name: 'no-unresolvable', from: {}, to: { couldNotResolve: true } },
+];
 
 module.exports = {
-  forbidden: [
-    ...Object.entries(rings).map(ringRule),
-    {
-      name: 'lib-without-ring',
-      comment: 'Give the lib a ring in scripts/lib/rings.json.',
-      severity: 'error',
-      from: { path: '^libs/', pathNot: libsPath(allLibs) },
-      to: {},
-    },
-    {
-      name: 'import-of-lib-without-ring',
-      comment: 'Give the lib a ring in scripts/lib/rings.json.',
-      severity: 'error',
-      from: {},
-      to: { path: '^libs/', pathNot: libsPath(allLibs) },
-    },
-    {
-      name: 'pure-no-builtins',
-      comment: 'Kernel, ports, core and hosts do no I/O: no Node built-ins.',
-      severity: 'error',
-      from: { path: libsPath(pureLibs), pathNot: SPECS },
-      to: { dependencyTypes: ['core'] },
-    },
-    {
-      name: 'pure-no-packages',
-      comment: 'Pure rings import only packages that are pure themselves; the list stands in .dependency-cruiser.cjs.',
-      severity: 'error',
-      from: { path: libsPath(pureLibs), pathNot: SPECS },
-      to: { path: '^node_modules/', pathNot: NPM_ALLOWED_IN_PURE_RINGS },
-    },
-    {
-      name: 'no-deep-import-between-libs',
-      comment: "A lib's index.ts is its only public face.",
-      severity: 'error',
-      from: { path: '^libs/([^/]+)/' },
-      to: { path: '^libs/', pathNot: ['^libs/$1/', '^libs/[^/]+/src/index\\.ts$'] },
-    },
-    {
-      name: 'no-deep-import-from-outside',
-      comment: "A lib's index.ts is its only public face.",
-      severity: 'error',
-      from: { path: '^(apps|bench|chaos|test)/' },
-      to: { path: '^libs/', pathNot: '^libs/[^/]+/src/index\\.ts$' },
-    },
-    {
-      name: 'libs-by-name',
-      comment: 'Across libs, import "#libs/<name>", not a relative path.',
-      severity: 'error',
-      from: { path: '^libs/([^/]+)/' },
-      to: { path: '^libs/', pathNot: '^libs/$1/', dependencyTypesNot: ['aliased-subpath-import'] },
-    },
-    {
-      name: 'nobody-imports-apps',
-      severity: 'error',
-      from: { pathNot: '^apps/' },
-      to: { path: '^apps/' },
-    },
-    {
-      name: 'apps-do-not-import-each-other',
-      comment: 'What two apps share belongs in libs/service.',
-      severity: 'error',
-      from: { path: '^apps/([^/]+)/' },
-      to: { path: '^apps/', pathNot: '^apps/$1/' },
-    },
-    {
-      name: 'apps-import-no-test-code',
-      severity: 'error',
-      from: { path: '^apps/', pathNot: SPECS },
-      to: { path: ['^(test|bench|chaos)/', libsPath([...rings.simulator.libs, ...rings.contracts.libs])] },
-    },
-    {
-      name: 'no-dev-dependency-in-production',
-      comment: 'Production code imports what "dependencies" in package.json lists.',
-      severity: 'error',
-      from: { path: '^(apps|libs)/', pathNot: [SPECS, libsPath(rings.contracts.libs)] },
-      to: { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['npm', 'type-import', 'type-only'] },
-    },
-    { name: 'no-circular', severity: 'error', from: {}, to: { circular: true } },
-    { name: 'no-unresolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
-  ],
+  forbidden: RULES.map((rule) => ({ severity: 'error', ...rule })),
   options: {
     doNotFollow: { path: 'node_modules' },
     exclude: { path: '^(dist|coverage)/' },

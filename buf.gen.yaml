@@ -5,7 +5,7 @@ inputs:
   - directory: proto
 plugins:
   - local: protoc-gen-es
-    out: libs/cluster/src/generated
+    out: libs/control/cluster/src/generated
     opt:
       - target=ts
       - import_extension=js

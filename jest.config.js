@@ -13,9 +13,9 @@ export default {
     '!**/*.spec.ts',
     '!**/*.contract.ts',
     '!**/generated/**',
-    '!libs/ports-contract/**',
-    '!libs/simulator/**',
-    '!libs/test-ports/**',
+    '!libs/testing/ports-contract/**',
+    '!libs/testing/simulator/**',
+    '!libs/testing/test-ports/**',
   ],
   testTimeout: 30000,
   // What a spec file leaves behind adds up: a worker that holds more begins anew.

@@ -1,7 +1,7 @@
 // Elections after the leader among three coordinators is killed, and changes of the cluster over the real bus
 import { parseArgs } from 'node:util';
-import { connectNats } from '#libs/bus-nats';
-import { subjectsOf } from '#libs/wire';
+import { connectNats } from '#libs/adapters/bus-nats';
+import { subjectsOf } from '#libs/protocol/wire';
 import { LeaderWatch } from './elections/leader-watch.js';
 import { measureChanges, type ChangeRate } from './elections/measure-changes.js';
 import { measureElections, whenAllVote } from './elections/measure-elections.js';

@@ -1,6 +1,6 @@
 // Misses of every eviction policy on a trace of requests, against what is published for it; generated traces without one
 import { saveResult } from './charts/save-result.js';
-import { DEFAULT_POLICY, POLICY_NAMES } from '#libs/engine';
+import { DEFAULT_POLICY, POLICY_NAMES } from '#libs/data/engine';
 import { EngineCache } from './eviction/engine-cache.js';
 import { choosePlays, expectedMisses, parseEvictionOptions, USAGE } from './eviction/options.js';
 import { replay } from './eviction/replay.js';

@@ -1,6 +1,12 @@
 // The linearizability checker: operations judged per second, for several kinds of keys and for one that all clients share
 import { parseArgs } from 'node:util';
-import { checkHistory, SIMULATED_LOAD, type SimulatedLoad, simulateHistory, type Verdict } from '#libs/linearizability';
+import {
+  checkHistory,
+  SIMULATED_LOAD,
+  type SimulatedLoad,
+  simulateHistory,
+  type Verdict,
+} from '#libs/testing/linearizability';
 import { integerFlag } from './lib/flags.js';
 import { busyWarning, machineFacts, machineText } from './lib/machine.js';
 import { writeResult } from './lib/result-file.js';

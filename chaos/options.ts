@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Level } from '#libs/linearizability';
+import type { Level } from '#libs/testing/linearizability';
 import { choicesFlag, integerFlag, UsageError } from '../bench/lib/flags.js';
 import { inRoot } from '../bench/lib/root.js';
 import { DEFAULT_KINDS, FAULT_KINDS, type FaultKind } from './nemesis/fault.js';

@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyLines } from '#libs/linearizability';
-import { SimRng } from '#libs/simulator';
+import { historyLines } from '#libs/testing/linearizability';
+import { SimRng } from '#libs/testing/simulator';
 import { UsageError } from '../bench/lib/flags.js';
 import type { Resources } from '../bench/lib/resources.js';
 import { progress } from '../bench/lib/suite.js';

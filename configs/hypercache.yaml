@@ -1,4 +1,4 @@
-# HyperCache's settings with their defaults, generated from the schema in libs/config.
+# HyperCache's settings with their defaults, generated from the schema in libs/server/config.
 # Environment variables (HC_<SECTION>_<KEY>) and flags win over this file; docs/reference/configuration.md lists all.
 # Settings that are commented out have no fixed default.
 

@@ -36,7 +36,7 @@ async function main(args) {
     return FAULTY_CALL;
   }
   await ensureReady({ build: true });
-  const lib = await import(pathToFileURL(inRoot('dist', 'libs', 'linearizability', 'src', 'index.js')).href);
+  const lib = await import(pathToFileURL(inRoot('dist', 'libs', 'testing', 'linearizability', 'src', 'index.js')).href);
   try {
     const history = await read(file, lib);
     const isOrdered = printVerdict(file, history, lib, options);

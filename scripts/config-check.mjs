@@ -23,7 +23,7 @@ if (args.length > 1 || args[0]?.startsWith('-')) {
 }
 await ensureReady({ build: true });
 const { ConfigError, DEFAULT_CONFIG_FILE, describeConfig, loadConfig } = await import(
-  pathToFileURL(inRoot('dist', 'libs', 'config', 'src', 'index.js')).href
+  pathToFileURL(inRoot('dist', 'libs', 'server', 'config', 'src', 'index.js')).href
 );
 const file = args[0] ?? inRoot(DEFAULT_CONFIG_FILE);
 try {

@@ -15,7 +15,7 @@ if (help) {
   process.exitCode = 2;
 } else {
   await ensureReady({ build: true });
-  const resp = await import(pathToFileURL(inRoot('dist', 'libs', 'resp', 'src', 'index.js')).href);
+  const resp = await import(pathToFileURL(inRoot('dist', 'libs', 'protocol', 'resp', 'src', 'index.js')).href);
   process.exitCode = await check(options, (address) => SanityClient.open(address, options, resp));
 }
 

@@ -3,4 +3,4 @@ import { ensureReady } from './lib/bootstrap.mjs';
 import { runBuilt } from './lib/run-built.mjs';
 
 await ensureReady({ build: true });
-await runBuilt('libs/simulator/src/main.js', process.argv.slice(2));
+await runBuilt('libs/testing/simulator/src/main.js', process.argv.slice(2));

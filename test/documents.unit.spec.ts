@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import * as commands from '#libs/commands';
-import * as config from '#libs/config';
-import * as metricsProm from '#libs/metrics-prom';
+import * as config from '#libs/server/config';
+import * as metricsProm from '#libs/adapters/metrics-prom';
 import { readText, ROOT, sourceFiles } from './support/source-tree.js';
 
 interface GeneratedDocument {
@@ -12,7 +12,11 @@ interface GeneratedDocument {
   readonly render: (lib: object) => string;
 }
 
-const LIBS: Readonly<Record<string, object>> = { commands, config, 'metrics-prom': metricsProm };
+const LIBS: Readonly<Record<string, object>> = {
+  commands,
+  'server/config': config,
+  'adapters/metrics-prom': metricsProm,
+};
 const LIST = new URL('../scripts/lib/documents.mjs', import.meta.url).href;
 const { DOCUMENTS } = (await import(LIST)) as { readonly DOCUMENTS: readonly GeneratedDocument[] };
 

@@ -1,5 +1,5 @@
 // The filter of a store in a real cluster: switched on while the store is full of keys and in use, watched, switched off.
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { withRaw } from './client-cases/target.js';
 import { startCluster, type HyperCacheCluster } from './support/hypercache.js';
 import type { RawConnection } from './support/raw-connection.js';

@@ -7,17 +7,17 @@ import {
   encodeChangesAsked,
   FIRST_ID,
   writeChange,
-} from '#libs/change-feed';
-import { decodePingRequest, encodePingRequest } from '#libs/cluster';
-import { decodeSuffixAsked, encodeSuffixAsked } from '#libs/conflicts';
-import { EventBatch, EventReader } from '#libs/events';
-import { encodeFilterCopy, FilterCopy } from '#libs/filter';
-import { BEGINNING, encodeVersion, entryPrefix, readVersion, versionKey } from '#libs/history';
-import { ByteWriter, UnsupportedVersionError } from '#libs/kernel';
-import { decodeOwnership, encodeOwnership } from '#libs/ownership';
-import { decodeMessage, encodeMessage } from '#libs/raft';
-import { decodeRepairAsked, encodeRepairAsked } from '#libs/replication';
-import { FRAME_HEADER_BYTES, readFrameType } from '#libs/wire';
+} from '#libs/data/change-feed';
+import { decodePingRequest, encodePingRequest } from '#libs/control/cluster';
+import { decodeSuffixAsked, encodeSuffixAsked } from '#libs/durability/conflicts';
+import { EventBatch, EventReader } from '#libs/data/events';
+import { encodeFilterCopy, FilterCopy } from '#libs/data/filter';
+import { BEGINNING, encodeVersion, entryPrefix, readVersion, versionKey } from '#libs/data/history';
+import { ByteWriter, UnsupportedVersionError } from '#libs/foundation/kernel';
+import { decodeOwnership, encodeOwnership } from '#libs/durability/ownership';
+import { decodeMessage, encodeMessage } from '#libs/control/raft';
+import { decodeRepairAsked, encodeRepairAsked } from '#libs/durability/replication';
+import { FRAME_HEADER_BYTES, readFrameType } from '#libs/protocol/wire';
 
 const KEY = Uint8Array.of(1);
 const VERSION_KEY = versionKey(entryPrefix(0, 0, 0, KEY, 0, 1), BEGINNING);

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { renderConfigurationReference } from '#libs/config';
-import { METRICS } from '#libs/metrics-prom';
+import { renderConfigurationReference } from '#libs/server/config';
+import { METRICS } from '#libs/adapters/metrics-prom';
 import { readText, ROOT, sourceFiles } from './support/source-tree.js';
 
 interface ComposeService {

@@ -1,7 +1,7 @@
 // Values of the greatest length that is allowed by default, with three copies, while others are served as if nothing happened.
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { BOUNDS } from '#libs/kernel';
+import { BOUNDS } from '#libs/foundation/kernel';
 import { withRaw } from './client-cases/target.js';
 import { type HyperCacheCluster, startCluster } from './support/hypercache.js';
 

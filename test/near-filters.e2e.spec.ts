@@ -1,5 +1,5 @@
 // Copies of a store's filter at the gateways of a real cluster: reads that need no storage node, and how late they may be.
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { withRaw } from './client-cases/target.js';
 import { startCluster, type HyperCacheCluster } from './support/hypercache.js';
 import type { RawConnection } from './support/raw-connection.js';

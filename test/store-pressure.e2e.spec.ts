@@ -1,6 +1,6 @@
 // Stores of 32 MiB that are given three times as much, in entries of mixed sizes, by a Redis client: with policies of every kind they
 // stay within their limit by their own account, and the process within the limit and a stated slack by the system's.
-import type { PolicyName } from '#libs/cluster';
+import type { PolicyName } from '#libs/control/cluster';
 import { withRaw } from './client-cases/target.js';
 import { type Standalone, startStandalone } from './support/hypercache.js';
 import { encoded, type RawConnection } from './support/raw-connection.js';

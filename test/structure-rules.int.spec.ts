@@ -1,18 +1,12 @@
-// Proves that the rules about rings and purity bite: a small tree that breaks each of them goes through the real tools with
-// the real settings. A rule that silently matches nothing would look like a clean repository.
+// Runs the real import and lint rules on a small tree that breaks each of them. Without this check, a rule that matches
+// nothing would look like a clean repository.
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ROOT } from './support/source-tree.js';
 
-const SETTINGS = [
-  'package.json',
-  'tsconfig.json',
-  '.dependency-cruiser.cjs',
-  '.oxlintrc.json',
-  'scripts/lib/rings.json',
-];
+const SETTINGS = ['package.json', 'tsconfig.json', '.dependency-cruiser.cjs', '.oxlintrc.json'];
 const EMPTY = 'export {};\n';
 const IMPURE = `import { readFileSync } from 'node:fs';
 export const file = readFileSync;
@@ -25,27 +19,44 @@ export const environment = process.env;
 export const later = async () => Promise.resolve();
 `;
 
+/** One lib of each pure group, lowest first. */
+const PURE_GROUP_LIBS = [
+  'foundation/kernel',
+  'protocol/wire',
+  'control/ring',
+  'data/engine',
+  'durability/replication',
+  'commands',
+  'hosts/storage-host',
+];
+const OTHER_LIBS = ['foundation/ports', 'hosts/gateway-host', 'server/config', 'server/service', 'testing/simulator'];
+
 /** An import that a rule forbids: the rule, the importing file, what it imports. */
 const FORBIDDEN = [
-  ['ring-kernel', 'libs/kernel/src/index.ts', '#libs/engine'],
-  ['ring-ports', 'libs/ports/src/index.ts', '#libs/engine'],
-  ['ring-core', 'libs/engine/src/index.ts', '#libs/ports'],
-  ['ring-hosts', 'libs/storage-host/src/a.ts', '#libs/gateway-host'],
-  ['ring-hosts', 'libs/storage-host/src/b.ts', '#libs/config'],
-  ['ring-adapters', 'libs/config/src/index.ts', '#libs/storage-host'],
-  ['ring-wiring', 'libs/service/src/index.ts', '#libs/simulator'],
-  ['ring-simulator', 'libs/simulator/src/index.ts', '#libs/config'],
-  ['apps-import-no-test-code', 'apps/gateway/src/a.ts', '#libs/simulator'],
+  ...PURE_GROUP_LIBS.slice(0, -1).map((lib, index) => [
+    `group-${lib.split('/')[0]}`,
+    `libs/${lib}/src/upward.ts`,
+    `#libs/${PURE_GROUP_LIBS[index + 1]}`,
+  ]),
+  ['group-hosts', 'libs/hosts/storage-host/src/b.ts', '#libs/server/config'],
+  ['group-adapters', 'libs/adapters/bus-nats/src/a.ts', '#libs/protocol/wire'],
+  ['group-server', 'libs/server/service/src/index.ts', '#libs/testing/simulator'],
+  ['group-testing', 'libs/testing/simulator/src/index.ts', '#libs/server/config'],
+  ['group-cache', 'libs/cache/src/index.ts', '#libs/foundation/kernel'],
+  ['core-uses-no-ports', 'libs/data/engine/src/index.ts', '#libs/foundation/ports'],
+  ['hosts-are-independent', 'libs/hosts/storage-host/src/a.ts', '#libs/hosts/gateway-host'],
+  ['hosts-are-independent', 'libs/server/config/src/index.ts', '#libs/hosts/storage-host'],
+  ['apps-import-no-test-code', 'apps/gateway/src/a.ts', '#libs/testing/simulator'],
   ['apps-import-no-test-code', 'apps/gateway/src/b.ts', '../../../test/helper.js'],
   ['apps-do-not-import-each-other', 'apps/coordinator/src/main.ts', '../../gateway/src/main.js'],
   ['nobody-imports-apps', 'test/a.ts', '../apps/gateway/src/main.js'],
-  ['no-deep-import-from-outside', 'test/b.ts', '../libs/kernel/src/inner.js'],
-  ['no-deep-import-between-libs', 'libs/engine/src/a.ts', '../../kernel/src/inner.js'],
-  ['libs-by-name', 'libs/engine/src/b.ts', '../../kernel/src/index.js'],
-  ['pure-no-builtins', 'libs/engine/src/c.ts', 'node:fs'],
-  ['no-unresolvable', 'libs/engine/src/d.ts', './missing.js'],
-  ['lib-without-ring', 'libs/unknown/src/index.ts', '#libs/kernel'],
-  ['import-of-lib-without-ring', 'test/c.ts', '#libs/unknown'],
+  ['no-deep-import-from-outside', 'test/b.ts', '../libs/foundation/kernel/src/inner.js'],
+  ['no-deep-import-between-libs', 'libs/data/engine/src/a.ts', '../../../foundation/kernel/src/inner.js'],
+  ['libs-by-name', 'libs/data/engine/src/b.ts', '../../../foundation/kernel/src/index.js'],
+  ['pure-no-builtins', 'libs/data/engine/src/c.ts', 'node:fs'],
+  ['no-unresolvable', 'libs/data/engine/src/d.ts', './missing.js'],
+  ['lib-without-group', 'libs/unknown/src/index.ts', '#libs/foundation/kernel'],
+  ['import-of-lib-without-group', 'test/c.ts', '#libs/unknown'],
 ] as const;
 
 let folder: string;
@@ -74,10 +85,10 @@ const lintErrors = (): string => runTool('oxlint/bin/oxlint', '--format=unix', '
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'structure-rules-'));
   for (const file of SETTINGS) cpSync(join(ROOT, file), join(folder, file), { recursive: true });
-  for (const lib of ['kernel', 'ports', 'engine', 'storage-host', 'gateway-host', 'config', 'simulator', 'service']) {
+  for (const lib of [...PURE_GROUP_LIBS, ...OTHER_LIBS]) {
     write(`libs/${lib}/src/index.ts`, EMPTY);
   }
-  write('libs/kernel/src/inner.ts', EMPTY);
+  write('libs/foundation/kernel/src/inner.ts', EMPTY);
   write('apps/gateway/src/main.ts', EMPTY);
   write('test/helper.ts', EMPTY);
 });
@@ -86,37 +97,38 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('import rules', () => {
   it('accept imports towards the kernel', () => {
-    write('libs/engine/src/index.ts', importing('#libs/kernel'));
-    write('libs/storage-host/src/index.ts', importing('#libs/engine', '#libs/ports'));
-    write('libs/config/src/index.ts', importing('node:fs', '#libs/kernel', '#libs/engine'));
-    write('libs/service/src/index.ts', importing('#libs/config', '#libs/storage-host'));
-    write('libs/engine/src/engine.unit.spec.ts', importing('node:fs', '#libs/config'));
-    write('libs/simulator/src/index.ts', importing('#libs/storage-host', '#libs/ports'));
-    write('apps/gateway/src/main.ts', importing('#libs/service'));
+    write('libs/data/engine/src/index.ts', importing('#libs/foundation/kernel'));
+    write('libs/hosts/storage-host/src/index.ts', importing('#libs/data/engine', '#libs/foundation/ports'));
+    write('libs/server/config/src/index.ts', importing('node:fs', '#libs/foundation/kernel', '#libs/data/engine'));
+    write('libs/server/service/src/index.ts', importing('#libs/server/config', '#libs/hosts/storage-host'));
+    write('libs/data/engine/src/engine.unit.spec.ts', importing('node:fs', '#libs/server/config'));
+    write('libs/testing/simulator/src/index.ts', importing('#libs/hosts/storage-host', '#libs/foundation/ports'));
+    write('apps/gateway/src/main.ts', importing('#libs/server/service'));
     expect(importErrors()).toContain('no dependency violations found');
   });
 
   it('refuse all others', () => {
     for (const [, from, to] of FORBIDDEN) write(from, importing(to));
-    write('libs/ports/src/a.ts', importing('./b.js'));
-    write('libs/ports/src/b.ts', importing('./a.js'));
+    write('libs/foundation/ports/src/a.ts', importing('./b.js'));
+    write('libs/foundation/ports/src/b.ts', importing('./a.js'));
     const errors = importErrors();
     const silent = FORBIDDEN.filter(([rule, from]) => !errors.includes(`error ${rule}: ${from}`));
     expect(silent).toEqual([]);
-    expect(errors).toContain('error no-circular: libs/ports/src/');
+    expect(errors).toContain('error no-circular: libs/foundation/ports/src/');
   });
 });
 
 describe('lint rules', () => {
   it('keep time, randomness, I/O and promises out of pure libs', () => {
-    write('libs/engine/src/impure.ts', IMPURE);
+    const files = PURE_GROUP_LIBS.map((lib) => `libs/${lib}/src/impure.ts`);
+    for (const file of files) write(file, IMPURE);
     const errors = lintErrors();
-    for (const line of [1, 3, 4, 5, 6, 7, 8, 9]) expect(errors).toContain(`libs/engine/src/impure.ts:${line}:`);
+    for (const file of files) for (const line of [1, 3, 4, 5, 6, 7, 8, 9]) expect(errors).toContain(`${file}:${line}:`);
   });
 
   it('leave adapters and specs free', () => {
-    write('libs/config/src/impure.ts', IMPURE);
-    write('libs/engine/src/engine.unit.spec.ts', IMPURE);
+    write('libs/server/config/src/impure.ts', IMPURE);
+    write('libs/data/engine/src/engine.unit.spec.ts', IMPURE);
     expect(lintErrors()).toBe('');
   });
 });

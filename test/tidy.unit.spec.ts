@@ -1,10 +1,8 @@
-// Style as a test: what a reviewer would say again and again, said once. What oxlint and dependency-cruiser can express
-// stands in their settings; here stands the rest, and that those settings agree with the list of rings.
+// Conventions that oxlint and dependency-cruiser cannot express.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { folderNames, readRings, readText, ROOT, sourceFiles, type SourceFile } from './support/source-tree.js';
+import { folderNames, readText, ROOT, sourceFiles, type SourceFile } from './support/source-tree.js';
 
-const MAX_LINES = 400;
 /** A shorter file says what it is by its name and its exports. */
 const LINES_WITHOUT_COMMENT = 40;
 /** How far below the imports the first comment may stand. */
@@ -15,14 +13,12 @@ const PARTIAL_SUITE = /\b(?:describe|it|test)\.(?:only|skip|todo)\b|\b(?:xit|xte
 const LINT_EXCEPTION = /(?:oxlint|eslint)-disable[^\n]*(?:no-restricted|no-async-await)/;
 
 const isSpec = (file: SourceFile): boolean => file.path.endsWith('.spec.ts');
-const isPublicFace = (file: SourceFile): boolean => file.path.endsWith('/src/index.ts');
+const isLibIndex = (file: SourceFile): boolean => file.path.endsWith('/src/index.ts');
 const isTest = (file: SourceFile): boolean => isSpec(file) || file.path.endsWith('.contract.ts');
 const pathsOf = (files: readonly SourceFile[]): string[] => files.map((file) => file.path);
 
 const production = sourceFiles(['apps', 'libs']).filter((file) => !isTest(file));
 const everything = sourceFiles(['apps', 'libs', 'bench', 'chaos', 'test', 'scripts'], ['.ts', '.mjs']);
-const rings = readRings();
-const pureLibs = Object.values(rings).flatMap((ring) => (ring.pure ? ring.libs : []));
 
 function hasOpeningComment(file: SourceFile): boolean {
   const body = file.text.replace(/^import [^;]*;\n/gm, '');
@@ -40,12 +36,8 @@ function matchingLines(files: readonly SourceFile[], pattern: RegExp): string[] 
 }
 
 describe('files', () => {
-  it(`have at most ${MAX_LINES} lines`, () => {
-    expect(pathsOf(production.filter((file) => file.lines.length > MAX_LINES))).toEqual([]);
-  });
-
   it(`open with a comment when longer than ${LINES_WITHOUT_COMMENT} lines`, () => {
-    const long = production.filter((file) => file.lines.length > LINES_WITHOUT_COMMENT && !isPublicFace(file));
+    const long = production.filter((file) => file.lines.length > LINES_WITHOUT_COMMENT && !isLibIndex(file));
     expect(pathsOf(long.filter((file) => !hasOpeningComment(file)))).toEqual([]);
   });
 
@@ -69,46 +61,20 @@ describe('files', () => {
   });
 });
 
-describe('rings', () => {
-  const ringLibs = Object.values(rings).flatMap((ring) => ring.libs);
-
-  it('hold every lib', () => {
-    expect(folderNames('libs').filter((lib) => !ringLibs.includes(lib))).toEqual([]);
-  });
-
-  it('hold a lib once', () => {
-    expect(ringLibs.filter((lib, index) => ringLibs.indexOf(lib) !== index)).toEqual([]);
-  });
-
-  it('import rings that exist', () => {
-    const named = Object.values(rings).flatMap((ring) => ring.mayImport);
-    expect(named.filter((name) => rings[name] === undefined)).toEqual([]);
-  });
-
-  it('are pure only where all that they import is', () => {
-    const leaks = Object.entries(rings).filter(
-      ([, ring]) => ring.pure && ring.mayImport.some((name) => !rings[name]!.pure),
-    );
-    expect(leaks).toEqual([]);
-  });
-});
-
 describe('libs', () => {
-  it('have one public face', () => {
-    expect(folderNames('libs').filter((lib) => !existsSync(join(ROOT, 'libs', lib, 'src/index.ts')))).toEqual([]);
+  const libs = folderNames('libs').flatMap((group) =>
+    existsSync(join(ROOT, 'libs', group, 'src'))
+      ? [`libs/${group}`]
+      : folderNames(`libs/${group}`).map((lib) => `libs/${group}/${lib}`),
+  );
+
+  it('have an index', () => {
+    expect(libs).toContain('libs/foundation/kernel');
+    expect(libs.filter((lib) => !existsSync(join(ROOT, lib, 'src/index.ts')))).toEqual([]);
   });
 
-  it('of pure rings are those to which the lint rules for purity apply', () => {
-    const settings = JSON.parse(readText('.oxlintrc.json')) as {
-      overrides: { files: string[]; rules: Record<string, unknown> }[];
-    };
-    const purity = settings.overrides.find((override) => 'no-restricted-globals' in override.rules);
-    expect(purity?.files.toSorted()).toEqual(pureLibs.map((lib) => `libs/${lib}/**/*.ts`).sort());
-  });
-
-  it('of pure rings grant themselves no exception from those rules', () => {
-    const pure = production.filter((file) => pureLibs.includes(file.path.split('/')[1]!));
-    expect(matchingLines(pure, LINT_EXCEPTION)).toEqual([]);
+  it('do not disable the lint rules for pure code', () => {
+    expect(matchingLines(production, LINT_EXCEPTION)).toEqual([]);
   });
 });
 

@@ -1,7 +1,7 @@
 /** Who leads among the coordinators, as they say themselves: a new leader announces itself at once. */
-import { decodeHeartbeat } from '#libs/cluster';
-import type { Bus } from '#libs/ports';
-import type { Subjects } from '#libs/wire';
+import { decodeHeartbeat } from '#libs/control/cluster';
+import type { Bus } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
 
 export interface Leadership {
   readonly nodeId: string;

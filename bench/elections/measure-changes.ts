@@ -1,7 +1,7 @@
 /** How fast the coordinators agree on changes that are asked for over the bus, as gateways ask for them. */
 import { randomUUID } from 'node:crypto';
-import { decodeChangeReply, encodeChangeRequest } from '#libs/cluster';
-import type { Bus, RequestOutcome } from '#libs/ports';
+import { decodeChangeReply, encodeChangeRequest } from '#libs/control/cluster';
+import type { Bus, RequestOutcome } from '#libs/foundation/ports';
 import { median, percentile } from '../lib/statistics.js';
 
 export interface ChangeRate {

@@ -1,6 +1,6 @@
 /** What is compared: the engine, and the plainest thing that does the same in JavaScript. */
-import { ABSENT, encodeEntryBody, EntryView, PrefetchBatch, StoreEngine, VALUE_TYPE } from '#libs/engine';
-import { ByteWriter } from '#libs/kernel';
+import { ABSENT, encodeEntryBody, EntryView, PrefetchBatch, StoreEngine, VALUE_TYPE } from '#libs/data/engine';
+import { ByteWriter } from '#libs/foundation/kernel';
 import { KEY_BYTES, type KeyStream, PARTITIONS, VALUE_BYTES } from './workload.js';
 
 export interface Subject {

@@ -3,7 +3,7 @@
  * stream, one behind the other as they arrive in a socket's buffer; whoever needs strings makes them within the measured
  * time. (Keys picked at random from one large table would be a cache miss that no server has.)
  */
-import { partitionShift, slotOfKey } from '#libs/kernel';
+import { partitionShift, slotOfKey } from '#libs/foundation/kernel';
 
 export const KEY_BYTES = 12;
 export const VALUE_BYTES = 32;

@@ -2,8 +2,8 @@
  * The production engine as the cache of a trace. Entries hold nothing but the size of their object, which counts in its
  * place: the sum of the sizes, kept here, never exceeds the cache's. One partition, so that a policy is exact.
  */
-import { ABSENT, encodeEntryBody, EntryView, type PolicyName, StoreEngine, VALUE_TYPE } from '#libs/engine';
-import { ByteWriter } from '#libs/kernel';
+import { ABSENT, encodeEntryBody, EntryView, type PolicyName, StoreEngine, VALUE_TYPE } from '#libs/data/engine';
+import { ByteWriter } from '#libs/foundation/kernel';
 import type { TraceCache } from './replay.js';
 
 const HASH_SEED = 20_260_101;

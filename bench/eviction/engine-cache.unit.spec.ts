@@ -1,4 +1,4 @@
-import { POLICY_NAMES, type PolicyName } from '#libs/engine';
+import { POLICY_NAMES, type PolicyName } from '#libs/data/engine';
 import { EngineCache } from './engine-cache.js';
 import { generatedTraces } from './generated-traces.js';
 import { ReferenceLru, ReferenceS3Fifo, ReferenceSieve } from './reference-caches.support.spec.js';

@@ -1,7 +1,7 @@
 /** One client that follows a store's changes by XREAD and checks that it misses none. */
 import { connect, type Socket } from 'node:net';
-import { latin1Text } from '#libs/kernel';
-import { encodeCommand, replyLength } from '#libs/resp';
+import { latin1Text } from '#libs/foundation/kernel';
+import { encodeCommand, replyLength } from '#libs/protocol/resp';
 import { LOOPBACK } from '../lib/ports.js';
 
 const COUNT = '20000';

@@ -1,7 +1,7 @@
 /** What the filter suite measures: an engine full of keys, and the filter in front of it, used as a storage node does. */
-import { ABSENT, encodeEntryBody, type EntryRef, StoreEngine, VALUE_TYPE } from '#libs/engine';
-import { EngineKeys, StoreFilter } from '#libs/filter';
-import { ByteWriter, partitionShift, slotOfKey } from '#libs/kernel';
+import { ABSENT, encodeEntryBody, type EntryRef, StoreEngine, VALUE_TYPE } from '#libs/data/engine';
+import { EngineKeys, StoreFilter } from '#libs/data/filter';
+import { ByteWriter, partitionShift, slotOfKey } from '#libs/foundation/kernel';
 
 export const KEY_BYTES = 12;
 export const VALUE_BYTES = 32;

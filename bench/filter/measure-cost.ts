@@ -3,8 +3,8 @@
  * batch after the other in turns, and the times of neighbouring batches are compared: what else happens on the machine
  * hits them alike, and the median of many ratios forgets what hit one of them.
  */
-import { ABSENT, EntryView } from '#libs/engine';
-import type { StoreFilter } from '#libs/filter';
+import { ABSENT, EntryView } from '#libs/data/engine';
+import type { StoreFilter } from '#libs/data/filter';
 import { FilteredStore, KeyBatch } from './filtered-store.js';
 
 /** Shares of the look-ups that hit. */

@@ -1,5 +1,5 @@
 /** A bus that is a function call: what is published goes to a listener, and messages are handed in. */
-import type { Bus, BusMessage, BusSubscription, RequestOutcome } from '#libs/ports';
+import type { Bus, BusMessage, BusSubscription, RequestOutcome } from '#libs/foundation/ports';
 
 const MAX_PAYLOAD_BYTES = 1024 * 1024;
 

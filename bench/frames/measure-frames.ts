@@ -2,9 +2,14 @@
  * A program of its own: operations per second of a storage node that gets frames of so many operations, with look-ahead
  * and without. Arguments: keys, operations per frame, rounds. Sends a {@link FrameRates} to its parent.
  */
-import { ByteWriter } from '#libs/kernel';
-import { encodeCommand } from '#libs/resp';
-import { appendOperation, beginOperationsFrame, finishOperationsFrame, type OperationFields } from '#libs/wire';
+import { ByteWriter } from '#libs/foundation/kernel';
+import { encodeCommand } from '#libs/protocol/resp';
+import {
+  appendOperation,
+  beginOperationsFrame,
+  finishOperationsFrame,
+  type OperationFields,
+} from '#libs/protocol/wire';
 import {
   inOrder,
   KEY_BYTES,

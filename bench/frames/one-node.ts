@@ -1,10 +1,10 @@
 /** A storage node that serves every partition, without network: frames are handed to it, and its replies counted. */
-import { encodeClusterTable, settledPartition, storeFromPreset } from '#libs/cluster';
+import { encodeClusterTable, settledPartition, storeFromPreset } from '#libs/control/cluster';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
-import type { Logger, Telemetry, Timers } from '#libs/ports';
-import { SystemClock, SystemRng, useNativeCopy } from '#libs/runtime-node';
-import { STORAGE_DEFAULTS, StorageHost } from '#libs/storage-host';
-import { RepliesReader, subjectsOf } from '#libs/wire';
+import type { Logger, Telemetry, Timers } from '#libs/foundation/ports';
+import { SystemClock, SystemRng, useNativeCopy } from '#libs/adapters/runtime-node';
+import { STORAGE_DEFAULTS, StorageHost } from '#libs/hosts/storage-host';
+import { RepliesReader, subjectsOf } from '#libs/protocol/wire';
 import { DirectBus } from './direct-bus.js';
 
 const CLUSTER = 'bench';

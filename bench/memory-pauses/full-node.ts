@@ -3,11 +3,11 @@
  * after each frame the background takes what is above the level at which evicting begins. Every frame holds one set, so
  * that its share of the evictions is what it waits for.
  */
-import { storeFromPreset } from '#libs/cluster';
-import { encodeEntryBody, VALUE_TYPE } from '#libs/engine';
-import { EVENT_KINDS, EventBatch } from '#libs/events';
-import { partitionShift, slotOfKey } from '#libs/kernel';
-import { NodeStores, STORAGE_DEFAULTS, StorageStatistics, StoreShards } from '#libs/storage-host';
+import { storeFromPreset } from '#libs/control/cluster';
+import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
+import { EVENT_KINDS, EventBatch } from '#libs/data/events';
+import { partitionShift, slotOfKey } from '#libs/foundation/kernel';
+import { NodeStores, STORAGE_DEFAULTS, StorageStatistics, StoreShards } from '#libs/hosts/storage-host';
 import { Xorshift } from '../lib/xorshift.js';
 import { DIGITS_AT, KEY_BYTES, keyOf, writeDigits } from '../memory/load-template.js';
 import { LARGEST_VALUE_BYTES, MEAN_VALUE_BYTES, PARTITIONS, randomValueBytes } from '../memory/mixed-store.js';

@@ -2,8 +2,8 @@
  * Fills a StoreEngine and reads its own account of memory; run as a process of its own, so that the heap holds nothing
  * else. Arguments: keys, keys at which the worst fill is looked for (up to twice as many), 1 for entries that expire.
  */
-import { encodeEntryBody, StoreEngine, VALUE_TYPE } from '#libs/engine';
-import { ByteWriter, partitionShift, slotOfKey } from '#libs/kernel';
+import { encodeEntryBody, StoreEngine, VALUE_TYPE } from '#libs/data/engine';
+import { ByteWriter, partitionShift, slotOfKey } from '#libs/foundation/kernel';
 import { DIGITS_AT, KEY_BYTES, keyOf, PAYLOAD_BYTES, VALUE_BYTES, writeDigits } from './load-template.js';
 import type { AccountedAt, Accounting } from './measurement.js';
 

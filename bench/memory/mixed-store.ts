@@ -2,8 +2,15 @@
  * An engine with entries of mixed sizes, and a plain list of what it holds, so that a benchmark can overwrite and remove
  * at random. Values are spread evenly over powers of two: most are short, most bytes are in long ones.
  */
-import { ABSENT, encodeEntryBody, EntryView, StoreEngine, type StoreEngineOptions, VALUE_TYPE } from '#libs/engine';
-import { ByteWriter, partitionShift, slotOfKey } from '#libs/kernel';
+import {
+  ABSENT,
+  encodeEntryBody,
+  EntryView,
+  StoreEngine,
+  type StoreEngineOptions,
+  VALUE_TYPE,
+} from '#libs/data/engine';
+import { ByteWriter, partitionShift, slotOfKey } from '#libs/foundation/kernel';
 import { Xorshift } from '../lib/xorshift.js';
 import { DIGITS_AT, KEY_BYTES, keyOf, numberOf, writeDigits } from './load-template.js';
 

@@ -1,5 +1,5 @@
 /** A Raft member over real files, driven as a coordinator would: write, sync, send, apply, advance. */
-import { FilesDisk } from '#libs/disk-files';
+import { FilesDisk } from '#libs/adapters/disk-files';
 import {
   configurationOf,
   MemoryLogStorage,
@@ -9,8 +9,8 @@ import {
   type NodeId,
   type RandomNumbers,
   type Ready,
-} from '#libs/raft';
-import { RaftLogFiles } from '#libs/raft-log';
+} from '#libs/control/raft';
+import { RaftLogFiles } from '#libs/control/raft-log';
 
 const FOLDER = 'raft';
 

@@ -4,7 +4,7 @@
  * {@link RaftRate} to its parent.
  */
 import { join } from 'node:path';
-import { decodeMessage, encodeMessage, ENTRY_TYPES, type Entry } from '#libs/raft';
+import { decodeMessage, encodeMessage, ENTRY_TYPES, type Entry } from '#libs/control/raft';
 import { median, percentile } from '../lib/statistics.js';
 import { Xorshift } from '../lib/xorshift.js';
 import { FileMember } from './file-member.js';

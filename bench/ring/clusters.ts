@@ -1,6 +1,6 @@
 /** What the ring suite places and looks up in: nodes, keys, and tables of them. */
-import { RoutingTable, settledPartition } from '#libs/cluster';
-import { place, type Placement, type PlacementNode } from '#libs/ring';
+import { RoutingTable, settledPartition } from '#libs/control/cluster';
+import { place, type Placement, type PlacementNode } from '#libs/control/ring';
 
 export const KEY_BYTES = 12;
 const ZERO = 0x30;

@@ -1,5 +1,5 @@
 /** What a placement comes to, whatever the machine: how even it is, for partitions and for keys, and what changes move. */
-import { analyse, HashRing, movedCopies, type Placement } from '#libs/ring';
+import { analyse, HashRing, movedCopies, type Placement } from '#libs/control/ring';
 import { KEY_BYTES, keysOf, nodesOf, placed, routingOf } from './clusters.js';
 
 const FACTORS = [1, 2, 3];

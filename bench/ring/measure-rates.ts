@@ -2,8 +2,8 @@
  * How fast the ring is in one thread, by the processor time of that thread: nothing here waits, and what else runs on the
  * machine takes turns with it. The kinds take turns too, batch by batch; the median of the batches counts.
  */
-import type { RoutingTable } from '#libs/cluster';
-import { HashRing, nodePositions } from '#libs/ring';
+import type { RoutingTable } from '#libs/control/cluster';
+import { HashRing, nodePositions } from '#libs/control/ring';
 import { median, percentile } from '../lib/statistics.js';
 import { KEY_BYTES, keysOf, nodesOf, placed, routingOf } from './clusters.js';
 

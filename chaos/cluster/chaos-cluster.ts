@@ -4,7 +4,7 @@
  */
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Level } from '#libs/linearizability';
+import type { Level } from '#libs/testing/linearizability';
 import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
 import { metricOf } from '../../bench/lib/metrics.js';
 import type { Address } from '../load/chaos-connection.js';

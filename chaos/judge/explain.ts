@@ -5,7 +5,7 @@ import {
   type History,
   type HistoryReport,
   type KeyLoss,
-} from '#libs/linearizability';
+} from '#libs/testing/linearizability';
 import { isCounter } from '../load/operation.js';
 import { describeEntry, type Journal } from '../nemesis/journal.js';
 

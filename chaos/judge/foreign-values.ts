@@ -1,5 +1,5 @@
 /** Reads of what was never written to their key. The checker condemns them too; this says in plain words what is wrong. */
-import type { History } from '#libs/linearizability';
+import type { History } from '#libs/testing/linearizability';
 import { isCounter } from '../load/operation.js';
 import { keyOfToken } from '../load/values.js';
 

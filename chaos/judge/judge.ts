@@ -5,7 +5,7 @@
  * Operations of one connection on one key keep their order, as in Redis: gateways promise that for pipelines. Where that alone
  * is broken the report says so. A key whose order within connections takes too long to search is judged without it.
  */
-import { checkDurability, checkHistory, type History } from '#libs/linearizability';
+import { checkDurability, checkHistory, type History } from '#libs/testing/linearizability';
 import type { Journal } from '../nemesis/journal.js';
 import { explainLosses, explainViolations } from './explain.js';
 import { foreignValues } from './foreign-values.js';

@@ -1,5 +1,5 @@
-import { addLine, History, SIMULATED_LOAD, simulateHistory } from '#libs/linearizability';
-import { SimRng } from '#libs/simulator';
+import { addLine, History, SIMULATED_LOAD, simulateHistory } from '#libs/testing/linearizability';
+import { SimRng } from '#libs/testing/simulator';
 import type { Fault } from '../nemesis/fault.js';
 import { Journal } from '../nemesis/journal.js';
 import { judge } from './judge.js';

@@ -2,7 +2,7 @@
  * How long each key could not be used: the longest time in which operations on it were waiting or refused, and none was
  * answered. It begins with the invocation of the first of them, or with the answer before it if that came later.
  */
-import type { History } from '#libs/linearizability';
+import type { History } from '#libs/testing/linearizability';
 
 export interface Unavailability {
   readonly key: string;

@@ -1,4 +1,4 @@
-import { addLine, History } from '#libs/linearizability';
+import { addLine, History } from '#libs/testing/linearizability';
 import { unavailabilities } from './unavailability.js';
 
 /** Reads of one key: invoked, completed, outcome. */

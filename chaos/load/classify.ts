@@ -3,8 +3,8 @@
  * tells which errors promise that nothing was executed; a text that is not in it promises nothing, and neither does a reply
  * of a type that the command never answers. Both are defects: a client that sees them cannot know what to do.
  */
-import { ERRORS, type ErrorCode, errorText } from '#libs/kernel';
-import type { Outcome, Result } from '#libs/linearizability';
+import { ERRORS, type ErrorCode, errorText } from '#libs/foundation/kernel';
+import type { Outcome, Result } from '#libs/testing/linearizability';
 import { REPLY_KINDS, type ReplyKind } from '../../bench/lib/load/reply-stream.js';
 import { isCounter, type Operation } from './operation.js';
 import { tokenIn } from './values.js';

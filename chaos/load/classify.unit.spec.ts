@@ -1,4 +1,4 @@
-import { ERRORS, type ErrorCode, errorText } from '#libs/kernel';
+import { ERRORS, type ErrorCode, errorText } from '#libs/foundation/kernel';
 import { REPLY_KINDS } from '../../bench/lib/load/reply-stream.js';
 import { classifyReply } from './classify.js';
 import type { Operation } from './operation.js';

@@ -4,7 +4,7 @@
  * which it certainly did, and tries to connect again.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { SimRng } from '#libs/simulator';
+import type { SimRng } from '#libs/testing/simulator';
 import { type Address, ChaosConnection } from './chaos-connection.js';
 import type { Workload } from './operation.js';
 import type { Recorder } from './recorder.js';

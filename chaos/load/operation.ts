@@ -1,8 +1,8 @@
 /** What clients ask for: commands on single keys that the checker has a model of. */
-import type { OperationKind, Value } from '#libs/linearizability';
-import { latin1Bytes } from '#libs/kernel';
-import { encodeCommand } from '#libs/resp';
-import type { SimRng } from '#libs/simulator';
+import type { OperationKind, Value } from '#libs/testing/linearizability';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { encodeCommand } from '#libs/protocol/resp';
+import type { SimRng } from '#libs/testing/simulator';
 import { tokenFor, valueOf } from './values.js';
 
 export type ChaosOperationKind = Extract<OperationKind, 'read' | 'write' | 'delete' | 'set-if-absent' | 'increment'>;

@@ -1,5 +1,5 @@
 /** Writes the history down while it happens, and counts. Times are milliseconds of the monotonic clock since the run began. */
-import { History, type Level } from '#libs/linearizability';
+import { History, type Level } from '#libs/testing/linearizability';
 import type { Classified } from './classify.js';
 import type { ChaosOperationKind, Operation } from './operation.js';
 

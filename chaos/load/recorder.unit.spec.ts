@@ -1,4 +1,4 @@
-import { historyLines } from '#libs/linearizability';
+import { historyLines } from '#libs/testing/linearizability';
 import { type ChaosOptions, levelFor } from '../options.js';
 import { readOf } from './operation.js';
 import { Recorder } from './recorder.js';

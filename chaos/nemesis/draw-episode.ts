@@ -5,7 +5,7 @@
  * At most two faults overlap: with more, hardly a request is answered, and little is learned. Where the first one moves
  * partitions or is about a disk, the second may hit the very node that it is about, which chance would rarely do.
  */
-import { SimRng } from '#libs/simulator';
+import { SimRng } from '#libs/testing/simulator';
 import { CUTS, type Episode, type Fault, type FaultAction, type FaultKind, IO_WAYS, NATS } from './fault.js';
 
 /** Who may be hit. */

@@ -1,4 +1,4 @@
-# First alerts: each says what is wrong, for whom, and where to look. The names are those of libs/metrics-prom.
+# First alerts: each says what is wrong, for whom, and where to look. The names are those of libs/adapters/metrics-prom.
 groups:
   - name: hypercache-availability
     rules:

@@ -12,7 +12,7 @@ const DIST = inRoot('dist');
 const SHARED = 'shared';
 
 /**
- * Packages that stay files of their own: classic-level has a native part, of class-validator only what `libs/validation` names is loaded,
+ * Packages that stay files of their own: classic-level has a native part, of class-validator only what `libs/server/validation` names is loaded,
  * and reflect-metadata has to run before all that is joined.
  */
 const APART = ['classic-level', 'class-validator', 'reflect-metadata'];

@@ -1,7 +1,7 @@
 // Why a process did not become ready, from what it has written: services end with a line for each fault, which says what to do.
 import { flagHint } from './cluster-waiting.mjs';
 
-/** What services begin those lines with (libs/service/src/run-service.ts). */
+/** What services begin those lines with (libs/server/service/src/run-service.ts). */
 const FAULT = 'hypercache: ';
 const STACK_LINE = /^\s+at /;
 const LINES_SHOWN = 5;

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { inRoot } from './paths.mjs';
 
 const IDENTITY_FILE = pathToFileURL(
-  inRoot('dist', 'libs', 'coordinator-host', 'src', 'group', 'identity-file.js'),
+  inRoot('dist', 'libs', 'hosts', 'coordinator-host', 'src', 'group', 'identity-file.js'),
 ).href;
 
 /**

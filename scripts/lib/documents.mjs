@@ -9,7 +9,15 @@ const commandReference = ({ renderCommandReference, CommandTable, ALL_COMMANDS }
 /** @type {readonly { path: string, lib: string, render: (lib: object) => string }[]} */
 export const DOCUMENTS = [
   { path: 'docs/reference/commands.md', lib: 'commands', render: commandReference },
-  { path: 'docs/reference/configuration.md', lib: 'config', render: (lib) => lib.renderConfigurationReference() },
-  { path: 'docs/reference/metrics.md', lib: 'metrics-prom', render: (lib) => renderMetricsReference(lib.METRICS) },
-  { path: 'configs/hypercache.yaml', lib: 'config', render: (lib) => lib.renderDefaultFile() },
+  {
+    path: 'docs/reference/configuration.md',
+    lib: 'server/config',
+    render: (lib) => lib.renderConfigurationReference(),
+  },
+  {
+    path: 'docs/reference/metrics.md',
+    lib: 'adapters/metrics-prom',
+    render: (lib) => renderMetricsReference(lib.METRICS),
+  },
+  { path: 'configs/hypercache.yaml', lib: 'server/config', render: (lib) => lib.renderDefaultFile() },
 ];

@@ -10,7 +10,7 @@ const MENTION = /\bMETRICS\.(\w+)/g;
 
 const INTRODUCTION = `# Metrics
 
-Generated from \`libs/metrics-prom/src/names.ts\` and the files that register them; \`npm run docs\` writes it.
+Generated from \`libs/adapters/metrics-prom/src/names.ts\` and the files that register them; \`npm run docs\` writes it.
 
 Every service answers \`GET /metrics\` on its admin port (\`network.admin_port\`) in Prometheus's text format. Each metric
 carries the labels \`node\` and \`role\`; the \`process_*\` and \`nodejs_*\` metrics of prom-client come along.

@@ -1,6 +1,6 @@
 // Every family of commands, over one raw connection: what is sent, and what must come back, in both modes.
 import { encoded, printable, type Printable, type RawConnection } from '../support/raw-connection.js';
-import { decodeReply } from '#libs/resp';
+import { decodeReply } from '#libs/protocol/resp';
 import { withRaw, type AskTarget } from './target.js';
 
 type Step = readonly [command: string, reply: Printable | RegExp];

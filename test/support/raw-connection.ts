@@ -1,8 +1,8 @@
 // A connection that speaks RESP byte by byte: what no client library would send, and replies exactly as they came.
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { latin1Bytes } from '#libs/kernel';
-import { decodeReply, encodeCommand, replyLength, RespError, type RespValue } from '#libs/resp';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { decodeReply, encodeCommand, replyLength, RespError, type RespValue } from '#libs/protocol/resp';
 
 /** A word of a command: text stands for its Latin-1 bytes. */
 export type Word = string | Uint8Array;

@@ -7,8 +7,8 @@ import { createServer, connect } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { latin1Bytes } from '#libs/kernel';
-import { encodeCommand, replyLength } from '#libs/resp';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { encodeCommand, replyLength } from '#libs/protocol/resp';
 
 /** True where the Redis that commands are compared with can be started. */
 const HAS_REDIS_7_0 = spawnSync('redis-server', ['--version']).stdout?.toString().includes('v=7.0.') ?? false;

@@ -12,13 +12,6 @@ export interface SourceFile {
   readonly lines: readonly string[];
 }
 
-/** One row of scripts/lib/rings.json. */
-export interface RingRow {
-  readonly libs: readonly string[];
-  readonly mayImport: readonly string[];
-  readonly pure: boolean;
-}
-
 const GENERATED = /(^|\/)(generated|node_modules|dist)\//;
 
 export function readText(path: string): string {
@@ -44,8 +37,4 @@ export function folderNames(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map((entry) => entry.name);
-}
-
-export function readRings(): Record<string, RingRow> {
-  return JSON.parse(readText('scripts/lib/rings.json')) as Record<string, RingRow>;
 }

@@ -1,4 +1,4 @@
-import { natsBuses, runService } from '#libs/service';
+import { natsBuses, runService } from '#libs/server/service';
 import { CoordinatorAppModule } from './coordinator.module.js';
 
 await runService({

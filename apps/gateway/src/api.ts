@@ -1,5 +1,5 @@
 import type { DynamicModule, INestApplication } from '@nestjs/common';
-import { ApiModule, makeRest, type ServiceContext } from '#libs/service';
+import { ApiModule, makeRest, type ServiceContext } from '#libs/server/service';
 
 /** What the HTTP port serves. */
 export async function makeApi(context: ServiceContext, app: INestApplication): Promise<DynamicModule> {

@@ -1,5 +1,5 @@
-import { setUpRest } from '#libs/rest';
-import { natsBuses, runService } from '#libs/service';
+import { setUpRest } from '#libs/server/rest';
+import { natsBuses, runService } from '#libs/server/service';
 import { makeApi } from './api.js';
 import { GatewayAppModule } from './gateway.module.js';
 

@@ -1,4 +1,4 @@
-import type { RunningService } from '#libs/service';
+import type { RunningService } from '#libs/server/service';
 
 /** Where to connect, and one line to try. */
 export function greeting({ context, report }: RunningService, startMs: number): string {

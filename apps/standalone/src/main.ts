@@ -1,5 +1,5 @@
-import { setUpRest } from '#libs/rest';
-import { inProcessBuses, runService } from '#libs/service';
+import { setUpRest } from '#libs/server/rest';
+import { inProcessBuses, runService } from '#libs/server/service';
 import { makeApi } from './api.js';
 import { greeting } from './greeting.js';
 import { StandaloneAppModule } from './standalone.module.js';

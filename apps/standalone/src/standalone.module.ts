@@ -1,5 +1,5 @@
 import { Module } from '@nestjs/common';
-import { CoordinatorModule, GatewayModule, StorageModule } from '#libs/service';
+import { CoordinatorModule, GatewayModule, StorageModule } from '#libs/server/service';
 
 /** The three hosts of a cluster in one process, on the in-process bus. */
 @Module({ imports: [CoordinatorModule, StorageModule, GatewayModule] })

@@ -1,4 +1,4 @@
-import { natsBuses, runService } from '#libs/service';
+import { natsBuses, runService } from '#libs/server/service';
 import { StorageNodeAppModule } from './storage-node.module.js';
 
 await runService({

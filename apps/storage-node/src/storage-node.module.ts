@@ -1,5 +1,5 @@
 import { Module } from '@nestjs/common';
-import { StorageModule } from '#libs/service';
+import { StorageModule } from '#libs/server/service';
 
 /** A storage node: owns partitions and executes their operations. */
 @Module({ imports: [StorageModule] })

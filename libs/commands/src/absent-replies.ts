@@ -1,5 +1,5 @@
 /** The finished replies for absent keys ({@link CommandRow.absentReply}), made once for each protocol. */
-import { ReplyWriter, type RespVersion } from '#libs/resp';
+import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
 import type { AbsentReply } from './command-row.js';
 
 const WRITERS: Readonly<Record<AbsentReply, (reply: ReplyWriter) => void>> = {

@@ -1,4 +1,4 @@
-import { latin1Text } from '#libs/kernel';
+import { latin1Text } from '#libs/foundation/kernel';
 import { absentReplyBytes } from './absent-replies.js';
 import { ALL_COMMANDS } from './all-commands.js';
 import { StorageBench } from './testing/storage-bench.js';

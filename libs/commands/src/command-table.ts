@@ -1,4 +1,4 @@
-import { assert, equalsIgnoreCase } from '#libs/kernel';
+import { assert, equalsIgnoreCase } from '#libs/foundation/kernel';
 import type { CommandRow } from './command-row.js';
 import type { Command } from './command.js';
 import type { CommandDirectory } from './gateway-context.js';

@@ -1,4 +1,4 @@
-import { errorText } from '#libs/kernel';
+import { errorText } from '#libs/foundation/kernel';
 import { integerArgument } from './number-arguments.js';
 import type { Request } from './request.js';
 

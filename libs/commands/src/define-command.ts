@@ -1,4 +1,4 @@
-import { assert } from '#libs/kernel';
+import { assert } from '#libs/foundation/kernel';
 import { NO_KEYS } from './command-row.js';
 import type { CommandRow } from './command-row.js';
 import type { ContainerCommand, GatewayCommand, StorageCommand } from './command.js';

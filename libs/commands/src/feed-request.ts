@@ -1,6 +1,6 @@
 /** What commands and REST ask of change feeds, and what they get. */
-import type { ChangeId } from '#libs/change-feed';
-import type { TableStore } from '#libs/cluster';
+import type { ChangeId } from '#libs/data/change-feed';
+import type { TableStore } from '#libs/control/cluster';
 
 export interface FeedRange {
   readonly store: TableStore;

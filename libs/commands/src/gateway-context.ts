@@ -8,10 +8,10 @@ import type {
   HeldBack,
   ReplicationReport,
   TableStore,
-} from '#libs/cluster';
-import type { RepairAsked, RepairReport } from '#libs/replication';
-import type { ReplyWriter, RespValue, RespVersion } from '#libs/resp';
-import type { RingReport } from '#libs/ring';
+} from '#libs/control/cluster';
+import type { RepairAsked, RepairReport } from '#libs/durability/replication';
+import type { ReplyWriter, RespValue, RespVersion } from '#libs/protocol/resp';
+import type { RingReport } from '#libs/control/ring';
 import type { CommandRow } from './command-row.js';
 import type { GroupOutcome, GroupRequest } from './feed/group-request.js';
 import type { FeedOutcome, FeedRequest } from './feed-request.js';

@@ -1,4 +1,4 @@
-import { parseInt64, parseInteger } from '#libs/resp';
+import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import type { Request } from './request.js';
 import { MAX_EXPIRES_AT_MS } from './storage-context.js';
 

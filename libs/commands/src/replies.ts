@@ -1,6 +1,6 @@
-import { ERRORS, errorText, latin1Bytes } from '#libs/kernel';
-import type { ErrorCode } from '#libs/kernel';
-import type { ReplyWriter } from '#libs/resp';
+import { ERRORS, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import type { ErrorCode } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import type { Outcome } from './command.js';
 
 /** What commands answer beyond the reply writer's own types: rows of the error table, and late headers. */

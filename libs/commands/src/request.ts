@@ -1,4 +1,4 @@
-import { equalsIgnoreCase, latin1Text } from '#libs/kernel';
+import { equalsIgnoreCase, latin1Text } from '#libs/foundation/kernel';
 
 /**
  * One parsed request as ranges of a buffer. The arrays are reused for the next request: nothing in here may be

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { describeBesideRedis, RealRedis } from '../../../test/support/real-redis.js';
 import { StorageBench } from './testing/storage-bench.js';
 

@@ -1,4 +1,4 @@
-import type { ReplyWriter } from '#libs/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import type { EntryHistory } from './history/entry-history.js';
 import type { Checkpoints } from './checkpoints.js';
 import type { Request } from './request.js';

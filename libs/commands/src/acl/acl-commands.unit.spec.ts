@@ -1,5 +1,5 @@
-import { editedUser, passwordHash } from '#libs/cluster';
-import { utf8Bytes } from '#libs/kernel';
+import { editedUser, passwordHash } from '#libs/control/cluster';
+import { utf8Bytes } from '#libs/foundation/kernel';
 import { decoded } from '../testing/decoded.js';
 import { GatewayBench } from '../testing/gateway-bench.js';
 

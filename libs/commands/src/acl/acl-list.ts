@@ -1,4 +1,4 @@
-import type { ClusterUser } from '#libs/cluster';
+import type { ClusterUser } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../define-command.js';
 
 /** ACL LIST: a line for each user, which ACL SETUSER takes again behind the word `user`. */

@@ -1,4 +1,4 @@
-import { editedUser, newUser, type UserEdit, userFault } from '#libs/cluster';
+import { editedUser, newUser, type UserEdit, userFault } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { failWith } from '../replies.js';

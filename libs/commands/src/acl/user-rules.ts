@@ -1,6 +1,6 @@
 /** The rules of ACL SETUSER. Users have no permissions of their own here, so of those there is only everything. */
-import { type ClusterUser, isUserEdit, passwordHash, type UserEdit } from '#libs/cluster';
-import { latin1Bytes } from '#libs/kernel';
+import { type ClusterUser, isUserEdit, passwordHash, type UserEdit } from '#libs/control/cluster';
+import { latin1Bytes } from '#libs/foundation/kernel';
 
 /** Undefined where the rule changes nothing; a fault is in Redis's words where it has some. */
 type Outcome = UserEdit | undefined | { readonly fault: string };

@@ -1,6 +1,6 @@
-import { CLUSTER_LIMITS, EVENT_KINDS, type AnyEventNotice, type EventKind } from '#libs/cluster';
-import { utf8Bytes } from '#libs/kernel';
-import type { ReplyWriter } from '#libs/resp';
+import { CLUSTER_LIMITS, EVENT_KINDS, type AnyEventNotice, type EventKind } from '#libs/control/cluster';
+import { utf8Bytes } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { oneOf, word } from '../argument-docs.js';
 import { defineGatewayCommand } from '../define-command.js';
 import type { EventsOutcome, GatewayContext } from '../gateway-context.js';

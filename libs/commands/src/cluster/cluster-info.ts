@@ -1,4 +1,4 @@
-import { latin1Bytes, SLOT_COUNT } from '#libs/kernel';
+import { latin1Bytes, SLOT_COUNT } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../define-command.js';
 import type { ClusterView, GatewayContext } from '../gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';

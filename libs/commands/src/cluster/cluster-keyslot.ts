@@ -1,4 +1,4 @@
-import { slotOfKey } from '#libs/kernel';
+import { slotOfKey } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../define-command.js';
 
 /** CLUSTER KEYSLOT key: 0..16383. It answers in every mode, since slots exist in every mode. */

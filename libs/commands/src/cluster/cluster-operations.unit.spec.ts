@@ -1,4 +1,4 @@
-import { noticeOf } from '#libs/cluster';
+import { noticeOf } from '#libs/control/cluster';
 import { GatewayBench } from '../testing/gateway-bench.js';
 
 let bench: GatewayBench;

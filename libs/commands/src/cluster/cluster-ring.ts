@@ -1,5 +1,5 @@
-import type { ReplyWriter } from '#libs/resp';
-import type { RingNodeReport } from '#libs/ring';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import type { RingNodeReport } from '#libs/control/ring';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { fail } from '../replies.js';

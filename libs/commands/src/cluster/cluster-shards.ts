@@ -1,4 +1,4 @@
-import type { ReplyWriter } from '#libs/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../define-command.js';
 import type { ClusterNodeView, GatewayContext, SlotRange } from '../gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';

@@ -1,5 +1,5 @@
-import type { TableStore } from '#libs/cluster';
-import type { ReplyWriter } from '#libs/resp';
+import type { TableStore } from '#libs/control/cluster';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import type { RepairView } from '../gateway-context.js';
 import { replyFields } from '../store/definition-reply.js';
 

@@ -1,4 +1,4 @@
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../define-command.js';
 import { clientLine } from './client-line.js';
 

@@ -1,4 +1,4 @@
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { oneOf, word } from '../argument-docs.js';
 import { defineGatewayCommand } from '../define-command.js';
 import type { ClientSession, GatewayContext } from '../gateway-context.js';

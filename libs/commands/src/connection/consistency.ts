@@ -1,4 +1,4 @@
-import { CONSISTENCY_LEVELS, type ConsistencyLevel } from '#libs/cluster';
+import { CONSISTENCY_LEVELS, type ConsistencyLevel } from '#libs/control/cluster';
 import { oneOf, word } from '../argument-docs.js';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';

@@ -1,4 +1,4 @@
-import { REPLIES } from '#libs/resp';
+import { REPLIES } from '#libs/protocol/resp';
 import { wrongArityText } from '../command-errors.js';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';

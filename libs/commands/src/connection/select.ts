@@ -1,4 +1,4 @@
-import { latin1Text } from '#libs/kernel';
+import { latin1Text } from '#libs/foundation/kernel';
 import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../database-argument.js';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';

@@ -1,5 +1,5 @@
-import type { TableStore } from '#libs/cluster';
-import { utf8Text } from '#libs/kernel';
+import type { TableStore } from '#libs/control/cluster';
+import { utf8Text } from '#libs/foundation/kernel';
 import type { GatewayContext } from '../gateway-context.js';
 import { failWith } from '../replies.js';
 import { argumentBytes } from '../request.js';

@@ -1,7 +1,7 @@
 /** Changes as entries of a stream: an id, and names and values in turn. */
-import { CHANGE_FLAGS, type ChangeId, ChangeReader, compareIds, idText } from '#libs/change-feed';
-import { hexText } from '#libs/kernel';
-import type { ReplyWriter } from '#libs/resp';
+import { CHANGE_FLAGS, type ChangeId, ChangeReader, compareIds, idText } from '#libs/data/change-feed';
+import { hexText } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import type { FeedOutcome, FeedPart } from '../feed-request.js';
 
 const TRACE_BYTES = 16;

@@ -1,4 +1,4 @@
-import type { ReplyWriter } from '#libs/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import type { GroupOutcome } from './group-request.js';
 import { replyNoChanges } from './reply-changes.js';
 

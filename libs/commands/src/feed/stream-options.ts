@@ -1,6 +1,6 @@
 /** Arguments that the commands of streams share. */
-import { type ChangeId, idPreceding, LAST_ID, parseId } from '#libs/change-feed';
-import { errorText } from '#libs/kernel';
+import { type ChangeId, idPreceding, LAST_ID, parseId } from '#libs/data/change-feed';
+import { errorText } from '#libs/foundation/kernel';
 import type { FeedRange } from '../feed-request.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { integerArgument } from '../number-arguments.js';

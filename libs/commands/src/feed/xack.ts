@@ -1,5 +1,5 @@
-import { type ChangeId, parseId } from '#libs/change-feed';
-import { utf8Text } from '#libs/kernel';
+import { type ChangeId, parseId } from '#libs/data/change-feed';
+import { utf8Text } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { argumentBytes, argumentText } from '../request.js';

@@ -1,5 +1,5 @@
-import { parseId } from '#libs/change-feed';
-import { utf8Text } from '#libs/kernel';
+import { parseId } from '#libs/data/change-feed';
+import { utf8Text } from '#libs/foundation/kernel';
 import { defineContainerCommand, defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { argumentBytes, argumentIs, argumentText } from '../request.js';

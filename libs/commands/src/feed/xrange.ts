@@ -1,4 +1,4 @@
-import { errorText } from '#libs/kernel';
+import { errorText } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { integerArgument } from '../number-arguments.js';

@@ -1,4 +1,4 @@
-import type { ReplyWriter } from '#libs/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../define-command.js';
 import type { FeedOutcome, FeedRange } from '../feed-request.js';
 import type { GatewayContext } from '../gateway-context.js';

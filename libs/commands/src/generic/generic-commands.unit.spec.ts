@@ -1,4 +1,4 @@
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { StorageBench } from '../testing/storage-bench.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";

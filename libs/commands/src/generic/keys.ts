@@ -1,4 +1,4 @@
-import { globMatch } from '#libs/resp';
+import { globMatch } from '#libs/protocol/resp';
 import type { Outcome } from '../command.js';
 import { defineStorageCommand } from '../define-command.js';
 import { fail, moveHeaderBefore } from '../replies.js';

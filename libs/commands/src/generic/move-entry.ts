@@ -1,4 +1,4 @@
-import { equalBytes } from '#libs/kernel';
+import { equalBytes } from '#libs/foundation/kernel';
 import type { Request } from '../request.js';
 import type { StorageContext } from '../storage-context.js';
 

@@ -1,4 +1,4 @@
-import { BOUNDS } from '#libs/kernel';
+import { BOUNDS } from '#libs/foundation/kernel';
 import { argumentBytes } from '../request.js';
 import type { Request } from '../request.js';
 

@@ -1,4 +1,4 @@
-import { globMatch, parseInteger } from '#libs/resp';
+import { globMatch, parseInteger } from '#libs/protocol/resp';
 import type { Outcome } from '../command.js';
 import { defineStorageCommand } from '../define-command.js';
 import { integerArgument } from '../number-arguments.js';

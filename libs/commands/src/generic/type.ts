@@ -1,4 +1,4 @@
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { KEY } from '../argument-docs.js';
 import { ONE_KEY } from '../command-row.js';
 import type { Outcome } from '../command.js';

@@ -1,5 +1,5 @@
 /** What storage commands may ask of the past; see docs/history.md. */
-import type { HistoryRow, PastEntry } from '#libs/history';
+import type { HistoryRow, PastEntry } from '#libs/data/history';
 
 /**
  * `later`: it is read from disk; the command yields `wait-disk`, and asks again when it is executed again. `error`: a whole

@@ -1,4 +1,4 @@
-import { parseTime } from '#libs/history';
+import { parseTime } from '#libs/data/history';
 import { KEY } from '../argument-docs.js';
 import { ONE_KEY } from '../command-row.js';
 import type { Outcome } from '../command.js';

@@ -1,4 +1,4 @@
-import { hexText } from '#libs/kernel';
+import { hexText } from '#libs/foundation/kernel';
 import { ONE_KEY } from '../command-row.js';
 import type { Outcome } from '../command.js';
 import { defineStorageCommand } from '../define-command.js';

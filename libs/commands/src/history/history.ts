@@ -1,4 +1,4 @@
-import type { HistoryRow } from '#libs/history';
+import type { HistoryRow } from '#libs/data/history';
 import { KEY } from '../argument-docs.js';
 import { ONE_KEY } from '../command-row.js';
 import type { Outcome } from '../command.js';

@@ -1,4 +1,4 @@
-import { errorText } from '#libs/kernel';
+import { errorText } from '#libs/foundation/kernel';
 
 export const NO_HISTORY = `${errorText('NO_HISTORY')}: its storage nodes keep nothing on disk (persistence.enabled)`;
 export const NO_TIME = "ERR a time is Unix milliseconds, ISO 8601, or a time before now such as '-10m'";

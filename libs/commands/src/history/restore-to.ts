@@ -1,5 +1,5 @@
-import { parseTime } from '#libs/history';
-import type { ReplyWriter } from '#libs/resp';
+import { parseTime } from '#libs/data/history';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { word } from '../argument-docs.js';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';

@@ -1,4 +1,4 @@
-import { RespError } from '#libs/resp';
+import { RespError } from '#libs/protocol/resp';
 import { isGoneUnnoticed } from '../cluster/coordinators-state.js';
 import { defineGatewayCommand } from '../define-command.js';
 import type { ClusterView, GatewayContext } from '../gateway-context.js';

@@ -1,4 +1,4 @@
-import { equalsIgnoreCase } from '#libs/kernel';
+import { equalsIgnoreCase } from '#libs/foundation/kernel';
 import type { Request } from '../request.js';
 import type { EntryView } from '../storage-context.js';
 

@@ -1,4 +1,4 @@
-import { BOUNDS } from '#libs/kernel';
+import { BOUNDS } from '#libs/foundation/kernel';
 import type { Outcome } from '../command.js';
 import { defineStorageCommand } from '../define-command.js';
 import { quotedText } from '../request.js';
@@ -7,7 +7,7 @@ import type { StorageContext } from '../storage-context.js';
 const MAX_VERSION_CHARS = 64;
 
 /**
- * HC.FILTERCOPY version: a copy of the table of the store's filter for the operation's partition, as libs/filter encodes
+ * HC.FILTERCOPY version: a copy of the table of the store's filter for the operation's partition, as libs/data/filter encodes
  * it; `same` where it still has that version, nil where there is none, or one too large to copy. Gateways ask each
  * partition alone; of several, a node answers for the first.
  */

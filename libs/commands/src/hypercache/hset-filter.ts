@@ -1,4 +1,4 @@
-import { STORE_NUMBERS, type StoreFilter } from '#libs/cluster';
+import { STORE_NUMBERS, type StoreFilter } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { oneOf, word } from '../argument-docs.js';

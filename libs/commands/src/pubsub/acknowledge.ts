@@ -1,5 +1,5 @@
 /** What the commands that begin and end subscriptions have in common: a message for each name, as Redis's clients expect it. */
-import { BOUNDS, latin1Text } from '#libs/kernel';
+import { BOUNDS, latin1Text } from '#libs/foundation/kernel';
 import type { GatewayContext } from '../gateway-context.js';
 import { failWith } from '../replies.js';
 import type { Request } from '../request.js';

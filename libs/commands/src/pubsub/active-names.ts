@@ -1,5 +1,5 @@
-import { BOUNDS, latin1Bytes } from '#libs/kernel';
-import { globMatch } from '#libs/resp';
+import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
+import { globMatch } from '#libs/protocol/resp';
 import type { GatewayContext } from '../gateway-context.js';
 import { isPatternTooLong, patternArgument } from '../generic/pattern-argument.js';
 import { failWith } from '../replies.js';

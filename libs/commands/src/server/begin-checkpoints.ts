@@ -1,4 +1,4 @@
-import { RespError } from '#libs/resp';
+import { RespError } from '#libs/protocol/resp';
 import type { GatewayContext } from '../gateway-context.js';
 
 /** Has every storage node write a checkpoint. Answers `begun`, or the error `busy` where all of them write one already. */

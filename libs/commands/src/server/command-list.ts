@@ -1,5 +1,5 @@
-import { latin1Bytes } from '#libs/kernel';
-import { globMatch } from '#libs/resp';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { globMatch } from '#libs/protocol/resp';
 import { aclCategories } from '../acl-categories.js';
 import { oneOf } from '../argument-docs.js';
 import type { CommandRow } from '../command-row.js';

@@ -1,5 +1,5 @@
-import { latin1Bytes, utf8Bytes } from '#libs/kernel';
-import { globMatch } from '#libs/resp';
+import { latin1Bytes, utf8Bytes } from '#libs/foundation/kernel';
+import { globMatch } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { argumentText } from '../request.js';

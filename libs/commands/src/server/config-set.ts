@@ -1,4 +1,4 @@
-import { utf8Text } from '#libs/kernel';
+import { utf8Text } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { fail, failWith } from '../replies.js';

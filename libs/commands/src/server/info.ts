@@ -1,4 +1,4 @@
-import { utf8Bytes } from '#libs/kernel';
+import { utf8Bytes } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext, ServerInfo } from '../gateway-context.js';
 import { argumentText } from '../request.js';

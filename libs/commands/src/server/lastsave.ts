@@ -1,4 +1,4 @@
-import { RespError } from '#libs/resp';
+import { RespError } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../define-command.js';
 
 /** LASTSAVE: since when every storage node has had a checkpoint; before its first one a node's start counts, as in Redis. */

@@ -1,5 +1,5 @@
-import { errorText } from '#libs/kernel';
-import { RespError } from '#libs/resp';
+import { errorText } from '#libs/foundation/kernel';
+import { RespError } from '#libs/protocol/resp';
 import { StorageBench } from '../testing/storage-bench.js';
 import { decoded } from '../testing/decoded.js';
 import { GatewayBench } from '../testing/gateway-bench.js';

@@ -1,4 +1,4 @@
-import type { ReplyWriter } from '#libs/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import type { ArgumentDoc, CommandRow } from '../command-row.js';
 import type { CommandDirectory } from '../gateway-context.js';
 

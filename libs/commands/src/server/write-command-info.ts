@@ -1,4 +1,4 @@
-import type { ReplyWriter } from '#libs/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { aclCategories } from '../acl-categories.js';
 import type { CommandRow } from '../command-row.js';
 import { commandTips } from '../command-tips.js';

@@ -1,5 +1,5 @@
-import type { ChangeOutcome } from '#libs/cluster';
-import type { ReplyWriter } from '#libs/resp';
+import type { ChangeOutcome } from '#libs/control/cluster';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { inOptionWords } from './option-words.js';
 
 /** What a client hears of a change that it asked for: OK, or why it was not made. */

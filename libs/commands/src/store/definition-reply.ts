@@ -1,7 +1,7 @@
 /** A store's definition as fields of a reply: the same names in STORE LIST, STORE INFO and the filter's commands. */
-import { redisPolicyName, type StoreDefinition } from '#libs/cluster';
-import { utf8Bytes } from '#libs/kernel';
-import type { ReplyWriter } from '#libs/resp';
+import { redisPolicyName, type StoreDefinition } from '#libs/control/cluster';
+import { utf8Bytes } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 
 export type FieldValue = string | number | readonly (readonly [string, number])[];
 export type Field = readonly [name: string, value: FieldValue];

@@ -1,5 +1,5 @@
-import type { TableStore } from '#libs/cluster';
-import { errorText } from '#libs/kernel';
+import type { TableStore } from '#libs/control/cluster';
+import { errorText } from '#libs/foundation/kernel';
 import type { GatewayContext } from '../gateway-context.js';
 import { fail } from '../replies.js';
 import { argumentText } from '../request.js';

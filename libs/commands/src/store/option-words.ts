@@ -1,4 +1,4 @@
-import { inWordsOf, type StoreFieldWords } from '#libs/cluster';
+import { inWordsOf, type StoreFieldWords } from '#libs/control/cluster';
 
 /** Fields of definitions as the options of STORE CREATE and STORE ALTER call them. */
 const OPTION_WORDS: StoreFieldWords = {

@@ -1,6 +1,12 @@
-import { alteredStore, storeFaults, storeFromPreset, type ClusterChange, type StoreDefinition } from '#libs/cluster';
-import { decodeReply, RespError } from '#libs/resp';
-import { latin1Bytes } from '#libs/kernel';
+import {
+  alteredStore,
+  storeFaults,
+  storeFromPreset,
+  type ClusterChange,
+  type StoreDefinition,
+} from '#libs/control/cluster';
+import { decodeReply, RespError } from '#libs/protocol/resp';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { decoded } from '../testing/decoded.js';
 import { GatewayBench, gatewayNode } from '../testing/gateway-bench.js';
 import { StorageBench } from '../testing/storage-bench.js';

@@ -1,4 +1,4 @@
-import { replicasOfNew, storeFromPreset, type StoreFilter, type TtlPrefix } from '#libs/cluster';
+import { replicasOfNew, storeFromPreset, type StoreFilter, type TtlPrefix } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { failWith } from '../replies.js';

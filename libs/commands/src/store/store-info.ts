@@ -1,4 +1,4 @@
-import { RespError } from '#libs/resp';
+import { RespError } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { definitionFields, replyFields, type Field } from './definition-reply.js';

@@ -7,7 +7,7 @@ import {
   FAILOVER_MODES,
   STORE_ENGINES,
   STORE_TYPES,
-} from '#libs/cluster';
+} from '#libs/control/cluster';
 import { oneOf, word } from '../argument-docs.js';
 import type { ArgumentDoc } from '../command-row.js';
 

@@ -15,9 +15,9 @@ import {
   type StoreChanges,
   type StoreNumber,
   type TtlPrefixChange,
-} from '#libs/cluster';
-import { parseDuration } from '#libs/history';
-import { equalBytes, parseByteSize, utf8Bytes, utf8Text } from '#libs/kernel';
+} from '#libs/control/cluster';
+import { parseDuration } from '#libs/data/history';
+import { equalBytes, parseByteSize, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import { integerArgument } from '../number-arguments.js';
 import { argumentBytes, argumentIs, argumentText, quotedText, type Request } from '../request.js';
 

@@ -1,4 +1,4 @@
-import { alteredStore, storeFaults, storeFromPreset, type StoreChanges } from '#libs/cluster';
+import { alteredStore, storeFaults, storeFromPreset, type StoreChanges } from '#libs/control/cluster';
 import { GatewayBench } from '../testing/gateway-bench.js';
 import { STORE_OPTION_DOCS } from './store-option-docs.js';
 import { STORE_OPTION_NAMES } from './store-options.js';

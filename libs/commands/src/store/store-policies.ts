@@ -1,5 +1,5 @@
-import { POLICY_NAMES, REDIS_POLICIES, STORE_PRESETS, STORE_TYPES } from '#libs/cluster';
-import { POLICIES } from '#libs/engine';
+import { POLICY_NAMES, REDIS_POLICIES, STORE_PRESETS, STORE_TYPES } from '#libs/control/cluster';
+import { POLICIES } from '#libs/data/engine';
 import { defineGatewayCommand } from '../define-command.js';
 import type { GatewayContext } from '../gateway-context.js';
 import { replyFields } from './definition-reply.js';

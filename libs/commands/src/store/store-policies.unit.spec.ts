@@ -1,5 +1,5 @@
-import { POLICY_NAMES } from '#libs/cluster';
-import * as engine from '#libs/engine';
+import { POLICY_NAMES } from '#libs/control/cluster';
+import * as engine from '#libs/data/engine';
 import { policyRows } from './store-policies.js';
 
 it('the policies of the engine are those that definitions may hold, and are listed', () => {

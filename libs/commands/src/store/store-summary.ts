@@ -1,6 +1,6 @@
 /** The reports of all storage nodes put together: one summary for each store. */
-import { utf8Text } from '#libs/kernel';
-import type { RespValue } from '#libs/resp';
+import { utf8Text } from '#libs/foundation/kernel';
+import type { RespValue } from '#libs/protocol/resp';
 import { LATENCY_UNIT_US, STORE_VALUE_NAMES, STORE_VALUES, type StoreValueName } from './store-report.js';
 
 export class StoreSummary {

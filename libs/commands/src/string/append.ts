@@ -1,4 +1,4 @@
-import { copyBytes } from '#libs/kernel';
+import { copyBytes } from '#libs/foundation/kernel';
 import { KEY, VALUE } from '../argument-docs.js';
 import { ONE_KEY } from '../command-row.js';
 import type { Outcome } from '../command.js';

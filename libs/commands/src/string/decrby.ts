@@ -1,4 +1,4 @@
-import { parseInt64, parseInteger } from '#libs/resp';
+import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import { KEY } from '../argument-docs.js';
 import { ONE_KEY } from '../command-row.js';
 import type { Outcome } from '../command.js';

@@ -1,4 +1,4 @@
-import { REPLIES } from '#libs/resp';
+import { REPLIES } from '#libs/protocol/resp';
 import { KEY } from '../argument-docs.js';
 import { ONE_KEY } from '../command-row.js';
 import type { Outcome } from '../command.js';

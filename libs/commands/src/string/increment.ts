@@ -1,4 +1,4 @@
-import { parseInt64, parseInteger } from '#libs/resp';
+import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import type { Outcome } from '../command.js';
 import { INT64_MAX, INT64_MIN, writeDecimal } from '../number-arguments.js';
 import { fail } from '../replies.js';

@@ -1,4 +1,4 @@
-import { BOUNDS } from '#libs/kernel';
+import { BOUNDS } from '#libs/foundation/kernel';
 import type { EntryRef, EntryView, StorageContext } from '../storage-context.js';
 
 /** Answers an entry's value; a large one stays where it lies until it has been sent. Only one value of a reply may go this way. */

@@ -1,4 +1,4 @@
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { MAX_EXPIRES_AT_MS } from '../storage-context.js';
 import { StorageBench } from '../testing/storage-bench.js';
 

@@ -1,6 +1,6 @@
-import { latin1Bytes, latin1Text } from '#libs/kernel';
-import { decodeReply } from '#libs/resp';
-import type { RespValue } from '#libs/resp';
+import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { decodeReply } from '#libs/protocol/resp';
+import type { RespValue } from '#libs/protocol/resp';
 
 export type Plain = string | number | boolean | null | Plain[];
 

@@ -6,10 +6,10 @@ import {
   type HeldBack,
   type ReplicationReport,
   type TableStore,
-} from '#libs/cluster';
-import { assert, latin1Text } from '#libs/kernel';
-import { ReplyWriter, type RespValue } from '#libs/resp';
-import type { RingReport } from '#libs/ring';
+} from '#libs/control/cluster';
+import { assert, latin1Text } from '#libs/foundation/kernel';
+import { ReplyWriter, type RespValue } from '#libs/protocol/resp';
+import type { RingReport } from '#libs/control/ring';
 import { ALL_COMMANDS } from '../all-commands.js';
 import { unknownCommandText, wrongArityText } from '../command-errors.js';
 import { arityMatches } from '../command-keys.js';

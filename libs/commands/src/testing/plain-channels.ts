@@ -1,4 +1,4 @@
-import type { ReplyWriter } from '#libs/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import type { Channels, SubscriptionKind, Subscriptions } from '../pubsub/channels.js';
 
 interface Listener {

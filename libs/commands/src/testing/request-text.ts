@@ -1,4 +1,4 @@
-import { latin1Bytes } from '#libs/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import type { Request } from '../request.js';
 
 /** A request of the given arguments; strings are taken byte for byte (Latin-1). */

@@ -1,5 +1,5 @@
-import { assert, latin1Text } from '#libs/kernel';
-import { ReplyWriter } from '#libs/resp';
+import { assert, latin1Text } from '#libs/foundation/kernel';
+import { ReplyWriter } from '#libs/protocol/resp';
 import { ALL_COMMANDS } from '../all-commands.js';
 import { unknownCommandText, wrongArityText } from '../command-errors.js';
 import { arityMatches } from '../command-keys.js';

@@ -1,0 +1,77 @@
+import { resolve } from 'node:path';
+import {
+  checkDiskPath,
+  DiskError,
+  type DiskCallback,
+  type OrderedStore,
+  type OrderedStores,
+} from '#libs/foundation/ports';
+import { levelErrorOf } from './level-errors.js';
+import { LevelOrderedStore } from './level-ordered-store.js';
+
+/** Memory of each store: LevelDB's cache of blocks, and its table of recent writes, of which there may be two. */
+const CACHE_BYTES = 8 * 1024 * 1024;
+const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
+/** Files stay small enough that merging one does not take long, and few enough for all to stay open. */
+const FILE_BYTES = 16 * 1024 * 1024;
+const MAX_OPEN_FILES = 512;
+
+/** Ordered stores as LevelDB databases, each in its folder below one root: log-structured merge trees with Bloom filters. */
+export class LevelOrderedStores implements OrderedStores {
+  private readonly root: string;
+  private readonly opened = new Set<LevelOrderedStore>();
+
+  constructor(rootFolder: string) {
+    this.root = resolve(rootFolder);
+  }
+
+  open(name: string, done: DiskCallback<OrderedStore>): void {
+    this.attempt(name, done, async (folder) => {
+      const { ClassicLevel } = await loadLevel();
+      const level = new ClassicLevel<Uint8Array, Uint8Array>(folder, {
+        keyEncoding: 'view',
+        valueEncoding: 'view',
+        cacheSize: CACHE_BYTES,
+        writeBufferSize: WRITE_BUFFER_BYTES,
+        maxFileSize: FILE_BYTES,
+        maxOpenFiles: MAX_OPEN_FILES,
+      });
+      await level.open();
+      const store = new LevelOrderedStore(name, level);
+      this.opened.add(store);
+      return store;
+    });
+  }
+
+  remove(name: string, done: DiskCallback): void {
+    this.attempt(name, done, async (folder) => (await loadLevel()).ClassicLevel.destroy(folder));
+  }
+
+  /** Closes what is still open. */
+  async close(): Promise<void> {
+    const closed = [...this.opened].map((store) => new Promise<void>((resolve) => store.close(() => resolve())));
+    this.opened.clear();
+    await Promise.all(closed);
+  }
+
+  private attempt<T>(name: string, done: DiskCallback<T>, run: (folder: string) => Promise<T>): void {
+    const invalid = checkDiskPath(name);
+    const outcome = invalid ? Promise.reject(invalid) : run(`${this.root}/${name}`);
+    outcome.then(
+      (value) => done(undefined, value),
+      (error: unknown) => (done as (error: DiskError) => void)(openingErrorOf(error, name)),
+    );
+  }
+}
+
+/** Loaded with the first store, since most processes have none. */
+function loadLevel(): Promise<typeof import('classic-level')> {
+  return import('classic-level');
+}
+
+/** That a store does not open is no reason to call it closed. */
+function openingErrorOf(error: unknown, name: string): DiskError {
+  if (error instanceof DiskError) return error;
+  const found = levelErrorOf(error, name);
+  return found.code === 'closed' ? new DiskError('io', name, found.message, { cause: error }) : found;
+}

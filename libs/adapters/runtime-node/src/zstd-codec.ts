@@ -1,0 +1,33 @@
+import * as zlib from 'node:zlib';
+import { DecodeError } from '#libs/foundation/kernel';
+import type { FrameCodec } from '#libs/foundation/ports';
+
+/** The fastest of zstd's ordinary levels. Deflate needs two to five times as long, for frames that are larger afterwards. */
+const COMPRESSION = { [zlib.constants.ZSTD_c_compressionLevel]: 1 };
+/** 1 MiB, more than that level uses: a frame's own header says how much memory it needs, by default up to 128 MiB. */
+const DECOMPRESSION = { [zlib.constants.ZSTD_d_windowLogMax]: 20 };
+
+const CODEC: FrameCodec = {
+  compress: (bytes) => zlib.zstdCompressSync(bytes, { chunkSize: chunkFor(bytes.length), params: COMPRESSION }),
+  decompress(bytes, length) {
+    let raw: Uint8Array;
+    try {
+      const maxOutputLength = Math.max(1, length);
+      raw = zlib.zstdDecompressSync(bytes, { chunkSize: chunkFor(length), maxOutputLength, params: DECOMPRESSION });
+    } catch (error) {
+      throw new DecodeError('compressed bytes are damaged or too many', { cause: error });
+    }
+    if (raw.length !== length) throw new DecodeError(`${raw.length} bytes were compressed, not ${length}`);
+    return raw;
+  },
+};
+
+/** Node's own zstd; undefined in releases that have none (before 22.15). */
+export function zstdCodec(): FrameCodec | undefined {
+  return typeof zlib.zstdCompressSync === 'function' ? CODEC : undefined;
+}
+
+/** One buffer for all of the output: zlib begins another one as soon as the last is full. */
+function chunkFor(length: number): number {
+  return Math.max(64, length + 1);
+}

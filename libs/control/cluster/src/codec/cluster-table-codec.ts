@@ -1,0 +1,212 @@
+/** The cluster table as protobuf. Whatever decodes is consistent: nobody checks a table again. */
+import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
+import { assert, utf8Bytes } from '#libs/foundation/kernel';
+import {
+  NO_MOVE,
+  NO_NODE,
+  type ClusterTable,
+  type TableNode,
+  type TablePartition,
+  type TableSetting,
+} from '../table/cluster-table.js';
+import { check, checkFormatVersion, decodeMessage, toName, toNumber, toToken, toVisibleText } from './decode.js';
+import { fromEndpoints } from './endpoints-codec.js';
+import {
+  ClusterTableSchema,
+  type ClusterTable as TableMessage,
+  type TableNode as NodeMessage,
+  type TableNodeSchema,
+  type TablePartition as PartitionMessage,
+  type TablePartitionSchema,
+  type TableSetting as SettingMessage,
+} from '../generated/hypercache/control/v1/cluster_table_pb.js';
+import { CLUSTER_LIMITS } from '../limits.js';
+import { MEMBER_ROLES, NODE_STATUSES } from '../table/member.js';
+import { sharing } from './shared-decoding.js';
+import { fromStores, toStores } from './store-codec.js';
+import { fromUser, toUser } from './user-codec.js';
+import { FORMAT_VERSION } from '../versions.js';
+
+const BOUNDS_OF_TABLE = {
+  maxBytes: CLUSTER_LIMITS.maxTableBytes,
+  maxOccurrences: {
+    8: CLUSTER_LIMITS.maxNodes,
+    9: CLUSTER_LIMITS.maxPartitions,
+    10: CLUSTER_LIMITS.maxStores,
+    11: CLUSTER_LIMITS.maxSettings,
+    12: CLUSTER_LIMITS.maxTtlPrefixesInAll,
+    14: CLUSTER_LIMITS.maxUsers,
+  },
+};
+
+export function encodeClusterTable(table: ClusterTable): Uint8Array {
+  const bytes = toBinary(
+    ClusterTableSchema,
+    create(ClusterTableSchema, {
+      formatVersion: FORMAT_VERSION,
+      featureLevel: table.featureLevel,
+      clusterId: table.clusterId,
+      clusterName: table.clusterName,
+      hashSeed: table.hashSeed,
+      tableVersion: BigInt(table.tableVersion),
+      partitionCount: table.partitions.length,
+      nodes: table.nodes.map(fromNode),
+      partitions: table.partitions.map(fromPartition),
+      ...fromStores(table.stores),
+      settings: table.settings.map(({ path, value }) => ({ path, value })),
+      rebalanceStopped: table.rebalanceStopped === true,
+      users: (table.users ?? []).map(fromUser),
+    }),
+  );
+  assert(bytes.length <= CLUSTER_LIMITS.maxTableBytes, 'a table within its limits fits one message');
+  return bytes;
+}
+
+/** Throws DecodeError on anything inconsistent or oversized; `bytes` are not kept. */
+export const decodeClusterTable = sharing(toClusterTable);
+
+function toClusterTable(bytes: Uint8Array): ClusterTable {
+  const message = decodeMessage(ClusterTableSchema, bytes, BOUNDS_OF_TABLE);
+  checkFormatVersion('ClusterTable', message.formatVersion);
+  checkPartitionCount(message);
+  const nodes = message.nodes.map(toNode);
+  checkDistinct(nodes, (node) => node.nodeId, 'node id');
+  const stores = toStores(message.stores, message.ttlPrefixes);
+  checkDistinct(stores, (store) => store.id, 'store id');
+  checkDistinct(stores, (store) => store.name, 'store name');
+  const settings = message.settings.map(toSetting);
+  checkDistinct(settings, (setting) => setting.path, 'setting');
+  const users = message.users.map(toUser);
+  checkDistinct(users, (user) => user.name, 'user');
+  return {
+    featureLevel: message.featureLevel,
+    clusterId: toToken(message.clusterId, 'cluster id'),
+    clusterName: toToken(message.clusterName, 'cluster name'),
+    hashSeed: message.hashSeed,
+    tableVersion: toTableVersion(message.tableVersion),
+    nodes,
+    partitions: message.partitions.map((partition, number) => toPartition(partition, number, nodes)),
+    stores,
+    settings,
+    ...(message.rebalanceStopped ? { rebalanceStopped: true } : {}),
+    ...(users.length === 0 ? {} : { users }),
+  };
+}
+
+/** The field of one partition, its tag included, of a table with these nodes. */
+export function decodePartition(field: Uint8Array, number: number, nodes: readonly TableNode[]): TablePartition {
+  return toPartition(decodeMessage(ClusterTableSchema, field, BOUNDS_OF_TABLE).partitions[0], number, nodes);
+}
+
+/** The field of the version, its tag included. */
+export function decodeTableVersion(field: Uint8Array): number {
+  return toTableVersion(decodeMessage(ClusterTableSchema, field, BOUNDS_OF_TABLE).tableVersion);
+}
+
+function toTableVersion(version: bigint): number {
+  check(version > 0n, 'table version: 0');
+  return toNumber(version, 'table version');
+}
+
+function checkPartitionCount(message: TableMessage): void {
+  const count = message.partitionCount;
+  check(isPartitionCount(count), `partition count ${count}: not a power of two from 1 to 16384`);
+  check(message.partitions.length === count, `${message.partitions.length} partitions, expected ${count}`);
+}
+
+export function isPartitionCount(count: number): boolean {
+  return Number.isInteger(count) && count >= 1 && count <= CLUSTER_LIMITS.maxPartitions && (count & (count - 1)) === 0;
+}
+
+function checkDistinct<T>(items: readonly T[], keyOf: (item: T) => string | number, what: string): void {
+  const seen = new Set<string | number>();
+  for (const item of items) {
+    const key = keyOf(item);
+    check(!seen.has(key), `${what} "${key}" occurs twice`);
+    seen.add(key);
+  }
+}
+
+export function fromNode(node: TableNode): MessageInitShape<typeof TableNodeSchema> {
+  return {
+    ...node,
+    role: MEMBER_ROLES.indexOf(node.role),
+    incarnation: BigInt(node.incarnation),
+    status: NODE_STATUSES.indexOf(node.status),
+  };
+}
+
+export function toNode(message: NodeMessage): TableNode {
+  const incarnation = toNumber(message.incarnation, 'incarnation');
+  check(incarnation > 0, 'incarnation: 0');
+  check(message.weight >= 1 && message.weight <= CLUSTER_LIMITS.maxWeight, `weight ${message.weight}: out of range`);
+  return {
+    nodeId: toToken(message.nodeId, 'node id'),
+    role: toName(MEMBER_ROLES, message.role, 'role'),
+    incarnation,
+    softwareVersion: toVisibleText(message.softwareVersion, 'software version'),
+    endpoints: fromEndpoints(message.endpoints),
+    zone: toVisibleText(message.zone, 'zone'),
+    weight: message.weight,
+    status: toName(NODE_STATUSES, message.status, 'status'),
+    ...(message.raftId === 0 ? {} : { raftId: message.raftId }),
+    ...(message.replicates ? { replicates: true } : {}),
+    ...(message.readsZstd ? { readsZstd: true } : {}),
+  };
+}
+
+/** What is as in every table of one owner per partition is left out, so that such tables keep their bytes. */
+function fromPartition(partition: TablePartition): MessageInitShape<typeof TablePartitionSchema> {
+  const { epoch, owners, primary, outgoing, movingTo, movingFrom, moveId } = partition;
+  return {
+    epoch,
+    owners: [...owners],
+    movingTo: movingTo + 1,
+    moveId: BigInt(moveId),
+    primary: primary === (owners[0] ?? NO_NODE) ? 0 : primary + 1,
+    outgoing: [...outgoing],
+    ...(movingTo === NO_NODE || movingFrom === primary ? {} : { movingFrom: movingFrom + 1 }),
+  };
+}
+
+function toPartition(message: PartitionMessage, number: number, nodes: readonly TableNode[]): TablePartition {
+  const { epoch, owners, outgoing } = message;
+  checkOwners(owners, number, nodes);
+  checkOwners(outgoing, number, nodes);
+  const primary = message.primary === 0 ? (owners[0] ?? NO_NODE) : message.primary - 1;
+  check(primary === NO_NODE || owners.includes(primary), `partition ${number}: its primary is none of its owners`);
+  const movingTo = message.movingTo - 1;
+  const moveId = toNumber(message.moveId, 'move id');
+  check(moveId > 0 === (movingTo !== NO_NODE), `partition ${number}: a move has an id, and only a move`);
+  if (movingTo === NO_NODE) return { epoch, owners, primary, outgoing, ...NO_MOVE };
+  checkStorageNode(movingTo, number, nodes);
+  const movingFrom = message.movingFrom === undefined ? primary : message.movingFrom - 1;
+  // Behind the owner that it replaces it may be one already: both change places.
+  const place = owners.indexOf(movingTo);
+  check(
+    owners.length > 0 && (place < 0 || place > owners.indexOf(movingFrom)),
+    `partition ${number}: moves to its owner`,
+  );
+  check(place < 0 || movingFrom !== NO_NODE, `partition ${number}: moves to its owner`);
+  check(movingFrom === NO_NODE || owners.includes(movingFrom), `partition ${number}: moves from none of its owners`);
+  return { epoch, owners, primary, outgoing, movingTo, movingFrom, moveId };
+}
+
+function checkOwners(owners: readonly number[], partition: number, nodes: readonly TableNode[]): void {
+  check(owners.length <= CLUSTER_LIMITS.maxOwners, `partition ${partition}: ${owners.length} owners`);
+  for (let rank = 0; rank < owners.length; rank++) {
+    checkStorageNode(owners[rank], partition, nodes);
+    check(owners.indexOf(owners[rank]) === rank, `partition ${partition}: an owner occurs twice`);
+  }
+}
+
+function checkStorageNode(index: number, partition: number, nodes: readonly TableNode[]): void {
+  check(index < nodes.length, `partition ${partition}: there is no node ${index}`);
+  check(nodes[index].role === 'storage-node', `partition ${partition}: node ${index} is no storage node`);
+}
+
+function toSetting({ path, value }: SettingMessage): TableSetting {
+  const { maxSettingPathLength, maxSettingValueBytes } = CLUSTER_LIMITS;
+  check(utf8Bytes(value).length <= maxSettingValueBytes, 'value of a setting: too long');
+  return { path: toVisibleText(path, 'path of a setting', maxSettingPathLength), value };
+}

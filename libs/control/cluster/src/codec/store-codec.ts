@@ -1,0 +1,151 @@
+/** Stores of the cluster table as protobuf messages; the rest of the table is in cluster-table-codec.ts. */
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { utf8Bytes } from '#libs/foundation/kernel';
+import type { TableStore } from '../table/cluster-table.js';
+import { check, toChoice, toNumber } from './decode.js';
+import type {
+  ClusterTableSchema,
+  StoreTtlPrefix as PrefixMessage,
+  TableStore as StoreMessage,
+} from '../generated/hypercache/control/v1/cluster_table_pb.js';
+import { CLUSTER_LIMITS } from '../limits.js';
+import { CONFLICT_POLICIES, CONSISTENCY_LEVELS, FAILOVER_MODES } from '../stores/store-consistency.js';
+import {
+  CHANGE_LEVELS,
+  DEFAULT_HISTORY_BYTES,
+  STORE_TYPES,
+  storeFromPreset,
+  type TtlPrefix,
+} from '../stores/store-definition.js';
+import { isStoreNameShape, TTL_PREFIX_ADVICE } from '../stores/store-faults.js';
+import { STORE_NUMBERS, type StoreNumber } from '../stores/store-numbers.js';
+import { EVICTION_SCOPES, POLICY_NAMES } from '../stores/store-policies.js';
+
+type TableMessage = MessageInitShape<typeof ClusterTableSchema>;
+
+/** The fields of a table's message that hold stores. */
+export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 'stores' | 'ttlPrefixes'> {
+  return {
+    stores: stores.map((store) => ({
+      id: store.id,
+      name: store.name,
+      type: store.type,
+      memoryLimitBytes: BigInt(store.memoryLimitBytes),
+      defaultTtlMs: BigInt(store.defaultTtlMs),
+      policy: store.policy,
+      evictionScope: store.evictionScope,
+      standsForRandom: store.standsForRandom,
+      idleTtlMs: BigInt(store.idleTtlMs),
+      maxTtlMs: BigInt(store.maxTtlMs),
+      timestamps: store.timestamps,
+      filterEnabled: store.filter.enabled,
+      filterFalsePositiveRate: store.filter.falsePositiveRate,
+      filterNearStalenessMs: store.filter.nearStalenessMs,
+      // As an earlier release wrote it, whose stores had one copy each.
+      replicas: store.replicas === 1 ? 0 : store.replicas,
+      changes: store.changes === 'off' ? '' : store.changes,
+      isTiered: store.engine === 'tiered',
+      maxDiskBytes: BigInt(store.maxDiskBytes),
+      historyMs: BigInt(store.historyMs),
+      // As an earlier release wrote it, whose stores had no history.
+      maxHistoryBytes: store.maxHistoryBytes === DEFAULT_HISTORY_BYTES ? 0n : BigInt(store.maxHistoryBytes),
+      consistency: store.consistency === 'one' ? '' : store.consistency,
+      failover: store.failover === 'available' ? '' : store.failover,
+      conflicts: store.conflicts === 'last-writer-wins' ? '' : store.conflicts,
+      replicaStalenessMs: store.replicaStalenessMs,
+    })),
+    ttlPrefixes: stores.flatMap(({ id, ttlPrefixes }) =>
+      ttlPrefixes.map(({ prefix, ttlMs }) => ({ storeId: id, prefix, ttlMs: BigInt(ttlMs) })),
+    ),
+  };
+}
+
+/** Throws DecodeError. Whether ids and names are distinct is the caller's to check. */
+export function toStores(messages: readonly StoreMessage[], prefixMessages: readonly PrefixMessage[]): TableStore[] {
+  const prefixesOf = new Map<number, TtlPrefix[]>(messages.map(({ id }) => [id, []]));
+  for (const message of prefixMessages) {
+    const prefixes = prefixesOf.get(message.storeId);
+    check(prefixes !== undefined, `TTL prefix of store ${message.storeId}, which there is not`);
+    prefixes.push(toPrefix(message));
+    check(prefixes.length <= CLUSTER_LIMITS.maxTtlPrefixes, `store ${message.storeId}: too many TTL prefixes`);
+  }
+  return messages.map((message) => toStore(message, prefixesOf.get(message.id) ?? []));
+}
+
+export function toPrefix({ prefix, ttlMs }: { readonly prefix: string; readonly ttlMs: bigint }): TtlPrefix {
+  const { length } = utf8Bytes(prefix);
+  const { maxTtlPrefixBytes } = CLUSTER_LIMITS;
+  const shown = `ttlPrefixes ${JSON.stringify(prefix.slice(0, maxTtlPrefixBytes))}`;
+  check(length >= 1 && length <= maxTtlPrefixBytes, `${shown}: ${TTL_PREFIX_ADVICE}`);
+  return { prefix, ttlMs: toStoreNumber('ttlPrefixes.ttlMs', ttlMs, shown) };
+}
+
+function toStore(message: StoreMessage, ttlPrefixes: readonly TtlPrefix[]): TableStore {
+  check(message.id <= CLUSTER_LIMITS.maxStoreId, `store id ${message.id}: has more than 16 bits`);
+  check(isStoreNameShape(message.name), 'store name: use 1 to 64 letters, digits, "_", "." and "-"');
+  const type = toChoice(STORE_TYPES, message.type, 'store type');
+  const limits = {
+    name: message.name,
+    memoryLimitBytes: toNumber(message.memoryLimitBytes, 'memory limit'),
+    defaultTtlMs: toNumber(message.defaultTtlMs, 'default TTL'),
+  };
+  // Written by a release whose stores had no more than these fields.
+  if (message.policy === '') return { id: message.id, ...storeFromPreset(type, limits), ttlPrefixes };
+  const { filterEnabled: enabled, filterFalsePositiveRate: falsePositiveRate, filterNearStalenessMs } = message;
+  return {
+    id: message.id,
+    ...limits,
+    type,
+    ttlPrefixes,
+    policy: toChoice(POLICY_NAMES, message.policy, 'policy'),
+    evictionScope: toChoice(EVICTION_SCOPES, message.evictionScope, 'eviction scope'),
+    standsForRandom: message.standsForRandom,
+    idleTtlMs: toNumber(message.idleTtlMs, 'idle TTL'),
+    maxTtlMs: toNumber(message.maxTtlMs, 'longest TTL'),
+    timestamps: message.timestamps,
+    replicas: message.replicas === 0 ? 1 : toReplicas(message.replicas),
+    engine: message.isTiered ? 'tiered' : 'memory',
+    maxDiskBytes: toNumber(message.maxDiskBytes, 'limit on disk'),
+    historyMs: toNumber(message.historyMs, 'age of the history'),
+    maxHistoryBytes: toNumber(message.maxHistoryBytes, 'limit of the history') || DEFAULT_HISTORY_BYTES,
+    consistency: message.consistency === '' ? 'one' : toChoice(CONSISTENCY_LEVELS, message.consistency, 'consistency'),
+    failover: message.failover === '' ? 'available' : toChoice(FAILOVER_MODES, message.failover, 'failover'),
+    conflicts:
+      message.conflicts === '' ? 'last-writer-wins' : toChoice(CONFLICT_POLICIES, message.conflicts, 'conflicts'),
+    replicaStalenessMs: toReplicaStaleness(message.replicaStalenessMs),
+    filter: {
+      enabled,
+      falsePositiveRate: toRate(falsePositiveRate),
+      nearStalenessMs: toNearStaleness(filterNearStalenessMs),
+    },
+    changes: message.changes === '' ? 'off' : toChoice(CHANGE_LEVELS, message.changes, 'changes'),
+  };
+}
+
+export function toReplicas(replicas: number): number {
+  return toAllowed('replicas', replicas);
+}
+
+export function toRate(rate: number): number {
+  return toAllowed('filter.falsePositiveRate', rate);
+}
+
+export function toReplicaStaleness(ms: number): number {
+  return toAllowed('replicaStalenessMs', ms);
+}
+
+export function toNearStaleness(ms: number): number {
+  return toAllowed('filter.nearStalenessMs', ms);
+}
+
+function toAllowed(field: StoreNumber, value: number): number {
+  const { allows, advice } = STORE_NUMBERS[field];
+  check(allows(value), `${field} ${value}: ${advice}`);
+  return value;
+}
+
+/** Refuses only what is no number here: the rest is for storeFaults, which tells all faults at once. */
+export function toStoreNumber(field: StoreNumber, value: bigint, shown: string = field): number {
+  check(value <= BigInt(Number.MAX_SAFE_INTEGER), `${shown} ${value}: ${STORE_NUMBERS[field].advice}`);
+  return Number(value);
+}

@@ -1,0 +1,97 @@
+/**
+ * Decodes one cluster table after the other. While partitions move, each table differs from the last one in a few of them, and clients wait
+ * until every member has it. So what has the same bytes as last time is the same object again, and costs a comparison.
+ */
+import { equalBytes } from '#libs/foundation/kernel';
+import { decodeClusterTable, decodePartition, decodeTableVersion } from './cluster-table-codec.js';
+import type { ClusterTable } from '../table/cluster-table.js';
+import { eachField } from './decode.js';
+
+const TABLE_VERSION = 6;
+const PARTITIONS = 9;
+
+/** Where the fields of a table lie: begin and end of each, one after the other. */
+interface Layout {
+  readonly partitions: readonly number[];
+  /** All other fields but the version; neighbours as one. */
+  readonly others: readonly number[];
+  readonly version: readonly [begin: number, end: number];
+}
+
+interface DecodedTable {
+  readonly bytes: Uint8Array;
+  readonly layout: Layout;
+  readonly table: ClusterTable;
+}
+
+export class TableDecoder {
+  private last: DecodedTable | undefined;
+
+  /** Throws DecodeError as {@link decodeClusterTable} does; `bytes` are not kept. */
+  decode(bytes: Uint8Array): ClusterTable {
+    const { table, layout } = this.likeLast(bytes) ?? decodedAnew(bytes);
+    this.last = layout && { bytes: bytes.slice(), layout, table };
+    return table;
+  }
+
+  /** Undefined where more has changed than the version and partitions. */
+  private likeLast(bytes: Uint8Array): Omit<DecodedTable, 'bytes'> | undefined {
+    const { last } = this;
+    const layout = last && layoutOf(bytes, last.table.partitions.length);
+    if (layout === undefined || last === undefined || !hasSameOthers(bytes, layout, last)) return undefined;
+    return { table: changed(last, bytes, layout), layout };
+  }
+}
+
+function decodedAnew(bytes: Uint8Array): { readonly table: ClusterTable; readonly layout: Layout | undefined } {
+  const table = decodeClusterTable(bytes);
+  return { table, layout: layoutOf(bytes, table.partitions.length) };
+}
+
+/** Undefined where there are more partitions than expected, or fewer. */
+function layoutOf(bytes: Uint8Array, partitionCount: number): Layout | undefined {
+  const partitions: number[] = [];
+  const others: number[] = [];
+  let version: Layout['version'] = [0, 0];
+  eachField('ClusterTable', bytes, (field, begin, end) => {
+    if (field === PARTITIONS) partitions.push(begin, end);
+    else if (field === TABLE_VERSION) version = [begin, end];
+    else if (others.at(-1) === begin) others[others.length - 1] = end;
+    else others.push(begin, end);
+    return partitions.length <= 2 * partitionCount;
+  });
+  return partitions.length === 2 * partitionCount ? { partitions, others, version } : undefined;
+}
+
+function hasSameOthers(bytes: Uint8Array, { others }: Layout, last: DecodedTable): boolean {
+  if (others.length !== last.layout.others.length) return false;
+  for (let i = 0; i < others.length; i += 2)
+    if (!isSameField(bytes, others, last.bytes, last.layout.others, i)) return false;
+  return true;
+}
+
+function isSameField(
+  bytes: Uint8Array,
+  bounds: readonly number[],
+  bytesBefore: Uint8Array,
+  boundsBefore: readonly number[],
+  i: number,
+): boolean {
+  const length = bounds[i + 1] - bounds[i];
+  if (length !== boundsBefore[i + 1] - boundsBefore[i]) return false;
+  return equalBytes(bytes, bounds[i], bytesBefore, boundsBefore[i], length);
+}
+
+/** The last table with another version and some other partitions. */
+function changed({ table, ...last }: DecodedTable, bytes: Uint8Array, layout: Layout): ClusterTable {
+  const { partitions, version } = layout;
+  return {
+    ...table,
+    tableVersion: decodeTableVersion(bytes.subarray(...version)),
+    partitions: table.partitions.map((partition, number) =>
+      isSameField(bytes, partitions, last.bytes, last.layout.partitions, 2 * number)
+        ? partition
+        : decodePartition(bytes.subarray(partitions[2 * number], partitions[2 * number + 1]), number, table.nodes),
+    ),
+  };
+}

@@ -1,0 +1,235 @@
+export { emptyFolderText, lacksFolder, sharesOf } from './state-machine/decide-parts.js';
+export { encodeClusterTable, decodeClusterTable, isPartitionCount } from './codec/cluster-table-codec.js';
+export {
+  canAgree,
+  isLive,
+  hasSameRest,
+  isReachable,
+  NO_MOVE,
+  NO_NODE,
+  settledPartition,
+  type ClusterTable,
+  type TableSetting,
+  type TableStore,
+  type TableNode,
+  type TablePartition,
+} from './table/cluster-table.js';
+export { decodeHeartbeat, encodeHeartbeat } from './codec/heartbeat-codec.js';
+export {
+  NO_STATS,
+  type FolderReport,
+  type Heartbeat,
+  type LaggingPartition,
+  type MemberStats,
+  type MoveProgress,
+  type HeldBack,
+  type RaftReport,
+  type ReplicationStanding,
+  type StoreStats,
+} from './messages/heartbeat.js';
+export { CLUSTER_LIMITS } from './limits.js';
+export { shareDecodedMessages } from './codec/shared-decoding.js';
+export {
+  MEMBER_ROLES,
+  NODE_STATUSES,
+  REPORTED_STATES,
+  type Endpoints,
+  type MemberRole,
+  type NodeStatus,
+  type ReportedState,
+} from './table/member.js';
+export {
+  decodeEpochReports,
+  decodeEpochReportsReply,
+  decodeIdLost,
+  decodeRefused,
+  decodeLeave,
+  decodeMoveFinished,
+  decodeMoveFinishedReply,
+  decodeTableRequest,
+  encodeEpochReports,
+  encodeEpochReportsReply,
+  encodeIdLost,
+  encodeRefused,
+  encodeLeave,
+  encodeMoveFinished,
+  encodeMoveFinishedReply,
+  encodeTableRequest,
+} from './codec/requests-codec.js';
+export {
+  PROMOTION_FAILURES,
+  type EpochReports,
+  type EpochReportsReply,
+  type EpochServed,
+  type IdLost,
+  type Refused,
+  type Leave,
+  type MoveFinished,
+  type MoveFinishedReply,
+  type PromotionFailed,
+  type PromotionFailure,
+  type TableRequest,
+} from './messages/requests.js';
+export {
+  decodePingReply,
+  decodePingRequest,
+  decodeProbeReply,
+  decodeProbeRequest,
+  encodePingReply,
+  encodePingRequest,
+  encodeProbeReply,
+  encodeProbeRequest,
+} from './codec/probes-codec.js';
+export type { Ping, PingReply, ProbeReply, ProbeRequest } from './messages/probes.js';
+export { RoutingTable } from './table/routing-table.js';
+export {
+  replicationReport,
+  replicationShortage,
+  smallestFactor,
+  wantedOwners,
+  type ReplicationInput,
+  type ReplicationReport,
+  type ReplicationShortage,
+} from './table/replication.js';
+export { canSpare } from './table/spared-owner.js';
+export {
+  canBegin,
+  hasSafeCopies,
+  mayReturnEmpty,
+  safeFactors,
+  storeHiddenBy,
+  storesGoneWith,
+  storesMissingAt,
+  withPlaceOf,
+} from './stores/store-copies.js';
+export { type ClusterUser, passwordHash, userFault } from './users/user.js';
+export { editedUser, isUserEdit, newUser, type UserEdit } from './users/user-edits.js';
+export {
+  CAPABILITIES,
+  FEATURE_LEVEL,
+  type Feature,
+  FEATURES,
+  FIRST_FEATURE_LEVEL,
+  FORMAT_VERSION,
+  isUsed,
+  OLDEST_FORMAT_VERSION,
+  PROBES,
+  REPLICATION,
+  ZSTD,
+} from './versions.js';
+export {
+  decodeChangeReply,
+  decodeChangeRequest,
+  encodeChangeReply,
+  encodeChangeRequest,
+} from './codec/changes-codec.js';
+export {
+  NO_QUORUM_AFTER_MS,
+  REFUSAL_CODES,
+  type ChangeOutcome,
+  type ChangeReply,
+  type ChangeRequest,
+  type ClusterChange,
+  type NodeChange,
+  type RefusalCode,
+} from './messages/cluster-change.js';
+export {
+  alteredStore,
+  DEFAULT_HISTORY_BYTES,
+  DEFAULT_REPLICATION_FACTOR,
+  DEFAULT_STORE_ID,
+  DEFAULT_STORE_NAME,
+  differingFields,
+  STORE_PRESETS,
+  CHANGE_LEVELS,
+  STORE_ENGINES,
+  type StoreEngineName,
+  STORE_TYPES,
+  replicasOfNew,
+  storeFromPreset,
+  type ChangeLevel,
+  type StoreChanges,
+  type StoreDefinition,
+  type StoreFilter,
+  type StoreOverrides,
+  type StoreType,
+  type TtlPrefix,
+  type TtlPrefixChange,
+} from './stores/store-definition.js';
+export {
+  CONFLICT_POLICIES,
+  CONSISTENCY_LEVELS,
+  FAILOVER_MODES,
+  type ConflictPolicy,
+  type ConsistencyLevel,
+  type FailoverMode,
+} from './stores/store-consistency.js';
+export { inWordsOf, type StoreFieldWords } from './stores/store-fault-words.js';
+export { isTtlPrefix, storeFaults, TTL_PREFIX_ADVICE } from './stores/store-faults.js';
+export { storeSettingName } from './stores/store-setting-name.js';
+export { STORE_LIMITS, STORE_NUMBERS, type StoreNumber } from './stores/store-numbers.js';
+export {
+  EVICTION_SCOPES,
+  isPolicyName,
+  isRandom,
+  POLICY_CHOICES,
+  POLICY_NAMES,
+  policyByName,
+  REDIS_POLICIES,
+  redisPolicyName,
+  type EvictionScope,
+  type PolicyChoice,
+  type PolicyName,
+} from './stores/store-policies.js';
+export { nextStoreId, numberedStores } from './stores/store-ids.js';
+export type { ClusterCommand, Decision, Refusal } from './state-machine/cluster-command.js';
+export {
+  PRIMARY_CHANGE_REASONS,
+  type ClusterEvent,
+  type ClusterEventName,
+  type ClusterFormed,
+  type Move,
+  type PrimaryChangeReason,
+} from './state-machine/cluster-event.js';
+export { decodeClusterState, encodeClusterState } from './codec/cluster-state-codec.js';
+export { EMPTY_CLUSTER_STATE, type ClusterState } from './state-machine/cluster-state.js';
+export { decide } from './state-machine/decide.js';
+export { coverageOf, type Coverage } from './table/coverage.js';
+export { EVENT_KINDS, kindOfEvent, type EventKind } from './messages/event-kinds.js';
+export { decodeEventNotice, encodeEventNotice, encodeNodeNotice } from './codec/event-notice-codec.js';
+export {
+  decodeEventsReply,
+  decodeEventsRequest,
+  encodeEventsReply,
+  encodeEventsRequest,
+  type EventsReply,
+  type EventsRequest,
+} from './codec/events-codec.js';
+export {
+  EVENT_FIELDS,
+  isEventNoticeName,
+  noticeOf,
+  type AnyEventNotice,
+  type EventFields,
+  type EventNotice,
+  type EventNoticeName,
+} from './messages/event-notice.js';
+export { evolve, evolveAll } from './state-machine/evolve.js';
+export {
+  decodeEventBatch,
+  encodeEventBatch,
+  EVENT_BATCH_VERSION,
+  eventBatchVersion,
+  writeEventBatch,
+  type EventBatch,
+} from './codec/event-batch-codec.js';
+export type {
+  CoordinatorService,
+  EventBus,
+  EventBusCounters,
+  Member,
+  MembershipProvider,
+  RoutingProvider,
+} from './messages/services.js';
+export { TableDecoder } from './codec/table-decoder.js';
+export { TableRoutingProvider } from './table/table-routing-provider.js';

@@ -1,0 +1,43 @@
+/** What cluster events are about, for those who look for some of them: one join is hundreds of events about partitions. */
+import type { ClusterEventName } from '../state-machine/cluster-event.js';
+import type { EventNoticeName } from './event-notice.js';
+
+export const EVENT_KINDS = ['cluster', 'node', 'partition', 'store', 'setting', 'user'] as const;
+export type EventKind = (typeof EVENT_KINDS)[number];
+
+const KIND_OF_EVENT: Readonly<Record<ClusterEventName, EventKind>> = {
+  ClusterFormed: 'cluster',
+  LeaderElected: 'cluster',
+  FeatureLevelRaised: 'cluster',
+  RebalanceRequested: 'cluster',
+  RebalanceStopped: 'cluster',
+  NodeJoined: 'node',
+  NodeRestarted: 'node',
+  NodeSuspected: 'node',
+  NodeDown: 'node',
+  NodeUp: 'node',
+  NodeLeft: 'node',
+  NodeForgotten: 'node',
+  NodeChanged: 'node',
+  NodeDraining: 'node',
+  NodeDrained: 'node',
+  NodeUndrained: 'node',
+  MoveStarted: 'partition',
+  PartitionMoved: 'partition',
+  MoveAborted: 'partition',
+  OwnerRemoved: 'partition',
+  PrimaryChanged: 'partition',
+  EpochServed: 'partition',
+  StoreDefined: 'store',
+  StoreAltered: 'store',
+  StoreDropped: 'store',
+  SettingChanged: 'setting',
+  SettingReset: 'setting',
+  UserChanged: 'user',
+  UserRemoved: 'user',
+};
+
+/** Undefined of what nodes tell by themselves, which nobody lists. */
+export function kindOfEvent(name: EventNoticeName): EventKind | undefined {
+  return Object.hasOwn(KIND_OF_EVENT, name) ? KIND_OF_EVENT[name as ClusterEventName] : undefined;
+}

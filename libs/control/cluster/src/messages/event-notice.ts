@@ -1,0 +1,144 @@
+/** Cluster events as everybody hears them: a name and a few short fields, enough to log, count and react to. */
+import { assertNever } from '#libs/foundation/kernel';
+import type { ClusterEvent, ClusterEventName } from '../state-machine/cluster-event.js';
+import type { TableNode } from '../table/cluster-table.js';
+import { CLUSTER_LIMITS } from '../limits.js';
+
+/** The fields of each event's notice. */
+export const EVENT_FIELDS = {
+  ClusterFormed: ['clusterId', 'nodes', 'partitions'],
+  NodeJoined: ['nodeId', 'role', 'incarnation', 'host'],
+  NodeRestarted: ['nodeId', 'role', 'incarnation', 'host'],
+  NodeSuspected: ['nodeId'],
+  NodeDown: ['nodeId'],
+  NodeUp: ['nodeId'],
+  NodeLeft: ['nodeId'],
+  NodeForgotten: ['nodeId'],
+  NodeChanged: ['nodeId', 'weight'],
+  NodeDraining: ['nodeId'],
+  NodeDrained: ['nodeId'],
+  NodeUndrained: ['nodeId'],
+  RebalanceRequested: [],
+  RebalanceStopped: [],
+  MoveStarted: ['partition', 'source', 'target'],
+  PartitionMoved: ['partition', 'source', 'target'],
+  MoveAborted: ['partition', 'source', 'target', 'reason'],
+  OwnerRemoved: ['partition', 'nodeId'],
+  PrimaryChanged: ['partition', 'primary', 'reason'],
+  LeaderElected: ['nodeId', 'term'],
+  FeatureLevelRaised: ['level'],
+  EpochServed: ['partition', 'epoch'],
+  StoreDefined: ['id', 'name', 'storeType'],
+  StoreAltered: ['id', 'name', 'storeType'],
+  StoreDropped: ['id', 'name'],
+  SettingChanged: ['path', 'value'],
+  SettingReset: ['path'],
+  UserChanged: ['name', 'state'],
+  UserRemoved: ['name'],
+} as const satisfies Record<ClusterEventName, readonly string[]>;
+
+/**
+ * What storage nodes tell by themselves, and no coordinator keeps: their index is 0. The node named had gone another way than its
+ * partition's primary, or has a clock that differs from those of most others.
+ */
+const NODE_NOTICE_FIELDS = {
+  ConflictsSettled: ['partition', 'nodeId', 'adopted', 'theirs', 'ours', 'merged', 'refused'],
+  ChangesLost: ['partition', 'nodeId', 'reason'],
+  ClockSkewed: ['nodeId', 'aheadMs'],
+} as const;
+
+export const NOTICE_FIELDS = { ...EVENT_FIELDS, ...NODE_NOTICE_FIELDS };
+
+export type EventNoticeName = keyof typeof NOTICE_FIELDS;
+
+export type EventFields<Name extends EventNoticeName> = Readonly<Record<(typeof NOTICE_FIELDS)[Name][number], string>>;
+
+export interface EventNotice<Name extends EventNoticeName = EventNoticeName> {
+  /** Grows by one with each event of a cluster; 0 of what nodes tell by themselves. */
+  readonly index: number;
+  /** Wall-clock milliseconds since the Unix epoch. */
+  readonly atMs: number;
+  readonly name: Name;
+  readonly fields: EventFields<Name>;
+}
+
+/** A notice of any event: `name` tells the fields apart. */
+export type AnyEventNotice = { [Name in EventNoticeName]: EventNotice<Name> }[EventNoticeName];
+
+export function isEventNoticeName(name: string): name is EventNoticeName {
+  return Object.hasOwn(NOTICE_FIELDS, name);
+}
+
+export function noticeOf(event: ClusterEvent, index: number, atMs: number): AnyEventNotice {
+  return { index, atMs, name: event.type, fields: fieldsOf(event) } as AnyEventNotice;
+}
+
+/** As many as a field has room for. */
+function namesOf(nodes: readonly TableNode[]): string {
+  const names = nodes.map(({ nodeId }) => nodeId).join(' ');
+  return names.length <= CLUSTER_LIMITS.maxReasonLength
+    ? names
+    : `${names.slice(0, CLUSTER_LIMITS.maxReasonLength - 2)} …`;
+}
+
+function fieldsOf(event: ClusterEvent): Readonly<Record<string, string>> {
+  switch (event.type) {
+    case 'ClusterFormed':
+      return {
+        clusterId: event.clusterId,
+        nodes: namesOf(event.nodes),
+        partitions: String(event.owners.length),
+      };
+    case 'NodeJoined':
+    case 'NodeRestarted': {
+      const { nodeId, role, incarnation, endpoints } = event.node;
+      return { nodeId, role, incarnation: String(incarnation), host: endpoints.host };
+    }
+    case 'NodeSuspected':
+    case 'NodeDown':
+    case 'NodeUp':
+    case 'NodeLeft':
+    case 'NodeForgotten':
+    case 'NodeDraining':
+    case 'NodeDrained':
+    case 'NodeUndrained':
+      return { nodeId: event.nodeId };
+    case 'NodeChanged':
+      return { nodeId: event.nodeId, weight: String(event.weight) };
+    case 'RebalanceRequested':
+    case 'RebalanceStopped':
+      return {};
+    case 'MoveStarted':
+    case 'PartitionMoved':
+      return { partition: String(event.partition), source: event.source, target: event.target };
+    case 'MoveAborted': {
+      const { partition, source, target, reason } = event;
+      return { partition: String(partition), source, target, reason };
+    }
+    case 'OwnerRemoved':
+      return { partition: String(event.partition), nodeId: event.nodeId };
+    case 'PrimaryChanged':
+      return { partition: String(event.partition), primary: event.primary, reason: event.reason };
+    case 'LeaderElected':
+      return { nodeId: event.nodeId, term: String(event.term) };
+    case 'FeatureLevelRaised':
+      return { level: String(event.level) };
+    case 'EpochServed':
+      return { partition: String(event.partition), epoch: String(event.epoch) };
+    case 'StoreDefined':
+    case 'StoreAltered':
+      return { id: String(event.store.id), name: event.store.name, storeType: event.store.type };
+    case 'StoreDropped':
+      return { id: String(event.id), name: event.name };
+    case 'SettingChanged':
+      return { path: event.path, value: event.value };
+    case 'SettingReset':
+      return { path: event.path };
+    case 'UserChanged':
+      return { name: event.user.name, state: event.user.isEnabled ? 'on' : 'off' };
+    case 'UserRemoved':
+      return { name: event.name };
+    default:
+      return assertNever(event);
+  }
+}

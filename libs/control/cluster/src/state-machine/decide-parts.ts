@@ -1,0 +1,118 @@
+/** What all parts of deciding share. */
+import type { RefusalCode } from '../messages/cluster-change.js';
+import type { Decision, Refusal } from './cluster-command.js';
+import type { ClusterEvent } from './cluster-event.js';
+import { NO_NODE, type ClusterTable, type TableNode } from '../table/cluster-table.js';
+import type { FolderReport } from '../messages/heartbeat.js';
+
+export const NOTHING_TO_DO: Decision = { ok: true, events: [] };
+
+export function accepted(...events: ClusterEvent[]): Decision {
+  return { ok: true, events };
+}
+
+/** Of commands that the coordinator gives itself. */
+export function refused(reason: string): Refusal {
+  return { ok: false, reason };
+}
+
+/** Of changes that somebody has asked for. */
+export function refusedAs(code: RefusalCode, reason: string): Refusal {
+  return { ok: false, reason, code };
+}
+
+export function nodeOf(table: ClusterTable, nodeId: string): TableNode | undefined {
+  return table.nodes.find((node) => node.nodeId === nodeId);
+}
+
+/**
+ * Whether a process that is not yet the node comes without what the cluster counts on. An empty folder lacks nothing where the process
+ * that the table names has had it: that one ended before it stored anything.
+ */
+export function lacksFolder(table: ClusterTable, nodeId: string, folder: FolderReport): boolean {
+  const known = nodeOf(table, nodeId);
+  if (known === undefined || folder.keptClusterId !== '') return false;
+  return folder.predecessors?.includes(known.incarnation) !== true && sharesOf(table, nodeId) > 0;
+}
+
+/** Why a process may not take a storage node's place that comes without what the node had. */
+export function emptyFolderText(nodeId: string): string {
+  return (
+    `the cluster counts on what "${nodeId}" has stored, and this process has an empty data folder. ` +
+    `Start it with that folder, or with another node id. Where the folder is lost: CLUSTER FORGET ${nodeId} once it is down, ` +
+    'or, where it shares no store of failover safe with other nodes, start it with HC_PERSISTENCE_ACCEPT_LOSS=yes'
+  );
+}
+
+/** How many partitions a node is the primary of. */
+export function primariesOf(table: ClusterTable, nodeId: string): number {
+  const index = table.nodes.findIndex((node) => node.nodeId === nodeId);
+  if (index === NO_NODE) return 0;
+  return table.partitions.reduce((sum, { primary }) => sum + (primary === index ? 1 : 0), 0);
+}
+
+/** How many partitions a node owns, is about to own, or has owned and is still asked about. */
+export function sharesOf(table: ClusterTable, nodeId: string): number {
+  const index = table.nodes.findIndex((node) => node.nodeId === nodeId);
+  if (index === NO_NODE) return 0;
+  return table.partitions.filter(
+    ({ owners, outgoing, movingTo }) => movingTo === index || owners.includes(index) || outgoing.includes(index),
+  ).length;
+}
+
+/** The node ids of a partition's move. */
+export interface MoveEnds {
+  /** Who copies: the primary. */
+  readonly source: string;
+  readonly target: string;
+  /** Whose place the target takes; empty for none. */
+  readonly replaces: string;
+}
+
+export function endsOf(table: ClusterTable, partition: number): MoveEnds {
+  const { primary, movingTo, movingFrom } = table.partitions[partition];
+  return {
+    source: table.nodes[primary].nodeId,
+    target: table.nodes[movingTo].nodeId,
+    replaces: movingFrom === NO_NODE ? '' : table.nodes[movingFrom].nodeId,
+  };
+}
+
+/** The end of a partition's move; none where it does not move. */
+export function abortOf(table: ClusterTable, partition: number, reason: string): ClusterEvent[] {
+  if (table.partitions[partition].movingTo === NO_NODE) return [];
+  const { source, target } = endsOf(table, partition);
+  return [{ type: 'MoveAborted', partition, source, target, reason }];
+}
+
+/** The ends of all moves that a filter names. */
+export function abortsWhere(
+  table: ClusterTable,
+  isAborted: (ends: MoveEnds) => boolean,
+  reasonOf: (ends: MoveEnds) => string,
+): ClusterEvent[] {
+  return table.partitions.flatMap(({ movingTo }, partition): ClusterEvent[] => {
+    if (movingTo === NO_NODE) return [];
+    const ends = endsOf(table, partition);
+    return isAborted(ends) ? abortOf(table, partition, reasonOf(ends)) : [];
+  });
+}
+
+/** The ends of all moves from and to a node that is not what it was. */
+export function abortsOf(table: ClusterTable, nodeId: string, what: string): ClusterEvent[] {
+  return abortsWhere(
+    table,
+    ({ source, target }) => source === nodeId || target === nodeId,
+    ({ target }) => `${target === nodeId ? 'target' : 'source'} ${what}`,
+  );
+}
+
+/** Nodes that a message lists. */
+const MAX_LISTED_NODES = 10;
+
+export function unknownNode(table: ClusterTable, nodeId: string): Refusal {
+  const ids = table.nodes.slice(0, MAX_LISTED_NODES).map((node) => node.nodeId);
+  const more = table.nodes.length > ids.length ? ', ...' : '';
+  const name = JSON.stringify(nodeId.slice(0, 64));
+  return refusedAs('unknown-node', `there is no node ${name}; nodes: ${ids.join(', ')}${more}`);
+}

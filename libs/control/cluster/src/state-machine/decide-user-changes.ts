@@ -1,0 +1,41 @@
+/** Decides who may use the gateways. */
+import type { ClusterChange } from '../messages/cluster-change.js';
+import type { Refusal } from './cluster-command.js';
+import type { ClusterEvent } from './cluster-event.js';
+import type { ClusterTable } from '../table/cluster-table.js';
+import { refusedAs as refused } from './decide-parts.js';
+import { CLUSTER_LIMITS } from '../limits.js';
+import { editedUser } from '../users/user-edits.js';
+import { type ClusterUser, userFault } from '../users/user.js';
+import { isUsed } from '../versions.js';
+
+type UserChange = Extract<ClusterChange, { readonly type: 'ChangeUser' | 'RemoveUser' }>;
+
+/** Undefined where nothing is left to do. */
+export function decideUserChange(
+  { users = [], featureLevel }: ClusterTable,
+  requestId: string,
+  change: UserChange,
+): ClusterEvent | Refusal | undefined {
+  if (!isUsed('users', featureLevel)) {
+    return refused('conflict', 'a member of an earlier release knows no users: update it first');
+  }
+  if (change.type === 'RemoveUser') {
+    const { name } = change;
+    return users.some((user) => user.name === name) ? { type: 'UserRemoved', name, requestId } : undefined;
+  }
+  const { initial, edits } = change;
+  const before = users.find(({ name }) => name === initial.name);
+  const user = edits.reduce(editedUser, before ?? initial);
+  const fault = userFault(user);
+  if (fault !== undefined) return refused('invalid', fault);
+  if (before === undefined && users.length >= CLUSTER_LIMITS.maxUsers) {
+    return refused('full', `${CLUSTER_LIMITS.maxUsers} users have been changed already, and no more are allowed`);
+  }
+  return before !== undefined && isSame(before, user) ? undefined : { type: 'UserChanged', user, requestId };
+}
+
+function isSame(a: ClusterUser, b: ClusterUser): boolean {
+  const isAlike = a.isEnabled === b.isEnabled && a.isOpen === b.isOpen;
+  return isAlike && a.passwordHashes.join() === b.passwordHashes.join();
+}

@@ -1,0 +1,74 @@
+/**
+ * What follows from a command in a state: events, or the reason of a refusal. Pure; the caller makes the events durable
+ * before anybody hears of them.
+ */
+import { assertNever } from '#libs/foundation/kernel';
+import type { ClusterCommand, Decision } from './cluster-command.js';
+import type { ClusterState } from './cluster-state.js';
+import type { ClusterTable } from '../table/cluster-table.js';
+import { decideChanges } from './decide-changes.js';
+import { announce, declareDown, forget, leave, suspect } from './decide-members.js';
+import { abortMove, finishMove, startMove } from './decide-moves.js';
+import { drainNode } from './decide-node-changes.js';
+import { andFailovers, failovers, handBack, removeOwner, reportServed, retryPromotion } from './decide-primaries.js';
+import { accepted, nodeOf, refused } from './decide-parts.js';
+
+/** `wrongClocks`: see {@link KnownOfNodes}. */
+export function decide(
+  state: ClusterState,
+  command: ClusterCommand,
+  wrongClocks: ReadonlySet<string> = new Set(),
+): Decision {
+  const { table } = state;
+  if (command.type === 'FormCluster') {
+    return table === undefined
+      ? accepted({ ...command, type: 'ClusterFormed' })
+      : refused('the cluster exists already');
+  }
+  if (table === undefined) return refused('there is no cluster yet');
+  switch (command.type) {
+    case 'Announce':
+      return andFailovers(state, announce(state, table, command, wrongClocks), command, wrongClocks);
+    case 'Suspect':
+      return suspect(table, command.nodeId);
+    case 'DeclareDown':
+      return andFailovers(state, declareDown(table, command.nodeId), command, wrongClocks);
+    case 'Leave':
+      return andFailovers(state, leave(table, command.nodeId, command.incarnation), command, wrongClocks);
+    case 'FailOver':
+      return accepted(...failovers(table, { withoutLost: command.withoutLost, wrongClocks }));
+    case 'Forget':
+      return forget(table, command.nodeId);
+    case 'Drain':
+      return drain(state, table, command.nodeId, command.incarnation);
+    case 'StartMove':
+      return startMove(table, command);
+    case 'FinishMove':
+      return finishMove(state, table, command.report);
+    case 'AbortMove':
+      return abortMove(table, command.partition, command.moveId, command.reason);
+    case 'RemoveOwner':
+      return removeOwner(table, command.partition, command.nodeId);
+    case 'HandBack':
+      return handBack(table, command.partition, command.epoch, command.primary);
+    case 'RetryPromotion':
+      return retryPromotion(table, command, wrongClocks);
+    case 'TakeLead':
+      return accepted({ ...command, type: 'LeaderElected' });
+    case 'RaiseFeatureLevel':
+      return command.level > table.featureLevel ? accepted({ ...command, type: 'FeatureLevelRaised' }) : accepted();
+    case 'ReportServed':
+      return reportServed(state, table, command.reports);
+    case 'Change':
+      return decideChanges(state, table, command.requestId, command.changes, { ...command, wrongClocks });
+    default:
+      return assertNever(command);
+  }
+}
+
+/** A process that is about to stop asks for itself alone. */
+function drain(state: ClusterState, table: ClusterTable, nodeId: string, incarnation: number): Decision {
+  if (nodeOf(table, nodeId)?.incarnation !== incarnation) return refused(`the process is not "${nodeId}"`);
+  const outcome = drainNode(state, table, '', nodeId);
+  return 'ok' in outcome ? outcome : accepted(...outcome);
+}

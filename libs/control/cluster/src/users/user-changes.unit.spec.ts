@@ -1,0 +1,75 @@
+import { utf8Bytes } from '#libs/foundation/kernel';
+import type { ClusterChange } from '../messages/cluster-change.js';
+import type { ClusterState } from '../state-machine/cluster-state.js';
+import { decodeClusterTable, encodeClusterTable } from '../codec/cluster-table-codec.js';
+import { decideChanges } from '../state-machine/decide-changes.js';
+import { evolveAll } from '../state-machine/evolve.js';
+import { CLUSTER_LIMITS } from '../limits.js';
+import { formedWith } from '../state-machine/several-owners.support.spec.js';
+import type { UserEdit } from './user-edits.js';
+import { type ClusterUser, passwordHash } from './user.js';
+import { FEATURES } from '../versions.js';
+
+const ANN: ClusterUser = {
+  name: 'ann',
+  isEnabled: true,
+  isOpen: false,
+  passwordHashes: [passwordHash(utf8Bytes('x'))],
+};
+const change = (initial: ClusterUser, ...edits: UserEdit[]): ClusterChange => ({ type: 'ChangeUser', initial, edits });
+const remove = (name: string): ClusterChange => ({ type: 'RemoveUser', name });
+
+const formed = formedWith(['a'], [[0]]);
+const STATE = evolveAll(formed, [{ type: 'FeatureLevelRaised', level: FEATURES.users }]);
+
+let requests = 0;
+
+function decide(state: ClusterState, ...changes: readonly ClusterChange[]) {
+  const { table } = state;
+  if (table === undefined) throw new Error('no table');
+  return decideChanges(state, table, `r${++requests}`, changes);
+}
+
+function after(...changes: readonly ClusterChange[]): ClusterState {
+  const decision = decide(STATE, ...changes);
+  if (!decision.ok) throw new Error(decision.reason);
+  return evolveAll(STATE, decision.events);
+}
+
+describe('users of the cluster', () => {
+  it('are in its table in the order of their names, and come back from its bytes', () => {
+    const { table } = after(change(ANN), change({ ...ANN, name: 'adam', isEnabled: false }));
+    expect(table?.users?.map(({ name }) => name)).toEqual(['adam', 'ann']);
+    expect(decodeClusterTable(encodeClusterTable(table!)).users).toEqual(table?.users);
+  });
+
+  it('are edited as the cluster has them, and leave nothing behind', () => {
+    const other = { ...ANN, isOpen: true, passwordHashes: [] };
+    expect(after(change(ANN), change({ ...ANN, isEnabled: false }, 'nopass')).table?.users).toEqual([other]);
+    expect(after(change(ANN), remove('ann')).table).not.toHaveProperty('users');
+  });
+
+  it('are not changed to what they are, nor removed twice', () => {
+    expect(decide(after(change(ANN)), change(ANN))).toEqual({ ok: true, events: [] });
+    expect(decide(STATE, remove('ann'))).toEqual({ ok: true, events: [] });
+  });
+
+  it.each<[string, ClusterUser, RegExp]>([
+    ['a name with a space', { ...ANN, name: 'an n' }, /1 to 128 visible characters/],
+    ['no name', { ...ANN, name: '' }, /1 to 128 visible characters/],
+    ['five passwords', { ...ANN, passwordHashes: Array(5).fill(ANN.passwordHashes[0]) }, /at most 4 passwords/],
+    ['a password in the clear', { ...ANN, passwordHashes: ['secret'] }, /SHA-256/],
+  ])('are refused with %s', (_, user, reason) => {
+    expect(decide(STATE, change(user))).toMatchObject({
+      ok: false,
+      code: 'invalid',
+      reason: expect.stringMatching(reason),
+    });
+  });
+
+  it('are bounded, and wait until all members know of them', () => {
+    const many = Array.from({ length: CLUSTER_LIMITS.maxUsers }, (_, i) => change({ ...ANN, name: `u${i}` }));
+    expect(decide(after(...many), change(ANN))).toMatchObject({ ok: false, code: 'full' });
+    expect(decide(formed, change(ANN))).toMatchObject({ ok: false, code: 'conflict' });
+  });
+});

@@ -1,0 +1,47 @@
+import type { UnsupportedVersionError } from '#libs/foundation/kernel';
+
+export type RaftLogErrorCode =
+  /** The disk failed. Nothing may be assumed durable any more: the node stops. */
+  | 'io'
+  /**
+   * What was durable does not read any more, and nobody can replace it under this id: a term, a vote, a snapshot, or the
+   * log of a member that is alone.
+   */
+  | 'damaged'
+  /** A file is of a format version that this release does not read; it is left as it is. */
+  | 'unsupported';
+
+/** Names the file, what is wrong with it and what to do. */
+export class RaftLogError extends Error {
+  override readonly name = 'RaftLogError';
+  constructor(
+    readonly code: RaftLogErrorCode,
+    readonly path: string,
+    message: string,
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
+  }
+}
+
+export function damaged(path: string, problem: string): RaftLogError {
+  return new RaftLogError(
+    'damaged',
+    path,
+    `${path} is damaged: ${problem}. Remove this member from the group, empty its folder and let it join again.`,
+  );
+}
+
+export function unsupported(path: string, cause: UnsupportedVersionError): RaftLogError {
+  return new RaftLogError('unsupported', path, `${path}: ${cause.message}`, { cause });
+}
+
+export function damagedAlone(path: string, problem: string): RaftLogError {
+  return new RaftLogError(
+    'damaged',
+    path,
+    `${path} is damaged: ${problem}. As far as the log reads this member is alone, so nobody can send it what is lost. ` +
+      'Restore its folder from a copy, which lacks what was changed since; docs/durability.md says what to do where there is none. ' +
+      'Where there are other members after all, restore nothing: remove this one from the group, empty its folder and let it join again.',
+  );
+}

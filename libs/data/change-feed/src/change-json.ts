@@ -1,0 +1,56 @@
+/** A change as a line of JSON, for people and for programs that know nothing of its bytes. */
+import { hexText, latin1Text, utf8Text } from '#libs/foundation/kernel';
+import { idText } from './change-id.js';
+import { CHANGE_FLAGS, CHANGE_TRACE_BYTES, type ChangeReader } from './change-record.js';
+
+/** Of `cleared`: every database. */
+const ALL_DATABASES = 255;
+
+export interface ReadableChange {
+  readonly id: string;
+  readonly store: string;
+  readonly cause: string;
+  /** Missing where all entries went. Of bytes that are no UTF-8, `key_base64` is there instead; values alike. */
+  readonly key?: string;
+  readonly key_base64?: string;
+  readonly database?: number;
+  readonly partition: number;
+  readonly epoch: number;
+  readonly sequence: number;
+  /** As in entity tags. */
+  readonly version: number;
+  readonly expires_at_ms?: number;
+  readonly value?: string;
+  readonly value_base64?: string;
+  readonly old_value?: string;
+  readonly old_value_base64?: string;
+  /** True where a value is too long for the feed. */
+  readonly values_left_out?: true;
+  readonly trace_id?: string;
+}
+
+export function readableChange(change: ChangeReader, store: string): ReadableChange {
+  const { buffer, flags, database, position, expiresAtMs, traceOffset } = change;
+  return {
+    id: idText(change),
+    store,
+    cause: change.cause,
+    ...(change.cause === 'cleared' ? {} : textOf('key', buffer, change.keyOffset, change.keyLength)),
+    ...(database === ALL_DATABASES ? {} : { database }),
+    partition: change.partition,
+    epoch: change.epoch,
+    sequence: position,
+    version: change.version,
+    ...(expiresAtMs === 0 ? {} : { expires_at_ms: expiresAtMs }),
+    ...((flags & CHANGE_FLAGS.value) === 0 ? {} : textOf('value', buffer, change.valueOffset, change.valueLength)),
+    ...((flags & CHANGE_FLAGS.oldValue) === 0 ? {} : textOf('old_value', buffer, change.oldOffset, change.oldLength)),
+    ...((flags & CHANGE_FLAGS.leftOut) === 0 ? {} : { values_left_out: true }),
+    ...(change.hasTrace ? { trace_id: hexText(buffer.subarray(traceOffset, traceOffset + CHANGE_TRACE_BYTES)) } : {}),
+  };
+}
+
+function textOf(name: string, buffer: Uint8Array, offset: number, length: number): Record<string, string> {
+  const bytes = buffer.subarray(offset, offset + length);
+  const text = utf8Text(bytes);
+  return text.includes('\uFFFD') ? { [`${name}_base64`]: btoa(latin1Text(buffer, offset, length)) } : { [name]: text };
+}

@@ -1,0 +1,104 @@
+/** Hands out what is due, page by page in the order of the expiry heap, in bounded steps. */
+import { type Arena, UNIT_BYTES } from '../memory/arena.js';
+import type { EntryLocator } from '../index/entry-locator.js';
+import type { ExpiryHeap } from './expiry-heap.js';
+import { EXPIRY_FLAG, readExpiry } from '../records/record.js';
+import type { RecordLog } from '../records/record-log.js';
+import { SHARD_WORDS } from '../records/shard-state.js';
+import { expiryOffset, isHole, storedLength } from '../records/stored-record.js';
+
+/** Records that one collection may look at without handing them out. */
+const MIN_WORK = 256;
+const WORK_PER_VISIT = 16;
+/** When a page is looked at again whose entries are another node's to remove. */
+const OTHERS_RETRY_MS = 100;
+
+export class ExpiryCollector {
+  /** By partition: 0 where another node removes what has expired, so that it is not handed out here. */
+  private readonly own: Uint8Array;
+  private work = 0;
+  private visitsLeft = 0;
+  /** What the open page must be looked at for again: the earliest time among what has been read and stays. */
+  private laterMs = Infinity;
+
+  constructor(
+    private readonly arena: Arena,
+    private readonly log: RecordLog,
+    private readonly heap: ExpiryHeap,
+    private readonly locator: EntryLocator,
+    partitionCount: number,
+  ) {
+    this.own = new Uint8Array(partitionCount).fill(1);
+  }
+
+  /** Whether this node removes what has expired in a partition; by default it does. */
+  isOwn(partition: number): boolean {
+    return this.own[partition] !== 0;
+  }
+
+  setOwn(partition: number, isOwn: boolean): void {
+    this.own[partition] = isOwn ? 1 : 0;
+  }
+
+  /** Whether there are pages that {@link collect} has to look at. */
+  isDue(nowMs: number): boolean {
+    return this.heap.isDue(nowMs);
+  }
+
+  /** See StoreEngine.collectExpired. */
+  collect(nowMs: number, maxEntries: number, visit: (partition: number, ref: number) => void): number {
+    this.work = MIN_WORK + maxEntries * WORK_PER_VISIT;
+    this.visitsLeft = maxEntries;
+    while (this.work > 0 && this.visitsLeft > 0 && this.heap.openDue(nowMs)) {
+      if (this.isOwn(this.heap.openShard / SHARD_WORDS)) this.readPage(nowMs, visit);
+      else this.postpone(nowMs + OTHERS_RETRY_MS);
+    }
+    return maxEntries - this.visitsLeft;
+  }
+
+  /** Reads on in the open page; closes it at its end. */
+  private readPage(nowMs: number, visit: (partition: number, ref: number) => void): void {
+    const { arena, log, heap } = this;
+    const { openShard: shard, openPage: page } = heap;
+    const memory = log.memoryOf(shard, page);
+    const bytes = arena.bytes[memory >>> arena.unitShift];
+    const start = (memory & arena.unitMask) * UNIT_BYTES;
+    const front = log.frontOf(shard, page);
+    if (heap.openOffset === 0) this.laterMs = Infinity;
+    while (heap.openOffset < log.fillOf(shard, page)) {
+      if (this.work <= 0 || this.visitsLeft <= 0) return;
+      this.work--;
+      const offset = heap.openOffset;
+      const hole = isHole(bytes[start + offset]);
+      const at = hole ? start + offset : start + offset + front;
+      heap.openOffset = at - start + storedLength(bytes, at);
+      if (hole || (bytes[at] & EXPIRY_FLAG) === 0) continue;
+      const expiresAtMs = this.expiryOf(bytes, at);
+      if (expiresAtMs > nowMs) {
+        this.laterMs = Math.min(this.laterMs, expiresAtMs);
+        continue;
+      }
+      this.visitsLeft--;
+      visit(shard / SHARD_WORDS, memory * UNIT_BYTES + (at - start));
+      if (heap.openShard !== shard) return;
+      if (!isHole(bytes[start + offset])) this.laterMs = Math.min(this.laterMs, nowMs + 1);
+    }
+    heap.openShard = -1;
+    heap.change(shard, page, this.laterMs);
+  }
+
+  private postpone(untilMs: number): void {
+    const { heap } = this;
+    const { openShard: shard, openPage: page } = heap;
+    this.work -= WORK_PER_VISIT;
+    heap.openShard = -1;
+    heap.change(shard, page, untilMs);
+  }
+
+  private expiryOf(bytes: Uint8Array, at: number): number {
+    const { locator } = this;
+    locator.open(bytes, at);
+    const { buffer, bodyOffset } = locator;
+    return readExpiry(buffer, expiryOffset(buffer, bodyOffset), buffer[bodyOffset]);
+  }
+}

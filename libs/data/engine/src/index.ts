@@ -1,0 +1,34 @@
+export { CHANGE, type Change, type CollectionSlot } from './collections/collection-slot.js';
+export type { CollectionCursor } from './collections/collection-cursor.js';
+export type { UnitPosition } from './collections/collection-units.js';
+export { CollectionEntry } from './collections/collection-entry.js';
+export { CollectionDraft } from './collections/collection-draft.js';
+export { isRoot as isCollectionRoot } from './collections/owned-trees.js';
+export { Collections } from './collections/collections.js';
+export { ElementView } from './collections/element-view.js';
+export { checkEntryValue } from './collections/entry-value-check.js';
+export { checkPacked } from './collections/packed-check.js';
+export { BudgetShare } from './memory/budget-share.js';
+export { NodeBudget } from './memory/node-budget.js';
+export type { StoreEngineOptions } from './engine-options.js';
+export { ABSENT, type EntryRef } from './records/entry-ref.js';
+export { EntryView } from './records/entry-view.js';
+export { KeyHasher, PREFIX_BITS, prefixOf } from './index/key-hash.js';
+export { PREFETCH_KEYS, PrefetchBatch } from './index/prefetch-batch.js';
+export {
+  DATABASE_COUNT,
+  encodeEntryBody,
+  entryBodyLength,
+  EntryHeader,
+  MAX_EXPIRES_AT_MS,
+  parseEntryBody,
+  VALUE_TYPE,
+  type ValueType,
+  writeEntryHead,
+} from './records/record.js';
+export type { EvictionScope, VictimVisitor } from './eviction/eviction-policy.js';
+export { DEFAULT_POLICY, POLICIES, POLICY_NAMES, type PolicyName, type PolicyOptions } from './eviction/registry.js';
+export { ALL_DATABASES } from './index/scan-run.js';
+export { SCAN_END } from './index/shard-walk.js';
+export { StoreEngine } from './store-engine.js';
+export type { StoreStats } from './store-stats.js';

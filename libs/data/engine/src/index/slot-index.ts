@@ -1,0 +1,342 @@
+/**
+ * Finds records by hash, four bytes per entry: one linear hash table per shard (Litwin, "Linear hashing", VLDB 1980)
+ * that is addressed by the TOP bits of the hash. It grows and shrinks by splitting or merging one page at a time, so
+ * no operation pays for the whole table, and pages are in the order of the hash, which lets scans use it as a cursor.
+ *
+ *     page table entry: address u32 | slots in use : 12, units : 9, address bits : 5
+ *     slot:             tag, the hash bits behind the page's own | address, the record's in its shard's log
+ *
+ * Slots are sorted by tag and dense. Hashes are uniform, so a look-up starts at the interpolated position and walks a
+ * few neighbours; a tag of ten bits leaves a miss about 0.2 records to compare with. When the log outgrows its address bits, a page gives up a bit of its tags; when a
+ * page is split, the bit that now belongs to the page's number goes to the addresses. Neither needs a key. Where the index grows
+ * faster than the log, addresses would get bits that they do not need until none are left for tags: then a split reads the keys
+ * of its page, and tags begin anew with all bits that the log can spare.
+ *
+ * A page whose tags do not tell its records apart is slow, not wrong. It holds 4095 slots at most.
+ */
+import { type Arena, UNIT_BYTES, UNIT_WORDS } from '../memory/arena.js';
+import { IndexPages } from './index-pages.js';
+import type { PrefetchPlaces } from './prefetch-places.js';
+import { addressBits } from '../records/record-log.js';
+import {
+  ENTRIES,
+  INDEX_LEVEL,
+  INDEX_SPLIT,
+  INDEX_TABLE,
+  LOG_PAGES,
+  PAIR_WORDS,
+  SHARD_WORDS,
+  type ShardState,
+} from '../records/shard-state.js';
+import {
+  BITS_SHIFT,
+  closeGap,
+  COUNT_MASK,
+  keepSlots,
+  meanSlots,
+  mergeSlots,
+  openGap,
+  type PageCursor,
+  SLOTS_PER_UNIT,
+  splitSlots,
+  unitsFor,
+} from './slot-page.js';
+
+/** Merging begins at this share of the mean, so that nothing flutters. */
+const MERGE_SHARE = 0.5;
+const MAX_LEVEL = 24;
+/**
+ * Tags begin anew where they have fewer bits than the first number and addresses have at least the second one too many. As
+ * addresses need 28 at most, they never get more than 30.
+ */
+const GOOD_TAG_BITS = 10;
+const SPARE_BITS = 3;
+const HASHES = 2 ** 32;
+
+export class SlotIndex extends IndexPages {
+  /** What {@link seek} found: the slot to look at first. All tags of the hash that was sought equal `target` (a signed number). */
+  slot = 0;
+  target = 0;
+
+  /** How many hash bits all of the page's entries share. */
+  private depth = 0;
+  private readonly slotsPerPage: Uint16Array;
+
+  /** `hashAt`: the hash of the record at an address of a shard; it must not touch the index. */
+  constructor(
+    arena: Arena,
+    state: ShardState,
+    partitionCount: number,
+    private readonly hashAt: (shard: number, address: number) => number,
+  ) {
+    super(arena, state);
+    this.slotsPerPage = Uint16Array.from({ length: partitionCount }, (_, partition) => meanSlots(partition));
+  }
+
+  /** Points at the first slot whose tag is not below the hash's; false where the shard has no page. */
+  seek(shard: number, hash: number): boolean {
+    if (!this.enter(shard, hash)) {
+      this.count = 0;
+      this.slot = 0;
+      return false;
+    }
+    this.load();
+    const { words, base, count, tagMask } = this;
+    const tag = hash << this.depth;
+    const target = (tag & tagMask) >>> 0;
+    let slot = Math.imul(tag >>> 16, count) >>> 16;
+    while (slot < count && words[base + slot] < target) slot++;
+    while (slot > 0 && words[base + slot - 1] >= target) slot--;
+    this.slot = slot;
+    this.target = target | 0;
+    return true;
+  }
+
+  /** Notes which word {@link seek} reads first. */
+  placeOf(shard: number, hash: number, into: PrefetchPlaces): void {
+    if (!this.enter(shard, hash)) return;
+    const { arena, table, entry } = this;
+    const slot = Math.imul((hash << this.depth) >>> 16, table[entry + 1] & COUNT_MASK) >>> 16;
+    into.add(table[entry] >>> arena.unitShift, (table[entry] & arena.unitMask) * UNIT_WORDS + slot);
+  }
+
+  /** Makes room for one more entry with the hash that was sought last; false where memory does not allow it. */
+  reserve(shard: number, hash: number): boolean {
+    if (this.state.words[shard + INDEX_TABLE] === 0 && !(this.create(shard) && this.seek(shard, hash))) return false;
+    if (this.count < this.unitsHere() * SLOTS_PER_UNIT) return true;
+    return this.count < COUNT_MASK && this.resizePage(this.unitsHere() + 1);
+  }
+
+  /** Adds an entry at the slot that {@link reserve} found. */
+  insert(shard: number, address: number): void {
+    const { words, base, count, slot } = this;
+    const at = base + slot;
+    openGap(words, at, base + count);
+    this.table[this.entry + 1]++;
+    this.count++;
+    if ((address & this.tagMask) !== 0) this.widen(shard);
+    words[at] = (this.target & this.tagMask) | address;
+    const { words: state } = this.state;
+    const entries = ++state[shard + ENTRIES];
+    if (entries > this.pageCount(shard) * this.slotsPerPage[shard / SHARD_WORDS]) this.split(shard);
+  }
+
+  /** Gives the entry at `slot` of the page that was sought another address. */
+  replace(shard: number, slot: number, address: number): void {
+    if ((address & this.tagMask) !== 0) this.widen(shard);
+    const at = this.base + slot;
+    this.words[at] = (this.words[at] & this.tagMask) | address;
+  }
+
+  /** The slot of a record in the page that this call seeks, or -1. */
+  slotOf(shard: number, hash: number, address: number): number {
+    if (!this.seek(shard, hash)) return -1;
+    const { words, base, count, tagMask, target } = this;
+    for (let slot = this.slot; slot < count && (words[base + slot] & tagMask) === target; slot++) {
+      if ((words[base + slot] & ~tagMask) === address) return slot;
+    }
+    return -1;
+  }
+
+  /** Removes the entry at `slot` of the page that was sought. */
+  remove(shard: number, slot: number): void {
+    const { words, base, count, table, entry } = this;
+    closeGap(words, base + slot, base + count);
+    table[entry + 1]--;
+    const units = this.unitsHere();
+    if (units > 1 && count - 1 <= (units - 2) * SLOTS_PER_UNIT + SLOTS_PER_UNIT / 2)
+      this.resizePage(unitsFor(count - 1));
+    const entries = --this.state.words[shard + ENTRIES];
+    if (entries === 0) this.drop(shard);
+    else this.shrink(shard);
+  }
+
+  /** Drops the entries whose addresses `keep` refuses; it must not touch the index. */
+  filter(shard: number, keep: (address: number) => boolean): void {
+    const { words: state } = this.state;
+    const pages = this.pageCount(shard);
+    for (let page = 0; page < pages; page++) {
+      this.openPage(shard, page);
+      const { count } = this;
+      const kept = keepSlots(this, keep);
+      this.table[this.entry + 1] -= count - kept;
+      state[shard + ENTRIES] -= count - kept;
+      if (unitsFor(kept) < this.unitsHere()) this.resizePage(unitsFor(kept));
+    }
+    if (state[shard + ENTRIES] === 0) this.drop(shard);
+    else this.shrink(shard);
+  }
+
+  /** A copy of what {@link seek} found, for a walk during which others may seek. */
+  cursor(): PageCursor {
+    return { words: this.words, base: this.base, count: this.count, slot: this.slot, tagMask: this.tagMask };
+  }
+
+  /** The address in a slot of the page that was sought. */
+  addressAt(slot: number): number {
+    return this.words[this.base + slot] & ~this.tagMask;
+  }
+
+  /** The hash (0..2^32) that begins the page behind the current one, which holds `hash` (unsigned). */
+  endOfPage(hash: number): number {
+    const span = 2 ** (32 - this.depth);
+    return hash - (hash % span) + span;
+  }
+
+  /** How far into the current page a hash lies, from 0 to below 1. */
+  shareOf(hash: number): number {
+    return ((hash << this.depth) >>> 0) / HASHES;
+  }
+
+  /** Frees all pages and the table. */
+  drop(shard: number): void {
+    const { words: state } = this.state;
+    const pages = this.pageCount(shard);
+    for (let page = 0; page < pages; page++) {
+      this.openPage(shard, page);
+      this.freePage(this.table[this.entry], this.unitsHere());
+    }
+    this.resizeTable(shard, pages, 0);
+    state[shard + INDEX_LEVEL] = 0;
+    state[shard + INDEX_SPLIT] = 0;
+    state[shard + ENTRIES] = 0;
+  }
+
+  /** Points at the page table's entry for a hash; false where the shard has no page. */
+  private enter(shard: number, hash: number): boolean {
+    const { words: state } = this.state;
+    if (state[shard + INDEX_TABLE] === 0) return false;
+    const split = state[shard + INDEX_SPLIT];
+    let depth = state[shard + INDEX_LEVEL];
+    let page = (hash >>> 1) >>> (31 - depth);
+    if (page < split) page = (hash >>> 1) >>> (31 - ++depth);
+    else page += split;
+    this.depth = depth;
+    this.pointAt(shard, page);
+    return true;
+  }
+
+  private create(shard: number): boolean {
+    if (!this.resizeTable(shard, 0, 1)) return false;
+    const page = this.arena.allocate(1);
+    if (page === 0) {
+      this.resizeTable(shard, 1, 0);
+      return false;
+    }
+    this.usedBytes += UNIT_BYTES;
+    this.setPage(shard, 0, page, 0, 1, this.addressBits(shard));
+    return true;
+  }
+
+  /** Splits the next page in turn where memory allows it; otherwise pages just get larger. */
+  private split(shard: number): void {
+    const { words: state } = this.state;
+    const level = state[shard + INDEX_LEVEL];
+    const split = state[shard + INDEX_SPLIT];
+    const pages = this.pageCount(shard);
+    if (level >= MAX_LEVEL) return;
+    if (!this.resizeTable(shard, pages, pages + 1)) return;
+    this.openPage(shard, 2 * split);
+    const { words, base, count, table, entry } = this;
+    const bits = table[entry + 1] >>> BITS_SHIFT;
+    const old = table[entry];
+    const oldUnits = this.unitsHere();
+    let boundary = 0;
+    while (boundary < count && words[base + boundary] < 0x80000000) boundary++;
+    const left = this.arena.allocate(unitsFor(boundary), oldUnits * UNIT_BYTES);
+    const right = left === 0 ? 0 : this.arena.allocate(unitsFor(count - boundary));
+    if (right === 0) {
+      if (left !== 0) this.arena.free(left, unitsFor(boundary));
+      this.resizeTable(shard, pages + 1, pages);
+      return;
+    }
+    this.usedBytes += (unitsFor(boundary) + unitsFor(count - boundary)) * UNIT_BYTES;
+    splitSlots(words, base, boundary, this.arena, left, bits);
+    splitSlots(words, base + boundary, count - boundary, this.arena, right, bits);
+    table.copyWithin(entry + 2 * PAIR_WORDS, entry + PAIR_WORDS, entry + (pages - 2 * split) * PAIR_WORDS);
+    this.setPage(shard, 2 * split, left, boundary, unitsFor(boundary), bits + 1);
+    this.setPage(shard, 2 * split + 1, right, count - boundary, unitsFor(count - boundary), bits + 1);
+    this.freePage(old, oldUnits);
+    if (32 - (bits + 1) < GOOD_TAG_BITS && bits + 1 - this.addressBits(shard) >= SPARE_BITS) {
+      this.renewTags(shard, 2 * split, level + 1);
+      this.renewTags(shard, 2 * split + 1, level + 1);
+    }
+    const whole = split + 1 === 1 << level;
+    state[shard + INDEX_SPLIT] = whole ? 0 : split + 1;
+    if (whole) state[shard + INDEX_LEVEL]++;
+  }
+
+  /** Makes the tags of a page, which is `depth` bits deep, as long as the shard's addresses permit. */
+  private renewTags(shard: number, page: number, depth: number): void {
+    this.openPage(shard, page);
+    const { words, base, count, table, entry, tagMask: oldMask } = this;
+    const bits = this.addressBits(shard);
+    const tagMask = -1 << bits;
+    for (let slot = base; slot < base + count; slot++) {
+      const address = words[slot] & ~oldMask;
+      words[slot] = ((this.hashAt(shard, address) << depth) & tagMask) | address;
+    }
+    words.subarray(base, base + count).sort();
+    table[entry + 1] -= ((table[entry + 1] >>> BITS_SHIFT) - bits) << BITS_SHIFT;
+  }
+
+  /** Merges pages, last split first, while there are far more than entries need. */
+  private shrink(shard: number): void {
+    const { words: state } = this.state;
+    const wanted = this.slotsPerPage[shard / SHARD_WORDS] * MERGE_SHARE;
+    for (let pages = this.pageCount(shard); pages > 1 && state[shard + ENTRIES] < (pages - 1) * wanted; pages--) {
+      if (!this.merge(shard, pages)) return;
+    }
+  }
+
+  private merge(shard: number, pages: number): boolean {
+    const { arena } = this;
+    const { words: state } = this.state;
+    const whole = state[shard + INDEX_SPLIT] === 0;
+    const level = state[shard + INDEX_LEVEL] - (whole ? 1 : 0);
+    const split = (whole ? 1 << level : state[shard + INDEX_SPLIT]) - 1;
+    this.openPage(shard, 2 * split);
+    const { words: leftWords, base: leftBase, count: leftCount, table, entry } = this;
+    const left = table[entry];
+    const leftUnits = this.unitsHere();
+    const leftBits = table[entry + 1] >>> BITS_SHIFT;
+    this.openPage(shard, 2 * split + 1);
+    const right = table[this.entry];
+    const rightUnits = this.unitsHere();
+    const rightBits = table[this.entry + 1] >>> BITS_SHIFT;
+    const count = leftCount + this.count;
+    if (count > COUNT_MASK) return false;
+    const merged = arena.allocate(unitsFor(count), (leftUnits + rightUnits) * UNIT_BYTES);
+    if (merged === 0) return false;
+    this.usedBytes += unitsFor(count) * UNIT_BYTES;
+    const bits = Math.max(leftBits - 1, rightBits - 1, this.addressBits(shard));
+    const target = arena.words[merged >>> arena.unitShift];
+    const base = (merged & arena.unitMask) * UNIT_WORDS;
+    mergeSlots(leftWords, leftBase, leftCount, leftBits, target, base, bits, 0);
+    mergeSlots(this.words, this.base, this.count, rightBits, target, base + leftCount, bits, 0x80000000);
+    table.copyWithin(entry + PAIR_WORDS, entry + 2 * PAIR_WORDS, entry + (pages - 2 * split) * PAIR_WORDS);
+    this.setPage(shard, 2 * split, merged, count, unitsFor(count), bits);
+    this.freePage(left, leftUnits);
+    this.freePage(right, rightUnits);
+    state[shard + INDEX_LEVEL] = level;
+    state[shard + INDEX_SPLIT] = split;
+    this.resizeTable(shard, pages, pages - 1);
+    return true;
+  }
+
+  /** Takes bits from the current page's tags until the shard's addresses fit. */
+  private widen(shard: number): void {
+    const { words, base, count, table, entry } = this;
+    const bits = this.addressBits(shard);
+    const old = table[entry + 1] >>> BITS_SHIFT;
+    const cleared = ~((-1 << old) & ~(-1 << bits));
+    for (let slot = 0; slot < count; slot++) words[base + slot] &= cleared;
+    table[entry + 1] += (bits - old) << BITS_SHIFT;
+    this.tagMask = -1 << bits;
+    this.target &= this.tagMask;
+  }
+
+  private addressBits(shard: number): number {
+    return addressBits(this.state.words[shard + LOG_PAGES]);
+  }
+}

@@ -1,0 +1,207 @@
+/**
+ * Gives memory back to the process that a store has taken and uses no more. Entries go one by one, so that many segments
+ * end up nearly empty and none quite: here the emptiest are vacated. What is left in them moves to the others, found from its
+ * owners: shard by shard the tables, the index's pages, the log's pages and what their records refer to. A page moves as a
+ * whole, and only its row in a table changes, so a segment is vacated in some ten milliseconds, in steps of a fraction
+ * of one. (The compaction of G1's "evacuation pauses", Detlefs et al., "Garbage-First Garbage Collection", ISMM 2004.)
+ *
+ * A store that has shrunk keeps no tables of its former size either: pages get lower numbers.
+ *
+ * Trees of collections that are being built belong to no entry yet. Their segments stay, and nothing new is stored there; a later
+ * pass finds them.
+ */
+import type { Arena } from './arena.js';
+import { UNIT_BYTES } from './arena.js';
+import type { OwnedTrees } from '../collections/owned-trees.js';
+import type { EntryLocator } from '../index/entry-locator.js';
+import type { ExpiryHeap } from '../expiry/expiry-heap.js';
+import type { PageCleaner } from '../records/page-cleaner.js';
+import { PageRecords } from '../records/page-records.js';
+import type { PageTable } from '../records/page-table.js';
+import type { RecordLog } from '../records/record-log.js';
+import { INDEX_TABLE, LOG_TABLE, SHARD_WORDS, SIDE_TABLE, type ShardState } from '../records/shard-state.js';
+import type { SlotIndex } from '../index/slot-index.js';
+import type { StoredEntries } from '../stored-entries.js';
+import { TYPE_BITS } from '../records/record.js';
+import { isOutside, outsideUnits, readAddress, writeAddress } from '../records/stored-record.js';
+
+/** What a store may hold beyond what it uses: this share of that, and this share of a segment; an empty one holds nothing. */
+export const SPARE_SHARE = 1 / 6;
+export const SPARE_SEGMENT_SHARE = 1 / 4;
+/** The emptiest segments are found by so many classes of fill. */
+const FILL_CLASSES = 16;
+/** Log pages that one step looks at, and how many index pages and free blocks count for one. */
+const STEP_PAGES = 48;
+const INDEX_PAGES_PER_PAGE = 8;
+const FREE_BLOCKS_PER_PAGE = 8;
+/** Tables are made smaller once there are more than twice as many rows as pages, and so many per shard. */
+const TABLE_ROW_BYTES = 16;
+const LEAST_ROWS = 16;
+/** Calls that do nothing after a pass that has given nothing back. */
+const REST_CALLS = 64;
+
+export class SegmentEvacuation {
+  private isRunning = false;
+  private rest = 0;
+  /** The segments that this pass vacates, and how many of them have their free blocks out of the lists. */
+  private leaving: number[] = [];
+  private unlisted = 0;
+  /** Where the pass stands: a shard, and pages of its index and then of its log. */
+  private shard = 0;
+  private indexPage = 0;
+  private page = 0;
+  /** In that page, the collection that is being moved. */
+  private recordOffset = 0;
+  private renumbers = false;
+  private readonly shardsEnd: number;
+  private readonly records: PageRecords;
+
+  constructor(
+    private readonly arena: Arena,
+    private readonly state: ShardState,
+    private readonly pages: PageTable,
+    private readonly log: RecordLog,
+    private readonly index: SlotIndex,
+    private readonly heap: ExpiryHeap,
+    private readonly locator: EntryLocator,
+    private readonly entries: StoredEntries,
+    private readonly trees: OwnedTrees,
+    private readonly cleaner: PageCleaner,
+    partitionCount: number,
+  ) {
+    this.shardsEnd = partitionCount * SHARD_WORDS;
+    this.records = new PageRecords(arena, log);
+  }
+
+  /** Does a part of what there is to do; whether there is more. */
+  step(): boolean {
+    const goesOn = this.evacuate();
+    return this.arena.freed.step() || goesOn;
+  }
+
+  private evacuate(): boolean {
+    if (!this.isRunning && !this.begin()) return false;
+    let left = STEP_PAGES;
+    while (left > 0 && this.unlisted < this.leaving.length) {
+      if (!this.arena.unlist(this.leaving[this.unlisted], FREE_BLOCKS_PER_PAGE)) this.unlisted++;
+      left--;
+    }
+    while (left > 0 && this.shard < this.shardsEnd) left -= this.advance();
+    if (this.shard === this.shardsEnd) this.end();
+    return this.isRunning;
+  }
+
+  private begin(): boolean {
+    if (this.rest > 0) {
+      this.rest--;
+      return false;
+    }
+    this.chooseSegments();
+    const leastRows = 2 * this.log.pagesInUse + (LEAST_ROWS * this.shardsEnd) / SHARD_WORDS;
+    if (this.leaving.length === 0 && this.pages.usedBytes <= leastRows * TABLE_ROW_BYTES) return false;
+    this.heap.trim();
+    this.isRunning = true;
+    this.unlisted = 0;
+    this.shard = 0;
+    this.enterShard();
+    return true;
+  }
+
+  private end(): void {
+    this.isRunning = false;
+    const left = this.leaving.filter((segment) => this.arena.segments[segment].isLeaving);
+    // Changes between the steps may hide a page from a pass; the next one finds it.
+    if (left.length > 0 && left.length === this.leaving.length) this.rest = REST_CALLS;
+    this.leaving = left;
+  }
+
+  /** Vacates the emptiest segments until what the others have free is no more than a store may hold. */
+  private chooseSegments(): void {
+    const { arena, leaving } = this;
+    const { segments } = arena;
+    let used = 0;
+    let free = 0;
+    for (const { usedUnits, touchedUnits, isLeaving } of segments) {
+      if (isLeaving) continue;
+      used += usedUnits;
+      free += touchedUnits === 0 ? 0 : touchedUnits - usedUnits;
+    }
+    const spare = used === 0 ? 0 : used * SPARE_SHARE + (arena.segmentBytes / UNIT_BYTES) * SPARE_SEGMENT_SHARE;
+    for (let fill = 1; fill < FILL_CLASSES && free > spare; fill++) {
+      for (let segment = 1; segment < segments.length && free > spare; segment++) {
+        const { usedUnits, touchedUnits, isLeaving } = segments[segment];
+        if (isLeaving || touchedUnits === 0 || usedUnits * FILL_CLASSES > touchedUnits * fill) continue;
+        // What is left there needs room in others.
+        free -= touchedUnits;
+        arena.vacate(segment);
+        leaving.push(segment);
+      }
+    }
+  }
+
+  private enterShard(): void {
+    this.indexPage = 0;
+    this.page = 0;
+    this.recordOffset = 0;
+    if (this.shard === this.shardsEnd) return;
+    const { state, log, index, shard } = this;
+    state.relocateTable(shard, INDEX_TABLE, index.pageCount(shard));
+    state.relocateTable(shard, LOG_TABLE, log.pageCount(shard));
+    state.relocateTable(shard, SIDE_TABLE, log.pageCount(shard));
+    const rows = log.pageCount(shard);
+    this.renumbers = rows > LEAST_ROWS && rows > 2 * this.pages.trim(shard);
+  }
+
+  /** Goes on in a shard, and then to the next; answers for how many pages that counts. */
+  private advance(): number {
+    const { index, log, shard, indexPage, page } = this;
+    const indexPages = index.pageCount(shard);
+    if (indexPage < indexPages) {
+      this.indexPage = Math.min(indexPage + INDEX_PAGES_PER_PAGE, indexPages);
+      index.relocate(shard, indexPage, this.indexPage);
+      return 1;
+    }
+    if (page < log.pageCount(shard)) {
+      this.page++;
+      if (log.memoryOf(shard, page) === 0) return 1 / INDEX_PAGES_PER_PAGE;
+      log.relocate(shard, page);
+      if (this.entries.outsideBytes + this.trees.usedBytes > 0) return this.relocateContents(shard, page);
+      return 1;
+    }
+    if (this.renumbers && this.cleaner.renumber(shard)) return 4;
+    this.shard += SHARD_WORDS;
+    this.enterShard();
+    return 1;
+  }
+
+  /**
+   * Moves the blocks of long entries and the trees of collections that a page's records refer to. A large collection takes
+   * several calls, and the page is the next one's until it is done.
+   */
+  private relocateContents(shard: number, page: number): number {
+    const { records, trees, locator } = this;
+    let moved = 0;
+    records.open(shard, page);
+    while (records.next()) {
+      const { bytes, at, offset } = records;
+      if (offset < this.recordOffset) continue;
+      if (isOutside(bytes[at]) && this.relocateOutside(bytes, at)) moved++;
+      if ((bytes[at] & TYPE_BITS) === 0 || trees.usedBytes === 0) continue;
+      const header = locator.parse(bytes, at);
+      if (trees.relocate(locator.buffer, header)) continue;
+      this.page = page;
+      this.recordOffset = offset;
+      return STEP_PAGES;
+    }
+    this.recordOffset = 0;
+    return 1 + moved;
+  }
+
+  private relocateOutside(bytes: Uint8Array, at: number): boolean {
+    const { arena, locator } = this;
+    const address = readAddress(bytes, at);
+    if (!arena.isLeaving(address)) return false;
+    writeAddress(bytes, at, arena.relocate(address, outsideUnits(locator.parse(bytes, at).bodyLength)));
+    return true;
+  }
+}

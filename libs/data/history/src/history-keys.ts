@@ -1,0 +1,204 @@
+/**
+ * How a history lies in an ordered store. Numbers in keys are big-endian, so that their bytes have their order.
+ *
+ * | first byte | then | value |
+ * |---|---|---|
+ * | 0 mark | | how far the log was read: log id, segment, bytes |
+ * | 1 store | store | the time before which versions are gone |
+ * | 2 shard | store, partition | since when the history is whole, bytes that it takes |
+ * | 3 cleared | store, partition, moment | database |
+ * | 4 version | store, partition, database, key with its length, moment from the latest to the earliest | see key-version.ts |
+ * | 5 order | store, moment, partition | the key of a version: by it the earliest are found |
+ */
+import { DecodeError } from '#libs/foundation/kernel';
+import type { Moment } from './moment.js';
+
+const KINDS = { mark: 0, store: 1, shard: 2, cleared: 3, version: 4, order: 5 } as const;
+export type KeyKind = keyof typeof KINDS;
+
+/** Keys from `from` up to, but not including, `to`. */
+export interface KeyRange {
+  readonly from: Uint8Array;
+  readonly to: Uint8Array;
+}
+
+const HIGH = 0x1_0000_0000;
+const MOMENT_BYTES = 16;
+/** Of a version's key, before the entry's own: kind, store, partition, database, length. */
+const HEAD_BYTES = 10;
+
+export const MARK_KEY = Uint8Array.of(KINDS.mark);
+
+export function storeKey(storeId: number): Uint8Array {
+  return head('store', 3, storeId).bytes;
+}
+
+export function shardKey(storeId: number, partition: number): Uint8Array {
+  return shardHead('shard', 5, storeId, partition).bytes;
+}
+
+export function clearedKey(storeId: number, partition: number, moment: Moment): Uint8Array {
+  const { bytes, view } = shardHead('cleared', 5 + MOMENT_BYTES, storeId, partition);
+  writeMoment(view, 5, moment);
+  return bytes;
+}
+
+export function orderKey(storeId: number, partition: number, moment: Moment): Uint8Array {
+  const { bytes, view } = head('order', 5 + MOMENT_BYTES, storeId);
+  writeMoment(view, 3, moment);
+  view.setUint16(3 + MOMENT_BYTES, partition);
+  return bytes;
+}
+
+/** An entry's place, as versions' keys begin with it. */
+export function entryPrefix(
+  storeId: number,
+  partition: number,
+  database: number,
+  buffer: Uint8Array,
+  keyOffset: number,
+  keyLength: number,
+): Uint8Array {
+  const { bytes, view } = shardHead('version', HEAD_BYTES + keyLength, storeId, partition);
+  bytes[5] = database;
+  view.setUint32(6, keyLength);
+  bytes.set(buffer.subarray(keyOffset, keyOffset + keyLength), HEAD_BYTES);
+  return bytes;
+}
+
+export function versionKey(prefix: Uint8Array, { ms, sequence }: Moment): Uint8Array {
+  const bytes = new Uint8Array(prefix.length + MOMENT_BYTES);
+  bytes.set(prefix);
+  const view = new DataView(bytes.buffer);
+  writeMoment(view, prefix.length, { ms: Number.MAX_SAFE_INTEGER - ms, sequence: Number.MAX_SAFE_INTEGER - sequence });
+  return bytes;
+}
+
+/** The versions of an entry from `latest` on back to the earliest. */
+export function versionsUpTo(prefix: Uint8Array, latest: Moment): KeyRange {
+  return { from: versionKey(prefix, latest), to: behindEntry(prefix) };
+}
+
+/** The versions of an entry before this moment. */
+export function versionsBefore(prefix: Uint8Array, moment: Moment): KeyRange {
+  return { from: behind(versionKey(prefix, moment)), to: behindEntry(prefix) };
+}
+
+export const LATEST: Moment = { ms: Number.MAX_SAFE_INTEGER, sequence: Number.MAX_SAFE_INTEGER };
+
+/** The first key behind all versions of the entry. */
+export function behindEntry(prefix: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(prefix.length + MOMENT_BYTES + 1).fill(0xff);
+  bytes.set(prefix);
+  return bytes;
+}
+
+/** The first key behind this one. */
+export function behind(key: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(key.length + 1);
+  bytes.set(key);
+  return bytes;
+}
+
+export function databaseRange(storeId: number, partition: number, database: number): KeyRange {
+  const from = shardHead('version', 6, storeId, partition).bytes;
+  const to = from.slice();
+  from[5] = database;
+  to[5] = database + 1;
+  return { from, to };
+}
+
+/** All keys of a kind, of one store where that is given, of one shard where the partition is given too. */
+export function rangeOf(kind: KeyKind, storeId?: number, partition?: number): KeyRange {
+  const from =
+    storeId === undefined
+      ? Uint8Array.of(KINDS[kind])
+      : partition === undefined
+        ? head(kind, 3, storeId).bytes
+        : shardHead(kind, 5, storeId, partition).bytes;
+  return { from, to: successor(from) };
+}
+
+/** What a version's key says. */
+export interface VersionPlace extends Moment {
+  readonly prefix: Uint8Array;
+  readonly database: number;
+  /** The entry's key. */
+  readonly key: Uint8Array;
+}
+
+export function readVersionKey(bytes: Uint8Array): VersionPlace {
+  if (bytes.length < HEAD_BYTES + MOMENT_BYTES || bytes[0] !== KINDS.version) throw new DecodeError('no version');
+  const end = bytes.length - MOMENT_BYTES;
+  const { ms, sequence } = readMoment(bytes, end);
+  return {
+    prefix: bytes.subarray(0, end),
+    database: bytes[5],
+    key: bytes.subarray(HEAD_BYTES, end),
+    ms: Number.MAX_SAFE_INTEGER - ms,
+    sequence: Number.MAX_SAFE_INTEGER - sequence,
+  };
+}
+
+export interface ShardPlace {
+  readonly storeId: number;
+  readonly partition: number;
+}
+
+/** Of keys of shards and of what was cleared. */
+export function readShard(bytes: Uint8Array): ShardPlace {
+  const view = viewOf(bytes, 5);
+  return { storeId: view.getUint16(1), partition: view.getUint16(3) };
+}
+
+export function readCleared(bytes: Uint8Array): Moment {
+  return readMoment(bytes, 5);
+}
+
+export function readOrder(bytes: Uint8Array): Moment & { readonly partition: number } {
+  const moment = readMoment(bytes, 3);
+  return { ...moment, partition: viewOf(bytes, 5 + MOMENT_BYTES).getUint16(3 + MOMENT_BYTES) };
+}
+
+function head(kind: KeyKind, length: number, storeId: number): { bytes: Uint8Array; view: DataView } {
+  const bytes = new Uint8Array(length);
+  const view = new DataView(bytes.buffer);
+  bytes[0] = KINDS[kind];
+  view.setUint16(1, storeId);
+  return { bytes, view };
+}
+
+function shardHead(kind: KeyKind, length: number, storeId: number, partition: number): ReturnType<typeof head> {
+  const made = head(kind, length, storeId);
+  made.view.setUint16(3, partition);
+  return made;
+}
+
+function writeMoment(view: DataView, at: number, { ms, sequence }: Moment): void {
+  view.setUint32(at, Math.floor(ms / HIGH));
+  view.setUint32(at + 4, ms >>> 0);
+  view.setUint32(at + 8, Math.floor(sequence / HIGH));
+  view.setUint32(at + 12, sequence >>> 0);
+}
+
+function readMoment(bytes: Uint8Array, at: number): Moment {
+  const view = viewOf(bytes, at + MOMENT_BYTES);
+  return {
+    ms: view.getUint32(at) * HIGH + view.getUint32(at + 4),
+    sequence: view.getUint32(at + 8) * HIGH + view.getUint32(at + 12),
+  };
+}
+
+function viewOf(bytes: Uint8Array, needed: number): DataView {
+  if (bytes.length < needed) throw new DecodeError('a key of the history is truncated');
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** The first key behind all that begin with these bytes, the first of which is below 255. */
+function successor(bytes: Uint8Array): Uint8Array {
+  let length = bytes.length;
+  while (bytes[length - 1] === 0xff) length--;
+  const next = bytes.slice(0, length);
+  next[length - 1]++;
+  return next;
+}

@@ -1,0 +1,89 @@
+/**
+ * One version of an entry: what happened to it, and what it was then.
+ *
+ * Value in the ordered store: format u8, cause u8, epoch u32; then the engine's EntrySet body where it has a value, or the expiry
+ * (64 bits, 0 for none) of `expire`.
+ */
+import { EntryHeader, parseEntryBody } from '#libs/data/engine';
+import { ByteWriter, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
+import { readVersionKey } from './history-keys.js';
+import type { Moment } from './moment.js';
+
+/** `found`: what a history began with. `expire`: another expiry, the value stayed. `left-out`: set to what is not kept. */
+export const VERSION_CAUSES = {
+  set: 1,
+  deleted: 2,
+  expired: 3,
+  evicted: 4,
+  expire: 5,
+  found: 6,
+  'left-out': 7,
+} as const;
+export type VersionCause = keyof typeof VERSION_CAUSES;
+
+const FORMAT = 1;
+const HEAD_BYTES = 6;
+const CAUSES = new Map<number, VersionCause>(
+  Object.entries(VERSION_CAUSES).map(([name, code]) => [code, name as VersionCause]),
+);
+
+export interface KeyVersion extends Moment {
+  readonly cause: VersionCause;
+  readonly epoch: number;
+  /** 0 for none. */
+  readonly expiresAtMs: number;
+  /** One of the engine's. */
+  readonly type: number;
+  readonly valueLength: number;
+  /** Undefined where this version has none of its own. */
+  readonly value: Uint8Array | undefined;
+}
+
+/** `payload`: what follows cause and epoch, as above. */
+export function encodeVersion(
+  cause: VersionCause,
+  epoch: number,
+  payload: Uint8Array,
+  offset: number,
+  length: number,
+): Uint8Array {
+  const bytes = new Uint8Array(HEAD_BYTES + length);
+  bytes[0] = FORMAT;
+  bytes[1] = VERSION_CAUSES[cause];
+  new DataView(bytes.buffer).setUint32(2, epoch);
+  bytes.set(payload.subarray(offset, offset + length), HEAD_BYTES);
+  return bytes;
+}
+
+export function encodeExpiry(epoch: number, expiresAtMs: number): Uint8Array {
+  const writer = new ByteWriter();
+  writer.u53(expiresAtMs);
+  return encodeVersion('expire', epoch, writer.buffer, 0, writer.length);
+}
+
+const header = new EntryHeader();
+
+/** Throws DecodeError. */
+export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
+  const { ms, sequence } = readVersionKey(key);
+  if (bytes.length < HEAD_BYTES) throw new DecodeError('a version is of the wrong length');
+  if (bytes[0] !== FORMAT) throw new UnsupportedVersionError('a history', bytes[0], FORMAT);
+  const cause = CAUSES.get(bytes[1]);
+  if (cause === undefined) throw new DecodeError('a version of unknown cause');
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const none = { expiresAtMs: 0, type: 0, valueLength: 0, value: undefined };
+  const version = { ms, sequence, cause, epoch: view.getUint32(2), ...none };
+  if (cause === 'expire') {
+    if (bytes.length !== HEAD_BYTES + 8) throw new DecodeError('a version is of the wrong length');
+    return { ...version, expiresAtMs: view.getUint32(6, true) + view.getUint32(10, true) * 0x1_0000_0000 };
+  }
+  if (cause !== 'set' && cause !== 'found') return version;
+  parseEntryBody(bytes, HEAD_BYTES, bytes.length - HEAD_BYTES, header);
+  const { expiresAtMs, type, valueOffset, valueLength } = header;
+  return { ...version, expiresAtMs, type, valueLength, value: bytes.subarray(valueOffset, valueOffset + valueLength) };
+}
+
+/** Whether the entry was there after such a version. */
+export function isLive(cause: VersionCause): boolean {
+  return cause !== 'deleted' && cause !== 'expired' && cause !== 'evicted';
+}

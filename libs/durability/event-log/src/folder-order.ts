@@ -1,0 +1,213 @@
+/**
+ * What puts a log's folder in order once it was read: what does not count goes, what counts is made durable, the manifest says so,
+ * and only then what is no longer needed is removed. It takes space, and so is done before the first segment is begun, not before
+ * the log can be read.
+ */
+import type { Disk, DiskCallback, DiskStep } from '#libs/foundation/ports';
+import { EVENT_LOG_BOUNDS } from './bounds.js';
+import type { CheckpointInfo } from './checkpoint-keeper.js';
+import { EventLogError } from './event-log-error.js';
+import { damagedName, type FileNames } from './file-names.js';
+import type { FoundCheckpoint, FoundLog } from './log-folder.js';
+import { isBefore, type LogPosition, type LogTime } from './log-position.js';
+import { encodeManifest } from './manifest-format.js';
+import type { ReplayEnd } from './recovery-judgement.js';
+import type { RecoveryReport } from './recovery-visitor.js';
+import { ResumableSteps } from './resumable-steps.js';
+import type { SegmentInfo, SegmentTable } from './segment-table.js';
+import { settling, type SettlingPlan } from './settling.js';
+
+/** A checkpoint that does not serve, and why. */
+export interface PassedCheckpoint {
+  readonly number: number;
+  readonly error: EventLogError;
+}
+
+/** What was read, and how far it counts. */
+export interface ReadLog {
+  readonly found: FoundLog;
+  readonly logId: number;
+  readonly isBlank: boolean;
+  /** The segments that count. */
+  readonly table: SegmentTable;
+  readonly checkpoint: FoundCheckpoint | undefined;
+  readonly end: ReplayEnd;
+  /** The file in which reading ended. */
+  readonly path: string;
+  readonly batches: number;
+  readonly latest: LogTime;
+  /** Up to here the log is known to be durable. */
+  readonly durable: LogPosition;
+  /** Those that were tried. */
+  readonly passedOver: readonly PassedCheckpoint[];
+  /** Segments before those that count, which stay. */
+  readonly retained: readonly SegmentInfo[];
+}
+
+export interface RecoveredLog {
+  readonly report: RecoveryReport;
+  readonly logId: number;
+  readonly table: SegmentTable;
+  readonly checkpoint: CheckpointInfo;
+  /** The highest number that a checkpoint ever had. */
+  readonly lastCheckpoint: number;
+  /** To be done before anything is written; before that nothing may be taken for durable. */
+  readonly order: ResumableSteps;
+}
+
+export function recoveredLog(disk: Disk, names: FileNames, read: ReadLog): RecoveredLog {
+  const { logId, table, checkpoint, found } = read;
+  const plan = planOf(read, names);
+  const info = {
+    number: checkpoint?.number ?? 0,
+    firstSegment: table.first,
+    bytes: checkpoint?.fileBytes ?? 0,
+    latestMs: checkpoint?.footer.latest.wallMs ?? Infinity,
+  };
+  const manifest = {
+    logId,
+    checkpoint: info.number,
+    firstSegment: info.firstSegment,
+    durable: table.end,
+    isClosed: false,
+  };
+  const hasFirst = found.segments.some(({ number }) => number === info.firstSegment);
+  const order = new ResumableSteps([
+    ...settling(disk, plan),
+    (next) => ensureSegment(disk, names.segment(info.firstSegment), hasFirst, plan, next),
+    (next) => disk.writeFileAtomic(names.manifest, encodeManifest(manifest), next),
+    ...tidying(disk, names, read),
+  ]);
+  const report = reportOf(read, plan, names);
+  table.prepend(read.retained);
+  return { report, logId, table, checkpoint: info, lastCheckpoint: found.lastCheckpoint, order };
+}
+
+function isDamage({ kind }: ReplayEnd): boolean {
+  return kind === 'damaged' || kind === 'missing';
+}
+
+/** Whether what lies behind the end is set aside, since somebody may want to look at it. */
+function isKept(end: ReplayEnd): boolean {
+  return isDamage(end) || end.leavesBatches;
+}
+
+function planOf(read: ReadLog, names: FileNames): SettlingPlan {
+  return { ...leftOut(read, names), rewrite: writtenAnew(read, names) };
+}
+
+/** The segment behind the end keeps its name, since a checkpoint may count on it: the writer replaces it by a new one. */
+function leftOut({ found, end }: ReadLog, names: FileNames): Omit<SettlingPlan, 'rewrite'> {
+  const behind = end.kind === 'whole' ? [] : found.segments.filter(({ number }) => number > end.at.segment);
+  const left = behind
+    .filter(({ fileBytes }) => fileBytes > 0)
+    .map(({ number }) => names.segment(number))
+    .reverse();
+  if (!isKept(end)) return { remove: [...found.settling, ...left], copyAside: [], renameAside: [] };
+  const copyAside = found.segments
+    .filter(({ number, fileBytes }) => number === end.at.segment && fileBytes > end.at.bytes)
+    .map(({ number, fileBytes }) => ({ path: names.segment(number), offset: end.at.bytes, end: fileBytes }));
+  const tooMany = found.setAside.length + copyAside.length + left.length - EVENT_LOG_BOUNDS.maxFilesAside;
+  const oldest = found.setAside.slice(0, Math.max(0, tooMany));
+  return { remove: [...found.settling, ...oldest], copyAside, renameAside: left };
+}
+
+/** What counts and is not known to be durable, or does not end where it counts. */
+function writtenAnew({ found, table, checkpoint, durable }: ReadLog, names: FileNames): SettlingPlan['rewrite'] {
+  const bytesOf = (number: number): number =>
+    found.segments.find((segment) => segment.number === number)?.fileBytes ?? 0;
+  const rewrite: { path: string; bytes: number }[] = [];
+  // Complete it is, but only the manifest would prove that it was synced.
+  const isNamed = typeof found.manifest === 'object' && found.manifest.checkpoint === checkpoint?.number;
+  if (checkpoint !== undefined && !isNamed) {
+    rewrite.push({ path: names.checkpoint(checkpoint.number), bytes: checkpoint.fileBytes });
+  }
+  for (let number = table.first; number <= table.lastNumber; number++) {
+    const bytes = table.find(number)?.bytes ?? 0;
+    const isInDoubt = isBefore(durable, { segment: number, bytes });
+    // Nothing will say any more how far the last one counts.
+    const isTooLong = number === table.lastNumber && bytesOf(number) > bytes;
+    if (isInDoubt || isTooLong) rewrite.push({ path: names.segment(number), bytes });
+  }
+  return rewrite;
+}
+
+/** The manifest names a segment only where there is one: a name that is missing later is then known to be lost. */
+function ensureSegment(disk: Disk, path: string, wasThere: boolean, plan: SettlingPlan, next: DiskCallback): void {
+  if (wasThere && !plan.renameAside.includes(path) && !plan.remove.includes(path)) next(undefined);
+  else disk.writeFileAtomic(path, new Uint8Array(0), next);
+}
+
+/** What the manifest named, or might have named, and did not serve. */
+function unusableCheckpoints({ found, passedOver }: ReadLog, names: FileNames): readonly PassedCheckpoint[] {
+  const { manifest, incomplete } = found;
+  const mayBeNamed = (number: number): boolean => typeof manifest !== 'object' || manifest.checkpoint === number;
+  const named = incomplete.filter(({ number }) => mayBeNamed(number));
+  return [
+    ...passedOver,
+    ...named.map(({ number, problem }) => {
+      return { number, error: new EventLogError('damaged', names.checkpoint(number), 0, problem) };
+    }),
+  ];
+}
+
+/** Checkpoints that do not serve are set aside. All that is not needed goes. */
+function tidying(disk: Disk, names: FileNames, read: ReadLog): readonly DiskStep[] {
+  const { found, checkpoint, table, retained } = read;
+  const { complete, incomplete, segments } = found;
+  const aside = unusableCheckpoints(read, names).map(({ number }) => number);
+  const others = [...complete, ...incomplete].map(({ number }) => number);
+  const old = others.filter((number) => number !== checkpoint?.number && !aside.includes(number));
+  const firstSegment = retained[0]?.number ?? table.first;
+  const removals = [
+    ...old.map((number) => names.checkpoint(number)),
+    ...segments.filter(({ number }) => number < firstSegment).map(({ number }) => names.segment(number)),
+  ];
+  const asidePaths = aside.map((number) => names.checkpoint(number));
+  return [
+    ...asidePaths.map(
+      (path): DiskStep =>
+        (next) =>
+          disk.rename(path, damagedName(path), next),
+    ),
+    ...removals.map(
+      (path): DiskStep =>
+        (next) =>
+          disk.remove(path, next),
+    ),
+  ];
+}
+
+function reportOf(read: ReadLog, plan: SettlingPlan, names: FileNames): RecoveryReport {
+  const { found, logId, isBlank, table, checkpoint, end, path, batches, latest } = read;
+  const { manifest } = found;
+  const setAside = [...plan.copyAside.map((copy) => copy.path), ...plan.renameAside].map(damagedName);
+  const cut = { path, offset: end.at.bytes, problem: end.problem, bytes: bytesBehind(end, found), setAside };
+  const wasClosed = typeof manifest === 'object' && manifest.isClosed && end.kind === 'whole';
+  return {
+    isNew: isBlank,
+    logId,
+    checkpoint: checkpoint?.number ?? 0,
+    checkpointBytes: checkpoint?.fileBytes ?? 0,
+    logBytes: table.totalBytes,
+    batches,
+    end: table.end,
+    latest,
+    endedCleanly: isBlank || (wasClosed && !isBefore(manifest.durable, table.end)),
+    manifest: typeof manifest === 'object' ? 'read' : manifest,
+    passedOver: unusableCheckpoints(read, names).map(({ number, error }) => {
+      return { problem: error.fault, setAside: damagedName(names.checkpoint(number)) };
+    }),
+    cut: end.kind === 'cut' ? cut : undefined,
+    lost: isDamage(end) ? cut : undefined,
+  };
+}
+
+function bytesBehind({ at }: ReplayEnd, { segments }: FoundLog): number {
+  let bytes = 0;
+  for (const { number, fileBytes } of segments) {
+    if (number > at.segment) bytes += fileBytes;
+    else if (number === at.segment) bytes += Math.max(0, fileBytes - at.bytes);
+  }
+  return bytes;
+}

@@ -1,0 +1,166 @@
+/**
+ * Reads the log from a segment on while it is being written, for replicas that catch up and for feeds: bounded pieces, up to
+ * what has been written, and on from there later. It pins its segment, so that none is removed under it.
+ */
+import { assert, DecodeError } from '#libs/foundation/kernel';
+import type { Disk, DiskError, DiskFile } from '#libs/foundation/ports';
+import { BlockParser } from './block-parser.js';
+import { EVENT_LOG_BOUNDS } from './bounds.js';
+import { EventLogError, ioError } from './event-log-error.js';
+import type { FileNames } from './file-names.js';
+import { readInSteps } from './file-steps.js';
+import { BATCH_FORMAT } from './log-replay.js';
+import type { LogPosition } from './log-position.js';
+import { BATCH_HEADER_BYTES, batchLogical, batchWallMs, SEGMENT_HEADER_BYTES, segmentSeed } from './segment-format.js';
+import type { SegmentTable } from './segment-table.js';
+
+export interface LogReaderVisitor {
+  /** Whole event records of many shards: one batch, as it was appended. The buffer must not be kept. A DecodeError is damage. */
+  onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void;
+  /** Something that came before this place is missing: only a checkpoint has it. */
+  onGap(segment: number): void;
+}
+
+export interface LogReaderParts {
+  readonly disk: Disk;
+  readonly names: FileNames;
+  readonly logId: number;
+  readonly segments: SegmentTable;
+  /** Segments may have become removable. */
+  onUnpinned(): void;
+}
+
+export class LogReader {
+  private segment: number;
+  private file: DiskFile | undefined;
+  private isReading = false;
+  private isClosed = false;
+
+  /**
+   * The segment must be there, or the next one to come, and be pinned for this reader, which unpins it. A batch begins at
+   * `offset`.
+   */
+  constructor(
+    private readonly parts: LogReaderParts,
+    from: number,
+    private offset: number,
+    /** Read at a time; one batch always fits. */
+    private readonly pieceBytes: number = EVENT_LOG_BOUNDS.readerBytes,
+  ) {
+    this.segment = from;
+  }
+
+  get position(): LogPosition {
+    return { segment: this.segment, bytes: this.offset };
+  }
+
+  /** Reads on by a piece; one call at a time. `isAtEnd`: there is no more at the moment. */
+  read(visitor: LogReaderVisitor, done: (error: EventLogError | undefined, isAtEnd: boolean) => void): void {
+    assert(!this.isReading && !this.isClosed, 'a reader reads one piece at a time');
+    this.isReading = true;
+    const finish = (error: EventLogError | undefined, isAtEnd: boolean): void => {
+      this.isReading = false;
+      if (this.isClosed) this.release();
+      done(error, isAtEnd);
+    };
+    const end = this.moveOn(visitor);
+    if (end === undefined) return finish(undefined, true);
+    if (this.file !== undefined) return this.readFrom(this.file, end, visitor, finish);
+    const path = this.parts.names.segment(this.segment);
+    this.parts.disk.open(path, { create: false }, (error, file) => {
+      if (error !== undefined) return finish(ioError(error), false);
+      this.file = file;
+      this.readFrom(file, end, visitor, finish);
+    });
+  }
+
+  /** What is under way is finished first. */
+  close(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    if (!this.isReading) this.release();
+  }
+
+  /** To the next segment where this one is read; answers how far may be read, undefined where nothing more is there. */
+  private moveOn(visitor: LogReaderVisitor): number | undefined {
+    const { segments } = this.parts;
+    for (;;) {
+      const info = segments.find(this.segment);
+      if (info === undefined) return undefined;
+      if (this.offset < info.bytes) return info.bytes;
+      const next = segments.find(this.segment + 1);
+      if (next === undefined) return undefined;
+      this.pinNext();
+      if (next.isDetached) visitor.onGap(next.number);
+    }
+  }
+
+  private pinNext(): void {
+    const { segments, onUnpinned } = this.parts;
+    this.closeFile();
+    segments.pin(this.segment + 1);
+    segments.unpin(this.segment);
+    this.segment++;
+    this.offset = SEGMENT_HEADER_BYTES;
+    onUnpinned();
+  }
+
+  /** At least one batch; of those that are read in part, the next call reads the whole. */
+  private readFrom(
+    file: DiskFile,
+    end: number,
+    visitor: LogReaderVisitor,
+    finish: (error: EventLogError | undefined, isAtEnd: boolean) => void,
+  ): void {
+    const { segment, offset } = this;
+    const seed = segmentSeed({ number: segment, logId: this.parts.logId });
+    const parser = new BlockParser(BATCH_FORMAT, seed, offset, end, (buffer, view, at, length) => {
+      const bodyAt = at + BATCH_HEADER_BYTES;
+      visitor.onLogRecords(buffer, bodyAt, length, batchWallMs(view, at), batchLogical(view, at));
+    });
+    let refusal: string | undefined;
+    const isWanting = (): boolean => refusal === undefined && parser.fault === undefined && parser.offset === offset;
+    const take = (piece: Uint8Array): boolean => {
+      refusal = refusalOf(parser, piece);
+      return isWanting();
+    };
+    const finishPiece = (error: DiskError | undefined): void => {
+      this.offset = parser.offset;
+      if (error !== undefined) return finish(ioError(error), false);
+      if (isWanting()) parser.finishFile();
+      const fault = refusal === undefined ? parser.fault : { offset: parser.offset, problem: refusal };
+      if (fault === undefined) return finish(undefined, false);
+      finish(new EventLogError('damaged', file.path, fault.offset, fault.problem), false);
+    };
+    const { pieceBytes } = this;
+    const pieceEnd = Math.min(end, offset + pieceBytes);
+    // One piece nearly always has a batch, and then what is read ahead would be of no use.
+    readInSteps(file, offset, pieceEnd, pieceBytes, take, (error) => {
+      if (error !== undefined || !isWanting()) finishPiece(error);
+      else readInSteps(file, pieceEnd, end, pieceBytes, take, finishPiece);
+    });
+  }
+
+  private release(): void {
+    const { segments, onUnpinned } = this.parts;
+    this.closeFile();
+    segments.unpin(this.segment);
+    onUnpinned();
+  }
+
+  private closeFile(): void {
+    this.file?.close(() => undefined);
+    this.file = undefined;
+  }
+}
+
+/** What the visitor cannot take of the piece, which is as good as damaged. */
+function refusalOf(parser: BlockParser, piece: Uint8Array): string | undefined {
+  try {
+    parser.take(piece);
+    return undefined;
+  } catch (error) {
+    if (error instanceof DecodeError) return error.message;
+    throw error;
+  }
+}

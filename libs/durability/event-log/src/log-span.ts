@@ -1,0 +1,125 @@
+/**
+ * Which groups have records in a stretch of a segment, and how those follow each other: enough to find where a group's tail
+ * begins without reading the log. Only a group's last records without a gap count; where others come before them in the stretch,
+ * they are of another life of the group (it was copied anew, or left this node meanwhile).
+ */
+import { EVENT_KINDS, EventReader } from '#libs/data/events';
+import { DecodeError } from '#libs/foundation/kernel';
+import { GroupPositions, groupOf, GROUPS_PER_PARTITION, NO_GROUP, type RecordRuns } from '#libs/durability/replication';
+
+export interface LogSpan {
+  readonly segment: number;
+  /** Places in the segment at which batches begin. */
+  readonly from: number;
+  readonly to: number;
+  /** Nothing in the stretch happened later. */
+  readonly latestMs: number;
+  /** Ascending; the others are by their places here. */
+  readonly groups: Int32Array;
+  /** The first record that counts, and the epoch of the one before it. */
+  readonly firsts: Float64Array;
+  readonly epochsBefore: Uint32Array;
+  /** What came before that one is in a copy of the group, which ended then; 0 where it was logged as it came. */
+  readonly copiedMs: Float64Array;
+  readonly lasts: Float64Array;
+  readonly epochs: Uint32Array;
+  /** Runs of the group in the stretch that do not count. */
+  readonly skips: Uint32Array;
+}
+
+/** The place of a group in the span; -1 where it has no records there. */
+export function placeIn({ groups }: LogSpan, group: number): number {
+  let [low, high] = [0, groups.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (groups[middle] < group) low = middle + 1;
+    else high = middle;
+  }
+  return groups[low] === group ? low : -1;
+}
+
+export class SpanBuilder {
+  private readonly lasts: GroupPositions;
+  /** By group. */
+  private readonly firsts: Float64Array;
+  private readonly epochsBefore: Uint32Array;
+  private readonly copiedMs: Float64Array;
+  private readonly skips: Uint32Array;
+  /** Runs so far, and one; 0 for groups that have not come up. */
+  private readonly counts: Uint32Array;
+  private readonly groups: number[] = [];
+  private latestMs = 0;
+  private readonly events = new EventReader();
+
+  constructor(partitionCount: number) {
+    this.lasts = new GroupPositions(partitionCount);
+    const { groupCount } = this.lasts;
+    this.firsts = new Float64Array(groupCount);
+    this.epochsBefore = new Uint32Array(groupCount);
+    this.copiedMs = new Float64Array(groupCount);
+    this.skips = new Uint32Array(groupCount);
+    this.counts = new Uint32Array(groupCount);
+  }
+
+  add(runs: RecordRuns): void {
+    this.latestMs = Math.max(this.latestMs, runs.wallMs[0]);
+    for (let run = 0; run < runs.count; run++) {
+      const group = runs.groups[run];
+      if (group === NO_GROUP) this.addCopies(runs, run);
+      else {
+        const isNew = this.counts[group] === 0;
+        if (isNew || !runs.follows(run, this.lasts)) this.begin(group, runs.epochBefore(run), runs.firsts[run] - 1, 0);
+        this.counts[group]++;
+        this.lasts.set(group, runs.epochs[run], runs.lasts[run]);
+      }
+    }
+  }
+
+  /** What was added since the last time. */
+  build(segment: number, from: number, to: number): LogSpan {
+    const groups = Int32Array.from(this.groups).sort();
+    this.groups.length = 0;
+    const span = {
+      segment,
+      from,
+      to,
+      latestMs: this.latestMs,
+      groups,
+      firsts: Float64Array.from(groups, (group) => this.firsts[group]),
+      epochsBefore: Uint32Array.from(groups, (group) => this.epochsBefore[group]),
+      copiedMs: Float64Array.from(groups, (group) => this.copiedMs[group]),
+      lasts: Float64Array.from(groups, (group) => this.lasts.sequences[group]),
+      epochs: Uint32Array.from(groups, (group) => this.lasts.epochs[group]),
+      skips: Uint32Array.from(groups, (group) => this.skips[group]),
+    };
+    for (const group of groups) this.counts[group] = 0;
+    this.latestMs = 0;
+    return span;
+  }
+
+  /** Where a copy of a group has ended, what this node had of it before does not count, also while nothing follows. */
+  private addCopies(runs: RecordRuns, run: number): void {
+    const { events } = this;
+    events.open(runs.buffer, runs.offsets[run], runs.ends[run] - runs.offsets[run]);
+    while (events.advance()) {
+      const { kind, detail: factor, partition, epoch, sequence } = events;
+      if (kind !== EVENT_KINDS.copyEnded) continue;
+      if (factor === 0 || factor > GROUPS_PER_PARTITION) throw new DecodeError(`replication factor ${factor}`);
+      const group = groupOf(partition, factor);
+      this.begin(group, epoch, sequence, runs.wallMs[0]);
+      this.lasts.set(group, epoch, sequence);
+    }
+  }
+
+  /** Of the group, what comes behind this position counts. */
+  private begin(group: number, epoch: number, sequence: number, copiedMs: number): void {
+    if (this.counts[group] === 0) {
+      this.groups.push(group);
+      this.counts[group] = 1;
+    }
+    this.firsts[group] = sequence + 1;
+    this.epochsBefore[group] = epoch;
+    this.copiedMs[group] = copiedMs;
+    this.skips[group] = this.counts[group] - 1;
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * The spans of the log's newer part: from some segment's begin on to where the log was read last, without a gap. Nothing is done for it while
+ * the log is written: it grows when somebody asks, first by what is new, then by older segments.
+ */
+import { NOWHERE, type Position } from '#libs/durability/ownership';
+import type { TailOutcome, LoggedStart } from '#libs/durability/replication';
+import type { EVENT_LOG_BOUNDS } from './bounds.js';
+import type { CheckpointInfo } from './checkpoint-keeper.js';
+import { isBefore, type LogPosition } from './log-position.js';
+import { placeIn, type LogSpan } from './log-span.js';
+import { SEGMENT_HEADER_BYTES } from './segment-format.js';
+
+/** What the index asks of its log. */
+export interface IndexedLog {
+  readonly end: LogPosition;
+  readonly firstSegment: number;
+  readonly checkpoint: Pick<CheckpointInfo, 'firstSegment' | 'latestMs'>;
+  /** How far a segment counts; 0 where it is not there. */
+  bytesOf(segment: number): number;
+  /** Whether something that came before the segment is missing. */
+  isDetached(segment: number): boolean;
+  /** Nothing that was logged before the segment happened later. */
+  latestMsBefore(segment: number): number;
+}
+
+/** Tests take smaller ones. */
+export type TailBounds = {
+  readonly [Name in keyof Pick<typeof EVENT_LOG_BOUNDS, 'tailSpanBytes' | 'maxTailEntries'>]: number;
+};
+
+const FIRST_SEGMENT = 1;
+
+export class TailIndex {
+  /** Ascending. */
+  private spans: LogSpan[] = [];
+  /** Groups in all spans. */
+  private entries = 0;
+  private firstSegment = 0;
+  private end: LogPosition = { segment: 0, bytes: 0 };
+
+  constructor(
+    private readonly log: IndexedLog,
+    private readonly bounds: TailBounds,
+  ) {}
+
+  /** Where reading has to go on for the index to reach that place of the log; undefined where it does. */
+  takeUnread(upTo: LogPosition): LogPosition | undefined {
+    const { log } = this;
+    this.trim();
+    if (!isBefore(this.end, upTo)) return undefined;
+    while (this.end.bytes >= log.bytesOf(this.end.segment)) {
+      if (this.end.segment >= log.end.segment) return undefined;
+      const segment = this.end.segment + 1;
+      // Nobody could tell what a group lacks from before.
+      if (log.isDetached(segment)) this.beginWith(segment);
+      else this.end = { segment, bytes: SEGMENT_HEADER_BYTES };
+    }
+    const last = this.spans.at(-1);
+    // A short one is read again together with what follows it, so that there are never many.
+    if (last?.segment === this.end.segment && last.to - last.from < this.bounds.tailSpanBytes) {
+      this.spans.pop();
+      this.entries -= last.groups.length;
+      this.end = { segment: last.segment, bytes: last.from };
+    }
+    return this.end;
+  }
+
+  /** Of one segment, from where {@link takeUnread} has said on. */
+  addNewer(spans: readonly LogSpan[]): void {
+    for (const span of spans) {
+      this.spans.push(span);
+      this.entries += span.groups.length;
+      this.end = { segment: span.segment, bytes: span.to };
+    }
+  }
+
+  /** The segment that leads to the oldest one here; undefined where there is none, or the index is full. */
+  get olderSegment(): number | undefined {
+    const { log, firstSegment } = this;
+    const isFull = this.entries >= this.bounds.maxTailEntries;
+    return isFull || firstSegment <= log.firstSegment || log.isDetached(firstSegment) ? undefined : firstSegment - 1;
+  }
+
+  /** All of that segment. */
+  addOlder(spans: readonly LogSpan[]): void {
+    this.firstSegment--;
+    this.spans = [...spans, ...this.spans];
+    for (const { groups } of spans) this.entries += groups.length;
+  }
+
+  /** The span with which reading the group's tail begins; or what there is to say of it already; or that older segments tell. */
+  locate(group: number, after: Position): LogSpan | TailOutcome | 'older' {
+    /** The oldest record that was found to belong to the tail, and the epoch of the one before it. */
+    let first = 0;
+    let epochBefore = 0;
+    for (let i = this.spans.length - 1; i >= 0; i--) {
+      const span = this.spans[i];
+      const at = placeIn(span, group);
+      if (at < 0) continue;
+      const [last, epoch] = [span.lasts[at], span.epochs[at]];
+      if (first === 0 && after.sequence >= last) {
+        // A replica may have what is still to be written here; only a later epoch than its own shows that it has something else.
+        const mayBeOurs = after.sequence === last ? after.epoch === epoch : after.epoch >= epoch;
+        return mayBeOurs ? 'read' : 'divergent';
+      }
+      if (first > 0 && (last !== first - 1 || epoch !== epochBefore)) return 'gone';
+      first = span.firsts[at];
+      epochBefore = span.epochsBefore[at];
+      if (first <= after.sequence) return span;
+      if (first === after.sequence + 1) return epochBefore === after.epoch ? span : 'divergent';
+      if (span.skips[at] > 0) return 'gone';
+    }
+    return 'older';
+  }
+
+  /** See {@link LoggedStart}; or that older segments tell. */
+  before(group: number, wallMs: number): LoggedStart | 'older' {
+    /** The oldest record that was found to be in one line with the last, and the epoch of the one before it. */
+    let first = 0;
+    let epochBefore = 0;
+    let wholeFromMs = 0;
+    let isCopied = false;
+    for (let i = this.spans.length - 1; i >= 0; i--) {
+      const span = this.spans[i];
+      const at = placeIn(span, group);
+      if (at < 0) continue;
+      const [last, epoch] = [span.lasts[at], span.epochs[at]];
+      const isBroken = first > 0 && (last !== first - 1 || epoch !== epochBefore);
+      if (isBroken) return { after: { epoch: epochBefore, sequence: first - 1 }, wholeFromMs };
+      if (span.latestMs < wallMs) return { after: { epoch, sequence: last }, wholeFromMs: 0 };
+      first = span.firsts[at];
+      epochBefore = span.epochsBefore[at];
+      wholeFromMs = span.copiedMs[at] || span.latestMs;
+      isCopied = span.copiedMs[at] > 0;
+      if (first === 1) return { after: NOWHERE, wholeFromMs: 0 };
+      if (span.skips[at] > 0) return { after: { epoch: epochBefore, sequence: first - 1 }, wholeFromMs };
+    }
+    if (this.olderSegment !== undefined) return 'older';
+    const { earlierMs } = this;
+    if (first === 0) return { after: undefined, wholeFromMs: earlierMs };
+    if (!isCopied) wholeFromMs = Math.min(wholeFromMs, earlierMs);
+    return { after: { epoch: epochBefore, sequence: first - 1 }, wholeFromMs };
+  }
+
+  find(segment: number, from: number): LogSpan | undefined {
+    return this.spans.find((span) => span.segment === segment && span.from === from);
+  }
+
+  /** The next span behind this one with records of the group. */
+  next(behind: LogSpan, group: number): LogSpan | undefined {
+    for (let i = this.spans.indexOf(behind) + 1; i < this.spans.length; i++) {
+      if (placeIn(this.spans[i], group) >= 0) return this.spans[i];
+    }
+    return undefined;
+  }
+
+  /** What came before all that is known here happened by then; 0 where there was nothing. */
+  private get earlierMs(): number {
+    const { log, firstSegment } = this;
+    if (firstSegment === FIRST_SEGMENT && !log.isDetached(FIRST_SEGMENT)) return 0;
+    const latestMs = log.latestMsBefore(firstSegment);
+    return firstSegment <= log.checkpoint.firstSegment ? Math.min(latestMs, log.checkpoint.latestMs) : latestMs;
+  }
+
+  /** Segments that the log has no more go, and the oldest ones where there is too much. */
+  private trim(): void {
+    const { log, end } = this;
+    const isBehind = log.end.segment > end.segment + 1 || log.firstSegment > end.segment;
+    if (this.firstSegment === 0 || isBehind) return this.beginWith(log.end.segment);
+    while (this.firstSegment < log.firstSegment) this.dropOldest();
+    while (this.entries > this.bounds.maxTailEntries && this.firstSegment < end.segment) this.dropOldest();
+  }
+
+  private beginWith(segment: number): void {
+    this.spans = [];
+    this.entries = 0;
+    this.firstSegment = segment;
+    this.end = { segment, bytes: SEGMENT_HEADER_BYTES };
+  }
+
+  private dropOldest(): void {
+    const { firstSegment, spans } = this;
+    while (spans[0]?.segment === firstSegment) this.entries -= (spans.shift() as LogSpan).groups.length;
+    this.firstSegment++;
+  }
+}

@@ -1,0 +1,274 @@
+/**
+ * The last records that this node wrote as a primary or took as a replica, of all groups, in one ring of bytes: whoever lacks a
+ * little gets it from memory at once. (Redis calls its like the replication backlog.)
+ *
+ * Each entry is a run of records, behind a header of five words: how far back the group's entry before begins, 0 where there is none; bytes
+ * and number of the records; and their time. So a read walks back over its own group's entries alone, and nothing is done about
+ * those that are overwritten: an entry counts while it lies less than one round behind the end.
+ */
+import { EVENT_KINDS, EventReader, readEpochStarted } from '#libs/data/events';
+import { assert, BOUNDS, copyWords } from '#libs/foundation/kernel';
+import type { Position } from '#libs/durability/ownership';
+import { REPLICATION_BOUNDS } from './bounds.js';
+import { GroupPositions } from './group-positions.js';
+import { NO_GROUP } from './group.js';
+import { grown } from './grown.js';
+import type { TailOutcome, TailStart, TailVisitor } from './primary-side.js';
+import { endOfFitting } from './record-cut.js';
+import { RecordRuns } from './record-runs.js';
+
+const HEADER_BYTES = 20;
+const LENGTH_WORD = 1;
+const COUNT_WORD = 2;
+const LOW_TIME_WORD = 3;
+const HIGH_TIME_WORD = 4;
+const OVERWRITTEN = -Infinity;
+const NO_ENTRY = -1;
+/** Of the ring, until more is needed. */
+const FIRST_BYTES = 128 * 1024;
+
+export class Backlog {
+  private readonly capacity: number;
+  /** Empty until there is something to keep. */
+  private ring = new Uint8Array(0);
+  private view = new DataView(this.ring.buffer);
+  private words = new Uint32Array(this.ring.buffer);
+  /** Bytes that were ever written, gaps at the ring's end included: entries are known by where they begin in these. */
+  private end = 0;
+  /** Where that is in the ring. */
+  private offset = 0;
+  private readonly lasts: GroupPositions;
+  /** By group, where its last entry begins. */
+  private readonly places: Float64Array;
+  /** By group: its last record is of this millisecond, or earlier. */
+  private readonly lastMs: Float64Array;
+  /** The same of the record before all those that follow each other here. */
+  private readonly baseMs: Float64Array;
+  /** By group, when the last copy of it had come; 0 for none. */
+  private readonly copiedMs: Float64Array;
+  private readonly runs: RecordRuns;
+  private readonly events = new EventReader();
+  /** Offsets of the entries that a read walks over, newest first. */
+  private path = new Uint32Array(256);
+
+  constructor(partitionCount: number, maxBytes: number = REPLICATION_BOUNDS.backlogBytes) {
+    assert(maxBytes >= HEADER_BYTES && maxBytes < 2 ** 32, 'places in the backlog are 32 bits');
+    this.capacity = maxBytes - (maxBytes % 4);
+    this.lasts = new GroupPositions(partitionCount);
+    this.places = new Float64Array(this.lasts.groupCount).fill(OVERWRITTEN);
+    this.lastMs = new Float64Array(this.lasts.groupCount).fill(Infinity);
+    this.baseMs = new Float64Array(this.lasts.groupCount).fill(Infinity);
+    this.copiedMs = new Float64Array(this.lasts.groupCount);
+    this.runs = new RecordRuns(partitionCount);
+  }
+
+  /**
+   * Takes a copy of whole records of any groups, which happened at one time. Those that are not replicated are left out, and so are large
+   * ones, which whoever lacks them gets from the log.
+   */
+  append(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
+    const { runs } = this;
+    runs.begin(records);
+    runs.addBatch(offset, length, wallMs, logical);
+    this.appendRuns(runs);
+  }
+
+  appendRuns(runs: RecordRuns): void {
+    for (let batch = 0; batch < runs.batchCount; batch++) {
+      const end = runs.endOf(batch);
+      for (let run = runs.firstRuns[batch]; run < end; run++) {
+        if (runs.groups[run] !== NO_GROUP) this.add(runs, run, runs.wallMs[batch], runs.logicals[batch]);
+      }
+    }
+  }
+
+  /** The group begins anew: what was said of it does not hold any more. */
+  forget(group: number): void {
+    this.begin(group, 0, 0, Infinity);
+  }
+
+  /** The group goes on behind this record, which is of this millisecond or earlier. */
+  begin(group: number, epoch: number, sequence: number, wallMs: number): void {
+    this.lasts.set(group, epoch, sequence);
+    this.places[group] = OVERWRITTEN;
+    this.lastMs[group] = wallMs;
+  }
+
+  /** A copy of the group has come: this node has not seen what led to it. */
+  noteCopy(group: number, wallMs: number): void {
+    this.copiedMs[group] = wallMs;
+  }
+
+  /** Whether a copy of the group has come in that millisecond or later. */
+  isCopiedSince(group: number, wallMs: number): boolean {
+    return this.copiedMs[group] >= wallMs;
+  }
+
+  /** The group's last record; 0 where nothing is known of it. */
+  lastOf(group: number): number {
+    return this.lasts.sequences[group];
+  }
+
+  /**
+   * The group's last record from before that millisecond; undefined where that is too long ago to be known here. `quietFromMs`: the group had
+   * no records from then on until what is known here begins.
+   */
+  before(group: number, wallMs: number, quietFromMs = Infinity): Position | undefined {
+    const { places, words, capacity } = this;
+    if (this.lastMs[group] < wallMs) return this.lasts.last(group);
+    const oldest = this.end - capacity;
+    let later = NO_ENTRY;
+    for (let place = places[group]; place >= oldest;) {
+      const entry = place % capacity;
+      if (this.wallMsAt(entry) < wallMs) return this.positionBefore(later);
+      const back = words[entry / 4];
+      if (back === 0) {
+        return Math.min(this.baseMs[group], quietFromMs) < wallMs ? this.positionBefore(entry) : undefined;
+      }
+      later = entry;
+      place -= back;
+    }
+    return places[group] === OVERWRITTEN && quietFromMs < wallMs ? this.lasts.last(group) : undefined;
+  }
+
+  /** The group's oldest record here follows this one. */
+  oldest(group: number): TailStart {
+    const { places, words, capacity } = this;
+    const oldest = this.end - capacity;
+    let start: TailStart = { after: this.lasts.last(group), wholeFromMs: this.lastMs[group] };
+    for (let place = places[group]; place >= oldest;) {
+      const entry = place % capacity;
+      const back = words[entry / 4];
+      const wholeFromMs = back === 0 ? this.baseMs[group] : this.wallMsAt(entry);
+      start = { after: this.positionBefore(entry), wholeFromMs };
+      place = back === 0 ? OVERWRITTEN : place - back;
+    }
+    return start;
+  }
+
+  /**
+   * Visits the group's records behind `after`, in order, as many as `maxBytes` hold, and one at least; none where it is the last
+   * one. The visitor must not append.
+   */
+  read(group: number, after: Position, maxBytes: number, visit: TailVisitor): TailOutcome {
+    const { lasts } = this;
+    const last = lasts.sequences[group];
+    if (last === 0) return 'gone';
+    if (after.sequence >= last) return lasts.isAt(group, after.epoch, after.sequence) ? 'read' : 'divergent';
+    const steps = this.walkBack(group, after.sequence + 1);
+    if (steps === 0) return 'gone';
+    const from = this.enter(this.path[steps - 1], after);
+    if (from === 0) return 'divergent';
+    this.visitAll(steps, from, maxBytes, visit);
+    return 'read';
+  }
+
+  /** In two steps, so that a node which is hardly written to needs little, and none ever copies much. */
+  private growTo(bytes: number): void {
+    const { capacity } = this;
+    this.ring = grown(this.ring, new Uint8Array(bytes > FIRST_BYTES ? capacity : Math.min(FIRST_BYTES, capacity)));
+    this.view = new DataView(this.ring.buffer);
+    this.words = new Uint32Array(this.ring.buffer);
+  }
+
+  private add(runs: RecordRuns, run: number, wallMs: number, logical: number): void {
+    const { capacity, places } = this;
+    const group = runs.groups[run];
+    const length = runs.ends[run] - runs.offsets[run];
+    const size = HEADER_BYTES + Math.ceil(length / 4) * 4;
+    const follows = runs.follows(run, this.lasts);
+    const before = follows ? places[group] : OVERWRITTEN;
+    const beforeMs = follows ? this.lastMs[group] : wallMs;
+    this.lasts.set(group, runs.epochs[run], runs.lasts[run]);
+    this.lastMs[group] = wallMs;
+    places[group] = OVERWRITTEN;
+    if (size > capacity || length >= BOUNDS.largeBytes) return;
+    if (this.offset + size > capacity) {
+      this.end += capacity - this.offset;
+      this.offset = 0;
+    }
+    if (this.offset + size > this.ring.length) this.growTo(this.offset + size);
+    const { end, offset, words } = this;
+    const word = offset / 4;
+    const back = end - before > capacity ? 0 : end - before;
+    if (back === 0) this.baseMs[group] = beforeMs;
+    words[word] = back;
+    words[word + LENGTH_WORD] = length;
+    words[word + COUNT_WORD] = runs.lasts[run] - runs.firsts[run] + 1;
+    words[word + LOW_TIME_WORD] = wallMs;
+    words[word + HIGH_TIME_WORD] = Math.floor(wallMs / 0x1_0000_0000) * 0x1_0000 + logical;
+    copyWords(runs.buffer, runs.offsets[run], this.ring, this.view, offset + HEADER_BYTES, length);
+    places[group] = end;
+    this.end += size;
+    this.offset += size;
+  }
+
+  /** Notes the entries from the group's last one back to the one with this record; answers how many, 0 where that is gone. */
+  private walkBack(group: number, sequence: number): number {
+    const { words, capacity } = this;
+    const oldest = this.end - capacity;
+    let place = this.places[group];
+    let first = this.lasts.sequences[group] + 1;
+    for (let steps = 0; place >= oldest;) {
+      const offset = place % capacity;
+      if (steps === this.path.length) this.growPath();
+      this.path[steps++] = offset;
+      first -= words[offset / 4 + COUNT_WORD];
+      if (first <= sequence) return steps;
+      const back = words[offset / 4];
+      place = back === 0 ? OVERWRITTEN : place - back;
+    }
+    return 0;
+  }
+
+  /** Where the record behind `after` begins, which is in this entry; 0 where what comes before it is another record. */
+  private enter(entry: number, after: Position): number {
+    const { events, ring, words } = this;
+    events.open(ring, entry + HEADER_BYTES, words[entry / 4 + LENGTH_WORD]);
+    events.advance();
+    if (events.kind === EVENT_KINDS.epochStarted && events.sequence > after.sequence) {
+      return readEpochStarted(events).epoch === after.epoch ? events.recordOffset : 0;
+    }
+    if (events.epoch !== after.epoch) return 0;
+    while (events.sequence <= after.sequence) events.advance();
+    return events.recordOffset;
+  }
+
+  private visitAll(steps: number, from: number, maxBytes: number, visit: TailVisitor): void {
+    const { ring, words, path, events } = this;
+    let start = from;
+    let left = maxBytes;
+    for (let step = steps - 1; step >= 0; step--) {
+      const entry = path[step];
+      const word = entry / 4;
+      if (step < steps - 1) start = entry + HEADER_BYTES;
+      const end = entry + HEADER_BYTES + words[word + LENGTH_WORD];
+      const cut = endOfFitting(events, ring, start, end, left, step === steps - 1);
+      const logical = words[word + HIGH_TIME_WORD] & 0xffff;
+      if (cut > start) visit(ring, start, cut - start, this.wallMsAt(entry), logical);
+      if (cut < end) return;
+      left -= cut - start;
+    }
+  }
+
+  private wallMsAt(entry: number): number {
+    const word = entry / 4;
+    return (this.words[word + HIGH_TIME_WORD] >>> 16) * 0x1_0000_0000 + this.words[word + LOW_TIME_WORD];
+  }
+
+  /** The record before the first one of the entry. */
+  private positionBefore(entry: number): Position {
+    const { events, ring, words } = this;
+    events.open(ring, entry + HEADER_BYTES, words[entry / 4 + LENGTH_WORD]);
+    events.advance();
+    return events.kind === EVENT_KINDS.epochStarted
+      ? readEpochStarted(events)
+      : { epoch: events.epoch, sequence: events.sequence - 1 };
+  }
+
+  private growPath(): void {
+    const { path } = this;
+    this.path = new Uint32Array(path.length * 2);
+    this.path.set(path);
+  }
+}

@@ -1,0 +1,209 @@
+/**
+ * Replies that wait for replicas: until a record is committed (QUORUM), at all owners (ALL), or at so many replicas (WAIT). They
+ * leave in the order of their records, per group and level; what is overdue leaves with what was reached.
+ *
+ * Struct of arrays: slots hang in a list per group and level, sorted by sequence, which is almost always the order in which they
+ * come. (A heap per level would find the overdue ones as well, at a logarithm for each reply instead of a scan for each tick.)
+ */
+import { assert } from '#libs/foundation/kernel';
+import { REPLICATION_BOUNDS, type ReplicationBounds } from './bounds.js';
+import type { CommitTracker } from './commit-tracker.js';
+import { grown } from './grown.js';
+
+const NONE = -1;
+const { maxFactor } = REPLICATION_BOUNDS;
+
+/** For {@link WaitList.add}; `replicas(n)` waits for so many besides the primary. */
+export const WAIT_LEVELS = {
+  quorum: 0,
+  all: 1,
+  /** More than there can be are never reached. */
+  replicas: (count: number): number => 1 + Math.min(Math.max(count, 1), maxFactor),
+} as const;
+
+const LEVELS = 2 + maxFactor;
+/** They double as they are needed: on most nodes nothing ever waits. */
+const FIRST_SLOTS = 4;
+
+/** Hears of each token once. It must not call the list before it has returned. */
+export interface WaitListener {
+  onReached(token: number): void;
+  /** So many have the record: owners, or for `replicas` replicas. */
+  onOverdue(token: number, reached: number, required: number): void;
+  /** This node does not lead the group any more: nobody knows what becomes of the record. */
+  onAbandoned(token: number): void;
+}
+
+export class WaitList {
+  count = 0;
+  /** As their owners count them. */
+  bytes = 0;
+  private readonly capacity: number;
+  private readonly maxBytes: number;
+  private groups = new Uint32Array(FIRST_SLOTS);
+  private levels = new Uint8Array(FIRST_SLOTS);
+  private sequences = new Float64Array(FIRST_SLOTS);
+  /** Infinity in free slots. */
+  private deadlinesMs = new Float64Array(FIRST_SLOTS);
+  private sizes = new Float64Array(FIRST_SLOTS);
+  private tokens = new Float64Array(FIRST_SLOTS);
+  private next = new Int32Array(FIRST_SLOTS);
+  private previous = new Int32Array(FIRST_SLOTS);
+  /** By group and level. */
+  private readonly heads: Int32Array;
+  private readonly tails: Int32Array;
+  /** By group, a bit for each level at which something waits. */
+  private readonly waiting: Uint16Array;
+  /** The list of slots that were freed. */
+  private free = NONE;
+  /** Slots from this one on have never been used, and are not looked at. */
+  private used = 0;
+  /** No deadline is earlier. */
+  private earliestMs = Infinity;
+
+  constructor(
+    groupCount: number,
+    private readonly tracker: CommitTracker,
+    private readonly listener: WaitListener,
+    { maxWaiting, maxWaitingBytes }: ReplicationBounds = REPLICATION_BOUNDS,
+  ) {
+    this.capacity = maxWaiting;
+    this.maxBytes = maxWaitingBytes;
+    this.heads = new Int32Array(groupCount * LEVELS).fill(NONE);
+    this.tails = new Int32Array(groupCount * LEVELS).fill(NONE);
+    this.waiting = new Uint16Array(groupCount);
+  }
+
+  /** Whether nothing would have to wait for this record at this level. */
+  isReached(group: number, sequence: number, level: number): boolean {
+    return this.reachedBy(group, level) >= sequence;
+  }
+
+  /** Whether something waits for a record to be committed, or at all owners. */
+  isAwaited(group: number): boolean {
+    return (this.waiting[group] & ((1 << WAIT_LEVELS.quorum) | (1 << WAIT_LEVELS.all))) !== 0;
+  }
+
+  /** False where too much waits already. What is reached already is heard of by the next {@link release}. */
+  add(group: number, sequence: number, level: number, deadlineMs: number, bytes: number, token: number): boolean {
+    assert(level >= 0 && level < LEVELS, `level ${level}`);
+    if (this.count === this.capacity || (this.count > 0 && this.bytes + bytes > this.maxBytes)) return false;
+    const slot = this.takeSlot();
+    this.groups[slot] = group;
+    this.levels[slot] = level;
+    this.sequences[slot] = sequence;
+    this.deadlinesMs[slot] = deadlineMs;
+    this.sizes[slot] = bytes;
+    this.tokens[slot] = token;
+    this.insert(slot, group * LEVELS + level);
+    this.waiting[group] |= 1 << level;
+    this.count++;
+    this.bytes += bytes;
+    if (deadlineMs < this.earliestMs) this.earliestMs = deadlineMs;
+    return true;
+  }
+
+  /** Lets go what has been reached in a group. */
+  release(group: number): void {
+    for (let level = 0, left = this.waiting[group]; left !== 0; level++, left >>>= 1) {
+      if ((left & 1) === 0) continue;
+      const reached = this.reachedBy(group, level);
+      const list = group * LEVELS + level;
+      for (let slot = this.heads[list]; slot !== NONE && this.sequences[slot] <= reached; slot = this.heads[list]) {
+        this.listener.onReached(this.remove(slot));
+      }
+    }
+  }
+
+  /** Lets go what is overdue. */
+  expire(nowMs: number): void {
+    if (nowMs < this.earliestMs) return;
+    this.earliestMs = Infinity;
+    for (let slot = 0; slot < this.used; slot++) {
+      const deadlineMs = this.deadlinesMs[slot];
+      if (deadlineMs <= nowMs) this.overdue(slot);
+      else if (deadlineMs < this.earliestMs) this.earliestMs = deadlineMs;
+    }
+  }
+
+  /** Lets go everything of a group. */
+  abandon(group: number): void {
+    for (let level = 0; level < LEVELS && this.waiting[group] !== 0; level++) {
+      const list = group * LEVELS + level;
+      while (this.heads[list] !== NONE) this.listener.onAbandoned(this.remove(this.heads[list]));
+    }
+  }
+
+  private overdue(slot: number): void {
+    const { tracker, groups, levels, sequences } = this;
+    const [group, level, sequence] = [groups[slot], levels[slot], sequences[slot]];
+    const token = this.remove(slot);
+    const owners = tracker.ownerCount(group);
+    if (level === WAIT_LEVELS.quorum) {
+      this.listener.onOverdue(token, tracker.ownersWith(group, sequence, true), (owners >>> 1) + 1);
+    } else if (level === WAIT_LEVELS.all) {
+      this.listener.onOverdue(token, tracker.ownersWith(group, sequence, true), owners);
+    } else this.listener.onOverdue(token, tracker.ownersWith(group, sequence, false), level - 1);
+  }
+
+  private reachedBy(group: number, level: number): number {
+    if (level === WAIT_LEVELS.quorum) return this.tracker.committed[group];
+    if (level === WAIT_LEVELS.all) return this.tracker.atAll(group);
+    return this.tracker.atReplicas(group, level - 1);
+  }
+
+  private takeSlot(): number {
+    const slot = this.free;
+    if (slot === NONE) return this.newSlot();
+    this.free = this.next[slot];
+    return slot;
+  }
+
+  private newSlot(): number {
+    if (this.used === this.groups.length) this.grow(Math.min(2 * this.used, this.capacity));
+    return this.used++;
+  }
+
+  private grow(slots: number): void {
+    this.groups = grown(this.groups, new Uint32Array(slots));
+    this.levels = grown(this.levels, new Uint8Array(slots));
+    this.sequences = grown(this.sequences, new Float64Array(slots));
+    this.deadlinesMs = grown(this.deadlinesMs, new Float64Array(slots));
+    this.sizes = grown(this.sizes, new Float64Array(slots));
+    this.tokens = grown(this.tokens, new Float64Array(slots));
+    this.next = grown(this.next, new Int32Array(slots));
+    this.previous = grown(this.previous, new Int32Array(slots));
+  }
+
+  private insert(slot: number, list: number): void {
+    const { next, previous, sequences, heads, tails } = this;
+    let before = tails[list];
+    while (before !== NONE && sequences[before] > sequences[slot]) before = previous[before];
+    const after = before === NONE ? heads[list] : next[before];
+    previous[slot] = before;
+    next[slot] = after;
+    if (before === NONE) heads[list] = slot;
+    else next[before] = slot;
+    if (after === NONE) tails[list] = slot;
+    else previous[after] = slot;
+  }
+
+  /** Frees the slot and answers its token. */
+  private remove(slot: number): number {
+    const { next, previous, heads, tails } = this;
+    const group = this.groups[slot];
+    const list = group * LEVELS + this.levels[slot];
+    const [before, after] = [previous[slot], next[slot]];
+    if (before === NONE) heads[list] = after;
+    else next[before] = after;
+    if (after === NONE) tails[list] = before;
+    else previous[after] = before;
+    if (heads[list] === NONE) this.waiting[group] &= ~(1 << this.levels[slot]);
+    this.deadlinesMs[slot] = Infinity;
+    this.next[slot] = this.free;
+    this.free = slot;
+    this.count--;
+    this.bytes -= this.sizes[slot];
+    return this.tokens[slot];
+  }
+}

@@ -1,0 +1,48 @@
+import type { NodeStatus, TableNode } from '#libs/control/cluster';
+import { Absences } from './absences.js';
+
+const table = (status: NodeStatus): { nodes: readonly TableNode[] } => ({
+  nodes: [
+    {
+      nodeId: 'a',
+      role: 'storage-node',
+      incarnation: 1,
+      softwareVersion: '',
+      endpoints: { host: 'h', respPort: 0, httpPort: 0, adminPort: 0 },
+      zone: '',
+      weight: 1,
+      status,
+    },
+  ],
+});
+
+/** b is heard twice a second. */
+function hear(absences: Absences, fromMs: number, toMs: number): void {
+  for (let atMs = fromMs; atMs <= toMs; atMs += 500) absences.heard('b', atMs);
+}
+
+describe('Absences', () => {
+  it('counts the time in which others are heard, and hardly any of an outage', () => {
+    const absences = new Absences(1_000);
+    hear(absences, 0, 10_000);
+    absences.follow(table('down'));
+    hear(absences, 10_500, 20_000);
+    expect(absences.absentMs('a')).toBe(10_000);
+    hear(absences, 3_600_000, 3_605_000);
+    expect(absences.absentMs('a')).toBe(16_000);
+    absences.follow(table('left'));
+    expect(absences.absentMs('a')).toBe(16_000);
+  });
+
+  it('begins anew with a sign of life, and is over with the return', () => {
+    const absences = new Absences(1_000);
+    absences.follow(table('down'));
+    hear(absences, 0, 10_000);
+    absences.heard('a', 10_000);
+    hear(absences, 10_500, 12_000);
+    expect(absences.absentMs('a')).toBe(2_000);
+    absences.follow(table('up'));
+    hear(absences, 12_500, 14_000);
+    expect([absences.absentMs('a'), absences.absentMs('b')]).toEqual([0, 0]);
+  });
+});

@@ -1,0 +1,49 @@
+/**
+ * The stores of the configuration in a cluster that exists already. Those that it lacks are added; those that it has
+ * stay as they are, since they may have been changed at run time, and the log says where the settings ask for something else.
+ */
+import {
+  differingFields,
+  storeFromPreset,
+  storeSettingName,
+  type ClusterTable,
+  type StoreDefinition,
+} from '#libs/control/cluster';
+import type { LimitedLog } from './limited-log.js';
+import type { StateKeeper } from './state/state-keeper.js';
+
+export function addConfiguredStores(
+  definitions: readonly StoreDefinition[],
+  keeper: StateKeeper,
+  log: LimitedLog,
+): void {
+  for (const definition of definitions) {
+    const known = keeper.state.table?.stores.find(({ name }) => name === definition.name);
+    if (known === undefined) {
+      const outcome = keeper.apply({
+        type: 'Change',
+        requestId: '',
+        changes: [{ type: 'CreateStore', definition }],
+      });
+      if (!outcome.ok) log.log('ERROR', 'COORDINATOR', `store "${definition.name}" of the settings: ${outcome.reason}`);
+      continue;
+    }
+    const asked = fieldsAskedFor(definition);
+    const fields = differingFields(known, definition).filter((field) => asked.includes(field));
+    if (fields.length === 0) continue;
+    const names = fields.map(storeSettingName).join(', ');
+    const advice = `those of the settings count for new stores only, and STORE ALTER ${known.name} … changes this one`;
+    log.log('WARN', 'COORDINATOR', `store "${known.name}" keeps its own ${names}: ${advice}`);
+  }
+}
+
+/** A field that is as in every store was most likely left out: whoever changed it at run time contradicts nobody. */
+function fieldsAskedFor(definition: StoreDefinition): readonly string[] {
+  return differingFields(definition, storeFromPreset('general', { name: definition.name }));
+}
+
+export function warnOfPartitionCount({ partitions }: ClusterTable, setting: number, log: LimitedLog): void {
+  if (partitions.length === setting) return;
+  const message = `the cluster was formed with ${partitions.length} partitions and keeps them; the setting ${setting} has no effect`;
+  log.log('WARN', 'COORDINATOR', message);
+}

@@ -1,0 +1,156 @@
+/**
+ * Carries out what the monitor of the members finds (libs/control/membership): suspected members are pinged and probed through
+ * peers, and what follows is decided like any other change of the cluster.
+ */
+import {
+  isReachable,
+  PROBES,
+  type ClusterCommand,
+  type ClusterTable,
+  type NodeStatus,
+  type TableNode,
+} from '#libs/control/cluster';
+import type { Prober } from '#libs/hosts/cluster-member';
+import type { JudgedMember, Judgement, MemberMonitor, ProbeRound } from '#libs/control/membership';
+import type { MemberJudge } from './admission.js';
+import { IdHolders, type HolderState } from './id-holders.js';
+import type { LimitedLog } from './limited-log.js';
+import type { MemberRegistry } from './member-registry.js';
+import type { CoordinatorOptions } from './options.js';
+
+const STANDINGS: Readonly<Record<NodeStatus, JudgedMember['standing']>> = {
+  up: 'up',
+  draining: 'up',
+  joining: 'up',
+  suspect: 'suspect',
+  down: 'down',
+  left: 'left',
+};
+
+/** Peers have this many probe timeouts to answer: one is the target's, the rest is for the ways. */
+const TIMEOUTS_PER_PEER = 2;
+
+export interface FailureWatchParts {
+  readonly options: Pick<CoordinatorOptions, 'nodeId' | 'failureDetector' | 'suspectAfterMs' | 'lostAfterMs'>;
+  readonly monitor: MemberMonitor;
+  readonly registry: MemberRegistry;
+  readonly prober: Prober;
+  readonly log: LimitedLog;
+  nowMs(): number;
+  /** Decides; answers whether it was accepted. */
+  apply(command: ClusterCommand): { readonly ok: boolean };
+}
+
+export class FailureWatch implements MemberJudge {
+  /** Since when most storage nodes have been heard without a break. */
+  private majoritySinceMs = Infinity;
+  /** The same of those that are not lost. */
+  private othersSinceMs = Infinity;
+
+  private readonly holders: IdHolders;
+
+  constructor(private readonly parts: FailureWatchParts) {
+    const { prober, options, registry } = parts;
+    const silentMs = registry.silentMs.bind(registry);
+    this.holders = new IdHolders({ prober, options, silentMs, nowMs: () => parts.nowMs() });
+  }
+
+  /** To be called several times per heartbeat interval, while the bus is there. */
+  judge(table: ClusterTable, nowMs: number): void {
+    const { monitor } = this.parts;
+    const members = this.judgedMembers(table);
+    this.majoritySinceMs = monitor.hearsMajority(members, nowMs) ? Math.min(this.majoritySinceMs, nowMs) : Infinity;
+    this.othersSinceMs = this.hearsOthers(table, nowMs) ? Math.min(this.othersSinceMs, nowMs) : Infinity;
+    const promotes = this.mayPromote(table, nowMs);
+    for (const judgement of monitor.judge(members, nowMs)) this.carryOut(judgement, promotes, nowMs);
+  }
+
+  mayPromote(table: ClusterTable, nowMs: number): boolean {
+    const { monitor, options } = this.parts;
+    const isSteady = nowMs - this.majoritySinceMs >= options.suspectAfterMs;
+    return isSteady && monitor.hearsMajority(this.judgedMembers(table), nowMs);
+  }
+
+  /**
+   * Whether those that are not heard are gone for so long that the others need not wait for them. An outage of the bus, and nodes that are
+   * just being started, are over by then.
+   */
+  mayDoWithoutLost(table: ClusterTable, nowMs: number): boolean {
+    return nowMs - this.othersSinceMs >= this.parts.options.suspectAfterMs && this.hearsOthers(table, nowMs);
+  }
+
+  /** Storage nodes that have been silent for {@link CoordinatorOptions.lostAfterMs}. */
+  lostNodes(table: ClusterTable, nowMs: number): ReadonlySet<string> {
+    const { options, registry } = this.parts;
+    const gone = table.nodes.filter(
+      ({ nodeId, role, status }) =>
+        role === 'storage-node' && !isReachable(status) && registry.silentMs(nodeId, nowMs) >= options.lostAfterMs,
+    );
+    return new Set(gone.map(({ nodeId }) => nodeId));
+  }
+
+  isHeld(nodeId: string, nowMs: number): boolean {
+    return this.parts.monitor.heldMs(nodeId, nowMs) > 0;
+  }
+
+  holderState(node: TableNode, onGone: (nowMs: number) => void): HolderState {
+    return this.holders.stateOf(node, onGone);
+  }
+
+  replaced(nodeId: string, nowMs: number): void {
+    this.parts.monitor.flapped(nodeId, 'restarted', nowMs);
+  }
+
+  private hearsOthers(table: ClusterTable, nowMs: number): boolean {
+    const lost = this.lostNodes(table, nowMs);
+    const others = this.judgedMembers(table).filter(({ nodeId }) => !lost.has(nodeId));
+    return this.parts.monitor.hearsMajority(others, nowMs);
+  }
+
+  /** Everybody but this coordinator, which does not judge itself. */
+  private judgedMembers(table: ClusterTable): JudgedMember[] {
+    return table.nodes.filter(({ nodeId }) => nodeId !== this.parts.options.nodeId).map((node) => this.judged(node));
+  }
+
+  private judged(node: TableNode): JudgedMember {
+    const { nodeId, incarnation, role, status } = node;
+    const capabilities = this.parts.registry.current(node)?.capabilities ?? [];
+    return {
+      nodeId,
+      incarnation,
+      isStorageNode: role === 'storage-node',
+      canProbe: role !== 'gateway' && capabilities.includes(PROBES),
+      standing: STANDINGS[status],
+    };
+  }
+
+  private carryOut(judgement: Judgement, promotes: boolean, nowMs: number): void {
+    if (judgement.type === 'probe') return this.probe(judgement.round);
+    const { monitor, log, apply } = this.parts;
+    const { nodeId, silentMs } = judgement;
+    const isDown = judgement.type === 'down';
+    if (!apply(isDown ? { type: 'DeclareDown', nodeId, promotes } : { type: 'Suspect', nodeId }).ok) return;
+    monitor.flapped(nodeId, isDown ? 'down' : 'suspected', nowMs);
+    const silence = { silentMs: Math.round(silentMs) };
+    if (judgement.type === 'down') {
+      const { confirmedByPeers } = judgement;
+      log.log('WARN', 'MEMBERSHIP', 'a member is down', { nodeId, details: { ...silence, confirmedByPeers } });
+    } else {
+      const phi = Number(judgement.phi.toFixed(1));
+      log.log('WARN', 'MEMBERSHIP', 'a member is suspected', { nodeId, details: { ...silence, phi } });
+    }
+  }
+
+  private probe(round: ProbeRound): void {
+    const { prober, options } = this.parts;
+    const timeoutMs = options.failureDetector.probeTimeoutMs;
+    const { target, incarnation, peers } = round;
+    const probe = { target, incarnation, timeoutMs };
+    prober.ping(probe, (heard) => round.pinged(heard));
+    for (const peer of peers) {
+      prober.probe(peer, probe, TIMEOUTS_PER_PEER * timeoutMs, (reply) => {
+        if (reply !== undefined) round.answered(peer, reply.heard);
+      });
+    }
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * Raises the cluster's feature level once all members know a higher one: from then on they write what an earlier release could not
+ * read. Everybody in the table counts, also who is silent or has left, since it may come back as it was; and so does a coordinator
+ * that is about to be taken in.
+ */
+import { CLUSTER_LIMITS, type ClusterTable, type Heartbeat } from '#libs/control/cluster';
+import type { GroupMembers } from './group/group-members.js';
+import type { LimitedLog } from './limited-log.js';
+import type { MemberRegistry } from './member-registry.js';
+import type { CoordinatorOptions } from './options.js';
+import type { StateKeeper } from './state/state-keeper.js';
+
+export interface FeatureLevelsParts {
+  readonly options: CoordinatorOptions;
+  readonly keeper: StateKeeper;
+  readonly registry: MemberRegistry;
+  readonly coordinators: GroupMembers;
+  readonly log: LimitedLog;
+}
+
+interface Newcomer {
+  readonly featureLevel: number;
+  readonly heardAtMs: number;
+}
+
+export class FeatureLevels {
+  /** Coordinators that were heard before the table had them. */
+  private readonly newcomers = new Map<string, Newcomer>();
+
+  constructor(private readonly parts: FeatureLevelsParts) {}
+
+  heard({ nodeId, role, featureLevel }: Heartbeat, nowMs: number): void {
+    const isNew = !this.newcomers.has(nodeId);
+    if (role !== 'coordinator' || (isNew && this.newcomers.size >= CLUSTER_LIMITS.maxNodes)) return;
+    this.newcomers.set(nodeId, { featureLevel, heardAtMs: nowMs });
+  }
+
+  /** To be called now and then where this coordinator leads. */
+  tick(nowMs: number): void {
+    const { options, keeper, log } = this.parts;
+    const { table } = keeper.state;
+    if (table === undefined || table.featureLevel >= options.featureLevel) return;
+    const levels = [...this.levelsOfMembers(table), ...this.levelsOfNewcomers(table, nowMs)];
+    const level = Math.min(options.featureLevel, ...levels.map(([, known]) => known));
+    if (level > table.featureLevel) return void keeper.apply({ type: 'RaiseFeatureLevel', level });
+    const awaited = levels.flatMap(([nodeId, known]) => (known > table.featureLevel ? [] : [nodeId]));
+    const message = `the cluster stays at feature level ${table.featureLevel}: not all members are known to work at a higher one`;
+    log.log('INFO', 'COORDINATOR', message, { details: { awaited } });
+  }
+
+  private levelsOfMembers(table: ClusterTable): readonly (readonly [string, number])[] {
+    return table.nodes.map((node) => [node.nodeId, this.parts.registry.current(node)?.featureLevel ?? 0]);
+  }
+
+  private levelsOfNewcomers({ nodes }: ClusterTable, nowMs: number): readonly (readonly [string, number])[] {
+    const { options, coordinators } = this.parts;
+    const { enrolled } = coordinators;
+    for (const [nodeId, { heardAtMs }] of this.newcomers) {
+      if (nowMs - heardAtMs >= options.downAfterMs) this.newcomers.delete(nodeId);
+    }
+    const names = new Set([...enrolled.keys(), ...options.coordinators.filter((name) => this.newcomers.has(name))]);
+    for (const { nodeId } of nodes) names.delete(nodeId);
+    return [...names].map((nodeId) => [nodeId, this.newcomers.get(nodeId)?.featureLevel ?? 0]);
+  }
+}

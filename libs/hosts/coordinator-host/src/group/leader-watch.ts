@@ -1,0 +1,85 @@
+/**
+ * Says why nobody leads the coordinators: a leader needs more than half of those that vote, and whoever starts fewer of them than
+ * there were waits in vain, and without a word, since each for itself is well.
+ */
+import type { Heartbeat } from '#libs/control/cluster';
+import { ENTRY_TYPES, type LogStorage, type NodeId } from '#libs/control/raft';
+import type { LimitedLog } from '../limited-log.js';
+import { enrolmentIn } from '../state/commands.js';
+import type { CoordinatorGroup } from './coordinator-group.js';
+
+const LEADERLESS = 'the coordinators have no leader';
+const INCOMPLETE =
+  `${LEADERLESS}, and the log of this one was damaged: it waits for one that has all of it. ` +
+  'Start the other coordinators; where the logs of most are damaged, docs/raft.md says how to go on from copies, and what that loses';
+
+export class LeaderWatch {
+  /** By Raft id, since there is no leader. */
+  private readonly heardAtMs = new Map<NodeId, number>();
+  private leaderlessSinceMs: number | undefined;
+  private names: ReadonlyMap<NodeId, string> | undefined;
+  private shortage: string | undefined;
+
+  constructor(
+    private readonly group: CoordinatorGroup,
+    private readonly enrolled: () => ReadonlyMap<string, NodeId>,
+    private readonly log: LimitedLog,
+  ) {}
+
+  /** Undefined where there is a leader. */
+  get trouble(): string | undefined {
+    if (this.group.knowsLeader) return undefined;
+    return this.group.member?.isIncomplete === true ? INCOMPLETE : (this.shortage ?? LEADERLESS);
+  }
+
+  heard({ clusterId, raft }: Heartbeat, nowMs: number): void {
+    if (this.leaderlessSinceMs === undefined || raft === undefined || clusterId !== this.group.groupId) return;
+    this.heardAtMs.set(raft.raftId, nowMs);
+  }
+
+  /** Who has been silent for `patienceMs` is missing. Without a bus nobody can be heard, which says nothing of others. */
+  tick(isConnected: boolean, patienceMs: number, nowMs: number): void {
+    if (!isConnected || !this.group.isLeaderless) return this.forget();
+    this.leaderlessSinceMs ??= nowMs;
+    if (nowMs - this.leaderlessSinceMs < patienceMs) return;
+    this.shortage = this.findShortage(nowMs - patienceMs);
+    if (this.shortage !== undefined) this.log.log('WARN', 'RAFT', this.shortage);
+  }
+
+  private forget(): void {
+    this.heardAtMs.clear();
+    this.leaderlessSinceMs = undefined;
+    this.names = undefined;
+    this.shortage = undefined;
+  }
+
+  private findShortage(sinceMs: number): string | undefined {
+    const { member, raftId } = this.group;
+    if (member === undefined) return undefined;
+    const isMissing = (id: NodeId): boolean => id !== raftId && (this.heardAtMs.get(id) ?? -Infinity) < sinceMs;
+    const { voters, outgoing } = member.status.configuration;
+    // While voters change a leader needs more than half of the old ones and of the new ones.
+    const short = [voters, outgoing].find((ids) => ids.length > 0 && 2 * ids.filter(isMissing).length >= ids.length);
+    if (short === undefined) return undefined;
+    const missing = short.filter(isMissing);
+    this.names ??= this.readNames(member.log);
+    const names = missing.map((id) => this.names?.get(id) ?? `the one with Raft id ${id}`).sort();
+    return (
+      `${LEADERLESS}: of ${short.length} that vote ${short.length - missing.length} can be heard, this one included, and ` +
+      `${Math.floor(short.length / 2) + 1} are needed. Missing: ${names.join(', ')}. Start them with their data folders; ` +
+      'once there is a leader, CLUSTER FORGET <coordinator> takes out those that are not to stay'
+    );
+  }
+
+  /** After a start nothing of the log is applied before a leader says how much of it counts. */
+  private readNames(log: LogStorage): ReadonlyMap<NodeId, string> {
+    const names = new Map([...this.enrolled()].map(([nodeId, raftId]) => [raftId, nodeId]));
+    const { firstIndex, lastIndex } = log;
+    if (lastIndex < firstIndex) return names;
+    for (const { type, data, version } of log.entries(firstIndex, lastIndex, Infinity, Infinity)) {
+      const enrolment = type === ENTRY_TYPES.COMMAND ? enrolmentIn(data, version) : undefined;
+      if (enrolment !== undefined) names.set(enrolment.raftId, enrolment.nodeId);
+    }
+    return names;
+  }
+}

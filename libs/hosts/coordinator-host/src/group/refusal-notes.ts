@@ -1,0 +1,64 @@
+/**
+ * Tells processes that are refused why, so that their own logs say it too, and ends those that the group has forgotten or whose place
+ * another one has. A note for a coordinator: kind u8, length of the group's id u8, the id, the reason; texts in UTF-8.
+ */
+import { encodeIdLost, encodeRefused } from '#libs/control/cluster';
+import { utf8Bytes, utf8Text } from '#libs/foundation/kernel';
+import type { Bus, BusSubscription } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+import { COORDINATOR_BOUNDS } from '../bounds.js';
+import type { LimitedLog } from '../limited-log.js';
+
+const KINDS = { REFUSED: 1, TO_END: 2 } as const;
+const HEAD_BYTES = 2;
+
+export interface RefusalNote {
+  readonly nodeId: string;
+  readonly incarnation: number;
+  /** Of a coordinator. */
+  readonly raftId: number | undefined;
+  readonly reason: string;
+  /** It was a member, and this process will be none any more. */
+  readonly isToEnd: boolean;
+}
+
+export class RefusalNotes {
+  /** Why the leader has refused this coordinator last; undefined where it has not. */
+  last: string | undefined;
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly subjects: Subjects,
+    private readonly log: LimitedLog,
+  ) {}
+
+  tell(groupId: string, { nodeId, incarnation, raftId, reason, isToEnd }: RefusalNote): void {
+    if (raftId === undefined) {
+      if (isToEnd) this.bus.publish(this.subjects.idLost(nodeId), encodeIdLost({ incarnation }));
+      else this.bus.publish(this.subjects.refused(nodeId), encodeRefused({ incarnation, reason }));
+      return;
+    }
+    const id = utf8Bytes(groupId);
+    const text = utf8Bytes(reason).subarray(0, COORDINATOR_BOUNDS.maxRefusalBytes);
+    const note = new Uint8Array(HEAD_BYTES + id.length + text.length);
+    note[0] = isToEnd ? KINDS.TO_END : KINDS.REFUSED;
+    note[1] = id.length;
+    note.set(id, HEAD_BYTES);
+    note.set(text, HEAD_BYTES + id.length);
+    this.bus.publish(this.subjects.raftRefusal(raftId), note);
+  }
+
+  /** `onToEnd` is told the reason, and the group that gives it. */
+  listen(raftId: number, onToEnd: (groupId: string, reason: string) => void): BusSubscription {
+    return this.bus.subscribe(this.subjects.raftRefusal(raftId), ({ payload }) => {
+      if (payload.length < HEAD_BYTES) return;
+      const [kind, idLength] = payload;
+      const textAt = HEAD_BYTES + idLength;
+      if (payload.length < textAt || payload.length > textAt + COORDINATOR_BOUNDS.maxRefusalBytes) return;
+      const reason = utf8Text(payload.subarray(textAt));
+      this.last = reason;
+      this.log.log('ERROR', 'RAFT', `the leader refuses this coordinator: ${reason}`);
+      if (kind === KINDS.TO_END) onToEnd(utf8Text(payload.subarray(HEAD_BYTES, textAt)), reason);
+    });
+  }
+}

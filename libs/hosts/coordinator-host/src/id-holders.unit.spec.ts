@@ -1,0 +1,64 @@
+import type { TableNode } from '#libs/control/cluster';
+import { Prober, ProbeResponder } from '#libs/hosts/cluster-member';
+import { ManualNetwork } from '#libs/testing/test-ports';
+import { IdHolders } from './id-holders.js';
+
+const HOLDER = { nodeId: 'g1', incarnation: 7 } as TableNode;
+const SUSPECT_AFTER_MS = 1_500;
+
+function watched() {
+  const network = new ManualNetwork();
+  const { time } = network;
+  let heardAtMs = 0;
+  const gone: number[] = [];
+  const holders = new IdHolders({
+    prober: new Prober(network.bus(), 't'),
+    options: { suspectAfterMs: SUSPECT_AFTER_MS },
+    nowMs: () => time.monotonicMs(),
+    silentMs: (_nodeId, nowMs) => nowMs - heardAtMs,
+  });
+  heardAtMs = time.monotonicMs();
+  const responder = new ProbeResponder(network.bus(), time, { cluster: 't', nodeId: 'g1', incarnation: 7 });
+  const state = (): string => holders.stateOf(HOLDER, (nowMs) => gone.push(nowMs));
+  const settled = (): string => {
+    state();
+    network.settle();
+    return state();
+  };
+  return { network, time, responder, state, settled, gone, beat: () => (heardAtMs = time.monotonicMs()) };
+}
+
+describe('the process that has a node id', () => {
+  it('keeps it while it answers', () => {
+    const { responder, state, settled, gone } = watched();
+    responder.start();
+    expect(state()).toBe('asked');
+    expect(settled()).toBe('alive');
+    expect(gone).toEqual([]);
+  });
+
+  it('is gone at once where nobody listens under it, and whoever waits hears so', () => {
+    const { settled, gone, time } = watched();
+    expect(settled()).toBe('gone');
+    expect(gone).toEqual([time.monotonicMs()]);
+  });
+
+  it('is gone once it has been silent for the failure time, whoever listens', () => {
+    const { network, time, settled, state } = watched();
+    // As the other process does where its release is an older one.
+    new ProbeResponder(network.bus(), time, { cluster: 't', nodeId: 'g1', incarnation: 8 }).start();
+    expect(settled()).toBe('asked');
+    time.advance(SUSPECT_AFTER_MS);
+    expect(state()).toBe('gone');
+  });
+
+  it('is asked again after a while', () => {
+    const { responder, settled, time, beat } = watched();
+    responder.start();
+    expect(settled()).toBe('alive');
+    responder.stop();
+    time.advance(SUSPECT_AFTER_MS);
+    beat();
+    expect(settled()).toBe('gone');
+  });
+});

@@ -1,0 +1,46 @@
+import {
+  CAPABILITIES,
+  NO_STATS,
+  type ClusterTable,
+  type Heartbeat,
+  type HeldBack,
+  type ReportedState,
+} from '#libs/control/cluster';
+import type { CoordinatorGroup } from './group/coordinator-group.js';
+import type { CoordinatorOptions } from './options.js';
+
+/** What a coordinator says of itself: ready once it knows a leader, itself or another. */
+export function ownHeartbeat(
+  options: CoordinatorOptions,
+  incarnation: number,
+  group: CoordinatorGroup,
+  table: ClusterTable | undefined,
+  heldBack: readonly HeldBack[],
+): Heartbeat {
+  const { featureLevel, cluster, nodeId, softwareVersion, endpoints, zone, coordinators } = options;
+  const state: ReportedState = group.knowsLeader ? 'ready' : 'starting';
+  return {
+    featureLevel,
+    cluster,
+    nodeId,
+    role: 'coordinator',
+    incarnation,
+    softwareVersion,
+    endpoints,
+    zone,
+    weight: 1,
+    tableVersion: table?.tableVersion ?? 0,
+    clusterId: group.groupId,
+    state,
+    stats: NO_STATS,
+    moves: [],
+    capabilities: CAPABILITIES.coordinator,
+    raft: {
+      raftId: group.raftId,
+      term: group.member?.status.term ?? 0,
+      isLeader: group.member?.isReadyLeader ?? false,
+      coordinators,
+      heldBack,
+    },
+  };
+}

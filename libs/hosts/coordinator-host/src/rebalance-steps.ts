@@ -1,0 +1,279 @@
+/**
+ * The next step that brings one partition closer to where it is to lie. One step at a time, and none while the last one is
+ * taking effect: owners change one by one, so that majorities before and after overlap, and a partition that is short of owners
+ * gets one before any gives up its place.
+ */
+import {
+  canAgree,
+  canBegin,
+  canSpare,
+  isLive,
+  isReachable,
+  NO_NODE,
+  safeFactors,
+  smallestFactor,
+  storeHiddenBy,
+  storesGoneWith,
+  storesMissingAt,
+  type ClusterTable,
+} from '#libs/control/cluster';
+import type { TargetStanding } from './failed-targets.js';
+
+export type Step = { readonly partition: number; readonly urgency: number } & (
+  | { readonly kind: 'move'; readonly target: string; readonly replaces: string }
+  | { readonly kind: 'remove'; readonly nodeId: string }
+  | { readonly kind: 'hand-back'; readonly epoch: number; readonly primary: string }
+);
+
+/** What primaries have said of their partitions' owners (`ReplicaStandings`); owners are indexes into the table's nodes. */
+export interface OwnerStandings {
+  isServed(partition: number): boolean;
+  isInSync(partition: number, owner: number): boolean;
+  /** Node ids of those that are to lead only what nobody else can. */
+  wrongClocks(): ReadonlySet<string>;
+  isStopping(nodeId: string): boolean;
+}
+
+/** Which nodes go, or have gone. */
+export interface Departures {
+  /** It is to own nothing, or its process is about to stop. */
+  isDraining(nodeId: string): boolean;
+  /** It has been silent for so long that others are to take its places. */
+  isLost(nodeId: string): boolean;
+}
+
+/** Steps of the first kind come first. */
+const URGENCY = { hidden: 0, offDraining: 0, tooFew: 1, elsewhere: 2, tooMany: 3, primary: 4 } as const;
+
+export class StepFinder {
+  private readonly indexes: ReadonlyMap<string, number>;
+  /** So many first owners have a copy of every store: one of them is to be the primary. */
+  private readonly leaders: number;
+  private readonly safeFactors: readonly number[];
+  private readonly wrongClocks: ReadonlySet<string>;
+
+  constructor(
+    private readonly table: ClusterTable,
+    /** Owners that partitions are to have. */
+    private readonly copies: number,
+    private readonly departures: Departures,
+    private readonly standings: OwnerStandings,
+    private readonly targetStandingOf: (nodeId: string) => TargetStanding = () => 'sound',
+  ) {
+    this.indexes = new Map(table.nodes.map(({ nodeId }, index) => [nodeId, index]));
+    this.leaders = smallestFactor(table);
+    this.safeFactors = safeFactors(table);
+    this.wrongClocks = standings.wrongClocks();
+  }
+
+  /** `goal`: the owners to be, the primary first. `blocked`: there is something to do, and now is not the time. */
+  towards(partition: number, goal: readonly string[]): Step | 'done' | 'blocked' {
+    const { owners, primary, outgoing, movingTo } = this.table.partitions[partition];
+    if (primary === NO_NODE) return 'done';
+    if (movingTo !== NO_NODE) return 'blocked';
+    const ids = owners.map((owner) => this.table.nodes[owner].nodeId);
+    const step =
+      this.returnStep(partition, ids) ??
+      (outgoing.length > 0 ? 'blocked' : this.ownersStep(partition, ids, goal)) ??
+      this.primaryStep(partition, ids, goal);
+    return typeof step === 'string' ? step : this.ifPossible(step);
+  }
+
+  /** Partitions whose primary has no copy of some store, while another owner has: that one is to lead as soon as it can. */
+  returns(): readonly Step[] {
+    return this.table.partitions.flatMap(({ owners, primary, movingTo }, partition): Step[] => {
+      if (owners.indexOf(primary) < this.leaders || movingTo !== NO_NODE) return [];
+      const step = this.returnStep(
+        partition,
+        owners.map((owner) => this.table.nodes[owner].nodeId),
+      );
+      return typeof step === 'object' && this.ifPossible(step) === step ? [step] : [];
+    });
+  }
+
+  /** Partitions whose primary has the wrong time go to the owner with the fewest primaries for its weight, where one has a copy of every store. */
+  reliefs(): readonly Step[] {
+    const { nodes, partitions } = this.table;
+    const loads = nodes.map(() => 0);
+    for (const { primary } of partitions) if (primary !== NO_NODE) loads[primary]++;
+    const load = (owner: number): number => loads[owner] / nodes[owner].weight;
+    return partitions.flatMap(({ owners, primary, epoch, movingTo, outgoing }, partition): Step[] => {
+      if (primary === NO_NODE || !this.wrongClocks.has(nodes[primary].nodeId)) return [];
+      const [heir] = owners
+        .slice(0, this.leaders)
+        .filter((owner) => !this.wrongClocks.has(nodes[owner].nodeId) && this.canLead(partition, nodes[owner].nodeId))
+        .toSorted((a, b) => load(a) - load(b));
+      if (heir === undefined || movingTo !== NO_NODE || outgoing.length > 0) return [];
+      const { nodeId } = nodes[heir];
+      const step = { kind: 'hand-back', partition, epoch, primary: nodeId, urgency: URGENCY.primary } as const;
+      if (this.ifPossible(step) !== step) return [];
+      loads[heir]++;
+      return [step];
+    });
+  }
+
+  private ifPossible(step: Step): Step | 'blocked' {
+    const { owners, primary } = this.table.partitions[step.partition];
+    const isServed =
+      isLive(this.table.nodes[primary].status) && (owners.length === 1 || this.standings.isServed(step.partition));
+    const left = step.kind === 'remove' ? owners.filter((owner) => owner !== this.indexOf(step.nodeId)) : owners;
+    return isServed && canAgree(this.table, owners) && canAgree(this.table, left) ? step : 'blocked';
+  }
+
+  /**
+   * Undefined where no owner that is there has more stores than the primary. Nothing else happens to the partition before: what the
+   * primary does not have it cannot copy, and a change of owners may wait for such an owner.
+   */
+  private returnStep(partition: number, ids: readonly string[]): Step | 'blocked' | undefined {
+    const { owners, primary, epoch } = this.table.partitions[partition];
+    const place = owners.indexOf(primary);
+    if (place < this.leaders) return undefined;
+    const missing = storesMissingAt(this.table, place).length;
+    const better = ids.filter((id, at) => storesMissingAt(this.table, at).length < missing && this.isThere(id));
+    if (better.length === 0) return undefined;
+    const heir = better.find((id) => this.isInSync(partition, id) && this.canBegin(partition, id));
+    return heir === undefined
+      ? 'blocked'
+      : { kind: 'hand-back', partition, epoch, primary: heir, urgency: URGENCY.hidden };
+  }
+
+  /** Undefined where the owners are as they should, or as near to it as they can be. */
+  private ownersStep(partition: number, ids: readonly string[], goal: readonly string[]): Step | 'blocked' | undefined {
+    if (ids.length > this.copies) return this.removal(partition, ids, goal, ids[ids.length - 1], URGENCY.tooMany);
+    const surplus = ids.filter((id) => !goal.includes(id));
+    const missing = goal.filter((id) => !ids.includes(id));
+    const current = this.table.partitions[partition];
+    const resting = surplus.find((id) => this.rests(id) && canSpare(this.table, current, this.indexOf(id)));
+    // It keeps its place, so that little is to be copied when it returns, and only leads no more.
+    if (resting !== undefined && this.indexOf(resting) !== current.primary) return 'blocked';
+    if (resting !== undefined) return this.removal(partition, ids, goal, resting, URGENCY.offDraining);
+    if (missing.length > 0) return this.move(partition, ids, missing, surplus);
+    const drained =
+      ids.length > 1 ? surplus.find((id) => this.departures.isDraining(id) && this.isThere(id)) : undefined;
+    return drained === undefined ? undefined : this.removal(partition, ids, goal, drained, URGENCY.offDraining);
+  }
+
+  /** Whether the node's process is about to stop, or has just done so, and may be back soon. */
+  private rests(nodeId: string): boolean {
+    if (this.isThere(nodeId)) return this.standings.isStopping(nodeId);
+    return this.departures.isDraining(nodeId) && !this.departures.isLost(nodeId);
+  }
+
+  private move(
+    partition: number,
+    ids: readonly string[],
+    missing: readonly string[],
+    surplus: readonly string[],
+  ): Step | 'blocked' | undefined {
+    const able = missing.filter((id) => this.canTake(id));
+    const target = able.find((id) => this.targetStandingOf(id) === 'sound') ?? able.at(0);
+    if (target === undefined) return 'blocked';
+    if (ids.length < this.copies) {
+      // A draining owner goes once there are others.
+      const urgency = surplus.some((id) => this.departures.isDraining(id)) ? URGENCY.offDraining : URGENCY.tooFew;
+      return { kind: 'move', partition, target, replaces: '', urgency };
+    }
+    const [replaces] = surplus
+      .filter((id) => !this.isAwaited(partition, id))
+      .toSorted((a, b) => this.reluctance(partition, a) - this.reluctance(partition, b));
+    if (replaces === undefined) return surplus.length === 0 ? undefined : 'blocked';
+    const urgency = this.departures.isDraining(replaces)
+      ? URGENCY.offDraining
+      : this.isThere(replaces)
+        ? URGENCY.elsewhere
+        : URGENCY.tooFew;
+    return { kind: 'move', partition, target, replaces, urgency };
+  }
+
+  /** Draining nodes give their places up first, then those that are gone, the primary last. */
+  private reluctance(partition: number, nodeId: string): number {
+    if (this.departures.isDraining(nodeId)) return 0;
+    if (!this.isThere(nodeId)) return 1;
+    return this.indexOf(nodeId) === this.table.partitions[partition].primary ? 3 : 2;
+  }
+
+  /** Whether some store has no copy but on nodes that are gone, this one among them: until one returns, or is forgotten, it keeps its place. */
+  private isAwaited(partition: number, nodeId: string): boolean {
+    return storesGoneWith(this.table, this.table.partitions[partition], this.indexOf(nodeId)).length > 0;
+  }
+
+  /** A primary is succeeded before it goes, by an owner that has every store, or has been given them. */
+  private removal(
+    partition: number,
+    ids: readonly string[],
+    goal: readonly string[],
+    nodeId: string,
+    urgency: number,
+  ): Step | 'blocked' {
+    const { primary, epoch } = this.table.partitions[partition];
+    if (this.isAwaited(partition, nodeId)) return 'blocked';
+    if (this.indexOf(nodeId) !== primary) return { kind: 'remove', partition, nodeId, urgency };
+    const others = ids.slice(0, this.copies).filter((id) => id !== nodeId);
+    const able = others.filter((id) => !this.wouldHide(partition, id) && this.canLead(partition, id));
+    const right = able.filter((id) => !this.wrongClocks.has(id));
+    const heirs = right.length > 0 ? right : able;
+    const heir = goal.find((id) => heirs.includes(id)) ?? heirs.at(0);
+    if (heir !== undefined) return { kind: 'hand-back', partition, epoch, primary: heir, urgency };
+    return this.exchange(partition, others, goal, urgency);
+  }
+
+  /** Whether some store could be reached no more with this owner in the primary's place. */
+  private wouldHide(partition: number, nodeId: string): boolean {
+    const current = this.table.partitions[partition];
+    return storeHiddenBy(this.table, current, current.primary, this.indexOf(nodeId)) !== undefined;
+  }
+
+  /** The first owner of the goal that has no copy of every store gets one, and the primary's place. */
+  private exchange(
+    partition: number,
+    ids: readonly string[],
+    goal: readonly string[],
+    urgency: number,
+  ): Step | 'blocked' {
+    const replaces = this.table.nodes[this.table.partitions[partition].primary].nodeId;
+    const target = goal.find((id) => ids.includes(id) && this.wouldHide(partition, id) && this.canTake(id));
+    return target === undefined ? 'blocked' : { kind: 'move', partition, target, replaces, urgency };
+  }
+
+  private primaryStep(partition: number, ids: readonly string[], goal: readonly string[]): Step | 'done' | 'blocked' {
+    const { primary, epoch } = this.table.partitions[partition];
+    const current = this.table.nodes[primary].nodeId;
+    // It gets its share back once its time is right.
+    if (goal[0] !== current && this.wrongClocks.has(goal[0])) return 'blocked';
+    const leaders = ids.slice(0, this.leaders);
+    if (ids.includes(goal[0]) && this.wouldHide(partition, goal[0]))
+      return this.exchange(partition, ids, goal.slice(0, 1), URGENCY.primary);
+    const wanted = [goal[0], current, ids[0]].find((id) => leaders.includes(id));
+    if (wanted === undefined || wanted === current) return 'done';
+    if (!this.canLead(partition, wanted)) return 'blocked';
+    return { kind: 'hand-back', partition, epoch, primary: wanted, urgency: URGENCY.primary };
+  }
+
+  private canLead(partition: number, nodeId: string): boolean {
+    const isUp = this.table.nodes[this.indexOf(nodeId)].status === 'up';
+    return isUp && this.isInSync(partition, nodeId) && this.canBegin(partition, nodeId);
+  }
+
+  private canBegin(partition: number, nodeId: string): boolean {
+    return canBegin(this.table, this.table.partitions[partition], this.indexOf(nodeId), this.safeFactors);
+  }
+
+  private isInSync(partition: number, nodeId: string): boolean {
+    return (
+      isLive(this.table.nodes[this.indexOf(nodeId)].status) && this.standings.isInSync(partition, this.indexOf(nodeId))
+    );
+  }
+
+  private canTake(nodeId: string): boolean {
+    const status = this.table.nodes[this.indexOf(nodeId)]?.status;
+    return status === 'up' || status === 'joining';
+  }
+
+  private isThere(nodeId: string): boolean {
+    return isReachable(this.table.nodes[this.indexOf(nodeId)].status);
+  }
+
+  private indexOf(nodeId: string): number {
+    return this.indexes.get(nodeId) ?? NO_NODE;
+  }
+}

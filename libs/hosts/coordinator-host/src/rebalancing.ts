@@ -1,0 +1,145 @@
+/**
+ * Carries out what the rebalancer plans, a few steps at a time. A move is under way until its source reports, or makes no
+ * progress; a change of primary until the new one is heard to serve.
+ */
+import type { ClusterEvent, ClusterTable, Heartbeat } from '#libs/control/cluster';
+import { COORDINATOR_BOUNDS } from './bounds.js';
+import { FailedTargets } from './failed-targets.js';
+import { MoveWatch } from './move-watch.js';
+import type { CoordinatorOptions } from './options.js';
+import type { Step } from './rebalance-steps.js';
+import { Rebalancer } from './rebalancer.js';
+import type { ReplicaStandings } from './replica-standings.js';
+import type { StateKeeper } from './state/state-keeper.js';
+
+const CAUSES_OF_STEPS: ReadonlySet<ClusterEvent['type']> = new Set(['PartitionMoved', 'StoreDefined', 'StoreAltered']);
+
+export interface RebalancingParts {
+  readonly options: CoordinatorOptions;
+  readonly keeper: StateKeeper;
+  readonly standings: ReplicaStandings;
+  /** For how long a member that is gone has been so. */
+  absentMs(nodeId: string, nowMs: number): number;
+}
+
+interface ChangeUnderWay {
+  readonly epoch: number;
+  readonly untilMs: number;
+}
+
+export class Rebalancing {
+  private readonly rebalancer: Rebalancer;
+  private readonly moves: MoveWatch;
+  private readonly failedTargets: FailedTargets;
+  /** By partition. */
+  private readonly changes = new Map<number, ChangeUnderWay>();
+  private startAtMs: number;
+
+  constructor(
+    private readonly parts: RebalancingParts,
+    nowMs: number,
+  ) {
+    const { options, standings } = parts;
+    this.rebalancer = new Rebalancer(standings, options.ring);
+    this.moves = new MoveWatch(options.moveTimeoutMs);
+    this.failedTargets = new FailedTargets(options.moveRetryMs);
+    this.startAtMs = nowMs + options.rebalanceDelayMs;
+  }
+
+  follow(table: ClusterTable, nowMs: number): void {
+    this.moves.follow(table, nowMs);
+  }
+
+  heard(heartbeat: Heartbeat, nowMs: number): void {
+    this.moves.heard(heartbeat, nowMs);
+  }
+
+  tick(nowMs: number): void {
+    for (const { partition, moveId } of this.moves.overdue(nowMs)) {
+      this.parts.keeper.apply({ type: 'AbortMove', partition, moveId, reason: 'no progress in time' });
+    }
+    this.takeSteps(nowMs);
+  }
+
+  takeSteps(nowMs: number): void {
+    const { keeper, options } = this.parts;
+    const { state } = keeper;
+    if (state.table === undefined) return;
+    this.dropEnded(state.table, nowMs);
+    // Until then operations of some stores are refused: that waits for no delay, and for nobody's leave.
+    const returns = Math.max(0, COORDINATOR_BOUNDS.maxReturns - this.changes.size);
+    for (const step of this.rebalancer.returns(state.table, returns)) this.take(step, nowMs);
+    if (nowMs < this.startAtMs) return;
+    for (const step of this.rebalancer.reliefs(keeper.state.table ?? state.table, this.changesLeft)) {
+      this.take(step, nowMs);
+    }
+    const moves = options.maxConcurrentMoves - this.moves.count;
+    const changes = this.changesLeft;
+    if (moves <= 0 && changes <= 0) return;
+    const terms = {
+      moves: Math.max(0, moves),
+      changes: Math.max(0, changes),
+      onlyDraining: !options.rebalance || state.table.rebalanceStopped === true,
+      isLost: (nodeId: string) => this.parts.absentMs(nodeId, nowMs) >= options.replaceAfterMs,
+      standingOf: (nodeId: string) => this.failedTargets.standingOf(nodeId, nowMs),
+    };
+    const { table } = keeper.state;
+    if (table !== undefined)
+      for (const step of this.rebalancer.next(keeper.state, table, terms)) this.take(step, nowMs);
+  }
+
+  private get changesLeft(): number {
+    return Math.max(0, COORDINATOR_BOUNDS.maxHandBacks - this.changes.size);
+  }
+
+  onDecided(events: readonly ClusterEvent[], nowMs: number): void {
+    const { options } = this.parts;
+    this.failedTargets.follow(events, nowMs);
+    for (const event of events) {
+      if (event.type === 'NodeJoined' || event.type === 'NodeRestarted') {
+        if (event.node.role !== 'storage-node') continue;
+        this.rebalancer.reset();
+        this.postpone(nowMs + options.rebalanceDelayMs);
+      } else if (event.type === 'PrimaryChanged' && event.reason === 'transfer') {
+        this.rebalancer.accept();
+      } else if (event.type === 'RebalanceRequested') {
+        this.rebalancer.reset();
+        this.startAtMs = nowMs;
+      } else if (event.type === 'MoveAborted') {
+        this.rebalancer.reset();
+        this.postpone(nowMs + options.moveRetryMs);
+      }
+    }
+    // The next step is agreed on together with what permits or asks for it: one write to the log, and one table to publish. So
+    // nobody hears of a store before those who are to lead it.
+    if (events.some(({ type }) => CAUSES_OF_STEPS.has(type))) this.takeSteps(nowMs);
+  }
+
+  private take(step: Step, nowMs: number): void {
+    const { keeper } = this.parts;
+    const { partition } = step;
+    if (step.kind === 'move') {
+      keeper.apply({ type: 'StartMove', partition, target: step.target, replaces: step.replaces });
+      return;
+    }
+    const outcome =
+      step.kind === 'remove'
+        ? keeper.apply({ type: 'RemoveOwner', partition, nodeId: step.nodeId })
+        : keeper.apply({ type: 'HandBack', partition, epoch: step.epoch, primary: step.primary });
+    const epoch = keeper.state.table?.partitions[partition].epoch;
+    if (!outcome.ok || outcome.events.length === 0 || epoch === undefined) return;
+    this.changes.set(partition, { epoch, untilMs: nowMs + COORDINATOR_BOUNDS.handBackMs });
+  }
+
+  /** Those that have taken effect, have been overtaken, or take too long. */
+  private dropEnded({ partitions }: ClusterTable, nowMs: number): void {
+    for (const [partition, { epoch, untilMs }] of this.changes) {
+      const isUnderWay = partitions[partition].epoch === epoch && nowMs < untilMs;
+      if (!isUnderWay || this.parts.standings.isServed(partition)) this.changes.delete(partition);
+    }
+  }
+
+  private postpone(untilMs: number): void {
+    this.startAtMs = Math.max(this.startAtMs, untilMs);
+  }
+}

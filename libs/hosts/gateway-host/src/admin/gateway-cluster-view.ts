@@ -1,0 +1,217 @@
+import { sha256 } from '@noble/hashes/sha2.js';
+import type {
+  AbsentMember,
+  ClusterNodeView,
+  ClusterView,
+  CoverageView,
+  LeaderlessView,
+  LeaderView,
+  MoveView,
+  NodeReport,
+  SlotRange,
+} from '#libs/commands';
+import {
+  coverageOf,
+  DEFAULT_STORE_NAME,
+  type Heartbeat,
+  type HeldBack,
+  isLive,
+  type NodeStatus,
+  replicationReport,
+  type ReplicationReport,
+  type RoutingTable,
+} from '#libs/control/cluster';
+import { hexText, SLOT_COUNT, utf8Bytes } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import { ringReport, type RingReport } from '#libs/control/ring';
+import { LeaderReport, MISSED_HEARTBEATS } from './leader-report.js';
+import { MovesUnderWay } from './moves-under-way.js';
+import { NodeReports } from './node-reports.js';
+import type { GatewayOptions } from '../context/options.js';
+import { UnservedPartitions } from './unserved-partitions.js';
+
+/**
+ * The cluster as clients are told. Redis Cluster clients see the gateways alone, each with a share of the slots, since
+ * any gateway serves any key: they spread their load and never meet a redirection.
+ */
+export class GatewayClusterView implements ClusterView {
+  private routing: RoutingTable | undefined;
+  nodes: readonly ClusterNodeView[] = [];
+  absent: readonly AbsentMember[];
+  currentEpoch = 0;
+  private readonly reports: NodeReports;
+  private readonly leaderReport: LeaderReport;
+  private readonly movesUnderWay: MovesUnderWay;
+  private readonly unserved: UnservedPartitions;
+
+  constructor(
+    private readonly options: GatewayOptions,
+    private readonly clock: Clock,
+  ) {
+    this.unserved = new UnservedPartitions(MISSED_HEARTBEATS * options.heartbeatMs);
+    this.movesUnderWay = new MovesUnderWay(clock);
+    this.reports = new NodeReports(clock, options.heartbeatMs);
+    this.leaderReport = new LeaderReport(clock, options.heartbeatMs);
+    this.nodes = [this.self];
+    this.absent = absentOf(options.members, () => false);
+  }
+
+  get mode(): 'standalone' | 'cluster' {
+    return this.options.mode;
+  }
+
+  get clusterId(): string {
+    return this.routing?.table.clusterId ?? '';
+  }
+
+  get tableVersion(): number {
+    return this.routing?.tableVersion ?? 0;
+  }
+
+  get featureLevel(): number {
+    return this.routing?.table.featureLevel ?? 0;
+  }
+
+  get defaultReplicas(): number {
+    return this.options.replicationFactor;
+  }
+
+  get partitionCount(): number {
+    return this.routing?.partitionCount ?? 0;
+  }
+
+  /**
+   * By the table, less the partitions that their primaries cannot serve. While no coordinator leads, those of nodes that fail or start
+   * again have no primary either, and nobody notes it in the table.
+   */
+  coverage(): CoverageView {
+    const { routing, reports, unserved } = this;
+    if (routing === undefined) return { state: 'fail', partitions: 0, slots: 0, refusedStores: [] };
+    const nowMs = this.clock.monotonicMs();
+    const isLed = this.leaderReport.current !== undefined;
+    const isGone = routing.nodes.map((node) => !isLed && (reports.isSilent(node.nodeId) || reports.isRestarted(node)));
+    const isLost = (partition: number, node: number): boolean => isGone[node] || unserved.isLong(partition, nowMs);
+    const { served: partitions, refusedStores } = coverageOf(routing, isLost);
+    const slots = (partitions * SLOT_COUNT) / routing.partitionCount;
+    return { state: refusedStores.includes(DEFAULT_STORE_NAME) ? 'fail' : 'ok', partitions, slots, refusedStores };
+  }
+
+  get rebalanceStopped(): boolean {
+    return this.routing?.table.rebalanceStopped === true;
+  }
+
+  get self(): ClusterNodeView {
+    const { nodeId, advertise } = this.options;
+    return {
+      id: nodeId,
+      redisId: redisIdOf(nodeId),
+      role: 'gateway',
+      host: advertise.host,
+      respPort: advertise.respPort,
+      state: 'up',
+      isSelf: true,
+      partitionCount: 0,
+    };
+  }
+
+  onHeartbeat(heartbeat: Heartbeat): void {
+    const { clusterId } = heartbeat;
+    // Another cluster may have this one's name, and members with the same node ids. Who names no cluster has none yet.
+    const isForeign = clusterId !== '' && this.clusterId !== '' && clusterId !== this.clusterId;
+    if (isForeign) return this.leaderReport.hearForeign(heartbeat);
+    this.reports.heard(heartbeat);
+    this.leaderReport.hear(heartbeat);
+    this.movesUnderWay.heard(heartbeat);
+    if (this.routing !== undefined) this.unserved.heard(heartbeat, this.routing, this.clock.monotonicMs());
+  }
+
+  reportOf(nodeId: string): NodeReport | undefined {
+    return this.reports.of(nodeId);
+  }
+
+  laggingPartitions(): number {
+    return this.routing === undefined ? 0 : this.reports.laggingUnder(this.routing);
+  }
+
+  onTable(routing: RoutingTable): void {
+    this.routing = routing;
+    this.reports.follow(routing);
+    this.movesUnderWay.follow(routing);
+    this.absent = absentOf(this.options.members, (nodeId) => routing.nodeIndexOf(nodeId) >= 0);
+    this.currentEpoch = routing.epochOf.reduce((highest, epoch) => Math.max(highest, epoch), 0);
+    const others = routing.nodes.map((node, index): ClusterNodeView => {
+      return {
+        id: node.nodeId,
+        redisId: redisIdOf(node.nodeId),
+        role: node.role,
+        host: node.endpoints.host,
+        respPort: node.endpoints.respPort,
+        state: stateOf(node.status),
+        ...(node.status === 'left' && { hasLeft: true }),
+        isSelf: false,
+        partitionCount: routing.partitionsOf(index).length,
+      };
+    });
+    const self = this.self;
+    this.nodes = [self, ...others.filter((node) => node.role !== 'gateway' || node.id !== self.id)];
+  }
+
+  slotRanges(): readonly SlotRange[] {
+    const gateways = this.nodes
+      .filter((node) => node.role === 'gateway' && node.state !== 'down' && node.respPort > 0)
+      .toSorted((a, b) => (a.id < b.id ? -1 : 1));
+    return gateways.map((gateway, index) => ({
+      first: Math.floor((index * SLOT_COUNT) / gateways.length),
+      last: Math.floor(((index + 1) * SLOT_COUNT) / gateways.length) - 1,
+      gateway,
+      otherGateways: gateways.filter((other) => other !== gateway),
+    }));
+  }
+
+  leader(): LeaderView | undefined {
+    return this.leaderReport.current;
+  }
+
+  /** See {@link LeaderReport.foreignClusterId}. */
+  foreignClusterId(): string | undefined {
+    return this.leaderReport.foreignClusterId;
+  }
+
+  leaderless(): LeaderlessView | undefined {
+    return this.leaderReport.leaderless;
+  }
+
+  heldBack(): readonly HeldBack[] {
+    return this.leaderReport.held;
+  }
+
+  isSilent(nodeId: string): boolean {
+    return this.reports.isSilent(nodeId);
+  }
+
+  moves(): readonly MoveView[] {
+    return this.movesUnderWay.all();
+  }
+
+  replication(): ReplicationReport | undefined {
+    return this.routing && replicationReport(this.routing.table);
+  }
+
+  ring(): RingReport | undefined {
+    return this.routing && ringReport(this.routing.table);
+  }
+}
+
+function stateOf(status: NodeStatus): ClusterNodeView['state'] {
+  if (isLive(status)) return 'up';
+  return status === 'suspect' ? 'suspect' : 'down';
+}
+
+function absentOf(members: readonly string[], isPresent: (nodeId: string) => boolean): AbsentMember[] {
+  return members.filter((id) => !isPresent(id)).map((id) => ({ id, redisId: redisIdOf(id) }));
+}
+
+/** 40 hex digits, always the same for a node id. */
+function redisIdOf(nodeId: string): string {
+  return hexText(sha256(utf8Bytes(nodeId)).subarray(0, 20));
+}

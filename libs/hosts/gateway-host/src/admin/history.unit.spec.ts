@@ -1,0 +1,157 @@
+/** HISTORY, GETAT and RESTORE-TO over a whole cluster, through any of its gateways. */
+import { decodeReply, type RespValue } from '#libs/protocol/resp';
+import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
+
+const OK = '+OK\r\n';
+
+/** The fields of a reply that is a map, as RESP2 has it. */
+function fieldsOf(reply: string): Record<string, RespValue> {
+  const values = decodeReply(Buffer.from(reply, 'latin1')) as readonly RespValue[];
+  const plain = values.map((value) => (value instanceof Uint8Array ? Buffer.from(value).toString() : value));
+  return Object.fromEntries(plain.flatMap((name, i) => (i % 2 === 0 ? [[name, plain[i + 1]]] : [])));
+}
+
+function withHistory(options = {}): Cluster {
+  const cluster = formed({ isKept: true, ...options });
+  cluster.addGateway('g2');
+  cluster.advance(1_000);
+  const client = cluster.client();
+  client.post('store alter default history 1h');
+  cluster.advance(1_000);
+  expect(client.socket.take()).toBe(OK);
+  return cluster;
+}
+
+/** Sends a command that takes a while, and answers its reply. */
+function later(cluster: Cluster, command: string, gateway = 'g1'): string {
+  const client = cluster.client(gateway);
+  client.post(command);
+  cluster.advance(3_000);
+  return client.socket.take();
+}
+
+const now = (cluster: Cluster): number => Math.floor(cluster.network.time.wallMs());
+
+describe('the history of a cluster’s entries', () => {
+  it('undoes a FLUSHALL through another gateway, and that as well', () => {
+    const cluster = withHistory();
+    const [one, two] = [cluster.client('g1'), cluster.client('g2')];
+    const keys = manyKeys(300);
+    one.call(...keys.map((key) => ['set', key, `v ${key}`]));
+    one.call('pexpire key:0 100000', 'set other 1');
+    cluster.advance(10);
+    const before = now(cluster);
+    cluster.advance(10);
+    one.call('flushall', 'set key:1 new', 'set key:new 1');
+    cluster.advance(10);
+    const emptied = now(cluster);
+    cluster.advance(10);
+    expect(fieldsOf(later(cluster, `restore-to ${before} match key:* dryrun`, 'g2'))).toMatchObject({
+      ...{ set: 300, deleted: 1, left: 0, skipped: 0 },
+    });
+    expect(two.call('dbsize')).toBe(':2\r\n');
+    expect(fieldsOf(later(cluster, `restore-to ${before} match key:*`, 'g2'))).toMatchObject({ set: 300, deleted: 1 });
+    expect(one.call('dbsize', 'get key:7', 'exists other key:new')).toBe(':300\r\n$7\r\nv key:7\r\n:0\r\n');
+    expect(Number(one.call('pttl key:0').slice(1))).toBeGreaterThan(90_000);
+    expect(fieldsOf(later(cluster, `restore-to ${before} match key:*`))).toMatchObject({
+      set: 0,
+      deleted: 0,
+      left: 300,
+    });
+    expect(fieldsOf(later(cluster, `restore-to ${emptied} match *`))).toMatchObject({ set: 2, deleted: 299 });
+    expect(one.call('dbsize', 'get key:1')).toBe(':2\r\n$3\r\nnew\r\n');
+  });
+
+  it('has a present that is now, also after the clocks were set forwards by an hour and back', () => {
+    const cluster = withHistory();
+    const { time } = cluster.network;
+    const client = cluster.client();
+    client.call('set a early');
+    time.wallOffsetMs = 3_600_000;
+    client.call('set a late', 'set b 1');
+    cluster.advance(100);
+    time.wallOffsetMs = 0;
+    cluster.advance(100);
+    client.call('set a last');
+    cluster.advance(10);
+    expect(client.call('getat a -0s')).toBe('$4\r\nlast\r\n');
+    expect(fieldsOf(later(cluster, 'restore-to -0s match *'))).toMatchObject({ set: 0, deleted: 0, left: 2 });
+    const [, lateMs] = /at_ms\r\n:(\d+)/.exec(client.call('history b')) ?? [];
+    expect(fieldsOf(later(cluster, `restore-to ${lateMs} match *`))).toMatchObject({ set: 1, deleted: 0, left: 1 });
+    expect(client.call('get a')).toBe('$4\r\nlate\r\n');
+  });
+
+  it('tells what happened to a key, newest first', () => {
+    const cluster = withHistory();
+    const client = cluster.client();
+    client.call('set a 1', 'set a two px 500');
+    cluster.advance(1_000);
+    client.call('set a 3', 'flushall', 'set a 4', 'del a');
+    const reply = decodeReply(Buffer.from(client.call('history a'), 'latin1')) as readonly (readonly RespValue[])[];
+    const causes = reply.map((row) => Buffer.from(row[3] as Uint8Array).toString());
+    expect(causes).toEqual(['deleted', 'set', 'cleared', 'set', 'expired', 'set', 'set']);
+    expect(client.call('history a count 1')).toMatch(/^\*1\r\n/);
+    expect(client.call('history b')).toBe('*0\r\n');
+    expect(client.call('history a count 0', 'history a 3', 'history a last 3')).toBe(
+      '-ERR value is not an integer or out of range\r\n-ERR syntax error\r\n-ERR syntax error\r\n',
+    );
+  });
+
+  it('says from when on it can tell, and never nothing in its place', () => {
+    const cluster = withHistory();
+    const client = cluster.client();
+    client.call('set a 1');
+    const early = now(cluster) - 600_000;
+    expect(client.call(`getat a ${early}`)).toMatch(
+      /^-TRIMMED first=\d+ the history does not reach back so far: it begins at 2023-11-14T/,
+    );
+    expect(client.call('getat a -10m')).toMatch(/^-TRIMMED /);
+    expect(later(cluster, `restore-to ${early} match *`)).toMatch(/^-TRIMMED /);
+    expect(client.call('get a', 'getat a -0s', 'getat a soon', 'getat a 9999999999999')).toMatch(
+      /^\$1\r\n1\r\n\$1\r\n1\r\n-ERR a time is .*\r\n-ERR the time lies in the future\r\n$/,
+    );
+    expect(client.call('restore-to -1s', 'restore-to -1s match * now', 'restore-to soon match *')).toMatch(
+      /^-ERR wrong number.*\r\n-ERR syntax error\r\n-ERR a time is/,
+    );
+  });
+
+  it('begins where a store asks for it, and is gone when it does no more', () => {
+    const cluster = formed({ isKept: true });
+    const client = cluster.client();
+    client.call('set a 1');
+    expect(client.call('history a')).toBe(
+      '-ERR the store keeps no history: STORE ALTER default HISTORY 24h begins one\r\n',
+    );
+    expect(later(cluster, 'store alter default history 1d maxhistory 2mb')).toBe(OK);
+    expect(client.call('getat a -0s')).toBe('$1\r\n1\r\n');
+    expect(client.call('history a')).toContain('found');
+    expect(later(cluster, 'store alter default history off')).toBe(OK);
+    expect(client.call('getat a -0s')).toContain('keeps no history');
+    expect(later(cluster, 'store alter default history 1d')).toBe(OK);
+    expect(client.call('getat a -0s', 'getat a -2s')).toMatch(/^\$1\r\n1\r\n/);
+  });
+
+  it('is refused in words where nodes keep nothing on disk', () => {
+    const cluster = formed();
+    expect(later(cluster, 'store alter default history 1h')).toBe(OK);
+    const client = cluster.client();
+    expect(client.call('history a', 'getat a -1s')).toBe(
+      '-ERR the store keeps no history: its storage nodes keep nothing on disk (persistence.enabled)\r\n'.repeat(2),
+    );
+    expect(later(cluster, 'restore-to -1s match *')).toContain('-ERR the store keeps no history');
+  });
+
+  it('goes along where partitions move', () => {
+    const cluster = withHistory();
+    const client = cluster.client();
+    const keys = manyKeys(100);
+    client.call(...keys.map((key) => ['set', key, 'old']));
+    cluster.advance(10);
+    const before = now(cluster);
+    cluster.addStorage('s4');
+    cluster.advance(20_000);
+    expect(cluster.shares).toEqual([4, 4, 4, 4]);
+    for (const time of [String(before), '-0s'])
+      expect(client.call(...keys.map((key) => ['getat', key, time]))).toBe('$3\r\nold\r\n'.repeat(100));
+  });
+});

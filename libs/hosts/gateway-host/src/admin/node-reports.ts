@@ -1,0 +1,63 @@
+/** What the members' heartbeats say of them beyond the table, the latest of each; for those who look at the cluster. */
+import { CLUSTER_LIMITS, type Heartbeat, isLive, type RoutingTable, type TableNode } from '#libs/control/cluster';
+import type { NodeReport } from '#libs/commands';
+import type { Clock } from '#libs/foundation/ports';
+import { MISSED_HEARTBEATS } from './leader-report.js';
+
+interface Heard extends NodeReport {
+  readonly atMs: number;
+  readonly incarnation: number;
+  readonly tableVersion: number;
+  readonly laggingPartitions: number;
+}
+
+export class NodeReports {
+  private readonly byId = new Map<string, Heard>();
+  private readonly startedAtMs: number;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly heartbeatMs: number,
+  ) {
+    this.startedAtMs = clock.monotonicMs();
+  }
+
+  heard({ nodeId, incarnation, stats, capabilities, tableVersion, replication }: Heartbeat): void {
+    if (this.byId.size >= CLUSTER_LIMITS.maxNodes && !this.byId.has(nodeId)) return;
+    const [atMs, capacityBytes] = [this.clock.monotonicMs(), stats.limitBytes];
+    const laggingPartitions = replication?.laggingCount ?? 0;
+    this.byId.set(nodeId, { atMs, incarnation, capacityBytes, capabilities, tableVersion, laggingPartitions });
+  }
+
+  /** Not heard lately. A member that was never heard has the benefit of the doubt for a while. */
+  isSilent(nodeId: string): boolean {
+    const atMs = this.byId.get(nodeId)?.atMs ?? this.startedAtMs;
+    return this.clock.monotonicMs() - atMs > MISSED_HEARTBEATS * this.heartbeatMs;
+  }
+
+  /** Another process than the table has is there in the member's place. */
+  isRestarted({ nodeId, incarnation }: TableNode): boolean {
+    return (this.byId.get(nodeId)?.incarnation ?? incarnation) !== incarnation;
+  }
+
+  of(nodeId: string): NodeReport | undefined {
+    const heard = this.byId.get(nodeId);
+    return heard && { capacityBytes: heard.capacityBytes, capabilities: heard.capabilities };
+  }
+
+  /** See `ClusterView`. Who has not spoken under this table may know of something: it counts as one. */
+  laggingUnder({ nodes, tableVersion }: RoutingTable): number {
+    let lagging = 0;
+    for (const { nodeId, role, status } of nodes) {
+      if (role !== 'storage-node' || !isLive(status)) continue;
+      const heard = this.byId.get(nodeId);
+      lagging += heard === undefined || heard.tableVersion < tableVersion ? 1 : heard.laggingPartitions;
+    }
+    return lagging;
+  }
+
+  /** Forgets members that the table no longer has. */
+  follow(routing: RoutingTable): void {
+    for (const nodeId of this.byId.keys()) if (routing.nodeIndexOf(nodeId) < 0) this.byId.delete(nodeId);
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * Redis's names of settings, for clients and tools that ask for them or set them: what each means here, and how its text
+ * becomes ours and back.
+ */
+import {
+  DEFAULT_STORE_NAME,
+  isRandom,
+  policyByName,
+  REDIS_POLICIES,
+  redisPolicyName,
+  type StoreChanges,
+  type StoreDefinition,
+} from '#libs/control/cluster';
+import { eventClassesText, parseEventClasses } from '#libs/commands';
+import { parseByteSize } from '#libs/foundation/kernel';
+
+/** Why a value is not taken, in Redis's words. */
+export class SettingRefusal {
+  constructor(readonly reason: string) {}
+}
+
+/** A setting of ours under Redis's name. */
+export interface AliasRow {
+  readonly path: string;
+  toRedis(value: string): string;
+  fromRedis(value: string): string | SettingRefusal;
+}
+
+/** A property of the store `default`. */
+export interface StoreRow {
+  read(store: StoreDefinition): string;
+  /** Why `default` takes no change back: a store keeps what it is given, and not what it had before. */
+  readonly noWayBack: string;
+  parse(value: string): StoreChanges | SettingRefusal;
+}
+
+const same = (value: string): string => value;
+const whole = (value: string): string | SettingRefusal =>
+  /^\d{1,15}$/.test(value) ? value : new SettingRefusal("argument couldn't be parsed into an integer");
+
+/** Redis counts these in seconds. */
+function seconds(path: string): AliasRow {
+  return {
+    path,
+    toRedis: (value) => String(Math.ceil(Number(value) / 1_000)),
+    fromRedis: (value) => {
+      const text = whole(value);
+      return text instanceof SettingRefusal ? text : String(Number(text) * 1_000);
+    },
+  };
+}
+
+/** Redis's levels with the nearest of ours, the one that is shown for it first. */
+const LOG_LEVELS: readonly (readonly [redis: string, ours: string])[] = [
+  ['debug', 'DEBUG'],
+  ['debug', 'TRACE'],
+  ['verbose', 'DEBUG'],
+  ['notice', 'INFO'],
+  ['warning', 'WARN'],
+  ['warning', 'ERROR'],
+];
+
+function oneOf(names: Iterable<string>): SettingRefusal {
+  return new SettingRefusal(`argument(s) must be one of the following: ${[...new Set(names)].join(', ')}`);
+}
+
+export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, AliasRow>([
+  ['maxclients', { path: 'limits.max_clients', toRedis: same, fromRedis: whole }],
+  ['request-timeout-ms', { path: 'limits.request_timeout_ms', toRedis: same, fromRedis: whole }],
+  ['tcp-keepalive', seconds('limits.tcp_keep_alive_ms')],
+  ['timeout', seconds('limits.client_idle_timeout_ms')],
+  ['appendfsync', { path: 'persistence.appendfsync', toRedis: same, fromRedis: (value) => value.toLowerCase() }],
+  [
+    'appendonly',
+    {
+      path: 'persistence.enabled',
+      toRedis: (value) => (value === 'true' ? 'yes' : 'no'),
+      fromRedis: (value) => (/^(?:yes|no)$/i.test(value) ? String(/^yes$/i.test(value)) : oneOf(['yes', 'no'])),
+    },
+  ],
+  [
+    'notify-keyspace-events',
+    {
+      path: 'changes.notify_keyspace_events',
+      toRedis: (value) => eventClassesText(parseEventClasses(value) ?? 0),
+      fromRedis: (value) => {
+        const classes = parseEventClasses(value);
+        return classes === undefined
+          ? new SettingRefusal("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.")
+          : eventClassesText(classes);
+      },
+    },
+  ],
+  [
+    'loglevel',
+    {
+      path: 'logging.level',
+      toRedis: (value) => LOG_LEVELS.find(([, ours]) => ours === value)?.[0] ?? 'notice',
+      fromRedis: (value) =>
+        LOG_LEVELS.find(([redis]) => redis === value.toLowerCase())?.[1] ?? oneOf(LOG_LEVELS.map(([redis]) => redis)),
+    },
+  ],
+]);
+
+const OF_STORE = `it belongs to the store "${DEFAULT_STORE_NAME}", which does not remember what it had before`;
+
+export const DEFAULT_STORE_SETTINGS: ReadonlyMap<string, StoreRow> = new Map<string, StoreRow>([
+  [
+    'maxmemory',
+    {
+      read: ({ memoryLimitBytes }) => String(memoryLimitBytes),
+      noWayBack: `${OF_STORE}; use 0 for no limit, or a size such as 100mb`,
+      parse: (value) => {
+        const memoryLimitBytes = parseByteSize(value);
+        return memoryLimitBytes === undefined
+          ? new SettingRefusal('argument must be a memory value')
+          : { memoryLimitBytes };
+      },
+    },
+  ],
+  [
+    'maxmemory-policy',
+    {
+      read: redisPolicyName,
+      noWayBack: `${OF_STORE}; name the policy, such as allkeys-lru`,
+      parse: (value) => {
+        const choice = policyByName(value);
+        if (choice === undefined) return oneOf(REDIS_POLICIES.keys());
+        const { policy, evictionScope = 'all' } = choice;
+        return { policy, evictionScope, ...(isRandom(value) ? { standsForRandom: true } : {}) };
+      },
+    },
+  ],
+]);

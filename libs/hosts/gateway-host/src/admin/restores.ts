@@ -1,0 +1,129 @@
+/**
+ * RESTORE-TO over all partitions: asks each first whether its history reaches so far, so that nothing is changed where one does not,
+ * and then goes through them piece by piece. Each piece is an operation of its own with its own deadline, so the whole may take as long
+ * as it needs, and others are served between the pieces.
+ */
+import type { RoutingTable } from '#libs/control/cluster';
+import type { RestoreMode, RestoreOutcome, RestoreRequest } from '#libs/commands';
+import { errorText, hexText, latin1Text } from '#libs/foundation/kernel';
+import type { Clock, Timers } from '#libs/foundation/ports';
+import { RespError, type RespValue } from '#libs/protocol/resp';
+import { NodeAsker, type NodeAskerParts } from '../change-feed/node-asker.js';
+
+const CURSOR_PREFIX_SPAN = 2 ** 39;
+/** Partitions at once: most of a piece's time goes by waiting for the disk. */
+const PARALLEL = 16;
+/** A piece is tried again so often, at this distance: partitions change their owners, histories begin. */
+const MAX_TRIES = 100;
+const RETRY_MS = 200;
+/** Nothing of such a piece has happened, or it does no harm to do it again. */
+const PASSING = /^(TRYAGAIN|CLUSTERDOWN|TIMEOUT|BUSY|NOREPLICAS) /;
+
+export interface RestoresParts extends NodeAskerParts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  routing(): RoutingTable | undefined;
+  run(store: string, words: readonly string[], onValue: (value: RespValue) => void): void;
+  /** A client has got its answer, which is to be sent. */
+  onAnswer(): void;
+}
+
+export class Restores {
+  private isStopping = false;
+  private readonly asker: NodeAsker;
+
+  constructor(private readonly parts: RestoresParts) {
+    this.asker = new NodeAsker(parts);
+  }
+
+  /** Calls back once. Where the client has gone, the rest is left as it is. */
+  begin(request: RestoreRequest, isGone: () => boolean, onOutcome: (outcome: RestoreOutcome) => void): void {
+    const { clock, onAnswer } = this.parts;
+    const beganAtMs = clock.monotonicMs();
+    const isOver = (): boolean => this.isStopping || isGone();
+    const run = new RestoreRun(this.parts, this.asker, request, isOver);
+    const finish = (): void => {
+      const tookMs = Math.round(clock.monotonicMs() - beganAtMs);
+      onOutcome({ ...run.counts, tookMs, error: run.error });
+      onAnswer();
+    };
+    run.findTime(MAX_TRIES, () =>
+      run.through('check', () => {
+        if (run.error !== undefined) finish();
+        else run.through(request.isDryRun ? 'dryrun' : 'apply', finish);
+      }),
+    );
+  }
+
+  /** Those under way end with an error. */
+  stop(): void {
+    this.isStopping = true;
+  }
+}
+
+class RestoreRun {
+  readonly counts = { set: 0, deleted: 0, left: 0, skipped: 0 };
+  error: string | undefined;
+  private atMs = 0;
+  private next = 0;
+  private underWay = 0;
+
+  constructor(
+    private readonly parts: RestoresParts,
+    private readonly asker: NodeAsker,
+    private readonly request: RestoreRequest,
+    private readonly isOver: () => boolean,
+  ) {}
+
+  /** What the time that was asked for is for the storage nodes. */
+  findTime(tries: number, done: () => void): void {
+    this.asker.timeMs((nowMs) => {
+      if (nowMs === undefined && tries > 0 && !this.isOver()) {
+        return void this.parts.timers.after(RETRY_MS, () => this.findTime(tries - 1, done));
+      }
+      const atMs = nowMs === undefined ? errorText('CLUSTER_DOWN') : this.request.atMs(nowMs);
+      if (typeof atMs === 'string') this.error = atMs;
+      else this.atMs = atMs;
+      done();
+    });
+  }
+
+  /** Goes through all partitions once. */
+  through(mode: RestoreMode, done: () => void): void {
+    this.next = 0;
+    const count = this.parts.routing()?.partitionCount ?? 0;
+    const begin = (): void => {
+      while (this.underWay < PARALLEL && this.next < count && this.error === undefined) {
+        this.underWay++;
+        this.piece(mode, this.next++, '-', MAX_TRIES, () => {
+          this.underWay--;
+          begin();
+        });
+      }
+      if (this.underWay === 0) done();
+    };
+    begin();
+  }
+
+  private piece(mode: RestoreMode, partition: number, from: string, tries: number, done: () => void): void {
+    if (this.isOver()) this.error ??= 'ERR the restore was broken off; the same command goes on with the rest';
+    if (this.error !== undefined) return done();
+    const { store, database, pattern } = this.request;
+    const cursor = String(partition * CURSOR_PREFIX_SPAN);
+    const shown = pattern === undefined ? '-' : hexText(pattern);
+    const words = ['HC.RESTORE', cursor, mode, String(this.atMs), String(database), shown, from];
+    this.parts.run(store, words, (value) => {
+      if (value instanceof RespError && PASSING.test(value.message) && tries > 0) {
+        return void this.parts.timers.after(RETRY_MS, () => this.piece(mode, partition, from, tries - 1, done));
+      }
+      if (!Array.isArray(value)) {
+        this.error ??= value instanceof RespError ? value.message : 'ERR a storage node has answered something else';
+        return done();
+      }
+      const [next, ...counts] = value as readonly RespValue[];
+      (['set', 'deleted', 'left', 'skipped'] as const).forEach((name, i) => (this.counts[name] += Number(counts[i])));
+      if (next instanceof Uint8Array) this.piece(mode, partition, latin1Text(next, 0, next.length), MAX_TRIES, done);
+      else done();
+    });
+  }
+}

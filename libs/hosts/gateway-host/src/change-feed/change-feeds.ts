@@ -1,0 +1,129 @@
+/** Change feeds as clients of this gateway read them: pieces of one or more stores' changes, with or without waiting for them. */
+import type { ChangeId } from '#libs/data/change-feed';
+import type { FeedOutcome, FeedPart, FeedRequest } from '#libs/commands';
+import { FeedTips } from './feed-tips.js';
+import { type RangeOutcome, type ReadingPorts, readRange } from './range-reading.js';
+
+/** Requests at once, those that wait included. */
+export const MAX_FEED_REQUESTS = 4_096;
+/** Whoever has gone is noticed so soon. */
+const GONE_CHECK_MS = 1_000;
+
+export class ChangeFeeds {
+  private readonly tips: FeedTips;
+  private readonly open = new Set<(outcome: FeedOutcome) => void>();
+  private isStopping = false;
+
+  constructor(private readonly ports: ReadingPorts) {
+    this.tips = new FeedTips(ports.asker, ports.timers);
+  }
+
+  /** Calls back once. */
+  read(request: FeedRequest, onOutcome: (outcome: FeedOutcome) => void): void {
+    if (this.isStopping) return onOutcome({ ok: false, reason: 'stopping' });
+    if (this.open.size >= MAX_FEED_REQUESTS) return onOutcome({ ok: false, reason: 'busy' });
+    const { clock } = this.ports;
+    const endsAtMs = request.blockMs === undefined ? 0 : clock.monotonicMs() + (request.blockMs || Infinity);
+    let giveUp: (() => void) | undefined;
+    const finish = (outcome: FeedOutcome): void => {
+      if (!this.open.delete(finish)) return;
+      giveUp?.();
+      onOutcome(outcome);
+    };
+    this.open.add(finish);
+
+    const attempt = (positions: readonly ChangeId[]): void =>
+      this.readAll(request, positions, (outcome) => {
+        if (!this.open.has(finish)) return;
+        if (!mayWait(outcome) || clock.monotonicMs() >= endsAtMs) return finish(outcome);
+        const next = outcome.ok ? outcome.parts.map(({ upTo }) => upTo) : positions;
+        giveUp = this.waitFor(
+          request,
+          next,
+          endsAtMs,
+          () => finish(outcome),
+          () => attempt(next),
+        );
+      });
+    this.startOf(request, (positions) => {
+      if (positions === undefined) finish({ ok: false, reason: 'unavailable' });
+      else attempt(positions);
+    });
+  }
+
+  /** Answers all who wait, with nothing. */
+  stop(): void {
+    this.isStopping = true;
+    for (const finish of this.open) finish({ ok: false, reason: 'stopping' });
+  }
+
+  private waitFor(
+    { ranges, isGone }: FeedRequest,
+    positions: readonly ChangeId[],
+    endsAtMs: number,
+    end: () => void,
+    again: () => void,
+  ): () => void {
+    const { timers, clock } = this.ports;
+    let isOver = false;
+    const giveUps = ranges.map(({ store }, at) =>
+      this.tips.wait(store.id, positions[at], () => {
+        giveUp();
+        again();
+      }),
+    );
+    const look = (): void => {
+      if (isOver) return;
+      if (clock.monotonicMs() >= endsAtMs || isGone?.() === true) return end();
+      timer = timers.after(Math.min(endsAtMs - clock.monotonicMs(), GONE_CHECK_MS), look);
+    };
+    let timer = timers.after(Math.min(endsAtMs - clock.monotonicMs(), GONE_CHECK_MS), look);
+    const giveUp = (): void => {
+      isOver = true;
+      timer.cancel();
+      for (const each of giveUps) each();
+    };
+    return giveUp;
+  }
+
+  private readAll(request: FeedRequest, positions: readonly ChangeId[], done: (outcome: FeedOutcome) => void): void {
+    const { ranges, count } = request;
+    const parts: FeedPart[] = [];
+    const next = (outcome: RangeOutcome): void => {
+      if (outcome === undefined) return done({ ok: false, reason: 'unavailable' });
+      const { until, isSeen } = ranges[parts.length];
+      if (!('first' in outcome)) parts.push(outcome);
+      else if (until !== undefined && isSeen === true) parts.push(goneAt(until));
+      else return done({ ok: false, reason: 'trimmed', first: outcome.first });
+      if (parts.length === ranges.length) done({ ok: true, parts });
+      else readRange(this.ports, ranges[parts.length], positions[parts.length], count, next);
+    };
+    readRange(this.ports, ranges[0], positions[0], count, next);
+  }
+
+  /** Where each range begins; what is to begin now does so where nothing can happen any more. */
+  private startOf({ ranges }: FeedRequest, done: (positions: readonly ChangeId[] | undefined) => void): void {
+    const positions: ChangeId[] = [];
+    const next = (id: ChangeId | undefined): void => {
+      if (id === undefined) return done(undefined);
+      positions.push(id);
+      resolve();
+    };
+    const resolve = (): void => {
+      const range = ranges[positions.length];
+      if (range === undefined) done(positions);
+      else if (range.after === undefined) this.ports.asker.closed(range.store.id, next);
+      else next(range.after);
+    };
+    resolve();
+  }
+}
+
+function goneAt(id: ChangeId): FeedPart {
+  return { upTo: id, changes: new Uint8Array(0), count: 0, gone: [id] };
+}
+
+/** Nothing has happened yet, or partitions are changing their primaries. */
+function mayWait(outcome: FeedOutcome): boolean {
+  return outcome.ok ? outcome.parts.every(({ count }) => count === 0) : outcome.reason === 'unavailable';
+}

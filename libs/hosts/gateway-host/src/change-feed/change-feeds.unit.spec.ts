@@ -1,0 +1,472 @@
+import { decodeChangesAsked, encodeChangesAnswer, FIRST_ID } from '#libs/data/change-feed';
+import { subjectsOf } from '#libs/protocol/wire';
+import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
+
+const FEED = '__changes__:default';
+
+function withFeed(level = 'keys', cluster = formed()): Cluster {
+  const { post } = cluster.client();
+  post(`STORE ALTER default CHANGES ${level}`);
+  cluster.advance(500);
+  return cluster;
+}
+
+/** Sends a command that may be answered later, and answers what has come after so much time. */
+function after(cluster: Cluster, ms: number, command: string): string {
+  const { post, socket } = cluster.client();
+  post(command);
+  cluster.advance(ms);
+  return socket.take();
+}
+
+/**
+ * For so long a storage node only says that it still looks for where to begin, as when its log is long; or that what was asked for is gone, up
+ * to `goneMs` behind that.
+ */
+function search(cluster: Cluster, nodeId: string, ms: number, goneMs = 0): void {
+  const { network } = cluster;
+  const bus = network.bus();
+  const subject = subjectsOf('t').changesOf(nodeId);
+  const endsAtMs = network.time.monotonicMs() + ms;
+  const nothing = { earlier: [], partitions: new Uint8Array(2), changes: new Uint8Array(0) };
+  network.rule = (message) => {
+    if (message.subject !== subject || network.time.monotonicMs() >= endsAtMs) return 'deliver';
+    const { after } = decodeChangesAsked(message.payload);
+    const first = goneMs > 0 ? { ms: after.ms + goneMs, sequence: 0 } : FIRST_ID;
+    bus.publish(message.replyTo ?? '', encodeChangesAnswer({ ...nothing, first, upTo: after }));
+    return 'drop';
+  };
+}
+
+function idsOf(reply: string): string[] {
+  return [...reply.matchAll(/\r\n(\d{4,}-\d+)\r\n/g)].map(([, id]) => id);
+}
+
+function keysOf(reply: string): string[] {
+  return [...reply.matchAll(/\r\nkey\r\n\$\d+\r\n([^\r]*)\r\n/g)].map(([, key]) => key);
+}
+
+describe('change feeds over RESP', () => {
+  it('give the changes of all storage nodes in one order', () => {
+    const cluster = withFeed('values');
+    const { call } = cluster.client();
+    const keys = manyKeys(40);
+    for (const key of keys) {
+      call(`SET ${key} 1`);
+      cluster.advance(2);
+    }
+    for (const command of ['SET key:0 2', 'DEL key:0', 'PEXPIRE key:1 5']) {
+      call(command);
+      cluster.advance(2);
+    }
+    cluster.advance(200);
+    const reply = after(cluster, 200, `XRANGE ${FEED} - +`);
+    expect(keysOf(reply)).toEqual([...keys, 'key:0', 'key:0', 'key:1', 'key:1']);
+    expect([...reply.matchAll(/cause\r\n\$\d+\r\n(\w+)/g)].slice(-4).map(([, cause]) => cause)).toEqual([
+      'set',
+      'deleted',
+      'expire',
+      'expired',
+    ]);
+    expect(reply).toContain('value\r\n$1\r\n2\r\n$9\r\nold_value\r\n$1\r\n1\r\n');
+    const ids = idsOf(reply);
+    expect(keysOf(after(cluster, 200, `XRANGE ${FEED} (${ids[1]} ${ids[4]} COUNT 2`))).toEqual(['key:2', 'key:3']);
+    expect(keysOf(after(cluster, 200, `XREAD STREAMS ${FEED} ${ids[41]}`))).toEqual(['key:1', 'key:1']);
+  });
+
+  it('give a single change by its id once storage nodes have found it', () => {
+    const cluster = withFeed();
+    cluster.client().call('SET a 1');
+    cluster.advance(100);
+    const [id] = idsOf(after(cluster, 200, `XRANGE ${FEED} - +`));
+    search(cluster, 's1', 1_000);
+    expect(keysOf(after(cluster, 2_000, `XRANGE ${FEED} ${id} ${id}`))).toEqual(['a']);
+  });
+
+  it('begin with the first change that is kept, also where others go meanwhile', () => {
+    const cluster = withFeed();
+    cluster.client().call('SET a 1');
+    cluster.advance(100);
+    let questions = 0;
+    search(cluster, 's1', 1_000, 1);
+    const { rule } = cluster.network;
+    cluster.network.rule = (message) =>
+      message.subject === subjectsOf('t').changesOf('s1') && ++questions > 3 ? 'deliver' : rule(message);
+    expect(keysOf(after(cluster, 500, `XRANGE ${FEED} - +`))).toEqual(['a']);
+  });
+
+  it('give what a node writes after its clock was set back', () => {
+    const cluster = withFeed('keys', formed({ nodes: 1 }));
+    const { call } = cluster.client();
+    call('SET before 1');
+    cluster.advance(200);
+    const [id] = idsOf(after(cluster, 300, `XRANGE ${FEED} - +`));
+    cluster.network.time.wallOffsetMs = -3_600_000;
+    cluster.advance(200);
+    call('SET after 1');
+    expect(keysOf(after(cluster, 500, `XREAD STREAMS ${FEED} ${id}`))).toEqual(['after']);
+    expect(keysOf(after(cluster, 500, `XRANGE ${FEED} - +`))).toEqual(['before', 'after']);
+  });
+
+  it('give what several nodes write after their clocks were set back, to those who poll as well', () => {
+    const cluster = withFeed();
+    const { call } = cluster.client();
+    call('SET before 1');
+    cluster.advance(200);
+    const [id] = idsOf(after(cluster, 300, `XRANGE ${FEED} - +`));
+    cluster.network.time.wallOffsetMs = -3_600_000;
+    const keys = manyKeys(20);
+    call(...keys.map((key) => `SET ${key} 1`));
+    expect(keysOf(after(cluster, 300, `XREAD STREAMS ${FEED} ${id}`)).toSorted()).toEqual(keys.toSorted());
+    expect(keysOf(after(cluster, 300, `XRANGE ${FEED} - +`))).toHaveLength(21);
+  });
+
+  it('hold a reader until something happens, and nobody else', () => {
+    const cluster = withFeed();
+    const { post, socket } = cluster.client();
+    post(`XREAD BLOCK 0 STREAMS ${FEED} $`);
+    cluster.advance(3_000);
+    expect(socket.take()).toBe('');
+    expect(cluster.client().call('SET a 1')).toBe('+OK\r\n');
+    cluster.advance(100);
+    expect(keysOf(socket.take())).toEqual(['a']);
+  });
+
+  it('hold a reader also while a node answers what does not read', () => {
+    const cluster = withFeed();
+    const { network } = cluster;
+    const bus = network.bus();
+    const { post, socket } = cluster.client();
+    post(`XREAD BLOCK 0 STREAMS ${FEED} $`);
+    cluster.advance(500);
+    const garbled = { earlier: [], partitions: new Uint8Array(2).fill(0xff), changes: new Uint8Array(70).fill(1) };
+    const answer = encodeChangesAnswer({ ...garbled, first: FIRST_ID, upTo: FIRST_ID });
+    network.rule = ({ subject, replyTo = '' }) => {
+      if (subject !== subjectsOf('t').changesOf('s1')) return 'deliver';
+      bus.publish(replyTo, answer);
+      return 'drop';
+    };
+    cluster.advance(100);
+    network.rule = () => 'deliver';
+    cluster.client().call('SET a 1');
+    cluster.advance(100);
+    expect(keysOf(socket.take())).toEqual(['a']);
+    expect(cluster.gateways.get('g1')?.statistics.malformedFrames).toBeGreaterThan(0);
+  });
+
+  it('answer nil when the time is over or the gateway stops', () => {
+    const cluster = withFeed();
+    expect(after(cluster, 400, `XREAD BLOCK 300 STREAMS ${FEED} $`)).toBe('*-1\r\n');
+    const { post, socket } = cluster.client();
+    post(`XREAD BLOCK 0 STREAMS ${FEED} $`);
+    cluster.advance(100);
+    cluster.gateways.get('g1')?.feeds.stop();
+    cluster.advance(10);
+    expect(socket.take()).toBe('*-1\r\n');
+  });
+
+  it('say so where earlier changes are gone, and from where on they are there', () => {
+    const cluster = withFeed('values', formed({ nodes: 1 }));
+    const { call } = cluster.client();
+    const value = 'x'.repeat(120_000);
+    for (let i = 0; i < 160; i++) call(['SET', `key:${i}`, value]);
+    cluster.advance(100);
+    const refusal = after(cluster, 100, `XREAD COUNT 1 STREAMS ${FEED} 1-1`);
+    expect(refusal).toMatch(/^-TRIMMED first=\d+-\d+ /);
+    const first = /first=(\S+)/.exec(refusal)![1];
+    expect(keysOf(after(cluster, 100, `XREAD COUNT 1 STREAMS ${FEED} ${first}`))).toHaveLength(1);
+  });
+
+  it('lose nothing when partitions move', () => {
+    const cluster = withFeed('keys', formed({ nodes: 2 }));
+    const { call } = cluster.client();
+    const keys = manyKeys(60);
+    for (const key of keys.slice(0, 30)) call(`SET ${key} 1`);
+    cluster.addStorage('s3');
+    cluster.advance(5_000);
+    expect(Math.min(...cluster.shares)).toBeGreaterThan(0);
+    for (const key of keys.slice(30)) call(`SET ${key} 1`);
+    cluster.advance(100);
+    expect(keysOf(after(cluster, 200, `XRANGE ${FEED} - +`)).toSorted()).toEqual(keys.toSorted());
+  });
+
+  it('lose nothing where the gateway does not know yet that partitions have moved', () => {
+    const cluster = withFeed('keys', formed({ nodes: 2, isKept: true }));
+    const gateway = cluster.gateways.get('g1')!;
+    expect(cluster.client().call('SET first 1')).toBe('+OK\r\n');
+    cluster.advance(100);
+    const ids = idsOf(after(cluster, 200, `XRANGE ${FEED} - +`));
+    Object.defineProperty(gateway, 'routing', { value: gateway.routing, configurable: true });
+    cluster.addStorage('s3');
+    cluster.addGateway('g2');
+    cluster.advance(5_000);
+    const keys = manyKeys(30);
+    const found: string[] = [];
+    const poll = (): void => {
+      const reply = after(cluster, 500, `XREAD STREAMS ${FEED} ${ids.at(-1)}`);
+      ids.push(...idsOf(reply));
+      found.push(...keysOf(reply));
+    };
+    for (const key of keys) expect(cluster.client('g2').call(`SET ${key} 1`)).toBe('+OK\r\n');
+    cluster.advance(100);
+    poll();
+    Reflect.deleteProperty(gateway, 'routing');
+    expect(Math.min(...cluster.shares)).toBeGreaterThan(0);
+    poll();
+    expect(found.toSorted()).toEqual(keys.toSorted());
+  });
+
+  it('lose nothing when partitions come back to a node that was started again', () => {
+    const cluster = withFeed('keys', formed({ nodes: 2, isKept: true }));
+    const { call } = cluster.client();
+    const keys = manyKeys(90);
+    const write = (from: number, to: number): void => {
+      for (const key of keys.slice(from, to)) expect(call(`SET ${key} 1`)).toBe('+OK\r\n');
+    };
+    write(0, 30);
+    cluster.addStorage('s3');
+    cluster.advance(5_000);
+    expect(Math.min(...cluster.shares)).toBeGreaterThan(0);
+    write(30, 60);
+    cluster.cutOff('s1', true);
+    cluster.addStorage('s1');
+    cluster.advance(10_000);
+    expect(after(cluster, 10_000, 'CLUSTER DRAIN s3')).toMatch(/^\+/);
+    expect(cluster.shares[2]).toBe(0);
+    write(60, 90);
+    cluster.advance(100);
+    expect(keysOf(after(cluster, 200, `XRANGE ${FEED} - +`)).toSorted()).toEqual(keys.toSorted());
+  });
+
+  it('say that changes went with their node, also after others were started again', () => {
+    const cluster = withFeed('keys', formed({ nodes: 2, isKept: true }));
+    const { call } = cluster.client();
+    for (const key of manyKeys(30)) expect(call(`SET ${key} 1`)).toBe('+OK\r\n');
+    const [begin] = idsOf(after(cluster, 200, `XRANGE ${FEED} - +`));
+    expect(after(cluster, 10_000, 'CLUSTER DRAIN s1')).toMatch(/^\+/);
+    cluster.cutOff('s1', true);
+    cluster.advance(20_000);
+    expect(after(cluster, 1_000, 'CLUSTER FORGET s1')).toMatch(/^\+/);
+    cluster.cutOff('s2', true);
+    cluster.addStorage('s2');
+    cluster.advance(5_000);
+    expect(call('SET later 1')).toBe('+OK\r\n');
+    expect(after(cluster, 500, `XREAD STREAMS ${FEED} ${begin}`)).toMatch(/^-TRIMMED /);
+    expect(keysOf(after(cluster, 500, `XRANGE ${FEED} - +`))).toEqual(['later']);
+  });
+
+  it('go on at the next primaries of a store with copies', () => {
+    const cluster = formed({ isKept: true });
+    const { post, socket } = cluster.client();
+    post('STORE CREATE orders REPLICAS 3 CHANGES keys');
+    cluster.advance(3_000);
+    expect(socket.take()).toBe('+OK\r\n');
+    const keys = manyKeys(90);
+    const write = (from: number, to: number): void => {
+      const writer = cluster.client();
+      writer.call('SELECT orders');
+      for (const key of keys.slice(from, to)) expect(writer.call(`SET ${key} 1`)).toBe('+OK\r\n');
+    };
+    write(0, 30);
+    const first = after(cluster, 200, 'XREAD STREAMS __changes__:orders 0');
+    expect(keysOf(first).toSorted()).toEqual(keys.slice(0, 30).toSorted());
+    write(30, 60);
+    cluster.advance(20);
+    cluster.cutOff('s2', true);
+    cluster.advance(10_000);
+    write(60, 90);
+    cluster.advance(200);
+    const later = after(cluster, 200, `XREAD STREAMS __changes__:orders ${idsOf(first).at(-1)}`);
+    expect(keysOf(later).toSorted()).toEqual(keys.slice(30).toSorted());
+  });
+
+  it('wait for the one copy of a store’s entries while its node is away, and then tell all', () => {
+    const cluster = formed({ isKept: true });
+    for (const [name, replicas] of [
+      ['copied', 3],
+      ['one', 1],
+    ] as const)
+      expect(after(cluster, 3_000, `STORE CREATE ${name} REPLICAS ${replicas} CHANGES keys`)).toBe('+OK\r\n');
+    const writer = cluster.client();
+    const keys = manyKeys(60);
+    writer.call('SELECT one');
+    for (const key of keys.slice(0, 30)) expect(writer.call(`SET ${key} 1`)).toBe('+OK\r\n');
+    const feed = '__changes__:one';
+    const earlier = after(cluster, 200, `XRANGE ${feed} - +`);
+    const [begin] = idsOf(earlier);
+    for (const key of keys.slice(30)) expect(writer.call(`SET ${key} 1`)).toBe('+OK\r\n');
+    cluster.advance(20);
+    cluster.cutOff('s2', true);
+    cluster.advance(10_000);
+    expect(cluster.shares[1]).toBe(0);
+    expect(after(cluster, 7_000, `XRANGE ${feed} - +`)).toMatch(/^-CLUSTERDOWN /);
+    expect(after(cluster, 7_000, `XREAD STREAMS ${feed} ${begin}`)).toMatch(/^-CLUSTERDOWN /);
+    cluster.addStorage('s2');
+    cluster.advance(10_000);
+    expect(cluster.shares[1]).toBeGreaterThan(0);
+    expect(keysOf(after(cluster, 500, `XRANGE ${feed} - +`)).toSorted()).toEqual(keys.toSorted());
+    const later = keysOf(after(cluster, 500, `XREAD STREAMS ${feed} ${begin}`));
+    expect([keysOf(earlier)[0], ...later].toSorted()).toEqual(keys.toSorted());
+  });
+
+  it('let who blocks wait until a node is back', () => {
+    const cluster = withFeed();
+    cluster.cutOff('s2', true);
+    const { post, socket } = cluster.client();
+    post(`XREAD BLOCK 20000 STREAMS ${FEED} 0`);
+    cluster.advance(9_000);
+    expect(socket.take()).toBe('');
+    cluster.cutOff('s2', false);
+    cluster.advance(2_000);
+    for (const key of manyKeys(5)) expect(cluster.client().call(`SET ${key} 1`)).toBe('+OK\r\n');
+    cluster.advance(500);
+    expect(keysOf(socket.take())).not.toEqual([]);
+  });
+
+  it('refuse to skip a node that does not answer', () => {
+    const cluster = withFeed();
+    cluster.cutOff('s2', true);
+    expect(after(cluster, 7_000, `XRANGE ${FEED} - +`)).toMatch(/^-CLUSTERDOWN /);
+  });
+
+  it.each([
+    ['XRANGE other - +', /^-ERR streams are change feeds alone/],
+    ['XRANGE __changes__:nosuch - +', /^-ERR no such store/],
+    [`XRANGE ${FEED} x +`, /^-ERR Invalid stream ID/],
+    [`XRANGE ${FEED} - + COUNT`, /^-ERR syntax error/],
+    [`XREAD STREAMS ${FEED}`, /^-ERR wrong number|^-ERR Unbalanced/],
+    [`XREAD BLOCK -1 STREAMS ${FEED} $`, /^-ERR timeout is negative/],
+    [`XREAD COUNT x STREAMS ${FEED} $`, /^-ERR value is not an integer/],
+    [`XREAD COUNT 1 ${FEED} $`, /^-ERR syntax error/],
+  ])('%s is refused', (command, error) => {
+    expect(after(withFeed(), 10, command)).toMatch(error);
+  });
+});
+
+describe('consumer groups', () => {
+  const read = (consumer: string, id = '>', more = ''): string =>
+    `XREADGROUP GROUP g ${consumer} COUNT 2 ${more}STREAMS ${FEED} ${id}`;
+
+  function withGroup(): Cluster {
+    const cluster = withFeed();
+    expect(after(cluster, 1_000, `XGROUP CREATE ${FEED} g 0 MKSTREAM`)).toBe('+OK\r\n');
+    const { call } = cluster.client();
+    for (const key of manyKeys(5)) {
+      call(`SET ${key} 1`);
+      cluster.advance(2);
+    }
+    return cluster;
+  }
+
+  it('give each change to one consumer, until it is acknowledged', () => {
+    const cluster = withGroup();
+    const first = after(cluster, 100, read('a'));
+    expect(keysOf(first)).toEqual(['key:0', 'key:1']);
+    expect(keysOf(after(cluster, 100, read('b')))).toEqual(['key:2', 'key:3']);
+    expect(after(cluster, 100, `XACK ${FEED} g ${idsOf(first)[0]} 1-1`)).toBe(':1\r\n');
+    expect(keysOf(after(cluster, 100, read('a', '0')))).toEqual(['key:1']);
+    cluster.addGateway('g2');
+    cluster.advance(2_000);
+    const { post, socket } = cluster.client('g2');
+    post(read('b', '0'));
+    cluster.advance(100);
+    expect(keysOf(socket.take())).toEqual(['key:2', 'key:3']);
+  });
+
+  it('show a consumer the ids of its changes that are no longer kept', () => {
+    const cluster = withFeed('values', formed({ nodes: 1 }));
+    const { call } = cluster.client();
+    expect(after(cluster, 1_000, `XGROUP CREATE ${FEED} g 0`)).toBe('+OK\r\n');
+    const value = 'x'.repeat(120_000);
+    const write = (keys: readonly string[]): void => {
+      for (const key of keys) call(['SET', key, value]);
+      cluster.advance(100);
+    };
+    write(['a']);
+    const [gone] = idsOf(after(cluster, 100, read('a')));
+    write(manyKeys(100));
+    for (let i = 0; i < 4; i++) after(cluster, 100, `XREADGROUP GROUP g a NOACK COUNT 100 STREAMS ${FEED} >`);
+    write(['b']);
+    expect(keysOf(after(cluster, 100, read('a')))).toEqual(['b']);
+    write(manyKeys(60));
+    const again = after(cluster, 1_000, read('a', '0'));
+    expect(again.slice(0, 200)).toContain(`*2\r\n*2\r\n$${gone.length}\r\n${gone}\r\n*-1\r\n`);
+    expect(keysOf(again)).toEqual(['b']);
+  });
+
+  it.each([
+    ['', 0],
+    [', also where clocks were set back', -3_600_000],
+  ])('give a consumer all of its changes again once storage nodes have found them%s', (_, wallOffsetMs) => {
+    const cluster = withGroup();
+    expect(keysOf(after(cluster, 100, read('a')))).toEqual(['key:0', 'key:1']);
+    cluster.advance(5_000);
+    cluster.network.time.wallOffsetMs = wallOffsetMs;
+    search(cluster, 's1', 1_000);
+    expect(keysOf(after(cluster, 2_000, read('a', '0')))).toEqual(['key:0', 'key:1']);
+    search(cluster, 's1', 60_000);
+    expect(after(cluster, 20_000, read('a', '0'))).toMatch(/^-CLUSTERDOWN /);
+  });
+
+  it('give what comes to one of those who wait', () => {
+    const cluster = withGroup();
+    after(cluster, 100, `XREADGROUP GROUP g a NOACK STREAMS ${FEED} >`);
+    const waiting = ['a', 'b'].map((consumer) => {
+      const { post, socket } = cluster.client();
+      post(read(consumer, '>', 'BLOCK 500 '));
+      return socket;
+    });
+    cluster.advance(100);
+    cluster.client().call('SET late 1');
+    cluster.advance(1_000);
+    expect(waiting.map((socket) => keysOf(socket.take())).flat()).toEqual(['late']);
+  });
+
+  it.each([
+    ['comes now and then', ''],
+    ['waits', 'BLOCK 0 '],
+  ])('go on in a quiet store although nodes no longer know what was when it began, where a consumer %s', (_, more) => {
+    const cluster = withFeed('values', formed({ nodes: 1 }));
+    expect(after(cluster, 1_000, 'STORE CREATE busy REPLICAS 1 CHANGES values')).toBe('+OK\r\n');
+    expect(after(cluster, 1_000, `XGROUP CREATE ${FEED} g $`)).toBe('+OK\r\n');
+    const { call } = cluster.client();
+    call('SELECT busy');
+    const value = 'x'.repeat(120_000);
+    const keys = manyKeys(180);
+    const fill = (): void => {
+      for (const key of keys.splice(0, 90)) expect(call(['SET', key, value])).toBe('+OK\r\n');
+      cluster.advance(100);
+    };
+    fill();
+    cluster.advance(70_000);
+    expect(after(cluster, 130_000, read('a', '>', more))).toBe(more === '' ? '*-1\r\n' : '');
+    fill();
+    expect(after(cluster, 500, read('b'))).toBe('*-1\r\n');
+  });
+
+  it('let many wait for as long as they want to, however often others are faster', () => {
+    const cluster = withGroup();
+    after(cluster, 100, `XREADGROUP GROUP g a NOACK STREAMS ${FEED} >`);
+    const waiting = Array.from({ length: 36 }, (_, consumer) => {
+      const { post, socket } = cluster.client();
+      post(read(`c${consumer}`, '>', 'BLOCK 0 '));
+      return socket;
+    });
+    const keys = waiting.map((_, at) => `late:${at}`);
+    for (const key of keys) {
+      cluster.client().call(`SET ${key} 1`);
+      cluster.advance(300);
+    }
+    const replies = waiting.map((socket) => socket.take());
+    expect(replies.filter((reply) => reply.startsWith('-'))).toEqual([]);
+    expect(replies.flatMap(keysOf).toSorted()).toEqual(keys.toSorted());
+  });
+
+  it('are made once, and may be removed', () => {
+    const cluster = withGroup();
+    expect(after(cluster, 100, `XGROUP CREATE ${FEED} g $`)).toMatch(/^-BUSYGROUP /);
+    expect(after(cluster, 100, `XGROUP DESTROY ${FEED} g`)).toBe(':1\r\n');
+    expect(after(cluster, 100, read('a'))).toMatch(/^-NOGROUP /);
+    expect(after(cluster, 100, `XACK ${FEED} g 1-1`)).toBe(':0\r\n');
+  });
+});

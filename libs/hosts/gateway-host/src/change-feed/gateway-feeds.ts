@@ -1,0 +1,58 @@
+/** All of change feeds that a gateway has: readers and consumer groups, and what they need of the host. */
+import type { ChangeOutcome, ClusterChange, RoutingTable, TableStore } from '#libs/control/cluster';
+import type { FeedOutcome, FeedRequest, GroupOutcome, GroupRequest } from '#libs/commands';
+import type { Bus, Clock, Timers } from '#libs/foundation/ports';
+import type { RespValue } from '#libs/protocol/resp';
+import type { Subjects } from '#libs/protocol/wire';
+import { ChangeFeeds } from './change-feeds.js';
+import { ConsumerGroups } from './consumer-groups.js';
+import { GroupEntries } from './group-entries.js';
+import { NodeAsker } from './node-asker.js';
+
+export interface GatewayFeedsParts {
+  readonly data: Bus;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly subjects: Subjects;
+  timeoutMs(): number;
+  routing(): RoutingTable | undefined;
+  /** Runs what reads an answer that may be malformed. */
+  guard(action: () => void): void;
+  stores(): readonly TableStore[];
+  /** Runs a command in a store. */
+  run(store: string, words: readonly string[], onValue: (value: RespValue) => void): void;
+  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
+  /** A client has got its answer, which is to be sent. */
+  onAnswer(): void;
+}
+
+export class GatewayFeeds {
+  private readonly feeds: ChangeFeeds;
+  private readonly groups: ConsumerGroups;
+
+  constructor(private readonly parts: GatewayFeedsParts) {
+    const { clock, timers } = parts;
+    this.feeds = new ChangeFeeds({ asker: new NodeAsker(parts), clock, timers });
+    this.groups = new ConsumerGroups(new GroupEntries(parts), this.feeds, () => clock.monotonicMs());
+  }
+
+  /** Reads changes; calls back once, perhaps much later where the request waits. */
+  read(request: FeedRequest, onOutcome: (outcome: FeedOutcome) => void): void {
+    this.feeds.read(request, (outcome) => {
+      onOutcome(outcome);
+      this.parts.onAnswer();
+    });
+  }
+
+  useGroup(request: GroupRequest, isGone: () => boolean, onOutcome: (outcome: GroupOutcome) => void): void {
+    this.groups.use(request, isGone, (outcome) => {
+      onOutcome(outcome);
+      this.parts.onAnswer();
+    });
+  }
+
+  /** Answers all who wait, with nothing. */
+  stop(): void {
+    this.feeds.stop();
+  }
+}

@@ -1,0 +1,227 @@
+import type {
+  ClientSession,
+  ClusterView,
+  CommandTable,
+  EventsOutcome,
+  FeedOutcome,
+  FeedRequest,
+  GroupOutcome,
+  GroupRequest,
+  GatewayContext,
+  KnownUser,
+  NearFilterFigures,
+  RepairView,
+  Request,
+  RestoreOutcome,
+  RestoreRequest,
+  RuntimeSettings,
+  ServerInfo,
+} from '#libs/commands';
+import {
+  DEFAULT_STORE_NAME,
+  type ChangeOutcome,
+  type ClusterChange,
+  type EventsRequest,
+  type TableStore,
+} from '#libs/control/cluster';
+import type { RepairAsked } from '#libs/durability/replication';
+import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
+import type { GatewayFeeds } from '../change-feed/gateway-feeds.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { NearFilters } from '../near-filter/near-filters.js';
+import type { GatewayOptions } from '../context/options.js';
+import { ClientChannels } from '../pubsub/client-channels.js';
+import type { PubSub } from '../pubsub/pubsub.js';
+import type { Restores } from '../admin/restores.js';
+import { DEFAULT_USER, loginOf, type UserDirectory, WITHOUT_PASSWORD } from '../sessions/user-directory.js';
+
+/** What the host lets gateway commands do to connections. */
+export interface ClientRegistry {
+  sessions(): Iterable<GatewaySession>;
+  close(session: GatewaySession): void;
+  /** Executes no more of the client's commands until it is unblocked. */
+  block(session: GatewaySession): void;
+  unblock(session: GatewaySession): void;
+  stores(): readonly TableStore[];
+  readonly users: UserDirectory;
+}
+
+/** What lets commands answer later. */
+export interface LaterAnswers {
+  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
+  events(request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void;
+  repairs(begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void;
+  run(words: readonly string[], onValue: (value: RespValue) => void): void;
+  readonly feeds: GatewayFeeds;
+  readonly restores: Restores;
+  awaitReplicas(
+    session: GatewaySession,
+    replicas: number,
+    timeoutMs: number,
+    onReached: (reached: number) => void,
+  ): void;
+}
+
+/** Begins what a command waits for; `finish` gives the reply to write. */
+export type Deferred = (finish: (write: (reply: ReplyWriter) => void) => void) => void;
+
+/** The context of commands that the gateway answers itself; one object serves all, see {@link aim}. */
+export class CommandContext implements GatewayContext {
+  request!: Request;
+  session!: ClientSession;
+  nowMs = 0;
+  nowMicros = 0;
+  readonly channels: ClientChannels;
+  private target!: GatewaySession;
+  private deferred: Deferred | undefined;
+
+  constructor(
+    readonly reply: ReplyWriter,
+    readonly table: CommandTable,
+    readonly cluster: ClusterView,
+    readonly settings: RuntimeSettings,
+    readonly info: ServerInfo,
+    private readonly options: GatewayOptions,
+    private readonly registry: ClientRegistry,
+    private readonly later: LaterAnswers,
+    private readonly near: NearFilters,
+    private readonly pubsub: PubSub,
+  ) {
+    this.channels = new ClientChannels(pubsub, reply);
+  }
+
+  get serverVersion(): string {
+    return this.options.redisVersion;
+  }
+
+  get passwordRequired(): boolean {
+    return !this.registry.users.isOpen;
+  }
+
+  aim(session: GatewaySession, request: Request, wallMs: number): void {
+    this.target = session;
+    this.session = session;
+    this.request = request;
+    this.nowMs = Math.floor(wallMs);
+    this.nowMicros = Math.floor((wallMs - this.nowMs) * 1000);
+    this.deferred = undefined;
+    this.channels.aim(session, request);
+    this.reply.reset();
+    this.reply.version = session.protocol;
+  }
+
+  clients(): Iterable<ClientSession> {
+    return this.registry.sessions();
+  }
+
+  closeClient(id: number): void {
+    for (const session of this.registry.sessions()) if (session.id === id) return this.registry.close(session);
+  }
+
+  stores(): readonly TableStore[] {
+    return this.registry.stores();
+  }
+
+  nearFilter(storeId: number): NearFilterFigures {
+    return this.near.figuresOf(storeId);
+  }
+
+  /** What the client sent behind the command may rely on the change, so it waits until this gateway's table holds that. */
+  changeCluster(changes: readonly ClusterChange[], answer: (reply: ReplyWriter, outcome: ChangeOutcome) => void): void {
+    const { target, registry, later } = this;
+    this.deferred = (finish) => {
+      registry.block(target);
+      target.awaitsChange = true;
+      later.change(changes, (outcome) => {
+        target.awaitsChange = false;
+        finish((reply) => answer(reply, outcome));
+        registry.unblock(target);
+      });
+    };
+  }
+
+  clusterEvents(request: EventsRequest, answer: (reply: ReplyWriter, outcome: EventsOutcome) => void): void {
+    this.deferred = (finish) => this.later.events(request, (outcome) => finish((reply) => answer(reply, outcome)));
+  }
+
+  repairs(begin: RepairAsked['begin'], answer: (reply: ReplyWriter, nodes: readonly RepairView[]) => void): void {
+    this.deferred = (finish) => this.later.repairs(begin, (nodes) => finish((reply) => answer(reply, nodes)));
+  }
+
+  runCommand(words: readonly string[], answer: (reply: ReplyWriter, value: RespValue) => void): void {
+    this.deferred = (finish) => this.later.run(words, (value) => finish((reply) => answer(reply, value)));
+  }
+
+  readFeeds(request: FeedRequest, answer: (reply: ReplyWriter, outcome: FeedOutcome) => void): void {
+    const { target } = this;
+    const asked = { ...request, isGone: () => target.isClosed };
+    this.deferred = (finish) => this.later.feeds.read(asked, (outcome) => finish((reply) => answer(reply, outcome)));
+  }
+
+  useGroup(request: GroupRequest, answer: (reply: ReplyWriter, outcome: GroupOutcome) => void): void {
+    const { target } = this;
+    const isGone = (): boolean => target.isClosed;
+    this.deferred = (finish) =>
+      this.later.feeds.useGroup(request, isGone, (outcome) => finish((reply) => answer(reply, outcome)));
+  }
+
+  restoreTo(request: RestoreRequest, answer: (reply: ReplyWriter, outcome: RestoreOutcome) => void): void {
+    const { target } = this;
+    const isGone = (): boolean => target.isClosed;
+    this.deferred = (finish) =>
+      this.later.restores.begin(request, isGone, (outcome) => finish((reply) => answer(reply, outcome)));
+  }
+
+  awaitReplicas(replicas: number, timeoutMs: number): void {
+    const { target } = this;
+    this.deferred = (finish) =>
+      this.later.awaitReplicas(target, replicas, timeoutMs, (reached) => finish((reply) => reply.integer(reached)));
+  }
+
+  /** What the command that has just run waits for, if it does. */
+  takeDeferred(): Deferred | undefined {
+    const { deferred } = this;
+    this.deferred = undefined;
+    return deferred;
+  }
+
+  /** Calls back once the client can miss no message of what it listens to. */
+  whenListening(action: () => void): void {
+    this.pubsub.whenListening(action);
+  }
+
+  selectStore(name: string): boolean {
+    const found = this.registry.stores().find((store) => store.name === name);
+    if (found === undefined) return false;
+    this.target.store = found.name;
+    this.target.storeId = found.id;
+    return true;
+  }
+
+  users(): readonly KnownUser[] {
+    return this.registry.users.all();
+  }
+
+  verifyPassword(user: string, password: string): boolean {
+    const login = loginOf(user, password);
+    if (!this.registry.users.admits(login)) return false;
+    this.target.login = login;
+    return true;
+  }
+
+  resetSession(): void {
+    const { target } = this;
+    this.pubsub.unsubscribeAll(target);
+    target.name = '';
+    target.protocol = 2;
+    target.database = 0;
+    target.user = DEFAULT_USER;
+    target.authenticated = !this.passwordRequired;
+    if (target.authenticated) target.login = WITHOUT_PASSWORD;
+    target.noEvict = false;
+    target.noTouch = false;
+    target.consistency = undefined;
+    target.replyMode = 'on';
+    this.selectStore(DEFAULT_STORE_NAME);
+  }
+}

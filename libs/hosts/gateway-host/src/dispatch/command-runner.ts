@@ -1,0 +1,254 @@
+/**
+ * From a command that the scanner has found to where it is answered: refused at once, run by the gateway itself, or sent to
+ * the storage nodes of its keys.
+ */
+import {
+  arityMatches,
+  type Command,
+  type CommandTable,
+  consistency,
+  isForListeners,
+  levelArgument,
+  notForListenersText,
+  type StorageCommand,
+  unknownCommandText,
+  unknownLevelText,
+  wrongArityText,
+} from '#libs/commands';
+import type { RoutingTable } from '#libs/control/cluster';
+import { BOUNDS, equalsIgnoreCase, errorText } from '#libs/foundation/kernel';
+import type { Clock, Logger, Telemetry, TraceContext } from '#libs/foundation/ports';
+import { SPANS } from '#libs/foundation/ports';
+import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS, TRACE_BYTES } from '#libs/protocol/wire';
+import type { CommandContext, Deferred } from './command-context.js';
+import type { CommandPlanner } from './command-planner.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { OperationRouter } from '../routing/operation-router.js';
+import type { ReplySink } from '../routing/reply-sink.js';
+import type { GatewayStatistics } from '../context/statistics.js';
+import { TracedSink } from './traced-sink.js';
+
+const MINUS = 0x2d;
+
+/** What Redis closes a connection for: no client sends them by mistake. */
+const HTTP_WORDS = ['post', 'host:'];
+
+const NESTED_LEVEL = 'ERR CONSISTENCY: a command has one level';
+
+export interface CommandRunnerParts {
+  readonly nodeId: string;
+  readonly table: CommandTable;
+  readonly scanner: RequestScanner;
+  readonly reply: ReplyWriter;
+  readonly context: CommandContext;
+  readonly router: OperationRouter;
+  readonly planner: CommandPlanner;
+  readonly statistics: GatewayStatistics;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly telemetry: Telemetry;
+}
+
+/** Takes the command that the scanner has just found: refuses it, answers it here, or sends it to where its keys live. */
+export class CommandRunner {
+  /** The span of a caller inside this process, under which its command is traced. */
+  callerTrace: TraceContext | undefined;
+  /** By command id, 1 for those that write. */
+  private readonly writes: Uint8Array;
+  /** By command id, 1 for those that replicas can answer. */
+  private readonly replicaReads: Uint8Array;
+
+  constructor(private readonly parts: CommandRunnerParts) {
+    const { table } = parts;
+    this.writes = new Uint8Array(table.maxId + 1);
+    this.replicaReads = new Uint8Array(table.maxId + 1);
+    for (const { id, flags, needsPrimary } of table.all()) {
+      this.writes[id] = flags.includes('write') ? 1 : 0;
+      this.replicaReads[id] = flags.includes('readonly') && needsPrimary !== true ? 1 : 0;
+    }
+  }
+
+  /** `turnMs` is the monotonic time of the turn: when the operation started; `wallMs` its wall-clock time. */
+  run(session: GatewaySession, turnMs: number, wallMs: number): void {
+    const { scanner, table, statistics } = this.parts;
+    const command = table.lookup(scanner);
+    session.totalCommands++;
+    session.lastCommandAtMs = wallMs;
+    if (command === undefined) return this.refuseUnknown(session);
+    session.lastCommandName = command.name;
+    statistics.requests[command.id]++;
+    if (!arityMatches(command, scanner.count)) return this.refuse(session, wrongArityText(command), command);
+    if (!session.authenticated && !command.flags.includes('no_auth')) {
+      return this.refuse(session, errorText('NO_AUTH'), command);
+    }
+    if (session.subscriptions !== undefined && session.protocol === 2 && !isForListeners(command)) {
+      return this.refuse(session, notForListenersText(command), command);
+    }
+    if (command === consistency && scanner.count > 2) return this.runAtLevel(session, turnMs, wallMs);
+    if (command.route === 'gateway') return this.runHere(session, command);
+    this.sendOut(session, command, turnMs);
+  }
+
+  /** CONSISTENCY level command …: the command as if it had come by itself, at that level. */
+  private runAtLevel(session: GatewaySession, turnMs: number, wallMs: number): void {
+    const { scanner, table } = this.parts;
+    const level = levelArgument(scanner, 1);
+    if (level === undefined) return this.refuse(session, unknownLevelText(scanner, 1), consistency);
+    scanner.dropArguments(2);
+    if (table.lookup(scanner) === consistency) return this.refuse(session, NESTED_LEVEL, consistency);
+    session.levelFlags = consistencyFlags(CONSISTENCY[level === 'default' ? 'store' : level]);
+    this.run(session, turnMs, wallMs);
+    session.levelFlags = consistencyFlags(CONSISTENCY[session.consistency ?? 'store']);
+  }
+
+  /** A browser that was led here speaks HTTP, whose header lines may hold commands: as Redis, it is heard no further. */
+  private refuseUnknown(session: GatewaySession): void {
+    const { scanner, table, logger } = this.parts;
+    const [offset] = scanner.offsets;
+    const [length] = scanner.lengths;
+    const isHttp = HTTP_WORDS.some((word) => equalsIgnoreCase(scanner.buffer, offset, length, word));
+    if (!isHttp) return this.refuse(session, unknownCommandText(table, scanner), undefined);
+    logger.log(
+      'WARN',
+      'RESP_SERVER',
+      `${session.remoteAddress} speaks HTTP to the RESP port: possibly an attack, closed`,
+    );
+    this.parts.context.closeClient(session.id);
+  }
+
+  /** Answers an error, in the command's place. */
+  refuse(session: GatewaySession, text: string, command: Command | undefined): void {
+    const { reply, statistics } = this.parts;
+    if (command !== undefined) statistics.errors[command.id]++;
+    if (session.replyMode !== 'on') {
+      if (session.replyMode === 'skip') session.replyMode = 'on';
+      return;
+    }
+    reply.reset();
+    reply.error(text);
+    session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
+  }
+
+  private runHere(session: GatewaySession, command: Command): void {
+    const { context, scanner, reply, clock, statistics } = this.parts;
+    const modeBefore = session.replyMode;
+    context.aim(session, scanner, clock.wallMs());
+    if ('run' in command) command.run(context);
+    else reply.error(wrongArityText(command));
+    scanner.authenticated = session.authenticated;
+    const deferred = context.takeDeferred();
+    if (deferred !== undefined) return this.answerLater(session, command, deferred);
+    if (context.channels.isTelling) return this.tellOfSubscriptions(session);
+    if (reply.length > 0 && reply.buffer[0] === MINUS) statistics.errors[command.id]++;
+    if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
+      session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
+    }
+    if (modeBefore === 'skip' && session.replyMode === 'skip') session.replyMode = 'on';
+  }
+
+  /** Messages come as if they were replies, so CLIENT REPLY does not hold back what tells of them. */
+  private tellOfSubscriptions(session: GatewaySession): void {
+    const { context, reply } = this.parts;
+    if (session.replyMode === 'skip') session.replyMode = 'on';
+    const position = session.takePosition();
+    session.holdMessagesUntil(position);
+    const answer = reply.toBytes();
+    context.whenListening(() => session.onReply(position, answer, 0, answer.length));
+  }
+
+  /** Keeps the command's place in the order of replies for the one that is still to come. */
+  private answerLater(session: GatewaySession, command: Command, deferred: Deferred): void {
+    const isHeard = session.replyMode === 'on';
+    if (session.replyMode === 'skip') session.replyMode = 'on';
+    const position = isHeard ? session.takePosition() : 0;
+    const { protocol } = session;
+    deferred((write) => {
+      const { reply, statistics } = this.parts;
+      reply.reset();
+      reply.version = protocol;
+      write(reply);
+      if (reply.buffer[0] === MINUS) statistics.errors[command.id]++;
+      if (isHeard) session.onReply(position, reply.buffer, 0, reply.length);
+    });
+  }
+
+  protected sendOut(session: GatewaySession, command: StorageCommand, turnMs: number): void {
+    const { scanner, router, planner, telemetry } = this.parts;
+    const { routing } = router;
+    const firstKey = command.keys.first;
+    if (routing === undefined) return this.refuse(session, errorText('CLUSTER_DOWN'), command);
+    if (firstKey > 0 && scanner.lengths[firstKey] > BOUNDS.maxKeyBytes) {
+      return this.refuse(session, `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`, command);
+    }
+    const isHeard = session.replyMode === 'on';
+    if (session.replyMode === 'skip') session.replyMode = 'on';
+    const position = isHeard ? session.takePosition() : 0;
+    this.fillFields(session, command);
+    let sink: ReplySink = isHeard ? session : session.awaitUnwanted();
+    if (telemetry.enabled) sink = this.traced(sink, command, turnMs);
+    const isWrite = this.writes[command.id] === 1;
+    // Nobody will know when it was answered, and so from when on replicas have it.
+    if (isWrite && !isHeard) session.readsPrimary = true;
+    if (command.route === 'key' && command.keys.last === firstKey) {
+      const partition = this.partitionOf(routing, firstKey);
+      if (isWrite) {
+        if (session.reads !== undefined) router.reads.beforeWrite(session, partition);
+        session.noteWrite(partition);
+      }
+      const mayAskReplica = router.reads.isActive && this.replicaReads[command.id] === 1;
+      if (router.fields.length >= BOUNDS.largeBytes) this.sendLarge(session, sink, position, partition);
+      else if (!mayAskReplica || !router.reads.send(session, sink, position, partition, turnMs))
+        router.send(sink, position, partition, turnMs);
+      return;
+    }
+    const version = session.protocol;
+    const writer = isWrite ? session : undefined;
+    if (isWrite && session.reads !== undefined) router.reads.beforeWrite(session);
+    planner.plan({ command, scanner, sink, position, version, startedMs: turnMs, writer }, routing);
+  }
+
+  /** On its way of its own it would overtake what its client has sent before it. */
+  protected sendLarge(session: GatewaySession, sink: ReplySink, position: number, partition: number): void {
+    const { router, clock } = this.parts;
+    const command = router.large.take(partition);
+    const send = (): void => router.large.send(command, sink, position, clock.monotonicMs());
+    if (session.underWay === 1) send();
+    else session.sendDelayed = send;
+  }
+
+  private fillFields(session: GatewaySession, command: StorageCommand): void {
+    const { router, scanner } = this.parts;
+    const { fields } = router;
+    fields.commandId = command.id;
+    fields.flags = session.levelFlags | (session.protocol === 3 ? OPERATION_FLAGS.resp3 : 0);
+    fields.database = session.database;
+    fields.storeId = session.storeId;
+    fields.trace = undefined;
+    fields.buffer = scanner.buffer;
+    fields.offset = scanner.commandOffset;
+    fields.length = scanner.commandLength;
+  }
+
+  private partitionOf(routing: RoutingTable, keyIndex: number): number {
+    const { scanner } = this.parts;
+    return routing.partitionOf(scanner.buffer, scanner.offsets[keyIndex], scanner.lengths[keyIndex]);
+  }
+
+  /** Wraps the sink of a sampled operation in a span, whose context travels with the operation. */
+  private traced(sink: ReplySink, command: StorageCommand, turnMs: number): ReplySink {
+    const { telemetry, logger, nodeId, router } = this.parts;
+    const parent = this.callerTrace;
+    if (parent === undefined && !telemetry.shouldSample(turnMs)) return sink;
+    const span = telemetry.startSpan(SPANS.gatewayOperation, 'server', parent, {
+      'db.system': 'hypercache',
+      'db.operation': command.name,
+      'hypercache.node': nodeId,
+    });
+    const trace = new Uint8Array(TRACE_BYTES);
+    trace.set(span.context.traceId, 0);
+    trace.set(span.context.spanId, 16);
+    router.fields.trace = trace;
+    return new TracedSink(sink, span, command.name, logger);
+  }
+}

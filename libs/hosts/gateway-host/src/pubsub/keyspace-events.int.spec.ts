@@ -1,0 +1,109 @@
+import { parseEventClasses, eventClassesText } from '#libs/commands';
+import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
+import { Cluster } from '../whole-stack.support.spec.js';
+
+/** Each tells what the ones before have left; those between semicolons are sent together. */
+const COMMANDS = [
+  'set a 1',
+  'set a 2 ex 100',
+  'set a 3 keepttl',
+  'set a 4 nx',
+  'set a 5 xx get px 100000',
+  'setnx b 1',
+  'setex b 100 2',
+  'psetex b 100000 3',
+  'getset b 4',
+  'mset a 1 c 2 a 3',
+  'msetnx d 1 e 2',
+  'msetnx d 1 f 2',
+  'append a x',
+  'append g x',
+  'setrange a 1 y',
+  'setrange h 0 z',
+  'incr n',
+  'decr n',
+  'incrby n 5',
+  'decrby n 2',
+  'incrbyfloat n 1.5',
+  'incr a',
+  'getex a ex 100',
+  'getex a persist',
+  'getex a',
+  'getdel a',
+  'getdel a',
+  'expire b 100',
+  'pexpire b 100000',
+  'expire b 0',
+  'expire b 100',
+  'persist c',
+  'expireat c 99999999999',
+  'persist c',
+  'rename c c2',
+  'rename c2 d',
+  'renamenx d e',
+  'renamenx d d2',
+  'copy d2 d3',
+  'copy d2 d3',
+  'copy d2 d3 replace',
+  // In the past. Looked at in the same breath: redis-server would else remove the key at a time of its own.
+  'set past 1 exat 1; persist past',
+  'set past 1; set past 2 get pxat 1; persist past',
+  'get missing',
+  'mget d2 missing e gone',
+  'exists missing',
+  'ttl missing',
+  'strlen missing',
+  'type missing',
+  'touch missing',
+  'getset new 1',
+  'del missing d2 e',
+  'unlink d3',
+  'select 3',
+  'set in-three 1',
+  'select 0',
+  'flushall',
+];
+
+/** Messages among other replies: the words of each as a line. */
+function messagesIn(text: string): string[] {
+  const found = text.matchAll(
+    />4\r\n\$8\r\npmessage\r\n\$\d+\r\n[^\r]*\r\n\$\d+\r\n([^\r]*)\r\n\$\d+\r\n([^\r]*)\r\n/g,
+  );
+  return Array.from(found, ([, channel, message]) => `${channel} ${message}`);
+}
+
+describeBesideRedis('keyspace events beside redis-server 7.0', () => {
+  let redis: RealRedis;
+  beforeAll(async () => {
+    redis = await RealRedis.start();
+  });
+  afterAll(() => redis.stop());
+
+  it.each(['KEAmn', 'Kg', 'E$xm'])('the same messages for %s', async (classes) => {
+    const cluster = new Cluster({ nodes: 1 });
+    cluster.addGateway('g1', { mode: 'standalone' });
+    cluster.advance(2_000);
+    for (const { host, buses } of cluster.storage.values()) host.nodeStores.notifyKeyspaceEvents(classes, buses[1]);
+    const client = cluster.client();
+    await redis.run([['flushall'], ['config', 'set', 'notify-keyspace-events', classes], ['hello', '3']]);
+    client.call('hello 3', 'psubscribe __key*');
+    await redis.talk([['psubscribe', '__key*']]);
+    for (const line of COMMANDS) {
+      const commands = line.split('; ');
+      const ours = messagesIn(client.call(...commands));
+      const theirs = messagesIn(await redis.talk(commands.map((command) => command.split(' '))));
+      // Redis tells of the new name's key before the old name.
+      const isSorted = line.startsWith('rename') && classes.includes('n');
+      if (isSorted) for (const messages of [ours, theirs]) messages.sort();
+      expect([line, ...ours]).toEqual([line, ...theirs]);
+    }
+  });
+
+  it('the same text for the setting', async () => {
+    for (const text of ['', 'KEA', 'AKE', 'g$lshzxetdm', 'E$', 'nm', 'mKlx', 'EKthd']) {
+      const set = ['config', 'set', 'notify-keyspace-events', text];
+      const [, theirs] = await redis.run([set, ['config', 'get', 'notify-keyspace-events']]);
+      expect(theirs).toContain(`\r\n${eventClassesText(parseEventClasses(text)!)}\r\n`);
+    }
+  });
+});

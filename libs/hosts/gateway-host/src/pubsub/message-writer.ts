@@ -1,0 +1,42 @@
+import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
+
+/** Where a published message lies. */
+export interface Publication {
+  readonly buffer: Uint8Array;
+  readonly channelOffset: number;
+  readonly channelLength: number;
+  readonly messageOffset: number;
+  readonly messageLength: number;
+}
+
+/** Encodes a message as its listeners get it: once for each version of the protocol that they speak. */
+export class MessageWriter {
+  private readonly writers: Readonly<Record<RespVersion, ReplyWriter>> = { 2: new ReplyWriter(), 3: new ReplyWriter() };
+  private publication!: Publication;
+  private word = '';
+  private pattern: string | undefined;
+
+  /** `pattern`: what has matched the channel, where the listener does not listen to the channel itself. */
+  begin(publication: Publication, word: string, pattern?: string): void {
+    this.publication = publication;
+    this.word = word;
+    this.pattern = pattern;
+    this.writers[2].reset();
+    this.writers[3].reset();
+  }
+
+  /** The message's bytes, valid until the next `begin`. */
+  encoded(version: RespVersion): ReplyWriter {
+    const writer = this.writers[version];
+    if (writer.length > 0) return writer;
+    const { word, pattern } = this;
+    const { buffer, channelOffset, channelLength, messageOffset, messageLength } = this.publication;
+    writer.version = version;
+    writer.pushHeader(pattern === undefined ? 3 : 4);
+    writer.bulkText(word);
+    if (pattern !== undefined) writer.bulkText(pattern);
+    writer.bulk(buffer, channelOffset, channelLength);
+    writer.bulk(buffer, messageOffset, messageLength);
+    return writer;
+  }
+}

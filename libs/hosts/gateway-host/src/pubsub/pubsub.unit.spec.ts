@@ -1,0 +1,201 @@
+import { BOUNDS } from '#libs/foundation/kernel';
+import { FRAME_TYPES, writeFrameHeader } from '#libs/protocol/wire';
+import { Cluster, formed } from '../whole-stack.support.spec.js';
+
+/** RESP without its lengths, as one line. */
+function plain(text: string): string {
+  return text
+    .replace(/[$*>]\d+\r\n/g, '')
+    .replaceAll('\r\n', ' ')
+    .trim();
+}
+
+function twoGateways(): Cluster {
+  const cluster = formed({ nodes: 1 });
+  cluster.addGateway('g2');
+  cluster.advance(1_000);
+  return cluster;
+}
+
+describe('channels', () => {
+  it('bring messages to listeners of all gateways, and the count tells of those of one', () => {
+    const cluster = twoGateways();
+    const [here, there, publisher] = [cluster.client('g1'), cluster.client('g2'), cluster.client('g1')];
+    expect(plain(here.call('subscribe news'))).toBe('subscribe news :1');
+    expect(plain(there.call('psubscribe n*', 'subscribe news'))).toBe('psubscribe n* :1 subscribe news :2');
+    expect(publisher.call('publish news hello', 'publish other x')).toBe(':1\r\n:0\r\n');
+    expect(plain(here.socket.take())).toBe('message news hello');
+    expect(plain(there.socket.take())).toBe('message news hello pmessage n* news hello');
+    expect(there.call('unsubscribe', 'punsubscribe')).not.toBe('');
+    expect(publisher.call('publish news again')).toBe(':1\r\n');
+    expect(there.socket.take()).toBe('');
+  });
+
+  it('send the messages of a turn as one frame, and none to gateways without listeners', () => {
+    const cluster = twoGateways();
+    const [listener, publisher] = [cluster.client('g2'), cluster.client('g1')];
+    const heard: string[] = [];
+    cluster.network.rule = ({ subject }) => (subject.includes('.ps.') && heard.push(subject), 'deliver');
+    publisher.call('publish a 1');
+    listener.call('ssubscribe {user}1');
+    heard.length = 0;
+    publisher.call(...Array.from({ length: 50 }, (_, i) => `spublish {user}1 ${i}`));
+    expect(heard).toHaveLength(1);
+    expect(plain(listener.socket.take())).toMatch(/^smessage \{user\}1 0 smessage \{user\}1 1 .* 49$/);
+  });
+
+  it('are told apart from replies: a RESP2 client may send little while it listens', () => {
+    const client = formed({ nodes: 1 }).client();
+    expect(plain(client.call('get a', 'subscribe c', 'get a', 'ping', 'ping hi', 'reset', 'get a'))).toBe(
+      '$-1 subscribe c :1 ' +
+        "-ERR Can't execute 'get': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context " +
+        'pong  pong hi +RESET $-1',
+    );
+  });
+
+  it('push messages to RESP3 clients, which may do everything else meanwhile', () => {
+    const client = formed({ nodes: 1 }).client();
+    client.call('hello 3');
+    expect(client.call('subscribe c', 'set k v', 'publish c hi', 'get k')).toBe(
+      '>3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n+OK\r\n>3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$2\r\nhi\r\n:1\r\n$1\r\nv\r\n',
+    );
+    expect(client.call('client reply off', 'subscribe d', 'publish d x', 'client reply on')).toBe(
+      '>3\r\n$9\r\nsubscribe\r\n$1\r\nd\r\n:2\r\n>3\r\n$7\r\nmessage\r\n$1\r\nd\r\n$1\r\nx\r\n+OK\r\n',
+    );
+    expect(client.call('client list')).toContain('flags=P db=0 sub=2 psub=0 ssub=0');
+    expect(client.call('info stats')).toContain('pubsub_channels:2\r\npubsub_patterns:0\r\npubsubshard_channels:0');
+  });
+
+  it('bring a message after what its publisher did before it in the same pipeline', () => {
+    const cluster = twoGateways();
+    const [listener, publisher] = [cluster.client('g2'), cluster.client('g1')];
+    listener.call('subscribe changed');
+    cluster.network.rule = ({ subject }) => (subject.includes('.op.') ? 'keep' : 'deliver');
+    expect(publisher.call('set k v', 'publish changed k', 'publish changed k2')).toBe('');
+    expect(listener.socket.take()).toBe('');
+    cluster.network.rule = () => 'deliver';
+    cluster.network.release();
+    cluster.network.settle();
+    expect(publisher.socket.take()).toBe('+OK\r\n:0\r\n:0\r\n');
+    expect(plain(listener.socket.take())).toBe('message changed k message changed k2');
+  });
+
+  it('are published to also by a client that has gone before its turn, which is not read while much waits', () => {
+    const cluster = twoGateways();
+    const [listener, publisher] = [cluster.client('g2'), cluster.client('g1')];
+    listener.call('subscribe c');
+    cluster.network.rule = ({ subject }) => (subject.includes('.op.') ? 'keep' : 'deliver');
+    publisher.call('set k v', ...Array.from({ length: 9 }, () => ['publish', 'c', 'x'.repeat(900_000)]));
+    expect(publisher.socket.isPaused).toBe(true);
+    const gateway = cluster.gateways.get('g1')!;
+    gateway.sockets.onClose(publisher.session);
+    cluster.network.settle();
+    expect(listener.socket.take().match(/message/g)).toHaveLength(5);
+  });
+
+  it('tell a client that it listens once no message can be missed, and nothing before that', () => {
+    const cluster = twoGateways();
+    const [listener, publisher] = [cluster.client('g2'), cluster.client('g1')];
+    cluster.network.rule = ({ subject }) => (subject.includes('.ps.') ? 'keep' : 'deliver');
+    expect(listener.call('subscribe c')).toBe('');
+    const neighbour = cluster.client('g2');
+    neighbour.call('publish c early');
+    expect(listener.socket.take()).toBe('');
+    cluster.network.rule = () => 'deliver';
+    cluster.network.release();
+    cluster.network.settle();
+    publisher.call('publish c late');
+    expect(plain(listener.socket.take())).toBe('subscribe c :1 message c early message c late');
+  });
+
+  it('answer who subscribes also where the bus confirms nothing', () => {
+    const cluster = twoGateways();
+    cluster.network.rule = ({ subject }) => (subject.includes('.ps.') ? 'drop' : 'deliver');
+    const client = cluster.client();
+    expect(client.call('subscribe c')).toBe('');
+    cluster.advance(1_100);
+    expect(plain(client.socket.take())).toBe('subscribe c :1');
+  });
+
+  it('forget clients that have gone', () => {
+    const cluster = twoGateways();
+    const client = cluster.client();
+    client.call('subscribe c', 'psubscribe p*', 'ssubscribe s');
+    const [asking, gateway] = [cluster.client(), cluster.gateways.get('g1')!];
+    expect(plain(asking.call('pubsub channels', 'pubsub numsub c d', 'pubsub numpat', 'pubsub shardchannels'))).toBe(
+      'c c :1 d :0 :1 s',
+    );
+    expect(asking.call('client kill type pubsub')).toBe(':1\r\n');
+    expect(client.socket.isDestroyed).toBe(true);
+    expect(asking.call('pubsub channels', 'pubsub numpat', 'publish c x')).toBe('*0\r\n:0\r\n:0\r\n');
+    expect(gateway.statistics.connectionsOpen).toBe(1);
+  });
+
+  it('refuse names and messages that are too long, and too many', () => {
+    const client = formed({ nodes: 1 }).client();
+    client.call('hello 3');
+    const [long, longPattern] = ['c'.repeat(BOUNDS.maxChannelBytes + 1), 'c'.repeat(BOUNDS.maxChannelPatternBytes + 1)];
+    expect(client.call(['subscribe', 'ok', long])).toBe('-ERR channel exceeds 66560 bytes\r\n');
+    expect(client.call(['psubscribe', longPattern])).toBe('-ERR pattern exceeds 1024 bytes\r\n');
+    expect(client.call(['publish', long, 'x'])).toBe('-ERR channel exceeds 66560 bytes\r\n');
+    expect(client.call(['publish', 'c', 'x'.repeat(1_000_000)])).toBe(
+      '-ERR channel and message exceed 983014 bytes\r\n',
+    );
+    const patterns = Array.from({ length: BOUNDS.maxChannelPatterns + 1 }, (_, i) => `p${i}`);
+    expect(client.call(['psubscribe', ...patterns])).toMatch(/^-ERR clients of a gateway may listen to 4096 different/);
+    const names = Array.from({ length: BOUNDS.maxClientSubscriptions + 1 }, (_, i) => `c${i}`);
+    expect(client.call(['subscribe', ...names])).toMatch(/^-ERR a client may listen to 65536/);
+    expect(client.call('client info')).toContain('sub=0 psub=0');
+  });
+
+  it('close the connection of a listener that does not read', () => {
+    const cluster = formed({ nodes: 1 });
+    const [slow, publisher] = [cluster.client(), cluster.client()];
+    slow.call('subscribe c');
+    slow.socket.queuedBytes = BOUNDS.maxSubscriberOutputBytes + 1;
+    expect(publisher.call('publish c x')).toBe(':1\r\n');
+    expect(slow.socket.isDestroyed).toBe(true);
+    expect(publisher.call('publish c x')).toBe(':0\r\n');
+  });
+
+  it('take malformed messages from the bus for what they are', () => {
+    const cluster = formed({ nodes: 1 });
+    const client = cluster.client();
+    client.call('subscribe c');
+    const bus = cluster.network.bus();
+    const [frame] = cluster.network.payloadsOf('hc.t.v1.ps.all');
+    const cut = Uint8Array.of(...frame, 1, 2, 3);
+    writeFrameHeader(cut, FRAME_TYPES.PUBLICATIONS, cut.length);
+    cut[10] ^= 1;
+    for (const payload of [new Uint8Array(0), frame.slice(1), cut]) bus.publish('hc.t.v1.ps.all', payload);
+    cluster.network.settle();
+    expect(cluster.gateways.get('g1')!.statistics.malformedFrames).toBe(3);
+    expect(client.socket.take()).toBe('');
+  });
+
+  it('work in one process alone, and send nothing over its bus', () => {
+    const cluster = new Cluster({ nodes: 1 });
+    cluster.addGateway('g1', { mode: 'standalone' });
+    cluster.advance(2_000);
+    const [listener, publisher] = [cluster.client(), cluster.client()];
+    listener.call('subscribe c');
+    const before = cluster.network.published.filter(({ subject }) => subject.includes('.ps.')).length;
+    expect(publisher.call('publish c x')).toBe(':1\r\n');
+    expect(plain(listener.socket.take())).toBe('message c x');
+    expect(cluster.network.published.filter(({ subject }) => subject.includes('.ps.'))).toHaveLength(before);
+  });
+
+  it('stay within a gateway that hears only another cluster than it is told to belong to', () => {
+    const cluster = twoGateways();
+    const stranger = cluster.addGateway('g3', { clusterId: 'f'.repeat(32) });
+    cluster.advance(3_000);
+    const [here, there] = [cluster.client('g1'), cluster.client('g3')];
+    here.call('subscribe c');
+    there.call('subscribe c');
+    expect(cluster.client('g3').call('publish c theirs')).toBe(':1\r\n');
+    expect(cluster.client('g1').call('publish c ours')).toBe(':1\r\n');
+    expect([here, there].map(({ socket }) => plain(socket.take()))).toEqual(['message c ours', 'message c theirs']);
+    expect(cluster.client('g3').call('set k v')).toMatch(/^-CLUSTERDOWN/);
+    expect(stranger.unreadyReasons().join()).toMatch(/^no cluster table yet, but those of another cluster/);
+  });
+});

@@ -1,0 +1,177 @@
+/**
+ * Reads that replicas may answer, for stores that permit it (`replica_staleness_ms`): spread over the owners of their partition, those in
+ * the gateway's zone first, by how long each takes to answer and what it has to do. A replica that may be too far behind sends a read back,
+ * and the primary is asked. While no store permits it nothing here costs anything.
+ */
+import { CLUSTER_LIMITS, type RoutingTable, type TableStore } from '#libs/control/cluster';
+import type { Clock, Rng } from '#libs/foundation/ports';
+import { appendOperation, CONSISTENCY, consistencyOf, OPERATION_FLAGS, redirectToPrimary } from '#libs/protocol/wire';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import { READ_PLACES } from '../routing/in-flight-operations.js';
+import type { InFlightRecords } from '../routing/in-flight-records.js';
+import type { OperationRoutes } from '../routing/large-operations.js';
+import type { InFlightFrame, NodeLink } from '../routing/node-link.js';
+import type { ReplySink } from '../routing/reply-sink.js';
+import { SessionReads } from '../sessions/session-reads.js';
+
+/** After a replica has sent a read back its partition's reads go to the primary for so long. */
+const REST_MS = 100;
+/** A node that has said nothing for so long may be gone: the primaries are asked for what it owes as a replica. */
+const SILENT_MS = 100;
+
+/** What the router does for all operations alike, and for those that change their way. */
+export interface ReadRoutes extends OperationRoutes {
+  readonly records: InFlightRecords;
+  placed(slot: number, link: NodeLink, recordOffset: number): void;
+  resend(slot: number, partition: number, nowMs: number): void;
+  settlePartition(partition: number, nowMs: number): void;
+}
+
+export class ReplicaReads {
+  /** By id, those that permit it. */
+  private stores = new Map<number, TableStore>();
+  private restsUntilMs = new Float64Array(0);
+  private readonly candidates = new Int16Array(CLUSTER_LIMITS.maxOwners);
+
+  constructor(
+    private readonly router: ReadRoutes,
+    private readonly zone: string,
+    private readonly clock: Clock,
+    private readonly rng: Rng,
+  ) {}
+
+  get isActive(): boolean {
+    return this.stores.size > 0;
+  }
+
+  onTable({ table, partitionCount }: RoutingTable): void {
+    const permitting = table.stores.filter(
+      ({ replicas, replicaStalenessMs }) => replicas > 1 && replicaStalenessMs > 0,
+    );
+    this.stores = new Map(permitting.map((store) => [store.id, store]));
+    if (this.restsUntilMs.length !== partitionCount) this.restsUntilMs = new Float64Array(partitionCount);
+  }
+
+  /** Sends the read of one key in `router.fields` to a replica; false where its primary is to answer it. */
+  send(session: GatewaySession, sink: ReplySink, position: number, partition: number, startedMs: number): boolean {
+    const { router } = this;
+    const store = this.stores.get(session.storeId);
+    if (store === undefined || !this.mayBeOld(session, store) || router.routes.isHeld(partition)) return false;
+    const reads = (session.reads ??= new SessionReads(session.written === undefined ? undefined : position));
+    const nowMs = this.clock.monotonicMs();
+    if (!reads.hasSettled(partition, session.head, store.replicaStalenessMs, nowMs)) return false;
+    if (nowMs < this.restsUntilMs[partition]) return false;
+    const link = this.choose(partition, store.replicas);
+    if (link === undefined) return false;
+    reads.noteRead(partition, position);
+    this.place(link, sink, position, partition, startedMs);
+    return true;
+  }
+
+  /**
+   * The connection is about to write to the partition, or anywhere: reads that it has sent to replicas before must not see that. Writes wait
+   * until those have been answered.
+   */
+  beforeWrite(session: GatewaySession, partition?: number): void {
+    const { reads, head } = session;
+    const { routes } = this.router;
+    if (reads === undefined) return;
+    const [from, to] = partition === undefined ? [0, routes.partitionCount] : [partition, partition + 1];
+    for (let each = from; each < to; each++) {
+      if (routes.outstanding[each] > 0 && reads.awaitsRead(each, head)) routes.hold(each, 0);
+    }
+  }
+
+  /** Where the operation is a read that a replica has not answered the primary is asked, in the read's place in the partition's order. */
+  takeBack(slot: number): boolean {
+    const { operations, routes, records, links } = this.router;
+    if (operations.readPlaces[slot] !== READ_PLACES.replica) return false;
+    const nowMs = this.clock.monotonicMs();
+    const frame = operations.frames[slot] as InFlightFrame;
+    const partition = operations.partitions[slot];
+    const record = records.copyOf(slot);
+    redirectToPrimary(record);
+    // The bus may still hold the frame's bytes.
+    frame.isLost = true;
+    this.restsUntilMs[partition] = nowMs + REST_MS;
+    operations.readPlaces[slot] = READ_PLACES.returned;
+    operations.renew(slot);
+    const id = operations.ids[slot];
+    this.router.hold(slot, record);
+    // Where too much waits already it has been answered with that.
+    if (!routes.isHeld(partition) && operations.slotOf(id) === slot) this.router.resend(slot, partition, nowMs);
+    links.settle(frame);
+    this.router.settlePartition(partition, nowMs);
+    return true;
+  }
+
+  /** Takes back what nodes have not answered that have fallen silent. */
+  sweep(nowMs: number): void {
+    if (!this.isActive) return;
+    const { operations, links, records } = this.router;
+    const isOverdue = (slot: number): boolean => nowMs - operations.startedMs[slot] >= SILENT_MS;
+    for (const link of links.all()) {
+      if (link.frames.size === 0 || nowMs - link.heardAtMs < SILENT_MS) continue;
+      for (const frame of [...link.frames.values()]) {
+        records.forEachIn(frame, (slot) => {
+          if (isOverdue(slot) && this.takeBack(slot)) link.noteDelay(SILENT_MS);
+        });
+      }
+    }
+  }
+
+  private mayBeOld({ levelFlags, readsPrimary }: GatewaySession, { consistency }: TableStore): boolean {
+    const level = consistencyOf(levelFlags);
+    if (readsPrimary) return false;
+    return level === CONSISTENCY.one || (level === CONSISTENCY.store && consistency === 'one');
+  }
+
+  private place(link: NodeLink, sink: ReplySink, position: number, partition: number, startedMs: number): void {
+    const { router } = this;
+    const { operations, fields, routes, options } = router;
+    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, operations.nextOrdinal());
+    operations.readPlaces[slot] = READ_PLACES.replica;
+    fields.flags |= OPERATION_FLAGS.replica;
+    const id = operations.ids[slot];
+    const epoch = router.routing?.epochOf[partition] ?? 0;
+    const generation = routes.generation[partition];
+    const at = appendOperation(link.writer, fields, id, partition, epoch, generation, options.requestTimeoutMs);
+    routes.outstanding[partition]++;
+    router.placed(slot, link, at);
+  }
+
+  /** The better one of two owners drawn at random; undefined where that is the primary, or nobody. */
+  private choose(partition: number, replicas: number): NodeLink | undefined {
+    const { routing, links } = this.router;
+    if (routing === undefined) return undefined;
+    const near = this.findCandidates(routing, partition, replicas, true);
+    const count = near > 0 ? near : this.findCandidates(routing, partition, replicas, false);
+    if (count === 0) return undefined;
+    const { candidates, rng } = this;
+    const first = count === 1 ? 0 : rng.nextU32() % count;
+    const second = count <= 2 ? count - 1 - first : (first + 1 + (rng.nextU32() % (count - 1))) % count;
+    const one = links.at(candidates[first]);
+    const other = links.at(candidates[second]);
+    const isOther = one === undefined || (other !== undefined && other.cost < one.cost);
+    const chosen = isOther ? candidates[second] : candidates[first];
+    return chosen === routing.servingOf[partition] ? undefined : links.at(chosen);
+  }
+
+  /** Owners with a copy that can be reached, in this gateway's zone or anywhere. */
+  private findCandidates(
+    { nodes, reachable, table }: RoutingTable,
+    partition: number,
+    replicas: number,
+    isNear: boolean,
+  ): number {
+    const { owners } = table.partitions[partition];
+    const { candidates, zone } = this;
+    const places = Math.min(replicas, owners.length);
+    let count = 0;
+    for (let place = 0; place < places; place++) {
+      const node = owners[place];
+      if (reachable[node] === 1 && (!isNear || nodes[node].zone === zone)) candidates[count++] = node;
+    }
+    return count;
+  }
+}

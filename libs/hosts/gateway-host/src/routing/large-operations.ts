@@ -1,0 +1,92 @@
+/**
+ * Operations of {@link BOUNDS.largeBytes} and more: each is sent from where it lies, over a link of its own, so that no other waits behind
+ * it, and has more time.
+ */
+import type { RoutingTable } from '#libs/control/cluster';
+import { BOUNDS, type ErrorCode } from '#libs/foundation/kernel';
+import { frameAround, type OperationFields, OPERATIONS_HEADER_BYTES, recordAround } from '#libs/protocol/wire';
+import { type InFlightOperations, OPERATION_STATES } from './in-flight-operations.js';
+import type { NodeLink } from './node-link.js';
+import type { NodeLinks } from './node-links.js';
+import type { GatewayOptions } from '../context/options.js';
+import type { PartitionRoutes } from './partition-routes.js';
+import type { ReplySink } from './reply-sink.js';
+
+/** What the router does for all operations alike. */
+export interface OperationRoutes {
+  readonly operations: InFlightOperations;
+  readonly fields: OperationFields;
+  readonly links: NodeLinks;
+  readonly options: GatewayOptions;
+  readonly routing: RoutingTable | undefined;
+  readonly routes: PartitionRoutes;
+  linkFor(partition: number): NodeLink | undefined;
+  hold(slot: number, record: Uint8Array): void;
+  fail(slot: number, code: ErrorCode): void;
+  failSent(slot: number, code: ErrorCode): void;
+}
+
+export interface LargeCommand {
+  readonly commandId: number;
+  readonly partition: number;
+  readonly record: Uint8Array;
+}
+
+export class LargeOperations {
+  constructor(private readonly router: OperationRoutes) {}
+
+  /** The command in `fields`, which serve others until it is sent. */
+  take(partition: number): LargeCommand {
+    const { fields } = this.router;
+    return { commandId: fields.commandId, partition, record: recordAround(fields, partition) };
+  }
+
+  /** As `OperationRouter.send`; but it overtakes others, and they it, so nothing else of its client may be under way. */
+  send({ commandId, partition, record }: LargeCommand, sink: ReplySink, position: number, startedMs: number): void {
+    const { router } = this;
+    const { operations } = router;
+    const slot = operations.allocate(sink, position, commandId, partition, startedMs, operations.nextOrdinal());
+    operations.postpone(slot, startedMs + this.transferMs(record.length));
+    if (router.routes.isHeld(partition)) return router.hold(slot, record);
+    this.place(slot, record, startedMs);
+  }
+
+  /** Puts a record that stands alone on its way. */
+  place(slot: number, record: Uint8Array, nowMs: number): void {
+    const { router } = this;
+    const { operations, routes, links, options } = router;
+    const partition = operations.partitions[slot];
+    const link = router.linkFor(partition);
+    if (link === undefined) return router.fail(slot, 'CLUSTER_DOWN');
+    const { epochOf } = router.routing as RoutingTable;
+    const deadlineMs = Math.max(1, operations.countsFromMs[slot] + options.requestTimeoutMs - nowMs);
+    const id = operations.ids[slot];
+    const frame = frameAround(record, id, epochOf[partition], routes.generation[partition], deadlineMs);
+    routes.outstanding[partition]++;
+    const refused = links.largeOf(link).sendAlone(frame, (sent) => {
+      operations.state[slot] = OPERATION_STATES.sent;
+      operations.frames[slot] = sent;
+      operations.recordOffsets[slot] = OPERATIONS_HEADER_BYTES;
+    });
+    if (refused !== undefined) router.failSent(slot, 'BUSY');
+  }
+
+  /**
+   * Gives an overdue operation more time where parts have come on its link since, or the node has said that others go first: up to what the
+   * longest value takes, on a link for large ones up to what all take that may wait together.
+   */
+  putOff(slot: number, nowMs: number): boolean {
+    const { operations, options } = this.router;
+    const link = operations.frames[slot]?.link;
+    if (link === undefined || link.partAtMs <= operations.countsFromMs[slot]) return false;
+    const values = link.isForLarge ? BOUNDS.maxWaitingValues : 1;
+    if (operations.startedMs[slot] + values * this.transferMs(options.maxValueBytes) <= nowMs) return false;
+    operations.postpone(slot, link.partAtMs);
+    return true;
+  }
+
+  /** The time that so many bytes take at the slowest rate that is put up with. */
+  private transferMs(bytes: number): number {
+    return (bytes * 1_000) / this.router.options.transferBytesPerSecond;
+  }
+}

@@ -1,0 +1,132 @@
+import type { RoutingTable } from '#libs/control/cluster';
+import type { Bus, Rng } from '#libs/foundation/ports';
+import { FrameSlab, type Subjects } from '#libs/protocol/wire';
+import { type InFlightFrame, NodeLink } from './node-link.js';
+
+/** No node's id has this in it. */
+const LARGE_SUFFIX = '~large';
+
+/** What operations mean depends on the stores' definitions and on settings. */
+function hasSameStores({ table: before }: RoutingTable, { table }: RoutingTable): boolean {
+  return JSON.stringify([before.stores, before.settings]) === JSON.stringify([table.stores, table.settings]);
+}
+
+/** The gateway's links to storage nodes: kept by node id over all tables, found by a table's node index. */
+export class NodeLinks {
+  /** Bytes sent and not yet answered, over all links but those for large commands. */
+  inFlightBytes = 0;
+  private readonly byId = new Map<string, NodeLink>();
+  /** Links for large commands, by node id, so that others do not wait behind one; made for a node's first. */
+  private readonly large = new Map<string, NodeLink>();
+  private byIndex: (NodeLink | undefined)[] = [];
+  private readonly dirty: NodeLink[] = [];
+  private readonly slab = new FrameSlab();
+  private readonly repliesPrefix: string;
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly rng: Rng,
+    private readonly subjects: Subjects,
+    private readonly gatewayId: string,
+  ) {
+    this.repliesPrefix = subjects.replies(gatewayId, '');
+  }
+
+  onTable(routing: RoutingTable, before: RoutingTable | undefined): void {
+    this.byIndex = routing.nodes.map((node) => (node.role === 'storage-node' ? this.linkTo(node.nodeId) : undefined));
+    for (const links of [this.byId, this.large]) {
+      for (const id of links.keys()) if (routing.nodeIndexOf(id) < 0) links.delete(id);
+    }
+    if (before !== undefined && hasSameStores(before, routing)) return;
+    for (const link of this.all()) link.neededTable = routing.tableVersion;
+  }
+
+  /** The link to a node of the current table. */
+  at(nodeIndex: number): NodeLink | undefined {
+    return this.byIndex[nodeIndex];
+  }
+
+  /** What was sent to processes that the table has lost since. One that has left on purpose has answered everything before. */
+  lostFrames(before: RoutingTable, routing: RoutingTable): readonly InFlightFrame[] {
+    return before.nodes.flatMap(({ nodeId, incarnation }) => {
+      const node = routing.nodes[routing.nodeIndexOf(nodeId)];
+      const isLost = node !== undefined && (node.status === 'down' || node.incarnation !== incarnation);
+      const links = isLost ? [this.byId.get(nodeId), this.large.get(nodeId)] : [];
+      return links.flatMap((link) => [...(link?.frames.values() ?? [])]);
+    });
+  }
+
+  /** Links that share the credit; at least one. */
+  get count(): number {
+    return Math.max(1, this.byId.size);
+  }
+
+  all(): Iterable<NodeLink> {
+    return [...this.byId.values(), ...this.large.values()];
+  }
+
+  /** The link for large commands to the node of another one. */
+  largeOf({ nodeId, neededTable }: NodeLink): NodeLink {
+    const known = this.large.get(nodeId);
+    const link = known ?? this.makeLink(nodeId, nodeId + LARGE_SUFFIX);
+    link.neededTable = neededTable;
+    link.isForLarge = true;
+    if (known === undefined) this.large.set(nodeId, link);
+    return link;
+  }
+
+  /** The link that a reply subject names, and its last token: the frame's number for a "no responders" notice. */
+  ofSubject(subject: string): { readonly link: NodeLink | undefined; readonly token: string } {
+    const dot = subject.indexOf('.', this.repliesPrefix.length);
+    const name = subject.slice(this.repliesPrefix.length, dot);
+    const link = this.byId.get(name) ?? this.large.get(name.slice(0, -LARGE_SUFFIX.length));
+    return { link, token: subject.slice(dot + 1) };
+  }
+
+  /** Notes that the link has operations to send; true for the first of a turn. */
+  markDirty(link: NodeLink): boolean {
+    if (link.isDirty) return false;
+    link.isDirty = true;
+    this.dirty.push(link);
+    return true;
+  }
+
+  /** Takes the links that have something to send. */
+  takeDirty(): readonly NodeLink[] {
+    const taken = this.dirty.splice(0);
+    for (const link of taken) link.isDirty = false;
+    return taken;
+  }
+
+  /** Sends a link's frame; answers it where the bus refused it: then nothing of it was executed. */
+  flush(link: NodeLink): InFlightFrame | undefined {
+    const before = link.inFlightBytes;
+    const refused = link.flush();
+    this.inFlightBytes += link.inFlightBytes - before;
+    return refused;
+  }
+
+  /** One operation of a frame has been answered or given up. */
+  settle(frame: InFlightFrame): void {
+    const { link } = frame;
+    const before = link.inFlightBytes;
+    link.settle(frame);
+    if (!link.isForLarge) this.inFlightBytes += link.inFlightBytes - before;
+  }
+
+  private linkTo(nodeId: string): NodeLink {
+    const known = this.byId.get(nodeId);
+    if (known !== undefined) return known;
+    const link = this.makeLink(nodeId, nodeId);
+    this.byId.set(nodeId, link);
+    return link;
+  }
+
+  /** `name`: of the link, in its reply subjects. */
+  private makeLink(nodeId: string, name: string): NodeLink {
+    const { maxPayloadBytes } = this.bus;
+    const subject = this.subjects.operations(nodeId);
+    const prefix = this.subjects.replies(this.gatewayId, `${name}.`);
+    return new NodeLink(nodeId, this.rng.nextU32(), this.bus, subject, prefix, this.slab, maxPayloadBytes);
+  }
+}

@@ -1,0 +1,399 @@
+import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { BOUNDS, ByteWriter, errorText, type ErrorCode, hasRoomAround, latin1Bytes } from '#libs/foundation/kernel';
+import type { Bus, BusMessage, Clock, Rng } from '#libs/foundation/ports';
+import {
+  appendOperation,
+  appendRerouted,
+  noFields,
+  type PartitionRoute,
+  RepliesReader,
+  REPLY_STATUS,
+  type Subjects,
+} from '#libs/protocol/wire';
+import { InFlightOperations, OPERATION_STATES, READ_PLACES } from './in-flight-operations.js';
+import { InFlightRecords } from './in-flight-records.js';
+import { LargeOperations } from './large-operations.js';
+import type { InFlightFrame, NodeLink } from './node-link.js';
+import { NodeLinks } from './node-links.js';
+import type { GatewayOptions } from '../context/options.js';
+import { hasSameRoute, PartitionRoutes } from './partition-routes.js';
+import { ReplicaReads } from '../replica-reads/replica-reads.js';
+import type { ReplySink } from './reply-sink.js';
+import type { RejectedPlan, RouterEvents } from './router-events.js';
+import type { GatewayStatistics } from '../context/statistics.js';
+
+const MINUS = 0x2d;
+
+/**
+ * Sends operations to the primaries of their partitions and takes their answers, by these rules: operations of one
+ * partition keep their order; after a change of its route a partition's operations wait until the old primary has answered,
+ * or timed out on, all earlier ones; an operation is sent again only when it was definitely not executed.
+ */
+export class OperationRouter {
+  readonly operations: InFlightOperations;
+  readonly large: LargeOperations;
+  readonly reads: ReplicaReads;
+  /** Filled by the caller before each send. */
+  readonly fields = noFields();
+  routing: RoutingTable | undefined;
+  routes = new PartitionRoutes(1);
+  readonly links: NodeLinks;
+  private readonly replies = new RepliesReader();
+  readonly records: InFlightRecords;
+  private readonly scratch = new ByteWriter();
+  private heldBytes = 0;
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly clock: Clock,
+    rng: Rng,
+    subjects: Subjects,
+    /** Some change at run time, so they are read when they are needed. */
+    readonly options: GatewayOptions,
+    private readonly statistics: GatewayStatistics,
+    private readonly events: RouterEvents,
+  ) {
+    this.operations = new InFlightOperations(options.maxInFlightOperations);
+    this.records = new InFlightRecords(this.operations);
+    this.links = new NodeLinks(bus, rng, subjects, options.nodeId);
+    this.large = new LargeOperations(this);
+    this.reads = new ReplicaReads(this, options.zone, clock, rng);
+  }
+
+  /** Too much is unanswered: clients are not read until some of it is. */
+  get isSaturated(): boolean {
+    return this.operations.isFull || this.links.inFlightBytes > this.options.linkCreditBytes * this.links.count;
+  }
+
+  room(operations: number): boolean {
+    return this.operations.count + operations <= this.operations.capacity;
+  }
+
+  /** Sends the operation in `fields` to its partition's primary, or keeps it until the partition's route is settled. */
+  send(sink: ReplySink, position: number, partition: number, startedMs: number): void {
+    const { operations, fields } = this;
+    const ordinal = operations.nextOrdinal();
+    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal);
+    if (this.routes.isHeld(partition)) return this.hold(slot, this.encodeRecord(partition));
+    const link = this.linkFor(partition);
+    if (link === undefined) return this.fail(slot, 'CLUSTER_DOWN');
+    const { epochOf } = this.routing as RoutingTable;
+    const id = operations.ids[slot];
+    const generation = this.routes.generation[partition];
+    const { requestTimeoutMs } = this.options;
+    const at = appendOperation(link.writer, fields, id, partition, epochOf[partition], generation, requestTimeoutMs);
+    this.routes.outstanding[partition]++;
+    this.placed(slot, link, at);
+  }
+
+  /** As {@link send} for partitions that one node serves and of which none is held. */
+  sendMulti(sink: ReplySink, position: number, partitions: ArrayLike<number>, startedMs: number): void {
+    if (partitions.length === 1) return this.send(sink, position, partitions[0], startedMs);
+    const { operations, fields } = this;
+    const first = partitions[0];
+    const slot = operations.allocate(sink, position, fields.commandId, first, startedMs, operations.nextOrdinal());
+    operations.multi[slot] = 1;
+    const link = this.linkFor(first);
+    if (link === undefined) return this.fail(slot, 'CLUSTER_DOWN');
+    const { epochOf } = this.routing as RoutingTable;
+    const routes = Array.from({ length: partitions.length - 1 }, (_, i) => this.routeOf(partitions[i + 1]));
+    const { requestTimeoutMs } = this.options;
+    const generation = this.routes.generation[first];
+    const id = operations.ids[slot];
+    const at = appendOperation(link.writer, fields, id, first, epochOf[first], generation, requestTimeoutMs, routes);
+    for (let i = 0; i < partitions.length; i++) this.routes.outstanding[partitions[i]]++;
+    this.placed(slot, link, at);
+  }
+
+  /** Keeps one partition's share of a rejected operation, in the order of the original. */
+  holdShare(plan: RejectedPlan, sink: ReplySink, position: number, partition: number): void {
+    const { operations } = this;
+    if (!this.room(1)) return this.answerError(sink, position, 'BUSY');
+    const slot = operations.allocate(sink, position, plan.commandId, partition, plan.startedMs, plan.ordinal);
+    this.routes.hold(partition, this.clock.monotonicMs() + this.options.retryMs);
+    this.hold(slot, this.encodeRecord(partition));
+  }
+
+  /** Sends every frame that this turn has filled. */
+  flush(): void {
+    for (const link of this.links.takeDirty()) if (link.pending > 0) this.flushLink(link);
+  }
+
+  onMessage(message: BusMessage): void {
+    const { link, token } = this.links.ofSubject(message.subject);
+    if (link === undefined) return;
+    if (message.noResponders) return this.onNoResponders(link, Number(token));
+    const frame = link.receive(message.payload, this.clock.monotonicMs());
+    if (frame !== undefined) this.onReplies(link, frame);
+  }
+
+  /** Follows a new table: a partition whose route changed waits for the answers of its old primary. */
+  onTable(routing: RoutingTable): void {
+    const before = this.routing;
+    if (this.routes.partitionCount !== routing.partitionCount)
+      this.routes = new PartitionRoutes(routing.partitionCount, () => this.events.onHeld());
+    this.routing = routing;
+    this.links.onTable(routing, before);
+    this.reads.onTable(routing);
+    if (before !== undefined) this.giveUpLost(before, routing);
+    for (let partition = 0; partition < routing.partitionCount; partition++) {
+      if (before === undefined || hasSameRoute(before, routing, partition)) continue;
+      const link = this.links.at(routing.servingOf[partition]);
+      if (link !== undefined) link.neededTable = routing.tableVersion;
+      if (this.routes.isHeld(partition) || this.routes.outstanding[partition] > 0) this.routes.hold(partition, 0);
+    }
+    this.retry();
+  }
+
+  /** Whoever had these operations is gone. Reads are repeated, unless what came after them was answered or may have been executed. */
+  private giveUpLost(before: RoutingTable, routing: RoutingTable): void {
+    const nowMs = this.clock.monotonicMs();
+    for (const frame of this.links.lostFrames(before, routing)) {
+      frame.isLost = true;
+      const isLast = frame.sequence > frame.link.answered;
+      this.records.forEachIn(frame, (slot) => {
+        if (this.reads.takeBack(slot)) return;
+        if (isLast && this.events.isRead(this.operations.commandIds[slot])) return this.reject(slot, nowMs);
+        this.noteExecuted(slot);
+        this.failSent(slot, 'TIMEOUT');
+      });
+    }
+  }
+
+  /** Sends the operations of held partitions whose time has come; answers whether others still wait. */
+  retry(): boolean {
+    if (this.routes.heldCount === 0) return false;
+    const nowMs = this.clock.monotonicMs();
+    for (const partition of this.routes.heldPartitions()) this.releaseIfReady(partition, nowMs);
+    return this.routes.heldCount > 0;
+  }
+
+  /**
+   * Answers operations that are overdue: whether a sent one was executed is unknown, so it is not repeated. While a large
+   * message is on its way in parts, the time counts from the last one that arrived.
+   */
+  sweep(nowMs: number): void {
+    const { operations } = this;
+    for (const link of this.links.all()) link.tick(nowMs);
+    this.reads.sweep(nowMs);
+    let isFlushed = false;
+    for (;;) {
+      const slot = operations.oldest();
+      if (slot < 0 || operations.countsFromMs[slot] + this.options.requestTimeoutMs > nowMs) return;
+      if (this.large.putOff(slot, nowMs)) continue;
+      if (!isFlushed) {
+        isFlushed = true;
+        this.flush();
+        continue;
+      }
+      this.statistics.timeouts++;
+      if (operations.state[slot] === OPERATION_STATES.held) this.failHeld(slot);
+      else this.failSent(slot, 'TIMEOUT');
+    }
+  }
+
+  /** The bus is gone: what waits here was not executed, and says so at once. */
+  onDisconnect(): void {
+    for (const id of this.routes.heldPartitions().flatMap((partition) => this.routes.takeQueue(partition))) {
+      const slot = this.operations.slotOf(id);
+      if (slot >= 0) this.fail(slot, 'CLUSTER_DOWN');
+    }
+    for (const link of this.links.all()) {
+      for (const frame of link.abandonBacklog())
+        this.records.forEachIn(frame, (slot) => this.failSent(slot, 'CLUSTER_DOWN'));
+    }
+  }
+
+  linkFor(partition: number): NodeLink | undefined {
+    if (this.routing === undefined || this.bus.status !== 'connected') return undefined;
+    const node = this.routing.servingOf[partition];
+    return node === NO_NODE ? undefined : this.links.at(node);
+  }
+
+  private routeOf(partition: number): PartitionRoute {
+    const epoch = this.routing?.epochOf[partition] ?? 0;
+    return { partition, epoch, generation: this.routes.generation[partition] };
+  }
+
+  placed(slot: number, link: NodeLink, recordOffset: number): void {
+    const { operations } = this;
+    operations.state[slot] = OPERATION_STATES.sent;
+    operations.frames[slot] = link.current;
+    operations.recordOffsets[slot] = recordOffset;
+    link.current.remaining++;
+    link.pending++;
+    if (this.links.markDirty(link)) this.events.onDirty();
+    if (link.writer.length >= BOUNDS.flushFrameBytes) this.flushLink(link);
+  }
+
+  private flushLink(link: NodeLink): void {
+    const refused = this.links.flush(link);
+    this.statistics.framesOut++;
+    if (refused !== undefined) this.records.forEachIn(refused, (slot) => this.failSent(slot, 'CLUSTER_DOWN'));
+  }
+
+  private onReplies(link: NodeLink, frame: Uint8Array): void {
+    const { replies, operations } = this;
+    this.statistics.framesIn++;
+    replies.open(frame);
+    if (replies.incarnation !== link.incarnation) return;
+    if (replies.tableVersion > (this.routing?.tableVersion ?? 0)) this.events.onNewerTable();
+    const nowMs = this.clock.monotonicMs();
+    let startedMs = nowMs;
+    while (replies.advance()) {
+      const slot = operations.slotOf(replies.operationId);
+      const sentIn = slot < 0 ? undefined : operations.frames[slot];
+      if (sentIn?.bytes === undefined || sentIn.link !== link) continue;
+      startedMs = operations.startedMs[slot];
+      if (sentIn.sequence > link.answered) link.answered = sentIn.sequence;
+      if (replies.status !== REPLY_STATUS.executed) {
+        this.reject(slot, nowMs);
+        continue;
+      }
+      const commandId = operations.commandIds[slot];
+      this.statistics.observeLatency(commandId, nowMs - operations.startedMs[slot]);
+      if (replies.buffer[replies.replyOffset] === MINUS) this.statistics.errors[commandId]++;
+      const sink = operations.sinks[slot] as ReplySink;
+      const position = operations.positions[slot];
+      if (this.routes.heldCount > 0 && operations.readPlaces[slot] !== READ_PLACES.replica) this.noteExecuted(slot);
+      this.settle(slot, nowMs);
+      operations.release(slot);
+      sink.onReply(position, replies.buffer, replies.replyOffset, replies.replyLength);
+    }
+    link.heard(startedMs, nowMs);
+  }
+
+  /** Nobody listens for that node: the frame, and only that one, was not executed. */
+  private onNoResponders(link: NodeLink, sequence: number): void {
+    const frame = link.frames.get(sequence);
+    if (frame === undefined) return;
+    const nowMs = this.clock.monotonicMs();
+    this.records.forEachIn(frame, (slot) => this.reject(slot, nowMs));
+    link.abandon(frame);
+  }
+
+  /** The operation was definitely not executed: it waits, in its place, to be sent again. */
+  private reject(slot: number, nowMs: number): void {
+    if (this.reads.takeBack(slot)) return;
+    const record = this.records.copyOf(slot);
+    this.records.forEachPartition(slot, (each) => this.routes.hold(each, nowMs + this.options.retryMs));
+    this.settle(slot, nowMs);
+    if (this.operations.multi[slot] === 1) return this.replan(slot, record);
+    this.operations.renew(slot);
+    this.hold(slot, record);
+  }
+
+  private replan(slot: number, record: Uint8Array): void {
+    const { operations } = this;
+    const plan: RejectedPlan = {
+      record,
+      commandId: operations.commandIds[slot],
+      sink: operations.sinks[slot] as ReplySink,
+      position: operations.positions[slot],
+      startedMs: operations.startedMs[slot],
+      ordinal: operations.ordinals[slot],
+    };
+    // A read of a lost node may still be answered.
+    operations.retire(slot);
+    this.events.onMultiRejected(plan);
+  }
+
+  hold(slot: number, record: Uint8Array): void {
+    const { operations } = this;
+    operations.state[slot] = OPERATION_STATES.held;
+    if (this.heldBytes > 0 && this.heldBytes + record.length > this.options.maxHeldBytes)
+      return this.fail(slot, 'BUSY');
+    operations.records[slot] = record;
+    this.heldBytes += record.length;
+    this.routes.enqueue(operations.partitions[slot], operations.ids[slot]);
+  }
+
+  private releaseIfReady(partition: number, nowMs: number): void {
+    if (!this.routes.isReady(partition, nowMs)) return;
+    const { operations } = this;
+    const waiting = this.routes.takeQueue(partition).map((id) => operations.slotOf(id));
+    const slots = waiting
+      .filter((slot) => slot >= 0)
+      .toSorted((a, b) => operations.ordinals[a] - operations.ordinals[b]);
+    this.routes.open(partition);
+    for (const slot of slots) this.resend(slot, partition, nowMs);
+  }
+
+  /**
+   * A frame that nobody listened for leaves no fence behind: later frames of the same pipeline may find the node back, and
+   * what they carry is executed. What was to be repeated before it can then only fail.
+   */
+  private noteExecuted(slot: number): void {
+    this.records.forEachPartition(slot, (each) => this.routes.executed(each, this.operations.ordinals[slot]));
+  }
+
+  resend(slot: number, partition: number, nowMs: number): void {
+    const { operations } = this;
+    const link = this.linkFor(partition);
+    if (link === undefined) return this.fail(slot, 'CLUSTER_DOWN');
+    const isLate = this.routes.isOvertaken(partition, operations.ordinals[slot]);
+    if (isLate && operations.readPlaces[slot] !== READ_PLACES.returned) return this.fail(slot, 'TRY_AGAIN');
+    const record = operations.records[slot] as Uint8Array;
+    this.heldBytes -= record.length;
+    operations.records[slot] = undefined;
+    this.statistics.retries++;
+    // Only records of large commands of one key have it: others came the common way, and keep to it.
+    if (hasRoomAround(record)) return this.large.place(slot, record, nowMs);
+    const { epochOf } = this.routing as RoutingTable;
+    const deadlineMs = Math.max(1, operations.startedMs[slot] + this.options.requestTimeoutMs - nowMs);
+    const generation = this.routes.generation[partition];
+    const at = appendRerouted(link.writer, record, operations.ids[slot], epochOf[partition], generation, deadlineMs);
+    this.routes.outstanding[partition]++;
+    this.placed(slot, link, at);
+  }
+
+  private encodeRecord(partition: number): Uint8Array {
+    this.scratch.reset();
+    const { requestTimeoutMs } = this.options;
+    appendOperation(this.scratch, this.fields, 0, partition, 0, 0, requestTimeoutMs);
+    return this.scratch.toBytes();
+  }
+
+  /** A sent operation is over: its frame and its partitions count one less. */
+  private settle(slot: number, nowMs: number): void {
+    const frame = this.operations.frames[slot] as InFlightFrame;
+    if (this.operations.multi[slot] === 0) this.settlePartition(this.operations.partitions[slot], nowMs);
+    else this.records.forEachPartition(slot, (partition) => this.settlePartition(partition, nowMs));
+    this.links.settle(frame);
+  }
+
+  settlePartition(partition: number, nowMs: number): void {
+    const left = --this.routes.outstanding[partition];
+    if (left === 0 && this.routes.isHeld(partition)) this.releaseIfReady(partition, nowMs);
+  }
+
+  failSent(slot: number, code: ErrorCode): void {
+    (this.operations.frames[slot] as InFlightFrame).isLost = true;
+    this.settle(slot, this.clock.monotonicMs());
+    this.fail(slot, code);
+  }
+
+  private failHeld(slot: number): void {
+    const isServed = this.linkFor(this.operations.partitions[slot]) !== undefined;
+    this.fail(slot, isServed ? 'TRY_AGAIN' : 'CLUSTER_DOWN');
+  }
+
+  /** Answers an error; a sent operation must have been settled. */
+  fail(slot: number, code: ErrorCode): void {
+    const { operations } = this;
+    const sink = operations.sinks[slot] as ReplySink;
+    const position = operations.positions[slot];
+    const isRead = code === 'TIMEOUT' && this.events.isRead(operations.commandIds[slot]);
+    this.heldBytes -= operations.records[slot]?.length ?? 0;
+    this.statistics.errors[operations.commandIds[slot]]++;
+    if (code === 'TIMEOUT') operations.retire(slot);
+    else operations.release(slot);
+    this.answerError(sink, position, isRead ? 'READ_TIMEOUT' : code);
+  }
+
+  private answerError(sink: ReplySink, position: number, code: ErrorCode): void {
+    if (code === 'CLUSTER_DOWN') this.statistics.clusterDown++;
+    const line = latin1Bytes(`-${errorText(code)}\r\n`);
+    sink.onReply(position, line, 0, line.length);
+  }
+}

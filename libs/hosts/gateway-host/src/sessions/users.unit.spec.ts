@@ -1,0 +1,66 @@
+/** Users of a gateway's configuration and those of the cluster, together. */
+import { formed } from '../whole-stack.support.spec.js';
+
+const BOB = new Map([['bob', 'old']]);
+
+describe('a configured user', () => {
+  it('keeps its configured password when it gets another', () => {
+    const cluster = formed();
+    cluster.addGateway('g2', { users: BOB });
+    cluster.advance(1000);
+    const { call } = cluster.client('g2');
+    expect(call('auth bob old', 'acl setuser bob >new', 'auth bob old', 'auth bob new')).toBe('+OK\r\n'.repeat(4));
+  });
+
+  it('cannot be removed after a change either, which would bring its old password back', () => {
+    const cluster = formed();
+    cluster.addGateway('g2', { users: BOB });
+    cluster.advance(1000);
+    const { call } = cluster.client('g2');
+    expect(call('auth bob old', 'acl setuser bob off resetpass')).toBe('+OK\r\n+OK\r\n');
+    expect(call('acl deluser bob')).toMatch(/^-ERR User 'bob' is in this gateway's configuration/);
+    expect(call('auth bob old')).toMatch(/^-WRONGPASS /);
+  });
+});
+
+describe('more users than one request can remove', () => {
+  it('are refused with the limit', () => {
+    const names = Array.from({ length: 65 }, (_, i) => `u${i}`).join(' ');
+    const reply = formed().client('g1').call(`acl deluser ${names}`);
+    expect(reply).toBe('-ERR 65 changes at once; at most 64 are taken\r\n');
+  });
+});
+
+describe('a user that removes itself', () => {
+  it('is answered, and executes nothing more', () => {
+    const cluster = formed();
+    const client = cluster.client('g1');
+    client.call('acl setuser p on >x', 'auth p x');
+    expect(client.call('acl deluser p', 'set a 1')).toBe(':1\r\n');
+    expect(client.socket.isEnded).toBe(true);
+    expect(cluster.client('g1').call('get a')).toBe('$-1\r\n');
+  });
+});
+
+describe('changes of one user at two gateways at once', () => {
+  function userAfter(first: string, second: string): string {
+    const cluster = formed();
+    cluster.addGateway('g2');
+    const [one, two] = [cluster.client('g1'), cluster.client('g2')];
+    one.call('acl setuser u on >old');
+    cluster.advance(1000);
+    one.post(first);
+    two.post(second);
+    cluster.advance(1000);
+    expect(one.socket.take() + two.socket.take()).toMatch(/^(\+OK|:1)\r\n\+OK\r\n$/);
+    return one.call('acl list');
+  }
+
+  it('both take effect', () => {
+    expect(userAfter('acl setuser u off', 'acl setuser u >new')).toMatch(/user u off #\w+ #\w+ ~/);
+  });
+
+  it('do not bring back what a removed user was', () => {
+    expect(userAfter('acl deluser u', 'acl setuser u >new')).toMatch(/user u off #\w+ ~/);
+  });
+});

@@ -1,0 +1,159 @@
+import { ALL_COMMANDS, CommandTable } from '#libs/commands';
+import { CoordinatorHost } from '#libs/hosts/coordinator-host';
+import { MemoryDisk } from '#libs/testing/disk-memory';
+import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
+import type { Bus } from '#libs/foundation/ports';
+import { encodeCommand } from '#libs/protocol/resp';
+import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from '#libs/hosts/storage-host';
+import {
+  CollectingLogger,
+  CollectingTelemetry,
+  FakeSocket,
+  type ManualBus,
+  ManualNetwork,
+  SeededRng,
+} from '#libs/testing/test-ports';
+import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions } from './index.js';
+
+const TABLE = new CommandTable(ALL_COMMANDS);
+
+const plain = (bus: ManualBus): Bus => bus;
+
+/** A coordinator, storage nodes and gateways on one bus. */
+export class Cluster {
+  readonly network: ManualNetwork;
+  readonly logger = new CollectingLogger();
+  readonly telemetry = new CollectingTelemetry();
+  readonly storage = new Map<string, { readonly host: StorageHost; readonly buses: readonly ManualBus[] }>();
+  readonly gateways = new Map<string, GatewayHost>();
+  private readonly disks = new Map<string, { readonly disk: MemoryDisk; readonly ordered: MemoryOrderedStores }>();
+  private readonly rng = new SeededRng();
+  private readonly isKept: boolean;
+  private readonly connect: (bus: ManualBus) => Bus;
+
+  /** `isKept`: storage nodes have disks, and keep on them what happens. `connect` makes data connections. */
+  constructor({ nodes = 3, partitionCount = 16, maxPayloadBytes = 1024 * 1024, isKept = false, connect = plain } = {}) {
+    this.isKept = isKept;
+    this.connect = connect;
+    this.network = new ManualNetwork(undefined, maxPayloadBytes);
+    const { time } = this.network;
+    const coordinator = new CoordinatorHost({
+      bus: this.network.bus(),
+      disk: new MemoryDisk({ runLater: (callback) => time.endOfTurn(callback) }),
+      clock: time,
+      timers: time,
+      rng: this.rng,
+      logger: this.logger,
+      options: { cluster: 't', nodeId: 'c1', expectedStorageNodes: nodes, partitionCount, rebalanceDelayMs: 100 },
+    });
+    coordinator.bindToBus();
+    coordinator.start((error) => expect(error).toBeUndefined());
+    for (let i = 1; i <= nodes; i++) this.addStorage(`s${i}`);
+  }
+
+  private ports() {
+    const { network, logger, telemetry, rng } = this;
+    const buses = [network.bus(), network.bus()];
+    const { time } = network;
+    return {
+      buses,
+      ports: { control: buses[0], data: this.connect(buses[1]), clock: time, timers: time, rng, logger, telemetry },
+    };
+  }
+
+  /** One that was there before has its disks again. */
+  addStorage(nodeId: string, options: Partial<StorageOptions> = {}): StorageHost {
+    const { ports, buses } = this.ports();
+    const identity = {
+      cluster: 't',
+      nodeId,
+      softwareVersion: '0',
+      advertise: { host: 'h', adminPort: 0 },
+      zone: '',
+      weight: 1,
+    };
+    const runLater = (turn: () => void): void => this.network.time.endOfTurn(turn);
+    const disks = this.disks.get(nodeId) ?? {
+      disk: new MemoryDisk({ runLater }),
+      ordered: new MemoryOrderedStores({ runLater }),
+    };
+    this.disks.set(nodeId, disks);
+    const persistence = { sync: 'everysec', segmentBytes: 2 ** 20, checkpointBytes: 2 ** 26 } as const;
+    const kept = this.isKept ? { persistence } : {};
+    const host = new StorageHost(
+      { ...ports, ...(this.isKept && disks) },
+      { ...STORAGE_DEFAULTS, ...identity, ...kept, ...options },
+      TABLE,
+    );
+    this.storage.set(nodeId, { host, buses });
+    host.recover(() => host.start());
+    if (this.isKept) this.network.settle();
+    return host;
+  }
+
+  addGateway(nodeId = 'g1', options: Partial<GatewayOptions> = {}): GatewayHost {
+    const { ports } = this.ports();
+    const identity = {
+      cluster: 't',
+      nodeId,
+      mode: 'cluster' as const,
+      softwareVersion: '0',
+      advertise: { host: '127.0.0.1', respPort: 6379, httpPort: 0, adminPort: 0 },
+      zone: '',
+      users: new Map<string, string>(),
+    };
+    const gateway = new GatewayHost(ports, { ...GATEWAY_DEFAULTS, ...identity, ...options }, TABLE);
+    this.gateways.set(nodeId, gateway);
+    gateway.start();
+    return gateway;
+  }
+
+  advance(ms: number): void {
+    this.network.time.advance(ms);
+  }
+
+  client(gatewayId = 'g1') {
+    const gateway = this.gateways.get(gatewayId) as GatewayHost;
+    const socket = new FakeSocket();
+    const session = gateway.sockets.onConnect(socket);
+    const post = (...commands: (string | readonly string[])[]): void => {
+      const chunks = commands.map((command) =>
+        encodeCommand(typeof command === 'string' ? command.split(' ') : command),
+      );
+      gateway.sockets.onData(session, Buffer.concat(chunks));
+    };
+    const call = (...commands: (string | readonly string[])[]): string => {
+      post(...commands);
+      this.network.settle();
+      return socket.take();
+    };
+    return { session, socket, post, call };
+  }
+
+  /** How many partitions each storage node serves. */
+  get shares(): number[] {
+    const gateway = this.gateways.get('g1');
+    const routing = gateway?.routing;
+    return [...this.storage.keys()].map((nodeId) => {
+      const index = routing?.nodeIndexOf(nodeId) ?? -1;
+      return index < 0 ? 0 : (routing?.partitionsOf(index).length ?? 0);
+    });
+  }
+
+  /** Breaks or restores a storage node's connections. */
+  cutOff(nodeId: string, isCut: boolean): void {
+    for (const bus of this.storage.get(nodeId)?.buses ?? []) bus.setStatus(isCut ? 'disconnected' : 'connected');
+  }
+}
+
+export function formed(options?: ConstructorParameters<typeof Cluster>[0]): Cluster {
+  const cluster = new Cluster(options);
+  cluster.addGateway();
+  cluster.advance(2000);
+  expect(cluster.gateways.get('g1')?.unreadyReasons()).toEqual([]);
+  return cluster;
+}
+
+export function manyKeys(count: number): string[] {
+  return Array.from({ length: count }, (_, i) => `key:${i}`);
+}

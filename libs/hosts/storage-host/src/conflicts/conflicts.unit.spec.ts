@@ -1,0 +1,214 @@
+/** Primaries that were cut off, or killed, while they took writes at ONE, and come back to another one. */
+import {
+  ChangeExtractor,
+  ChangeReader,
+  FEED_LEVELS,
+  readableChange,
+  type ReadableChange,
+} from '#libs/data/change-feed';
+import { decodeEventNotice, type TableStore } from '#libs/control/cluster';
+import { ABSENT, EntryView } from '#libs/data/engine';
+import { ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
+import type { StorageOptions } from '../context/options.js';
+import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
+import { MIB, SUBJECTS, type TestGateway } from '../storage-bench.support.spec.js';
+
+const QUORUM = consistencyFlags(CONSISTENCY.quorum);
+const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
+
+type Commands = readonly (readonly string[])[];
+
+let gateways = 0;
+
+class SplitBench {
+  readonly rig: ReplicatedBench;
+  readonly events: { readonly name: string; readonly fields: Readonly<Record<string, string>> }[] = [];
+
+  constructor(store: Partial<TableStore> = {}, options: Partial<StorageOptions> = {}) {
+    this.rig = new ReplicatedBench(options);
+    const { bench } = this.rig;
+    bench.stores = [{ ...bench.stores[0], ...store }];
+    bench.publishTable();
+    bench.coordinator.subscribe(SUBJECTS.clusterEvents, ({ payload, noResponders }) => {
+      const notice = noResponders ? undefined : decodeEventNotice(payload);
+      if (notice !== undefined) this.events.push(notice);
+    });
+  }
+
+  at(node: string): TestGateway {
+    return this.rig.bench.gateway(node, 1, `g${++gateways}`);
+  }
+
+  run(node: string, commands: Commands): void {
+    for (const command of commands) {
+      const [reply] = this.at(node).call(command);
+      expect(reply).toMatch(/^[+:]/);
+      this.rig.wait(25);
+    }
+  }
+
+  /** Nobody but the primary has what it writes now. */
+  writeAlone(node: string, commands: Commands): void {
+    const others = NODES.filter((other) => other !== node);
+    for (const other of others) this.rig.bench.setReachable(other, false);
+    this.run(node, commands);
+    this.rig.bench.setReachable(node, false);
+    for (const other of others) this.rig.bench.setReachable(other, true);
+  }
+
+  comeBack(node: string): void {
+    this.rig.bench.setReachable(node, true);
+    this.rig.bench.publishTable();
+    this.rig.wait(2_500);
+  }
+
+  /** What each node has; '' for nothing. */
+  valuesEverywhere(...keys: string[]): string[][] {
+    return NODES.map((node) => keys.map((key) => this.valueAt(node, key)));
+  }
+
+  /** Grows with what the node's feed has to say from now on. */
+  changesAt(node: string): ReadableChange[] {
+    const host = this.rig.bench.hosts.get(node);
+    const changes: ReadableChange[] = [];
+    const extractor = new ChangeExtractor(4, new Uint8Array(1).fill(FEED_LEVELS.values), () => false);
+    if (host === undefined) return changes;
+    host.onEvents = ({ writer, length }) => {
+      const found = new ByteWriter();
+      extractor.extract(writer.buffer, 0, length, changes.length + 1, 0, found);
+      const reader = new ChangeReader();
+      reader.open(found.toBytes());
+      while (reader.advance()) changes.push(readableChange(reader, 'default'));
+    };
+    return changes;
+  }
+
+  private valueAt(node: string, key: string): string {
+    const { bench } = this.rig;
+    const engine = bench.hosts.get(node)?.stores.get(0)?.engine;
+    const bytes = latin1Bytes(key);
+    const ref = engine?.find(bench.partitionOf(key), 0, bytes, 0, bytes.length) ?? ABSENT;
+    if (engine === undefined || ref === ABSENT) return '';
+    const view = new EntryView();
+    engine.read(ref, view);
+    return latin1Text(view.buffer, view.valueOffset, view.valueLength);
+  }
+}
+
+const everywhere = (...values: string[]): string[][] => NODES.map(() => values);
+
+describe('a primary that was cut off while it took writes at ONE', () => {
+  it('brings what nobody else had, and the later write stays where both sides wrote', () => {
+    const split = new SplitBench();
+    split.run('s1', [['set', 'both', '0']]);
+    split.writeAlone('s1', [
+      ['set', 'both', 'early'],
+      ['set', 'alone', 'kept'],
+      ['set', 'gone', 'x'],
+      ['del', 'gone'],
+    ]);
+    split.rig.lead('s2');
+    split.run('s2', [['set', 'both', 'late']]);
+    split.comeBack('s1');
+    expect(split.valuesEverywhere('both', 'alone', 'gone')).toEqual(everywhere('late', 'kept', ''));
+    const settled = split.events.filter(({ name }) => name === 'ConflictsSettled');
+    const total = (field: string): number => settled.reduce((sum, { fields }) => sum + Number(fields[field]), 0);
+    expect({ adopted: total('adopted'), ours: total('ours') }).toEqual({ adopted: 2, ours: 1 });
+  });
+
+  it('keeps the first write where the store says so', () => {
+    const split = new SplitBench({ conflicts: 'first-writer-wins' });
+    split.writeAlone('s1', [['set', 'both', 'early']]);
+    split.rig.lead('s2');
+    split.run('s2', [['set', 'both', 'late']]);
+    split.comeBack('s1');
+    expect(split.valuesEverywhere('both')).toEqual(everywhere('early'));
+  });
+
+  it('adds up what both sides have counted, where the store merges', () => {
+    const split = new SplitBench({ conflicts: 'merge' });
+    split.run('s1', [['set', 'count', '100']]);
+    split.writeAlone('s1', [
+      ['incrby', 'count', '5'],
+      ['incr', 'count'],
+      ['incr', 'new'],
+    ]);
+    split.rig.lead('s2');
+    split.run('s2', [
+      ['decrby', 'count', '10'],
+      ['incr', 'new'],
+    ]);
+    split.comeBack('s1');
+    expect(split.valuesEverywhere('count', 'new')).toEqual(everywhere('96', '2'));
+  });
+
+  it('shows both values to those who follow the store, whoever wins', () => {
+    const split = new SplitBench({ changes: 'values' });
+    split.writeAlone('s1', [
+      ['set', 'early', 'lost'],
+      ['set', 'alone', 'kept'],
+    ]);
+    split.rig.lead('s2');
+    split.run('s2', [['set', 'early', 'late']]);
+    const changes = split.changesAt('s2');
+    split.comeBack('s1');
+    const told = changes.map(({ cause, key, value, old_value }) => [cause, key, value, old_value]);
+    expect(told.sort()).toEqual([
+      ['set', 'alone', 'kept', undefined],
+      ['set', 'early', 'late', 'lost'],
+    ]);
+  });
+
+  it('drops what it had acknowledged to nobody', () => {
+    const split = new SplitBench();
+    const { bench } = split.rig;
+    for (const other of ['s2', 's3']) bench.setReachable(other, false);
+    split.at('s1').post({ command: ['set', 'unanswered', 'x'], flags: QUORUM });
+    bench.network.settle();
+    split.writeAlone('s1', [['set', 'answered', 'y']]);
+    split.rig.lead('s2');
+    split.comeBack('s1');
+    expect(split.valuesEverywhere('unanswered', 'answered')).toEqual(everywhere('', 'y'));
+  });
+
+  it('does not repeat a flush that it had acknowledged to nobody', () => {
+    const split = new SplitBench();
+    const { bench } = split.rig;
+    split.writeAlone('s1', [['set', 'answered', 'y']]);
+    for (const other of ['s2', 's3']) bench.setReachable(other, false);
+    bench.setReachable('s1', true);
+    split.at('s1').post({ command: ['flushall'], partition: bench.partitionOf('answered'), flags: QUORUM });
+    bench.network.settle();
+    bench.setReachable('s1', false);
+    for (const other of ['s2', 's3']) bench.setReachable(other, true);
+    split.rig.lead('s2');
+    split.comeBack('s1');
+    expect(split.valuesEverywhere('answered')).toEqual(everywhere('y'));
+  });
+
+  it('brings it from its log where it was killed meanwhile', () => {
+    const split = new SplitBench({}, { persistence: PERSISTENCE });
+    split.writeAlone('s1', [['set', 'alone', 'kept']]);
+    split.rig.bench.kill('s1');
+    split.rig.lead('s2');
+    split.run('s2', [['set', 'other', '1']]);
+    split.rig.start('s1');
+    split.comeBack('s1');
+    expect(split.valuesEverywhere('alone', 'other')).toEqual(everywhere('kept', '1'));
+  });
+
+  it('says so where its changes are lost', () => {
+    const split = new SplitBench({}, { backlogBytes: 4_096 });
+    split.writeAlone('s1', [
+      ['set', 'alone', 'x'],
+      ...Array.from({ length: 8 }, () => ['set', 'b', 'x'.repeat(1_000)]),
+    ]);
+    split.rig.lead('s2');
+    split.comeBack('s1');
+    expect(split.events.filter(({ name }) => name === 'ChangesLost').map(({ fields }) => fields.reason)).toContain(
+      'gone',
+    );
+    expect(split.valuesEverywhere('alone')).toEqual(everywhere(''));
+  });
+});

@@ -1,0 +1,195 @@
+/**
+ * Sees to replicas that have gone another way than this node, their primary: before what they have is replaced by a copy, what
+ * only they have is settled. The links ask {@link mayReplace} each time, and go on with a group as soon as it is true.
+ */
+import { type AnyEventNotice, encodeEventNotice } from '#libs/control/cluster';
+import {
+  CONFLICT_BOUNDS,
+  CONFLICT_TIMES,
+  contains,
+  decodeSuffixAnswer,
+  encodeSuffixAsked,
+  type KeyChange,
+} from '#libs/durability/conflicts';
+import { DecodeError } from '#libs/foundation/kernel';
+import type { Position } from '#libs/durability/ownership';
+import { partitionOf, type TailOutcome, type TailRead, type TailVisitor } from '#libs/durability/replication';
+import type { RequestOutcome } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+import type { NodeStores } from '../stores/node-stores.js';
+import type { StoragePorts } from '../context/storage-ports.js';
+import type { SettledOutcome } from '../stats/store-statistics.js';
+import type { ConflictWriter } from './conflict-writer.js';
+import { type LossReason, Reconciliation } from './reconciliation.js';
+
+/** So long a replica may take to ask for its copy, once it is settled what only it had. */
+const REMEMBERED_MS = 60_000;
+
+export interface ReconcilerParts {
+  readonly ports: StoragePorts;
+  readonly subjects: Subjects;
+  readonly nodeId: string;
+  readonly stores: NodeStores;
+  readonly writer: ConflictWriter;
+  /** Whether this node has begun an epoch of the group: it may need this very replica to serve. */
+  leads(group: number): boolean;
+  readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void;
+  /** The replica's group is to be looked at again. */
+  resume(group: number, peer: string): void;
+  scheduleTurn(): void;
+}
+
+interface Settled {
+  readonly last: Position;
+  readonly untilMs: number;
+}
+
+export class Reconciler {
+  /** Suffixes of which nothing became, by reason, since the start. */
+  readonly losses = new Map<LossReason | 'no-primary', number>();
+  /** One at a time for each group, since each changes what the next one is compared with. */
+  private readonly active = new Map<number, Reconciliation>();
+  /** By group and node. */
+  private readonly settled = new Map<string, Settled>();
+
+  constructor(private readonly parts: ReconcilerParts) {}
+
+  get wantsTurn(): boolean {
+    if (this.active.size === 0) return false;
+    for (const reconciliation of this.active.values()) if (reconciliation.wantsTurn) return true;
+    return false;
+  }
+
+  /** Whether a replica that cannot go on behind its last record may lose what it has; false: it is to be asked about again. */
+  mayReplace(group: number, peer: string, last: Position): boolean {
+    const { parts, active, settled } = this;
+    const { positions } = parts.stores;
+    if (last.epoch === 0 || contains(positions.vector(group), last)) return true;
+    if (!parts.leads(group)) {
+      this.tellLoss(group, peer, 'no-primary');
+      return true;
+    }
+    const known = settled.get(nameOf(group, peer));
+    if (known?.last.epoch === last.epoch && known.last.sequence === last.sequence) return true;
+    if (active.has(group) || active.size >= CONFLICT_BOUNDS.maxAtOnce) return false;
+    const settle = (ours: KeyChange | undefined, theirs: KeyChange) => this.settle(group, ours, theirs);
+    const { readTail } = parts;
+    const begun = new Reconciliation(group, peer, last, this.nowMs, { positions, readTail, settle });
+    active.set(group, begun);
+    this.ask(begun);
+    return false;
+  }
+
+  /** To be called at the end of each turn, once its events are in the log. */
+  step(): void {
+    if (this.active.size === 0) return;
+    for (const reconciliation of this.active.values()) {
+      if (!this.parts.leads(reconciliation.group)) this.active.delete(reconciliation.group);
+      else {
+        reconciliation.step();
+        if (reconciliation.phase === 'over') this.end(reconciliation);
+      }
+    }
+  }
+
+  /** To be called every 50 ms or so. */
+  tick(): void {
+    const { nowMs } = this;
+    for (const [name, { untilMs }] of this.settled) if (nowMs >= untilMs) this.settled.delete(name);
+    for (const reconciliation of this.active.values()) {
+      if (nowMs - reconciliation.sinceMs >= CONFLICT_TIMES.patienceMs) reconciliation.giveUp('too-slow');
+      else if (reconciliation.phase === 'asking' && !reconciliation.isAsked) this.ask(reconciliation);
+    }
+  }
+
+  private get nowMs(): number {
+    return this.parts.ports.clock.monotonicMs();
+  }
+
+  private ask(reconciliation: Reconciliation): void {
+    const { ports, subjects, stores } = this.parts;
+    const { group, peer, after } = reconciliation;
+    const vector = stores.positions.vector(group);
+    const question = encodeSuffixAsked({ group, after, maxBytes: CONFLICT_BOUNDS.pageBytes, vector });
+    reconciliation.isAsked = true;
+    ports.data.request(subjects.suffixOf(peer), question, CONFLICT_TIMES.pageMs, (outcome) => {
+      reconciliation.isAsked = false;
+      this.onOutcome(reconciliation, outcome);
+      this.parts.scheduleTurn();
+    });
+  }
+
+  /** Who does not answer is asked again at the next tick, as long as there is patience. */
+  private onOutcome(reconciliation: Reconciliation, outcome: RequestOutcome): void {
+    if (!outcome.ok || this.active.get(reconciliation.group) !== reconciliation) return;
+    try {
+      reconciliation.onAnswer(decodeSuffixAnswer(outcome.message.payload));
+      if (reconciliation.phase === 'asking') this.ask(reconciliation);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      reconciliation.giveUp('gone');
+    }
+  }
+
+  private settle(group: number, ours: KeyChange | undefined, theirs: KeyChange): SettledOutcome | undefined {
+    const { stores, writer, ports } = this.parts;
+    const store = stores.byId.get(theirs.name.storeId);
+    // Nor is anything settled that is none of the group's.
+    if (store?.groupIn(theirs.name.partition) !== group) return undefined;
+    const outcome = writer.settle(store, ours, theirs, Math.floor(ports.clock.wallMs()));
+    store.statistics.conflicts[outcome]++;
+    return outcome;
+  }
+
+  private end(reconciliation: Reconciliation): void {
+    const { group, peer, last, loss, counts, unacknowledged } = reconciliation;
+    this.active.delete(group);
+    this.settled.set(nameOf(group, peer), { last, untilMs: this.nowMs + REMEMBERED_MS });
+    if (loss !== undefined) this.tellLoss(group, peer, loss);
+    else if (Object.values(counts).some((count) => count > 0) || unacknowledged > 0) {
+      this.tellSettled(group, peer, counts, unacknowledged);
+    }
+    this.parts.resume(group, peer);
+  }
+
+  private tellSettled(group: number, peer: string, counts: Reconciliation['counts'], unacknowledged: number): void {
+    const partition = partitionOf(group);
+    const { ports, nodeId } = this.parts;
+    const details = { partition, from: peer, ...counts, unacknowledged };
+    ports.logger.log('INFO', 'REPLICATION', `what ${peer} alone had of partition ${partition} is settled`, {
+      nodeId,
+      details,
+    });
+    this.publish('ConflictsSettled', {
+      ...{ partition: `${partition}`, nodeId: peer, adopted: `${counts.adopted}`, theirs: `${counts.theirs}` },
+      ...{ ours: `${counts.ours}`, merged: `${counts.merged}`, refused: `${counts['no-room']}` },
+    });
+  }
+
+  private tellLoss(group: number, peer: string, reason: LossReason | 'no-primary'): void {
+    const partition = partitionOf(group);
+    const { ports, nodeId } = this.parts;
+    this.losses.set(reason, (this.losses.get(reason) ?? 0) + 1);
+    const message = `changes of partition ${partition} that only ${peer} had, if any, are lost: ${LOSS_TEXTS[reason]}`;
+    ports.logger.log('WARN', 'REPLICATION', message, { nodeId, details: { partition, from: peer, reason } });
+    this.publish('ChangesLost', { partition: `${partition}`, nodeId: peer, reason });
+  }
+
+  private publish(name: 'ConflictsSettled' | 'ChangesLost', fields: Readonly<Record<string, string>>): void {
+    const { ports, subjects } = this.parts;
+    const notice = { index: 0, atMs: Math.floor(ports.clock.wallMs()), name, fields } as AnyEventNotice;
+    ports.control.publish(subjects.clusterEvent(name), encodeEventNotice(notice));
+  }
+}
+
+const LOSS_TEXTS: Readonly<Record<LossReason | 'no-primary', string>> = {
+  gone: 'its log does not reach back to where it went another way',
+  'too-long': 'they are too many',
+  'no-history': 'the log here does not reach back to where it went another way',
+  'too-slow': 'they could not be read in time',
+  'no-primary': 'it gave them up for those of another owner before one of them led',
+};
+
+function nameOf(group: number, peer: string): string {
+  return `${group}/${peer}`;
+}

@@ -1,0 +1,171 @@
+/**
+ * One replica's group whose log has gone another way than that of the present primary, which is this node. Before the replica is copied
+ * anew, what only it has is fetched, compared with what has happened here since, and settled key by key.
+ *
+ * | phase | waits for |
+ * |---|---|
+ * | `asking` | pages of the replica's suffix |
+ * | `comparing` | this node's own log since the last common record, as far as the keys of the suffix are concerned |
+ * | `settling` | nothing: some keys in each turn, each against all that has happened to it until then |
+ */
+import {
+  CONFLICT_BOUNDS,
+  type KeyChange,
+  OurChanges,
+  type SuffixAnswer,
+  type SuffixBatch,
+  TheirChanges,
+} from '#libs/durability/conflicts';
+import { EventReader } from '#libs/data/events';
+import type { Position } from '#libs/durability/ownership';
+import type { GroupPositions, TailOutcome, TailRead, TailVisitor } from '#libs/durability/replication';
+import { noConflicts, type SettledOutcome } from '../stats/store-statistics.js';
+
+/** Pages of the own log that are read in one turn. */
+const PAGES_PER_TURN = 4;
+
+/**
+ * Why nothing became of a suffix: the replica's log does not reach back so far, or nobody knows where both logs part; there was too much;
+ * this node's own log does not reach back; it took too long.
+ */
+export type LossReason = 'gone' | 'too-long' | 'no-history' | 'too-slow';
+
+export interface ReconciliationParts {
+  readonly positions: GroupPositions;
+  readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void;
+  /** Settles a key, as events of the turn under way; undefined where its store is no more. */
+  settle(ours: KeyChange | undefined, theirs: KeyChange): SettledOutcome | undefined;
+}
+
+export class Reconciliation {
+  phase: 'asking' | 'comparing' | 'settling' | 'over' = 'asking';
+  /** Once it is over, where it was in vain. */
+  loss: LossReason | undefined;
+  readonly counts = noConflicts();
+  /** Records of operations that were never acknowledged, which are dropped. */
+  unacknowledged = 0;
+  /** The last record that both logs have, and the last one that was fetched; unknown at first. */
+  after: Position = { epoch: 0, sequence: 0 };
+  isAsked = false;
+  private batches: SuffixBatch[] = [];
+  private bytes = 0;
+  private common: Position | undefined;
+  private ours: OurChanges | undefined;
+  /** This node's last record that was compared. */
+  private compared: Position = { epoch: 0, sequence: 0 };
+  private isReading = false;
+  private pending: [string, KeyChange][] | undefined;
+  private readonly reader = new EventReader();
+
+  constructor(
+    readonly group: number,
+    readonly peer: string,
+    /** The replica's last record. */
+    readonly last: Position,
+    readonly sinceMs: number,
+    private readonly parts: ReconciliationParts,
+  ) {}
+
+  /** Whether {@link step} has something to do now. */
+  get wantsTurn(): boolean {
+    return (this.phase === 'comparing' && !this.isReading) || this.phase === 'settling';
+  }
+
+  /** A page of the suffix. Throws DecodeError. */
+  onAnswer({ outcome, common, upTo, batches }: SuffixAnswer): void {
+    if (this.phase !== 'asking') return;
+    if (outcome === 'gone' || outcome === 'too-long') return this.giveUp(outcome);
+    this.common ??= common;
+    this.after = upTo;
+    for (const batch of batches) {
+      this.bytes += batch.records.length;
+      this.batches.push({ ...batch, records: batch.records.slice() });
+    }
+    if (this.bytes > CONFLICT_BOUNDS.maxSuffixBytes) return this.giveUp('too-long');
+    if (outcome === 'end') this.compare(this.common);
+    else if (batches.length === 0) this.giveUp('gone');
+  }
+
+  giveUp(reason: LossReason): void {
+    this.loss = reason;
+    this.finish();
+  }
+
+  /** To be called when everything that has happened is in the log, with its events taken out of the turn. */
+  step(): void {
+    for (let pages = 0; this.phase === 'comparing' && !this.isReading && pages < PAGES_PER_TURN; pages++)
+      this.readOwn();
+    if (this.phase !== 'settling') return;
+    // What has happened since the last step counts as well.
+    if (!this.isUpToDate) this.phase = 'comparing';
+    else this.settleSome();
+  }
+
+  private compare(common: Position): void {
+    const theirs = new TheirChanges();
+    this.fold(theirs);
+    this.unacknowledged = theirs.unacknowledged;
+    if (theirs.byName.size === 0) return this.finish();
+    this.compared = common;
+    this.ours = new OurChanges(theirs.byName);
+    this.phase = 'comparing';
+  }
+
+  private get isUpToDate(): boolean {
+    const { epoch, sequence } = this.compared;
+    return this.parts.positions.isAt(this.group, epoch, sequence);
+  }
+
+  private readOwn(): void {
+    const { group, ours, compared: after } = this;
+    if (this.isUpToDate) return void (this.phase = 'settling');
+    this.isReading = true;
+    const visit: TailVisitor = (records, offset, length, wallMs, logical) => {
+      if (this.phase !== 'comparing') return;
+      ours?.add(records, offset, length, wallMs, logical);
+      this.compared = this.endOf(records, offset, length);
+    };
+    this.parts.readTail({ group, after, maxBytes: CONFLICT_BOUNDS.pageBytes, request: 0 }, visit, (outcome) => {
+      this.isReading = false;
+      if (outcome !== 'read' && this.phase === 'comparing') this.giveUp('no-history');
+    });
+  }
+
+  private settleSome(): void {
+    const { ours, parts, counts } = this;
+    ours?.end();
+    this.pending ??= this.unsettled();
+    for (const [name, change] of this.pending.splice(0, CONFLICT_BOUNDS.keysPerTurn)) {
+      const outcome = parts.settle(ours?.byName.get(name), change);
+      if (outcome !== undefined) counts[outcome]++;
+    }
+    if (this.pending.length === 0) this.finish();
+  }
+
+  /** Without what another replica has brought meanwhile. */
+  private unsettled(): [string, KeyChange][] {
+    const theirs = new TheirChanges(this.ours);
+    this.fold(theirs);
+    this.batches = [];
+    return [...theirs.byName];
+  }
+
+  private fold(changes: TheirChanges): void {
+    for (const { records, wallMs, logical } of this.batches) changes.add(records, 0, records.length, wallMs, logical);
+    changes.end();
+  }
+
+  private endOf(records: Uint8Array, offset: number, length: number): Position {
+    const { reader } = this;
+    reader.open(records, offset, length);
+    while (reader.advance());
+    return { epoch: reader.epoch, sequence: reader.sequence };
+  }
+
+  private finish(): void {
+    this.phase = 'over';
+    this.batches = [];
+    this.pending = undefined;
+    this.ours = undefined;
+  }
+}

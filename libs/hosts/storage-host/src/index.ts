@@ -1,0 +1,17 @@
+export type { ChangeOptions } from './context/options.js';
+export type { NodeMemory } from './memory/node-memory.js';
+export { NodeStores } from './stores/node-stores.js';
+export { type PersistenceOptions, STORAGE_DEFAULTS, type StorageOptions } from './context/options.js';
+export type { LogReport } from './persistence/node-log.js';
+export { PRESSURE_LEVELS, type Pressure, type PressureLevels } from './memory/pressure-levels.js';
+export type { RepairOptions } from './repair/repair-options.js';
+export { StorageStatistics } from './stats/statistics.js';
+export { StorageHost } from './storage-host.js';
+export type { StoragePorts } from './context/storage-ports.js';
+export { StoreShards } from './stores/store-shards.js';
+export {
+  EVICTION_CAUSES,
+  SETTLED_OUTCOMES,
+  type EvictionCause,
+  type StoreStatistics,
+} from './stats/store-statistics.js';

@@ -1,0 +1,60 @@
+import { GroupPositions } from '#libs/durability/replication';
+import { StorageBench } from '../storage-bench.support.spec.js';
+import { CheckpointWalk } from './checkpoint-walk.js';
+
+/** A checkpoint whose room is taken by every shard's begin, as it is when a buffer is all but full. */
+class NarrowSink {
+  hasRoom = true;
+  readonly isChecking = false;
+  readonly calls: string[] = [];
+
+  checkLarge(): boolean {
+    return true;
+  }
+
+  abort(): void {
+    throw new Error('nothing fails here');
+  }
+
+  largeRecord(): void {
+    throw new Error('no value here is large');
+  }
+
+  shard(): void {
+    this.calls.push('shard');
+    this.hasRoom = false;
+  }
+
+  records(): void {
+    if (!this.hasRoom) throw new Error('records without room');
+    this.calls.push('records');
+  }
+
+  shardEnd(): void {
+    this.calls.push('end');
+  }
+
+  finish(): void {
+    this.calls.push('finish');
+  }
+}
+
+describe('CheckpointWalk', () => {
+  it('waits for room behind the begin of a shard', () => {
+    const bench = new StorageBench(2);
+    const host = bench.node('s1');
+    bench.publishTable();
+    const values = Array.from({ length: 20 }, (_, i) => ['set', `key${i}`, 'x'.repeat(10_000)]);
+    bench.gateway('s1').call(...values);
+    const sink = new NarrowSink();
+    const walk = new CheckpointWalk(sink, { byId: host.stores, positions: new GroupPositions(2) }, bench.time);
+    for (let rooms = 0; rooms < 20 && !sink.calls.includes('finish'); rooms++) {
+      sink.hasRoom = true;
+      walk.goOn();
+      bench.time.advance(10);
+    }
+    walk.stop();
+    expect(sink.calls.filter((call) => call !== 'records')).toEqual(['shard', 'end', 'shard', 'end', 'finish']);
+    expect(sink.calls).toContain('records');
+  });
+});

@@ -1,0 +1,409 @@
+/** A node whose log was damaged while it was down: other owners have what it held, or nobody has. */
+import { FIRST_ID } from '#libs/data/change-feed';
+import { decodeHeartbeat, type TableStore } from '#libs/control/cluster';
+import { MemoryDisk } from '#libs/testing/disk-memory';
+import { EVENT_FORMAT_VERSION, EventBatch } from '#libs/data/events';
+import type { Disk } from '#libs/foundation/ports';
+import { DEFAULT_STORE, MIB, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
+import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
+
+const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
+const FIRST_SEGMENT = 'events/log/0000000000000001.log';
+const FIRST_CHECKPOINT = 'events/checkpoint/0000000000000001.ckp';
+const KEYS = Array.from({ length: 200 }, (_, i) => `key${i}`);
+
+class Rig extends ReplicatedBench {
+  constructor(healsDamage = true, store: Partial<TableStore> = {}) {
+    super({ persistence: { ...PERSISTENCE, healsDamage } }, store);
+  }
+
+  removeLog(node: string): void {
+    removeLog(this.bench, this.disks.get(node)!);
+  }
+
+  set(node: string, keys: readonly string[], value: string): void {
+    const gateway = this.bench.gateway(node, 50 + ++gateways, `g${gateways}`);
+    for (const key of keys) expect(gateway.call(['set', key, value])).toEqual(['+OK\r\n']);
+    // What follows in the log says that this was synced: before that, damage is taken for what a crash leaves.
+    this.wait(1_500);
+    gateway.call(['set', keys[0], value]);
+    this.wait(100);
+  }
+
+  /** Flips a bit in the middle of a file of the node's disk. */
+  damage(node: string, path = FIRST_SEGMENT): void {
+    change(this.bench, this.disks.get(node)!, path, (bytes) =>
+      bytes.with(bytes.length >> 1, bytes[bytes.length >> 1] ^ 1),
+    );
+  }
+
+  /** Of two owners, s1 and s2, the second one comes back with a damaged log. */
+  damageOneOfTwo(): void {
+    this.own(['s1', 's2']);
+    this.set('s1', KEYS, 'old');
+    this.bench.kill('s2');
+    this.damage('s2');
+    this.start('s2');
+  }
+
+  notices(node: string): readonly string[] {
+    return this.bench.hosts.get(node)?.notices() ?? [];
+  }
+}
+
+let gateways = 0;
+
+/** As whoever moves the folder `events` away. */
+function removeLog(bench: StorageBench, disk: Disk): void {
+  for (const folder of ['events', 'events/log', 'events/checkpoint']) {
+    disk.list(folder, (_, names) => names.forEach((name) => disk.remove(`${folder}/${name}`, () => undefined)));
+    bench.network.settle();
+  }
+}
+
+function change(bench: StorageBench, disk: Disk, path: string, how: (bytes: Uint8Array) => Uint8Array): void {
+  disk.readFile(path, (error, bytes) => {
+    if (error !== undefined) throw error;
+    disk.writeFileAtomic(path, how(bytes), (writeError) => {
+      if (writeError !== undefined) throw writeError;
+    });
+  });
+  bench.network.settle();
+}
+
+describe('a node whose log was damaged while it was down', () => {
+  it('starts, and gets everything anew from the other owners', () => {
+    const rig = new Rig();
+    rig.set('s1', KEYS, 'old');
+    rig.bench.kill('s2');
+    rig.damage('s2');
+    rig.set('s1', KEYS.slice(0, 50), 'new');
+    rig.start('s2');
+    expect(rig.bench.startErrors).toEqual([]);
+    expect(rig.notices('s2')).toEqual([
+      expect.stringMatching(new RegExp(`^copied anew from other owners, .*: ${FIRST_SEGMENT}: .*\\(byte [0-9]+\\)$`)),
+    ]);
+    rig.wait(2_000);
+    expect(NODES.map((node) => rig.entries(node))).toEqual([200, 200, 200]);
+    expect(rig.notices('s2')).toEqual([]);
+    rig.lead('s2');
+    const gateway = rig.bench.gateway('s2', 7, 'after');
+    expect(gateway.call(['get', 'key3'], ['get', 'key150'])).toEqual(['$3\r\nnew\r\n', '$3\r\nold\r\n']);
+    rig.bench.kill('s2');
+    rig.start('s2');
+    expect(rig.notices('s2')).toEqual([]);
+  });
+
+  it('has no say about what was committed until it has been copied, also after another restart', () => {
+    const rig = new Rig();
+    rig.set('s1', KEYS, 'old');
+    rig.bench.kill('s3');
+    rig.set('s1', KEYS, 'new');
+    rig.bench.kill('s1');
+    rig.bench.kill('s2');
+    rig.damage('s2');
+    rig.start('s2');
+    rig.bench.kill('s2');
+    rig.start('s2');
+    rig.start('s3');
+    // Two of three are there, and the one that acknowledged "new" does not know it any more.
+    rig.lead('s3');
+    rig.wait(5_000);
+    expect(rig.bench.gateway('s3', 8, 'early').call(['get', 'key3'])).not.toEqual(['$3\r\nold\r\n']);
+    rig.start('s1');
+    rig.lead('s1');
+    rig.wait(3_000);
+    expect(rig.bench.gateway('s1', 9, 'late').call(['get', 'key3'])).toEqual(['$3\r\nnew\r\n']);
+    expect(NODES.map((node) => rig.entries(node))).toEqual([200, 200, 200]);
+  });
+
+  it('lets the other one of two owners begin an epoch, which has all that was committed', () => {
+    const rig = new Rig();
+    rig.damageOneOfTwo();
+    rig.own(['s1', 's2']);
+    rig.wait(3_000);
+    expect(rig.bench.gateway('s1', 10, 'two').call(['get', 'key3'])).toEqual(['$3\r\nold\r\n']);
+    expect(rig.entries('s2')).toBe(200);
+    expect(rig.notices('s2')).toEqual([]);
+  });
+
+  it('does so too where a third owner has come, before anything has been copied', () => {
+    const rig = new Rig();
+    rig.damageOneOfTwo();
+    for (const owner of ['s1', 's3']) {
+      const epoch = 10 + (owner === 's1' ? 0 : 1);
+      for (let partition = 0; partition < 4; partition++) {
+        rig.bench.plan(partition, { owner, owners: ['s1', 's3', 's2'], outgoing: ['s1', 's2'], epoch });
+      }
+      rig.bench.publishTable();
+      rig.wait(3_000);
+      expect(rig.bench.gateway(owner, epoch, owner).call(['get', 'key3'])).toEqual(['$3\r\nold\r\n']);
+    }
+  });
+
+  it('goes on with what is left of partitions that have no other owner any more', () => {
+    const rig = new Rig();
+    rig.set('s1', KEYS, 'old');
+    rig.bench.kill('s2');
+    rig.damage('s2');
+    rig.start('s2');
+    // The others are gone for good: somebody has them forgotten.
+    for (const other of ['s1', 's3']) rig.bench.kill(other);
+    rig.own(['s2']);
+    rig.own(['s2']);
+    const left = rig.entries('s2');
+    expect(left).toBeGreaterThan(0);
+    expect(left).toBeLessThan(200);
+    const key = KEYS[0];
+    expect(rig.bench.gateway('s2', 11, 'alone').call(['set', key, 'new'], ['get', key])[1]).toBe('$3\r\nnew\r\n');
+    expect(rig.bench.logger.lines.some(({ message }) => message.includes('what it lacks is lost'))).toBe(true);
+  });
+
+  it('does not start, and changes nothing, where the log has a record of a later release', () => {
+    const rig = new Rig();
+    rig.set('s1', KEYS, 'old');
+    const later = new EventBatch();
+    later.partitionDropped(0);
+    later.writer.buffer[4] = EVENT_FORMAT_VERSION + 1;
+    rig.bench.hosts.get('s2')?.persistence?.log.record(later);
+    rig.wait(100);
+    rig.bench.kill('s2');
+    const file = (): Uint8Array | undefined => {
+      let found: Uint8Array | undefined;
+      rig.disks.get('s2')?.readFile(FIRST_SEGMENT, (_, bytes) => (found = bytes));
+      rig.bench.network.settle();
+      return found;
+    };
+    const before = file();
+    rig.start('s2');
+    expect(rig.bench.startErrors.map(({ message }) => message)).toEqual([
+      expect.stringMatching(
+        /: an event record has format version 4, and this release reads 1 to 3: start the release .*Nothing was changed/,
+      ),
+    ]);
+    expect(before).toBeDefined();
+    expect(file()).toEqual(before);
+  });
+
+  it('does not start where it is told to refuse, and names the place', () => {
+    const rig = new Rig(false);
+    rig.set('s1', KEYS, 'old');
+    rig.bench.kill('s2');
+    rig.damage('s2');
+    rig.start('s2');
+    expect(rig.bench.startErrors.map(({ message }) => message)).toEqual([
+      expect.stringMatching(new RegExp(`^${FIRST_SEGMENT}: .*byte [0-9]+.* Bring the file back`)),
+    ]);
+  });
+});
+
+describe('a node whose log was taken away while it was down', () => {
+  const SAFE = { consistency: 'quorum', failover: 'safe' } as const;
+
+  /** Only s1 and s2 have "new", and all are down. */
+  function withOneBehind(): Rig {
+    const rig = new Rig(true, SAFE);
+    rig.set('s1', KEYS, 'old');
+    rig.bench.kill('s3');
+    rig.set('s1', KEYS, 'new');
+    rig.bench.kill('s1');
+    rig.bench.kill('s2');
+    return rig;
+  }
+
+  it.each([
+    ['also after another restart', []],
+    ['also without its seals', ['seals.bin']],
+  ])('has no say about what was committed in a safe store until it has been copied, %s', (_, alsoGone) => {
+    const rig = withOneBehind();
+    for (const file of alsoGone) rig.disks.get('s2')!.remove(file, () => undefined);
+    rig.removeLog('s2');
+    rig.start('s2');
+    rig.bench.kill('s2');
+    rig.start('s2');
+    rig.start('s3');
+    expect(rig.bench.startErrors).toEqual([]);
+    rig.lead('s3');
+    rig.wait(5_000);
+    rig.start('s1');
+    rig.lead('s1');
+    rig.wait(3_000);
+    expect(rig.bench.gateway('s1', 9, 'late').call(['get', 'key3'])).toEqual(['$3\r\nnew\r\n']);
+    expect(NODES.map((node) => rig.entries(node))).toEqual([200, 200, 200]);
+    expect(rig.notices('s2')).toEqual([]);
+  });
+
+  it('says nothing to candidates while it waits with an empty folder to be let in', () => {
+    const rig = withOneBehind();
+    const { bench } = rig;
+    rig.start('s3');
+    rig.start('s2');
+    const counted = bench.hosts.get('s2')!.incarnation;
+    bench.kill('s2');
+    bench.node('s2', { persistence: PERSISTENCE }, new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) }));
+    const lead = (owner: string, epoch: number): void => {
+      for (let partition = 0; partition < 4; partition++) bench.plan(partition, { owner, epoch });
+      bench.publishTable((nodeId) => (nodeId === 's2' ? counted : bench.hosts.get(nodeId)!.incarnation));
+      rig.wait(5_000);
+    };
+    lead('s3', 10);
+    bench.kill('s2');
+    rig.start('s1');
+    lead('s1', 11);
+    expect(bench.gateway('s1', 9, 'late').call(['get', 'key3'])).toEqual(['$3\r\nnew\r\n']);
+  });
+
+  it('begins empty where it has never had fellow owners, though a safe store wants some', () => {
+    const bench = new StorageBench();
+    bench.stores = [{ ...DEFAULT_STORE, ...SAFE, replicas: 3 }];
+    const disk = new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) });
+    const start = (): void => {
+      bench.node('s1', { persistence: PERSISTENCE }, disk);
+      bench.publishTable();
+    };
+    start();
+    bench.kill('s1');
+    removeLog(bench, disk);
+    start();
+    expect(bench.gateway('s1').call(['set', 'a', '1'], ['get', 'a'])).toEqual(['+OK\r\n', '$1\r\n1\r\n']);
+    bench.time.advance(2_000);
+    expect(bench.hosts.get('s1')?.notices()).toEqual([]);
+  });
+
+  it('begins empty where stores are available, though all others do too, and warns', () => {
+    const rig = new Rig();
+    rig.set('s1', KEYS, 'old');
+    for (const node of NODES) rig.bench.kill(node);
+    for (const node of NODES) rig.removeLog(node);
+    for (const node of NODES) rig.start(node);
+    rig.lead('s2');
+    expect(rig.bench.gateway('s2', 9, 'late').call(['get', 'key3'])).toEqual(['$-1\r\n']);
+    expect(rig.bench.logger.lines.filter(({ message }) => message.startsWith('the log is gone'))).toHaveLength(3);
+  });
+
+  it.each([
+    ['hides that its folder is empty where stores are available', {}, undefined],
+    ['does not hide that its folder is empty where others count on it for a safe store', SAFE, ''],
+  ])('and that accepts the loss %s', (_, store, keptClusterId) => {
+    const rig = new Rig(true, store);
+    const { bench } = rig;
+    bench.kill('s2');
+    const disk = new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) });
+    bench.node('s2', { persistence: { ...PERSISTENCE, acceptsLoss: true } }, disk);
+    bench.publishTable();
+    rig.wait(2_000);
+    const heartbeats = bench.network.payloadsOf(SUBJECTS.heartbeat).map(decodeHeartbeat);
+    expect(heartbeats.findLast(({ nodeId }) => nodeId === 's2')?.keptClusterId).toBe(keptClusterId);
+  });
+});
+
+describe('a node without fellow owners whose log was damaged while it was down', () => {
+  const persistence = { ...PERSISTENCE, acceptsLoss: false };
+  const warnings = (bench: StorageBench): string[] =>
+    bench.logger.lines.filter(({ level }) => level === 'WARN').map(({ message }) => message);
+
+  /** Some keys that are known to be synced, and more that are not, unless the node rests before it is killed. */
+  function written(
+    restMs = 0,
+    ...last: readonly string[][]
+  ): { readonly bench: StorageBench; readonly disk: MemoryDisk } {
+    const bench = new StorageBench();
+    const disk = new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) });
+    bench.node('s1', { persistence }, disk);
+    bench.publishTable();
+    const gateway = bench.gateway('s1', 1, 'g1');
+    for (const key of KEYS) {
+      gateway.call(['set', key, '1']);
+      bench.time.advance(20);
+    }
+    if (last.length > 0) gateway.call(...last);
+    bench.time.advance(restMs);
+    bench.kill('s1');
+    return { bench, disk };
+  }
+
+  /** The same keys in a checkpoint that is damaged, and in a log. */
+  function checkpointed(): { readonly bench: StorageBench; readonly disk: MemoryDisk } {
+    const { bench, disk } = written(1_000, ['hc.checkpoint']);
+    change(bench, disk, FIRST_CHECKPOINT, (bytes) => bytes.with(bytes.length >> 2, bytes[bytes.length >> 2] ^ 1));
+    return { bench, disk };
+  }
+
+  const damage = (bench: StorageBench, disk: MemoryDisk, at: number): void =>
+    change(bench, disk, FIRST_SEGMENT, (bytes) => {
+      const place = Math.floor(at * bytes.length);
+      return bytes.with(place, bytes[place] ^ 1);
+    });
+
+  it('does not start, and says how it would; then it goes on with what is left', () => {
+    const { bench, disk } = written();
+    damage(bench, disk, 0.5);
+    bench.node('s1', { persistence }, disk);
+    expect(bench.startErrors.pop()?.message).toContain('start once with HC_PERSISTENCE_ACCEPT_LOSS=yes');
+    bench.node('s1', { persistence: { ...persistence, acceptsLoss: true } }, disk);
+    expect(bench.startErrors).toEqual([]);
+    expect(warnings(bench)).toEqual([expect.stringMatching(/log is damaged.*[0-9]+ bytes.*set aside as .*\.damaged/)]);
+    bench.kill('s1');
+    bench.node('s1', { persistence }, disk);
+    expect(bench.startErrors).toEqual([]);
+  });
+
+  it.each([
+    ['behind a damage that was accepted', 0.5],
+    ['behind the last sync', 0.95],
+  ])('tells readers of changes that some are gone, %s, also after further restarts', (_, place) => {
+    const { bench, disk } = written();
+    damage(bench, disk, place);
+    const isTold = (acceptsLoss: boolean): boolean => {
+      const host = bench.node('s1', { persistence: { ...persistence, acceptsLoss } }, disk);
+      bench.kill('s1');
+      return host.persistence?.foreign.spans.earlierOwners(FIRST_ID).some(({ nodeId }) => nodeId === '') ?? false;
+    };
+    expect([isTold(true), isTold(false), isTold(false)]).toEqual([true, true, true]);
+  });
+
+  it('starts where the damage lies behind the last sync, and warns of what it lacks', () => {
+    const { bench, disk } = written();
+    damage(bench, disk, 0.95);
+    bench.node('s1', { persistence }, disk);
+    expect(bench.startErrors).toEqual([]);
+    expect(warnings(bench)).toEqual([expect.stringMatching(/log is damaged.*set aside as .*\.damaged/)]);
+  });
+
+  it('does not start either where the log was idle since the damaged part was synced', () => {
+    const { bench, disk } = written(3_000);
+    damage(bench, disk, 0.95);
+    bench.node('s1', { persistence }, disk);
+    expect(bench.startErrors.pop()?.message).toContain(FIRST_SEGMENT);
+  });
+
+  it('starts where a checkpoint is damaged and the log has all that it held, and warns of it', () => {
+    const { bench, disk } = checkpointed();
+    bench.node('s1', { persistence }, disk);
+    expect(bench.startErrors).toEqual([]);
+    expect(warnings(bench)).toEqual([
+      `a checkpoint could not be used, and was set aside as ${FIRST_CHECKPOINT}.damaged: the log was read from its beginning instead`,
+    ]);
+    bench.kill('s1');
+    bench.node('s1', { persistence }, disk);
+    expect(warnings(bench)).toHaveLength(1);
+  });
+
+  it('warns that a damaged checkpoint is lost where nothing else has what it held', () => {
+    const { bench, disk } = checkpointed();
+    disk.remove(FIRST_SEGMENT, () => undefined);
+    bench.network.settle();
+    bench.node('s1', { persistence: { ...persistence, acceptsLoss: true } }, disk);
+    expect(bench.startErrors).toEqual([]);
+    expect(warnings(bench)).toContainEqual(
+      expect.stringMatching(/checkpoint.*\.ckp\.damaged: what it held is lost here$/),
+    );
+  });
+
+  it('starts without a warning where the last write was torn', () => {
+    const { bench, disk } = written();
+    change(bench, disk, FIRST_SEGMENT, (bytes) => bytes.subarray(0, -3));
+    bench.node('s1', { persistence }, disk);
+    expect([bench.startErrors, warnings(bench)]).toEqual([[], []]);
+  });
+});

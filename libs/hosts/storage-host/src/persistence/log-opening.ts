@@ -1,0 +1,232 @@
+/**
+ * The start of a storage node that keeps its entries: the stores as its last table had them, then what checkpoint and log hold
+ * of them. It takes as long as there is to read; the progress is told.
+ */
+import {
+  EventLog,
+  type EventLogError,
+  type EventLogOptions,
+  type LogCut,
+  type OnDamage,
+  type RecoveryReport,
+} from '#libs/durability/event-log';
+import { type ClusterTable, hasSafeCopies } from '#libs/control/cluster';
+import type { Clock, Disk, Logger } from '#libs/foundation/ports';
+import { factorOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
+import type { NodeStores } from '../stores/node-stores.js';
+import { PARTITION_STATES, type PartitionOwnership } from '../topology/partition-ownership.js';
+import { openSeals } from '../replication/seals.js';
+import type { DamageMark } from './damage-mark.js';
+import type { HybridClock } from './hybrid-clock.js';
+import { LeftOutGroups } from './left-out.js';
+import type { NodeLog } from './node-log.js';
+import { Restorer, type RestorerParts } from './restorer.js';
+import type { SavedTable } from './saved-table.js';
+
+/** The progress is logged so often. */
+const REPORT_EVERY_MS = 2_000;
+
+export interface LogOpeningParts {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly nodeId: string;
+  readonly savedTable: SavedTable;
+  readonly nodeLog: NodeLog;
+  readonly logOptions: EventLogOptions;
+  readonly mark: DamageMark;
+  /** Whether a damaged log is cut and copied anew from other owners, where there are any. */
+  readonly healsDamage: boolean;
+  /** Whether the node goes on with what is left of a damaged log, also where nobody has the rest. */
+  readonly acceptsLoss: boolean;
+  readonly stores: NodeStores;
+  readonly hybridClock: HybridClock;
+  shardTimeMs(): number;
+  /** Makes room for as many partitions, and the stores, as this table has. */
+  prepare(table: ClusterTable): PartitionOwnership;
+}
+
+export class LogOpening {
+  /** Whether the log is gone, or has been cut where it held more than a write that was under way. */
+  lacksChanges = false;
+  private percent = 0;
+  private beganAtMs = 0;
+  private reportAtMs = 0;
+
+  constructor(private readonly parts: LogOpeningParts) {}
+
+  /** What it is doing, for those who ask whether the node is ready. */
+  get progress(): string {
+    return `the storage node reads its log: ${this.percent} %`;
+  }
+
+  run(done: (error: Error | undefined) => void): void {
+    this.beganAtMs = this.parts.clock.monotonicMs();
+    this.reportAtMs = this.beganAtMs + REPORT_EVERY_MS;
+    const { savedTable, mark } = this.parts;
+    savedTable.load((error, table) => {
+      if (error !== undefined) return done(error);
+      mark.load((markError) => {
+        if (markError !== undefined) done(markError);
+        else this.open(table, 'refuse', done);
+      });
+    });
+  }
+
+  private open(table: ClusterTable | undefined, onDamage: OnDamage, done: (error: Error | undefined) => void): void {
+    const { disk, logOptions, nodeLog, mark, savedTable, stores } = this.parts;
+    const ownership = table === undefined ? undefined : this.parts.prepare(table);
+    const restorer = this.restorerFor(ownership, (goOn) => {
+      if (table === undefined) goOn();
+      else this.noteGone(table, (error) => (error === undefined ? goOn() : done(error)));
+    });
+    // Histories may not have read all of it yet.
+    const retainsAtStart = table?.stores.some(({ historyMs }) => historyMs > 0) ?? false;
+    const log = new EventLog(disk, { ...logOptions, retainsAtStart }, nodeLog);
+    stores.remover.isReadingLog = true;
+    log.open(restorer, onDamage, (error, report) => {
+      stores.remover.isReadingLog = false;
+      if (error !== undefined) {
+        if (restorer.lacksTable) return done(savedTable.missing());
+        if (onDamage === 'refuse' && table !== undefined) return this.refused(table, error, done);
+        return done(error);
+      }
+      // A checkpoint may know a later time than what is left of the log.
+      this.parts.hybridClock.witness(report.latest.wallMs, report.latest.logical);
+      nodeLog.use(log);
+      this.tell(restorer, report);
+      this.lacksChanges ||= report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
+      if (restorer.short.size > 0) this.spareShort(restorer);
+      // What has made way would come back with the next start.
+      else if (stores.remover.unrecorded > 0) nodeLog.checkpoints.request();
+      if (mark.problem !== undefined && ownership !== undefined) this.distrust(ownership, mark.problem);
+      done(undefined);
+    });
+  }
+
+  /** What is damaged can come from other owners, where every store has copies elsewhere; or it is lost, where that is accepted. */
+  private refused(table: ClusterTable, error: EventLogError, done: (error: Error | undefined) => void): void {
+    const { disk, mark, healsDamage, acceptsLoss } = this.parts;
+    const isDamage = error.code === 'damaged' || error.code === 'missing';
+    const isHealed = healsDamage && table.stores.every(({ replicas }) => replicas >= 2);
+    if (!isDamage || !(isHealed || acceptsLoss)) return done(error);
+    // Only who has had fellow owners has ever sealed anything.
+    openSeals(disk, table.partitions.length * GROUPS_PER_PARTITION, (sealError, { stored }) => {
+      const isAlone = stored.every((epoch) => epoch === 0);
+      if (sealError !== undefined || (isAlone && !acceptsLoss)) return done(error);
+      if (isAlone) return this.open(table, 'stop-there', done);
+      mark.set(error.fault, (markError) => {
+        if (markError !== undefined) done(markError);
+        else this.open(table, 'stop-there', done);
+      });
+    });
+  }
+
+  /**
+   * The node has been in a cluster, and somebody has taken its log away. Where a store waits for a majority that is damage like any other: this
+   * node would else vouch for a copy that lacks what it has acknowledged. Other stores go on with whatever is left, even nothing.
+   */
+  private noteGone(table: ClusterTable, done: (error: Error | undefined) => void): void {
+    const { mark, logger, nodeId } = this.parts;
+    this.lacksChanges = true;
+    logger.log('WARN', 'PERSISTENCE', 'the log is gone: this node begins empty', { nodeId });
+    // Whether it has had fellow owners its seals cannot tell: they may have gone with the log.
+    if (hasSafeCopies(table)) mark.set('its files are gone', done);
+    else done(undefined);
+  }
+
+  /** What was restored is as it was at some time, and may lack what this node has acknowledged since. */
+  private distrust(ownership: PartitionOwnership, problem: string): void {
+    const { stores, logger, nodeId } = this.parts;
+    for (let partition = 0; partition < ownership.partitionCount; partition++) {
+      for (const group of stores.groupsIn(partition)) stores.positions.lose(group);
+      ownership.states[partition] = PARTITION_STATES.restored;
+    }
+    const message =
+      'the log is damaged: what it held up to there was read, and everything is copied anew from other owners';
+    logger.log('ERROR', 'PERSISTENCE', message, { nodeId, details: { problem } });
+  }
+
+  /**
+   * Records found no room, and only the log has them, so no checkpoint takes its place. Groups that have copies count as lost here, so that other
+   * owners lead them: with the log's end in place of that, one of two owners would wait for this one to have everything too. Where too few
+   * others have all, nobody leads until a start has room.
+   */
+  private spareShort({ refused, short }: Restorer): void {
+    const { stores, nodeLog, logger, nodeId, acceptsLoss } = this.parts;
+    const { positions } = stores;
+    const copied = [...short].filter((group) => factorOf(group) > 1);
+    for (const group of copied) positions.lose(group);
+    if (!acceptsLoss) nodeLog.checkpoints.leftOut = new LeftOutGroups(positions, short);
+    const advice = acceptsLoss
+      ? 'they are given up, as persistence.accept_loss permits'
+      : 'raise memory.node_limit, and start this node again. Until then its log keeps them, and grows';
+    const consequence =
+      copied.length > 0 ? '; partitions that have copies are led, and copied anew, by owners that have them whole' : '';
+    const message = `some entries that the log holds found no room in memory: ${advice}${consequence}`;
+    const details = { refused, limitBytes: stores.memory.limitBytes, copiedAnew: copied.length };
+    logger.log('ERROR', 'PERSISTENCE', message, { nodeId, details });
+  }
+
+  /** Without a table there can be no log: the stores that its records belong to are not known. */
+  private restorerFor(ownership: PartitionOwnership | undefined, onBlank: RestorerParts['onBlank']): Restorer {
+    const { stores, hybridClock, shardTimeMs } = this.parts;
+    return new Restorer({
+      stores,
+      ownership,
+      clock: hybridClock,
+      nowMs: shardTimeMs(),
+      onBlank,
+      onProgress: (doneBytes, totalBytes) => this.report(doneBytes, totalBytes),
+    });
+  }
+
+  private report(doneBytes: number, totalBytes: number): void {
+    const nowMs = this.parts.clock.monotonicMs();
+    this.percent = Math.floor((100 * doneBytes) / Math.max(1, totalBytes));
+    if (nowMs < this.reportAtMs) return;
+    this.reportAtMs = nowMs + REPORT_EVERY_MS;
+    const { logger, nodeId } = this.parts;
+    logger.log('INFO', 'PERSISTENCE', this.progress, { nodeId, details: { doneBytes, totalBytes } });
+  }
+
+  private tell({ records, orphans }: Restorer, report: RecoveryReport): void {
+    const { isNew, checkpointBytes, logBytes, cut, lost } = report;
+    if (isNew) return;
+    const { logger, nodeId, clock } = this.parts;
+    const durationMs = clock.monotonicMs() - this.beganAtMs;
+    const details = { records, ofDroppedStores: orphans, checkpointBytes, logBytes };
+    logger.log('INFO', 'PERSISTENCE', 'the log was read', { nodeId, durationMs, details });
+    this.tellOfCheckpoints(report);
+    if (cut !== undefined) this.tellOfCut(cut, cut.setAside.length === 0);
+    if (lost !== undefined) this.tellOfCut(lost, false);
+  }
+
+  private tellOfCheckpoints(report: RecoveryReport): void {
+    const { logger, nodeId, mark } = this.parts;
+    const consequence = readInstead(report, mark.problem !== undefined);
+    for (const { problem, setAside } of report.passedOver) {
+      const message = `a checkpoint could not be used, and was set aside as ${setAside}: ${consequence}`;
+      logger.log('WARN', 'PERSISTENCE', message, { nodeId, details: { problem } });
+    }
+  }
+
+  /** Where nothing behind the place reads, it is what every crash may leave. */
+  private tellOfCut({ path, offset, problem, bytes, setAside }: LogCut, isTorn: boolean): void {
+    const { logger, nodeId } = this.parts;
+    const place = `${path} from byte ${offset} on`;
+    if (isTorn) {
+      return logger.log('INFO', 'PERSISTENCE', `the end of the log was cut: ${place} was being written`, { nodeId });
+    }
+    const kept = setAside.length === 0 ? '' : `, and set aside as ${setAside.join(', ')}`;
+    const message = `the log is damaged, and changes behind the damage are lost here: ${place}, ${bytes} bytes were left out${kept}`;
+    logger.log('WARN', 'PERSISTENCE', message, { nodeId, details: { problem } });
+  }
+}
+
+/** What becomes of the entries of a checkpoint that could not be used. */
+function readInstead({ checkpoint, batches, lost }: RecoveryReport, isHealed: boolean): string {
+  if (checkpoint > 0) return `checkpoint ${checkpoint} and the log behind it were read instead`;
+  if (lost === undefined || batches > 0) return 'the log was read from its beginning instead';
+  return isHealed ? 'what it held is copied from other owners' : 'what it held is lost here';
+}

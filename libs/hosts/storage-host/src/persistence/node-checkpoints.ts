@@ -1,0 +1,128 @@
+/** When a storage node writes a checkpoint: once its log makes one due, or somebody asks for one. One at a time. */
+import type { CheckpointAnswer, Checkpoints } from '#libs/commands';
+import type { EventLog } from '#libs/durability/event-log';
+import type { Clock, DiskError, Logger, TimerHandle, Timers } from '#libs/foundation/ports';
+import type { NodeStores } from '../stores/node-stores.js';
+import { CheckpointWalk } from './checkpoint-walk.js';
+import type { LeftOutGroups } from './left-out.js';
+
+/**
+ * After a checkpoint that lacks values which cannot be read from disk, the next one waits for so long, twice as long each time up to the
+ * second: it writes all that lies before them anew.
+ */
+const FIRST_PAUSE_MS = 5_000;
+const LAST_PAUSE_MS = 60_000;
+
+const NO_ROOM_AT_START =
+  'entries that found no room in memory are only in the log, which grows: raise memory.node_limit, and restart this node';
+const LOST_BY_CHECKPOINT =
+  'the log had failed, and a checkpoint made it whole: entries that had found no room in memory at the start are lost here';
+
+interface NodeCheckpointsParts {
+  readonly stores: NodeStores;
+  readonly timers: Timers;
+  readonly wallClock: Clock;
+  readonly logger: Logger;
+  readonly nodeId: string;
+}
+
+export class NodeCheckpoints implements Checkpoints {
+  savedAtMs = 0;
+  /** What a checkpoint would lack: none is written for as long as the log is whole without one. */
+  leftOut: LeftOutGroups | undefined;
+  private log: EventLog | undefined;
+  private walk: CheckpointWalk | undefined;
+  /** Asked for and not begun. */
+  private isWanted = false;
+  /** Why values on disk cannot be read, until a checkpoint has them all. */
+  private unreadable: DiskError | undefined;
+  private pauseMs = 0;
+  private pause: TimerHandle | undefined;
+
+  constructor(private readonly parts: NodeCheckpointsParts) {}
+
+  /** The log has been opened, and what it held was read. */
+  use(log: EventLog): void {
+    this.log = log;
+    this.savedAtMs = this.parts.wallClock.wallMs();
+  }
+
+  /** What people should know of. */
+  get notice(): string | undefined {
+    const { unreadable } = this;
+    if (this.leftOut?.isAny === true) return NO_ROOM_AT_START;
+    return unreadable === undefined
+      ? undefined
+      : `no checkpoint can be written, and the log grows: values of tiered stores cannot be read from disk (${unreadable.message}). See to the disk, then restart this node: its log has them all`;
+  }
+
+  /** It is begun between two turns, by the next tick. */
+  request(): CheckpointAnswer {
+    const { log } = this;
+    if (log === undefined) return 'off';
+    if (log.state === 'refusing') return 'refused';
+    if (this.isWanted || this.walk !== undefined) return 'under way';
+    if (this.leftOut?.isAny === true) return 'lacks entries';
+    this.isWanted = true;
+    return 'begun';
+  }
+
+  /** To be called several times a second. */
+  tick(): void {
+    const { log } = this;
+    if (log === undefined || this.walk !== undefined) return;
+    if (this.isWanted || (this.pause === undefined && this.isDue(log))) this.begin(log);
+  }
+
+  stop(): void {
+    this.walk?.stop();
+    this.pause?.cancel();
+    this.log = undefined;
+  }
+
+  private isDue(log: EventLog): boolean {
+    return log.checkpointIsDue && (log.checkpointIsNeeded || this.leftOut?.isAny !== true);
+  }
+
+  private begin(log: EventLog): void {
+    const { stores, timers, wallClock } = this.parts;
+    const writer = log.beginCheckpoint(
+      () => this.walk?.goOn(),
+      (error) => {
+        const unreadable = this.walk?.unreadable;
+        this.walk?.stop();
+        this.walk = undefined;
+        // Where the node stops, what was under way is given up.
+        if (this.log === undefined) return;
+        if (unreadable !== undefined) this.waitFor(unreadable);
+        if (error !== undefined) return this.tell('WARN', 'a checkpoint could not be written', { error });
+        this.unreadable = undefined;
+        this.pauseMs = 0;
+        this.savedAtMs = wallClock.wallMs();
+        this.endLeftOut();
+        this.tell('INFO', 'a checkpoint is complete', { details: { ...log.checkpoint } });
+      },
+    );
+    if (writer === undefined) return;
+    this.isWanted = false;
+    this.walk = new CheckpointWalk(writer, stores, timers);
+  }
+
+  /** The log could not go on without a checkpoint, which takes the place of what only the log had. */
+  private endLeftOut(): void {
+    if (this.leftOut?.isAny === true) this.tell('ERROR', LOST_BY_CHECKPOINT, {});
+    this.leftOut = undefined;
+  }
+
+  private waitFor(unreadable: DiskError): void {
+    this.unreadable = unreadable;
+    this.pauseMs = Math.min(Math.max(FIRST_PAUSE_MS, 2 * this.pauseMs), LAST_PAUSE_MS);
+    this.pause?.cancel();
+    this.pause = this.parts.timers.after(this.pauseMs, () => (this.pause = undefined));
+  }
+
+  private tell(level: 'INFO' | 'WARN' | 'ERROR', message: string, fields: Record<string, unknown>): void {
+    const { logger, nodeId } = this.parts;
+    logger.log(level, 'PERSISTENCE', message, { nodeId, ...fields });
+  }
+}

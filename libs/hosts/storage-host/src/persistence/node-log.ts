@@ -1,0 +1,267 @@
+/**
+ * A storage node's log behind its replies: what changed in a turn goes to the log, replies leave once the log has it. While the
+ * log refuses, writes are refused and reads go on; what was changed in memory and did not get to the log is in the checkpoint
+ * that makes it whole again.
+ */
+import {
+  type EventLog,
+  GroupTails,
+  type LogFailure,
+  type LogListener,
+  REFUSED,
+  type SyncPolicy,
+  type Ticket,
+} from '#libs/durability/event-log';
+import type { EventBatch } from '#libs/data/events';
+import type { ErrorCode } from '#libs/foundation/kernel';
+import type { Clock, DiskError, Logger, Timers } from '#libs/foundation/ports';
+import type { TailOutcome, TailRead, LoggedStart, TailVisitor } from '#libs/durability/replication';
+import type { Frame } from '#libs/protocol/wire';
+import type { NodeStores } from '../stores/node-stores.js';
+import type { Durability, FrameTarget } from './durability.js';
+import { HeldReplies } from './held-replies.js';
+import type { HybridClock } from './hybrid-clock.js';
+import { NodeCheckpoints } from './node-checkpoints.js';
+
+/** Hears of what the log takes, and of what becomes of it. */
+export interface LogFollower {
+  onLogged(events: EventBatch, wallMs: number, logical: number, ticket: Ticket): void;
+  /** All up to this ticket is kept. */
+  onKept(ticket: Ticket): void;
+  /** Nobody knows what became of those up to this ticket; or, for REFUSED, of a turn that the log did not take. */
+  onLost(ticket: Ticket): void;
+}
+
+export interface NodeLogParts {
+  readonly stores: NodeStores;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly nodeId: string;
+  readonly wallClock: Clock;
+  /** Times of the node's batches. */
+  readonly clock: HybridClock;
+}
+
+/** What the log has done and what it is about, in numbers; since the start, where they count something. */
+export interface LogReport {
+  readonly writtenBytes: number;
+  readonly syncs: number;
+  readonly failures: number;
+  readonly checkpoints: number;
+  readonly failedCheckpoints: number;
+  /** Behind the last checkpoint. */
+  readonly behindBytes: number;
+  /** Not written yet. */
+  readonly pendingBytes: number;
+}
+
+export class NodeLog implements Durability, LogListener {
+  follower: LogFollower | undefined;
+  readonly checkpoints: NodeCheckpoints;
+  lacksChanges = false;
+  private log: EventLog | undefined;
+  /** Nothing is promised any more: what happens from now on is in no log. */
+  private isClosed = false;
+  /** As it was set since the process began. */
+  private policy: SyncPolicy | undefined;
+  private readonly held = new HeldReplies();
+  private lastTicket: Ticket = 0;
+  /** The last one with more than what has expired, say, while the log refused. */
+  private lastChange: Ticket = 0;
+  private durableTicket: Ticket = 0;
+  /** Those who wait for what was given before they asked, in order. */
+  private waiting: { readonly ticket: Ticket; readonly done: () => void }[] = [];
+  /** Made for the first one who asks. */
+  private tails: GroupTails | undefined;
+
+  constructor(private readonly parts: NodeLogParts) {
+    this.checkpoints = new NodeCheckpoints(parts);
+  }
+
+  /** The log has been opened: from now on it takes what happens. */
+  use(log: EventLog): void {
+    this.log = log;
+    if (this.policy !== undefined) log.setPolicy(this.policy);
+    this.checkpoints.use(log);
+  }
+
+  /** Undefined before the log has been opened, and after it has been closed. */
+  get report(): LogReport | undefined {
+    const { log } = this;
+    if (log === undefined) return undefined;
+    const { writtenBytes, syncs, failures, checkpoints, failedCheckpoints } = log.statistics;
+    const { logBytes: behindBytes, pendingBytes } = log;
+    return { writtenBytes, syncs, failures, checkpoints, failedCheckpoints, behindBytes, pendingBytes };
+  }
+
+  get refusal(): ErrorCode | undefined {
+    return this.log?.state === 'refusing' ? 'LOG_REFUSES' : undefined;
+  }
+
+  get isFull(): boolean {
+    const { held, log } = this;
+    return held.isFull || (log !== undefined && !log.isAccepting && log.state !== 'refusing');
+  }
+
+  hasRoomFor(bytes: number): boolean {
+    return this.log?.hasRoomFor(bytes) ?? true;
+  }
+
+  reply(target: FrameTarget, frame: Frame): void {
+    this.held.add(target, frame, true);
+  }
+
+  acknowledge(target: FrameTarget, frame: Uint8Array): void {
+    this.held.add(target, frame, false);
+  }
+
+  record(events: EventBatch): void {
+    const { log, held } = this;
+    if (this.isClosed) return;
+    if (log === undefined) return held.releaseNew();
+    // Nothing was written in this turn then; what has expired, say, is logged late, and reads do not wait for it. What was copied here is
+    // acknowledged only once the log has it.
+    const wasRefusing = log.state === 'refusing';
+    if (wasRefusing) held.releaseNewReplies();
+    const { wallMs, logical } = this.parts.clock;
+    const { buffer } = events.writer;
+    const ticket = events.length > 0 ? this.append(log, buffer, 0, events.length, wallMs, logical) : this.lastTicket;
+    if (ticket !== undefined && events.length > 0) this.follower?.onLogged(events, wallMs, logical, ticket);
+    if (!wasRefusing && events.length > 0) this.noteChange(ticket);
+    if (ticket === undefined) held.loseNew();
+    else held.stamp(ticket);
+  }
+
+  /** What earlier turns are read from; undefined before the log has been opened, and after it has been closed. */
+  get events(): EventLog | undefined {
+    return this.log;
+  }
+
+  take(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
+    this.parts.clock.witness(wallMs, logical);
+    if (this.log !== undefined) this.noteChange(this.append(this.log, records, offset, length, wallMs, logical));
+  }
+
+  whenDurable(done: () => void): void {
+    const { log, lastTicket } = this;
+    if (this.isClosed || log?.state === 'refusing') return;
+    if (log === undefined || lastTicket <= this.durableTicket) done();
+    else this.waiting.push({ ticket: lastTicket, done });
+  }
+
+  /** Nobody is answered once the log is closed: that it has nothing would have groups copied that need not be. */
+  readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void {
+    this.openTails()?.read(read, visit, done);
+  }
+
+  findTail(group: number, wallMs: number, done: (start: LoggedStart | undefined) => void): void {
+    this.openTails()?.before(group, wallMs, done);
+  }
+
+  /** Also before the log is opened, which takes it over then. */
+  setPolicy(policy: SyncPolicy): void {
+    this.policy = policy;
+    this.log?.setPolicy(policy);
+  }
+
+  /** To be called several times a second. */
+  tick(nowMs: number): void {
+    const { log } = this;
+    if (log === undefined) return;
+    log.tick(nowMs);
+    this.checkpoints.tick();
+    if (log.hasLargeBatch) this.held.tellProgress();
+  }
+
+  /** Writes and syncs what there is. */
+  close(onClosed: () => void): void {
+    this.checkpoints.stop();
+    const { log } = this;
+    this.log = undefined;
+    this.isClosed = true;
+    if (log === undefined) return onClosed();
+    this.tails?.close();
+    log.close((error) => {
+      if (error !== undefined) this.tell('ERROR', 'the log could not be closed in order', { error });
+      onClosed();
+    });
+  }
+
+  onWritten(): void {
+    // What counts is what the setting promises: onDurable.
+  }
+
+  onSynced(): void {
+    // The same.
+  }
+
+  onDurable(ticket: Ticket): void {
+    this.durableTicket = ticket;
+    this.held.onDurable(ticket);
+    this.follower?.onKept(ticket);
+    const { waiting } = this;
+    let count = 0;
+    while (count < waiting.length && waiting[count].ticket <= ticket) count++;
+    if (count === 0) return;
+    this.waiting = waiting.slice(count);
+    for (let at = 0; at < count; at++) waiting[at].done();
+  }
+
+  onFailed({ error, from, to, needsCheckpoint }: LogFailure): void {
+    this.lacksChanges ||= from <= this.lastChange;
+    this.held.onLost(to);
+    this.follower?.onLost(to);
+    this.waiting = this.waiting.filter(({ ticket }) => ticket > to);
+    const what = needsCheckpoint ? ', and waits for a checkpoint once the disk takes it' : '';
+    this.tell('ERROR', `the log cannot be written: writes are refused until it can${what}`, { error });
+  }
+
+  onWriting(): void {
+    this.lacksChanges = false;
+    this.tell('INFO', 'the log is written again: writes are taken');
+  }
+
+  onRemovalFailed(error: DiskError): void {
+    this.tell('WARN', 'a file of the log that nobody needs could not be removed', { error });
+  }
+
+  /** `ticket`: undefined where the log has not taken it. */
+  private noteChange(ticket: Ticket | undefined): void {
+    if (ticket === undefined || this.log?.state === 'refusing') this.lacksChanges = true;
+    else this.lastChange = ticket;
+  }
+
+  /** Undefined where the log does not take it. */
+  private append(
+    log: EventLog,
+    records: Uint8Array,
+    offset: number,
+    length: number,
+    wallMs: number,
+    logical: number,
+  ): Ticket | undefined {
+    const ticket = log.append(records, offset, length, wallMs, logical);
+    if (ticket === REFUSED) {
+      this.follower?.onLost(REFUSED);
+      return undefined;
+    }
+    this.lastTicket = ticket;
+    return ticket;
+  }
+
+  private openTails(): GroupTails | undefined {
+    const { log } = this;
+    if (log === undefined) return undefined;
+    if (this.tails !== undefined) return this.tails;
+    const { stores, timers } = this.parts;
+    const onDamage = (error: Error): void =>
+      this.tell('ERROR', 'a part of the log does not read: replicas that need it are sent a copy', { error });
+    this.tails = new GroupTails({ log, partitionCount: stores.positions.partitionCount, timers, onDamage });
+    return this.tails;
+  }
+
+  private tell(level: 'INFO' | 'WARN' | 'ERROR', message: string, fields: Record<string, unknown> = {}): void {
+    const { logger, nodeId } = this.parts;
+    logger.log(level, 'PERSISTENCE', message, { nodeId, ...fields });
+  }
+}

@@ -1,0 +1,171 @@
+/** What a storage node keeps on its disk: the table of its stores, and the log of what happened to their entries. */
+import { type ChangeId, latestId } from '#libs/data/change-feed';
+import { type ClusterTable, type FolderReport, mayReturnEmpty, type RoutingTable } from '#libs/control/cluster';
+import { drawIncarnation } from '#libs/hosts/cluster-member';
+import type { Clock, Disk, Logger, Rng, Timers } from '#libs/foundation/ports';
+import { KeptSpans } from '../subscribers/change-feed/kept-spans.js';
+import type { NodeStores } from '../stores/node-stores.js';
+import type { PersistenceOptions } from '../context/options.js';
+import type { PartitionOwnership } from '../topology/partition-ownership.js';
+import type { ShardClock } from '../stores/shard-clock.js';
+import { DamageMark } from './damage-mark.js';
+import type { HybridClock } from './hybrid-clock.js';
+import { KeptTime } from './kept-time.js';
+import { LogOpening } from './log-opening.js';
+import { NodeLog } from './node-log.js';
+import { SavedTable } from './saved-table.js';
+import { TableSaver } from './table-saver.js';
+
+/** Below the node's data folder. */
+const LOG_FOLDER = 'events';
+
+export interface NodePersistenceParts {
+  readonly ports: {
+    readonly disk: Disk;
+    readonly clock: Clock;
+    readonly timers: Timers;
+    readonly rng: Rng;
+    readonly logger: Logger;
+  };
+  readonly nodeId: string;
+  readonly incarnation: number;
+  readonly settings: PersistenceOptions;
+  readonly stores: NodeStores;
+  /** Times of the node's batches: it goes on behind what the log holds. */
+  readonly hybridClock: HybridClock;
+  readonly shardClock: ShardClock;
+  /** Makes room for as many partitions, and the stores, as this table has. */
+  prepare(table: ClusterTable): PartitionOwnership;
+}
+
+/**
+ * Readers of changes may have been told that nothing has happened until some seconds after the node's last change. Where its clock was set back by
+ * more than this while it was down, its next changes are dated behind all that.
+ *
+ * - By 1 h: they are dated up to 11 s later than the node's time, which is nearly an hour ahead of its clock as it is.
+ * - By 5 s: they follow right behind the last one, and a reader may miss those of the first seconds. Dated as above, they would be further ahead of the
+ *   clock than it was set back.
+ */
+const FAR_BACK_MS = 10_000;
+
+export class NodePersistence {
+  readonly log: NodeLog;
+  /** How long it took to bring back what was kept; undefined before that. */
+  recoveryMs: number | undefined;
+  /** Whose changes the log has, beside this node's own. */
+  readonly foreign: KeptSpans;
+  private readonly savedTable: SavedTable;
+  private readonly tables: TableSaver;
+  private readonly mark: DamageMark;
+  private readonly time: KeptTime;
+  private opening: LogOpening | undefined;
+
+  constructor(private readonly parts: NodePersistenceParts) {
+    const { ports, nodeId, stores, hybridClock } = parts;
+    this.savedTable = new SavedTable(ports.disk);
+    this.mark = new DamageMark(ports.disk);
+    this.time = new KeptTime(ports.disk);
+    this.foreign = new KeptSpans(ports.disk);
+    const { timers, logger, clock: wallClock } = ports;
+    this.tables = new TableSaver({ savedTable: this.savedTable, clock: wallClock, logger, nodeId });
+    this.log = new NodeLog({ stores, timers, logger, nodeId, wallClock, clock: hybridClock });
+  }
+
+  /** What was here at the start; nothing is said where that does not matter, as far as the newest table tells. */
+  folder(table: ClusterTable | undefined): FolderReport {
+    const { settings, nodeId } = this.parts;
+    const { clusterId: keptClusterId, predecessors } = this.savedTable;
+    const report = { keptClusterId, predecessors };
+    if (settings.acceptsLoss !== true) return report;
+    return keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId)) ? {} : report;
+  }
+
+  /** What is being read; undefined once it is. */
+  get progress(): string | undefined {
+    return this.opening?.progress;
+  }
+
+  open(done: (error: Error | undefined) => void): void {
+    const { ports, nodeId, settings, stores, hybridClock, shardClock, prepare } = this.parts;
+    const { disk, clock, logger, rng } = ports;
+    const { savedTable, mark, log: nodeLog } = this;
+    const logOptions = {
+      folder: LOG_FOLDER,
+      policy: settings.sync,
+      newLogId: drawIncarnation(rng),
+      segmentBytes: settings.segmentBytes,
+      checkpointMinLogBytes: settings.checkpointBytes,
+      retentionBytes: settings.retentionBytes ?? 0,
+    };
+    this.opening = new LogOpening({
+      disk,
+      clock,
+      logger,
+      nodeId,
+      savedTable,
+      mark,
+      healsDamage: settings.healsDamage ?? true,
+      acceptsLoss: settings.acceptsLoss ?? false,
+      nodeLog,
+      logOptions,
+      stores,
+      hybridClock,
+      shardTimeMs: () => shardClock.nowMs(),
+      prepare,
+    });
+    const beganAtMs = clock.monotonicMs();
+    const { opening } = this;
+    opening.run((error) => {
+      if (error !== undefined) return done(error);
+      this.time.load(() => {
+        const latestMs = this.time.latestMs(hybridClock.wallMs);
+        if (clock.wallMs() < latestMs - FAR_BACK_MS) hybridClock.witness(this.time.toldMs, 0);
+        shardClock.goOnFrom(latestMs);
+        this.opening = undefined;
+        this.recoveryMs = clock.monotonicMs() - beganAtMs;
+        this.foreign.load(() => {
+          if (opening.lacksChanges) this.foreign.lose(stores.positions.partitionCount, this.now());
+          savedTable.noteStart(this.parts.incarnation, () => done(undefined));
+        });
+      });
+    });
+  }
+
+  /** Behind all changes that an earlier process may have told of. */
+  private now(): ChangeId {
+    const { hybridClock, shardClock } = this.parts;
+    const { wallMs, logical } = hybridClock;
+    return latestId(wallMs, logical, shardClock.nowMs());
+  }
+
+  /** What people should know of the log. */
+  notices(): readonly string[] {
+    const { problem } = this.mark;
+    const { notice } = this.log.checkpoints;
+    return [
+      ...(problem === undefined ? [] : [`copied anew from other owners, since the log was damaged: ${problem}`]),
+      ...(notice === undefined ? [] : [notice]),
+    ];
+  }
+
+  /** To be called several times a second. */
+  tick(nowMs: number): void {
+    const { log, mark, parts } = this;
+    log.tick(nowMs);
+    this.tables.tick(nowMs);
+    this.foreign.tick();
+    this.time.tick(parts.shardClock.nowMs(), parts.hybridClock.wallMs);
+    if (mark.problem === undefined || parts.stores.positions.hasLost) return;
+    log.whenDurable(() =>
+      mark.clear(() => {
+        const { ports, nodeId } = parts;
+        ports.logger.log('INFO', 'PERSISTENCE', 'all that a damaged log held has been copied anew', { nodeId });
+      }),
+    );
+  }
+
+  /** See {@link TableSaver.save}. */
+  save(routing: RoutingTable, done: (routing: RoutingTable) => void): void {
+    this.tables.save(routing, done);
+  }
+}

@@ -1,0 +1,179 @@
+/**
+ * Builds a node's stores again from its own log, before it joins its cluster. What it decided is repeated, nothing is
+ * decided anew; only where the stores may hold less than before does it evict.
+ */
+import { type RecoveryVisitor, ReplayFilter, type ShardStart } from '#libs/durability/event-log';
+import { EVENT_KINDS, EventReader } from '#libs/data/events';
+import { DecodeError } from '#libs/foundation/kernel';
+import { groupOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
+import { EventApplier } from '../keyspace/event-applier.js';
+import type { NodeStores } from '../stores/node-stores.js';
+import { PARTITION_STATES, type PartitionOwnership } from '../topology/partition-ownership.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { HybridClock } from './hybrid-clock.js';
+
+export interface RestorerParts {
+  readonly stores: NodeStores;
+  /** Undefined where nothing is known of stores and partitions, and so nothing can have been logged. */
+  readonly ownership: PartitionOwnership | undefined;
+  readonly clock: HybridClock;
+  readonly nowMs: number;
+  /** See {@link RecoveryVisitor.onBlank}. */
+  onBlank(goOn: () => void): void;
+  /** Bytes read so far, and of all that is to be read. */
+  onProgress(doneBytes: number, totalBytes: number): void;
+}
+
+export class Restorer implements RecoveryVisitor {
+  /** Records applied. */
+  records = 0;
+  /** Records of stores that are no more. */
+  orphans = 0;
+  /** Records that found no room. */
+  refused = 0;
+  /** Groups that lack some of those. */
+  readonly short = new Set<number>();
+  /** There are records, and nothing is known of the stores that they belong to. */
+  lacksTable = false;
+  private readonly reader = new EventReader();
+  private readonly applier: EventApplier;
+  private readonly filter = new ReplayFilter();
+
+  constructor(private readonly parts: RestorerParts) {
+    this.applier = new EventApplier(parts.stores.pressured);
+  }
+
+  onBlank(goOn: () => void): void {
+    this.parts.onBlank(goOn);
+  }
+
+  onStart(): void {
+    for (let partition = 0; partition < (this.parts.ownership?.partitionCount ?? 0); partition++) this.drop(partition);
+    this.filter.clear();
+    this.applier.begin();
+    this.records = 0;
+    this.orphans = 0;
+    this.refused = 0;
+    this.short.clear();
+  }
+
+  onShard(shard: ShardStart): void {
+    const { group, partition, epoch, sequence, isPart } = shard;
+    this.checkPartition(partition);
+    if (isPart === true) return this.void(group, partition, epoch, sequence);
+    // Without a position it was still being moved here: the checkpoint has some of its copy, and the log the rest.
+    if (sequence > 0) this.filter.add(shard);
+    this.note(group, partition, epoch, sequence);
+  }
+
+  onCheckpointRecords(buffer: Uint8Array, offset: number, length: number): void {
+    const { reader } = this;
+    reader.open(buffer, offset, length);
+    while (reader.advance()) this.applyToStore(this.parts.nowMs);
+  }
+
+  onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
+    const { reader } = this;
+    this.parts.clock.witness(wallMs, logical);
+    reader.open(buffer, offset, length);
+    while (reader.advance()) this.apply(wallMs);
+  }
+
+  onProgress(doneBytes: number, totalBytes: number): void {
+    this.parts.onProgress(doneBytes, totalBytes);
+  }
+
+  private apply(timeMs: number): void {
+    const { group, kind, detail, storeId, partition, epoch, sequence } = this.reader;
+    this.checkPartition(partition);
+    if (kind === EVENT_KINDS.partitionDropped) return this.drop(partition);
+    if (kind === EVENT_KINDS.copyBegun) return this.beginCopy(detail, partition, epoch, sequence);
+    if (kind === EVENT_KINDS.copyEnded) return this.endCopy(detail, partition, epoch, sequence);
+    // Copies of entries have no position of their own; the EpochStarted behind them has.
+    if (group > 0) this.note(group, partition, epoch, sequence);
+    // They are of epoch 0, before all others: a checkpoint that has a position of the shard was begun after they had come.
+    const isContained = this.filter.contains(storeId, partition, epoch, sequence);
+    if (kind !== EVENT_KINDS.epochStarted && !isContained) this.applyToStore(timeMs);
+  }
+
+  private applyToStore(timeMs: number): void {
+    const { reader } = this;
+    this.checkPartition(reader.partition);
+    this.records++;
+    this.setState(reader.partition, PARTITION_STATES.restored);
+    const store = this.parts.stores.byId.get(reader.storeId);
+    if (store === undefined) this.orphans++;
+    else if (!this.applier.apply(store, reader, timeMs)) this.refuse(store);
+  }
+
+  private refuse(store: StoreShards): void {
+    this.refused++;
+    this.short.add(store.groupIn(this.reader.partition));
+  }
+
+  /** The log begins before the checkpoint in front of it, whose positions are later than those of the first records. */
+  private note(factor: number, partition: number, epoch: number, sequence: number): void {
+    checkFactor(factor);
+    const { positions } = this.parts.stores;
+    const group = groupOf(partition, factor);
+    this.setState(partition, PARTITION_STATES.restored);
+    if (sequence <= positions.sequences[group]) return;
+    if (epoch !== positions.epochs[group]) positions.endEpoch(group);
+    positions.set(group, epoch, sequence);
+  }
+
+  /** The node has the group in part. */
+  private void(factor: number, partition: number, epoch: number, sequence: number): void {
+    checkFactor(factor);
+    const { positions } = this.parts.stores;
+    const group = groupOf(partition, factor);
+    this.setState(partition, PARTITION_STATES.restored);
+    positions.set(group, 0, 0);
+    positions.void(group, epoch, sequence);
+    this.short.delete(group);
+  }
+
+  /** As {@link drop}, for the stores of one replication factor. */
+  private beginCopy(factor: number, partition: number, epoch: number, sequence: number): void {
+    for (const { entries, factor: own, definition } of this.parts.stores.byId.values()) {
+      if (own !== factor) continue;
+      entries.clear(partition);
+      this.filter.remove(definition.id, partition);
+    }
+    this.void(factor, partition, epoch, sequence);
+  }
+
+  private endCopy(factor: number, partition: number, epoch: number, sequence: number): void {
+    this.note(factor, partition, epoch, sequence);
+    this.parts.stores.positions.incomplete[groupOf(partition, factor)] = 0;
+  }
+
+  /** What the checkpoint has of the partition is gone too, so that nothing of what follows is contained in it. */
+  private drop(partition: number): void {
+    const { stores } = this.parts;
+    for (const [storeId, { entries }] of stores.byId) {
+      entries.clear(partition);
+      this.filter.remove(storeId, partition);
+    }
+    stores.positions.forget(partition);
+    for (const group of stores.groupsIn(partition)) this.short.delete(group);
+    this.setState(partition, PARTITION_STATES.none);
+  }
+
+  private setState(partition: number, state: number): void {
+    const { ownership } = this.parts;
+    if (ownership !== undefined) ownership.states[partition] = state;
+  }
+
+  private checkPartition(partition: number): void {
+    const { ownership } = this.parts;
+    this.lacksTable = ownership === undefined;
+    if (ownership === undefined) throw new DecodeError('records without a table of the stores that they belong to');
+    if (partition < ownership.partitionCount) return;
+    throw new DecodeError(`partition ${partition}, of ${ownership.partitionCount} that there are`);
+  }
+}
+
+function checkFactor(factor: number): void {
+  if (factor === 0 || factor > GROUPS_PER_PARTITION) throw new DecodeError(`replication factor ${factor}`);
+}

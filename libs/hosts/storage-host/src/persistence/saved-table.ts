@@ -1,0 +1,107 @@
+/**
+ * What a storage node must know to read its own log: how many partitions there are, the seed of the keys' hash, the stores, and the settings that were
+ * changed at run time, since the node's memory is one of them.
+ * Kept beside the log as a cluster table without members and owners, which a coordinator tells anew; replaced as a whole,
+ * before the first event of a new store. Until there is a table the file names the processes that have started here, so that the one write
+ * that makes the folder a cluster's also ends its claim to have lost nothing.
+ */
+import {
+  type ClusterTable,
+  decodeClusterTable,
+  encodeClusterTable,
+  hasSameRest,
+  settledPartition,
+} from '#libs/control/cluster';
+import { DecodeError, equalBytes, UnsupportedVersionError } from '#libs/foundation/kernel';
+import type { Disk } from '#libs/foundation/ports';
+import { checked, withChecksum } from './checked-bytes.js';
+import { decodeFirstStarts, encodeFirstStarts, isFirstStarts } from './first-starts.js';
+
+const TABLE_FILE = 'stores.table';
+
+export class SavedTable {
+  /** Of the table that was there at the start; empty where none was. */
+  clusterId = '';
+  /** Where none was: the processes that have had the folder before. */
+  predecessors: readonly number[] = [];
+  private saved: Uint8Array = new Uint8Array(0);
+  /** The last one that said nothing new. */
+  private known: ClusterTable | undefined;
+
+  constructor(private readonly disk: Disk) {}
+
+  /** Undefined where this node has never been in a cluster. */
+  load(done: (error: Error | undefined, table?: ClusterTable) => void): void {
+    this.disk.readFile(TABLE_FILE, (error, bytes) => {
+      if (error?.code === 'not-found') return done(undefined);
+      if (error !== undefined) return done(error);
+      try {
+        done(undefined, this.read(bytes));
+      } catch (cause) {
+        if (!(cause instanceof DecodeError)) throw cause;
+        const problem = `${TABLE_FILE} in the data folder does not read: ${cause.message}`;
+        // A file of another release is whole, and its message says which one to start.
+        const isWhole = cause instanceof UnsupportedVersionError;
+        const message = isWhole ? problem : `${problem}. ${adviceTo('move it and the folder events away')}`;
+        done(new Error(message, { cause }));
+      }
+    });
+  }
+
+  private read(bytes: Uint8Array): ClusterTable | undefined {
+    const content = checked(bytes);
+    if (isFirstStarts(content)) {
+      this.predecessors = decodeFirstStarts(content);
+      return undefined;
+    }
+    const table = decodeClusterTable(content);
+    this.saved = bytes;
+    this.clusterId = table.clusterId;
+    return table;
+  }
+
+  /**
+   * To be done before the cluster hears of the process; writes nothing where there is a table. A disk that refuses does not keep the node
+   * from starting: at worst its next process is taken for one that has lost its folder.
+   */
+  noteStart(incarnation: number, done: () => void): void {
+    if (this.clusterId !== '') return done();
+    this.disk.writeFileAtomic(TABLE_FILE, withChecksum(encodeFirstStarts([...this.predecessors, incarnation])), done);
+  }
+
+  /** What to say where there is a log, and not this. */
+  missing(): Error {
+    return new Error(
+      `${TABLE_FILE} is missing in the data folder, and the log there cannot be read without it. ${adviceTo('move the folder events away too')}`,
+    );
+  }
+
+  /** Whether a table says something that is not in the file yet. */
+  isNews(table: ClusterTable): boolean {
+    if (this.known !== undefined && hasSameRest(this.known, table)) return false;
+    const bytes = essenceOf(table);
+    if (bytes.length !== this.saved.length || !equalBytes(bytes, 0, this.saved, 0, bytes.length)) return true;
+    this.known = table;
+    return false;
+  }
+
+  save(table: ClusterTable, done: (error: Error | undefined) => void): void {
+    const bytes = essenceOf(table);
+    this.disk.writeFileAtomic(TABLE_FILE, bytes, (error) => {
+      // A write that failed at its end may have replaced the file all the same.
+      this.saved = error === undefined ? bytes : new Uint8Array(0);
+      this.known = error === undefined ? table : undefined;
+      done(error);
+    });
+  }
+}
+
+function adviceTo(beginAnew: string): string {
+  return `Bring the file back from a copy, or ${beginAnew} and start once with HC_PERSISTENCE_ACCEPT_LOSS=yes: the node begins empty then.`;
+}
+
+function essenceOf(table: ClusterTable): Uint8Array {
+  const partition = settledPartition(1, []);
+  const partitions = table.partitions.map(() => partition);
+  return withChecksum(encodeClusterTable({ ...table, tableVersion: 1, nodes: [], partitions }));
+}

@@ -1,0 +1,61 @@
+/**
+ * Makes the owners of an entry agree again, by events of its primary as for any other change: so logs and replicas follow, and whatever a
+ * client writes meanwhile is later or earlier than that.
+ */
+import { ABSENT, isCollectionRoot } from '#libs/data/engine';
+import { EVENT_KINDS, type EventBatch, FIRST_UNIT } from '#libs/data/events';
+import type { NodeStores } from '../stores/node-stores.js';
+import type { StoreShards } from '../stores/store-shards.js';
+
+export class EntryHealer {
+  constructor(
+    private readonly stores: NodeStores,
+    private readonly nowMs: () => number,
+  ) {}
+
+  private get events(): EventBatch {
+    return this.stores.events;
+  }
+
+  /** Tells replicas once more what this node has of a key, perhaps nothing. False where memory does not allow it. */
+  retell(store: StoreShards, partition: number, database: number, key: Uint8Array): boolean {
+    const ref = store.engine.find(partition, database, key, 0, key.length);
+    if (ref === ABSENT) {
+      this.tellRemoved(store, partition, database, key);
+      return true;
+    }
+    const entry = store.engine.collectionEntry();
+    entry.aim(partition, database, key, 0, key.length);
+    const { buffer, bodyOffset, bodyLength } = entry;
+    if (!isCollectionRoot(buffer, entry)) {
+      return this.put(store, partition, buffer.slice(bodyOffset, bodyOffset + bodyLength));
+    }
+    const position = { index: 0, offset: 0 };
+    for (let detail: number = FIRST_UNIT; ; detail = 0) {
+      const unit = store.engine.collections.nextUnit(entry, entry.type, position);
+      if (unit === undefined) return true;
+      const sequence = store.nextSequence(partition);
+      this.events.begin(EVENT_KINDS.collectionUnit, detail, store.definition.id, partition, sequence);
+      entry.encodeWith(this.events.writer, unit);
+      this.events.end();
+    }
+  }
+
+  /** Stores an entry as another owner has it. False where memory does not allow it. */
+  put(store: StoreShards, partition: number, body: Uint8Array): boolean {
+    return this.stores.pressured.set(store, partition, body, 0, body.length, this.nowMs()) === 'made';
+  }
+
+  /** Removes a key that most owners do not have. */
+  remove(store: StoreShards, partition: number, database: number, key: Uint8Array): void {
+    const ref = store.engine.find(partition, database, key, 0, key.length);
+    if (ref !== ABSENT) {
+      this.stores.remover.remove(store, partition, ref, 'deleted', database, key, 0, key.length);
+    }
+  }
+
+  private tellRemoved(store: StoreShards, partition: number, database: number, key: Uint8Array): void {
+    const sequence = store.nextSequence(partition);
+    this.events.entryRemoved(store.definition.id, partition, sequence, 'deleted', database, key, 0, key.length);
+  }
+}

@@ -1,0 +1,283 @@
+/**
+ * Anti-entropy in a storage node: from time to time, and when somebody asks for it, a pass over all shards that this node leads compares
+ * its copies with those of the other owners, and heals what differs. A shard that clients use is compared in between. Owners apply the same records, so a difference at one position is
+ * a fault: of memory, of a disk, of this program. Other nodes' passes are answered here as well.
+ */
+import type { RoutingTable } from '#libs/control/cluster';
+import { DecodeError } from '#libs/foundation/kernel';
+import type { BusMessage, BusSubscription, TimerHandle } from '#libs/foundation/ports';
+import {
+  addFigures,
+  decodeRepairAsked,
+  encodeRepairReport,
+  noFigures,
+  partitionOf,
+  type RepairFigures,
+  type RepairReport,
+} from '#libs/durability/replication';
+import type { Subjects } from '#libs/protocol/wire';
+import type { NodeStores } from '../stores/node-stores.js';
+import type { HybridClock } from '../persistence/hybrid-clock.js';
+import type { GroupLeadership } from '../replication/group-leadership.js';
+import type { NodeLinks } from '../replication/node-links.js';
+import { ledPartitions } from '../replication/replica-standings.js';
+import type { StoragePorts } from '../context/storage-ports.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import {
+  type Answer,
+  decodeAnswer,
+  decodeQuestion,
+  encodeAnswer,
+  encodeQuestion,
+  type Question,
+} from './compare-messages.js';
+import { EntryHealer } from './entry-healer.js';
+import { OwnCopies } from './own-copies.js';
+import type { RepairOptions } from './repair-options.js';
+import { ShardComparison } from './shard-comparison.js';
+import { ShardFindings } from './shard-findings.js';
+
+/** An owner that answers later counts as being away. */
+const ANSWER_MS = 2_000;
+/** So often a shard that clients use at that moment is compared: read repair, for what is read most first. */
+const USED_EVERY_MS = 10_000;
+/** Kept free in a message for what is around an entry's body. */
+const ENVELOPE_BYTES = 1024;
+
+export interface NodeRepairParts {
+  readonly ports: StoragePorts;
+  readonly subjects: Subjects;
+  readonly nodeId: string;
+  readonly stores: NodeStores;
+  readonly hybridClock: HybridClock;
+  readonly options: RepairOptions;
+  readonly leadership: GroupLeadership;
+  readonly links: NodeLinks;
+  routing(): RoutingTable | undefined;
+  /** What has been executed so far goes to log and replicas. */
+  endTurn(): void;
+}
+
+interface Shard {
+  readonly store: StoreShards;
+  readonly partition: number;
+}
+
+interface Pass {
+  readonly storeId: number | undefined;
+  readonly shards: readonly Shard[];
+  readonly figures: RepairFigures;
+  done: number;
+}
+
+export class NodeRepair {
+  private readonly own: OwnCopies;
+  private readonly healer: EntryHealer;
+  private readonly earlier = noFigures();
+  /** The last one that somebody asked for, or the interval. */
+  private pass: Pass | undefined;
+  /** It, or the comparison of a single shard. */
+  private current: Pass | undefined;
+  private passes = 0;
+  private nextAtMs: number;
+  private nextUsedAtMs: number;
+  private step: TimerHandle | undefined;
+
+  constructor(private readonly parts: NodeRepairParts) {
+    const { ports, stores, options, hybridClock } = parts;
+    this.own = new OwnCopies(stores, ports.data.maxPayloadBytes - ENVELOPE_BYTES);
+    this.healer = new EntryHealer(stores, () => hybridClock.wallMs);
+    this.nextAtMs = ports.clock.monotonicMs() + options.intervalMs;
+    this.nextUsedAtMs = ports.clock.monotonicMs() + USED_EVERY_MS;
+  }
+
+  /** Answers others; the pass ends with the subscriptions. `guard` runs what reads what others have sent. */
+  subscribe(guard: (action: () => void) => void): readonly BusSubscription[] {
+    const { ports, subjects, nodeId } = this.parts;
+    const answering = (subject: string, answer: (payload: Uint8Array) => Uint8Array): BusSubscription =>
+      ports.data.subscribe(subject, ({ payload, replyTo }: BusMessage) => {
+        if (replyTo !== undefined) guard(() => void ports.data.publish(replyTo, answer(payload)));
+      });
+    const compared = answering(subjects.compare(nodeId), (payload) =>
+      encodeAnswer(this.own.answer(decodeQuestion(payload))),
+    );
+    const asked = answering(subjects.repair(nodeId), (payload) => this.onAsked(payload));
+    const unsubscribe = (): void => {
+      asked.unsubscribe();
+      this.stop();
+    };
+    return [compared, { subject: asked.subject, unsubscribe }];
+  }
+
+  /** To be called now and then. */
+  tick(nowMs: number): void {
+    if (!this.parts.options.isEnabled || this.current !== undefined) return;
+    if (nowMs >= this.nextAtMs) this.begin(undefined);
+    else if (nowMs >= this.nextUsedAtMs) this.compareUsed(nowMs);
+  }
+
+  /** All that was compared and healed since the start. */
+  get totals(): Readonly<RepairFigures> {
+    const totals = { ...this.earlier };
+    for (const pass of new Set([this.pass, this.current])) if (pass !== undefined) addFigures(totals, pass.figures);
+    return totals;
+  }
+
+  get report(): RepairReport {
+    const { pass, passes } = this;
+    const isRunning = pass !== undefined && pass === this.current;
+    const { storeId, shards = [], done: shardsDone = 0, figures = noFigures() } = pass ?? {};
+    return { isRunning, storeId, passes, shards: shards.length, shardsDone, figures };
+  }
+
+  /** Begins a pass over one store or all; one that is under way ends, unless it is the same. */
+  begin(storeId: number | undefined): void {
+    const { pass, current } = this;
+    if (pass !== undefined && pass === current && (pass.storeId === undefined || pass.storeId === storeId)) return;
+    for (const each of new Set([pass, current])) if (each !== undefined) addFigures(this.earlier, each.figures);
+    this.passes++;
+    this.pass = { storeId, shards: this.ledShards(storeId), figures: noFigures(), done: 0 };
+    this.run(this.pass);
+  }
+
+  private run(pass: Pass): void {
+    this.current = pass;
+    this.nextShard(pass);
+  }
+
+  private stop(): void {
+    this.current = undefined;
+    this.step?.cancel();
+  }
+
+  private compareUsed(nowMs: number): void {
+    this.nextUsedAtMs = nowMs + USED_EVERY_MS;
+    const { usedStore: store, usedPartition: partition, byId } = this.parts.stores;
+    if (store === undefined || byId.get(store.definition.id) !== store || store.tier !== undefined) return;
+    const group = store.groupIn(partition);
+    const others = [...this.parts.leadership.othersOf(group)];
+    if (others.length === 0 || !this.isSettled(group, others)) return;
+    this.run({ storeId: store.definition.id, shards: [{ store, partition }], figures: noFigures(), done: 0 });
+  }
+
+  private onAsked(payload: Uint8Array): Uint8Array {
+    const { begin } = decodeRepairAsked(payload);
+    if (begin !== 'nothing') this.begin(begin === 'all' ? undefined : begin);
+    return encodeRepairReport(this.report);
+  }
+
+  /** Tiered stores have values on disk, which has checksums of its own, and other ones on each node. */
+  private ledShards(storeId: number | undefined): readonly Shard[] {
+    const { routing, nodeId, stores, leadership } = this.parts;
+    const compared = [...stores.byId.values()].filter(
+      ({ tier, definition }) => tier === undefined && (storeId === undefined || definition.id === storeId),
+    );
+    return Array.from(ledPartitions(routing(), nodeId)).flatMap((partition) =>
+      compared
+        .filter((store) => leadership.othersOf(store.groupIn(partition)).size > 0)
+        .map((store) => ({ store, partition })),
+    );
+  }
+
+  private nextShard(pass: Pass): void {
+    const shard = pass.shards[pass.done];
+    if (shard === undefined) return this.end(pass);
+    const findings = new ShardFindings(this.parts, shard.store, shard.partition);
+    const comparison = this.comparisonOf(shard, pass, findings);
+    const goOn = (): void => {
+      // What others ask meanwhile counts too: the rate is that of the node.
+      const bytesBefore = this.own.bytes;
+      const next = (): void => this.later(pass, this.own.bytes - bytesBefore, goOn);
+      comparison.step(next, (isWhole) => {
+        if (!isWhole) pass.figures.skippedShards++;
+        findings.tell();
+        pass.done++;
+        this.later(pass, this.own.bytes - bytesBefore, () => this.nextShard(pass));
+      });
+    };
+    this.later(pass, 0, goOn);
+  }
+
+  /** Rests as long as the bytes that were read take at the rate that is allowed. */
+  private later(pass: Pass, bytes: number, action: () => void): void {
+    if (this.current !== pass) return;
+    this.parts.endTurn();
+    const { ports, options } = this.parts;
+    this.step = ports.timers.after((bytes * 1000) / options.bytesPerSecond, () => {
+      if (this.current === pass) action();
+    });
+  }
+
+  private end(pass: Pass): void {
+    const { ports, nodeId, options } = this.parts;
+    const { figures, shards } = pass;
+    this.current = undefined;
+    if (pass !== this.pass) return addFigures(this.earlier, figures);
+    this.nextAtMs = ports.clock.monotonicMs() + options.intervalMs;
+    if (shards.length === 0) return;
+    const details = { shards: shards.length, ...figures };
+    ports.logger.log('DEBUG', 'REPLICATION', 'copies were compared with those of other owners', { nodeId, details });
+  }
+
+  private comparisonOf({ store, partition }: Shard, { figures }: Pass, findings: ShardFindings): ShardComparison {
+    const { own, healer, passes: round, parts } = this;
+    const group = store.groupIn(partition);
+    const owners = [...parts.leadership.othersOf(group)];
+    findings.owners = [parts.nodeId, ...owners];
+    return new ShardComparison({
+      ...{ store, partition, round, own, healer, figures, findings },
+      position: () => {
+        parts.endTurn();
+        const { epochs, sequences } = parts.stores.positions;
+        return { epoch: epochs[group], sequence: sequences[group] };
+      },
+      ask: (question, done) => this.ask(owners, question, done),
+      copyAnew: (owner) => this.copyAnew(group, owners[owner - 1]),
+      isSettled: () => this.isSettled(group, owners),
+    });
+  }
+
+  private copyAnew(group: number, owner: string): void {
+    const { ports, nodeId, links } = this.parts;
+    const details = { partition: partitionOf(group), owner };
+    const message = 'copies of a partition differ still: this owner gets all of it anew';
+    ports.logger.log('WARN', 'REPLICATION', message, { nodeId, details });
+    links.links.get(owner)?.link.copyAnew(group);
+  }
+
+  /** Nothing is decided without an owner who might know better. */
+  private isSettled(group: number, owners: readonly string[]): boolean {
+    const { leadership, links } = this.parts;
+    if (!leadership.node.isServing(group)) return false;
+    const others = leadership.othersOf(group);
+    const isInStep = (owner: string): boolean =>
+      others.has(owner) && links.links.get(owner)?.link.hasCaughtUp(group) === true;
+    return others.size === owners.length && owners.every(isInStep);
+  }
+
+  private ask(owners: readonly string[], question: Question, done: (answers: readonly Answer[] | false) => void): void {
+    const { ports, subjects } = this.parts;
+    const frame = encodeQuestion(question);
+    const answers: Answer[] = [];
+    let left = owners.length;
+    let isWhole = true;
+    owners.forEach((owner, at) => {
+      ports.data.request(subjects.compare(owner), frame, ANSWER_MS, (outcome) => {
+        const answer = outcome.ok ? readAnswer(outcome.message.payload) : undefined;
+        if (answer === undefined) isWhole = false;
+        else answers[at] = answer;
+        if (--left === 0 && this.current !== undefined) done(isWhole && answers);
+      });
+    });
+  }
+}
+
+/** Undefined for what is none: then the owner counts as away. */
+function readAnswer(payload: Uint8Array): Answer | undefined {
+  try {
+    return decodeAnswer(payload.slice());
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

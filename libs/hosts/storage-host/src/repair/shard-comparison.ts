@@ -1,0 +1,200 @@
+/**
+ * Compares this node's copy of one shard with those of all its other owners, range by range, and heals what differs. Every range is
+ * digested at one position of the group: the question goes behind the records that led there, so an owner that has applied them is exactly
+ * at that position when it answers, and one that is not says so and is asked again.
+ *
+ * A range that differs is digested again in smaller ones, until there are few enough entries for a list of them.
+ */
+import { SCAN_END } from '#libs/data/engine';
+import type { RepairFigures } from '#libs/durability/replication';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { Answer, DigestAnswer, EntriesAnswer, OwnersEntry, Question } from './compare-messages.js';
+import type { EntryHealer } from './entry-healer.js';
+import { isSame, judgeCopies, type Verdict } from './judge-copies.js';
+import { MAX_RANGE_ENTRIES, type OwnCopies, PREFIX_END } from './own-copies.js';
+import type { ShardFindings } from './shard-findings.js';
+
+/** Entries are listed one by one in ranges of so many, and ranges that differ shrink to an eighth each time. */
+const LISTED_ENTRIES = 16;
+const SHRINKS_BY = 8;
+/** What one digest reads, about. */
+const RANGE_BYTES = 64 * 1024;
+/** How often owners that are at another position are asked again before the shard has to wait for the next pass. */
+const MAX_TRIES = 20;
+
+/** `false`: an owner has not answered, or cannot. */
+export type AskOwners = (question: Question, done: (answers: readonly Answer[] | false) => void) => void;
+
+export interface ShardComparisonParts {
+  readonly store: StoreShards;
+  readonly partition: number;
+  readonly round: number;
+  readonly own: OwnCopies;
+  readonly healer: EntryHealer;
+  readonly figures: RepairFigures;
+  readonly findings: ShardFindings;
+  /** The group's last record, of which all others that were executed are before it and on their way. */
+  position(): { readonly epoch: number; readonly sequence: number };
+  /** Asks the other owners, always in the same order. */
+  readonly ask: AskOwners;
+  /** The other owner at this place in answers, from 1 on, is to get a copy of the whole group. */
+  copyAnew(owner: number): void;
+  /** Whether this node still leads the group, and its other owners are the same and in step. */
+  isSettled(): boolean;
+}
+
+export class ShardComparison {
+  private from = 0;
+  private size: number;
+  private readonly fullSize: number;
+  /** The end of the range whose parts are being looked at; 0 outside of one. */
+  private differsBefore = 0;
+  private tries = 0;
+  /** The range was healed and is looked at once more. */
+  private isHealed = false;
+  private done: (isWhole: boolean) => void = () => undefined;
+
+  constructor(private readonly parts: ShardComparisonParts) {
+    const { engine } = parts.store;
+    const { entries } = engine.stats();
+    const meanBytes = Math.max(1, engine.usedBytes / Math.max(1, entries));
+    this.fullSize = Math.max(LISTED_ENTRIES, Math.min(MAX_RANGE_ENTRIES, Math.floor(RANGE_BYTES / meanBytes)));
+    this.size = this.fullSize;
+  }
+
+  /** Compares the next range; `done` says whether the shard has been compared as a whole, or given up, `next` that there is more. */
+  step(next: () => void, done: (isWhole: boolean) => void): void {
+    const { parts, from } = this;
+    this.done = done;
+    if (!parts.isSettled()) return done(false);
+    const question = { ...this.place(), kind: 'digest', from, maxEntries: this.size } as const;
+    const own = parts.own.answer(question);
+    if (own.kind !== 'digest') return done(false);
+    parts.ask(question, (answers) => {
+      if (answers === false) return done(false);
+      if (answers.some(({ kind }) => kind !== 'digest')) return this.tryAgain(next);
+      this.tries = 0;
+      const others = answers as readonly DigestAnswer[];
+      if (others.every((answer) => isSameDigest(answer, own))) {
+        parts.figures.compared += own.count;
+        if (own.next === SCAN_END) this.compareTotals(own, others);
+        return this.goOn(own.next, next);
+      }
+      this.differsBefore = Math.max(this.differsBefore, endOf(own.next));
+      if (this.size <= LISTED_ENTRIES) return this.list(endOf(own.next), next);
+      this.size = Math.max(LISTED_ENTRIES, Math.floor(this.size / SHRINKS_BY));
+      next();
+    });
+  }
+
+  /** Whoever has more entries than can be found has some whose keys are damaged: its copy is given up. */
+  private compareTotals(own: DigestAnswer, others: readonly DigestAnswer[]): void {
+    const { parts } = this;
+    const wrong = others.flatMap(({ total }, at) => (total === own.total ? [] : [at + 1]));
+    if (wrong.length === 0) return;
+    parts.figures.different++;
+    if (2 * wrong.length > others.length + 1) {
+      parts.figures.unhealed++;
+      return parts.findings.addSelf();
+    }
+    parts.figures.healed++;
+    for (const owner of wrong) parts.copyAnew(owner);
+  }
+
+  private place(): { storeId: number; partition: number; round: number; epoch: number; sequence: number } {
+    const { store, partition, round } = this.parts;
+    return { storeId: store.definition.id, partition, round, ...this.parts.position() };
+  }
+
+  private tryAgain(next: () => void): void {
+    if (++this.tries >= MAX_TRIES) this.done(false);
+    else next();
+  }
+
+  private goOn(to: number, next: () => void): void {
+    this.isHealed = false;
+    if (to === SCAN_END) return this.done(true);
+    this.from = to;
+    if (to >= this.differsBefore) this.size = this.fullSize;
+    next();
+  }
+
+  private list(before: number, next: () => void): void {
+    const { parts, from } = this;
+    if (!parts.isSettled()) return this.done(false);
+    const question = { ...this.place(), kind: 'entries', from, before } as const;
+    const own = parts.own.answer(question);
+    parts.ask(question, (answers) => {
+      if (answers === false) return this.done(false);
+      const all = [own, ...answers];
+      if (all.some(({ kind }) => kind !== 'entries')) return this.tryAgain(next);
+      const lists = all as readonly EntriesAnswer[];
+      // Whoever has more than an answer names has said up to where it goes.
+      const until = Math.min(...lists.map((list) => list.before));
+      const compared = lists.map(({ entries }) => entries.filter(({ prefix }) => prefix < until));
+      const verdicts = judgeCopies(compared);
+      if (verdicts.length === 0) return this.goOn(until, next);
+      if (this.isHealed) return this.copyAnew(verdicts, until, next);
+      this.isHealed = true;
+      this.heal(verdicts, next);
+    });
+  }
+
+  /** What events do not heal is wrong in more than its entries, such as the index of an owner: that gets all of the group anew. */
+  private copyAnew(verdicts: readonly Verdict[], until: number, next: () => void): void {
+    const wrong = new Set<number>();
+    for (const { copies, winner } of verdicts) {
+      copies.forEach((copy, owner) => isSame(copy, copies[winner]) || wrong.add(owner));
+    }
+    // The primary cannot be given a copy: people have been told.
+    if (wrong.has(0)) return this.goOn(until, next);
+    for (const owner of wrong) this.parts.copyAnew(owner);
+    this.done(true);
+  }
+
+  private heal(verdicts: readonly Verdict[], healed: () => void): void {
+    const { parts } = this;
+    parts.figures.different += verdicts.length;
+    const healNext = (at: number): void => {
+      if (at === verdicts.length) return healed();
+      this.healOne(verdicts[at], (isHealed) => {
+        parts.findings.add(verdicts[at], isHealed);
+        parts.figures[isHealed ? 'healed' : 'unhealed']++;
+        healNext(at + 1);
+      });
+    };
+    healNext(0);
+  }
+
+  private healOne(verdict: Verdict, done: (isHealed: boolean) => void): void {
+    const { store, partition, healer } = this.parts;
+    const { database, key, copies, winner } = verdict;
+    if (isSame(copies[winner], copies[0])) return done(healer.retell(store, partition, database, key));
+    const right = copies[winner];
+    if (right !== undefined) return this.adopt(verdict, right, done);
+    healer.remove(store, partition, database, key);
+    done(true);
+  }
+
+  /** Takes an entry from the owners that have the copy that counts, unless somebody has written it meanwhile. */
+  private adopt({ database, key, copies }: Verdict, right: OwnersEntry, done: (isHealed: boolean) => void): void {
+    const { parts } = this;
+    const { store, partition, round, own, healer } = parts;
+    const question = { kind: 'body', storeId: store.definition.id, partition, round, database, key } as const;
+    const winner = copies.findIndex((copy) => copy !== undefined && isSame(copy, right));
+    parts.ask(question, (answers) => {
+      const answer = answers === false ? undefined : answers[winner - 1];
+      if (answer?.kind !== 'body' || answer.body.length === 0 || !parts.isSettled()) return done(false);
+      if (!isSame(own.entry(store, partition, database, key, round), copies[0])) return done(true);
+      done(healer.put(store, partition, answer.body));
+    });
+  }
+}
+
+function endOf(next: number): number {
+  return next === SCAN_END ? PREFIX_END : next;
+}
+
+function isSameDigest(a: DigestAnswer, b: DigestAnswer): boolean {
+  return a.next === b.next && a.count === b.count && a.high === b.high && a.low === b.low;
+}

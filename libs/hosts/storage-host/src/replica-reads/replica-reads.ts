@@ -1,0 +1,114 @@
+/**
+ * Reads that this node answers as a replica, for stores that permit it (`replica_staleness_ms`): it asks the primaries that it follows how
+ * far they are, several times within the shortest bound, also while nothing happens, and so knows how old its entries are.
+ */
+import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { groupOf } from '#libs/durability/replication';
+import type { BusSubscription } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+import type { NodeStores } from '../stores/node-stores.js';
+import type { GroupLeadership } from '../replication/group-leadership.js';
+import type { StoragePorts } from '../context/storage-ports.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import { LedPositionsWriter, readLedPositions } from './led-positions.js';
+import { ReplicaFreshness } from './replica-freshness.js';
+
+/** Questions within the shortest time that a store permits, after which nobody waits for an answer any more. */
+const QUESTIONS_PER_BOUND = 4;
+const NOTHING = new Uint8Array(0);
+
+export interface ReplicaReadsParts {
+  readonly ports: StoragePorts;
+  readonly subjects: Subjects;
+  readonly nodeId: string;
+  readonly stores: NodeStores;
+  readonly leadership: GroupLeadership;
+  routing(): RoutingTable | undefined;
+  /** Whether this node is, or is to be, an owner of the partition. */
+  holds(partition: number): boolean;
+}
+
+export class ReplicaReads {
+  private readonly freshness: ReplicaFreshness;
+  private readonly writer = new LedPositionsWriter();
+  private askedAtMs = -Infinity;
+  private guard: (action: () => void) => void = (action) => action();
+
+  constructor(private readonly parts: ReplicaReadsParts) {
+    this.freshness = new ReplicaFreshness(parts.stores.positions);
+  }
+
+  /** Answers replicas. `guard` runs what reads what others have sent. */
+  subscribe(guard: (action: () => void) => void): BusSubscription {
+    const { ports, subjects, nodeId } = this.parts;
+    this.guard = guard;
+    return ports.data.subscribe(subjects.positionsOf(nodeId), ({ replyTo }) => {
+      if (replyTo !== undefined) ports.data.publish(replyTo, this.positions());
+    });
+  }
+
+  /** Whether what this node has of the store there, as a replica, is no older than the store permits. */
+  mayAnswer(store: StoreShards, partition: number): boolean {
+    const { leadership, ports, holds } = this.parts;
+    const { replicaStalenessMs } = store.definition;
+    if (replicaStalenessMs === 0 || partition >= this.parts.stores.positions.partitionCount) return false;
+    const group = store.groupIn(partition);
+    if (!holds(partition) || leadership.node.hasBegun(group)) return false;
+    return this.freshness.ageMs(group, ports.clock.monotonicMs()) <= replicaStalenessMs;
+  }
+
+  tick(nowMs: number): void {
+    const shortestMs = Math.min(...this.permitting().map(({ definition }) => definition.replicaStalenessMs));
+    if (shortestMs === Infinity || nowMs - this.askedAtMs < shortestMs / QUESTIONS_PER_BOUND) return;
+    this.askedAtMs = nowMs;
+    for (const primary of this.primaries()) this.ask(primary, nowMs, shortestMs);
+  }
+
+  private permitting(): StoreShards[] {
+    return [...this.parts.stores.byId.values()].filter(
+      ({ definition, factor }) => factor > 1 && definition.replicaStalenessMs > 0,
+    );
+  }
+
+  /** Nodes that this one follows. */
+  private primaries(): ReadonlySet<string> {
+    const { nodeId, holds } = this.parts;
+    const routing = this.parts.routing();
+    const found = new Set<string>();
+    if (routing === undefined) return found;
+    routing.servingOf.forEach((node, partition) => {
+      if (node !== NO_NODE && holds(partition)) found.add(routing.nodes[node].nodeId);
+    });
+    found.delete(nodeId);
+    return found;
+  }
+
+  private ask(primary: string, nowMs: number, deadlineMs: number): void {
+    const { ports, subjects, stores } = this.parts;
+    ports.data.request(subjects.positionsOf(primary), NOTHING, deadlineMs, (outcome) => {
+      if (!outcome.ok) return;
+      this.guard(() => {
+        readLedPositions(outcome.message.payload, stores.positions.partitionCount, (group, last) =>
+          this.freshness.note(group, last, nowMs),
+        );
+      });
+    });
+  }
+
+  /** Groups of which another node might be the primary by now are left out. */
+  private positions(): Uint8Array {
+    const { stores, leadership, nodeId } = this.parts;
+    const { writer } = this;
+    const { epochs, sequences } = stores.positions;
+    const routing = this.parts.routing();
+    const factors = new Set(this.permitting().map(({ factor }) => factor));
+    writer.begin();
+    for (const partition of routing?.partitionsOf(routing.nodeIndexOf(nodeId)) ?? []) {
+      for (const factor of factors) {
+        const group = groupOf(partition, factor);
+        if (leadership.isSure(group)) writer.add(group, epochs[group], sequences[group]);
+      }
+    }
+    return writer.finish();
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * Tells the coordinators what has become of the epochs that this node is to lead: served with new owners, or not begun. Each word
+ * is repeated until a table shows that it was heard.
+ *
+ * The owners before go once an epoch is served, and their histories with them. So that is said when those have arrived here, or after a while; at
+ * once where one of these owners is gone, since what is to be committed would wait for it.
+ */
+import {
+  CLUSTER_LIMITS,
+  encodeEpochReports,
+  type PromotionFailure,
+  PROMOTION_FAILURES,
+  type RoutingTable,
+} from '#libs/control/cluster';
+import type { StopReason } from '#libs/durability/ownership';
+import type { Bus } from '#libs/foundation/ports';
+import type { NodeStores } from '../stores/node-stores.js';
+
+const REPEAT_MS = 500;
+/** Histories have so much time to arrive. */
+const MAX_PAST_MS = 10_000;
+
+interface Word {
+  readonly epoch: number;
+  /** Undefined: it is served. */
+  readonly failure: PromotionFailure | undefined;
+  /** Since when it could be said. */
+  readonly sinceMs: number;
+}
+
+export interface EpochReporterParts {
+  readonly control: Bus;
+  readonly subject: string;
+  readonly nodeId: string;
+  readonly incarnation: number;
+  readonly stores: Pick<NodeStores, 'past'>;
+}
+
+export class EpochReporter {
+  /** By partition. */
+  private readonly words = new Map<number, Word>();
+  private routing: RoutingTable | undefined;
+  private isNews = false;
+  private sentAtMs = -Infinity;
+
+  constructor(private readonly parts: EpochReporterParts) {}
+
+  /** To be called with each table, before anything is said about it. */
+  follow(routing: RoutingTable): void {
+    this.routing = routing;
+    for (const [partition, { epoch, failure }] of this.words) {
+      const current = routing.table.partitions[partition];
+      if (current.epoch !== epoch || (failure === undefined && current.outgoing.length === 0)) {
+        this.words.delete(partition);
+      }
+    }
+  }
+
+  served(partition: number, epoch: number, nowMs: number): void {
+    const known = this.words.get(partition);
+    const sinceMs = known?.epoch === epoch ? known.sinceMs : nowMs;
+    this.say(partition, { epoch, failure: undefined, sinceMs });
+  }
+
+  /** Of interest only where the epoch could not begin. */
+  stopped(partition: number, epoch: number, reason: StopReason): void {
+    if (isFailure(reason)) this.say(partition, { epoch, failure: reason, sinceMs: 0 });
+  }
+
+  /** Sends what is new at once, the rest now and then. To be called often. */
+  tick(nowMs: number): void {
+    if (this.words.size === 0 || (!this.isNews && nowMs - this.sentAtMs < REPEAT_MS)) return;
+    const said = [...this.words].filter(([partition, word]) => !this.isEarly(partition, word, nowMs));
+    if (said.length === 0) return;
+    this.isNews = false;
+    this.sentAtMs = nowMs;
+    for (let at = 0; at < said.length; at += CLUSTER_LIMITS.maxEpochReports) {
+      this.send(said.slice(at, at + CLUSTER_LIMITS.maxEpochReports));
+    }
+  }
+
+  private isEarly(partition: number, { failure, sinceMs }: Word, nowMs: number): boolean {
+    if (failure !== undefined || nowMs - sinceMs >= MAX_PAST_MS) return false;
+    const { routing } = this;
+    const outgoing = routing?.table.partitions[partition].outgoing ?? [];
+    const areThere = outgoing.every((node) => routing?.reachable[node] === 1);
+    return areThere && this.parts.stores.past?.isArriving(partition) === true;
+  }
+
+  private say(partition: number, word: Word): void {
+    this.words.set(partition, word);
+    this.isNews = true;
+  }
+
+  private send(words: readonly (readonly [number, Word])[]): void {
+    const { control, subject, nodeId, incarnation } = this.parts;
+    const reports = encodeEpochReports({
+      clusterId: this.routing?.table.clusterId ?? '',
+      nodeId,
+      incarnation,
+      served: words.flatMap(([partition, { epoch, failure }]) => (failure === undefined ? [{ partition, epoch }] : [])),
+      failed: words.flatMap(([partition, { epoch, failure: reason }]) =>
+        reason === undefined ? [] : [{ partition, epoch, reason }],
+      ),
+    });
+    // The table is the answer that counts.
+    control.request(subject, reports, REPEAT_MS, () => undefined);
+  }
+}
+
+function isFailure(reason: StopReason): reason is PromotionFailure {
+  return (PROMOTION_FAILURES as readonly string[]).includes(reason);
+}

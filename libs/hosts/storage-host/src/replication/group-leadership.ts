@@ -1,0 +1,296 @@
+/**
+ * Which groups this node leads, by the word of their owners (libs/durability/ownership), and how far each is committed. It carries out what
+ * ownership decides: seals are saved, epochs begin with a record, tails are asked for.
+ */
+import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import {
+  absentOf,
+  FORGOTTEN,
+  NOWHERE,
+  type OwnershipEffect,
+  OwnershipNode,
+  type PartitionAssignment,
+  type Position,
+  type SealRecord,
+  type ShardLog,
+  type StopReason,
+  type TailLoan,
+  type TailRequest,
+} from '#libs/durability/ownership';
+import { CommitTracker, type GroupPositions, partitionOf } from '#libs/durability/replication';
+import type { NodeStores } from '../stores/node-stores.js';
+import { assignmentOf, isStillThere } from './group-roles.js';
+import { NodeNumbers } from './node-numbers.js';
+import type { Seals } from './seals.js';
+
+export interface GroupLeadershipParts {
+  readonly nodeId: string;
+  readonly stores: NodeStores;
+  readonly seals: Seals;
+  nowMs(): number;
+  /** Whether this process is, or is to be, an owner of the partition. */
+  holds(partition: number): boolean;
+  /** Puts a frame on the bus for another owner. */
+  send(to: string, frame: Uint8Array): void;
+  /** Seals could not be saved: what waits for them goes on waiting, and they are saved again. */
+  onSealsRefused(error: Error): void;
+  /** Seals are saved for which others may wait. */
+  onSealsSaved(): void;
+  /** An epoch begins with the next record of the group, which these nodes are to have. */
+  onStart(group: number, epoch: number, members: ReadonlySet<string>): void;
+  onServe(group: number, epoch: number): void;
+  /** This node executes nothing more of the group, and goes on with what it has begun. */
+  onFinish(group: number): void;
+  /** Whether clients wait for records of the group to be committed. */
+  isAwaited(group: number): boolean;
+  onStop(group: number, epoch: number, reason: StopReason): void;
+  lend(loan: TailLoan): void;
+  fetch(request: TailRequest): void;
+}
+
+/** Of a group that is starting. */
+interface Start {
+  /** The record with which its epoch begins. */
+  readonly sequence: number;
+  /** Owners that do not know what they had. */
+  readonly forgotten: ReadonlySet<string>;
+}
+
+export class GroupLeadership implements ShardLog {
+  readonly node: OwnershipNode;
+  readonly tracker: CommitTracker;
+  readonly numbers = new NodeNumbers();
+  /** Grows whenever this node begins or ceases to lead a group; and the same by group. */
+  generation = 0;
+  readonly generations: Uint32Array;
+  readonly positions: GroupPositions;
+  /** By group, the newest that the table has. */
+  private readonly assignments = new Map<number, PartitionAssignment>();
+  private readonly starting = new Map<number, Start>();
+  /** Whether the other owners understand {@link FORGOTTEN}. */
+  private tellsForgotten = false;
+  /** Seals that the disk has not taken. */
+  private refused: SealRecord[] = [];
+
+  constructor(private readonly parts: GroupLeadershipParts) {
+    const { nodeId, stores, seals } = parts;
+    this.positions = stores.positions;
+    this.generations = new Uint32Array(this.positions.groupCount);
+    this.tracker = new CommitTracker(this.positions.groupCount, this.numbers.of(nodeId));
+    this.node = new OwnershipNode({ self: nodeId, stored: seals.stored, nowMs: parts.nowMs(), log: this });
+  }
+
+  /** Whether there are groups whose owners have to agree, or had to when the epoch began: their records are counted until it ends. */
+  get isShared(): boolean {
+    return this.assignments.size > 0 || this.tracker.ledCount > 0;
+  }
+
+  /** A partition whose owners have to agree, as the table has it now; `before`: the last one. */
+  assign(routing: RoutingTable, partition: number, before: RoutingTable | undefined): void {
+    const { stores } = this.parts;
+    this.tellsForgotten = isUsed('forgottenLogs', routing.table.featureLevel);
+    for (const factor of stores.factorsInUse()) {
+      const assignment = assignmentOf(routing, partition, factor, stores.isSafe(factor));
+      const { partition: group, epoch, owners, outgoing } = assignment;
+      const known = this.assignments.get(group);
+      if (known !== undefined && isSameAssignment(known, assignment)) continue;
+      this.assignments.set(group, assignment);
+      const predecessor = isStillThere(known?.candidate, before, routing) ? known?.candidate : undefined;
+      this.node.assign({ ...assignment, predecessor }, this.parts.nowMs());
+      // Within an epoch nothing changes but that outgoing owners are out, and others absent.
+      if (known?.epoch === epoch && this.tracker.leads(group) && this.node.stateOf(group, epoch) !== undefined) {
+        this.tracker.configure(group, this.numbersOf(owners), this.numbersOf(outgoing));
+      }
+    }
+  }
+
+  /** To be called now and then. */
+  tick(): void {
+    this.node.tick(this.parts.nowMs());
+    if (this.refused.length === 0) return;
+    const seals = this.refused;
+    this.refused = [];
+    this.save(seals);
+  }
+
+  /** This node is the partition's sole owner; false where it knows of a later epoch than the table has. */
+  leadAlone(partition: number, epoch: number): boolean {
+    let isLeading = true;
+    for (const group of this.parts.stores.groupsIn(partition)) {
+      const wasAlone = !this.assignments.delete(group) && this.node.isServing(group);
+      if (!this.node.leadAlone(group, epoch, this.parts.nowMs())) isLeading = false;
+      else if (this.tracker.leads(group)) this.tracker.configure(group, this.numbersOf([this.parts.nodeId]), []);
+      if (!wasAlone) this.turnOver(group);
+    }
+    return isLeading;
+  }
+
+  /** Nodes that are to have the group's records, this one left out; of groups that one node alone decides about, none. */
+  othersOf(group: number): ReadonlySet<string> {
+    const assignment = this.assignments.get(group);
+    if (assignment === undefined) return new Set();
+    const others = new Set([...assignment.owners, ...assignment.outgoing]);
+    others.delete(this.parts.nodeId);
+    return others;
+  }
+
+  /** Whether the other node gets the group's records from this one, which is to lead it. */
+  sendsTo(group: number, nodeId: string): boolean {
+    const assignment = this.assignments.get(group);
+    return assignment?.candidate === this.parts.nodeId && this.othersOf(group).has(nodeId);
+  }
+
+  /** Whether this node executes the operations of the partition's groups that its primary holds. */
+  isServing(partition: number): boolean {
+    const { nodeId, stores } = this.parts;
+    return stores.groupsIn(partition).every((group) => {
+      const assignment = this.assignments.get(group);
+      return this.node.isServing(group) || (assignment !== undefined && assignment.candidate !== nodeId);
+    });
+  }
+
+  /** Whether this node leads the group, and no other one can have led it until now. */
+  isSure(group: number): boolean {
+    if (!this.node.isServing(group)) return false;
+    return this.isAlone(group) || this.node.holds(group, this.parts.nowMs());
+  }
+
+  /** Whether nobody else is to have the group that this node leads. */
+  isAlone(group: number): boolean {
+    return !this.assignments.has(group);
+  }
+
+  /** A member has all records of the group up to this one durably. */
+  acknowledged(group: number, nodeId: string, sequence: number): void {
+    this.tracker.acknowledge(group, this.numbers.of(nodeId), sequence);
+  }
+
+  /** Carries out what has come up; answers the groups whose commit, or a member, has got further. */
+  advance(): readonly number[] {
+    this.node.endFarewells(this.parts.nowMs());
+    for (let effects = this.node.takeEffects(); effects.length > 0; effects = this.node.takeEffects()) {
+      for (const effect of effects) this.carryOut(effect);
+    }
+    const touched = this.tracker.takeTouched();
+    for (const group of touched) this.noteStarted(group);
+    return touched;
+  }
+
+  lastPosition(group: number): Position | undefined {
+    const { positions } = this;
+    if (!positions.isLost(group)) return positions.floor(group);
+    if (this.isSoleOwner(group)) return NOWHERE;
+    if (this.tellsForgotten) return FORGOTTEN;
+    // Of two owners each has all that is committed: the other one can go on without the word of this one.
+    const assignment = this.assignments.get(group);
+    if (assignment === undefined) return undefined;
+    return Math.max(assignment.owners.length, assignment.outgoing.length) <= 2 ? NOWHERE : undefined;
+  }
+
+  isAwaited(group: number): boolean {
+    return this.parts.isAwaited(group);
+  }
+
+  /** What a start has found in the log counts before a table names the process. */
+  isHeld(group: number): boolean {
+    const { epochs, incomplete } = this.positions;
+    return epochs[group] > 0 || incomplete[group] === 1 || this.parts.holds(partitionOf(group));
+  }
+
+  /** A sole owner goes on with what is left. */
+  isWhole(group: number): boolean {
+    return this.positions.incomplete[group] === 0 || this.isSoleOwner(group);
+  }
+
+  fetchTail(request: TailRequest): void {
+    this.parts.fetch(request);
+    this.node.askForTail(request);
+  }
+
+  lendTail(loan: TailLoan): void {
+    this.parts.lend(loan);
+  }
+
+  appendEpochStarted(group: number, epoch: number, forgotten: ReadonlySet<string>): void {
+    // Others may have ceased to be owners, and answered all the same: this node goes on alone then.
+    const { owners, outgoing } = this.assignments.get(group) ?? { owners: [this.parts.nodeId], outgoing: [] };
+    this.parts.onStart(group, epoch, this.othersOf(group));
+    this.parts.stores.startEpoch(group, epoch);
+    const sequence = this.positions.sequences[group];
+    this.starting.set(group, { sequence, forgotten });
+    this.tracker.lead(group, sequence, this.numbersOf(owners), this.numbersOf(outgoing));
+  }
+
+  private isSoleOwner(group: number): boolean {
+    return this.assignments.has(group) && this.othersOf(group).size === 0;
+  }
+
+  private noteStarted(group: number): void {
+    const start = this.starting.get(group);
+    if (start === undefined || !this.hasStarted(group, start)) return;
+    this.starting.delete(group);
+    this.node.onStarted(group, this.positions.epochs[group]);
+  }
+
+  /** Committed, or with a majority of those that count where others are gone or have forgotten what they had. */
+  private hasStarted(group: number, { sequence, forgotten }: Start): boolean {
+    if (this.tracker.committed[group] >= sequence) return true;
+    const assignment = this.assignments.get(group);
+    if (assignment === undefined) return false;
+    const { owners, outgoing, absent } = assignment;
+    const isExcused = (owner: string, isPair: boolean): boolean =>
+      absent?.includes(owner) === true || ((isPair || absent !== undefined) && forgotten.has(owner));
+    const isEnough = (set: readonly string[]): boolean => {
+      // Of two owners every later epoch asks the one that knows, so that the other need not be copied first.
+      const counting = set.filter((owner) => !isExcused(owner, set.length === 2));
+      const has = counting.filter((owner) => this.tracker.isAt(group, this.numbers.of(owner), sequence)).length;
+      return counting.length === 0 || 2 * has > counting.length;
+    };
+    return isEnough(owners) && (outgoing.length === 0 || isEnough(outgoing));
+  }
+
+  private carryOut(effect: OwnershipEffect): void {
+    const { parts } = this;
+    switch (effect.kind) {
+      case 'send':
+        return parts.send(effect.to, effect.frame);
+      case 'save':
+        return this.save(effect.seals);
+      case 'serve':
+        this.turnOver(effect.partition);
+        return parts.onServe(effect.partition, effect.epoch);
+      case 'finish':
+        return parts.onFinish(effect.partition);
+      case 'stop':
+        this.turnOver(effect.partition);
+        this.starting.delete(effect.partition);
+        this.tracker.resign(effect.partition);
+        return parts.onStop(effect.partition, effect.epoch, effect.reason);
+    }
+  }
+
+  private turnOver(group: number): void {
+    this.generation++;
+    this.generations[group]++;
+  }
+
+  private save(seals: readonly SealRecord[]): void {
+    const { parts } = this;
+    parts.seals.save(seals, (error) => {
+      if (error !== undefined) {
+        this.refused.push(...seals);
+        return parts.onSealsRefused(error);
+      }
+      this.node.onSealsSaved(seals, parts.nowMs());
+      parts.onSealsSaved();
+    });
+  }
+
+  private numbersOf(nodeIds: readonly string[]): readonly number[] {
+    return nodeIds.map((nodeId) => this.numbers.of(nodeId));
+  }
+}
+
+function isSameAssignment(a: PartitionAssignment, b: PartitionAssignment): boolean {
+  return a.epoch === b.epoch && a.outgoing.length === b.outgoing.length && absentOf(a).join() === absentOf(b).join();
+}

@@ -1,0 +1,126 @@
+/** A storage node's links to its replicas and its intakes from primaries, by node id, with the subjects that their frames go over. */
+import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
+import type { Bus, BusMessage, BusSubscription, Rng } from '#libs/foundation/ports';
+import {
+  decodePartAck,
+  encodePartAck,
+  FRAME_TYPES,
+  PartSender,
+  readFrameType,
+  type Subjects,
+} from '#libs/protocol/wire';
+import { hasReturned } from './group-roles.js';
+import { PrimaryIntake, type PrimaryIntakeParts } from './primary-intake.js';
+import { ReplicaLink, type ReplicaLinkParts } from './replica-link.js';
+
+/** Members of a cluster that may be storage nodes: no more have links. */
+const MAX_PEERS = 512;
+
+export interface NodeLinksParts {
+  readonly bus: Bus;
+  readonly rng: Rng;
+  readonly subjects: Subjects;
+  readonly nodeId: string;
+  readonly link: Omit<ReplicaLinkParts, 'incarnation'>;
+  readonly intake: PrimaryIntakeParts;
+  nowMs(): number;
+}
+
+export class NodeLinks {
+  readonly links = new Map<string, ReplicaLink>();
+  readonly intakes = new Map<string, PrimaryIntake>();
+
+  constructor(private readonly parts: NodeLinksParts) {}
+
+  /** This node has neither replicas nor a primary that it follows: turns cost nothing then. */
+  get isEmpty(): boolean {
+    return this.links.size === 0 && this.intakes.size === 0;
+  }
+
+  /** `run` is given what is to be done about each message. */
+  subscribe(run: (action: () => void) => void): readonly BusSubscription[] {
+    const { bus, subjects, nodeId } = this.parts;
+    const to = (subject: string, receive: (peer: string, payload: Uint8Array) => void): BusSubscription =>
+      bus.subscribe(subject, ({ subject: from, payload, noResponders }: BusMessage) => {
+        if (!noResponders) run(() => receive(from.slice(from.lastIndexOf('.') + 1), payload));
+      });
+    return [
+      to(subjects.replicate(nodeId, '*'), (peer, payload) => this.onRecords(peer, payload)),
+      to(subjects.replicated(nodeId, '*'), (peer, payload) => this.onAnswer(peer, payload)),
+    ];
+  }
+
+  /** The link to a replica, made where there is none. */
+  to(peer: string): ReplicaLink {
+    const known = this.links.get(peer);
+    if (known !== undefined) return known;
+    const { bus, rng, subjects, nodeId, link: parts } = this.parts;
+    const subject = subjects.replicate(peer, nodeId);
+    const sender = new PartSender(rng.nextU32(), bus.maxPayloadBytes, (frame) => bus.publish(subject, frame));
+    // Of its own: a node that was forgotten and is back may remember the link that it had.
+    const link = new ReplicaLink(peer, { ...parts, incarnation: rng.nextU32() }, sender);
+    this.links.set(peer, link);
+    return link;
+  }
+
+  /** Drops what concerns nodes that are none of the cluster's any more; who is back is asked at once what it has. */
+  follow(routing: RoutingTable, before: RoutingTable | undefined): void {
+    const isMember = (peer: string): boolean => routing.nodeIndexOf(peer) !== NO_NODE;
+    for (const [peer, link] of this.links) {
+      if (!isMember(peer)) {
+        link.end();
+        this.links.delete(peer);
+      } else if (before !== undefined && hasReturned(peer, before, routing)) link.link.ask(this.parts.nowMs());
+    }
+    for (const peer of this.intakes.keys()) if (!isMember(peer)) this.intakes.delete(peer);
+  }
+
+  /** A candidate gets the group's records. Whoever asks once more has waited for long: a copy would begin again from nothing. */
+  bring(group: number, epoch: number, to: string): void {
+    const { link } = this.to(to);
+    if (!link.isBringing(group, epoch)) link.add(group, epoch, 'now');
+  }
+
+  /** Nobody gets records of the group from this node any more. */
+  leave(group: number): void {
+    for (const { link } of this.links.values()) if (link.has(group)) link.remove(group);
+  }
+
+  tick(nowMs: number): void {
+    for (const { link, sender } of this.links.values()) {
+      sender.tick(nowMs, BOUNDS.partAckMs);
+      link.tick(nowMs);
+    }
+  }
+
+  private onRecords(peer: string, payload: Uint8Array): void {
+    const { bus, subjects, nodeId } = this.parts;
+    const intake = this.from(peer);
+    const type = readFrameType(payload);
+    if (type === FRAME_TYPES.REPLICATE) return intake.intake.receive(payload, this.parts.nowMs());
+    if (type !== FRAME_TYPES.PART) throw new DecodeError(`frame of type ${type} from a primary`);
+    bus.publish(subjects.replicated(peer, nodeId), encodePartAck(payload));
+    const whole = intake.assembler.accept(payload);
+    if (whole !== undefined) intake.intake.receive(whole, this.parts.nowMs());
+  }
+
+  private onAnswer(peer: string, payload: Uint8Array): void {
+    const link = this.links.get(peer);
+    if (link === undefined) return;
+    if (readFrameType(payload) !== FRAME_TYPES.PART_ACK) return link.link.receive(payload, this.parts.nowMs());
+    const { incarnation, messageId, index } = decodePartAck(payload);
+    link.sender.onAck(incarnation, messageId, index);
+  }
+
+  private from(peer: string): PrimaryIntake {
+    const known = this.intakes.get(peer);
+    if (known !== undefined) return known;
+    if (this.intakes.size >= MAX_PEERS) throw new DecodeError(`more than ${MAX_PEERS} nodes send records`);
+    const { bus, rng, subjects, nodeId } = this.parts;
+    const subject = subjects.replicated(peer, nodeId);
+    const intake = new PrimaryIntake(peer, this.parts.intake, rng.nextU32(), (frame) => bus.publish(subject, frame));
+    this.intakes.set(peer, intake);
+    return intake;
+  }
+}

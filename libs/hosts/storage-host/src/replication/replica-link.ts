@@ -1,0 +1,131 @@
+/** One replica as its primary's node sees it: the link with what it asks of this node's stores, and frames in parts. */
+import { EventBatch } from '#libs/data/events';
+import type { Position } from '#libs/durability/ownership';
+import {
+  type CatchUpBudget,
+  type GroupPositions,
+  partitionOf,
+  type PrimaryHost,
+  type PrimaryOwnership,
+  ReplicationLink,
+  type TailOutcome,
+  type TailRead,
+  type TailVisitor,
+} from '#libs/durability/replication';
+import type { Frame, PartSender } from '#libs/protocol/wire';
+import type { NodeStores } from '../stores/node-stores.js';
+import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
+import type { StoreShards } from '../stores/store-shards.js';
+
+/** What the links of a node share. */
+export interface ReplicaLinkParts {
+  readonly incarnation: number;
+  readonly positions: GroupPositions;
+  readonly stores: NodeStores;
+  readonly ownership: PrimaryOwnership;
+  readonly budget: CatchUpBudget;
+  readonly chunkBytes: number;
+  /** Records of a group behind a position; may answer later. */
+  readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void;
+  onAcknowledged(group: number, peer: string, sequence: number): void;
+  onForgotten(group: number, peer: string): void;
+  /** See {@link PrimaryHost.mayReplace}. */
+  mayReplace(group: number, peer: string, last: Position): boolean;
+  nowMs(): number;
+}
+
+interface Copy {
+  readonly position: CopyPosition;
+  /** As they were when the copy began; those that came since are in the records of the turns. */
+  readonly stores: readonly StoreShards[];
+}
+
+export class ReplicaLink implements PrimaryHost {
+  readonly link: ReplicationLink;
+  private readonly copies = new Map<number, Copy>();
+  private readonly records = new EventBatch();
+  private readonly copier: ShardCopier;
+  private reads: TailRead[] = [];
+  private isOver = false;
+
+  constructor(
+    readonly peer: string,
+    private readonly parts: ReplicaLinkParts,
+    readonly sender: PartSender,
+  ) {
+    const { incarnation, positions, ownership, budget, chunkBytes } = parts;
+    this.copier = new ShardCopier(this.records, chunkBytes);
+    this.link = new ReplicationLink({
+      peer,
+      incarnation,
+      positions,
+      host: this,
+      ownership,
+      nowMs: parts.nowMs(),
+      budget,
+    });
+  }
+
+  send(frame: Frame): void {
+    this.sender.send(frame);
+  }
+
+  readTail(read: TailRead): void {
+    this.reads.push(read);
+  }
+
+  /** Reads what the link has asked for since the last call. */
+  answerReads(): void {
+    const { reads, link, parts } = this;
+    if (reads.length === 0) return;
+    this.reads = [];
+    for (const read of reads) {
+      const { group, request } = read;
+      parts.readTail(
+        read,
+        (records, offset, length, wallMs, logical) => {
+          if (this.isOver) return;
+          link.onTailRecords(group, request, records, offset, length, wallMs, logical, parts.nowMs());
+        },
+        (outcome) => {
+          if (!this.isOver) link.onTailEnd(group, request, outcome, parts.nowMs());
+        },
+      );
+    }
+  }
+
+  /** The replica is none of the cluster's any more: tails that are still being read are of no use. */
+  end(): void {
+    this.isOver = true;
+  }
+
+  beginCopy(group: number): void {
+    const position = new CopyPosition(partitionOf(group));
+    this.copies.set(group, { position, stores: this.parts.stores.ofGroup(group) });
+  }
+
+  nextChunk(group: number): Uint8Array | undefined {
+    const copy = this.copies.get(group);
+    if (copy === undefined || !this.copier.collect(copy.position, copy.stores)) return undefined;
+    return this.records.writer.buffer.subarray(0, this.records.length);
+  }
+
+  endCopy(group: number): void {
+    this.copies.delete(group);
+  }
+
+  onAcknowledged(group: number, sequence: number): void {
+    this.parts.onAcknowledged(group, this.peer, sequence);
+  }
+
+  onForgotten(group: number): void {
+    this.parts.onForgotten(group, this.peer);
+  }
+
+  mayReplace(group: number, last: Position): boolean {
+    return this.parts.mayReplace(group, this.peer, last);
+  }
+
+  /** What the replica has is seen to by {@link mayReplace}. */
+  onDivergent(): void {}
+}

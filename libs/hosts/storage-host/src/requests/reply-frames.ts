@@ -1,0 +1,49 @@
+import { BOUNDS } from '#libs/foundation/kernel';
+import type { Bus, PublishOptions } from '#libs/foundation/ports';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import { type Frame, FrameSlab, SplitFrame } from '#libs/protocol/wire';
+
+/** Frames that may still be read, in bytes; beyond, their memory is left to the garbage collector. */
+const MAX_UNREAD_BYTES = 8 * 1024 * 1024;
+
+/**
+ * Memory for finished frames of replies, which is used again once the bus has read them. Fresh memory is dear where a
+ * system clears it page by page: on a virtual machine it took a fifth of the time of reads.
+ */
+export class ReplyFrames {
+  private readonly slab = new FrameSlab();
+  private readonly unread: Uint8Array[] = [];
+  private unreadBytes = 0;
+
+  constructor(private readonly bus: Bus) {}
+
+  /** The written frame; a large one keeps the writer's buffer, which the writer leaves at its next reset. */
+  copy({ buffer, length, lent, lentAt }: ReplyWriter): Frame {
+    if (lent.length > 0) return new SplitFrame([buffer.slice(0, lentAt), lent, buffer.slice(lentAt, length)]);
+    if (length > BOUNDS.largeBytes) return buffer.subarray(0, length);
+    if (this.unreadBytes > 0 && this.bus.isDrained) this.takeBack();
+    return this.slab.copy(buffer, length);
+  }
+
+  /** Puts a frame on the bus, or the part of it that `message` is. */
+  publish(subject: string, message: Uint8Array, frame: Frame | undefined, options: PublishOptions): boolean {
+    if (message === frame) this.note(message);
+    return this.bus.publish(subject, message, options);
+  }
+
+  private note(frame: Uint8Array): void {
+    if (this.unreadBytes > MAX_UNREAD_BYTES) this.forget();
+    this.unread.push(frame);
+    this.unreadBytes += frame.length;
+  }
+
+  private takeBack(): void {
+    for (const frame of this.unread) this.slab.giveBack(frame);
+    this.forget();
+  }
+
+  private forget(): void {
+    this.unread.length = 0;
+    this.unreadBytes = 0;
+  }
+}

@@ -1,0 +1,36 @@
+import { ManualNetwork } from '#libs/testing/test-ports';
+import { ReplyWriter } from '#libs/protocol/resp';
+import { bytesOf } from '#libs/protocol/wire';
+import { ReplyFrames } from './reply-frames.js';
+
+const SLAB_BYTES = 1024 * 1024;
+const FRAME_BYTES = SLAB_BYTES / 8;
+
+function makeFrames() {
+  const bus = new ManualNetwork().bus();
+  const frames = new ReplyFrames(bus);
+  const writer = new ReplyWriter(FRAME_BYTES);
+  const send = (mark: number): Uint8Array => {
+    writer.reset();
+    writer.raw(new Uint8Array(FRAME_BYTES).fill(mark));
+    const frame = bytesOf(frames.copy(writer));
+    frames.publish('replies', frame, frame, {});
+    return frame;
+  };
+  return { bus, send };
+}
+
+describe('ReplyFrames', () => {
+  it('uses the memory of frames again once the bus has read them', () => {
+    const { bus, send } = makeFrames();
+    bus.isDrained = true;
+    const buffers = new Set(Array.from({ length: 100 }, (_, i) => send(i).buffer));
+    expect(buffers.size).toBeLessThanOrEqual(2);
+  });
+
+  it('leaves alone what may still be read', () => {
+    const { send } = makeFrames();
+    const frames = Array.from({ length: 200 }, (_, i) => send(i));
+    expect(frames.every((frame, i) => frame.every((byte) => byte === i))).toBe(true);
+  });
+});

@@ -1,0 +1,126 @@
+/** Reads one store's changes out of the node's log, from a segment on, piece by piece. */
+import {
+  type ChangeExtractor,
+  type ChangeId,
+  ChangeReader,
+  compareIds,
+  idAtEnd,
+  idBefore,
+  laterId,
+} from '#libs/data/change-feed';
+import type { EventLogError, LogReader, LogReaderVisitor } from '#libs/durability/event-log';
+import { ByteWriter } from '#libs/foundation/kernel';
+import type { OwnRecords } from './own-records.js';
+
+/** Of the log, read for one answer: whoever asks does not wait long. */
+const MAX_PIECES = 4;
+
+export interface ArchivePiece {
+  readonly upTo: ChangeId;
+  readonly changes: Uint8Array;
+}
+
+export class ArchiveCursor implements LogReaderVisitor {
+  /** All up to here has been given out. */
+  position: ChangeId;
+  lastUsedMs = 0;
+  private readonly found = new ByteWriter();
+  private givenBytes = 0;
+  /** Where the last answer begins, and the position before it: its reader may have used a part of it alone. */
+  private answerAt = 0;
+  private answerFrom: ChangeId;
+  /** The log was read up to here. */
+  private readTo: ChangeId;
+  private isGapNoted = false;
+  private readonly reader = new ChangeReader();
+
+  constructor(
+    readonly storeId: number,
+    after: ChangeId,
+    /** The log is whole from here on: what was before is gone, or something between two segments is missing. */
+    public first: ChangeId,
+    private readonly log: LogReader,
+    private readonly extractor: ChangeExtractor,
+    private readonly own: OwnRecords,
+  ) {
+    this.position = after;
+    this.answerFrom = after;
+    this.readTo = after;
+  }
+
+  /** Changes behind the position, not beyond `limit`; few or none where the log has little of the store for a while. */
+  read(
+    limit: ChangeId,
+    maxBytes: number,
+    done: (piece: ArchivePiece | EventLogError) => void,
+    pieces = MAX_PIECES,
+  ): void {
+    const isEnough = this.found.length - this.givenBytes >= maxBytes || compareIds(this.readTo, limit) >= 0;
+    if (isEnough || pieces === 0) return done(this.give(limit, maxBytes));
+    this.forgetGiven();
+    this.log.read(this, (error, isAtEnd) => {
+      if (error !== undefined) done(error);
+      // What the log has not written yet, the tail still has: up to the limit there is nothing else.
+      else if (isAtEnd) {
+        this.readTo = laterId(this.readTo, limit);
+        done(this.give(limit, maxBytes));
+      } else this.read(limit, maxBytes, done, pieces - 1);
+    });
+  }
+
+  /** Goes back to `after` where that lies in the last answer; false where it does not. */
+  moveTo(after: ChangeId): boolean {
+    if (compareIds(after, this.answerFrom) < 0 || compareIds(after, this.position) > 0) return false;
+    if (compareIds(after, this.position) < 0) this.givenBytes = this.answerAt;
+    this.position = after;
+    return true;
+  }
+
+  close(): void {
+    this.log.close();
+  }
+
+  onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
+    const end = idAtEnd(wallMs, logical);
+    if (this.isGapNoted && this.own.areIn(buffer, offset, length, wallMs, logical)) {
+      this.first = idBefore(wallMs, logical);
+      this.isGapNoted = false;
+    }
+    if (compareIds(end, this.position) <= 0) return;
+    this.extractor.extract(buffer, offset, length, wallMs, logical, this.found);
+    this.readTo = laterId(this.readTo, end);
+  }
+
+  onGap(): void {
+    this.isGapNoted = true;
+  }
+
+  private give(limit: ChangeId, maxBytes: number): ArchivePiece {
+    const { reader, found, givenBytes } = this;
+    const answer = new ByteWriter();
+    this.answerAt = givenBytes;
+    this.answerFrom = this.position;
+    reader.open(found.buffer, givenBytes, found.length - givenBytes);
+    let upTo = compareIds(this.readTo, limit) < 0 ? this.readTo : limit;
+    while (reader.advance()) {
+      if (compareIds(reader, limit) > 0) break;
+      this.givenBytes = reader.nextOffset;
+      if (compareIds(reader, this.position) <= 0) continue;
+      answer.bytes(reader.buffer, reader.offset, reader.length);
+      if (answer.length < maxBytes) continue;
+      upTo = reader.id;
+      break;
+    }
+    this.position = laterId(this.position, upTo);
+    return { upTo: this.position, changes: answer.written() };
+  }
+
+  private forgetGiven(): void {
+    const { found, answerAt } = this;
+    const rest = found.buffer.slice(answerAt, found.length);
+    found.reset();
+    found.bytes(rest);
+    this.givenBytes -= answerAt;
+    this.answerAt = 0;
+  }
+}

@@ -1,0 +1,38 @@
+import { type ChangeId, changeLine, ChangeReader } from '#libs/data/change-feed';
+import type { Bus } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+import type { ChangeSink } from './group-outlet.js';
+
+/** Publishes each change as it is committed, to whoever listens at that moment. */
+export class BusPublisher {
+  /** Those that the bus did not take. */
+  dropped = 0;
+
+  constructor(
+    private readonly data: Bus,
+    private readonly subjects: Subjects,
+    private readonly storeName: (storeId: number) => string | undefined,
+  ) {}
+
+  /** For a partition of a store with copies: who begins to lead it tells what happens from then on. */
+  sink(closed: () => ChangeId): ChangeSink {
+    return {
+      begin: (done) => done(closed()),
+      take: (changes, done) => {
+        const reader = new ChangeReader();
+        reader.open(changes);
+        while (reader.advance()) this.publish(reader);
+        done(true);
+      },
+      onLost: () => undefined,
+    };
+  }
+
+  publish(change: ChangeReader): void {
+    const { data } = this;
+    const store = this.storeName(change.storeId);
+    if (store === undefined) return;
+    const line = changeLine(change, store, data.maxPayloadBytes);
+    if (!data.publish(this.subjects.changes(store, change.partition), line)) this.dropped++;
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Changes that are no longer in memory, from the node's log: for readers that were away. Cursors stay open for a while, since
+ * whoever reads a piece soon asks for the next one.
+ */
+import {
+  ChangeExtractor,
+  type ChangeId,
+  compareIds,
+  earlierId,
+  FEED_LEVELS,
+  FIRST_ID,
+  idBefore,
+  type IsForeign,
+  LAST_SEQUENCE,
+} from '#libs/data/change-feed';
+import { type EventLog, EventLogError, type LogReaderVisitor } from '#libs/durability/event-log';
+import { ArchiveCursor, type ArchivePiece } from './archive-cursor.js';
+import { OwnRecords } from './own-records.js';
+
+/** Readers at once; each holds a piece of the log in memory. */
+export const MAX_CURSORS = 8;
+const IDLE_MS = 10_000;
+const FIRST_SEGMENT = 1;
+
+export interface ArchiveRead {
+  readonly storeId: number;
+  /** Copies that the store has. */
+  readonly factor: number;
+  readonly level: number;
+  readonly after: ChangeId;
+  /** Later ones are in memory. */
+  readonly limit: ChangeId;
+  readonly maxBytes: number;
+}
+
+/** What was found, and from where on the log is whole. */
+export interface ArchiveAnswer extends ArchivePiece {
+  readonly first: ChangeId;
+}
+
+/** `undefined`: not now, ask again. */
+export type ArchiveCallback = (answer: ArchiveAnswer | EventLogError | undefined) => void;
+
+export class ChangeArchive {
+  private cursors: ArchiveCursor[] = [];
+  /** Those that are being read are in no list. */
+  private busy = 0;
+  /** By factor, then by segment: see {@link startOf}. */
+  private readonly starts = new Map<number, Map<number, ChangeId | undefined>>();
+
+  constructor(
+    private readonly log: EventLog,
+    private readonly partitionCount: number,
+    private readonly isForeign: IsForeign,
+  ) {}
+
+  read(asked: ArchiveRead, nowMs: number, done: ArchiveCallback): void {
+    const at = this.cursors.findIndex((cursor) => cursor.storeId === asked.storeId && cursor.moveTo(asked.after));
+    if (at >= 0) return this.goOn(this.cursors.splice(at, 1)[0], asked, nowMs, done);
+    if (this.busy >= MAX_CURSORS) return done(undefined);
+    this.busy++;
+    this.locate(asked, this.log.end.segment, asked.limit, (segment, first) => {
+      this.busy--;
+      if (segment instanceof EventLogError) return done(segment);
+      const reader = this.log.state === 'closed' ? undefined : this.log.reader(segment);
+      if (reader === undefined) return done(undefined);
+      const levels = new Uint8Array(0x1_0000).fill(FEED_LEVELS.off);
+      levels[asked.storeId] = asked.level;
+      const extractor = new ChangeExtractor(this.partitionCount, levels, this.isForeign);
+      const own = new OwnRecords(asked.factor, this.isForeign);
+      this.goOn(new ArchiveCursor(asked.storeId, asked.after, first, reader, extractor, own), asked, nowMs, done);
+    });
+  }
+
+  /** Closes cursors that nobody has used for a while, and forgets segments that are gone. */
+  tick(nowMs: number): void {
+    const { firstSegment } = this.log;
+    for (const starts of this.starts.values()) {
+      for (const segment of starts.keys()) if (segment < firstSegment) starts.delete(segment);
+    }
+    const isIdle = ({ lastUsedMs }: ArchiveCursor): boolean => nowMs - lastUsedMs > IDLE_MS;
+    for (const cursor of this.cursors) if (isIdle(cursor)) cursor.close();
+    this.cursors = this.cursors.filter((cursor) => !isIdle(cursor));
+  }
+
+  close(): void {
+    for (const cursor of this.cursors) cursor.close();
+    this.cursors = [];
+  }
+
+  private goOn(cursor: ArchiveCursor, asked: ArchiveRead, nowMs: number, done: ArchiveCallback): void {
+    this.busy++;
+    cursor.lastUsedMs = nowMs;
+    cursor.read(asked.limit, asked.maxBytes, (piece) => {
+      this.busy--;
+      if (piece instanceof EventLogError) {
+        cursor.close();
+        return done(piece);
+      }
+      this.cursors.push(cursor);
+      if (this.cursors.length > MAX_CURSORS) this.cursors.shift()?.close();
+      done({ ...piece, first: cursor.first });
+    });
+  }
+
+  /**
+   * The last segment that begins at `after` or before, or the oldest, and from where on the log is whole then. `laterStart`: of the segments
+   * behind this one.
+   */
+  private locate(
+    asked: Pick<ArchiveRead, 'after' | 'factor'>,
+    segment: number,
+    laterStart: ChangeId,
+    done: (segment: number | EventLogError, first: ChangeId) => void,
+  ): void {
+    const oldest = Math.max(this.log.firstSegment, FIRST_SEGMENT);
+    this.startOf(segment, asked.factor, (found) => {
+      if (found instanceof EventLogError) return done(found, FIRST_ID);
+      if (found !== undefined && compareIds(found, asked.after) <= 0) return done(segment, FIRST_ID);
+      const start = found ?? laterStart;
+      if (segment > oldest) return this.locate(asked, segment - 1, start, done);
+      const gone = { ms: this.log.latestMsBefore(oldest), sequence: LAST_SEQUENCE };
+      done(oldest, oldest === FIRST_SEGMENT ? FIRST_ID : earlierId(start, gone));
+    });
+  }
+
+  /** The last id before the segment's first batch of this node's own; undefined where it has none yet. */
+  private startOf(segment: number, factor: number, done: (start: ChangeId | EventLogError | undefined) => void): void {
+    const { log } = this;
+    const starts = this.starts.get(factor) ?? new Map<number, ChangeId | undefined>();
+    this.starts.set(factor, starts);
+    if (starts.has(segment)) return done(starts.get(segment));
+    const reader = log.state === 'closed' ? undefined : log.reader(segment);
+    if (reader === undefined) return done(undefined);
+    const own = new OwnRecords(factor, this.isForeign);
+    const end = log.bytesOf(segment);
+    const isEnded = segment < log.end.segment;
+    let start: ChangeId | undefined;
+    const visitor: LogReaderVisitor = {
+      onLogRecords: (buffer, offset, length, wallMs, logical) => {
+        if (start === undefined && own.areIn(buffer, offset, length, wallMs, logical))
+          start = idBefore(wallMs, logical);
+      },
+      onGap: () => undefined,
+    };
+    const readOn = (error?: EventLogError): void => {
+      if (error === undefined && start === undefined && reader.position.bytes < end)
+        return reader.read(visitor, readOn);
+      reader.close();
+      if (start !== undefined || (isEnded && error === undefined)) starts.set(segment, start);
+      done(error ?? start);
+    };
+    readOn();
+  }
+}

@@ -1,0 +1,101 @@
+import { ChangeReader, compareIds, FEED_LEVELS, idAtEnd, LAST_SEQUENCE, readableChange } from '#libs/data/change-feed';
+import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
+import type { EventLog, LogReaderVisitor } from '#libs/durability/event-log';
+import { EVENT_KINDS, EventBatch } from '#libs/data/events';
+import { utf8Bytes } from '#libs/foundation/kernel';
+import { type ArchiveAnswer, ChangeArchive } from './change-archive.js';
+
+const STORE = 5;
+const PARTITIONS = 4;
+
+interface Batch {
+  readonly wallMs: number;
+  /** Copies of the store that it is of. */
+  readonly group: number;
+}
+
+/** One of our own turns in a store with one copy. */
+const own = (wallMs: number): Batch => ({ wallMs, group: 1 });
+/** Taken as a replica. */
+const taken = (wallMs: number): Batch => ({ wallMs, group: 3 });
+
+function encode({ wallMs, group }: Batch): Uint8Array {
+  const events = new EventBatch();
+  const key = utf8Bytes(`at ${wallMs}`);
+  events.origin = { epochs: new Uint32Array(PARTITIONS).fill(1), groups: new Uint8Array(9).fill(group) };
+  events.begin(EVENT_KINDS.entrySet, 0, group === 1 ? STORE : STORE + 1, 0, wallMs);
+  encodeEntryBody(events.writer, 0, VALUE_TYPE.STRING, 0, key, 0, key.length, key, 0, key.length);
+  events.end();
+  return events.writer.toBytes();
+}
+
+/** Segments from `first` on, read a batch at a time. `gap`: something before this one is missing. `goneMs`: when the last of what is gone happened. */
+function logOf(segments: readonly (readonly Batch[])[], first = 1, gap = 0, goneMs = Infinity): EventLog {
+  const bytesOf = (segment: number): number => segments[segment - first]?.length ?? 0;
+  const reader = (from: number) => {
+    let position = { segment: from, bytes: 0 };
+    const read = (visitor: LogReaderVisitor, done: (error: undefined, isAtEnd: boolean) => void): void => {
+      while (position.bytes >= bytesOf(position.segment)) {
+        if (position.segment >= first + segments.length - 1) return done(undefined, true);
+        position = { segment: position.segment + 1, bytes: 0 };
+        if (position.segment === gap) visitor.onGap(gap);
+      }
+      const batch = segments[position.segment - first][position.bytes];
+      position = { ...position, bytes: position.bytes + 1 };
+      const bytes = encode(batch);
+      visitor.onLogRecords(bytes, 0, bytes.length, batch.wallMs, 0);
+      done(undefined, false);
+    };
+    return { read, close: () => undefined, get position() { return position; } }; // prettier-ignore
+  };
+  const end = { segment: first + segments.length - 1, bytes: bytesOf(first + segments.length - 1) };
+  const log = { state: 'writing', end, firstSegment: first, bytesOf, reader, latestMsBefore: () => goneMs };
+  return log as unknown as EventLog;
+}
+
+/** Reads on until all is read; answers the keys, and from where on the log is whole. */
+function readAll(log: EventLog, afterMs: number): { readonly keys: string[]; readonly firstMs: number } {
+  const archive = new ChangeArchive(log, PARTITIONS, () => false);
+  const limit = { ms: 1_000, sequence: LAST_SEQUENCE };
+  const reader = new ChangeReader();
+  const keys: string[] = [];
+  let after = idAtEnd(afterMs, 0);
+  let firstMs = 0;
+  for (let reads = 0; reads < 100 && compareIds(after, limit) < 0; reads++) {
+    const asked = { storeId: STORE, factor: 1, level: FEED_LEVELS.keys, after, limit, maxBytes: 1_000 };
+    archive.read(asked, 0, (answer) => {
+      const { upTo, first, changes } = answer as ArchiveAnswer;
+      after = upTo;
+      firstMs = Math.max(firstMs, first.ms);
+      reader.open(changes);
+      while (reader.advance()) keys.push(readableChange(reader, 'default').key as string);
+    });
+  }
+  expect(after).toEqual(limit);
+  return { keys, firstMs };
+}
+
+describe('changes in the log of a node that is also a replica', () => {
+  const segments = [
+    [own(10), own(100)],
+    [taken(50), own(200)],
+  ];
+
+  it('are all found, also where a segment begins with older ones of others', () => {
+    expect(readAll(logOf(segments), 60)).toEqual({ keys: ['at 100', 'at 200'], firstMs: 0 });
+    expect(readAll(logOf([...segments, [taken(40)], [taken(30)]]), 60).keys).toEqual(['at 100', 'at 200']);
+  });
+
+  it('are said to be gone up to the first own one that is left', () => {
+    expect(readAll(logOf(segments.slice(1), 2), 60)).toEqual({ keys: ['at 200'], firstMs: 199 });
+    expect(readAll(logOf([[taken(50)], ...segments.slice(1)], 2), 60).firstMs).toBe(199);
+  });
+
+  it('are not said to be gone where nothing of the node’s own came since', () => {
+    expect(readAll(logOf([[taken(50)], [taken(120)]], 2, 0, 55), 60)).toEqual({ keys: [], firstMs: 55 });
+  });
+
+  it('are said to be gone where the log has lost something, up to the next own one', () => {
+    expect(readAll(logOf(segments, 1, 2), 60)).toEqual({ keys: ['at 100', 'at 200'], firstMs: 199 });
+  });
+});

@@ -1,0 +1,83 @@
+/** Brings the committed changes of stores with copies to the bus: those of each partition that this node leads. */
+import { ChangeExtractor, FEED_LEVELS } from '#libs/data/change-feed';
+import type { TableStore } from '#libs/control/cluster';
+import type { Timers } from '#libs/foundation/ports';
+import { partitionOf } from '#libs/durability/replication';
+import { type ChangeSink, GroupOutlet } from './group-outlet.js';
+import type { LedGroups } from './led-groups.js';
+
+export interface CommittedOutletsParts {
+  readonly groups: LedGroups;
+  readonly partitionCount: number;
+  readonly timers: Timers;
+  /** Where a partition's changes of the store go to. */
+  sinkOf(store: TableStore, partition: number): ChangeSink;
+}
+
+interface StoreOutlets {
+  readonly store: TableStore;
+  readonly extractor: ChangeExtractor;
+  /** By group. */
+  readonly open: Map<number, { readonly outlet: GroupOutlet; readonly generation: number }>;
+}
+
+export class CommittedOutlets {
+  /** By store id. */
+  private readonly stores = new Map<number, StoreOutlets>();
+  private generation = -1;
+
+  constructor(private readonly parts: CommittedOutletsParts) {}
+
+  /** To be called with the stores of each table that have copies and a feed. */
+  follow(stores: readonly TableStore[]): void {
+    const wanted = new Map(stores.map((store) => [store.id, store]));
+    for (const [id, { store, open }] of this.stores) {
+      if (wanted.get(id)?.changes === store.changes) continue;
+      for (const { outlet } of open.values()) outlet.stop();
+      this.stores.delete(id);
+    }
+    for (const store of stores) if (!this.stores.has(store.id)) this.add(store);
+    this.generation = -1;
+    this.wake();
+  }
+
+  /** To be called whenever something may have been committed in a group, or in any. */
+  wake(group?: number): void {
+    const { generation } = this.parts.groups;
+    if (generation !== this.generation) {
+      this.generation = generation;
+      for (const outlets of this.stores.values()) this.adjust(outlets);
+    }
+    for (const { open } of this.stores.values()) {
+      if (group !== undefined) open.get(group)?.outlet.wake();
+      else for (const { outlet } of open.values()) outlet.wake();
+    }
+  }
+
+  stop(): void {
+    this.follow([]);
+  }
+
+  private add(store: TableStore): void {
+    const levels = new Uint8Array(0x1_0000).fill(FEED_LEVELS.off);
+    levels[store.id] = FEED_LEVELS[store.changes];
+    const extractor = new ChangeExtractor(this.parts.partitionCount, levels, () => false);
+    this.stores.set(store.id, { store, extractor, open: new Map() });
+  }
+
+  private adjust({ store, extractor, open }: StoreOutlets): void {
+    const { groups, timers, sinkOf } = this.parts;
+    const led = new Set(groups.of(store.replicas));
+    for (const [group, { outlet, generation }] of open) {
+      if (led.has(group) && groups.generationOf(group) === generation) continue;
+      outlet.stop();
+      open.delete(group);
+    }
+    for (const group of led) {
+      if (open.has(group)) continue;
+      const sink = sinkOf(store, partitionOf(group));
+      const outlet = new GroupOutlet({ group, groups, extractor, sink, timers });
+      open.set(group, { outlet, generation: groups.generationOf(group) });
+    }
+  }
+}

@@ -1,0 +1,142 @@
+/** Who brings the changes of this node's stores to the bus: at once to whoever listens, or durably to JetStream. */
+import { type ChangeId, type ChangesAnswer, type ChangesAsked, FIRST_ID, idText } from '#libs/data/change-feed';
+import type { RoutingTable, TableStore } from '#libs/control/cluster';
+import type { Bus, BusSubscription, Logger, Timers } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+import type { Arrival } from './foreign-spans.js';
+import { JetStreamApi, type StreamLimits } from './jetstream-api.js';
+import type { ChangeSink } from './group-outlet.js';
+import { linesByPartition, PartitionPublisher } from './partition-publisher.js';
+import { PublishedPositions } from './published-positions.js';
+import { StreamPublisher } from './stream-publisher.js';
+
+const REOPEN_MS = 5_000;
+
+export interface FeedPublishersParts {
+  readonly data: Bus;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly subjects: Subjects;
+  readonly cluster: string;
+  readonly nodeId: string;
+  readonly limits: StreamLimits;
+  read(asked: ChangesAsked, done: (answer: ChangesAnswer) => void): void;
+  /** The last id that a change until now may have. */
+  closed(): ChangeId;
+  /** The first partitions behind `last` that came from other nodes. */
+  nextArrival(last: Arrival): Arrival | undefined;
+}
+
+export class FeedPublishers {
+  private readonly api: JetStreamApi;
+  private readonly publishers = new Map<number, StreamPublisher>();
+  private readonly positions: PublishedPositions;
+  private stores: readonly TableStore[] = [];
+  private state: 'closed' | 'opening' | 'open' | 'stopped' = 'closed';
+  private isFaultTold = false;
+
+  constructor(private readonly parts: FeedPublishersParts) {
+    this.api = new JetStreamApi(parts.data, `HC_${parts.cluster}_changes`, () => {
+      if (this.state === 'open') this.open();
+    });
+    const positionOf = (storeId: number): ChangeId => this.publishers.get(storeId)?.position ?? FIRST_ID;
+    this.positions = new PublishedPositions({ ...parts, positionOf });
+  }
+
+  /** Tells other nodes how far this one is. */
+  subscribe(): BusSubscription {
+    return this.positions.subscribe();
+  }
+
+  /** To be called with each table, and its stores of one copy that have a feed; `hasOthers`: there are such with more copies. */
+  follow(routing: RoutingTable, stores: readonly TableStore[], hasOthers: boolean): void {
+    this.stores = stores;
+    this.positions.follow(routing);
+    for (const publisher of this.publishers.values()) publisher.forget();
+    if (this.state === 'open') this.adjust();
+    else if (this.state === 'closed' && (stores.length > 0 || hasOthers)) this.open();
+  }
+
+  /** For a partition of a store with copies: who begins to lead it goes on behind what the stream has. */
+  sinkOf({ name }: TableStore, partition: number): ChangeSink {
+    const { subjects, closed } = this.parts;
+    const publisher = new PartitionPublisher(this.api, subjects.changes(name, partition), closed());
+    return {
+      begin: (done) => publisher.lastId(done),
+      take: (changes, done) => {
+        const lines = linesByPartition(changes, name, this.maxLineBytes).get(partition) ?? [];
+        publisher.publish(lines, done);
+      },
+      onLost: (first) => this.tellLost(name, first),
+    };
+  }
+
+  stop(): void {
+    this.state = 'stopped';
+    this.positions.stop();
+    for (const publisher of this.publishers.values()) publisher.stop();
+  }
+
+  private open(): void {
+    const { subjects, limits, timers } = this.parts;
+    this.state = 'opening';
+    this.api.open(subjects.allChanges, limits, (fault) => {
+      if (this.state === 'stopped') return;
+      if (fault === undefined) {
+        this.state = 'open';
+        return this.adjust();
+      }
+      if (!this.isFaultTold) this.warn(`changes wait for JetStream: ${fault}`);
+      this.isFaultTold = true;
+      timers.after(REOPEN_MS, () => {
+        if (this.state !== 'stopped') this.open();
+      });
+    });
+  }
+
+  private adjust(): void {
+    const wanted = new Set(this.stores.map(({ id }) => id));
+    for (const [id, publisher] of this.publishers) {
+      if (wanted.has(id)) continue;
+      publisher.stop();
+      this.publishers.delete(id);
+    }
+    for (const store of this.stores) {
+      if (this.publishers.has(store.id)) continue;
+      const publisher = this.publisherOf(store);
+      this.publishers.set(store.id, publisher);
+      publisher.start(FIRST_ID);
+    }
+  }
+
+  private publisherOf({ id, name }: TableStore): StreamPublisher {
+    const { timers, subjects, read, nextArrival, closed } = this.parts;
+    return new StreamPublisher({
+      nextArrival,
+      whenOthersHave: ({ nodeIds, until }, done) => this.whenPublished([...nodeIds], id, until, done),
+      ...{ api: this.api, timers, read, storeId: id, store: name },
+      since: closed(),
+      maxLineBytes: this.maxLineBytes,
+      subjectOf: (partition) => subjects.changes(name, partition),
+      onLost: (first) => this.tellLost(name, first),
+    });
+  }
+
+  private whenPublished([nodeId, ...others]: string[], storeId: number, until: ChangeId, done: () => void): void {
+    if (nodeId === undefined) return done();
+    this.positions.whenPublished(nodeId, storeId, until, () => this.whenPublished(others, storeId, until, done));
+  }
+
+  private get maxLineBytes(): number {
+    return Math.floor(this.parts.data.maxPayloadBytes / 2);
+  }
+
+  private tellLost(store: string, first: ChangeId): void {
+    this.warn(`changes of store '${store}' before ${idText(first)} were gone before JetStream took them`);
+  }
+
+  private warn(message: string): void {
+    const { logger, nodeId } = this.parts;
+    logger.log('WARN', 'STORAGE_ENGINE', message, { nodeId });
+  }
+}

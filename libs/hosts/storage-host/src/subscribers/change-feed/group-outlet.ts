@@ -1,0 +1,93 @@
+/** Brings the changes of one group that this node leads out, in order, each as soon as it is committed. */
+import { type ChangeExtractor, type ChangeId, FIRST_ID, LAST_ID, LAST_SEQUENCE } from '#libs/data/change-feed';
+import { ByteWriter } from '#libs/foundation/kernel';
+import type { Timers } from '#libs/foundation/ports';
+import type { TailStart } from '#libs/durability/replication';
+import { FoundChanges } from './found-changes.js';
+import { GroupLane } from './group-lane.js';
+import type { LedGroups } from './led-groups.js';
+
+const PIECE_BYTES = 256 * 1024;
+const RETRY_MS = 500;
+
+export interface ChangeSink {
+  /** Answers behind which change it is to go on; undefined where nobody can tell at the moment. */
+  begin(done: (after: ChangeId | undefined) => void): void;
+  /** Takes changes in order; answers false where they have to be given again. */
+  take(changes: Uint8Array, done: (isTaken: boolean) => void): void;
+  /** Those before this id are gone, and were not taken. */
+  onLost(first: ChangeId): void;
+}
+
+export interface GroupOutletParts {
+  readonly group: number;
+  readonly groups: LedGroups;
+  readonly extractor: ChangeExtractor;
+  readonly sink: ChangeSink;
+  readonly timers: Timers;
+}
+
+export class GroupOutlet {
+  private readonly found = new FoundChanges();
+  private lane: GroupLane | undefined;
+  private after: ChangeId = FIRST_ID;
+  private isBusy = false;
+  private isStopped = false;
+
+  constructor(private readonly parts: GroupOutletParts) {
+    this.begin();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  /** To be called when something has been committed. */
+  wake(): void {
+    const { lane, found, after } = this;
+    if (lane?.hasMore !== true || this.isBusy || this.isStopped) return;
+    this.isBusy = true;
+    lane.read(PIECE_BYTES, found, (isThere) => {
+      if (!isThere) return this.begin();
+      const changes = new ByteWriter();
+      found.take(after, LAST_ID, Infinity, changes);
+      if (changes.length > 0) return this.give(changes.written());
+      this.isBusy = false;
+      if (!lane.isHeldUp) this.wake();
+    });
+  }
+
+  private begin(): void {
+    const { sink, groups, group } = this.parts;
+    this.lane = undefined;
+    sink.begin((after) => {
+      if (this.isStopped) return;
+      if (after === undefined) return this.later(() => this.begin());
+      groups.find(group, after.ms, (start) => this.goOn(after, start));
+    });
+  }
+
+  private goOn(after: ChangeId, start: TailStart): void {
+    const { sink, groups, group, extractor } = this.parts;
+    const { wholeFromMs } = start;
+    if (wholeFromMs > after.ms && after.ms > 0) sink.onLost({ ms: wholeFromMs, sequence: LAST_SEQUENCE });
+    this.after = after;
+    this.lane = new GroupLane(group, start, after, groups, extractor);
+    this.isBusy = false;
+    this.wake();
+  }
+
+  private give(changes: Uint8Array): void {
+    this.parts.sink.take(changes, (isTaken) => {
+      if (!isTaken) return this.later(() => this.give(changes));
+      this.isBusy = false;
+      this.wake();
+    });
+  }
+
+  private later(action: () => void): void {
+    this.parts.timers.after(RETRY_MS, () => {
+      if (!this.isStopped) action();
+    });
+  }
+}

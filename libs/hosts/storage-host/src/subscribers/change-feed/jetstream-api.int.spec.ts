@@ -1,0 +1,79 @@
+// nats-server 2.9, as Debian has it, ends when it is asked for a message of a stream that is only half made.
+import { connectNats, type NatsBus } from '#libs/adapters/bus-nats';
+import { utf8Bytes } from '#libs/foundation/kernel';
+import { type NatsServer, startNatsServer } from '../../../../../../test/support/nats-server.js';
+import { JetStreamApi, type LastMessage, NO_LAST_MESSAGE } from './jetstream-api.js';
+
+const NODES = 3;
+/** That each node leads. */
+const PARTITIONS = 85;
+/** One after another: the half-made stream is there for about a millisecond. */
+const STREAMS = 30;
+const LIMITS = { maxBytes: 0, maxAgeMs: 0, replicas: 1 };
+
+describe('JetStream', () => {
+  let nats: NatsServer;
+  let buses: NatsBus[] = [];
+
+  beforeEach(async () => {
+    nats = await startNatsServer({ args: ['-js'] });
+    const connecting = Array.from({ length: NODES }, () => connectNats({ servers: [nats.url], onError: () => {} }));
+    buses = await Promise.all(connecting);
+  });
+
+  afterEach(async () => {
+    await Promise.all(buses.map((bus) => bus.close()));
+    await nats.stop();
+  });
+
+  it('outlives storage nodes that ask what a stream has while they make it', async () => {
+    for (let stream = 0; stream < STREAMS; stream++) {
+      const nodes = buses.map(async (bus) => {
+        const api = new JetStreamApi(bus, `s${stream}`);
+        const asked = Array.from({ length: PARTITIONS }, (_, partition) => lastOf(api, `s${stream}.${partition}`));
+        const fault = await new Promise((done) => api.open(`s${stream}.>`, LIMITS, done));
+        return { fault, last: new Set(await Promise.all(asked)) };
+      });
+      for (const node of await Promise.all(nodes)) {
+        expect(node).toEqual({ fault: undefined, last: new Set([NO_LAST_MESSAGE]) });
+      }
+    }
+  }, 30_000);
+
+  it('tells when somebody has removed the stream', async () => {
+    const [bus] = buses;
+    let missing = 0;
+    const api = new JetStreamApi(bus, 's', () => missing++);
+    await new Promise((done) => api.open('s.>', LIMITS, done));
+    expect(await lastOf(api, 's.1')).toEqual(NO_LAST_MESSAGE);
+    expect(missing).toBe(0);
+    await new Promise((done) => bus.request('$JS.API.STREAM.DELETE.s', new Uint8Array(0), 2_000, done));
+    await new Promise((done) => api.last('s.1', done));
+    expect(missing).toBe(1);
+  });
+
+  it('tells when what it has discarded was published', async () => {
+    const [bus] = buses;
+    const api = new JetStreamApi(bus, 's');
+    await new Promise((done) => api.open('s.>', LIMITS, done));
+    const beforeMs = Date.now();
+    for (const subject of ['s.1', 's.2']) await new Promise((done) => api.publish(subject, utf8Bytes('x'), 0, done));
+    for (const subject of ['s.1', 's.2']) {
+      const purge = utf8Bytes(JSON.stringify({ filter: subject }));
+      await new Promise((done) => bus.request('$JS.API.STREAM.PURGE.s', purge, 2_000, done));
+      const { sequence, discardedMs } = await lastOf(api, subject);
+      expect(sequence).toBe(0);
+      expect(discardedMs).toBeGreaterThanOrEqual(beforeMs);
+      expect(discardedMs).toBeLessThanOrEqual(Date.now());
+    }
+  });
+
+  /** Asks until it is told. */
+  async function lastOf(api: JetStreamApi, subject: string): Promise<LastMessage> {
+    for (;;) {
+      const last = await new Promise<LastMessage | undefined>((done) => api.last(subject, done));
+      if (last !== undefined) return last;
+      expect(nats.log()).not.toContain('panic');
+    }
+  }
+});

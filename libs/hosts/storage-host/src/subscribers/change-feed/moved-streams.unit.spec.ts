@@ -1,0 +1,66 @@
+import { DEFAULT_STORE, StorageBench } from '../../storage-bench.support.spec.js';
+import { FakeJetStream } from './fake-jetstream.support.spec.js';
+
+const stream = { maxBytes: 0, maxAgeMs: 0, replicas: 1 };
+const PARTITION = 2;
+
+/** Two nodes and a store of one copy, whose changes go to JetStream. */
+function withStream() {
+  const bench = new StorageBench(4);
+  const jetStream = new FakeJetStream(bench);
+  for (const node of ['s1', 's2']) bench.node(node, { changes: { publish: true, stream } });
+  bench.stores = [{ ...DEFAULT_STORE, replicas: 1, changes: 'keys' }];
+  bench.publishTable();
+  bench.time.advance(1_000);
+  const keys = Array.from({ length: 100 }, (_, n) => `key${n}`).filter((key) => bench.partitionOf(key) === PARTITION);
+  const gateways = new Map(['s1', 's2'].map((node) => [node, bench.gateway(node)]));
+  const write = (from: number, to: number): void => {
+    const gateway = gateways.get(bench.partitions[PARTITION].owner);
+    for (const key of keys.slice(from, to)) {
+      expect(gateway?.call(['set', key, '1'])).toEqual(['+OK\r\n']);
+      bench.time.advance(5);
+    }
+  };
+  const move = (owner: string, epoch: number): void => {
+    bench.plan(PARTITION, { movingTo: owner, moveId: epoch });
+    bench.publishTable();
+    bench.time.advance(100);
+    bench.plan(PARTITION, { owner, epoch, movingTo: undefined });
+    bench.publishTable();
+  };
+  return { bench, jetStream, keys, write, move };
+}
+
+describe('JetStream, while partitions with one copy move', () => {
+  it('has all changes in order, although it was away', () => {
+    const { bench, jetStream, keys, write, move } = withStream();
+    write(0, 2);
+    jetStream.isAway = true;
+    write(2, 5);
+    move('s2', 2);
+    write(5, 7);
+    move('s1', 3);
+    write(7, 9);
+    jetStream.isAway = false;
+    bench.time.advance(5_000);
+    expect(jetStream.keys).toEqual(keys.slice(0, 9));
+  });
+
+  it('goes on where the earlier owner is gone for good, and not while it may come back', () => {
+    const { bench, jetStream, keys, write, move } = withStream();
+    jetStream.isAway = true;
+    write(0, 2);
+    move('s2', 2);
+    write(2, 4);
+    bench.setReachable('s1', false);
+    bench.down.add('s1');
+    bench.publishTable();
+    jetStream.isAway = false;
+    bench.time.advance(60_000);
+    expect(jetStream.keys).toEqual([]);
+    bench.hosts.delete('s1');
+    bench.publishTable();
+    bench.time.advance(5_000);
+    expect(jetStream.keys).toEqual(keys.slice(2, 4));
+  });
+});

@@ -1,0 +1,276 @@
+/**
+ * A storage node's part of the change feed: follows its own log, keeps the latest changes of stores that have a feed in memory, and
+ * answers gateways that ask for changes. Nothing waits for it: what readers do not fetch in time is read from the log.
+ */
+import {
+  ANSWER_BYTES,
+  ChangeExtractor,
+  type ChangeId,
+  type ChangeReader,
+  type ChangesAnswer,
+  type ChangesAsked,
+  ChangeTail,
+  compareIds,
+  decodeChangesAsked,
+  encodeChangesAnswer,
+  FEED_LEVELS,
+  FIRST_ID,
+  laterId,
+  latestId,
+  TAIL_BYTES,
+} from '#libs/data/change-feed';
+import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import { EventLogError } from '#libs/durability/event-log';
+import type { EventBatch } from '#libs/data/events';
+import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import type { BusMessage, TimerHandle } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+import type { StorageOptions } from '../../context/options.js';
+import type { LogFollower, NodeLog } from '../../persistence/node-log.js';
+import type { NodePersistence } from '../../persistence/node-persistence.js';
+import type { TurnClock } from '../../persistence/turn-clock.js';
+import type { NodeReplication } from '../../replication/node-replication.js';
+import type { StoragePorts } from '../../context/storage-ports.js';
+import { BusPublisher } from './bus-publisher.js';
+import { ChangeArchive } from './change-archive.js';
+import { CommittedFeeds } from './committed-feeds.js';
+import { DecidedPartitions } from './decided-partitions.js';
+import { FeedPublishers } from './feed-publishers.js';
+import { type Arrival, ForeignSpans } from './foreign-spans.js';
+import type { ChangeSink } from './group-outlet.js';
+
+const TICK_MS = 100;
+const NO_BYTES = new Uint8Array(0);
+
+export interface NodeChangesParts {
+  readonly ports: StoragePorts;
+  readonly subjects: Subjects;
+  readonly options: StorageOptions;
+  readonly incarnation: number;
+  /** The times of turns. */
+  readonly hybridClock: TurnClock;
+  /** Undefined where the node keeps no log: then changes are only in memory. */
+  readonly persistence: NodePersistence | undefined;
+  /** Undefined before the first table, and where each partition has one owner. */
+  replication(): NodeReplication | undefined;
+}
+
+export class NodeChanges implements LogFollower {
+  /** Of stores with one copy; others' changes are read where they are committed. */
+  private readonly levels = new Uint8Array(0x1_0000);
+  private readonly factors = new Uint8Array(0x1_0000);
+  private hasFeeds = false;
+  private committed: CommittedFeeds | undefined;
+  private partitionCount = 0;
+  private extractor: ChangeExtractor | undefined;
+  private tail: ChangeTail | undefined;
+  private archive: ChangeArchive | undefined;
+  private readonly decided: DecidedPartitions;
+  private readonly ownSpans = new ForeignSpans();
+  private readonly batch = new ByteWriter();
+  /** Of turns, where the node keeps no log. */
+  private ownToken = 0;
+  /** Something before it never got into the log. */
+  private wholeFrom = FIRST_ID;
+  private readonly log: NodeLog | undefined;
+  private names: ReadonlyMap<number, string> = new Map();
+  private readonly publisher: BusPublisher | undefined;
+  private readonly onChange: ((change: ChangeReader) => void) | undefined;
+  private readonly publishers: FeedPublishers | undefined;
+
+  constructor(private readonly parts: NodeChangesParts) {
+    const { ports, subjects, options } = parts;
+    const { publish, stream: limits } = options.changes;
+    if (limits !== undefined) {
+      const read = this.read.bind(this);
+      const nextArrival = (last: Arrival): Arrival | undefined => this.spans.nextArrival(last);
+      const closed = (): ChangeId => this.now();
+      this.publishers = new FeedPublishers({ ...ports, ...options, subjects, limits, read, closed, nextArrival });
+    } else if (publish) {
+      const publisher = new BusPublisher(ports.data, subjects, (storeId) => this.names.get(storeId));
+      this.publisher = publisher;
+      this.onChange = (change) => publisher.publish(change);
+    }
+    this.decided = new DecidedPartitions(options.nodeId, parts.incarnation, () => this.spans);
+    this.log = parts.persistence?.log;
+    if (this.log !== undefined) this.log.follower = this;
+  }
+
+  /** Answers gateways until that is cancelled. */
+  start(): TimerHandle {
+    const { ports, subjects, options } = this.parts;
+    const subscriptions = [
+      ports.data.subscribe(subjects.changesOf(options.nodeId), (message) => this.onAsked(message)),
+      this.publishers?.subscribe(),
+    ];
+    const handle = ports.timers.every(TICK_MS, () => {
+      this.archive?.tick(ports.clock.monotonicMs());
+      this.committed?.tick();
+    });
+    const cancel = (): void => {
+      for (const subscription of subscriptions) subscription?.unsubscribe();
+      handle.cancel();
+      this.stop();
+    };
+    return { cancel };
+  }
+
+  /** The end of a turn, where the node keeps no log. */
+  onTurn(events: EventBatch): void {
+    if (this.log !== undefined || events.length === 0) return;
+    const { wallMs, logical } = this.parts.hybridClock;
+    this.onLogged(events, wallMs, logical, ++this.ownToken);
+    this.onKept(this.ownToken);
+  }
+
+  onLogged({ writer, length }: EventBatch, wallMs: number, logical: number, ticket: number): void {
+    this.committed?.onLogged(ticket, wallMs, logical);
+    if (!this.hasFeeds || this.extractor === undefined) return;
+    const { batch } = this;
+    batch.reset();
+    const count = this.extractor.extract(writer.buffer, 0, length, wallMs, logical, batch);
+    if (count > 0) this.tail?.add(batch.toBytes(), wallMs, logical, ticket);
+  }
+
+  onKept(ticket: number): void {
+    this.committed?.onKept(ticket);
+    if (this.hasFeeds) this.tail?.commit(ticket, this.onChange);
+  }
+
+  onLost(ticket: number): void {
+    this.tail?.drop(ticket);
+    this.wholeFrom = this.now();
+  }
+
+  /** Something may have been committed in a group of this node, or it begins to lead it. */
+  onCommitted(group: number): void {
+    this.committed?.onCommitted(group);
+  }
+
+  /** To be called with each table, once it has taken effect. */
+  onTable(routing: RoutingTable): void {
+    this.decided.onTable(routing, this.now(), this.parts.hybridClock.wallMs === 0);
+    this.followStores(routing);
+  }
+
+  /** When partitions were another node's. */
+  private get spans(): ForeignSpans {
+    return this.parts.persistence?.foreign.spans ?? this.ownSpans;
+  }
+
+  private stop(): void {
+    this.publishers?.stop();
+    this.committed?.stop();
+    this.archive?.close();
+    this.archive = undefined;
+    this.hasFeeds = false;
+  }
+
+  /** A gateway asks. Whoever gets no answer asks again. */
+  private onAsked({ payload, replyTo }: BusMessage): void {
+    if (replyTo === undefined) return;
+    let asked: ChangesAsked;
+    try {
+      asked = decodeChangesAsked(payload);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      return this.warn('a malformed question for changes was dropped', error);
+    }
+    this.read(asked, (answer) => {
+      this.parts.ports.data.publish(replyTo, encodeChangesAnswer(answer));
+    });
+  }
+
+  /** Answers changes of one store in order, with how far the answer goes; perhaps later, and always once. */
+  read(asked: ChangesAsked, done: (answer: ChangesAnswer) => void): void {
+    const { committed } = this;
+    if (asked.maxBytes === 0 || committed?.has(asked.storeId) !== true) return this.readOwn(asked, done);
+    committed.read({ ...asked, maxBytes: Math.min(asked.maxBytes, ANSWER_BYTES) }, done);
+  }
+
+  /** What this node has decided, of stores with one copy. */
+  private readOwn({ storeId, after, maxBytes }: ChangesAsked, done: (answer: ChangesAnswer) => void): void {
+    const earlier = this.spans.earlierOwners(after);
+    const nothing = { upTo: after, first: FIRST_ID, earlier, partitions: this.decided.bits, changes: NO_BYTES };
+    const { tail } = this;
+    const nowMs = this.parts.hybridClock.nowMs();
+    // Somebody only wants to know how late it is.
+    if (maxBytes === 0) {
+      return done({ ...nothing, earlier: [], upTo: tail?.closed(nowMs) ?? this.now() });
+    }
+    if (tail === undefined || this.levels[storeId] === FEED_LEVELS.off) return done(nothing);
+    const bytes = Math.min(maxBytes, ANSWER_BYTES);
+    if (compareIds(after, tail.floor) >= 0) {
+      const into = new ByteWriter();
+      const upTo = tail.read(after, storeId, bytes, into) ?? laterId(after, tail.closed(nowMs));
+      return done({ ...nothing, upTo, first: this.wholeFrom, changes: into.written() });
+    }
+    const archive = this.openArchive();
+    if (archive === undefined) return done({ ...nothing, first: laterId(tail.floor, this.wholeFrom) });
+    const [level, factor] = [this.levels[storeId], this.factors[storeId]];
+    const range = { storeId, factor, level, after, limit: tail.floor, maxBytes: bytes };
+    archive.read(range, this.parts.ports.clock.monotonicMs(), (answer) => {
+      if (answer instanceof EventLogError) this.warn('changes could not be read from the log', answer);
+      if (answer === undefined || answer instanceof EventLogError) return done(nothing);
+      done({ ...nothing, ...answer, first: laterId(answer.first, this.wholeFrom) });
+    });
+  }
+
+  private openArchive(): ChangeArchive | undefined {
+    const log = this.log?.events;
+    if (log === undefined) return undefined;
+    this.archive ??= new ChangeArchive(log, this.partitionCount, (...at) => this.spans.isForeign(...at));
+    return this.archive;
+  }
+
+  private followStores(routing: RoutingTable): void {
+    const { table, partitionCount } = routing;
+    this.committed ??= this.makeCommitted(partitionCount);
+    const hasCommitted = this.committed !== undefined && isUsed('committedChanges', table.featureLevel);
+    const followed = table.stores.filter(({ changes }) => changes !== 'off');
+    const copied = followed.filter(({ replicas }) => hasCommitted && replicas > 1);
+    const own = followed.filter((store) => !copied.includes(store));
+    this.names = new Map(followed.map(({ id, name }) => [id, name]));
+    this.committed?.follow(copied);
+    this.publishers?.follow(routing, own, copied.length > 0);
+    this.levels.fill(FEED_LEVELS.off);
+    for (const { id, changes, replicas } of own) {
+      this.levels[id] = FEED_LEVELS[changes];
+      this.factors[id] = replicas;
+    }
+    this.hasFeeds = own.length > 0;
+    if (!this.hasFeeds) {
+      this.tail = undefined;
+      return;
+    }
+    if (this.partitionCount !== partitionCount) {
+      this.partitionCount = partitionCount;
+      this.extractor = new ChangeExtractor(partitionCount, this.levels, (partition) => !this.decided.has(partition));
+    }
+    this.tail ??= new ChangeTail(TAIL_BYTES, this.now());
+  }
+
+  private makeCommitted(partitionCount: number): CommittedFeeds | undefined {
+    const { parts, publisher, publishers } = this;
+    const { data, clock, timers } = parts.ports;
+    const { subjects } = parts;
+    const replication = parts.replication();
+    if (replication === undefined) return undefined;
+    const closed = (): ChangeId => this.now();
+    const toBus = publisher && ((): ChangeSink => publisher.sink(closed));
+    const sinkOf = publishers?.sinkOf.bind(publishers) ?? toBus;
+    return new CommittedFeeds({ replication, partitionCount, data, subjects, clock, timers, closed, sinkOf });
+  }
+
+  /** The last id that a change until now may have. */
+  private now(): ChangeId {
+    const { hybridClock } = this.parts;
+    const { wallMs, logical } = hybridClock;
+    return latestId(wallMs, logical, hybridClock.nowMs());
+  }
+
+  private warn(message: string, error: Error): void {
+    const { ports, options } = this.parts;
+    ports.logger.log('WARN', 'STORAGE_ENGINE', message, { nodeId: options.nodeId, error });
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * How far storage nodes have brought the changes of stores with one copy to JetStream. Who gets a partition of such a store publishes nothing of it
+ * before the earlier owner has published what it had: each subject has its changes in order.
+ */
+import {
+  type ChangeId,
+  compareIds,
+  decodeChangesAnswer,
+  decodeChangesAsked,
+  encodeChangesAnswer,
+  encodeChangesAsked,
+  FIRST_ID,
+} from '#libs/data/change-feed';
+import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { DecodeError } from '#libs/foundation/kernel';
+import type { Bus, BusSubscription, RequestOutcome, Timers } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+
+const TIMEOUT_MS = 2_000;
+const AGAIN_MS = 25;
+/** Of a node that is there and does not answer: it does not publish at all, or is of an earlier release. */
+const MAX_UNANSWERED = 400;
+const NO_BYTES = new Uint8Array(0);
+
+export interface PublishedPositionsParts {
+  readonly data: Bus;
+  readonly timers: Timers;
+  readonly subjects: Subjects;
+  readonly nodeId: string;
+  /** All changes of the store up to here that this node has made are in JetStream. */
+  positionOf(storeId: number): ChangeId;
+}
+
+export class PublishedPositions {
+  private routing: RoutingTable | undefined;
+  private isStopped = false;
+
+  constructor(private readonly parts: PublishedPositionsParts) {}
+
+  follow(routing: RoutingTable): void {
+    this.routing = routing;
+  }
+
+  subscribe(): BusSubscription {
+    const { data, subjects, nodeId, positionOf } = this.parts;
+    return data.subscribe(subjects.publishedBy(nodeId), ({ payload, replyTo }) => {
+      if (replyTo === undefined) return;
+      try {
+        const upTo = positionOf(decodeChangesAsked(payload).storeId);
+        const nothing = { first: FIRST_ID, earlier: [], partitions: NO_BYTES, changes: NO_BYTES };
+        data.publish(replyTo, encodeChangesAnswer({ ...nothing, upTo }));
+      } catch (error) {
+        // Who asks something else gets no answer.
+        if (!(error instanceof DecodeError)) throw error;
+      }
+    });
+  }
+
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  /** Calls back once that node has published the store's changes until then, or is none of the cluster's any more. */
+  whenPublished(nodeId: string, storeId: number, until: ChangeId, done: () => void, unanswered = 0): void {
+    const { data, timers, subjects } = this.parts;
+    const { routing } = this;
+    const index = routing?.nodeIndexOf(nodeId) ?? NO_NODE;
+    if (this.isStopped) return;
+    if (index === NO_NODE || unanswered > MAX_UNANSWERED) return done();
+    const question = encodeChangesAsked({ storeId, after: until, maxBytes: 0 });
+    data.request(subjects.publishedBy(nodeId), question, TIMEOUT_MS, (outcome) => {
+      const position = positionIn(outcome);
+      if (position !== undefined && compareIds(position, until) >= 0) return done();
+      // A node that is down has something to tell once it is back.
+      const isSilent = position === undefined && routing?.reachable[index] === 1;
+      const again = (): void =>
+        this.whenPublished(nodeId, storeId, until, done, isSilent ? unanswered + 1 : unanswered);
+      timers.after(AGAIN_MS, again);
+    });
+  }
+}
+
+function positionIn(outcome: RequestOutcome): ChangeId | undefined {
+  try {
+    return outcome.ok ? decodeChangesAnswer(outcome.message.payload).upTo : undefined;
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

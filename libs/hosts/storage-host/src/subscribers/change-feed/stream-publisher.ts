@@ -1,0 +1,115 @@
+/**
+ * Follows one store's changes of this node and brings them to JetStream. It reads them as any other reader does, so it catches up
+ * from the log after an outage, and nothing of it is in the way of writes.
+ */
+import {
+  ANSWER_BYTES,
+  type ChangeId,
+  type ChangesAnswer,
+  type ChangesAsked,
+  compareIds,
+  FIRST_ID,
+  laterId,
+} from '#libs/data/change-feed';
+import type { Timers } from '#libs/foundation/ports';
+import { type Arrival, NO_ARRIVAL } from './foreign-spans.js';
+import type { JetStreamApi } from './jetstream-api.js';
+import { linesByPartition, PartitionPublisher } from './partition-publisher.js';
+
+const IDLE_MS = 10;
+const RETRY_MS = 500;
+
+export interface StreamPublisherParts {
+  readonly api: JetStreamApi;
+  readonly timers: Timers;
+  readonly storeId: number;
+  readonly store: string;
+  /** What is later than that was published by nobody before. */
+  readonly since: ChangeId;
+  readonly maxLineBytes: number;
+  subjectOf(partition: number): string;
+  read(asked: ChangesAsked, done: (answer: ChangesAnswer) => void): void;
+  /** The first partitions behind `last` that came from other nodes. */
+  nextArrival(last: Arrival): Arrival | undefined;
+  /** Calls back once these nodes have published what they had until then. */
+  whenOthersHave(arrival: Arrival, done: () => void): void;
+  /** Changes were removed from the log before they could be published. */
+  onLost(first: ChangeId): void;
+}
+
+export class StreamPublisher {
+  private readonly partitions = new Map<number, PartitionPublisher>();
+  /** All up to here is in the stream. */
+  position: ChangeId = FIRST_ID;
+  /** What others had to publish before. */
+  private awaited = NO_ARRIVAL;
+  private isStopped = false;
+
+  constructor(private readonly parts: StreamPublisherParts) {}
+
+  /** Publishes what is behind `after`; what the stream has already is passed over. */
+  start(after: ChangeId): void {
+    this.position = after;
+    this.goOn();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  /** Partitions have changed hands. */
+  forget(): void {
+    for (const partition of this.partitions.values()) partition.forget();
+  }
+
+  private goOn(): void {
+    if (this.isStopped) return;
+    const { storeId, read, timers, onLost, nextArrival, whenOthersHave } = this.parts;
+    read({ storeId, after: this.position, maxBytes: ANSWER_BYTES }, ({ first, upTo, changes }) => {
+      if (compareIds(first, this.position) > 0 && compareIds(this.position, FIRST_ID) > 0) onLost(first);
+      const isIdle = changes.length === 0;
+      // Where the node keeps no log, what was before this process is gone.
+      const end = isIdle ? laterId(upTo, first) : upTo;
+      const arrival = nextArrival(this.awaited);
+      if (arrival !== undefined && compareIds(arrival.until, end) <= 0)
+        this.publish(changes, arrival.until, () => whenOthersHave(arrival, () => this.goOnAfter(arrival)));
+      else this.publish(changes, end, () => (isIdle ? void timers.after(IDLE_MS, () => this.goOn()) : this.goOn()));
+    });
+  }
+
+  private goOnAfter({ until, nodeIds }: Arrival): void {
+    const earlier = compareIds(until, this.awaited.until) === 0 ? this.awaited.nodeIds : [];
+    this.awaited = { until, nodeIds: new Set([...earlier, ...nodeIds]) };
+    this.goOn();
+  }
+
+  /** Publishes those of the changes that are not later than `end`. */
+  private publish(changes: Uint8Array, end: ChangeId, done: () => void): void {
+    const { store, maxLineBytes, timers } = this.parts;
+    const byPartition = linesByPartition(changes, store, maxLineBytes);
+    let left = byPartition.size;
+    let isDone = true;
+    const finish = (): void => {
+      if (!isDone) return void timers.after(RETRY_MS, () => this.goOn());
+      this.position = laterId(this.position, end);
+      done();
+    };
+    if (left === 0) return finish();
+    for (const [partition, lines] of byPartition) {
+      const due = lines.filter(({ id }) => compareIds(id, end) <= 0);
+      this.publisherOf(partition).publish(due, (isPublished) => {
+        isDone &&= isPublished;
+        if (--left === 0) finish();
+      });
+    }
+  }
+
+  private publisherOf(partition: number): PartitionPublisher {
+    const known = this.partitions.get(partition);
+    if (known !== undefined) return known;
+    const { api, subjectOf, since } = this.parts;
+    const made = new PartitionPublisher(api, subjectOf(partition), since);
+    this.partitions.set(partition, made);
+    return made;
+  }
+}

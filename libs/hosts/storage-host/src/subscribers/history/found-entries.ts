@@ -1,0 +1,120 @@
+/**
+ * Notes what there is when a shard's history begins: its entries as they lie in memory, in steps that are short enough not to be
+ * noticed. They count as older than everything that the log tells meanwhile, so it does not matter when each is met.
+ */
+import { EntryView, isCollectionRoot } from '#libs/data/engine';
+import { BEGINNING, encodeVersion, entryPrefix, versionKey } from '#libs/data/history';
+import type { Timers } from '#libs/foundation/ports';
+import type { NodeStores } from '../../stores/node-stores.js';
+import type { PartitionOwnership } from '../../topology/partition-ownership.js';
+import type { StoreShards } from '../../stores/store-shards.js';
+import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
+import type { HistoryDisk } from './history-disk.js';
+
+const DATABASES = 16;
+/** Written in one step, give or take some entries. */
+const STEP_BYTES = 64 * 1024;
+const SCAN_ENTRIES = 32;
+
+interface Walk {
+  readonly history: StoreHistory;
+  readonly store: StoreShards;
+  readonly partition: number;
+  /** Of the shard when this began: what ends meanwhile is to be walked over again. */
+  readonly endings: number;
+  database: number;
+  prefix: number;
+}
+
+export interface FoundEntriesParts {
+  readonly disk: HistoryDisk;
+  readonly book: HistoryBook;
+  readonly stores: NodeStores;
+  readonly timers: Timers;
+  ownership(): PartitionOwnership;
+  /** The latest time of any event so far. */
+  latestMs(): number;
+  /** Whether the partition's history may have come with it. */
+  isInherited(partition: number): boolean;
+}
+
+export class FoundEntries {
+  private readonly entry = new EntryView();
+  private walk: Walk | undefined;
+  private isBusy = false;
+
+  constructor(private readonly parts: FoundEntriesParts) {}
+
+  step(): void {
+    if (this.isBusy) return;
+    const writes = new HistoryWrites();
+    while (writes.bytes < STEP_BYTES) {
+      this.walk = this.goOn(this.walk) ?? this.next();
+      if (this.walk === undefined) break;
+      this.collect(this.walk, writes);
+    }
+    const changes = writes.finish();
+    if (changes.length === 0) return;
+    this.isBusy = true;
+    const { disk, timers } = this.parts;
+    disk.apply(changes, () => {
+      this.isBusy = false;
+      timers.after(0, () => this.step());
+    });
+  }
+
+  /** Undefined where the walk is over, or of no use any more. */
+  private goOn(walk: Walk | undefined): Walk | undefined {
+    if (walk === undefined || walk.database === DATABASES) return undefined;
+    const { history, store, partition, endings } = walk;
+    const { book, stores } = this.parts;
+    const isSame = book.stores.get(history.storeId) === history && stores.byId.get(history.storeId) === store;
+    return isSame && history.shards[partition].endings === endings ? walk : undefined;
+  }
+
+  /** A shard that this node has as a whole, and whose history has not begun. */
+  private next(): Walk | undefined {
+    const { book, stores } = this.parts;
+    const ownership = this.parts.ownership();
+    for (const history of book.stores.values()) {
+      const store = stores.byId.get(history.storeId);
+      if (store === undefined) continue;
+      const partition = history.shards.findIndex(
+        ({ sinceMs, awaitsPast }, each) =>
+          sinceMs === 0 &&
+          !awaitsPast &&
+          ownership.isOwner(each) &&
+          !this.parts.isInherited(each) &&
+          stores.positions.incomplete[store.groupIn(each)] === 0,
+      );
+      if (partition < 0) continue;
+      return { history, store, partition, endings: history.shards[partition].endings, database: 0, prefix: 0 };
+    }
+    return undefined;
+  }
+
+  private collect(walk: Walk, writes: HistoryWrites): void {
+    const { history, store, partition, database } = walk;
+    if (store.count(partition, database) === 0) walk.prefix = -1;
+    else {
+      walk.prefix = store.engine.scan(partition, database, walk.prefix, SCAN_ENTRIES, (ref) => {
+        store.engine.read(ref, this.entry);
+        this.add(history, partition, writes);
+      });
+    }
+    if (walk.prefix >= 0) return;
+    walk.prefix = 0;
+    if (++walk.database < DATABASES) return;
+    history.shards[partition].sinceMs = this.parts.latestMs();
+    writes.touch(history, partition);
+  }
+
+  private add(history: StoreHistory, partition: number, writes: HistoryWrites): void {
+    const { database, buffer, keyOffset, keyLength, bodyOffset, bodyLength } = this.entry;
+    const prefix = entryPrefix(history.storeId, partition, database, buffer, keyOffset, keyLength);
+    const value = isCollectionRoot(buffer, this.entry)
+      ? encodeVersion('left-out', 0, buffer, 0, 0)
+      : encodeVersion('found', 0, buffer, bodyOffset, bodyLength);
+    writes.putVersion(history, partition, BEGINNING, { key: versionKey(prefix, BEGINNING), value });
+  }
+}

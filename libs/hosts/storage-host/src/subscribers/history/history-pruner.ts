@@ -1,0 +1,211 @@
+/**
+ * Takes away what histories need no longer: versions that others have followed before the earliest time that may be asked for. Their
+ * order by time leads to them, so it costs as much as there was written, and no walk over all that is kept.
+ */
+import {
+  behindEntry,
+  type Cleared,
+  isAfter,
+  isLive,
+  rangeOf,
+  readOrder,
+  readVersion,
+  readVersionKey,
+  behind,
+} from '#libs/data/history';
+import { ALL_DATABASES } from '#libs/data/events';
+import { latin1Text } from '#libs/foundation/kernel';
+import type { Logger, OrderedEntry } from '#libs/foundation/ports';
+import type { NodeStores } from '../../stores/node-stores.js';
+import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
+import type { HistoryDisk } from './history-disk.js';
+
+/** Versions in one step, and what is read of each entry's at once. */
+const STEP = { maxEntries: 64, maxBytes: 256 * 1024 };
+const ENTRY = { maxEntries: 128, maxBytes: 1024 * 1024 };
+/** A shard remembers the last times that it was cleared; what was before all of them is forgotten. */
+const MAX_CLEARS = 256;
+
+export interface HistoryPrunerParts {
+  readonly disk: HistoryDisk;
+  readonly book: HistoryBook;
+  readonly stores: NodeStores;
+  readonly logger: Logger;
+  nowMs(): number;
+}
+
+/** What a shard was before it was cleared goes, piece by piece. */
+interface Sweep {
+  readonly store: StoreHistory;
+  readonly partition: number;
+  readonly cleared: Cleared;
+  readonly endings: number;
+  from: Uint8Array;
+}
+
+export class HistoryPruner {
+  /** Stores whose present values alone take more than their history may: they have none. By id, what was true then. */
+  readonly tooLarge = new Map<number, { readonly usedBytes: number; readonly maxHistoryBytes: number }>();
+  private isBusy = false;
+  private sweep: Sweep | undefined;
+
+  constructor(private readonly parts: HistoryPrunerParts) {}
+
+  /** Looks at every store in turn, and goes on as long as there is something to do. */
+  step(): void {
+    if (this.isBusy) return;
+    this.isBusy = true;
+    this.stepOver([...this.parts.book.stores.values()]);
+  }
+
+  private stepOver([store, ...others]: readonly StoreHistory[]): void {
+    if (store === undefined) {
+      this.isBusy = false;
+      return;
+    }
+    this.prune(store, (isMore) => this.stepOver(isMore ? [...others, store] : others));
+  }
+
+  private prune(store: StoreHistory, done: (isMore: boolean) => void): void {
+    const { stores, disk, book, nowMs } = this.parts;
+    const definition = stores.byId.get(store.storeId)?.definition;
+    if (definition === undefined || book.stores.get(store.storeId) !== store) return done(false);
+    if (this.sweep !== undefined) return this.goOn(this.sweep, done);
+    const isOver = store.bytes > definition.maxHistoryBytes;
+    const horizonMs = isOver ? Number.MAX_SAFE_INTEGER : nowMs() - definition.historyMs;
+    disk.read(rangeOf('order', store.storeId), STEP, (error, entries) => {
+      if (error !== undefined) return done(false);
+      const due = entries.filter(({ key }) => readOrder(key).ms <= horizonMs);
+      const firstMs = due.length === 0 ? horizonMs : readOrder(due[0].key).ms;
+      this.sweep = sweepOf(store, firstMs);
+      if (this.sweep !== undefined) return this.goOn(this.sweep, done);
+      if (due.length > 0) return this.drop(store, due, () => done(true));
+      if (isOver) this.giveUp(store);
+      done(false);
+    });
+  }
+
+  /** `due`: in the order of their times. */
+  private drop(store: StoreHistory, due: readonly OrderedEntry[], done: () => void): void {
+    const { disk, book } = this.parts;
+    const writes = new HistoryWrites();
+    for (const { key } of due) writes.putOther({ key, value: undefined });
+    // Of several versions of an entry the last one leads to all.
+    const last = new Map(due.map((order) => [nameOf(order.value), order]));
+    let left = last.size;
+    const finish = (): void => {
+      if (--left > 0) return;
+      if (book.stores.get(store.storeId) !== store) return done();
+      store.floorMs = Math.max(store.floorMs, readOrder(due[due.length - 1].key).ms);
+      writes.putFloor(store);
+      disk.apply(writes.finish(), done);
+    };
+    for (const { key, value } of last.values()) {
+      const { partition } = readOrder(key);
+      new EarlierVersions(disk, store, partition, value, writes).drop(finish);
+    }
+  }
+
+  private goOn(sweep: Sweep, done: (isMore: boolean) => void): void {
+    const { disk, book } = this.parts;
+    const { store, partition, cleared, endings, from } = sweep;
+    const isVoid = (): boolean =>
+      store.shards[partition].endings !== endings || book.stores.get(store.storeId) !== store;
+    const { to } = rangeOf('version', store.storeId, partition);
+    disk.read({ from, to }, STEP, (error, entries) => {
+      if (error !== undefined) return done(false);
+      const writes = new HistoryWrites();
+      if (isVoid()) this.sweep = undefined;
+      else if (entries.length === 0) {
+        this.sweep = undefined;
+        store.floorMs = Math.max(store.floorMs, cleared.ms);
+        writes.removeCleared(store, partition);
+        writes.putFloor(store);
+      } else {
+        for (const entry of entries) {
+          const place = readVersionKey(entry.key);
+          const isMeant = cleared.database === ALL_DATABASES || cleared.database === place.database;
+          if (isMeant && isAfter(cleared, place)) writes.removeVersion(store, partition, entry);
+        }
+        sweep.from = behind(entries[entries.length - 1].key);
+        // From now on, and not only when all of it is gone.
+        store.floorMs = Math.max(store.floorMs, cleared.ms);
+        writes.putFloor(store);
+      }
+      disk.apply(writes.finish(), () => done(true));
+    });
+  }
+
+  private giveUp({ storeId }: StoreHistory): void {
+    const { book, logger, stores } = this.parts;
+    const store = stores.byId.get(storeId);
+    if (store === undefined) return;
+    const { name, maxHistoryBytes } = store.definition;
+    this.tooLarge.set(storeId, { usedBytes: store.engine.usedBytes, maxHistoryBytes });
+    book.drop(storeId);
+    const why = 'its present values alone exceed its limit';
+    logger.log('WARN', 'STORAGE_ENGINE', `the history of store '${name}' is given up: ${why}`);
+  }
+}
+
+/** The first shard whose earliest clearing was before this time, or that remembers too many. */
+function sweepOf(store: StoreHistory, beforeMs: number): Sweep | undefined {
+  const partition = store.shards.findIndex(
+    ({ clears }) => clears.length > MAX_CLEARS || (clears.length > 0 && clears[0].ms <= beforeMs),
+  );
+  if (partition < 0) return undefined;
+  const { clears, endings } = store.shards[partition];
+  const { from } = rangeOf('version', store.storeId, partition);
+  return { store, partition, cleared: clears[0], endings, from };
+}
+
+/** The versions of an entry before one of them, which are needed no longer. */
+class EarlierVersions {
+  /** What the version took its value from is still needed. */
+  private needsSource = false;
+  private readonly endings: number;
+
+  constructor(
+    private readonly disk: HistoryDisk,
+    private readonly store: StoreHistory,
+    private readonly partition: number,
+    private readonly version: Uint8Array,
+    private readonly writes: HistoryWrites,
+  ) {
+    this.endings = store.shards[partition].endings;
+  }
+
+  /** Those that are gone already, with all before them, are passed over. */
+  drop(done: () => void, from = this.version): void {
+    const to = behindEntry(readVersionKey(this.version).prefix);
+    this.disk.read({ from, to }, ENTRY, (error, entries) => {
+      const isVoid = error !== undefined || this.store.shards[this.partition].endings !== this.endings;
+      if (isVoid || entries.length === 0) return done();
+      if (from === this.version && !isSameKey(entries[0].key, from)) return done();
+      for (const entry of entries)
+        if (!this.isNeeded(entry)) this.writes.removeVersion(this.store, this.partition, entry);
+      this.drop(done, behind(entries[entries.length - 1].key));
+    });
+  }
+
+  private isNeeded({ key, value }: OrderedEntry): boolean {
+    const { cause } = readVersion(key, value);
+    if (isSameKey(key, this.version)) {
+      this.needsSource = cause === 'expire';
+      return isLive(cause);
+    }
+    const isSource = this.needsSource && cause !== 'expire';
+    if (isSource) this.needsSource = false;
+    return isSource;
+  }
+}
+
+/** Of the entry that a version belongs to. */
+function nameOf(version: Uint8Array): string {
+  const { prefix } = readVersionKey(version);
+  return latin1Text(prefix, 0, prefix.length);
+}
+
+function isSameKey(a: Uint8Array, b: Uint8Array): boolean {
+  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+}

@@ -1,0 +1,160 @@
+/** A storage node whose store keeps a history, and whose disks outlive its process. */
+import { storeFromPreset, type StoreOverrides } from '#libs/control/cluster';
+import { MemoryDisk } from '#libs/testing/disk-memory';
+import { latin1Bytes, hexText } from '#libs/foundation/kernel';
+import { MemoryOrderedStores, type OrderedFault } from '#libs/testing/ordered-memory';
+import type { OrderedStore, OrderedStores } from '#libs/foundation/ports';
+import { MIB, StorageBench } from '../../storage-bench.support.spec.js';
+
+export const NIL = '$-1\r\n';
+export const text = (value: string): string => `$${value.length}\r\n${value}\r\n`;
+
+const CURSOR_SPAN = 2 ** 39;
+const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
+
+export interface RestoreOptions {
+  readonly database?: number;
+  readonly pattern?: string;
+  readonly mode?: string;
+}
+
+/** Goes back to a time in one database; answers how many were set, deleted, left and skipped, or the error. */
+export function restoreIn(
+  bench: StorageBench,
+  nodeId: string,
+  atMs: number,
+  { database = 0, pattern = '', mode = 'apply' }: RestoreOptions = {},
+): readonly number[] | string {
+  const totals = [0, 0, 0, 0];
+  for (let partition = 0; partition < bench.partitionCount; partition++) {
+    for (let from: string | undefined = '-'; from !== undefined;) {
+      const shown = pattern === '' ? '-' : hexText(latin1Bytes(pattern));
+      const cursor = String(partition * CURSOR_SPAN);
+      const command = ['hc.restore', cursor, mode, String(atMs), String(database), shown, from];
+      const [reply] = bench.gateway(nodeId, 100, `restore${++restores}`).call({ command, partition });
+      if (reply.startsWith('-')) return reply;
+      const lines = reply.split('\r\n');
+      from = lines[1] === '$-1' ? undefined : lines[2];
+      lines
+        .filter((line) => line.startsWith(':'))
+        .forEach((line, i) => {
+          totals[i] += Number(line.slice(1));
+        });
+    }
+  }
+  return totals;
+}
+
+let restores = 0;
+
+export class HistoryRig {
+  readonly bench: StorageBench;
+  fault: OrderedFault = () => undefined;
+  private readonly disk: MemoryDisk;
+  private readonly contents: MemoryOrderedStores;
+  private opened: OrderedStore[] = [];
+  private gateways = 0;
+
+  constructor(
+    store: Partial<StoreOverrides> = {},
+    partitionCount = 2,
+    private readonly persistence: { readonly retentionBytes?: number; readonly checkpointBytes?: number } = {},
+  ) {
+    this.bench = new StorageBench(partitionCount);
+    const runLater = (turn: () => void): void => this.bench.time.endOfTurn(turn);
+    this.disk = new MemoryDisk({ runLater });
+    this.contents = new MemoryOrderedStores({ runLater, fault: (...asked) => this.fault(...asked) });
+    this.alter({ historyMs: 3_600_000, ...store });
+    this.start();
+  }
+
+  /** The store as it is from now on. */
+  alter(store: Partial<StoreOverrides>): void {
+    const fields = { name: 'default', memoryLimitBytes: 64 * MIB, ...store };
+    this.bench.stores = [{ id: 0, ...storeFromPreset('general', fields) }];
+    if (this.bench.hosts.size > 0) this.bench.publishTable();
+  }
+
+  /** The process ends without a word, and another takes its place, which hears of the cluster after a while. */
+  kill(tableAfterMs = 0): void {
+    this.bench.kill('s1');
+    for (const store of this.opened.splice(0)) store.close(() => undefined);
+    this.bench.network.settle();
+    this.bench.partitions.forEach((each) => each.epoch++);
+    this.start(tableAfterMs);
+  }
+
+  /** Replies in the order of the commands, whenever they came. */
+  run(commands: readonly (readonly string[])[], database = 0): string[] {
+    const gateway = this.bench.gateway('s1', 100, `g${++this.gateways}`);
+    const ids = gateway.post(...commands.map((command) => ({ command, database })));
+    this.bench.network.settle();
+    const replies = new Map(gateway.replies.map(({ id, text: reply }) => [id, reply]));
+    return ids.map((id) => replies.get(id) ?? 'no reply');
+  }
+
+  one(...command: string[]): string {
+    return this.run([command])[0];
+  }
+
+  /** How many keys there are of the history, and what they take with their values. */
+  get kept(): { readonly count: number; readonly bytes: number } {
+    let kept = { count: 0, bytes: 0 };
+    const range = { from: Uint8Array.of(0), to: Uint8Array.of(255) };
+    this.opened.at(-1)?.read(range, { maxEntries: 1e9, maxBytes: 1e9 }, (_error, entries) => {
+      kept = {
+        count: entries.length,
+        bytes: entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0),
+      };
+    });
+    this.bench.network.settle();
+    return kept;
+  }
+
+  /** Writes rubbish in the place of every value. */
+  spoil(): void {
+    const [store] = this.opened.slice(-1);
+    const range = { from: Uint8Array.of(0), to: Uint8Array.of(255) };
+    store.read(range, { maxEntries: 1e9, maxBytes: 1e9 }, (_error, entries) => {
+      const writes = entries.map(({ key }) => ({ key, value: Uint8Array.of(99, 99, 99) }));
+      store.apply(writes, () => undefined);
+    });
+    this.bench.network.settle();
+  }
+
+  get nowMs(): number {
+    return this.bench.time.wallMs();
+  }
+
+  /** Empties a database, or all of them, in every partition. */
+  clear(command: 'flushdb' | 'flushall', database = 0): void {
+    const routes = this.bench.partitions.map(({ epoch }, partition) => ({ partition, epoch, generation: 0 }));
+    const gateway = this.bench.gateway('s1', 100, `g${++this.gateways}`);
+    const operation = { command: [command], database, partition: 0, routes: routes.slice(1) };
+    expect(gateway.call(operation)).toEqual(['+OK\r\n']);
+  }
+
+  /** See {@link restoreIn}. */
+  restore(atMs: number, options?: RestoreOptions): readonly number[] | string {
+    return restoreIn(this.bench, 's1', atMs, options);
+  }
+
+  private start(tableAfterMs = 0): void {
+    this.bench.node('s1', { persistence: { ...PERSISTENCE, ...this.persistence } }, this.disk, this.ordered());
+    this.bench.time.advance(tableAfterMs);
+    this.bench.publishTable();
+    this.bench.time.advance(200);
+  }
+
+  /** One process's way to what lies on the disk. */
+  private ordered(): OrderedStores {
+    return {
+      remove: (name, done) => this.contents.remove(name, done),
+      open: (name, done) =>
+        this.contents.open(name, (error, store) => {
+          if (error === undefined) this.opened.push(store);
+          done(error, store);
+        }),
+    };
+  }
+}

@@ -1,0 +1,239 @@
+/** A store's history: what it forgets, what it survives, and what it says where it cannot tell. */
+import { ReplicatedBench } from '../../replication/replicated-bench.support.spec.js';
+import { MIB } from '../../storage-bench.support.spec.js';
+import { HistoryRig, NIL, text } from './history-rig.support.spec.js';
+
+const MINUTE = 60_000;
+
+/** Lets time pass, a minute at a time as far as timers go. */
+function wait(rig: HistoryRig, ms: number): void {
+  rig.bench.time.freeze(ms);
+  rig.bench.time.advance(3_000);
+}
+
+describe('the history of a store', () => {
+  it('forgets versions that only told of times before its age', () => {
+    const rig = new HistoryRig();
+    rig.run([
+      ['set', 'still', 'here'],
+      ['set', 'gone', '1'],
+      ['del', 'gone'],
+    ]);
+    for (let i = 0; i < 20; i++) {
+      rig.run([
+        ['set', 'a', String(i)],
+        ['pexpire', 'a', '99999999'],
+        ['persist', 'a'],
+      ]);
+      wait(rig, 10 * MINUTE);
+    }
+    const rows = rig.one('history', 'a', 'count', '1000');
+    expect(rows.match(/value_bytes/g)?.length).toBeLessThan(9);
+    expect(rows.match(/value_bytes/g)?.length).toBeGreaterThan(5);
+    expect(rig.one('getat', 'a', '-35m')).toBe(text('16'));
+    expect(rig.one('getat', 'still', '-35m')).toBe(text('here'));
+    expect(rig.one('getat', 'a', '-3h')).toMatch(/^-TRIMMED first=\d+ /);
+    expect(rig.one('history', 'gone')).toBe('*0\r\n');
+  });
+
+  it('forgets what was cleared before its age', () => {
+    const rig = new HistoryRig();
+    rig.run(Array.from({ length: 500 }, (_, i) => ['set', `key${i}`, 'v'.repeat(100)]));
+    rig.run([['set', 'other', '1']], 3);
+    rig.clear('flushdb');
+    rig.run([['set', 'key1', 'new']]);
+    rig.bench.time.advance(200);
+    const before = rig.kept;
+    expect(rig.restore(rig.nowMs, { mode: 'dryrun' })).toEqual([0, 0, 1, 0]);
+    wait(rig, 70 * MINUTE);
+    expect(rig.kept.count).toBeLessThan(20);
+    expect(rig.kept.bytes).toBeLessThan(before.bytes / 20);
+    expect(
+      rig.run([
+        ['getat', 'key1', '-1m'],
+        ['getat', 'key2', '-1m'],
+      ]),
+    ).toEqual([text('new'), NIL]);
+    expect(rig.run([['getat', 'other', '-1m']], 3)).toEqual([text('1')]);
+  });
+
+  it('keeps within its bytes, and forgets the earliest first', () => {
+    const rig = new HistoryRig({ maxHistoryBytes: MIB });
+    for (let i = 0; i < 100; i++) {
+      rig.run([['set', 'a', `${i} ${'x'.repeat(50_000)}`]]);
+      rig.bench.time.advance(1_000);
+    }
+    rig.bench.time.advance(5_000);
+    expect(rig.kept.bytes).toBeLessThan(MIB);
+    expect(rig.kept.bytes).toBeGreaterThan(MIB / 2);
+    expect(rig.one('getat', 'a', '-15s')).toMatch(/^\$50003\r\n9\d x/);
+    expect(rig.one('getat', 'a', '-60s')).toMatch(/^-TRIMMED /);
+  });
+
+  it('is given up where the present values alone exceed its bytes, and says so', () => {
+    const rig = new HistoryRig({ maxHistoryBytes: MIB });
+    rig.run(Array.from({ length: 40 }, (_, i) => ['set', `key${i}`, 'x'.repeat(50_000)]));
+    rig.bench.time.advance(5_000);
+    expect(rig.one('history', 'key1')).toContain("the present values of store 'default' alone exceed");
+    expect(rig.bench.hosts.get('s1')?.notices().join()).toContain('alone exceed');
+    expect(rig.kept.count).toBeLessThan(3);
+    rig.clear('flushall');
+    rig.bench.time.advance(2_000);
+    expect(rig.one('history', 'key1')).toBe('*0\r\n');
+    rig.run([['set', 'key1', 'x'.repeat(50_000)]]);
+    rig.alter({ historyMs: 3_600_000, maxHistoryBytes: 64 * MIB });
+    rig.bench.time.advance(1_000);
+    expect(rig.one('getat', 'key1', '-0s')).toBe(text('x'.repeat(50_000)));
+  });
+
+  it('is not offered to a tiered store, which can have none', () => {
+    const rig = new HistoryRig({ engine: 'tiered', historyMs: 0 });
+    const refusal = '-ERR the store keeps no history: tiered stores have none\r\n';
+    expect([rig.one('history', 'a'), rig.one('getat', 'a', '-1s')]).toEqual([refusal, refusal]);
+    expect(rig.restore(rig.nowMs)).toBe(refusal);
+  });
+
+  it('holds nothing up while its disk fails, and has it all afterwards', () => {
+    const rig = new HistoryRig();
+    rig.run([['set', 'a', '1']]);
+    rig.bench.time.advance(100);
+    const early = String(rig.nowMs);
+    rig.fault = (operation) => (operation === 'apply' ? 'no-space' : undefined);
+    rig.bench.time.advance(100);
+    expect(
+      rig.run([
+        ['set', 'a', '2'],
+        ['get', 'a'],
+      ]),
+    ).toEqual(['+OK\r\n', text('2')]);
+    rig.bench.time.advance(100);
+    expect(rig.bench.hosts.get('s1')?.notices().join()).toContain('the history of entries cannot be written');
+    rig.fault = () => undefined;
+    rig.bench.time.advance(2_000);
+    expect(
+      rig.run([
+        ['getat', 'a', early],
+        ['getat', 'a', '-1s'],
+      ]),
+    ).toEqual([text('1'), text('2')]);
+    expect(rig.bench.hosts.get('s1')?.notices()).toEqual([]);
+  });
+
+  it('answers an error where it cannot be read', () => {
+    const rig = new HistoryRig();
+    rig.run([['set', 'a', '1']]);
+    rig.bench.time.advance(100);
+    rig.fault = (operation) => (operation === 'read' ? 'io' : undefined);
+    expect(rig.one('getat', 'a', '-0s')).toMatch(/^-IOERR /);
+  });
+
+  it('answers an error where what it has does not decode', () => {
+    const rig = new HistoryRig();
+    rig.run([['set', 'a', '1']]);
+    rig.bench.time.advance(100);
+    rig.spoil();
+    expect(
+      rig.run([
+        ['getat', 'a', '-0s'],
+        ['history', 'a'],
+      ]),
+    ).toEqual(Array(2).fill(expect.stringMatching(/^-IOERR /)));
+    expect(rig.restore(rig.nowMs)).toMatch(/^-IOERR /);
+    expect(rig.bench.logger.matching(/the history of entries does not read/)).toHaveLength(1);
+    rig.bench.time.advance(5_000);
+    rig.kill();
+    expect(rig.one('get', 'a')).toBe(text('1'));
+  });
+
+  it('takes no step of a restore that nobody could have asked for', () => {
+    const rig = new HistoryRig();
+    rig.run([['set', 'a', '1']]);
+    rig.bench.time.advance(100);
+    const step = (...words: string[]): string => rig.one('hc.restore', '0', ...words);
+    const now = String(rig.nowMs);
+    for (const from of ['', '00', 'ff', '0500000000', '04000000']) {
+      expect(step('apply', now, '0', '-', from)).toBe('*5\r\n$-1\r\n:0\r\n:0\r\n:0\r\n:0\r\n');
+    }
+    expect(step('apply', now, '0', '-', '0')).toBe('-ERR syntax error\r\n');
+    expect(step('apply', now, '0', 'xy', '-')).toBe('-ERR syntax error\r\n');
+    expect(step('apply', now, '16', '-', '-')).toBe('-ERR syntax error\r\n');
+    expect(step('apply', '-1', '0', '-', '-')).toContain('-ERR value is not an integer');
+    expect(step('undo', now, '0', '-', '-')).toBe('-ERR syntax error\r\n');
+    expect(rig.one('get', 'a')).toBe(text('1'));
+  });
+
+  it.each([
+    [MIB, 0],
+    [0, 2_000],
+  ])('goes on over many restarts, with %i bytes retained and the table after %i ms', (retentionBytes, tableAfterMs) => {
+    const valueOf = (i: number): string => `${i} `.padEnd(5_000, 'x');
+    const rig = new HistoryRig({}, 2, { checkpointBytes: 10_000, retentionBytes });
+    const times: number[] = [];
+    for (let i = 0; i < 12; i++) {
+      rig.run([['set', 'a', valueOf(i)]]);
+      rig.bench.time.advance(300);
+      times.push(rig.nowMs);
+      rig.bench.time.advance(10);
+      if (i % 3 === 2) rig.kill(tableAfterMs);
+    }
+    expect(rig.run(times.map((atMs) => ['getat', 'a', String(atMs)]))).toEqual(times.map((_, i) => text(valueOf(i))));
+  });
+
+  it('begins anew, and says so, where the log does not reach back to where it ended', () => {
+    const rig = new HistoryRig();
+    rig.run([['set', 'a', '1']]);
+    rig.bench.time.advance(100);
+    const early = rig.nowMs;
+    rig.alter({ historyMs: 0 });
+    rig.run([['set', 'a', '2']]);
+    rig.kill();
+    rig.alter({ historyMs: 3_600_000 });
+    rig.bench.time.advance(200);
+    expect(
+      rig.run([
+        ['getat', 'a', String(early)],
+        ['getat', 'a', '-0s'],
+      ]),
+    ).toEqual([expect.stringMatching(/^-TRIMMED /), text('2')]);
+  });
+
+  it('has nothing left of a history that was switched off while the node was away', () => {
+    const rig = new HistoryRig();
+    const [store] = rig.bench.stores;
+    const other = { ...store, id: 1, name: 'other' };
+    rig.bench.stores = [store, other];
+    rig.bench.publishTable();
+    rig.run([['set', 'a', 'old']]);
+    rig.bench.time.advance(200);
+    rig.bench.stores = [{ ...store, historyMs: 0 }, other];
+    rig.kill();
+    rig.run([['set', 'a', 'new']]);
+    rig.bench.stores = [store, other];
+    rig.bench.publishTable();
+    rig.bench.time.advance(200);
+    expect(rig.one('getat', 'a', '-0s')).toBe(text('new'));
+    expect(rig.one('history', 'a')).not.toContain('old');
+  });
+
+  it('is there at the replica that takes over', () => {
+    const persistence = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
+    const replicated = new ReplicatedBench({ persistence }, { historyMs: 3_600_000 });
+    const { bench } = replicated;
+    replicated.wait(1_000);
+    const call = (node: string, ...command: string[]): string => {
+      const gateway = bench.gateway(node, 1, `g${bench.tableVersion}${command.join('')}`);
+      gateway.post(command);
+      replicated.wait(200);
+      return gateway.replies.map((reply) => reply.text).join();
+    };
+    expect(call('s1', 'set', 'a', 'old')).toBe('+OK\r\n');
+    const early = String(bench.time.wallMs());
+    replicated.wait(100);
+    call('s1', 'del', 'a');
+    bench.kill('s1');
+    replicated.lead('s2');
+    replicated.wait(3_000);
+    expect(call('s2', 'get', 'a')).toBe(NIL);
+    expect(call('s2', 'getat', 'a', early)).toBe(text('old'));
+  });
+});

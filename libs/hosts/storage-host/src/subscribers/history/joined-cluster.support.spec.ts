@@ -1,0 +1,106 @@
+import { rangeOf } from '#libs/data/history';
+import { ByteReader } from '#libs/foundation/kernel';
+import type { Fate } from '#libs/testing/test-ports';
+import { ReplicatedBench } from '../../replication/replicated-bench.support.spec.js';
+import { SUBJECTS, type TestOperation } from '../../storage-bench.support.spec.js';
+
+export const HOUR = 3_600_000;
+const KIB = 1024;
+const PERSISTENCE = { sync: 'everysec', segmentBytes: 64 * KIB, checkpointBytes: 64 * KIB } as const;
+const ORDER_BYTES = 21;
+/** Some of them take several pages. */
+export const LONG = 'x'.repeat(20_000);
+export const EVERYTHING = { from: Uint8Array.of(0), to: Uint8Array.of(255) };
+export const KEYS = Array.from({ length: 40 }, (_, i) => `key${i}`);
+
+/** Two nodes have copies of everything, and a third has nothing. */
+export class JoinedCluster extends ReplicatedBench {
+  private gateways = 0;
+
+  constructor(featureLevel?: number, historyMs = HOUR) {
+    super({ persistence: PERSISTENCE, backlogBytes: 16 * KIB }, { historyMs }, 2);
+    this.bench.featureLevel = featureLevel ?? this.bench.featureLevel;
+    this.own(['s1', 's2']);
+    // What was first is in no log any more, so that whoever joins is sent a copy.
+    for (let i = 0; i < 5; i++) this.set(LONG);
+    this.flush();
+    this.wait(3_000);
+  }
+
+  get nowMs(): number {
+    return this.bench.time.wallMs();
+  }
+
+  /** By the node that leads. */
+  run(...commands: readonly (TestOperation | readonly string[])[]): readonly string[] {
+    const gateway = this.bench.gateway(this.bench.partitions[0].owner, 100, `c${++this.gateways}`);
+    const ids = gateway.post(...commands);
+    for (let i = 0; i < 40 && gateway.replies.length < ids.length; i++) this.wait(25);
+    const replies = new Map(gateway.replies.map(({ id, text: reply }) => [id, reply]));
+    return ids.map((id) => replies.get(id) ?? 'no reply');
+  }
+
+  set(value: string): void {
+    expect(this.run(...KEYS.map((key) => ['set', key, `${value} of ${key}`]))).toEqual(KEYS.map(() => '+OK\r\n'));
+  }
+
+  flush(): void {
+    const routes = this.bench.partitions.map(({ epoch }, partition) => ({ partition, epoch, generation: 0 }));
+    expect(this.run({ command: ['flushall'], partition: 0, routes: routes.slice(1) })).toEqual(['+OK\r\n']);
+  }
+
+  /** With so much that it takes several pages; answers when. */
+  fill(): number {
+    this.set(LONG);
+    const filledMs = this.nowMs;
+    this.wait(100);
+    this.flush();
+    return filledMs;
+  }
+
+  at(ms: number): readonly string[] {
+    return this.run(...KEYS.map((key) => ['getat', key, `${ms}`]));
+  }
+
+  /** What the node takes its histories to have, and what they have. */
+  bytesAt(node: string): { readonly counted: number; readonly kept: number } {
+    const bytes = { counted: 0, kept: 0 };
+    this.opened.get(node)?.[0].read(EVERYTHING, { maxEntries: 1e9, maxBytes: 1e9 }, (_error, entries) => {
+      for (const { key, value } of entries) {
+        const kind = key[0];
+        if (kind === rangeOf('shard').from[0]) bytes.counted += new ByteReader(value, 8).u53();
+        if (kind === rangeOf('cleared').from[0]) bytes.kept += key.length + value.length;
+        if (kind === rangeOf('version').from[0]) bytes.kept += 2 * key.length + value.length + ORDER_BYTES;
+      }
+    });
+    this.wait(25);
+    return bytes;
+  }
+
+  /** What becomes of questions for histories, from that one on. */
+  answer(fate: Fate, from = 1): void {
+    let asked = 0;
+    this.bench.network.rule = ({ subject }) =>
+      subject.startsWith(SUBJECTS.pastOf('')) && ++asked >= from ? fate : 'deliver';
+  }
+
+  /** For how long the history reaches back. */
+  keep(historyMs: number): void {
+    this.bench.stores = this.bench.stores.map((store) => ({ ...store, historyMs }));
+    this.bench.publishTable();
+  }
+
+  drop(): void {
+    this.bench.stores = [];
+    this.bench.publishTable();
+  }
+
+  /** The third node gets a copy, and leads once it has it. */
+  join(): void {
+    this.learn('s3', 1);
+    this.wait(500);
+    const report = this.bench.hosts.get('s1')?.replicas();
+    expect(report?.find(({ nodeId }) => nodeId === 's3')?.copies).toBeGreaterThan(0);
+    this.own(['s3', 's1', 's2']);
+  }
+}

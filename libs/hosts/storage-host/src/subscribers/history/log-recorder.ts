@@ -1,0 +1,223 @@
+/**
+ * Writes the histories of a node's stores behind its log: reads on where it stopped, piece by piece, and notes with each piece how far
+ * it is. So operations never wait for it, and a restart goes on where the last process was.
+ */
+import type { EventLog, EventLogError, LogReader, LogReaderVisitor } from '#libs/durability/event-log';
+import { type Cleared, HistoryExtractor, type HistoryVisitor, MARK_KEY, type Moment } from '#libs/data/history';
+import { ByteReader, DecodeError } from '#libs/foundation/kernel';
+import type { Logger, OrderedWrite } from '#libs/foundation/ports';
+import type { NodeStores } from '../../stores/node-stores.js';
+import type { NodeLog } from '../../persistence/node-log.js';
+import { type HistoryBook, HistoryWrites, numbers, type StoreHistory } from './history-book.js';
+import type { HistoryDisk } from './history-disk.js';
+
+/** Segments of the log that may wait to be read; they stay on the disk meanwhile. Beyond, histories begin anew. */
+const MAX_SEGMENTS_BEHIND = 16;
+
+/** Of the log, turned into versions in one go: more would be noticed by those who are served meanwhile. */
+const PIECE_BYTES = 128 * 1024;
+
+export interface LogRecorderParts {
+  readonly log: NodeLog;
+  readonly disk: HistoryDisk;
+  readonly book: HistoryBook;
+  readonly stores: NodeStores;
+  readonly logger: Logger;
+}
+
+export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
+  /** Whether all of the log had been read a moment ago. */
+  isCaughtUp = false;
+  private readonly extractor = new HistoryExtractor(this);
+  private reader: LogReader | undefined;
+  /** The segment that stays, with all behind it, until it is known where to go on; 0 for none. */
+  private held = 0;
+  private writes = new HistoryWrites();
+  private isBusy = false;
+  private waiting: (() => void)[] = [];
+
+  constructor(private readonly parts: LogRecorderParts) {}
+
+  get isReading(): boolean {
+    return this.reader !== undefined;
+  }
+
+  /**
+   * Keeps what the log has, up to the bound, until `begin`: a checkpoint right after the start would have it removed. To be called
+   * now and then.
+   */
+  hold(): void {
+    const { events } = this.parts.log;
+    if (events === undefined) return;
+    const first = Math.max(events.firstSegment, events.end.segment - MAX_SEGMENTS_BEHIND);
+    if (first === this.held) return;
+    events.pin(first);
+    this.release();
+    this.held = first;
+  }
+
+  /** Goes on at the mark that an earlier process left; where the log does not have it any more, all histories begin anew. */
+  begin(mark: Uint8Array | undefined): void {
+    const { events } = this.parts.log;
+    if (events === undefined) return;
+    this.reader = mark === undefined ? undefined : readerAt(events, mark);
+    this.release();
+    if (this.reader === undefined) this.beginAnew('the log does not go on where they end');
+  }
+
+  /** Reads a piece and those behind it, until there is no more. */
+  step(): void {
+    const { reader } = this;
+    const { events } = this.parts.log;
+    if (this.isBusy || reader === undefined || events === undefined) return;
+    if (events.end.segment - reader.position.segment > MAX_SEGMENTS_BEHIND) {
+      return this.beginAnew('their disk does not keep up with the log');
+    }
+    this.isBusy = true;
+    const asked = this.waiting;
+    this.waiting = [];
+    reader.read(this, (error, isAtEnd) => {
+      if (reader !== this.reader) return;
+      this.isCaughtUp = isAtEnd;
+      if (error !== undefined) return this.fail(error);
+      if (isAtEnd) {
+        this.isBusy = false;
+        for (const done of asked) done();
+        return;
+      }
+      this.waiting = asked.concat(this.waiting);
+      this.write(reader);
+    });
+  }
+
+  /** Calls back once all that has been answered to clients so far is in the history. */
+  whenCaughtUp(done: () => void): void {
+    const { log } = this.parts;
+    const wait = (): void => {
+      this.waiting.push(done);
+      this.step();
+    };
+    // A log that refuses takes nothing, so there is nothing to wait for.
+    if (log.refusal === undefined) log.whenDurable(wait);
+    else wait();
+  }
+
+  close(): void {
+    this.release();
+    this.reader?.close();
+    this.reader = undefined;
+    this.isBusy = false;
+    this.isCaughtUp = false;
+    this.waiting = [];
+    this.writes = new HistoryWrites();
+  }
+
+  private release(): void {
+    if (this.held > 0) this.parts.log.events?.unpin(this.held);
+    this.held = 0;
+  }
+
+  onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number): void {
+    this.extractor.extract(buffer, offset, length, wallMs);
+  }
+
+  /** What the log has lost is in memory all the same, so every history begins anew. */
+  onGap(): void {
+    this.endAll('the log lacks something');
+  }
+
+  keeps(storeId: number): boolean {
+    return this.parts.book.stores.has(storeId);
+  }
+
+  onVersion(storeId: number, partition: number, moment: Moment, key: Uint8Array, value: Uint8Array): void {
+    const store = this.storeIn(storeId, partition);
+    if (moment.sequence > store.shards[partition].pastUpTo) {
+      this.writes.putVersion(store, partition, moment, { key, value });
+    }
+  }
+
+  onCleared(storeId: number, partition: number, cleared: Cleared): void {
+    const store = this.storeIn(storeId, partition);
+    if (cleared.sequence > store.shards[partition].pastUpTo) this.writes.putCleared(store, partition, cleared);
+  }
+
+  onEnded(partition: number, factor: number): void {
+    const { book, stores } = this.parts;
+    for (const store of book.stores.values()) {
+      const isMeant = factor === 0 || stores.byId.get(store.storeId)?.factor === factor;
+      if (isMeant && partition < store.shards.length) this.end(store, partition);
+    }
+  }
+
+  private storeIn(storeId: number, partition: number): StoreHistory {
+    const store = this.parts.book.stores.get(storeId);
+    if (store === undefined || partition >= store.shards.length) throw new DecodeError(`partition ${partition}`);
+    return store;
+  }
+
+  /** What there is of the shard is void. */
+  end(store: StoreHistory, partition: number): void {
+    this.writes.forget(store.shards[partition]);
+    this.parts.book.endShard(store, partition);
+  }
+
+  private endAll(why: string): void {
+    const { book, logger } = this.parts;
+    const stores = [...book.stores.values()];
+    if (stores.some(({ shards }) => shards.some(({ sinceMs }) => sinceMs > 0))) {
+      logger.log('WARN', 'STORAGE_ENGINE', `histories of entries begin anew: ${why}`);
+    }
+    this.writes = new HistoryWrites();
+    for (const store of stores) book.endStore(store);
+  }
+
+  private beginAnew(why: string): void {
+    const { events } = this.parts.log;
+    const { waiting } = this;
+    this.close();
+    this.waiting = waiting;
+    this.endAll(why);
+    if (events === undefined) return;
+    const { segment, bytes } = events.end;
+    this.reader =
+      (bytes === 0 ? undefined : events.reader(segment, bytes, PIECE_BYTES)) ??
+      events.reader(segment + 1, undefined, PIECE_BYTES);
+    if (this.reader !== undefined) this.parts.disk.apply([markOf(events, this.reader)], () => undefined);
+  }
+
+  private write(reader: LogReader): void {
+    const { log, disk } = this.parts;
+    const { writes } = this;
+    this.writes = new HistoryWrites();
+    if (log.events !== undefined) writes.putOther(markOf(log.events, reader));
+    disk.apply(writes.finish(), () => {
+      if (reader !== this.reader) return;
+      this.isBusy = false;
+      this.step();
+    });
+  }
+
+  private fail(error: EventLogError): void {
+    this.parts.logger.log('ERROR', 'STORAGE_ENGINE', 'the log does not read', { error });
+    this.beginAnew('a part of the log does not read');
+  }
+}
+
+/** How far the log was read. */
+function markOf({ id }: EventLog, { position }: LogReader): OrderedWrite {
+  return { key: MARK_KEY, value: numbers(id, position.segment, position.bytes) };
+}
+
+/** Undefined where the log does not reach from there on: it was trimmed, has lost its end, or is another one. */
+function readerAt(events: EventLog, mark: Uint8Array): LogReader | undefined {
+  const place = new ByteReader(mark);
+  const [logId, segment, bytes] = [place.u53(), place.u53(), place.u53()];
+  if (logId !== events.id) return undefined;
+  if (bytes <= events.bytesOf(segment)) return events.reader(segment, bytes, PIECE_BYTES);
+  // One that was not begun yet, and has its first batch behind its header.
+  const next = events.reader(segment, undefined, PIECE_BYTES);
+  if (next === undefined || next.position.bytes === bytes) return next;
+  next.close();
+  return undefined;
+}

@@ -1,0 +1,252 @@
+/** The histories that a storage node keeps of its stores' entries: one where the store asks for it, nothing where none does. */
+import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { EntryHistory } from '#libs/commands';
+import { MARK_KEY, rangeOf } from '#libs/data/history';
+import { errorText } from '#libs/foundation/kernel';
+import type { OrderedRange, OrderedStores } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+import type { NodeStores } from '../../stores/node-stores.js';
+import type { PartitionOwnership } from '../../topology/partition-ownership.js';
+import type { HybridClock } from '../../persistence/hybrid-clock.js';
+import type { NodeLog } from '../../persistence/node-log.js';
+import type { StoragePorts } from '../../context/storage-ports.js';
+import type { StoreShards } from '../../stores/store-shards.js';
+import type { AskedOperation, EntryPasts } from './asked-operation.js';
+import { EntryPast } from './entry-past.js';
+import { FoundEntries } from './found-entries.js';
+import { HistoryBook } from './history-book.js';
+import { HistoryDisk } from './history-disk.js';
+import { HistoryPruner } from './history-pruner.js';
+import { InheritedPasts } from './inherited-pasts.js';
+import { LogRecorder } from './log-recorder.js';
+import { PastBorrower } from './past-borrower.js';
+import type { PastCopy } from './past-copy.js';
+import { PastLender } from './past-lender.js';
+import { PastReader } from './past-reader.js';
+import { Restoration } from './restoration.js';
+
+/** How often old versions are looked for. */
+const PRUNE_MS = 1_000;
+const BOOK_PIECE = { maxEntries: 1_024, maxBytes: 256 * 1024 };
+
+export interface NodeHistoryParts {
+  readonly ports: StoragePorts;
+  readonly options: { readonly nodeId: string };
+  readonly subjects: Subjects;
+  /** Undefined where the node keeps nothing over restarts. */
+  readonly persistence: { readonly log: NodeLog } | undefined;
+  readonly stores: NodeStores;
+  readonly hybridClock: HybridClock;
+  ownership(): PartitionOwnership;
+  shardTimeMs(): number;
+  /** Executes what waits for a key. */
+  wake(name: string): void;
+  /** Runs what reads what others have sent. */
+  guard(action: () => void): void;
+}
+
+/** Undefined where the node keeps no log to make histories of, or has no place for them. */
+export function historyOf(parts: NodeHistoryParts): NodeHistory | undefined {
+  const { ports, persistence, stores } = parts;
+  if (persistence === undefined || ports.ordered === undefined) return undefined;
+  const history = new NodeHistory(parts, persistence.log, ports.ordered);
+  stores.past = history;
+  return history;
+}
+
+export class NodeHistory implements EntryPasts {
+  private readonly past: EntryPast;
+  private readonly disk: HistoryDisk;
+  private readonly book: HistoryBook;
+  private readonly recorder: LogRecorder;
+  private readonly found: FoundEntries;
+  private readonly pruner: HistoryPruner;
+  private readonly inherited: InheritedPasts;
+  private readonly lender: PastLender;
+  private readonly borrower: PastBorrower;
+  private state: 'new' | 'unused' | 'opening' | 'open' | 'closed' = 'new';
+  /** Operations that came before it was open; each is one of those that a node lets wait. */
+  private waiting: (() => void)[] = [];
+  private routing!: RoutingTable;
+  private prunedAtMs = 0;
+
+  constructor(
+    private readonly parts: NodeHistoryParts,
+    log: NodeLog,
+    ordered: OrderedStores,
+  ) {
+    const { ports, stores, hybridClock, ownership, shardTimeMs, wake } = parts;
+    const { timers, logger } = ports;
+    const disk = new HistoryDisk(ordered, timers, logger);
+    const book = new HistoryBook(disk);
+    this.disk = disk;
+    this.book = book;
+    this.recorder = new LogRecorder({ log, disk, book, stores, logger });
+    const { recorder } = this;
+    this.inherited = new InheritedPasts({ disk, book, recorder, hybridClock, ownership });
+    const latestMs = (): number => this.latestMs();
+    const isInherited = (partition: number): boolean => this.inherited.isAwaited(partition);
+    const shared = { ...parts, ...ports, disk, book, recorder, latestMs, isInherited };
+    this.lender = new PastLender(shared);
+    this.borrower = new PastBorrower(shared);
+    this.found = new FoundEntries(shared);
+    this.pruner = new HistoryPruner({ disk, book, stores, logger, nowMs: shardTimeMs });
+    this.past = new EntryPast({
+      book,
+      recorder: this.recorder,
+      reader: new PastReader(disk),
+      restoration: new Restoration(stores.remover, stores.pressured),
+      wake,
+      whenOpen: (done) => this.whenOpen(done),
+      whyNone: (store) => this.whyNone(store),
+    });
+  }
+
+  of(asked: AskedOperation): EntryHistory {
+    return this.past.of(asked);
+  }
+
+  notices(): readonly string[] {
+    const { fault } = this.disk;
+    const names = [...this.pruner.tooLarge.keys()].map((id) => this.parts.stores.byId.get(id)?.definition.name);
+    return [
+      ...(fault === undefined ? [] : [`the history of entries cannot be written: ${fault.message}`]),
+      ...names.filter((name) => name !== undefined).map(textTooLarge),
+    ];
+  }
+
+  lend(partition: number): PastCopy | undefined {
+    const mayMove = isUsed('movedHistories', this.routing.table.featureLevel);
+    return this.state === 'open' && mayMove ? this.lender.all(partition) : undefined;
+  }
+
+  take(partition: number, frame: Uint8Array, offset: number): void {
+    if (this.state === 'open') this.inherited.take(partition, frame, offset);
+  }
+
+  forget(partition: number): void {
+    this.inherited.forget(partition);
+  }
+
+  isArriving(partition: number): boolean {
+    return this.state === 'open' && this.borrower.isWanted(partition);
+  }
+
+  /** To be called with each table, once its stores are there. */
+  follow(routing: RoutingTable): void {
+    this.routing = routing;
+    const isWanted = this.wanted().length > 0;
+    if (this.state === 'new' && !isWanted) {
+      this.state = 'unused';
+      this.recorder.close();
+      this.disk.clear();
+    } else if ((this.state === 'new' || this.state === 'unused') && isWanted) {
+      const isFirst = this.state === 'unused';
+      this.state = 'opening';
+      this.disk.open(() => this.load(isFirst));
+    } else if (this.state === 'open') this.followStores();
+  }
+
+  /** To be called several times a second. */
+  tick(nowMs: number): void {
+    const isYetToOpen = this.state === 'new' || this.state === 'opening';
+    if (isYetToOpen && this.wanted().length > 0) this.recorder.hold();
+    if (this.state !== 'open') return;
+    this.recorder.step();
+    if (this.recorder.isCaughtUp) {
+      this.inherited.settle();
+      this.borrower.step(this.routing);
+      this.found.step();
+    }
+    if (nowMs - this.prunedAtMs < PRUNE_MS) return;
+    this.prunedAtMs = nowMs;
+    // One that was given up may have room again.
+    this.followStores();
+    this.pruner.step();
+  }
+
+  stop(): void {
+    this.state = 'closed';
+    this.lender.stop();
+    this.recorder.close();
+    this.disk.close();
+  }
+
+  private latestMs(): number {
+    return Math.max(this.parts.hybridClock.wallMs, this.parts.shardTimeMs());
+  }
+
+  /** Stores that keep a history here. */
+  private wanted(): readonly StoreShards[] {
+    const { tooLarge } = this.pruner;
+    return [...this.parts.stores.byId.values()].filter(({ definition, engine }) => {
+      const { id, historyMs, maxHistoryBytes } = definition;
+      const before = tooLarge.get(id);
+      const hasRoom =
+        before !== undefined && (engine.usedBytes < before.usedBytes / 2 || maxHistoryBytes > before.maxHistoryBytes);
+      if (hasRoom) tooLarge.delete(id);
+      return historyMs > 0 && !tooLarge.has(id);
+    });
+  }
+
+  /**
+   * What an earlier process has left counts, as far as the log goes on from there. `isFirst`: there is nothing, since no store had a
+   * history until now; other owners begin theirs too, and need not be asked.
+   */
+  private load(isFirst: boolean): void {
+    if (this.state === 'closed') return;
+    const kept = isFirst ? [] : this.wanted();
+    for (const { definition } of kept) this.book.add(definition.id, this.routing.partitionCount);
+    this.readAll([rangeOf('store'), rangeOf('shard'), rangeOf('cleared')], () => {
+      const to = Uint8Array.of(MARK_KEY[0] + 1);
+      this.disk.read({ from: MARK_KEY, to }, BOOK_PIECE, (_error, marks) => {
+        if (this.state === 'closed') return;
+        this.state = 'open';
+        this.lender.start();
+        for (const id of this.book.orphans) this.book.drop(id);
+        this.book.endUnfinished();
+        this.recorder.begin(marks?.[0]?.value);
+        this.followStores();
+        for (const done of this.waiting.splice(0)) done();
+      });
+    });
+  }
+
+  private readAll([range, ...others]: readonly OrderedRange[], done: () => void): void {
+    if (range === undefined) return done();
+    this.disk.read(range, BOOK_PIECE, (_error, entries) => {
+      for (const entry of entries ?? []) this.book.restore(entry);
+      const last = entries?.at(-1);
+      if (last === undefined) this.readAll(others, done);
+      else this.readAll([{ from: Uint8Array.of(...last.key, 0), to: range.to }, ...others], done);
+    });
+  }
+
+  private whenOpen(done: () => void): void {
+    if (this.state === 'opening') this.waiting.push(done);
+    else done();
+  }
+
+  private followStores(): void {
+    const { book, recorder } = this;
+    const wanted = new Set(this.wanted().map(({ definition }) => definition.id));
+    for (const id of book.stores.keys()) if (!wanted.has(id)) book.drop(id);
+    // First: a reader that begins anew ends the histories that there are.
+    if (wanted.size === 0) recorder.close();
+    else if (!recorder.isReading) recorder.begin(undefined);
+    const isOwner = (partition: number): boolean => this.parts.ownership().isOwner(partition);
+    for (const id of wanted) if (!book.stores.has(id)) book.begin(id, this.routing.partitionCount, isOwner);
+  }
+
+  private whyNone({ definition: { id, name, engine, historyMs } }: StoreShards): string {
+    const none = errorText('NO_HISTORY');
+    if (engine === 'tiered') return `${none}: tiered stores have none`;
+    if (historyMs === 0) return `${none}: STORE ALTER ${name} HISTORY 24h begins one`;
+    if (this.pruner.tooLarge.has(id)) return `${none}: ${textTooLarge(name)}`;
+    return 'TRYAGAIN the history of the store is being begun';
+  }
+}
+
+function textTooLarge(name: string): string {
+  return `the present values of store '${name}' alone exceed what its history may take`;
+}

@@ -1,0 +1,53 @@
+import type { Disk, Logger, OrderedStores, Timers } from '#libs/foundation/ports';
+import type { EntryRemover } from '../keyspace/entry-remover.js';
+import type { PressuredWrite } from '../memory/pressured-write.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import { storeRange } from './disk-keys.js';
+import { PacedDisk } from './paced-disk.js';
+import { TierGate } from './tier-gate.js';
+import { ValueDisk } from './value-disk.js';
+
+/** What a node's tiered stores share: a disk for their values, and the way for operations that need them. */
+export class NodeTier {
+  readonly disk: ValueDisk;
+  readonly gate: TierGate;
+  /** Stores that may have something on disk. */
+  private readonly known = new Set<number>();
+
+  constructor(
+    ports: { readonly ordered: OrderedStores; readonly timers: Timers; readonly logger: Logger },
+    private readonly remover: EntryRemover,
+    pressured: PressuredWrite,
+    wake: (name: string) => void,
+  ) {
+    this.disk = new ValueDisk(ports.ordered, ports.timers, ports.logger);
+    this.gate = new TierGate(this.disk, remover, pressured, wake);
+  }
+
+  add(store: StoreShards): void {
+    const { tier } = store;
+    if (tier === undefined) return;
+    this.disk.begin();
+    this.known.add(tier.storeId);
+    tier.onEvict = (partition, ref) => this.remover.removeFromDisk(store, tier, partition, ref, 'evicted');
+  }
+
+  /** The node's disk for the time while its log is read. */
+  paced(disk: Disk): Disk {
+    return new PacedDisk(disk, this.disk);
+  }
+
+  /** A bounded step of all that is to be done from time to time. */
+  sweep(stores: ReadonlyMap<number, StoreShards>): void {
+    for (const id of this.known) {
+      const tier = stores.get(id)?.tier;
+      if (tier === undefined) {
+        this.known.delete(id);
+        this.disk.dropRange(storeRange(id));
+        continue;
+      }
+      tier.sweep();
+    }
+    this.disk.write();
+  }
+}

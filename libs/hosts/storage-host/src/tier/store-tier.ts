@@ -1,0 +1,249 @@
+import type { TableStore } from '#libs/control/cluster';
+import {
+  ABSENT,
+  ALL_DATABASES,
+  encodeEntryBody,
+  EntryView,
+  type EntryRef,
+  isCollectionRoot,
+  prefixOf,
+  SCAN_END,
+  StoreEngine,
+  VALUE_TYPE,
+} from '#libs/data/engine';
+import { ByteWriter } from '#libs/foundation/kernel';
+import { databaseRange, diskKey, diskName, partitionRange } from './disk-keys.js';
+import type { ValueDisk } from './value-disk.js';
+
+/** The store's memory that keys on disk use grows by such steps, before it is needed. */
+const GRANT_BYTES = 32 * 1024;
+const SPARE_BYTES = 16 * 1024;
+/** Keys of values on disk may use this share of the store's memory; beyond, the oldest go for good. */
+const MAX_KEYS_SHARE = 0.6;
+/** The oldest entries that go for good at once, and how often for one that comes. */
+const EVICTED_AT_ONCE = 4;
+const MAX_EVICTIONS = 16;
+/** In place of a value: its type and its length. */
+const STUB_BYTES = 5;
+const DATABASES = 16;
+
+/** What became of an entry that memory has no room for. */
+export type Demotion = 'on disk' | 'kept' | 'refused';
+
+/**
+ * The part of a store that lies on disk. Its keys stay in memory, in an engine of their own, with expiry, version, type and length
+ * of the value; the values are on disk. So all that is asked of keys is answered from memory, and a miss never touches the disk.
+ *
+ * Invariant: an entry is in the store's memory or here, never in both. References to entries here are negative where both may come.
+ */
+export class StoreTier {
+  readonly keys: StoreEngine;
+  /** Of the values. */
+  usedBytes = 0;
+  /** Entries that came, those that were asked for and went back, and operations whose value could not be read. */
+  readonly statistics = { demotions: 0, hits: 0, errors: 0 };
+  /** Takes one of the oldest entries away for good, as an event. */
+  onEvict: (partition: number, ref: EntryRef) => void = () => undefined;
+  /** Names on disk ({@link diskName}) of keys that stay in memory for now: an operation is getting its other ones. */
+  held: ReadonlySet<string> | undefined;
+  private total = 0;
+  /** Memory for keys that the store had no room for: one step at most, until the entry that it was needed for has made way. */
+  private owedBytes = 0;
+  /** By partition and database. */
+  private readonly bytes: Float64Array;
+  private readonly entry = new EntryView();
+  private readonly writer = new ByteWriter();
+  private readonly stub = new Uint8Array(STUB_BYTES);
+  private readonly stubView = new DataView(this.stub.buffer);
+
+  constructor(
+    private readonly memory: StoreEngine,
+    private readonly definition: () => TableStore,
+    hashSeed: number,
+    readonly disk: ValueDisk,
+  ) {
+    const { partitionCount } = memory;
+    this.keys = new StoreEngine({ partitionCount, hashSeed, limitBytes: 0 });
+    this.bytes = new Float64Array(partitionCount * DATABASES);
+  }
+
+  get count(): number {
+    return this.total;
+  }
+
+  get storeId(): number {
+    return this.definition().id;
+  }
+
+  /** Takes an entry over from memory. `refused`: there is no place for it, whatever is evicted here. */
+  demote(partition: number, ref: EntryRef): Demotion {
+    if (this.disk.isFull) return 'kept';
+    const { entry, memory, keys, writer } = this;
+    memory.read(ref, entry);
+    if (this.isHeld(partition)) return 'kept';
+    // Large collections mean something in this process's memory alone.
+    if (isCollectionRoot(entry.buffer, entry) || !this.makeRoom(entry.valueLength)) return 'refused';
+    memory.read(ref, entry);
+    const { buffer, database, keyOffset, keyLength, valueOffset, valueLength, expiresAtMs, version } = entry;
+    this.stub[0] = entry.type;
+    this.stubView.setUint32(1, valueLength);
+    writer.reset();
+    const { STRING } = VALUE_TYPE;
+    const { stub } = this;
+    encodeEntryBody(writer, database, STRING, expiresAtMs, buffer, keyOffset, keyLength, stub, 0, STUB_BYTES);
+    this.grantMemory();
+    if (!keys.applySet(partition, version, writer.buffer, 0, writer.length)) return 'refused';
+    const key = diskKey(this.storeId, partition, database, buffer, keyOffset, keyLength);
+    this.disk.put(key, buffer.slice(valueOffset, valueOffset + valueLength));
+    memory.applyRemove(partition, ref);
+    this.payMemory();
+    this.note(partition, database, valueLength, 1);
+    this.statistics.demotions++;
+    return 'on disk';
+  }
+
+  find(partition: number, database: number, key: Uint8Array, keyOffset: number, keyLength: number): EntryRef {
+    return this.total === 0 ? ABSENT : this.keys.find(partition, database, key, keyOffset, keyLength);
+  }
+
+  /** The entry without its value, of which only type and length are known. */
+  read(ref: EntryRef, view: EntryView): void {
+    this.keys.read(ref, view);
+    const { buffer, valueOffset: at } = view;
+    view.type = buffer[at];
+    view.valueLength = (buffer[at + 1] << 24) | (buffer[at + 2] << 16) | (buffer[at + 3] << 8) | buffer[at + 4];
+  }
+
+  /** Forgets an entry: it went, or memory has a newer one. */
+  forget(partition: number, ref: EntryRef): void {
+    const { entry } = this;
+    this.read(ref, entry);
+    const { database, buffer, keyOffset, keyLength, valueLength } = entry;
+    this.disk.drop(diskKey(this.storeId, partition, database, buffer, keyOffset, keyLength));
+    this.note(partition, database, valueLength, -1);
+    this.keys.applyRemove(partition, ref);
+  }
+
+  /** As {@link forget}, for a key that may be here. */
+  forgetKey(partition: number, database: number, key: Uint8Array, keyOffset: number, keyLength: number): void {
+    const ref = this.find(partition, database, key, keyOffset, keyLength);
+    if (ref !== ABSENT) this.forget(partition, ref);
+  }
+
+  /** Another's decision about a key that may be here. */
+  setExpiry(
+    partition: number,
+    version: number,
+    expiresAtMs: number,
+    database: number,
+    key: Uint8Array,
+    keyOffset: number,
+    keyLength: number,
+  ): boolean {
+    this.grantMemory();
+    const ref = this.find(partition, database, key, keyOffset, keyLength);
+    return ref === ABSENT || this.keys.applyExpiry(partition, ref, version, expiresAtMs);
+  }
+
+  clear(partition: number, database: number): void {
+    const count = this.keys.count(partition, database);
+    if (count === 0) return;
+    const { storeId } = this;
+    this.keys.applyClear(partition, database);
+    this.total -= count;
+    const [first, end] = database === ALL_DATABASES ? [0, DATABASES] : [database, database + 1];
+    for (let i = first; i < end; i++) {
+      this.usedBytes -= this.bytes[partition * DATABASES + i];
+      this.bytes[partition * DATABASES + i] = 0;
+    }
+    this.disk.dropRange(
+      database === ALL_DATABASES ? partitionRange(storeId, partition) : databaseRange(storeId, partition, database),
+    );
+  }
+
+  /** As {@link StoreEngine.scan}, over the entries in memory and those here. */
+  scan(
+    partition: number,
+    database: number,
+    fromPrefix: number,
+    maxEntries: number,
+    visit: (ref: EntryRef) => void,
+  ): number {
+    const { memory, keys } = this;
+    const nothing = (): void => undefined;
+    const inMemory = memory.scan(partition, database, fromPrefix, maxEntries, nothing);
+    const here = keys.scan(partition, database, fromPrefix, maxEntries, nothing);
+    const end = inMemory === SCAN_END || here === SCAN_END ? Math.max(inMemory, here) : Math.min(inMemory, here);
+    const visitBefore = (engine: StoreEngine, sign: number): void => {
+      engine.scan(partition, database, fromPrefix, maxEntries, (ref) => {
+        if (end === SCAN_END || this.prefixOf(engine, ref) < end) visit(sign * ref);
+      });
+    };
+    visitBefore(memory, 1);
+    visitBefore(keys, -1);
+    return end;
+  }
+
+  resetStatistics(): void {
+    Object.assign(this.statistics, { demotions: 0, hits: 0, errors: 0 });
+  }
+
+  /** Gives memory back that keys on disk need no more, in steps. */
+  sweep(): void {
+    const { keys, memory } = this;
+    keys.reclaim(1);
+    if (keys.limitBytes - keys.usedBytes < 2 * GRANT_BYTES + SPARE_BYTES) return;
+    keys.setLimit(keys.limitBytes - GRANT_BYTES);
+    if (this.owedBytes > 0) this.owedBytes = 0;
+    else memory.charge(-GRANT_BYTES);
+  }
+
+  /** Of the entry that was read last. */
+  private isHeld(partition: number): boolean {
+    if (this.held === undefined) return false;
+    const { database, buffer, keyOffset, keyLength } = this.entry;
+    return this.held.has(diskName(diskKey(this.storeId, partition, database, buffer, keyOffset, keyLength)));
+  }
+
+  private prefixOf(engine: StoreEngine, ref: EntryRef): number {
+    const { entry } = this;
+    engine.read(ref, entry);
+    const high = engine.hashOf(entry.database, entry.buffer, entry.keyOffset, entry.keyLength);
+    return prefixOf(high, engine.hashLow);
+  }
+
+  /** Evicts the oldest where the disk's limit or that of the keys would be exceeded. */
+  private makeRoom(valueLength: number): boolean {
+    const { maxDiskBytes } = this.definition();
+    const isTight = (): boolean =>
+      (maxDiskBytes > 0 && this.usedBytes + valueLength > maxDiskBytes) ||
+      this.keys.usedBytes > this.memory.limitBytes * MAX_KEYS_SHARE;
+    for (let tries = 0; isTight(); tries++) {
+      if (tries === MAX_EVICTIONS || this.keys.evict(EVICTED_AT_ONCE, 0, this.onEvict) === 0) return false;
+    }
+    return true;
+  }
+
+  /** Memory for keys, out of the store's own. Where that is full, entries could not leave it without some. */
+  private grantMemory(): void {
+    const { keys, memory } = this;
+    this.payMemory();
+    while (keys.limitBytes - keys.usedBytes < SPARE_BYTES) {
+      if (!memory.charge(GRANT_BYTES)) {
+        if (this.owedBytes > 0) return;
+        this.owedBytes = GRANT_BYTES;
+      }
+      keys.setLimit(keys.limitBytes + GRANT_BYTES);
+    }
+  }
+
+  private payMemory(): void {
+    if (this.owedBytes > 0 && this.memory.charge(this.owedBytes)) this.owedBytes = 0;
+  }
+
+  private note(partition: number, database: number, valueLength: number, sign: 1 | -1): void {
+    this.total += sign;
+    this.usedBytes += sign * valueLength;
+    this.bytes[partition * DATABASES + database] += sign * valueLength;
+  }
+}

@@ -1,0 +1,48 @@
+import { FEATURE_LEVEL } from '#libs/control/cluster';
+import { ClusterMember, type ClusterMemberHost } from '#libs/hosts/cluster-member';
+import type { StorageOptions } from '../context/options.js';
+import type { TurnClock } from '../persistence/turn-clock.js';
+import type { StoragePorts } from '../context/storage-ports.js';
+
+/** This storage node as a member of its cluster. */
+export function storageMember(
+  ports: StoragePorts,
+  options: StorageOptions,
+  host: ClusterMemberHost,
+  incarnation: number,
+  turns: TurnClock,
+): ClusterMember {
+  const {
+    cluster,
+    clusterId = '',
+    nodeId,
+    softwareVersion,
+    zone,
+    weight,
+    heartbeatMs,
+    tableRequestMs,
+    advertise,
+    featureLevel = FEATURE_LEVEL,
+    capabilities = [],
+  } = options;
+  return new ClusterMember(
+    ports.control,
+    { ...ports, clock: turns.nodeTime },
+    {
+      cluster,
+      clusterId,
+      nodeId,
+      role: 'storage-node',
+      softwareVersion,
+      endpoints: { host: advertise.host, respPort: 0, httpPort: 0, adminPort: advertise.adminPort },
+      zone,
+      weight,
+      heartbeatMs,
+      tableRequestMs,
+      featureLevel,
+      capabilities,
+    },
+    { ...host, turnMs: () => turns.nowMs() },
+    incarnation,
+  );
+}

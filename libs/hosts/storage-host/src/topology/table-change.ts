@@ -1,0 +1,170 @@
+import { type ClusterTable, hasSameRest, isReachable, NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import type { MoveSource } from '../migration/move-source.js';
+import type { MoveTarget } from '../migration/move-target.js';
+import type { NodeStores } from '../stores/node-stores.js';
+import { PARTITION_STATES, type PartitionOwnership } from './partition-ownership.js';
+import { isHandover, isShared } from '../replication/group-roles.js';
+import type { NodeReplication } from '../replication/node-replication.js';
+
+/** What a cluster table changes. */
+export interface NodeParts {
+  readonly ownership: PartitionOwnership;
+  readonly stores: NodeStores;
+  readonly source: MoveSource;
+  readonly target: MoveTarget;
+  /** Undefined where every partition has one owner, for ever. */
+  readonly replication: NodeReplication | undefined;
+}
+
+/**
+ * What a new cluster table does to a storage node: stores appear and go, partitions are taken over, sealed for a move,
+ * opened again or dropped. `self` is this process's index in the table, or NO_NODE where the table does not count it.
+ * Partitions with several owners are followed here; who leads them is settled among the owners. Partitions that are as they were in
+ * the last table are left alone.
+ */
+export function applyTable(routing: RoutingTable, self: number, parts: NodeParts): void {
+  const { ownership, stores, target } = parts;
+  const { applied } = ownership;
+  const unchanged = applied !== undefined && hasSameRest(applied, routing.table) ? applied.partitions : [];
+  ownership.applied = routing.table;
+  applyStores(routing.table, stores);
+  ownership.lastPlace = 0;
+  for (let partition = 0; partition < routing.partitionCount; partition++) {
+    ownership.epochs[partition] = routing.epochOf[partition];
+    const owners = routing.ownersOf(partition);
+    const place = Math.max(0, owners.indexOf(self));
+    ownership.places[partition] = place;
+    if (routing.primaryOf[partition] === self && place > 0) {
+      ownership.lastPlace = Math.max(ownership.lastPlace, place);
+      ownership.firstPlaces[partition] = owners.findIndex((owner) => isReachable(routing.nodes[owner].status));
+    }
+    if (unchanged[partition] === routing.table.partitions[partition] && isAtRest(ownership, partition)) continue;
+    if (self === NO_NODE) {
+      if (ownership.states[partition] !== PARTITION_STATES.restored) release(partition, false, parts);
+    } else if (routing.primaryOf[partition] === self && !isShared(routing, partition))
+      decideAlone(routing, partition, parts);
+    else if (isOwnerOf(routing, self, partition)) follow(partition, parts);
+    else
+      release(
+        partition,
+        routing.movingTo[partition] === self || target.isAheadOf(routing.tableVersion, partition),
+        parts,
+      );
+    applyRole(routing, self, partition, parts);
+  }
+  stores.memory.balance();
+}
+
+/** Whether a table that says the same again changes nothing: no copy arrives or has to go, and nothing waits for the owners. */
+function isAtRest({ states }: PartitionOwnership, partition: number): boolean {
+  const state = states[partition];
+  return state === PARTITION_STATES.serving || state === PARTITION_STATES.replica || state === PARTITION_STATES.none;
+}
+
+/** Whether this node serves a partition that it is the primary of depends on its owners' word, which may have changed. */
+export function settleRole(routing: RoutingTable, self: number, partition: number, parts: NodeParts): void {
+  const { ownership, replication } = parts;
+  const { states } = ownership;
+  const { serving, starting, replica, sealed } = PARTITION_STATES;
+  if (!ownership.isOwner(partition)) return;
+  const isPrimary = self !== NO_NODE && routing.primaryOf[partition] === self;
+  if (!isPrimary) states[partition] = replica;
+  else if (replication?.isServing(partition) === false) states[partition] = starting;
+  else if (states[partition] !== sealed) states[partition] = serving;
+  applyRole(routing, self, partition, parts);
+}
+
+/** What this node may do with the partition's entries, as its state says. */
+function applyRole(routing: RoutingTable, self: number, partition: number, { ownership, stores }: NodeParts): void {
+  const isPrimary = self !== NO_NODE && routing.primaryOf[partition] === self;
+  for (const store of stores.byId.values()) {
+    const hasCopy = ownership.places[partition] < store.factor;
+    store.setRole(partition, ownership.decides(partition, store.factor), isPrimary && hasCopy);
+  }
+}
+
+/** Nobody finds a dropped store from now on; who walks over it already may go on, see dropped-stores.ts. */
+export function applyStores(table: ClusterTable, nodeStores: NodeStores): void {
+  const { byId: stores, memory } = nodeStores;
+  const defined = new Set(table.stores.map((store) => store.id));
+  for (const [id, store] of stores) {
+    if (defined.has(id)) continue;
+    stores.delete(id);
+    memory.remove(store);
+  }
+  for (const definition of table.stores) {
+    const known = stores.get(definition.id);
+    if (known !== undefined) {
+      known.redefine(definition);
+      continue;
+    }
+    nodeStores.add(definition, table.hashSeed);
+  }
+}
+
+/** One of several owners, old or new, or to become one without a handover. */
+function isOwnerOf(routing: RoutingTable, self: number, partition: number): boolean {
+  const { owners, outgoing, movingTo } = routing.table.partitions[partition];
+  if (movingTo === self) return !isHandover(routing, partition);
+  return isShared(routing, partition) && (owners.includes(self) || outgoing.includes(self));
+}
+
+/** The sole owner serves at once. */
+function decideAlone(
+  routing: RoutingTable,
+  partition: number,
+  { ownership, stores, source, target, replication }: NodeParts,
+): void {
+  const { states } = ownership;
+  const epoch = routing.epochOf[partition];
+  const state = states[partition];
+  const { serving, sealed, receiving, restored, none } = PARTITION_STATES;
+  const hasCopy = state === receiving ? target.isComplete(partition) : state !== none;
+  if (!hasCopy) target.clearShard(partition);
+  target.forget(partition);
+  if (state !== sealed) states[partition] = serving;
+  // Another node may have been asked to lead it by a later table, which is on its way.
+  if (replication?.leadAlone(partition, epoch) === false) {
+    states[partition] = PARTITION_STATES.starting;
+    return;
+  }
+  for (const group of stores.groupsIn(partition)) {
+    if (stores.positions.epochs[group] !== epoch || state === none || state === restored)
+      stores.startEpoch(group, epoch);
+  }
+  sealOrOpen(partition, routing, ownership, source);
+}
+
+/** Records of the partition are taken from now on; whether this node is to lead it {@link settleRole} sees to. */
+function follow(partition: number, { ownership, source, target }: NodeParts): void {
+  const { states } = ownership;
+  if (states[partition] === PARTITION_STATES.receiving && !target.isComplete(partition)) target.clearShard(partition);
+  target.forget(partition);
+  source.end(partition);
+  if (states[partition] !== PARTITION_STATES.serving) states[partition] = PARTITION_STATES.replica;
+}
+
+function release(partition: number, keepsCopy: boolean, { ownership, source, target }: NodeParts): void {
+  const { states } = ownership;
+  const state = states[partition];
+  if (state === PARTITION_STATES.none || (state === PARTITION_STATES.receiving && keepsCopy)) return;
+  target.clearShard(partition);
+  target.forget(partition);
+  source.end(partition);
+  states[partition] = PARTITION_STATES.none;
+}
+
+function sealOrOpen(partition: number, routing: RoutingTable, ownership: PartitionOwnership, source: MoveSource): void {
+  const { states } = ownership;
+  const next = routing.movingTo[partition];
+  if (next === NO_NODE || !isHandover(routing, partition)) {
+    states[partition] = PARTITION_STATES.serving;
+    source.end(partition);
+    return;
+  }
+  const moveId = routing.moveIdOf(partition);
+  if (source.isUnderWay(partition, moveId)) return;
+  states[partition] = PARTITION_STATES.serving;
+  source.end(partition);
+  source.begin(partition, routing.epochOf[partition], moveId, routing.nodes[next].nodeId);
+}

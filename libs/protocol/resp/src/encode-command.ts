@@ -1,0 +1,21 @@
+import { allocateMessage, BOUNDS, ByteWriter, latin1Bytes, utf8Bytes } from '#libs/foundation/kernel';
+
+/** What a part takes besides its bytes, at most. */
+const PART_HEAD_BYTES = 32;
+const CRLF = latin1Bytes('\r\n');
+
+/** A command as a multibulk; strings are encoded as UTF-8. For tools, tests and REST, not for the data path. */
+export function encodeCommand(parts: readonly (Uint8Array | string)[]): Uint8Array {
+  const writer = new ByteWriter();
+  const bytesAtLeast = parts.reduce((sum, { length }) => sum + length + PART_HEAD_BYTES, PART_HEAD_BYTES);
+  const isLarge = bytesAtLeast >= BOUNDS.largeBytes;
+  if (isLarge) writer.moveTo(allocateMessage(bytesAtLeast), 0);
+  writer.bytes(latin1Bytes(`*${parts.length}\r\n`));
+  for (const part of parts) {
+    const bytes = typeof part === 'string' ? utf8Bytes(part) : part;
+    writer.bytes(latin1Bytes(`$${bytes.length}\r\n`));
+    writer.bytes(bytes);
+    writer.bytes(CRLF);
+  }
+  return isLarge ? writer.written() : writer.toBytes();
+}

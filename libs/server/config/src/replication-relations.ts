@@ -1,0 +1,16 @@
+/** How many copies a configuration may ask for. */
+import { CLUSTER_LIMITS } from '#libs/control/cluster';
+import type { Fault } from './fault.js';
+import type { HyperCacheConfig } from './hypercache-config.js';
+
+/** As many as the cluster table has room for. */
+export function replicationRelations({ cluster, stores }: HyperCacheConfig, fault: Fault): string[] {
+  const room = Math.floor(CLUSTER_LIMITS.maxCopies / cluster.partitions);
+  const factors = [
+    ['cluster.replication_factor', cluster.replicationFactor] as const,
+    ...stores.map(({ replicas = 1 }, i) => [`stores[${i}].replicas`, replicas] as const),
+  ];
+  return factors.flatMap(([path, copies]) =>
+    copies > room ? [fault(path, copies, `at most ${room}, as cluster.partitions is ${cluster.partitions}`)] : [],
+  );
+}

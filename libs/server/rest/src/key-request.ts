@@ -1,0 +1,42 @@
+/** Requests whose path names a key: where it lies, and how it is written. */
+import { BOUNDS } from '#libs/foundation/kernel';
+import type { CommandRunner, CommandTarget } from './command-runner.js';
+import { consistencyOf } from './consistency.js';
+import { databaseOf } from './database.js';
+import type { KeyPathEncoding, KeyQuery } from './key-queries.js';
+import { decodeBase64Url, percentDecode } from './percent-decoding.js';
+import { invalidField } from './problem.js';
+import { contextOf, type RestRequest } from './request-context.js';
+import { validated } from './validation.js';
+
+export interface KeyRequest<Q extends KeyQuery> {
+  readonly target: CommandTarget;
+  readonly key: Uint8Array;
+  readonly query: Q;
+}
+
+/** Throws a ProblemException for what is not valid. */
+export function keyRequestOf<Q extends KeyQuery>(
+  commands: CommandRunner,
+  store: string,
+  request: RestRequest,
+  queryClass: new () => Q,
+): KeyRequest<Q> {
+  commands.store(store);
+  const { encodedKey, trace } = contextOf(request);
+  const query = validated(queryClass, request.query);
+  const database = databaseOf(store, query.database);
+  const target = { store, database, consistency: consistencyOf(request.headers), trace };
+  return { target, key: decodedKey(encodedKey ?? '', query.encoding), query };
+}
+
+function decodedKey(text: string, encoding: KeyPathEncoding = 'percent'): Uint8Array {
+  const key = encoding === 'base64url' ? decodeBase64Url(text) : percentDecode(text);
+  if (key === undefined) {
+    throw invalidField('key', text, encoding === 'base64url' ? 'base64url' : 'percent-encoded bytes, such as %2F');
+  }
+  if (key.length > BOUNDS.maxKeyBytes) {
+    throw invalidField('key', `${key.length} bytes long`, `up to ${BOUNDS.maxKeyBytes} bytes`);
+  }
+  return key;
+}

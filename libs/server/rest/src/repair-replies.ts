@@ -1,0 +1,42 @@
+/** How far storage nodes have compared copies, as REST tells it. */
+import type { TableStore } from '#libs/control/cluster';
+import type { RepairView } from '#libs/commands';
+import { noFigures } from '#libs/durability/replication';
+
+export interface RepairsReply {
+  readonly nodes: readonly RepairReply[];
+}
+
+interface RepairReply {
+  readonly node: string;
+  readonly state: 'comparing' | 'idle' | 'silent';
+  /** Null for all of them. */
+  readonly store: string | null;
+  readonly passes: number;
+  readonly shards: number;
+  readonly shards_done: number;
+  readonly shards_skipped: number;
+  readonly compared: number;
+  readonly different: number;
+  readonly healed: number;
+  readonly unhealed: number;
+}
+
+/** A node that does not answer has zeros. */
+export function repairReply({ nodeId, report }: RepairView, stores: readonly TableStore[]): RepairReply {
+  const { storeId, passes = 0, shards = 0, shardsDone = 0, figures = noFigures() } = report ?? {};
+  const { compared, different, healed, unhealed, skippedShards } = figures;
+  return {
+    node: nodeId,
+    state: report === undefined ? 'silent' : report.isRunning ? 'comparing' : 'idle',
+    store: stores.find(({ id }) => id === storeId)?.name ?? null,
+    passes,
+    shards,
+    shards_done: shardsDone,
+    shards_skipped: skippedShards,
+    compared,
+    different,
+    healed,
+    unhealed,
+  };
+}

@@ -1,0 +1,48 @@
+import { type ClusterTable, encodeClusterTable, settledPartition } from '#libs/control/cluster';
+import { ManualNetwork } from '#libs/testing/test-ports';
+import { subjectsOf } from '#libs/protocol/wire';
+import { demandFreeName } from './demand-free-name.js';
+
+const TABLE: ClusterTable = {
+  featureLevel: 1,
+  clusterId: 'id-1',
+  clusterName: 't',
+  hashSeed: 1,
+  tableVersion: 1,
+  partitions: [settledPartition(1, [])],
+  nodes: [],
+  stores: [],
+  settings: [],
+};
+
+/** Asks for a cluster with this id, where coordinators answer so; undefined: there are none. */
+async function ask(clusterId: string, answer: Uint8Array | undefined): Promise<void> {
+  const network = new ManualNetwork();
+  const coordinator = network.bus();
+  if (answer !== undefined) {
+    coordinator.subscribe(subjectsOf('t').tableRequest, ({ replyTo }) => {
+      if (replyTo !== undefined) coordinator.publish(replyTo, answer);
+    });
+  }
+  const asked = demandFreeName(network.bus(), 't', clusterId, 'c1');
+  network.settle();
+  network.time.advance(500);
+  return asked;
+}
+
+describe('the name of a cluster', () => {
+  it('is refused to a second cluster, with the ids of both', async () => {
+    await expect(ask('id-2', encodeClusterTable(TABLE))).rejects.toThrow(
+      /another cluster with this name \(its id: id-1\), .* the id id-2: use another NATS or cluster\.name/,
+    );
+  });
+
+  it.each([
+    ['the cluster itself has it', encodeClusterTable(TABLE)],
+    ['nobody is there', undefined],
+    ['there is no table yet', new Uint8Array(0)],
+    ['the answer does not read', new Uint8Array(20).fill(0xff)],
+  ])('is free where %s', async (_, answer) => {
+    await expect(ask('id-1', answer)).resolves.toBeUndefined();
+  });
+});

@@ -1,0 +1,86 @@
+import { Module } from '@nestjs/common';
+import { ALL_COMMANDS, CommandTable } from '#libs/commands';
+import { clientOutputBytes, type HyperCacheConfig, type SecurityConfig } from '#libs/server/config';
+import { BOUNDS } from '#libs/foundation/kernel';
+import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions, type GatewayTuning } from '#libs/hosts/gateway-host';
+import { addGatewayMetrics } from './gateway-metrics.js';
+import { capabilitiesOf } from './compression.js';
+import { endWithoutId } from './end-without-id.js';
+import { memberId } from './member-id.js';
+import { RespServer } from './resp-server.js';
+import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
+import { stopHost } from './stop-host.js';
+import { addTableVersionMetric } from './table-version-metric.js';
+
+/** The gateway host with its RESP listener. REST gets the host from here through the application of the HTTP port. */
+@Module({
+  providers: [{ provide: GatewayHost, inject: [SERVICE_CONTEXT], useFactory: makeGateway }, RespServer],
+  exports: [GatewayHost],
+})
+export class GatewayModule {}
+
+function makeGateway(context: ServiceContext): GatewayHost {
+  const { lifecycle, health, metrics } = context;
+  const commands = new CommandTable(ALL_COMMANDS);
+  const host = new GatewayHost(context, gatewayOptions(context), commands);
+  host.onNewTable = (table) => {
+    context.settings.follow(table.settings);
+    context.compression?.follow(table);
+  };
+  context.settings.onChange((config) => host.tune(gatewayTuning(config)));
+  host.onIdLost = (to) => endWithoutId(memberId(context, 'gateway'), context.config.cluster.name, to);
+  lifecycle.onStart('start-hosts', 'gateway', async () => host.start());
+  // Connections close once their replies are there: those that wait for changes get theirs now.
+  lifecycle.onStop('close-listeners', 'change feeds', async () => host.feeds.stop());
+  lifecycle.onStop('stop-gateway', 'gateway', () => stopHost(host));
+  health.addCheck(() => host.unreadyReasons()[0]);
+  addGatewayMetrics(metrics, host, commands);
+  addTableVersionMetric(context, 'gateway', () => host.view.tableVersion);
+  return host;
+}
+
+function gatewayOptions(context: ServiceContext): GatewayOptions {
+  const { cluster, limits, security } = context.config;
+  return {
+    ...GATEWAY_DEFAULTS,
+    cluster: cluster.name,
+    clusterId: cluster.id,
+    nodeId: memberId(context, 'gateway'),
+    mode: context.role === 'standalone' ? 'standalone' : 'cluster',
+    softwareVersion: context.softwareVersion,
+    featureLevel: cluster.featureLevel,
+    capabilities: capabilitiesOf(context),
+    advertise: context.endpoints,
+    zone: cluster.zone,
+    members: cluster.members,
+    replicationFactor: cluster.replicationFactor,
+    heartbeatMs: cluster.heartbeatIntervalMs,
+    ...gatewayTuning(context.config),
+    maxInFlightOperations: limits.maxInFlightOperations,
+    maxValueBytes: limits.maxValueBytes,
+    maxArguments: BOUNDS.maxArguments,
+    maxInlineBytes: BOUNDS.maxInlineBytes,
+    users: usersOf(security),
+  };
+}
+
+/** What may change while the gateway runs. */
+function gatewayTuning({ limits }: HyperCacheConfig): GatewayTuning {
+  return {
+    requestTimeoutMs: limits.requestTimeoutMs,
+    transferBytesPerSecond: limits.transferBytesPerSecond,
+    maxPipelinedCommands: limits.maxPipelinedCommands,
+    maxHeldBytes: limits.maxHeldBytes,
+    pauseClientOutputBytes: limits.pauseClientOutputBytes,
+    maxClientOutputBytes: clientOutputBytes(limits),
+    linkCreditBytes: limits.linkCreditBytes,
+    maxClients: limits.maxClients,
+  };
+}
+
+/** `default` is the user of plain AUTH. */
+function usersOf({ password, users }: SecurityConfig): ReadonlyMap<string, string> {
+  const passwords = new Map(users.map((user) => [user.name, user.password]));
+  if (password !== '') passwords.set('default', password);
+  return passwords;
+}

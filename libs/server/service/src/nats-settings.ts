@@ -1,0 +1,38 @@
+import type { NatsCredentials, NatsOptions, NatsTlsOptions } from '#libs/adapters/bus-nats';
+import type { NatsConfig } from '#libs/server/config';
+
+/** The section `nats` as the adapter takes it. */
+export function natsOptions(nats: NatsConfig): NatsOptions {
+  const credentials = credentialsOf(nats);
+  const tls = tlsOf(nats);
+  return {
+    servers: nats.servers,
+    connectTimeoutMs: nats.startupTimeoutMs,
+    attemptTimeoutMs: nats.connectTimeoutMs,
+    maxReconnectAttempts: nats.maxReconnectAttempts,
+    reconnectWaitMs: nats.reconnectWaitMs,
+    pingIntervalMs: nats.pingIntervalMs,
+    ...(credentials !== undefined && { credentials }),
+    ...(tls !== undefined && { tls }),
+  };
+}
+
+function credentialsOf({ user, password, token, credsFile, nkeySeedFile }: NatsConfig): NatsCredentials | undefined {
+  if (user !== '') return { kind: 'user', user, password };
+  if (token !== '') return { kind: 'token', token };
+  if (credsFile !== '') return { kind: 'creds-file', credsFile };
+  return nkeySeedFile === '' ? undefined : { kind: 'nkey-file', seedFile: nkeySeedFile };
+}
+
+/** The client library takes `tls://` for `nats://`: without options it goes on unencrypted where the server has no TLS. */
+function tlsOf({ servers, tls }: NatsConfig): NatsTlsOptions | undefined {
+  const { caFile, certFile, keyFile, handshakeFirst } = tls;
+  const isWanted = tls.enabled || handshakeFirst || servers.some((server) => server.startsWith('tls://'));
+  if (!isWanted && caFile === '' && certFile === '') return undefined;
+  return {
+    ...(caFile !== '' && { caFile }),
+    ...(certFile !== '' && { certFile }),
+    ...(keyFile !== '' && { keyFile }),
+    ...(handshakeFirst && { handshakeFirst }),
+  };
+}

@@ -1,0 +1,45 @@
+/** What a storage node tells Prometheus of its replicas: how far each is behind, and what has been sent to it. */
+import { METRICS, type MetricSample, type MetricsRegistry } from '#libs/adapters/metrics-prom';
+import { noFigures, type RepairFigures } from '#libs/durability/replication';
+import type { StorageHost } from '#libs/hosts/storage-host';
+
+type Replica = ReturnType<StorageHost['replicas']>[number];
+
+export function addReplicationMetrics(registry: MetricsRegistry, host: StorageHost, nodeId: string): void {
+  const labelNames = ['source', 'target'];
+  const read = (value: (replica: Replica) => number) => (): MetricSample[] =>
+    host.replicas().map((replica) => ({ labels: { source: nodeId, target: replica.nodeId }, value: value(replica) }));
+  registry.gauge({ ...METRICS.replicationLag, labelNames, read: read(({ lagMs }) => lagMs / 1000) });
+  registry.gauge({ ...METRICS.replicationDelay, labelNames, read: read(({ delayMs }) => delayMs / 1000) });
+  registry.gauge({ ...METRICS.replicationBehind, labelNames, read: read(({ behind }) => behind) });
+  registry.counter({ ...METRICS.replicationBytes, labelNames, read: read(({ sentBytes }) => sentBytes) });
+  registry.counter({ ...METRICS.replicationCopies, labelNames, read: read(({ copies }) => copies) });
+  registry.counter({
+    ...METRICS.replicationLostSuffixes,
+    labelNames: ['reason'],
+    read: () =>
+      Array.from(host.replication?.conflicts.losses ?? [], ([reason, value]) => ({ labels: { reason }, value })),
+  });
+  registry.gauge({
+    ...METRICS.clockOffset,
+    labelNames: [],
+    read: () => [{ labels: {}, value: (host.replication?.conflicts.clockAheadMs ?? 0) / 1000 }],
+  });
+  const repairs = (): Readonly<RepairFigures> => host.replication?.repair.totals ?? noFigures();
+  registry.counter({
+    ...METRICS.repairCompared,
+    labelNames: [],
+    read: () => [{ labels: {}, value: repairs().compared }],
+  });
+  registry.counter({
+    ...METRICS.repairDifferences,
+    labelNames: ['outcome'],
+    read: () => {
+      const { healed, unhealed } = repairs();
+      return [
+        { labels: { outcome: 'healed' }, value: healed },
+        { labels: { outcome: 'unhealed' }, value: unhealed },
+      ];
+    },
+  });
+}

@@ -1,0 +1,239 @@
+/**
+ * Starts a service from its configuration, and stops it in the right order. Knows nothing of signals and exit codes,
+ * so that tests run it with hosts of their own; run-service.ts is the process around it.
+ */
+import 'reflect-metadata';
+import { NestFactory } from '@nestjs/core';
+import type { DynamicModule, INestApplication, NestApplicationOptions, Type } from '@nestjs/common';
+import type { NestExpressApplication } from '@nestjs/platform-express';
+import { resolveNodeId, RuntimeConfig, type HyperCacheConfig, type Role } from '#libs/server/config';
+import { FilesDisk } from '#libs/adapters/disk-files';
+import { NestLoggerAdapter, type PinoLogger } from '#libs/adapters/logger-pino';
+import { LevelOrderedStores } from '#libs/adapters/ordered-level';
+import { MetricsRegistry } from '#libs/adapters/metrics-prom';
+import { REST_APPLICATION_OPTIONS } from '#libs/server/rest';
+import { SystemClock, SystemProcessUsage, SystemRng, SystemTimers } from '#libs/adapters/runtime-node';
+import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry-otel';
+import { subjectsOf } from '#libs/protocol/wire';
+import { keepBallast, releaseBallast } from './ballast.js';
+import { addBusMetrics } from './bus-metrics.js';
+import type { Buses, ConnectBuses } from './buses.js';
+import { addCompressionMetrics, compressingBus } from './compression.js';
+import { lockDataFolder } from './data-folder-lock.js';
+import { endWithoutBus } from './end-without-bus.js';
+import { followSettings } from './follow-settings.js';
+import { chooseEndpoints, listenError, type PortSetting } from './ports.js';
+import { readyReport, type ReadyReport } from './ready-report.js';
+import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
+import { ServiceHealth } from './service-health.js';
+import { ServiceLifecycle } from './service-lifecycle.js';
+import { ServiceModule } from './service.module.js';
+import { SOFTWARE_VERSION } from './software-version.js';
+import { whenReady } from './when-ready.js';
+
+/** How long requests at the admin port may still take when all else has stopped. */
+const LAST_ANSWERS_MS = 1_000;
+
+export interface ServiceDefinition {
+  readonly role: Role;
+  readonly connectBuses: ConnectBuses;
+  /** Modules of the hosts; they tell health, lifecycle and metrics about their parts. */
+  readonly modules: readonly Type<unknown>[];
+  /** Whether there are controllers with bus patterns. */
+  readonly hasBusControllers: boolean;
+  /** The application of the HTTP port, made after the hosts; `app` gives access to them. Loaded where REST is on. */
+  readonly api?: (context: ServiceContext, app: INestApplication) => Promise<DynamicModule>;
+  /** What that application needs before it listens. */
+  readonly setUpApi?: (app: NestExpressApplication) => void;
+}
+
+export interface RunningService {
+  readonly context: ServiceContext;
+  readonly report: ReadyReport;
+  /** Resolves once the service can do its work; never where it cannot. */
+  whenReady(): Promise<void>;
+  /** Not ready any more, finish what is under way, leave, disconnect. Never rejects. */
+  stop(): Promise<void>;
+}
+
+/**
+ * `signal` ends the wait for NATS. Rejects with ConfigError, NatsConnectError, StartError or what a host fails with; nothing stays open
+ * then.
+ */
+export async function startService(
+  definition: ServiceDefinition,
+  config: HyperCacheConfig,
+  logger: PinoLogger,
+  nodeId: string = resolveNodeId(config, definition.role),
+  signal: AbortSignal = new AbortController().signal,
+): Promise<RunningService> {
+  const endpoints = await chooseEndpoints(config, definition.role);
+  const settings = new RuntimeConfig(config);
+  const timers = new SystemTimers();
+  const telemetry = await startTelemetry(definition.role, config, nodeId);
+  const buses = await definition.connectBuses({ config, nodeId, timers, logger, signal });
+  const compression = compressingBus(definition.role, buses.data, settings);
+  const ordered = config.persistence.enabled ? new LevelOrderedStores(config.persistence.dataDir) : undefined;
+  const context: ServiceContext = {
+    role: definition.role,
+    config,
+    settings,
+    nodeId,
+    softwareVersion: SOFTWARE_VERSION,
+    endpoints,
+    control: buses.control,
+    data: compression ?? buses.data,
+    compression,
+    disk: new FilesDisk(config.persistence.dataDir),
+    ...(ordered !== undefined && { ordered }),
+    clock: new SystemClock(),
+    processUsage: new SystemProcessUsage(),
+    timers,
+    rng: new SystemRng(),
+    logger,
+    telemetry,
+    metrics: new MetricsRegistry({ node: nodeId, role: definition.role }),
+    health: new ServiceHealth(),
+    lifecycle: new ServiceLifecycle(logger),
+  };
+  followSettings(settings, logger, telemetry);
+  addBusMetrics(context.metrics, buses);
+  if (compression !== undefined) addCompressionMetrics(context.metrics, compression);
+  registerLastSteps(context, telemetry, buses);
+  endWithoutBus(context);
+  context.lifecycle.onStop('disconnect', 'ordered stores', async () => ordered?.close());
+  if (keepsData(context)) lockWhileRunning(context);
+  const apps: NestExpressApplication[] = [];
+  try {
+    await startApps(definition, context, apps);
+  } catch (error) {
+    await stopAll(context, apps);
+    throw error;
+  }
+  let stopped: Promise<void> | undefined;
+  return {
+    context,
+    report: readyReport(context, process.pid),
+    whenReady: () => whenReady(context.health),
+    stop: () => (stopped ??= stopAll(context, apps)),
+  };
+}
+
+async function startTelemetry(role: Role, { tracing }: HyperCacheConfig, nodeId: string): Promise<ManagedTelemetry> {
+  return createTelemetry({
+    endpoint: tracing.endpoint,
+    serviceName: `hypercache-${role}`,
+    nodeId,
+    samplesPerSecond: tracing.samplesPerSecond,
+  });
+}
+
+function registerLastSteps(
+  { lifecycle, health, control, data }: ServiceContext,
+  telemetry: ManagedTelemetry,
+  buses: Buses,
+): void {
+  health.addCheck(() => (control.status === 'connected' ? undefined : `the control connection is ${control.status}`));
+  health.addCheck(() => (data.status === 'connected' ? undefined : `the data connection is ${data.status}`));
+  lifecycle.onStop('flush', 'tracing', () => telemetry.shutdown());
+  lifecycle.onStop('disconnect', 'bus', () => buses.close());
+}
+
+/** Gateways keep nothing but their name. */
+function keepsData({ role, config }: ServiceContext): boolean {
+  return role === 'coordinator' || role === 'standalone' || (role === 'storage-node' && config.persistence.enabled);
+}
+
+/** Before the hosts, which register their steps later, and until the connections are closed. */
+function lockWhileRunning({ role, lifecycle, config, timers, health }: ServiceContext): void {
+  const { dataDir } = config.persistence;
+  let unlock = (): void => undefined;
+  let endBallast = (): void => undefined;
+  lifecycle.onStart('recover', 'data folder', async () => {
+    unlock = lockDataFolder(dataDir);
+    releaseBallast(dataDir);
+  });
+  lifecycle.onStart('open-listeners', 'ballast', async () => {
+    // The coordinator beside the log has noted its members then.
+    if (role === 'standalone') await whenReady(health, config.limits.requestTimeoutMs);
+    endBallast = keepBallast(dataDir, timers);
+  });
+  lifecycle.onStop('disconnect', 'data folder', async () => {
+    endBallast();
+    unlock();
+  });
+}
+
+async function startApps(
+  definition: ServiceDefinition,
+  context: ServiceContext,
+  apps: NestExpressApplication[],
+): Promise<void> {
+  const { config, endpoints, control, logger, lifecycle } = context;
+  const admin = await createApp(ServiceModule.register(context, ...definition.modules), context);
+  apps.push(admin);
+  if (definition.hasBusControllers) {
+    const { BusTransport } = await import('./bus-transport.js');
+    admin.connectMicroservice({ strategy: new BusTransport(control, subjectsOf(config.cluster.name), logger) });
+    await admin.startAllMicroservices();
+  }
+  await listen(admin, 'admin_port', config.network.host, endpoints.adminPort);
+  await lifecycle.start();
+  if (definition.api === undefined || endpoints.httpPort === 0) return;
+  const api = await createApp(await definition.api(admin.get<ServiceContext>(SERVICE_CONTEXT), admin), context);
+  apps.push(api);
+  definition.setUpApi?.(api);
+  // Half of the time, as for Redis clients; the other half is for what comes after.
+  lifecycle.onStop('close-listeners', 'HTTP', () => closeWithin(api, config.limits.shutdownTimeoutMs / 2));
+  await listen(api, 'http_port', config.network.host, endpoints.httpPort);
+}
+
+/** Nothing parses bodies unasked: the admin port takes none, and REST stores them as they come. */
+async function createApp(module: DynamicModule, { logger }: ServiceContext): Promise<NestExpressApplication> {
+  const options: NestApplicationOptions = {
+    ...REST_APPLICATION_OPTIONS,
+    logger: new RoutineAsDebug(logger),
+    abortOnError: false,
+  };
+  const app = await NestFactory.create<NestExpressApplication>(module, options);
+  app.disable('x-powered-by');
+  return app;
+}
+
+/** Nest tells of every module and route at its start; that is for the search of a fault. */
+class RoutineAsDebug extends NestLoggerAdapter {
+  override log(message: unknown, ...rest: unknown[]): void {
+    this.debug(message, ...rest);
+  }
+
+  /** A port in use is reported by the service itself, in one line. */
+  override error(message: unknown, ...rest: unknown[]): void {
+    if (rest.at(-1) === 'NestApplication') this.debug(message, ...rest);
+    else super.error(message, ...rest);
+  }
+}
+
+async function listen(app: INestApplication, setting: PortSetting, host: string, port: number): Promise<void> {
+  try {
+    await app.listen(port, host);
+  } catch (error) {
+    throw listenError(setting, host, port, error);
+  }
+}
+
+/** The admin port goes last: it answers that the service is alive and not ready until the end. */
+async function stopAll(context: ServiceContext, apps: readonly NestExpressApplication[]): Promise<void> {
+  context.health.beginShutdown();
+  await context.lifecycle.stop();
+  await Promise.all(apps.map((app) => closeWithin(app, LAST_ANSWERS_MS).catch(() => undefined)));
+}
+
+/** Closing waits for requests under way, and also for connections on which nobody has ever asked anything: both are cut off in the end. */
+async function closeWithin(app: NestExpressApplication, limitMs: number): Promise<void> {
+  const limit = setTimeout(() => app.getHttpServer().closeAllConnections(), limitMs);
+  try {
+    await app.close();
+  } finally {
+    clearTimeout(limit);
+  }
+}

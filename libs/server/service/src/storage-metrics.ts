@@ -1,0 +1,142 @@
+/** What a storage node tells Prometheus: of each store its memory, counters and times, and what the node has in all. */
+import type { FilterStats } from '#libs/data/filter';
+import { METRICS, type MetricSample, type MetricsRegistry, type MetricText } from '#libs/adapters/metrics-prom';
+import {
+  EVICTION_CAUSES,
+  SETTLED_OUTCOMES,
+  type StorageHost,
+  type StoreShards,
+  type StoreStatistics,
+} from '#libs/hosts/storage-host';
+
+type StoreTier = NonNullable<StoreShards['tier']>;
+type StoreTotals = ReturnType<StoreShards['engine']['stats']>;
+
+const QUANTILES = [0.5, 0.99] as const;
+
+export function addStorageMetrics(registry: MetricsRegistry, host: StorageHost): void {
+  addMemoryMetrics(registry, host);
+  addStoreCounters(registry, host);
+  addFilterMetrics(registry, host);
+  addDiskMetrics(registry, host);
+  const { statistics } = host;
+  const total = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
+  registry.counter({
+    ...METRICS.replicaReads,
+    labelNames: ['outcome'],
+    read: () => [
+      { labels: { outcome: 'answered' }, value: statistics.replicaReads },
+      { labels: { outcome: 'refused' }, value: statistics.replicaReadsRefused },
+    ],
+  });
+  registry.counter({ ...METRICS.eventsAppended, labelNames: [], read: total(() => statistics.events) });
+  registry.counter({ ...METRICS.partitionMoveBytes, labelNames: [], read: total(() => host.movedBytes) });
+  registry.gauge({
+    ...METRICS.hitRatio,
+    labelNames: [],
+    read: () => {
+      const reads = statistics.hits + statistics.misses;
+      return reads === 0 ? [] : [{ labels: {}, value: statistics.hits / reads }];
+    },
+  });
+}
+
+function addMemoryMetrics(registry: MetricsRegistry, host: StorageHost): void {
+  const gauge = (text: MetricText, value: (totals: StoreTotals, store: StoreShards) => number): void =>
+    registry.gauge({
+      ...text,
+      labelNames: ['store'],
+      read: () => perStore(host, (store) => value(store.engine.stats(), store)),
+    });
+  gauge(METRICS.entries, ({ entries }, { tier }) => entries + (tier?.count ?? 0));
+  gauge(METRICS.memoryUsage, ({ usedBytes }) => usedBytes);
+  gauge(METRICS.memoryLimit, (_totals, { share }) => share.targetBytes);
+  gauge(METRICS.memoryWasted, ({ freeBytes }) => freeBytes);
+  gauge(METRICS.memoryReclaimable, ({ reclaimableBytes }) => reclaimableBytes);
+  gauge(METRICS.memoryFragmentation, ({ fragmentation }) => fragmentation);
+  gauge(METRICS.memoryPressure, (_totals, { pressure }) => pressure);
+  const { memory } = host.nodeStores;
+  const ofNode = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
+  registry.gauge({ ...METRICS.nodeMemoryUsage, labelNames: [], read: ofNode(() => memory.usedBytes) });
+  registry.gauge({ ...METRICS.nodeMemoryLimit, labelNames: [], read: ofNode(() => memory.limitBytes) });
+  registry.counter({ ...METRICS.memoryRefusedCopies, labelNames: [], read: ofNode(() => memory.refusedCopies) });
+}
+
+function addStoreCounters(registry: MetricsRegistry, host: StorageHost): void {
+  const counter = (text: MetricText, value: (statistics: StoreStatistics) => number): void =>
+    registry.counter({
+      ...text,
+      labelNames: ['store'],
+      read: () => perStore(host, ({ statistics }) => value(statistics)),
+    });
+  counter(METRICS.hits, ({ hits }) => hits);
+  counter(METRICS.misses, ({ misses }) => misses);
+  counter(METRICS.sets, ({ sets }) => sets);
+  counter(METRICS.deletes, ({ deletes }) => deletes);
+  counter(METRICS.expirations, ({ expired }) => expired);
+  counter(METRICS.memoryRefusals, ({ refusals }) => refusals);
+  registry.counter({
+    ...METRICS.evictions,
+    labelNames: ['store', 'cause'],
+    read: () =>
+      EVICTION_CAUSES.flatMap((cause) => perStore(host, ({ statistics }) => statistics.evicted[cause], { cause })),
+  });
+  registry.counter({
+    ...METRICS.replicationConflicts,
+    labelNames: ['store', 'outcome'],
+    read: () =>
+      SETTLED_OUTCOMES.flatMap((outcome) =>
+        perStore(host, ({ statistics }) => statistics.conflicts[outcome], { outcome }),
+      ),
+  });
+  registry.gauge({
+    ...METRICS.storeDuration,
+    labelNames: ['store', 'quantile'],
+    read: () =>
+      QUANTILES.flatMap((quantile) =>
+        perStore(host, ({ statistics }) => statistics.latency.quantileMs(quantile) / 1000, {
+          quantile: String(quantile),
+        }),
+      ),
+  });
+}
+
+/** Of stores that have a filter. */
+function addFilterMetrics(registry: MetricsRegistry, host: StorageHost): void {
+  const read = (value: (stats: FilterStats) => number) => (): MetricSample[] =>
+    [...host.stores.values()].flatMap(({ definition, entries }) => {
+      const stats = entries.filter?.stats();
+      return stats === undefined ? [] : [{ labels: { store: definition.name }, value: value(stats) }];
+    });
+  const labelNames = ['store'];
+  registry.counter({ ...METRICS.filterLookups, labelNames, read: read(({ lookups }) => lookups) });
+  registry.counter({ ...METRICS.filterNegatives, labelNames, read: read(({ negatives }) => negatives) });
+  registry.counter({ ...METRICS.filterFalsePositives, labelNames, read: read((stats) => stats.falsePositives) });
+  registry.gauge({ ...METRICS.filterLoad, labelNames, read: read(({ loadFactor }) => loadFactor) });
+  registry.gauge({ ...METRICS.filterBytes, labelNames, read: read(({ bytes }) => bytes) });
+}
+
+/** Of stores that have a part on disk. */
+function addDiskMetrics(registry: MetricsRegistry, host: StorageHost): void {
+  const read = (value: (tier: StoreTier) => number) => (): MetricSample[] =>
+    [...host.stores.values()].flatMap(({ definition, tier }) =>
+      tier === undefined ? [] : [{ labels: { store: definition.name }, value: value(tier) }],
+    );
+  const labelNames = ['store'];
+  registry.gauge({ ...METRICS.diskEntries, labelNames, read: read(({ count }) => count) });
+  registry.gauge({ ...METRICS.diskBytes, labelNames, read: read(({ usedBytes }) => usedBytes) });
+  registry.counter({ ...METRICS.diskDemotions, labelNames, read: read(({ statistics }) => statistics.demotions) });
+  registry.counter({ ...METRICS.diskHits, labelNames, read: read(({ statistics }) => statistics.hits) });
+  registry.counter({ ...METRICS.diskErrors, labelNames, read: read(({ statistics }) => statistics.errors) });
+}
+
+function perStore(
+  host: StorageHost,
+  value: (store: StoreShards) => number,
+  labels: Readonly<Record<string, string>> = {},
+): MetricSample[] {
+  return [...host.stores.values()].map((store) => ({
+    labels: { store: store.definition.name, ...labels },
+    value: value(store),
+  }));
+}

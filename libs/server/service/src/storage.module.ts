@@ -1,0 +1,123 @@
+import { Module } from '@nestjs/common';
+import { ALL_COMMANDS, CommandTable } from '#libs/commands';
+import { type HyperCacheConfig, nodeMemoryBytes } from '#libs/server/config';
+import { BOUNDS } from '#libs/foundation/kernel';
+import {
+  type ChangeOptions,
+  type PersistenceOptions,
+  type RepairOptions,
+  STORAGE_DEFAULTS,
+  StorageHost,
+} from '#libs/hosts/storage-host';
+import { watchBufferGarbage } from './buffer-garbage.js';
+import { capabilitiesOf } from './compression.js';
+import { endWithoutId } from './end-without-id.js';
+import { endProcess } from './intended-end.js';
+import { memberId } from './member-id.js';
+import { addPersistenceMetrics } from './persistence-metrics.js';
+import { StartError } from './ports.js';
+import { addRingMetrics } from './ring-metrics.js';
+import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
+import { stopHost } from './stop-host.js';
+import { addTableVersionMetric } from './table-version-metric.js';
+import { addReplicationMetrics } from './replication-metrics.js';
+import { addStorageMetrics } from './storage-metrics.js';
+
+/** The storage host. */
+@Module({
+  providers: [{ provide: StorageHost, inject: [SERVICE_CONTEXT], useFactory: makeStorage }],
+  exports: [StorageHost],
+})
+export class StorageModule {}
+
+function makeStorage(context: ServiceContext): StorageHost {
+  const { config, endpoints, lifecycle, health } = context;
+  const commands = new CommandTable(ALL_COMMANDS);
+  const host = new StorageHost(
+    context,
+    {
+      ...STORAGE_DEFAULTS,
+      cluster: config.cluster.name,
+      clusterId: config.cluster.id,
+      nodeId: memberId(context, 'storage-node'),
+      softwareVersion: context.softwareVersion,
+      featureLevel: config.cluster.featureLevel,
+      capabilities: capabilitiesOf(context),
+      advertise: { host: endpoints.host, adminPort: endpoints.adminPort },
+      zone: config.cluster.zone,
+      weight: config.cluster.weight,
+      heartbeatMs: config.cluster.heartbeatIntervalMs,
+      nodeMemoryBytes: nodeMemoryBytes(config),
+      pressureLevels: config.memory.pressure,
+      moveBytesPerSecond: config.rebalance.maxBytesPerSecond,
+      drainTimeoutMs: config.cluster.drainTimeoutMs,
+      maxClockSkewMs: config.cluster.maxClockSkewMs,
+      repair: repairOf(config),
+      changes: changesOf(context),
+      maxValueBytes: config.limits.maxValueBytes,
+      maxKeyBytes: BOUNDS.maxKeyBytes,
+      maxArguments: BOUNDS.maxArguments,
+      ...(config.persistence.enabled && { persistence: persistenceOf(config) }),
+    },
+    commands,
+  );
+  host.onNewTable = (table) => {
+    context.settings.follow(table.settings);
+    context.compression?.follow(table);
+  };
+  context.settings.onChange((changed) => {
+    host.nodeStores.memory.configure(nodeMemoryBytes(changed), changed.memory.pressure);
+    host.setSyncPolicy(changed.persistence.appendfsync);
+    host.nodeStores.notifyKeyspaceEvents(changed.changes.notifyKeyspaceEvents, context.data);
+  });
+  host.nodeStores.notifyKeyspaceEvents(config.changes.notifyKeyspaceEvents, context.data);
+  host.onIdLost = (to) => endWithoutId(memberId(context, 'storage-node'), context.config.cluster.name, to);
+  host.onFailed = (error) => endProcess(error.message);
+  lifecycle.onStart('recover', 'storage node', () => recoverStorage(host));
+  lifecycle.onStart('start-hosts', 'storage node', async () => host.start());
+  const endWatch = watchBufferGarbage(() => host.nodeStores.memory.takenBytes);
+  lifecycle.onStop('stop-storage', 'garbage', async () => endWatch());
+  lifecycle.onStop('stop-storage', 'storage node', async () => {
+    await new Promise<void>((resolve) => host.drain(resolve));
+    await stopHost(host);
+  });
+  health.addCheck(() =>
+    host.ready ? undefined : (host.member.whyNoMember ?? 'the storage node is in no cluster table'),
+  );
+  health.addCheck(() => host.recovering);
+  health.addNotice(() => host.notices());
+  addStorageMetrics(context.metrics, host);
+  addReplicationMetrics(context.metrics, host, memberId(context, 'storage-node'));
+  addPersistenceMetrics(context.metrics, host);
+  addRingMetrics(context.metrics, () => host.routing?.table, memberId(context, 'storage-node'));
+  addTableVersionMetric(context, 'storage-node', () => host.routing?.tableVersion);
+  return host;
+}
+
+/** Resolves once the node has back what its log holds. */
+function recoverStorage(host: StorageHost): Promise<void> {
+  return new Promise((resolve, reject) => {
+    host.recover((error) =>
+      error === undefined ? resolve() : reject(new StartError(error.message, { cause: error })),
+    );
+  });
+}
+
+/** Standalone has no bus that others could listen to. */
+function changesOf({ config, role }: ServiceContext): ChangeOptions {
+  const { publish, jetstream, streamMaxBytes, streamMaxAgeMs, streamReplicas } = config.changes;
+  const isShared = role !== 'standalone';
+  const limits = { maxBytes: streamMaxBytes, maxAgeMs: streamMaxAgeMs, replicas: streamReplicas };
+  return { publish: isShared && publish, stream: isShared && jetstream ? limits : undefined };
+}
+
+function repairOf({ repair }: HyperCacheConfig): RepairOptions {
+  const { enabled: isEnabled, intervalMs, bytesPerSecond } = repair;
+  return { isEnabled, intervalMs, bytesPerSecond };
+}
+
+function persistenceOf({ persistence }: HyperCacheConfig): PersistenceOptions {
+  const { appendfsync, segmentBytes, checkpointBytes, retentionBytes, onDamage, acceptLoss } = persistence;
+  const healsDamage = onDamage === 'heal';
+  return { sync: appendfsync, segmentBytes, checkpointBytes, retentionBytes, healsDamage, acceptsLoss: acceptLoss };
+}

@@ -1,0 +1,79 @@
+/** One ordered store in memory, over keys that outlive its being closed. */
+import {
+  DiskError,
+  type DiskCallback,
+  type OrderedEntry,
+  type OrderedRange,
+  type OrderedReadOptions,
+  type OrderedStore,
+  type OrderedWrite,
+} from '#libs/foundation/ports';
+import type { StoredKeys } from './stored-keys.js';
+
+export type OrderedOperation = 'open' | 'remove' | 'apply' | 'get' | 'read' | 'deleteRange' | 'approximateBytes';
+
+type Perform = <T>(operation: OrderedOperation, done: DiskCallback<T>, run: () => T) => void;
+
+export class MemoryOrderedStore implements OrderedStore {
+  private isClosed = false;
+
+  constructor(
+    private readonly keys: StoredKeys,
+    private readonly perform: Perform,
+    private readonly onClosed: (done: DiskCallback) => void,
+  ) {}
+
+  apply(writes: readonly OrderedWrite[], done: DiskCallback): void {
+    this.run('apply', done, () => {
+      for (const write of writes) this.keys.apply(write);
+    });
+  }
+
+  get(key: Uint8Array, done: DiskCallback<Uint8Array | undefined>): void {
+    this.run('get', done, () => this.keys.get(key));
+  }
+
+  read(range: OrderedRange, options: OrderedReadOptions, done: DiskCallback<readonly OrderedEntry[]>): void {
+    this.run('read', done, () => {
+      const found = this.keys.within(range);
+      const piece: OrderedEntry[] = [];
+      let bytes = 0;
+      for (const entry of options.isReverse === true ? found.toReversed() : found) {
+        if (piece.length >= options.maxEntries || bytes >= options.maxBytes) break;
+        piece.push(entry);
+        bytes += sizeOf(entry);
+      }
+      return piece;
+    });
+  }
+
+  deleteRange(range: OrderedRange, done: DiskCallback): void {
+    this.run('deleteRange', done, () => {
+      for (const { key } of this.keys.within(range)) this.keys.apply({ key, value: undefined });
+    });
+  }
+
+  approximateBytes(range: OrderedRange, done: DiskCallback<number>): void {
+    this.run('approximateBytes', done, () =>
+      this.keys.within(range).reduce((bytes, entry) => bytes + sizeOf(entry), 0),
+    );
+  }
+
+  close(done: DiskCallback): void {
+    if (this.isClosed) return this.run('apply', done, () => undefined);
+    this.isClosed = true;
+    this.onClosed(done);
+  }
+
+  private run<T>(operation: OrderedOperation, done: DiskCallback<T>, run: () => T): void {
+    const { isClosed } = this;
+    this.perform(operation, done, () => {
+      if (isClosed) throw new DiskError('closed', '', 'the store is closed');
+      return run();
+    });
+  }
+}
+
+function sizeOf({ key, value }: OrderedEntry): number {
+  return key.length + value.length;
+}

@@ -1,0 +1,76 @@
+/** What the contracts of the Bus port share: two clients, and ways to wait for them. */
+import type { Bus, BusMessage, RequestOutcome } from '#libs/foundation/ports';
+
+/** Two clients of one bus, without faults, and the means to wait for it. */
+export interface BusFixture {
+  readonly a: Bus;
+  readonly b: Bus;
+  /**
+   * Answers once everything published and subscribed before has arrived where it leads, and handlers' own
+   * messages and answers too. Simulated time may advance in it, as the deadlines of requests need.
+   */
+  settle(): Promise<void>;
+  /** Closes both clients and frees what belongs to them. */
+  close(): Promise<void>;
+}
+
+export interface BusHarness {
+  readonly name: string;
+  /** False for a bus that never says that it is drained. */
+  readonly tellsWhenDrained?: boolean;
+  /** A fresh bus for each test. Errors that handlers throw are reported wherever, but do not end the test. */
+  create(): Promise<BusFixture>;
+}
+
+export const EMPTY: Uint8Array = new Uint8Array(0);
+export const DEADLINE_MS = 30_000;
+export const SHORT_DEADLINE_MS = 40;
+const MAX_WAIT_MS = 10_000;
+
+export function bytes(...values: number[]): Uint8Array {
+  return Uint8Array.from(values);
+}
+
+export type BusTools = ReturnType<typeof busTools>;
+
+/** `current`: the fixture of the test that runs. */
+export function busTools(current: () => BusFixture) {
+  async function until(condition: () => boolean): Promise<void> {
+    const start = performance.now();
+    while (!condition()) {
+      if (performance.now() - start > MAX_WAIT_MS) throw new Error('the condition was not met in time');
+      await current().settle();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+  }
+
+  function collect(client: Bus, subject: string, queue?: string): BusMessage[] {
+    const received: BusMessage[] = [];
+    client.subscribe(subject, (message) => received.push(message), queue === undefined ? {} : { queue });
+    return received;
+  }
+
+  function subjectsOf(messages: readonly BusMessage[]): string[] {
+    return messages.map((message) => message.subject).sort();
+  }
+
+  function askFor(
+    client: Bus,
+    subject: string,
+    payload: Uint8Array = EMPTY,
+    deadlineMs = DEADLINE_MS,
+  ): RequestOutcome[] {
+    const outcomes: RequestOutcome[] = [];
+    client.request(subject, payload, deadlineMs, (outcome) => outcomes.push(outcome));
+    expect(outcomes).toHaveLength(0);
+    return outcomes;
+  }
+
+  function answerWith(client: Bus, subject: string, answer: (message: BusMessage) => Uint8Array): void {
+    client.subscribe(subject, (message) => {
+      if (message.replyTo !== undefined) client.publish(message.replyTo, answer(message));
+    });
+  }
+
+  return { until, collect, subjectsOf, askFor, answerWith };
+}

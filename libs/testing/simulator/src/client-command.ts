@@ -1,0 +1,134 @@
+/** The commands that simulated clients send, and what their replies tell about each key. */
+import { latin1Text, utf8Text } from '#libs/foundation/kernel';
+import { encodeCommand, RespError, type RespValue } from '#libs/protocol/resp';
+import type { Answer, KeyAction, OperationOutcome } from './history.js';
+
+export interface KeyStep {
+  readonly key: string;
+  readonly action: KeyAction;
+}
+
+export interface ClientCommand {
+  readonly words: readonly string[];
+  /** What it does to each of its keys; empty for commands without keys. */
+  readonly steps: readonly KeyStep[];
+}
+
+export const set = (key: string, value: string): ClientCommand => ({
+  words: ['SET', key, value],
+  steps: [{ key, action: { kind: 'set', value } }],
+});
+export const get = (key: string): ClientCommand => ({ words: ['GET', key], steps: [{ key, action: { kind: 'get' } }] });
+export const remove = (key: string): ClientCommand => ({
+  words: ['DEL', key],
+  steps: [{ key, action: { kind: 'delete' } }],
+});
+export const increment = (key: string): ClientCommand => ({
+  words: ['INCR', key],
+  steps: [{ key, action: { kind: 'increment' } }],
+});
+export const append = (key: string, value: string): ClientCommand => ({
+  words: ['APPEND', key, value],
+  steps: [{ key, action: { kind: 'append', value } }],
+});
+export const getAll = (keys: readonly string[]): ClientCommand => ({
+  words: ['MGET', ...keys],
+  steps: keys.map((key) => ({ key, action: { kind: 'get' } })),
+});
+export const setAll = (pairs: readonly (readonly [key: string, value: string])[]): ClientCommand => ({
+  words: ['MSET', ...pairs.flat()],
+  steps: pairs.map(([key, value]) => ({ key, action: { kind: 'set', value } })),
+});
+/** What follows on the connection is for this store. */
+export const select = (store: string): ClientCommand => ({ words: ['SELECT', store], steps: [] });
+/** What the changes of the store `default` behind an id are; answered is the last one's id, and then the keys. */
+export const changesBehind = (id: string): ClientCommand => ({
+  words: ['XREAD', 'STREAMS', '__changes__:default', id],
+  steps: [],
+});
+/** Of the connection's database, which must hold none of the keys that are judged. */
+export const flush: ClientCommand = { words: ['FLUSHDB'], steps: [] };
+export const echo = (text: string): ClientCommand => ({ words: ['ECHO', text], steps: [] });
+
+export function encode(command: ClientCommand): Uint8Array {
+  return encodeCommand(command.words);
+}
+
+/** Errors after which nothing was executed, and those after which nobody knows. */
+const WITHOUT_EFFECT = new Set(['CLUSTERDOWN', 'TRYAGAIN', 'BUSY', 'OOM']);
+const OUTCOME_UNKNOWN = new Set(['TIMEOUT', 'NOREPLICAS', 'MISCONF']);
+
+export interface CommandResult {
+  readonly outcome: OperationOutcome;
+  /** By step, where the outcome is `ok`. */
+  readonly answers: readonly Answer[];
+  /** What is wrong with the reply itself. */
+  readonly finding: string | undefined;
+}
+
+export const NO_ANSWER: CommandResult = { outcome: 'unknown', answers: [], finding: undefined };
+
+export function interpret(command: ClientCommand, reply: RespValue): CommandResult {
+  if (reply instanceof RespError) return interpretError(command, reply);
+  const answers = answersOf(command, reply);
+  if (answers === undefined) return { ...NO_ANSWER, finding: `${command.words.join(' ')} answered ${printed(reply)}` };
+  return { outcome: 'ok', answers, finding: undefined };
+}
+
+function interpretError(command: ClientCommand, { code, message }: RespError): CommandResult {
+  if (OUTCOME_UNKNOWN.has(code)) return NO_ANSWER;
+  // The table that a gateway starts with may be from before the store; in the end all keys are read through each of them.
+  const isEarly = command.words[0] === 'SELECT' && message.includes('unknown store');
+  if (isEarly) return { outcome: 'failed', answers: [], finding: undefined };
+  if (!WITHOUT_EFFECT.has(code)) return { ...NO_ANSWER, finding: `${command.words.join(' ')} answered -${message}` };
+  return { outcome: 'failed', answers: [], finding: undefined };
+}
+
+/** Undefined where the reply is not one of this command. */
+function answersOf({ words, steps }: ClientCommand, reply: RespValue): Answer[] | undefined {
+  switch (words[0]) {
+    case 'SET':
+    case 'MSET':
+    case 'SELECT':
+    case 'FLUSHDB':
+      return reply === 'OK' ? steps.map(() => 'OK') : undefined;
+    case 'GET':
+      return isText(reply) ? [textOf(reply)] : undefined;
+    case 'MGET':
+      return Array.isArray(reply) && reply.length === steps.length && reply.every(isText)
+        ? reply.map(textOf)
+        : undefined;
+    case 'ECHO':
+      return reply instanceof Uint8Array && utf8Text(reply) === words[1] ? [] : undefined;
+    case 'XREAD':
+      return changesOf(reply);
+    default:
+      return typeof reply === 'number' ? [reply] : undefined;
+  }
+}
+
+/** Of one stream, entries of an id, and fields and values by turns. */
+function changesOf(reply: RespValue): Answer[] | undefined {
+  if (reply === null) return [];
+  const texts = (value: RespValue): string[] => {
+    if (value instanceof Uint8Array) return [utf8Text(value)];
+    return Array.isArray(value) ? value.flatMap(texts) : [];
+  };
+  const entries = Array.isArray(reply) && Array.isArray(reply[0]) ? reply[0][1] : undefined;
+  if (!Array.isArray(entries)) return undefined;
+  const words = entries.map(texts);
+  return [words.at(-1)?.[0] ?? null, ...words.map((each) => each[each.indexOf('key') + 1])];
+}
+
+function isText(reply: RespValue): reply is Uint8Array | null {
+  return reply === null || reply instanceof Uint8Array;
+}
+
+function textOf(reply: Uint8Array | null): string | null {
+  return reply === null ? null : utf8Text(reply);
+}
+
+function printed(reply: RespValue): string {
+  if (reply instanceof Uint8Array) return `"${latin1Text(reply, 0, reply.length)}"`;
+  return Array.isArray(reply) ? `[${reply.map((item: RespValue) => printed(item)).join(', ')}]` : String(reply);
+}

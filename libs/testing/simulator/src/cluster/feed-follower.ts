@@ -1,0 +1,142 @@
+/**
+ * Follows the changes of the store `default` through whichever gateway answers, as a client would that keeps the last id, and judges what it was
+ * shown: each change of the history once and in order, and none that is not in it.
+ */
+import { type ChangeId, ChangeReader, compareIds, idText } from '#libs/data/change-feed';
+import { DEFAULT_STORE_ID } from '#libs/control/cluster';
+import type { FeedOutcome } from '#libs/commands';
+import { groupOf } from '#libs/durability/replication';
+import { gatewayName } from '../cluster-settings.js';
+import { must } from '../raft/safety-checks.js';
+import type { SimCluster } from '../sim-cluster.js';
+import { SIMULATION_EPOCH_MS } from '../sim-time.js';
+import { type EventPlace, FeedRecord } from './feed-record.js';
+
+const BLOCK_MS = 400;
+/** An answer that has not come by then never comes. */
+const PATIENCE_MS = 2_000;
+const AGAIN_MS = 50;
+const COUNT = 100;
+/** The most that a wall clock is off by. */
+const MAX_SKEW_MS = 60_000;
+
+interface SeenChange extends EventPlace {
+  /** So often had the follower been told before that it lacks something. */
+  readonly gaps: number;
+}
+
+export class FeedFollower {
+  /** Changes that it was shown. */
+  seen = 0;
+  /** How often it was told that changes are gone. */
+  gaps = 0;
+  /** So many changes had happened when it was told so last: it is to be shown all later ones. */
+  private excused = 0;
+  readonly record: FeedRecord;
+  /** No change is earlier; 0-0 would mean the first one that is left. */
+  private after: ChangeId = { ms: SIMULATION_EPOCH_MS - MAX_SKEW_MS, sequence: 0 };
+  private attempts = 0;
+  /** By partition. */
+  private readonly changes = new Map<number, SeenChange[]>();
+  private readonly reader = new ChangeReader();
+
+  constructor(private readonly cluster: SimCluster) {
+    this.record = new FeedRecord(cluster.settings.replicas, cluster.settings.storageSync !== undefined);
+  }
+
+  start(): void {
+    const { queue, settings, machines } = this.cluster;
+    const attempt = ++this.attempts;
+    const { process, gateway } = machines.get(gatewayName(attempt % settings.gateways)) ?? {};
+    const store = gateway?.routing?.table.stores.find(({ id }) => id === DEFAULT_STORE_ID);
+    const isPresent = (): boolean => this.attempts === attempt;
+    queue.after(PATIENCE_MS, () => isPresent() && this.start());
+    if (process === undefined || gateway === undefined || store === undefined) {
+      return void queue.after(AGAIN_MS, () => isPresent() && this.start());
+    }
+    const request = { ranges: [{ store, after: this.after }], count: COUNT, blockMs: BLOCK_MS };
+    process.enter(() =>
+      gateway.feeds.read(request, (outcome) => {
+        if (!isPresent()) return;
+        this.take(outcome);
+        queue.after(outcome.ok ? 0 : AGAIN_MS, () => isPresent() && this.start());
+      }),
+    );
+  }
+
+  /** What is wrong with what it was shown; `isOver`: it should have seen everything. Undefined where nothing is. */
+  complaint(isOver: boolean): string | undefined {
+    const { partitionCount } = this.cluster.settings;
+    for (let partition = 0; partition < partitionCount; partition++) {
+      const found = this.complaintAbout(partition, isOver);
+      if (found !== undefined) return `a follower of changes ${found} of partition ${partition}`;
+    }
+    return undefined;
+  }
+
+  private take(outcome: FeedOutcome): void {
+    if (!outcome.ok) {
+      if (outcome.reason !== 'trimmed') return;
+      this.gaps++;
+      this.excused = this.record.count;
+      this.after = outcome.first;
+      return;
+    }
+    const [{ changes, upTo }] = outcome.parts;
+    const { reader } = this;
+    reader.open(changes);
+    while (reader.advance()) {
+      const { partition, epoch, position: sequence } = reader;
+      must(
+        compareIds(reader, this.after) > 0,
+        `a follower of changes was shown ${idText(reader)} after ${idText(this.after)}`,
+      );
+      this.after = reader.id;
+      this.seen++;
+      const seen = this.changes.get(partition) ?? [];
+      seen.push({ epoch, sequence, gaps: this.gaps });
+      this.changes.set(partition, seen);
+    }
+    this.after = upTo;
+  }
+
+  private complaintAbout(partition: number, isOver: boolean): string | undefined {
+    const last = this.lastOf(partition);
+    if (last === undefined) return undefined;
+    const history = this.record.historyOf(partition, last);
+    // Where nodes keep nothing, their changes end with their process, and whoever follows is not always told so.
+    const isLossy = this.cluster.settings.storageSync === undefined;
+    // A node that was forgotten has taken along what came before.
+    const firstEpoch = history[0]?.epoch ?? last.epoch;
+    const places = new Map(history.map(({ epoch, sequence }, at) => [`${epoch}/${sequence}`, at]));
+    let next = 0;
+    let gaps = 0;
+    for (const change of this.changes.get(partition) ?? []) {
+      const name = `${change.epoch}/${change.sequence}`;
+      const at = places.get(name);
+      if (at === undefined && (isLossy || change.epoch < firstEpoch)) continue;
+      if (at === undefined) return `was shown ${name}, which is not in the history`;
+      if (at < next) return `was shown ${name} late or twice`;
+      if (at > next && change.gaps === gaps && !isLossy) return `was not shown ${textOf(history[next])}, but ${name}`;
+      next = at + 1;
+      ({ gaps } = change);
+    }
+    if (!isOver || isLossy) return undefined;
+    const left = history.slice(next).filter(({ earlier }) => this.gaps === gaps || earlier >= this.excused);
+    return left.length > 0 ? `was not shown ${textOf(left[0])}, the next of ${left.length}` : undefined;
+  }
+
+  /** Where the partition's log ends at its primary. */
+  private lastOf(partition: number): EventPlace | undefined {
+    const { cluster } = this;
+    const table = cluster.invariants.durableTable;
+    const primary = table?.nodes[table.partitions[partition].primary]?.nodeId ?? '';
+    const positions = cluster.machines.get(primary)?.storageNode?.nodeStores.positions;
+    const group = groupOf(partition, cluster.settings.replicas);
+    return positions && { epoch: positions.epochs[group], sequence: positions.sequences[group] };
+  }
+}
+
+function textOf({ epoch, sequence }: EventPlace): string {
+  return `${epoch}/${sequence}`;
+}

@@ -1,0 +1,88 @@
+/** Bugs put into what storage nodes promise each other and their clients, by replacing what their parts do. */
+import { OWNERSHIP_RULES, type OwnershipRules } from '#libs/durability/ownership';
+import type { Disk, DiskFile } from '#libs/foundation/ports';
+import type { StorageHost } from '#libs/hosts/storage-host';
+
+type Replication = NonNullable<StorageHost['replication']>;
+
+/** What the bugs reach of private parts. */
+interface OwnershipInsides {
+  rules: OwnershipRules;
+}
+
+interface GatewayLink {
+  accept(incarnation: number, sequence: number): boolean;
+}
+
+interface HostInsides {
+  readonly intake: { readonly links: { of(replySubject: string, nowMs: number): GatewayLink } };
+}
+
+/** A property that is set while the host lives: each value is changed before anybody uses it. */
+function whenSet<T extends object, K extends keyof T>(
+  owner: T,
+  key: K,
+  change: (value: NonNullable<T[K]>) => void,
+): void {
+  let current = owner[key];
+  Object.defineProperty(owner, key, {
+    get: () => current,
+    set: (next: T[K]) => {
+      if (next !== undefined && next !== null) change(next);
+      current = next;
+    },
+  });
+}
+
+const ofReplication =
+  (change: (replication: Replication) => void) =>
+  (host: StorageHost): void =>
+    whenSet(host, 'replication', change);
+
+export const repliesBeforeCommit = ofReplication(({ gate }) => {
+  gate.holds = () => false;
+});
+
+export const readsWithoutLease = ofReplication(({ replies }) => {
+  replies.isLeased = () => true;
+});
+
+export const skipsSeals = ofReplication(({ leadership }) => {
+  (leadership.node as unknown as OwnershipInsides).rules = { ...OWNERSHIP_RULES, sealsNeeded: () => 1 };
+});
+
+/** A replica takes what follows any record that it has, and keeps its own records behind that one. */
+export function keepsDivergentSuffix(host: StorageHost): void {
+  whenSet(host.nodeStores, 'positions', (positions) => {
+    positions.isAt = (group, _, sequence) => positions.sequences[group] >= sequence;
+  });
+}
+
+/** Frames of operations that come again are executed again. */
+export function appliesDuplicates(host: StorageHost): void {
+  const { links } = (host as unknown as HostInsides).intake;
+  const linkOf = links.of.bind(links);
+  links.of = (...where) => {
+    const link = linkOf(...where);
+    if (Object.hasOwn(link, 'accept')) return link;
+    const accept = link.accept.bind(link);
+    link.accept = (...frame) => {
+      accept(...frame);
+      return true;
+    };
+    return link;
+  };
+}
+
+/** Whoever syncs a file of this disk hears that all is well. */
+export function ignoresSyncErrors(disk: Disk): Disk {
+  const deaf = (file: DiskFile): DiskFile => {
+    const sync = file.sync.bind(file);
+    file.sync = (done) => sync(() => done(undefined));
+    return file;
+  };
+  const open = disk.open.bind(disk);
+  disk.open = (path, options, done) =>
+    open(path, options, (error, file) => done(error, error === undefined ? deaf(file) : file));
+  return disk;
+}

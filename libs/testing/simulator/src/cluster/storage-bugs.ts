@@ -1,0 +1,47 @@
+/** Bugs put into a storage node before its start. */
+import type { StorageHost } from '#libs/hosts/storage-host';
+
+type Ownership = StorageHost['ownership'];
+
+/** As in the host's own table of states. */
+const SERVING = 1;
+const SEALED = 2;
+/** One of so many. */
+const FORGOTTEN = 50;
+
+/** The source of a move goes on taking commands while the copy is under way, and until it hears of the new owner. */
+export function servesWhileSealed(host: StorageHost): void {
+  let current = withoutSeals(host.ownership);
+  Object.defineProperty(host, 'ownership', {
+    get: () => current,
+    set: (next: Ownership) => {
+      current = withoutSeals(next);
+    },
+  });
+}
+
+function withoutSeals(ownership: Ownership): Ownership {
+  const { states, epochs } = ownership;
+  const judge = ownership.judge.bind(ownership);
+  ownership.isServing = (partition) => states[partition] === SERVING || states[partition] === SEALED;
+  ownership.judge = (partition, epoch) =>
+    ownership.isServing(partition) && epochs[partition] === epoch ? 'serve' : judge(partition, epoch);
+  return ownership;
+}
+
+/** A replica's memory lacks every fiftieth entry that it has taken; its log has all. */
+export function forgetsEntries(host: StorageHost): void {
+  const { nodeStores } = host;
+  const add = nodeStores.add.bind(nodeStores);
+  nodeStores.add = (definition, hashSeed) => {
+    add(definition, hashSeed);
+    const { entries } = nodeStores.byId.get(definition.id) ?? {};
+    if (entries === undefined) return;
+    const set = entries.set.bind(entries);
+    let taken = 0;
+    entries.set = (partition, ...entry) => {
+      const isForgotten = !host.ownership.isServing(partition) && ++taken % FORGOTTEN === 0;
+      return isForgotten || set(partition, ...entry);
+    };
+  };
+}

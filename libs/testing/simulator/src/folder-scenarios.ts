@@ -1,0 +1,76 @@
+/** Storage nodes that come back without a saved table: those that never had one have lost nothing, the others have. */
+import { sharesOf } from '#libs/control/cluster';
+import { subjectsOf } from '#libs/protocol/wire';
+import { set } from './client-command.js';
+import { CLUSTER_NAME, type ClusterSettings, DOWN_AFTER_MS } from './cluster-settings.js';
+import type { Scenario, Stage } from './stage.js';
+
+const subjects = subjectsOf(CLUSTER_NAME);
+const NODE = 'st1';
+const SETTINGS: Partial<ClusterSettings> = { storageNodes: 3, lateStorageNodes: 0, storageSync: 'always' };
+
+export const FOLDER_SCENARIOS: readonly Scenario[] = [
+  {
+    name: 'death-before-the-first-table',
+    promise: 'a storage node that was given partitions, and died before it heard of them, takes its place again',
+    seeds: 6,
+    settings: SETTINGS,
+    run: (stage) => {
+      const { cluster, seed } = stage;
+      dieUninformed(stage);
+      // Processes that the cluster never hears of come between.
+      for (let i = 0; i < seed % 3; i++) {
+        cluster.network.interfere = ({ from }) => (from === NODE ? { drop: true } : undefined);
+        cluster.machine(NODE).start();
+        cluster.queue.runFor(DOWN_AFTER_MS);
+        cluster.crash(NODE, 'lost');
+      }
+      stage.demand(comesBack(stage), 'it is not taken back');
+      const client = stage.client();
+      const key = stage.keyOf(NODE);
+      stage.demand(
+        cluster.runUntil(() => stage.ask(client, set(key, 'v')).outcome === 'ok'),
+        'it takes no writes',
+      );
+    },
+  },
+  {
+    name: 'an-emptied-folder-is-refused-at-every-start',
+    promise: 'a storage node that has lost its folder does not pass for a new one by being started twice',
+    seeds: 2,
+    settings: SETTINGS,
+    run: (stage) => {
+      const { cluster } = stage;
+      stage.form();
+      cluster.crash(NODE);
+      cluster.machine(NODE).storage.files.clear();
+      stage.demand(!comesBack(stage), 'it is taken back');
+      cluster.crash(NODE);
+      stage.demand(!comesBack(stage), 'it is taken back at its second start');
+    },
+  },
+];
+
+/** The cluster is founded with the node, which loses its power before any table has reached it. */
+function dieUninformed(stage: Stage): void {
+  const { cluster } = stage;
+  cluster.network.interfere = ({ from, to, subject }) => {
+    const isTable = to === NODE ? subject === subjects.table : from === NODE && subject === subjects.tableRequest;
+    return isTable ? { drop: true } : undefined;
+  };
+  cluster.startAll();
+  const hasShares = (): boolean => {
+    const table = cluster.invariants.durableTable;
+    return table !== undefined && sharesOf(table, NODE) > 0;
+  };
+  stage.demand(cluster.runUntil(hasShares), 'it was given no partitions');
+  cluster.crash(NODE, 'lost');
+}
+
+/** Starts the node on a sound network, and answers whether it becomes a member. */
+function comesBack({ cluster }: Stage): boolean {
+  const machine = cluster.machine(NODE);
+  cluster.network.interfere = undefined;
+  machine.start();
+  return cluster.runUntil(() => machine.storageNode?.ready === true && cluster.isReady, 5 * DOWN_AFTER_MS);
+}

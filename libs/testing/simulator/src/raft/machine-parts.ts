@@ -1,0 +1,43 @@
+/** What a simulated member is made of: an empty disk that behaves badly, and small limits, so that they are met. */
+import type { MemoryLogStorage, RaftOptions } from '#libs/control/raft';
+import { SimStorage } from '../sim-disk.js';
+import type { SimRng } from '../sim-rng.js';
+import type { MachineSurroundings } from './machine-surroundings.js';
+
+/** Snapshots are larger than that, so that they take several. */
+const CHUNK_BYTES = 16;
+const FASTEST_DISK_MS = 0.05;
+
+/** It hangs, fails and tears as the machine and the weather say. */
+export function emptyDisk(
+  machine: { readonly id: number; readonly hangsUntilMs: number },
+  world: MachineSurroundings,
+  rng: SimRng,
+): SimStorage {
+  const platter = new SimStorage(rng.fork(`disk ${machine.id}`));
+  platter.tearsFailedAppends = true;
+  platter.forgetsSyncErrors = true;
+  platter.ignoresSyncs = world.mutation.ignoresSyncs === true;
+  platter.delayMs = () => {
+    const { weather, queue } = world;
+    const delayMs = platter.rng.between(FASTEST_DISK_MS, weather.diskMs);
+    return machine.hangsUntilMs > queue.nowMs ? machine.hangsUntilMs - queue.nowMs + delayMs : delayMs;
+  };
+  return platter;
+}
+
+export function memberOptions(id: number, storage: MemoryLogStorage, rng: SimRng, oneByOne: boolean): RaftOptions {
+  return {
+    id,
+    storage,
+    rng,
+    electionTicks: 10,
+    heartbeatTicks: 3,
+    maxInflightMessages: oneByOne ? 1 : 4,
+    maxInflightBytes: 200,
+    maxAppendBytes: oneByOne ? 20 : 80,
+    maxCommittedBytes: 100,
+    maxUncommittedBytes: 600,
+    snapshotChunkBytes: CHUNK_BYTES,
+  };
+}

@@ -1,0 +1,98 @@
+/** Copies that something has altered: the memory of an owner while it runs, its log while it is down. */
+import { latin1Text, utf8Bytes } from '#libs/foundation/kernel';
+import { get, set } from './client-command.js';
+import type { SimClient } from './sim-client.js';
+import type { Scenario, Stage } from './stage.js';
+
+const NODES = ['st1', 'st2', 'st3'];
+const KEYS = Array.from({ length: 60 }, (_, i) => `k${i}`);
+const HEALING_LIMIT_MS = 10_000;
+const COPIES = { storageNodes: 3, lateStorageNodes: 0, replicas: 3, consistency: 'QUORUM' } as const;
+
+export const REPAIR_SCENARIOS: readonly Scenario[] = [
+  {
+    name: 'altered-memory-is-healed',
+    promise: 'an entry that changes in the memory of one owner, whichever, is again as the others have it',
+    seeds: 6,
+    settings: COPIES,
+    run: (stage) => {
+      const { cluster } = stage;
+      const client = begin(stage);
+      const altered = NODES[stage.seed % NODES.length];
+      const keys = KEYS.filter((_, i) => i % 10 === stage.seed % 10);
+      for (const key of keys) alter(stage, altered, key);
+      // Others are written meanwhile, also in the partitions that are compared.
+      for (let i = 0; i < 200; i++) {
+        write(stage, client, `other${i % 20}`, `${i}`);
+        cluster.queue.runFor(cluster.rng.between(0, 10));
+      }
+      demandSame(stage, keys);
+      for (const key of keys) stage.demandOk(stage.ask(client, get(key)), `read of ${key}`, valueOf(key));
+    },
+  },
+  {
+    name: 'a-damaged-log-is-copied-anew',
+    promise: 'a node in whose log a bit has flipped while it was down starts, and has everything again',
+    seeds: 6,
+    settings: { ...COPIES, storageSync: 'always' },
+    run: (stage) => {
+      const { cluster } = stage;
+      const client = begin(stage);
+      const name = NODES[stage.seed % NODES.length];
+      const machine = cluster.machine(name);
+      cluster.crash(name);
+      stage.demand(machine.storage.rot(cluster.rng.fraction(), '.log') !== undefined, 'there is no log to be damaged');
+      for (const key of KEYS.slice(0, 20)) write(stage, client, key, valueOf(key));
+      machine.start();
+      const isHealed = (): boolean => machine.storageNode?.ready === true && machine.storageNode.notices().length === 0;
+      stage.demand(cluster.runUntil(isHealed, HEALING_LIMIT_MS), `${name} is not copied anew`);
+      demandSame(stage, KEYS);
+    },
+  },
+];
+
+/** A cluster with all keys at all owners. */
+function begin(stage: Stage): SimClient {
+  stage.form();
+  const client = stage.client();
+  for (const key of KEYS) write(stage, client, key, valueOf(key));
+  demandSame(stage, KEYS);
+  return client;
+}
+
+/** Until it is done: while owners agree on a primary, or one is away, nobody takes it. */
+function write(stage: Stage, client: SimClient, key: string, value: string): void {
+  const isDone = (): boolean => stage.ask(client, set(key, value)).outcome === 'ok';
+  stage.demand(stage.cluster.runUntil(isDone, HEALING_LIMIT_MS), `${key} cannot be written`);
+}
+
+function valueOf(key: string): string {
+  return `value of ${key}`;
+}
+
+function demandSame(stage: Stage, keys: readonly string[]): void {
+  const differs = (key: string): boolean => NODES.some((node) => valueAt(stage, node, key) !== valueOf(key));
+  const isSame = stage.cluster.runUntil(() => !keys.some(differs), HEALING_LIMIT_MS);
+  stage.demand(isSame, `owners differ in ${keys.filter(differs).join(' ')}`);
+}
+
+/** What a node's memory has, whoever is the primary. */
+function valueAt(stage: Stage, node: string, key: string): string | undefined {
+  const place = placeOf(stage, node, key);
+  return place && latin1Text(place.buffer, place.valueOffset, place.valueLength);
+}
+
+function alter(stage: Stage, node: string, key: string): void {
+  const place = placeOf(stage, node, key);
+  stage.demand(place !== undefined, `${node} does not have ${key}`);
+  if (place !== undefined) place.buffer[place.valueOffset + stage.cluster.rng.below(place.valueLength)] ^= 0x01;
+}
+
+function placeOf({ cluster }: Stage, node: string, key: string) {
+  const engine = cluster.machine(node).storageNode?.stores.get(0)?.engine;
+  if (engine === undefined) return undefined;
+  const entry = engine.collectionEntry();
+  const bytes = utf8Bytes(key);
+  entry.aim(cluster.partitionOf(key), 0, bytes, 0, bytes.length);
+  return entry.isPresent ? entry : undefined;
+}
