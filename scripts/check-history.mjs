@@ -10,7 +10,7 @@ import { inRoot } from './lib/paths.mjs';
 
 const USAGE = `usage: npm run check:history -- FILE [flags]
 
-Checks a history of operations, one JSON object per line, key by key; docs/linearizability.md describes it.
+Checks a history of operations, one JSON object per line, key by key; docs/internals/linearizability.md describes it.
 
   --client-order     operations of one client and key take effect in order, as those of a pipeline do
   --max-steps <n>    work for one key before its verdict is "undecided"

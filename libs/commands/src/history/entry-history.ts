@@ -1,4 +1,4 @@
-/** What storage commands may ask of the past; see docs/history.md. */
+/** What storage commands may ask of the past; see docs/guides/history.md. */
 import type { HistoryRow, PastEntry } from '#libs/data/history';
 
 /**

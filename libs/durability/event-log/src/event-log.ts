@@ -2,7 +2,7 @@
  * The append-only log of one storage node, with checkpoints and recovery: what a turn has decided is appended as one batch and,
  * once that is kept as the policy promises, acknowledged. Synchronous: disk and time come in.
  *
- * One object is one life: `open` first, `close` last. See docs/durability.md for what each policy survives.
+ * One object is one life: `open` first, `close` last. See docs/operations/durability.md for what each policy survives.
  */
 import { assert } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';

@@ -132,7 +132,7 @@ export class Admission {
     if (otherId !== undefined) {
       return (
         `the member belongs to the cluster with id ${otherId}, and this is the cluster with id ${groupId}. ` +
-        'Where the folder "coordinator" of this coordinator was emptied or lost: stop it and bring that back from a copy (docs/durability.md says what to do without). ' +
+        'Where the folder "coordinator" of this coordinator was emptied or lost: stop it and bring that back from a copy (docs/operations/durability.md says what to do without). ' +
         'Where there are two clusters on this NATS: give one of them another cluster.name'
       );
     }
@@ -140,7 +140,7 @@ export class Admission {
       // Founded anew under the id that it had: what the member holds would be of a cluster that nobody knows any more.
       return (
         'the member has been in this cluster, and the coordinators know nothing of it. Where the folder "coordinator" was emptied or lost: ' +
-        'stop them and bring that back from a copy (docs/durability.md says what to do without)'
+        'stop them and bring that back from a copy (docs/operations/durability.md says what to do without)'
       );
     }
     if (table !== undefined && tableVersion > table.tableVersion) {

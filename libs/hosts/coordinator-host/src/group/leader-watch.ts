@@ -11,7 +11,7 @@ import type { CoordinatorGroup } from './coordinator-group.js';
 const LEADERLESS = 'the coordinators have no leader';
 const INCOMPLETE =
   `${LEADERLESS}, and the log of this one was damaged: it waits for one that has all of it. ` +
-  'Start the other coordinators; where the logs of most are damaged, docs/raft.md says how to go on from copies, and what that loses';
+  'Start the other coordinators; where the logs of most are damaged, docs/internals/raft.md says how to go on from copies, and what that loses';
 
 export class LeaderWatch {
   /** By Raft id, since there is no leader. */
