@@ -19,8 +19,8 @@ const USAGE_EXIT_CODE = 2;
 /** Runs inside the checkout, so `#libs/*` resolves to its build. Subjects are listed by value: their names are internal. */
 const PRINT_TABLES = `
   import { ALL_COMMANDS } from '#libs/commands';
-  import { renderConfigurationReference } from '#libs/config';
-  import { subjectsOf } from '#libs/wire';
+  import { renderConfigurationReference } from '#libs/server/config';
+  import { subjectsOf } from '#libs/protocol/wire';
   console.log(JSON.stringify({
     commands: ALL_COMMANDS.map(({ name, arity, id }) => name + ' arity=' + arity + ' id=' + id),
     subjects: Object.values(subjectsOf('CLUSTER')).map((s) => (typeof s === 'string' ? s : s('$1', '$2'))),
