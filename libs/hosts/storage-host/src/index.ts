@@ -1,10 +1,11 @@
 export type { ChangeOptions } from './context/options.js';
 export type { NodeMemory } from './memory/node-memory.js';
-export { NodeStores } from './stores/node-stores.js';
+export { NodeStores } from './node/node-stores.js';
 export { type PersistenceOptions, STORAGE_DEFAULTS, type StorageOptions } from './context/options.js';
 export type { LogReport } from './persistence/node-log.js';
-export { PRESSURE_LEVELS, type Pressure, type PressureLevels } from './memory/pressure-levels.js';
-export type { RepairOptions } from './repair/repair-options.js';
+export { PRESSURE_LEVELS, type PressureLevels } from './context/pressure-levels.js';
+export type { Pressure } from './stores/pressure-marks.js';
+export type { RepairOptions } from './context/repair-options.js';
 export { StorageStatistics } from './stats/statistics.js';
 export { StorageHost } from './storage-host.js';
 export type { StoragePorts } from './context/storage-ports.js';

@@ -6,21 +6,22 @@ import { EventBatch } from '#libs/data/events';
 import { errorText } from '#libs/foundation/kernel';
 import { OWNERSHIP_BOUNDS } from '#libs/durability/ownership';
 import { GroupPositions } from '#libs/durability/replication';
-import type { BusSubscription, TimerHandle } from '#libs/foundation/ports';
+import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
 import { subjectsOf, type Subjects } from '#libs/protocol/wire';
 import { NodeChanges } from './subscribers/change-feed/node-changes.js';
+import { keyspaceEventsFor } from './subscribers/notifications/keyspace-events.js';
 import { Drain } from './topology/drain.js';
 import { historyOf, type NodeHistory } from './subscribers/history/node-history.js';
 import { memberStats } from './topology/member-stats.js';
-import { ExpirySlices } from './keyspace/expiry-slices.js';
+import { ExpirySlices } from './node/expiry-slices.js';
 import { MemorySlices } from './memory/memory-slices.js';
 import { MoveEndpoint } from './migration/move-endpoint.js';
 import { MoveSource } from './migration/move-source.js';
 import { MoveTarget } from './migration/move-target.js';
-import { NodeStores } from './stores/node-stores.js';
+import { NodeStores } from './node/node-stores.js';
 import { OperationIntake } from './requests/operation-intake.js';
 import type { StorageOptions } from './context/options.js';
-import { PARTITION_STATES, PartitionOwnership } from './topology/partition-ownership.js';
+import { PARTITION_STATES, PartitionOwnership } from './context/partition-ownership.js';
 import { CopyBudget } from './snapshot/copy-budget.js';
 import { type Durability, NO_LOG } from './persistence/durability.js';
 import { NodePersistence } from './persistence/node-persistence.js';
@@ -167,6 +168,13 @@ export class StorageHost {
     return [...refusal, ...(this.persistence?.notices() ?? []), ...this.nodeStores.notices()];
   }
 
+  /** Selects the keyspace notifications to publish, in the letters of Redis's `notify-keyspace-events`. */
+  notifyKeyspaceEvents(classes: string, bus: Bus): void {
+    const { events, stores } = this;
+    const subject = this.subjects.keyspaceEvents;
+    this.nodeStores.keyspaceEvents = keyspaceEventsFor(classes, { events, stores, bus, subject });
+  }
+
   setSyncPolicy(policy: SyncPolicy): void {
     this.persistence?.log.setPolicy(policy);
   }
@@ -222,7 +230,7 @@ export class StorageHost {
     else this.persistence.log.close(onStopped);
   }
 
-  /** Executes, in order, the operations that wait for a key; see {@link WaitingOperations.nameOf}. */
+  /** Executes, in order, the operations that wait for a key; see {@link keyName}. */
   wake(name: string): void {
     if (!this.stopping) this.intake.wake(name);
   }
@@ -326,8 +334,6 @@ export class StorageHost {
       subject: this.subjects.operations(options.nodeId),
       requestTable: () => this.member.requestTable(),
       endTurn: () => this.emitEvents(),
-      gate: () => this.replication?.gate,
-      reads: () => this.replication?.reads,
     });
   }
 
@@ -350,6 +356,7 @@ export class StorageHost {
       onCommitted: (group) => this.changes.onCommitted(group),
       endTurn: () => this.emitEvents(),
     });
+    this.intake.attachReplication(replication.gate, replication.reads);
     this.subscriptions.push(...replication.subscribe((action) => this.intake.guard(action)));
     return replication;
   }

@@ -68,9 +68,9 @@ function makeStorage(context: ServiceContext): StorageHost {
   context.settings.onChange((changed) => {
     host.nodeStores.memory.configure(nodeMemoryBytes(changed), changed.memory.pressure);
     host.setSyncPolicy(changed.persistence.appendfsync);
-    host.nodeStores.notifyKeyspaceEvents(changed.changes.notifyKeyspaceEvents, context.data);
+    host.notifyKeyspaceEvents(changed.changes.notifyKeyspaceEvents, context.data);
   });
-  host.nodeStores.notifyKeyspaceEvents(config.changes.notifyKeyspaceEvents, context.data);
+  host.notifyKeyspaceEvents(config.changes.notifyKeyspaceEvents, context.data);
   host.onIdLost = (to) => endWithoutId(memberId(context, 'storage-node'), context.config.cluster.name, to);
   host.onFailed = (error) => endProcess(error.message);
   lifecycle.onStart('recover', 'storage node', () => recoverStorage(host));

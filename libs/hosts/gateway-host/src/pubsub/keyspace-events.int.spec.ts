@@ -83,7 +83,7 @@ describeBesideRedis('keyspace events beside redis-server 7.0', () => {
     const cluster = new Cluster({ nodes: 1 });
     cluster.addGateway('g1', { mode: 'standalone' });
     cluster.advance(2_000);
-    for (const { host, buses } of cluster.storage.values()) host.nodeStores.notifyKeyspaceEvents(classes, buses[1]);
+    for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents(classes, buses[1]);
     const client = cluster.client();
     await redis.run([['flushall'], ['config', 'set', 'notify-keyspace-events', classes], ['hello', '3']]);
     client.call('hello 3', 'psubscribe __key*');

@@ -1,7 +1,7 @@
 import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
 
 function notify(cluster: Cluster, classes: string): void {
-  for (const { host, buses } of cluster.storage.values()) host.nodeStores.notifyKeyspaceEvents(classes, buses[1]);
+  for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents(classes, buses[1]);
 }
 
 function messages(text: string): string[] {

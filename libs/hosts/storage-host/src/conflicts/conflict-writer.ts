@@ -3,8 +3,8 @@ import { type EntryContent, type KeyChange, settle, type SideOfKey } from '#libs
 import { ABSENT, encodeEntryBody, type EntryRef, EntryView, type ValueType } from '#libs/data/engine';
 import { type ChangeOrigin, type EventBatch, writeChangeOrigin } from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
-import type { OldValue } from '../subscribers/change-feed/change-notes.js';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { OldValue } from '../stores/change-notes.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { SettledOutcome } from '../stats/store-statistics.js';
 import type { StoreShards } from '../stores/store-shards.js';
 

@@ -7,7 +7,7 @@ import type { EventBatch } from '#libs/data/events';
 import type { Position } from '#libs/durability/ownership';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
 import type { TurnClock } from '../persistence/turn-clock.js';
 import type { GroupRecords } from '../replication/group-records.js';

@@ -16,7 +16,7 @@ import type { Position } from '#libs/durability/ownership';
 import { partitionOf, type TailOutcome, type TailRead, type TailVisitor } from '#libs/durability/replication';
 import type { RequestOutcome } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { SettledOutcome } from '../stats/store-statistics.js';
 import type { ConflictWriter } from './conflict-writer.js';

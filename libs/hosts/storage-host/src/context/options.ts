@@ -1,8 +1,7 @@
 import type { SyncPolicy } from '#libs/durability/event-log';
 import { REPLICATION_BOUNDS } from '#libs/durability/replication';
-import type { StreamLimits } from '../subscribers/change-feed/jetstream-api.js';
-import { PRESSURE_LEVELS, type PressureLevels } from '../memory/pressure-levels.js';
-import type { RepairOptions } from '../repair/repair-options.js';
+import { PRESSURE_LEVELS, type PressureLevels } from './pressure-levels.js';
+import type { RepairOptions } from './repair-options.js';
 
 /** Settings of a storage node; the configuration fills them in, tests and the simulator give their own. */
 export interface StorageOptions {
@@ -66,6 +65,13 @@ export interface ChangeOptions {
   readonly publish: boolean;
   /** Where they go to JetStream: how its stream is made. */
   readonly stream: StreamLimits | undefined;
+}
+
+/** Retention limits and replication factor of the JetStream stream. */
+export interface StreamLimits {
+  readonly maxBytes: number;
+  readonly maxAgeMs: number;
+  readonly replicas: number;
 }
 
 export interface PersistenceOptions {

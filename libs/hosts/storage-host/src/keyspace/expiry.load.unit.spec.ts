@@ -2,7 +2,7 @@
 import { POLICY_NAMES, VALUE_TYPE } from '#libs/data/engine';
 import type { ManualTime } from '#libs/testing/test-ports';
 import { add, PARTITION } from '../types/collections.support.spec.js';
-import { ExpirySlices } from './expiry-slices.js';
+import { ExpirySlices } from '../node/expiry-slices.js';
 import { STORAGE_DEFAULTS } from '../index.js';
 import { MemoryRig, OK, storeOf } from '../memory/memory-rig.support.spec.js';
 import { MIB, oneNode } from '../storage-bench.support.spec.js';

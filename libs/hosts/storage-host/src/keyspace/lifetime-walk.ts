@@ -1,5 +1,5 @@
 import { ABSENT, ALL_DATABASES, type EntryRef, EntryView, SCAN_END } from '#libs/data/engine';
-import type { EntryRemover } from './entry-remover.js';
+import type { EntryRemover } from '../stores/entry-remover.js';
 import type { ExpiryWriter } from './expiry-writer.js';
 import type { StoreShards } from '../stores/store-shards.js';
 

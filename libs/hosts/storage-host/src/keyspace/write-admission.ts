@@ -5,7 +5,7 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import type { AwaitableRoom } from '../memory/awaited-room.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { WaitingOperations } from '../requests/waiting-operations.js';
+import { keyName } from '../stores/key-name.js';
 
 /** At most what an entry takes besides key and value. */
 export const ENTRY_OVERHEAD_BYTES = 64;
@@ -99,7 +99,7 @@ export class WriteAdmission {
     if (room === 'later') {
       const { buffer, offsets, lengths } = request;
       const place = [buffer, offsets[keyIndex], lengths[keyIndex]] as const;
-      this.pressured.awaited.add(WaitingOperations.nameOf(definition.id, this.database, ...place), store, bytes);
+      this.pressured.awaited.add(keyName(definition.id, this.database, ...place), store, bytes);
       this.awaitsRoom = true;
     } else if (room === 'busy') {
       reply.error(errorText('NODE_BUSY'));

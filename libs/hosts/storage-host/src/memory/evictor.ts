@@ -1,5 +1,5 @@
 import type { EntryRef } from '#libs/data/engine';
-import type { EntryRemover } from '../keyspace/entry-remover.js';
+import type { EntryRemover } from '../stores/entry-remover.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
 

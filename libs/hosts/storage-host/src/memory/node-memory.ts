@@ -1,9 +1,9 @@
 import { NodeBudget } from '#libs/data/engine';
 import { AwaitedRoom, type Room } from './awaited-room.js';
 import { DroppedStores } from '../stores/dropped-stores.js';
-import type { EntryRemover } from '../keyspace/entry-remover.js';
+import type { EntryRemover } from '../stores/entry-remover.js';
 import { Evictor } from './evictor.js';
-import { checkLevels, type PressureLevels } from './pressure-levels.js';
+import { checkLevels, type PressureLevels } from '../context/pressure-levels.js';
 import { largestNow, planRoom } from './shared-room.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';

@@ -12,7 +12,7 @@ import {
 } from '#libs/protocol/wire';
 import type { StorageOptions } from '../context/options.js';
 import { CopyBudget } from '../snapshot/copy-budget.js';
-import type { LentPasts, MovedPasts } from '../subscribers/history/moved-pasts.js';
+import type { LentPasts, MovedPasts } from '../node/moved-pasts.js';
 import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
 import type { StoreShards } from '../stores/store-shards.js';
 

@@ -10,10 +10,10 @@ import {
   readMoveHeader,
 } from '#libs/protocol/wire';
 import { EventApplier } from '../keyspace/event-applier.js';
-import type { MovedPasts } from '../subscribers/history/moved-pasts.js';
+import type { MovedPasts } from '../node/moved-pasts.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { PARTITION_STATES, type PartitionOwnership } from '../topology/partition-ownership.js';
+import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
 
 interface IncomingMove {
   /** The table version that began the move. */

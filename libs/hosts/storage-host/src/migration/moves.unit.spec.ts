@@ -20,7 +20,7 @@ import {
   readMoveHeader,
 } from '#libs/protocol/wire';
 import type { StorageOptions } from '../context/options.js';
-import { PRESSURE_LEVELS } from '../memory/pressure-levels.js';
+import { PRESSURE_LEVELS } from '../context/pressure-levels.js';
 import { DEFAULT_STORE, MIB, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
 
 /** Two nodes, of which the first serves everything; reports of moves are kept and accepted. */

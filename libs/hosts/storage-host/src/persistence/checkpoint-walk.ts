@@ -5,7 +5,7 @@
 import type { CheckpointWriter } from '#libs/durability/event-log';
 import { EventBatch } from '#libs/data/events';
 import type { DiskError, TimerHandle, Timers } from '#libs/foundation/ports';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { TierCopy } from '../tier/tier-copy.js';

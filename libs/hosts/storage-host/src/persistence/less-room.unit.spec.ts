@@ -1,7 +1,7 @@
 /** A node that starts with less memory than what its log holds needs. */
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import type { StorageOptions } from '../context/options.js';
-import { PRESSURE_LEVELS } from '../memory/pressure-levels.js';
+import { PRESSURE_LEVELS } from '../context/pressure-levels.js';
 import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import { DEFAULT_STORE, MIB, StorageBench } from '../storage-bench.support.spec.js';
 

@@ -13,8 +13,8 @@ import {
 import { type ClusterTable, hasSafeCopies } from '#libs/control/cluster';
 import type { Clock, Disk, Logger } from '#libs/foundation/ports';
 import { factorOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
-import type { NodeStores } from '../stores/node-stores.js';
-import { PARTITION_STATES, type PartitionOwnership } from '../topology/partition-ownership.js';
+import type { NodeStores } from '../node/node-stores.js';
+import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
 import { openSeals } from '../replication/seals.js';
 import type { DamageMark } from './damage-mark.js';
 import type { HybridClock } from './hybrid-clock.js';

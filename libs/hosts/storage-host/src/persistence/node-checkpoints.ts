@@ -2,7 +2,7 @@
 import type { CheckpointAnswer, Checkpoints } from '#libs/commands';
 import type { EventLog } from '#libs/durability/event-log';
 import type { Clock, DiskError, Logger, TimerHandle, Timers } from '#libs/foundation/ports';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import { CheckpointWalk } from './checkpoint-walk.js';
 import type { LeftOutGroups } from './left-out.js';
 

@@ -17,7 +17,7 @@ import type { ErrorCode } from '#libs/foundation/kernel';
 import type { Clock, DiskError, Logger, Timers } from '#libs/foundation/ports';
 import type { TailOutcome, TailRead, LoggedStart, TailVisitor } from '#libs/durability/replication';
 import type { Frame } from '#libs/protocol/wire';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { Durability, FrameTarget } from './durability.js';
 import { HeldReplies } from './held-replies.js';
 import type { HybridClock } from './hybrid-clock.js';

@@ -4,9 +4,9 @@ import { type ClusterTable, type FolderReport, mayReturnEmpty, type RoutingTable
 import { drawIncarnation } from '#libs/hosts/cluster-member';
 import type { Clock, Disk, Logger, Rng, Timers } from '#libs/foundation/ports';
 import { KeptSpans } from '../subscribers/change-feed/kept-spans.js';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { PersistenceOptions } from '../context/options.js';
-import type { PartitionOwnership } from '../topology/partition-ownership.js';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import { DamageMark } from './damage-mark.js';
 import type { HybridClock } from './hybrid-clock.js';

@@ -5,7 +5,7 @@ import { EventBatch } from '#libs/data/events';
 import { errorText } from '#libs/foundation/kernel';
 import type { DiskErrorCode } from '#libs/foundation/ports';
 import type { PersistenceOptions } from '../context/options.js';
-import { PRESSURE_LEVELS } from '../memory/pressure-levels.js';
+import { PRESSURE_LEVELS } from '../context/pressure-levels.js';
 import { DEFAULT_STORE, MIB, StorageBench } from '../storage-bench.support.spec.js';
 
 const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;

@@ -7,8 +7,8 @@ import { EVENT_KINDS, EventReader } from '#libs/data/events';
 import { DecodeError } from '#libs/foundation/kernel';
 import { groupOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
 import { EventApplier } from '../keyspace/event-applier.js';
-import type { NodeStores } from '../stores/node-stores.js';
-import { PARTITION_STATES, type PartitionOwnership } from '../topology/partition-ownership.js';
+import type { NodeStores } from '../node/node-stores.js';
+import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { HybridClock } from './hybrid-clock.js';
 

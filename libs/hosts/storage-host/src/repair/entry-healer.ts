@@ -4,7 +4,7 @@
  */
 import { ABSENT, isCollectionRoot } from '#libs/data/engine';
 import { EVENT_KINDS, type EventBatch, FIRST_UNIT } from '#libs/data/events';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 export class EntryHealer {

@@ -16,7 +16,7 @@ import {
   type RepairReport,
 } from '#libs/durability/replication';
 import type { Subjects } from '#libs/protocol/wire';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { HybridClock } from '../persistence/hybrid-clock.js';
 import type { GroupLeadership } from '../replication/group-leadership.js';
 import type { NodeLinks } from '../replication/node-links.js';
@@ -33,7 +33,7 @@ import {
 } from './compare-messages.js';
 import { EntryHealer } from './entry-healer.js';
 import { OwnCopies } from './own-copies.js';
-import type { RepairOptions } from './repair-options.js';
+import type { RepairOptions } from '../context/repair-options.js';
 import { ShardComparison } from './shard-comparison.js';
 import { ShardFindings } from './shard-findings.js';
 

@@ -3,7 +3,7 @@
  * group. Answers about digests and entries hold for one position, at which all owners have applied the same records.
  */
 import { ABSENT, ALL_DATABASES, isCollectionRoot, prefixOf, SCAN_END } from '#libs/data/engine';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type {
   Answer,

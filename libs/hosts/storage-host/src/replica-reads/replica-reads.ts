@@ -6,7 +6,7 @@ import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import { groupOf } from '#libs/durability/replication';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { GroupLeadership } from '../replication/group-leadership.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { StoreShards } from '../stores/store-shards.js';

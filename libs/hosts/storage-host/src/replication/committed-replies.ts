@@ -8,8 +8,8 @@ import { errorText, noReplicasText } from '#libs/foundation/kernel';
 import { type CommitTracker, WaitList, type WaitListener } from '#libs/durability/replication';
 import { ReplyWriter } from '#libs/protocol/resp';
 import { beginRepliesFrame, beginReply, endReply, finishRepliesFrame, REPLY_STATUS } from '#libs/protocol/wire';
-import type { GatewayLink } from '../requests/gateway-link.js';
-import type { ReplyFrames } from '../requests/reply-frames.js';
+import type { GatewayLink } from '../gateways/gateway-link.js';
+import type { ReplyFrames } from '../gateways/reply-frames.js';
 import type { ObservedGroups } from './observed-groups.js';
 import { type WaitingReply, WaitingReplyPool } from './waiting-reply.js';
 

@@ -4,8 +4,8 @@ import type { Bus } from '#libs/foundation/ports';
 import { CommitTracker, REPLICATION_BOUNDS, WAIT_LEVELS } from '#libs/durability/replication';
 import { ReplyWriter } from '#libs/protocol/resp';
 import { beginReply, endReply, RepliesReader, REPLY_STATUS } from '#libs/protocol/wire';
-import { GatewayLink } from '../requests/gateway-link.js';
-import { ReplyFrames } from '../requests/reply-frames.js';
+import { GatewayLink } from '../gateways/gateway-link.js';
+import { ReplyFrames } from '../gateways/reply-frames.js';
 import { CommittedReplies } from './committed-replies.js';
 
 const GROUPS = [0, 1, 2];

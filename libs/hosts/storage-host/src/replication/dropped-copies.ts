@@ -1,6 +1,6 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import { groupOf, partitionOf } from '#libs/durability/replication';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import { holdsGroup } from './group-roles.js';
 import type { ReplicatedLog } from './replicated-log.js';
 

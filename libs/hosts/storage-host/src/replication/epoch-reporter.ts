@@ -14,7 +14,7 @@ import {
 } from '#libs/control/cluster';
 import type { StopReason } from '#libs/durability/ownership';
 import type { Bus } from '#libs/foundation/ports';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 
 const REPEAT_MS = 500;
 /** Histories have so much time to arrive. */

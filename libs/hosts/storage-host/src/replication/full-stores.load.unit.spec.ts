@@ -1,5 +1,5 @@
 /** A store that is full, or a node that is, beside others whose copies go on. */
-import { PRESSURE_LEVELS } from '../memory/pressure-levels.js';
+import { PRESSURE_LEVELS } from '../context/pressure-levels.js';
 import { MIB } from '../storage-bench.support.spec.js';
 import { storeOf } from '../memory/memory-rig.support.spec.js';
 import type { StorageOptions } from '../context/options.js';

@@ -18,7 +18,7 @@ import {
   type TailRequest,
 } from '#libs/durability/ownership';
 import { CommitTracker, type GroupPositions, partitionOf } from '#libs/durability/replication';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import { assignmentOf, isStillThere } from './group-roles.js';
 import { NodeNumbers } from './node-numbers.js';
 import type { Seals } from './seals.js';

@@ -3,7 +3,7 @@
  * have taken all frames that there were when it began. So nothing is counted by record, nor asked on the wire.
  */
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { NodeLinks } from './node-links.js';
 

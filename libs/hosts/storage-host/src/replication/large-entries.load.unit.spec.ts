@@ -1,5 +1,5 @@
 /** Entries that no primary of a full store can make way for by itself, since it leads a part of the others only. */
-import { PRESSURE_LEVELS } from '../memory/pressure-levels.js';
+import { PRESSURE_LEVELS } from '../context/pressure-levels.js';
 import { storeOf } from '../memory/memory-rig.support.spec.js';
 import { MIB } from '../storage-bench.support.spec.js';
 import { NODES, ReplicatedBench } from './replicated-bench.support.spec.js';

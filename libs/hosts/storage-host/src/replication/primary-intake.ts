@@ -13,7 +13,7 @@ import {
 } from '#libs/durability/replication';
 import { PartAssembler } from '#libs/protocol/wire';
 import type { EventApplier } from '../keyspace/event-applier.js';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { ReplicatedLog } from './replicated-log.js';
 
 /** What the intakes of a node share. */

@@ -13,7 +13,7 @@ import {
   type TailVisitor,
 } from '#libs/durability/replication';
 import type { Frame, PartSender } from '#libs/protocol/wire';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
 import type { StoreShards } from '../stores/store-shards.js';
 

@@ -1,6 +1,6 @@
 /** What a storage node tells of its replicas: to coordinators which owners lag, to people how far. */
 import { NO_NODE, type LaggingPartition, type ReplicationStanding, type RoutingTable } from '#libs/control/cluster';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { GroupLeadership } from './group-leadership.js';
 import { isShared } from './group-roles.js';
 import type { NodeLinks } from './node-links.js';

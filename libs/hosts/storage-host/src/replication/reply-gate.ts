@@ -12,7 +12,7 @@ import {
   type OperationsReader,
   REPLY_STATUS,
 } from '#libs/protocol/wire';
-import type { GatewayLink } from '../requests/gateway-link.js';
+import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { CommittedReplies } from './committed-replies.js';
 import type { GroupLeadership } from './group-leadership.js';

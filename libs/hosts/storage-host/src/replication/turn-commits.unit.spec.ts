@@ -7,7 +7,7 @@ describe('keyspace notifications of a store with copies', () => {
     const rig = new ReplicatedBench();
     const { bench } = rig;
     const host = bench.hosts.get('s1')!;
-    host.nodeStores.notifyKeyspaceEvents('Eg$', bench.buses.get('s1')!);
+    host.notifyKeyspaceEvents('Eg$', bench.buses.get('s1')!);
     const heard: string[] = [];
     bench.network.bus().subscribe(SUBJECTS.keyspaceEvents, ({ payload }) => {
       heard.push(...latin1Text(payload, 0, payload.length).match(/__keyevent@0__:(set|del)key\d/g)!);

@@ -1,7 +1,7 @@
 /** Replies that wait for other owners. At QUORUM every write has one, so they come from a pool and go back to it. */
 import { copyBytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { GatewayLink } from '../requests/gateway-link.js';
+import type { GatewayLink } from '../gateways/gateway-link.js';
 import { ObservedGroups } from './observed-groups.js';
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);

@@ -14,7 +14,7 @@ import { SPANS } from '#libs/foundation/ports';
 import { RequestScanner, type ReplyWriter } from '#libs/protocol/resp';
 import { beginReply, endReply, OPERATION_FLAGS, type OperationsReader, REPLY_STATUS } from '#libs/protocol/wire';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { AwaitedReplicas } from '../replication/reply-gate.js';

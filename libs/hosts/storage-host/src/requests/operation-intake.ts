@@ -22,14 +22,14 @@ import {
   readFrameType,
   REPLY_STATUS,
 } from '#libs/protocol/wire';
-import { NotedKeyspace } from '../subscribers/change-feed/noted-keyspace.js';
-import type { GatewayLink } from './gateway-link.js';
-import { GatewayLinks } from './gateway-links.js';
+import { NotedKeyspace } from '../keyspace/noted-keyspace.js';
+import type { GatewayLink } from '../gateways/gateway-link.js';
+import { GatewayLinks } from '../gateways/gateway-links.js';
 import { LookAhead } from './look-ahead.js';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import { OperationExecutor } from './operation-executor.js';
 import type { StorageOptions } from '../context/options.js';
-import { PartitionOwnership, type RouteVerdict } from '../topology/partition-ownership.js';
+import { PartitionOwnership, type RouteVerdict } from '../context/partition-ownership.js';
 import type { Durability } from '../persistence/durability.js';
 import type { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { ReplyGate } from '../replication/reply-gate.js';
@@ -63,9 +63,6 @@ export interface OperationIntakeParts {
   requestTable(): void;
   /** The turn's events are complete. */
   endTurn(): void;
-  /** Undefined where partitions have one owner each, for ever. */
-  gate(): ReplyGate | undefined;
-  reads(): ReplicaReads | undefined;
 }
 
 export class OperationIntake {
@@ -82,6 +79,8 @@ export class OperationIntake {
   private readonly waiting: WaitingOperations;
   /** The operation that goes on after it has waited, while it is executed. */
   private resumed: WaitingOperation | undefined;
+  private gate: ReplyGate | undefined;
+  private reads: ReplicaReads | undefined;
 
   constructor(private readonly parts: OperationIntakeParts) {
     const { ports, options, nodeStores, commands, subject } = parts;
@@ -92,6 +91,12 @@ export class OperationIntake {
       maxWaitingBytes(options.maxValueBytes, nodeStores.memory.limitBytes),
     );
     nodeStores.memory.awaited.onRoom = (name) => this.wake(name);
+  }
+
+  /** Connects the request path to replication. A node that does not replicate never calls this. */
+  attachReplication(gate: ReplyGate, reads: ReplicaReads): void {
+    this.gate = gate;
+    this.reads = reads;
   }
 
   /**
@@ -235,7 +240,7 @@ export class OperationIntake {
   private mayShowLost(reader: OperationsReader, store: StoreShards | undefined): boolean {
     const command = this.parts.commands.byId(reader.commandId);
     if (store === undefined || command?.flags.includes('readonly') !== true) return false;
-    return command.ignoresEntries !== true && this.parts.gate()?.reliesOnLog(reader, store) === true;
+    return command.ignoresEntries !== true && this.gate?.reliesOnLog(reader, store) === true;
   }
 
   /** What is refused here the gateway asks the primary, so no later operation has to be sent back. */
@@ -258,9 +263,9 @@ export class OperationIntake {
   }
 
   private mayReadAsReplica({ commandId, partition, routeCount }: OperationsReader, store: StoreShards): boolean {
-    const { commands, reads } = this.parts;
+    const { commands } = this.parts;
     if (routeCount > 0 || commands.byId(commandId)?.flags.includes('readonly') !== true) return false;
-    return this.ownership.places[partition] < store.factor && reads()?.mayAnswer(store, partition) === true;
+    return this.ownership.places[partition] < store.factor && this.reads?.mayAnswer(store, partition) === true;
   }
 
   /** Whether the reply that begins at `at` waits for replicas; then it is no part of this frame any more. */
@@ -271,7 +276,7 @@ export class OperationIntake {
     at: number,
     eventsBefore: number,
   ): boolean {
-    const gate = this.parts.gate();
+    const gate = this.gate;
     const awaited = this.executor.takeAwaited();
     if (gate === undefined || store === undefined) return false;
     if (awaited !== undefined) return gate.holdsForReplicas(reader, store, link, this.reply, at, awaited);
@@ -313,7 +318,7 @@ export class OperationIntake {
     this.goOn(this.waiting.takeWhere((partition) => places[partition] > 0, this.lastAnswerMs(nowMs)));
   }
 
-  /** Executes, in order, the operations that wait for a key; see {@link WaitingOperations.nameOf}. */
+  /** Executes, in order, the operations that wait for a key; see {@link keyName}. */
   wake(name: string): void {
     this.goOn(this.waiting.take(name));
   }

@@ -1,6 +1,6 @@
 import { encodeClusterTable } from '#libs/control/cluster';
-import { GatewayLink } from './gateway-link.js';
-import { GatewayLinks } from './gateway-links.js';
+import { GatewayLink } from '../gateways/gateway-link.js';
+import { GatewayLinks } from '../gateways/gateway-links.js';
 import { oneNode, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
 
 describe('frames of a link', () => {

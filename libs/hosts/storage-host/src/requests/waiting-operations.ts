@@ -1,8 +1,9 @@
 import { type CommandTable, hcFiltercopy, keyIndexes, type Request } from '#libs/commands';
-import { BOUNDS, latin1Text } from '#libs/foundation/kernel';
+import { BOUNDS } from '#libs/foundation/kernel';
 import { RequestScanner } from '#libs/protocol/resp';
 import { OperationsReader } from '#libs/protocol/wire';
-import type { GatewayLink } from './gateway-link.js';
+import type { GatewayLink } from '../gateways/gateway-link.js';
+import { keyName } from '../stores/key-name.js';
 
 /** When an operation's gateway gives it up, and up to when that may be put off. */
 export interface WaitingTerm {
@@ -140,11 +141,6 @@ export class WaitingOperations {
       .filter(({ deadlineMs }) => deadlineMs > nowMs);
   }
 
-  /** The name of one key, for whoever wakes those that wait for it. */
-  static nameOf(storeId: number, database: number, key: Uint8Array, offset: number, length: number): string {
-    return `${storeId}/${database}/${latin1Text(key, offset, length)}`;
-  }
-
   /** Opens a waiting operation's record. */
   open(operation: WaitingOperation): OperationsReader {
     this.reader.openRecord(operation.record, operation.recordOffset);
@@ -186,7 +182,7 @@ export class WaitingOperations {
       keyIndexes(command, request, this.keys);
     }
     return Array.from(this.keys.subarray(0, count), (index) =>
-      WaitingOperations.nameOf(storeId, database, request.buffer, request.offsets[index], request.lengths[index]),
+      keyName(storeId, database, request.buffer, request.offsets[index], request.lengths[index]),
     );
   }
 }

@@ -4,10 +4,11 @@ import { latin1Bytes } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
 import { RequestScanner } from '#libs/protocol/resp';
 import { OperationsReader } from '#libs/protocol/wire';
-import { GatewayLink } from './gateway-link.js';
+import { GatewayLink } from '../gateways/gateway-link.js';
 import type { StorageOptions } from '../context/options.js';
 import { DEFAULT_STORE, MIB, StorageBench } from '../storage-bench.support.spec.js';
 import { maxWaitingBytes, WaitingOperations } from './waiting-operations.js';
+import { keyName } from '../stores/key-name.js';
 
 /** A node with a command that waits until the test opens the gate, and then appends its second argument to its key. */
 function bench(options: Partial<StorageOptions> = {}, disk?: Disk) {
@@ -40,7 +41,7 @@ function bench(options: Partial<StorageOptions> = {}, disk?: Disk) {
   const wake = (key: string): void => {
     gate.isOpen = true;
     const bytes = latin1Bytes(key);
-    host.wake(WaitingOperations.nameOf(0, 0, bytes, 0, bytes.length));
+    host.wake(keyName(0, 0, bytes, 0, bytes.length));
     parts.network.settle();
   };
   return { bench: parts, host, gate, gateway: parts.gateway(), wake, time: parts.time };

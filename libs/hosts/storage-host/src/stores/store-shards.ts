@@ -3,12 +3,12 @@ import { BudgetShare, type EntryRef, type EntryView, type PolicyOptions, StoreEn
 import { groupOf, GroupPositions } from '#libs/durability/replication';
 import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
 import { FilteredEngine } from './filtered-engine.js';
-import { OwnGrowth } from '../memory/own-growth.js';
-import { OwnPart } from '../memory/own-part.js';
-import { PressureMarks, type Pressure } from '../memory/pressure-levels.js';
+import { OwnGrowth } from './own-growth.js';
+import { OwnPart } from './own-part.js';
+import { PressureMarks, type Pressure } from './pressure-marks.js';
 import { StoreStatistics } from '../stats/store-statistics.js';
 import { StoreTier } from '../tier/store-tier.js';
-import { TieredEntries } from '../tier/tiered-entries.js';
+import { TieredEntries } from './tiered-entries.js';
 import type { ValueDisk } from '../tier/value-disk.js';
 import { TtlRules } from './ttl-rules.js';
 import { UnwalkedPartitions } from './unwalked-partitions.js';

@@ -11,7 +11,7 @@ import {
   type TablePartition,
 } from '#libs/control/cluster';
 import type { Clock, Logger } from '#libs/foundation/ports';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
 
 /** An order to drain that no table shows after so long: no coordinator hears it. */

@@ -1,6 +1,6 @@
 import type { MemberStats, StoreStats } from '#libs/control/cluster';
 import type { ProcessUsage } from '#libs/foundation/ports';
-import type { PartitionOwnership } from './partition-ownership.js';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { Durability } from '../persistence/durability.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { StoreShards } from '../stores/store-shards.js';

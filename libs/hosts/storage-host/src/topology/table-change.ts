@@ -1,8 +1,8 @@
 import { type ClusterTable, hasSameRest, isReachable, NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import type { MoveSource } from '../migration/move-source.js';
 import type { MoveTarget } from '../migration/move-target.js';
-import type { NodeStores } from '../stores/node-stores.js';
-import { PARTITION_STATES, type PartitionOwnership } from './partition-ownership.js';
+import type { NodeStores } from '../node/node-stores.js';
+import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
 import { isHandover, isShared } from '../replication/group-roles.js';
 import type { NodeReplication } from '../replication/node-replication.js';
 

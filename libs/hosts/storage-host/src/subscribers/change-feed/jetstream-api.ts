@@ -3,18 +3,13 @@ import { parseId, type ChangeId } from '#libs/data/change-feed';
 import { parseTime } from '#libs/data/history';
 import { latin1Bytes, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import type { Bus, RequestOutcome } from '#libs/foundation/ports';
+import type { StreamLimits } from '../../context/options.js';
 
 const NO_MESSAGE = 10_037;
 const NO_STREAM = 10_059;
 /** When a stream was created that has no storage yet. */
 const NOT_YET = '0001-01-01T00:00:00Z';
 const TIMEOUT_MS = 2_000;
-
-export interface StreamLimits {
-  readonly maxBytes: number;
-  readonly maxAgeMs: number;
-  readonly replicas: number;
-}
 
 /** The last message of a subject: its number in the stream, and the last change in it. */
 export interface LastMessage {

@@ -3,8 +3,8 @@ import { type HistoryRow, isoText, type PastEntry } from '#libs/data/history';
 import { ERRORS, errorText, latin1Text } from '#libs/foundation/kernel';
 import type { DiskError } from '#libs/foundation/ports';
 import type { StoreShards } from '../../stores/store-shards.js';
-import { WaitingOperations } from '../../requests/waiting-operations.js';
-import type { AskedOperation } from './asked-operation.js';
+import { keyName } from '../../stores/key-name.js';
+import type { AskedOperation } from '../../node/asked-operation.js';
 import type { HistoryBook, StoreHistory } from './history-book.js';
 import type { LogRecorder } from './log-recorder.js';
 import type { PastPiece, PastReader } from './past-reader.js';
@@ -76,13 +76,7 @@ export class EntryPast implements EntryHistory {
     const id = idOf(this.asked);
     if (this.ready?.id === id) return this.ready.answer as Answer<T>;
     if (this.underWay >= MAX_READS) return { ok: false, error: errorText('BUSY') };
-    const name = WaitingOperations.nameOf(
-      store.definition.id,
-      database,
-      request.buffer,
-      request.offsets[1],
-      request.lengths[1],
-    );
+    const name = keyName(store.definition.id, database, request.buffer, request.offsets[1], request.lengths[1]);
     // Before this has returned nothing can be woken.
     const soon: { answer?: Answer<T> } = {};
     let isLater = false;

@@ -5,8 +5,8 @@
 import { EntryView, isCollectionRoot } from '#libs/data/engine';
 import { BEGINNING, encodeVersion, entryPrefix, versionKey } from '#libs/data/history';
 import type { Timers } from '#libs/foundation/ports';
-import type { NodeStores } from '../../stores/node-stores.js';
-import type { PartitionOwnership } from '../../topology/partition-ownership.js';
+import type { NodeStores } from '../../node/node-stores.js';
+import type { PartitionOwnership } from '../../context/partition-ownership.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';

@@ -16,7 +16,7 @@ import {
 import { ALL_DATABASES } from '#libs/data/events';
 import { latin1Text } from '#libs/foundation/kernel';
 import type { Logger, OrderedEntry } from '#libs/foundation/ports';
-import type { NodeStores } from '../../stores/node-stores.js';
+import type { NodeStores } from '../../node/node-stores.js';
 import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';
 

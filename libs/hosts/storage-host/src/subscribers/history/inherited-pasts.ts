@@ -5,7 +5,7 @@
 import { readCleared, readShard, readVersionKey, rangeOf } from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
 import type { OrderedEntry } from '#libs/foundation/ports';
-import type { PartitionOwnership } from '../../topology/partition-ownership.js';
+import type { PartitionOwnership } from '../../context/partition-ownership.js';
 import type { HybridClock } from '../../persistence/hybrid-clock.js';
 import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';

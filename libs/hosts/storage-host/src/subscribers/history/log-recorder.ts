@@ -6,7 +6,7 @@ import type { EventLog, EventLogError, LogReader, LogReaderVisitor } from '#libs
 import { type Cleared, HistoryExtractor, type HistoryVisitor, MARK_KEY, type Moment } from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
 import type { Logger, OrderedWrite } from '#libs/foundation/ports';
-import type { NodeStores } from '../../stores/node-stores.js';
+import type { NodeStores } from '../../node/node-stores.js';
 import type { NodeLog } from '../../persistence/node-log.js';
 import { type HistoryBook, HistoryWrites, numbers, type StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';

@@ -11,7 +11,7 @@ import type { OrderedEntry, Timers } from '#libs/foundation/ports';
 import type { HistoryBook, StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';
 import type { LogRecorder } from './log-recorder.js';
-import type { LentPasts } from './moved-pasts.js';
+import type { LentPasts } from '../../node/moved-pasts.js';
 
 const PIECE = { maxEntries: 512, maxBytes: 128 * 1024 };
 /** A move waits for a piece no longer than this: without the rest the next history begins with the move. */

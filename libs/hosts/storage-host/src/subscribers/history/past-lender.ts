@@ -6,7 +6,7 @@ import { contains } from '#libs/durability/conflicts';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
-import type { NodeStores } from '../../stores/node-stores.js';
+import type { NodeStores } from '../../node/node-stores.js';
 import { PastCopy, type PastCopyParts } from './past-copy.js';
 import { decodePastAsked, encodePast, PAST_HEAD_BYTES, type PastAnswer, type PastAsked } from './past-messages.js';
 

@@ -3,7 +3,7 @@ import { ABSENT, encodeEntryBody, type EntryRef, EntryView, type ValueType } fro
 import type { PastEntry } from '#libs/data/history';
 import { ByteWriter, equalBytes, errorText } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
-import type { EntryRemover } from '../../keyspace/entry-remover.js';
+import type { EntryRemover } from '../../stores/entry-remover.js';
 import type { PressuredWrite } from '../../memory/pressured-write.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import type { PastPiece } from './past-reader.js';

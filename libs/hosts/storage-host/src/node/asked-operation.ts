@@ -1,5 +1,5 @@
 import type { EntryHistory, Request } from '#libs/commands';
-import type { StoreShards } from '../../stores/store-shards.js';
+import type { StoreShards } from '../stores/store-shards.js';
 import type { MovedPasts } from './moved-pasts.js';
 
 /** What is asked for of the past: an operation as the keyspace has it. */

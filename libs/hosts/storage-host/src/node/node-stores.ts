@@ -1,20 +1,19 @@
 import type { TableStore } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
-import type { Bus, Logger } from '#libs/foundation/ports';
+import type { Logger } from '#libs/foundation/ports';
 import { factorOf, groupOf, GroupPositions, partitionOf } from '#libs/durability/replication';
-import { subjectsOf } from '#libs/protocol/wire';
-import { EntryRemover } from '../keyspace/entry-remover.js';
-import { type KeyspaceEvents, keyspaceEventsFor } from '../subscribers/notifications/keyspace-events.js';
+import { EntryRemover } from '../stores/entry-remover.js';
+import type { KeyspaceNotifier } from './keyspace-notifier.js';
 import { ExpiryWriter } from '../keyspace/expiry-writer.js';
-import type { EntryPasts } from '../subscribers/history/asked-operation.js';
+import type { EntryPasts } from './asked-operation.js';
 import { LifetimeWalk } from '../keyspace/lifetime-walk.js';
 import { NodeMemory } from '../memory/node-memory.js';
 import type { StorageOptions } from '../context/options.js';
 import { PressuredWrite } from '../memory/pressured-write.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { StoragePorts } from '../context/storage-ports.js';
-import { StoreShards } from './store-shards.js';
-import { NodeTier } from '../tier/node-tier.js';
+import { StoreShards } from '../stores/store-shards.js';
+import { NodeTier } from './node-tier.js';
 
 /** A node's stores, and what they need besides operations: cleaning, eviction, an account of time spent. */
 export class NodeStores {
@@ -31,7 +30,7 @@ export class NodeStores {
   /** Undefined where the node has no place on disk for what memory has no room for: tiered stores are as others then. */
   tier: NodeTier | undefined;
   /** Undefined while nobody wants notifications of what happens to keys. */
-  keyspaceEvents: KeyspaceEvents | undefined;
+  keyspaceEvents: KeyspaceNotifier | undefined;
   /** What entries were; undefined where the node keeps nothing on disk. */
   past: EntryPasts | undefined;
   /** Where the sequences of events stand; made for as many partitions as the cluster has. */
@@ -59,13 +58,6 @@ export class NodeStores {
   openTier(ports: StoragePorts, wake: (name: string) => void): void {
     const { ordered } = ports;
     if (ordered !== undefined) this.tier = new NodeTier({ ...ports, ordered }, this.remover, this.pressured, wake);
-  }
-
-  /** Which changes of keys are told on channels, in the letters of Redis's `notify-keyspace-events`. */
-  notifyKeyspaceEvents(classes: string, bus: Bus): void {
-    const { events, byId: stores, options } = this;
-    const subject = subjectsOf(options.cluster).keyspaceEvents;
-    this.keyspaceEvents = keyspaceEventsFor(classes, { events, stores, bus, subject });
   }
 
   add(definition: TableStore, hashSeed: number): void {

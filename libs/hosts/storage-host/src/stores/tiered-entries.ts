@@ -1,6 +1,6 @@
 import { ALL_DATABASES, type CollectionEntry, EntryHeader, parseEntryBody, type StoreEngine } from '#libs/data/engine';
-import { FilteredEngine } from '../stores/filtered-engine.js';
-import type { StoreTier } from './store-tier.js';
+import { FilteredEngine } from './filtered-engine.js';
+import type { StoreTier } from '../tier/store-tier.js';
 
 /** The memory of a store that has a part on disk: what memory gets, the disk has no more. */
 export class TieredEntries extends FilteredEngine {

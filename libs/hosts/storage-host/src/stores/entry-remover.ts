@@ -1,9 +1,9 @@
 import type { RemovalCause } from '#libs/commands';
 import { ABSENT, EntryView, type EntryRef } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
-import { ChangeNotes } from '../subscribers/change-feed/change-notes.js';
+import { ChangeNotes } from './change-notes.js';
 import type { StorageStatistics } from '../stats/statistics.js';
-import type { StoreShards } from '../stores/store-shards.js';
+import type { StoreShards } from './store-shards.js';
 import type { StoreTier } from '../tier/store-tier.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
 

@@ -2,7 +2,7 @@ import { MAX_CHANGE_VALUE_BYTES } from '#libs/data/change-feed';
 import { ABSENT, type EntryRef, EntryView, VALUE_TYPE } from '#libs/data/engine';
 import { type EventBatch, writeChangeNote } from '#libs/data/events';
 import { contentOf, type KeyChange } from '#libs/durability/conflicts';
-import type { StoreShards } from '../../stores/store-shards.js';
+import type { StoreShards } from './store-shards.js';
 
 /** What an entry had before; `left out` where that is too long, or no string. */
 export type OldValue = Uint8Array | 'left out' | undefined;

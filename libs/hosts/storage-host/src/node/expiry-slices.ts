@@ -1,6 +1,5 @@
 import type { Clock, TimerHandle, Timers } from '#libs/foundation/ports';
-import type { Durability } from '../persistence/durability.js';
-import type { NodeStores } from '../stores/node-stores.js';
+import type { NodeStores } from './node-stores.js';
 import type { StorageOptions } from '../context/options.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -18,7 +17,7 @@ export interface ExpirySlicesParts {
   readonly ports: { readonly clock: Clock; readonly timers: Timers };
   readonly stores: NodeStores;
   /** While the log takes no more, expired entries wait, as operations do. */
-  readonly durability: Pick<Durability, 'isFull'>;
+  readonly durability: { readonly isFull: boolean };
   readonly options: Pick<StorageOptions, 'expirySweepEntries'>;
   shardTimeMs(): number;
   /** Called after each slice: the end of a turn, whose events are complete. */

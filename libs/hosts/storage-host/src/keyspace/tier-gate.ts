@@ -1,14 +1,14 @@
 import { type Command, keyIndexes, type Request } from '#libs/commands';
 import { ABSENT, encodeEntryBody, EntryView, type ValueType } from '#libs/data/engine';
 import { ByteWriter, type ErrorCode, SLOT_COUNT, slotOfKey } from '#libs/foundation/kernel';
-import type { EntryRemover } from '../keyspace/entry-remover.js';
+import type { EntryRemover } from '../stores/entry-remover.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { WaitingOperations } from '../requests/waiting-operations.js';
-import { diskKey, diskName } from './disk-keys.js';
-import { FetchedValues, type WantedValue } from './fetched-values.js';
-import type { StoreTier } from './store-tier.js';
-import type { ValueDisk } from './value-disk.js';
+import { keyName } from '../stores/key-name.js';
+import { diskKey, diskName } from '../tier/disk-keys.js';
+import { FetchedValues, type WantedValue } from '../tier/fetched-values.js';
+import type { StoreTier } from '../tier/store-tier.js';
+import type { ValueDisk } from '../tier/value-disk.js';
 
 /** Values on their way from the disk at once; a single operation may ask for more. */
 const MAX_FETCHING_BYTES = 64 * 1024 * 1024;
@@ -258,7 +258,7 @@ export class TierGate {
 }
 
 function nameOf(store: StoreShards, { buffer, offsets, lengths }: Request, database: number, index: number): string {
-  return WaitingOperations.nameOf(store.definition.id, database, buffer, offsets[index], lengths[index]);
+  return keyName(store.definition.id, database, buffer, offsets[index], lengths[index]);
 }
 
 function partitionOf({ buffer, offsets, lengths }: Request, index: number, partitionCount: number): number {

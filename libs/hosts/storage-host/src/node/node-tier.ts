@@ -1,11 +1,11 @@
 import type { Disk, Logger, OrderedStores, Timers } from '#libs/foundation/ports';
-import type { EntryRemover } from '../keyspace/entry-remover.js';
+import type { EntryRemover } from '../stores/entry-remover.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { storeRange } from './disk-keys.js';
-import { PacedDisk } from './paced-disk.js';
-import { TierGate } from './tier-gate.js';
-import { ValueDisk } from './value-disk.js';
+import { storeRange } from '../tier/disk-keys.js';
+import { PacedDisk } from '../tier/paced-disk.js';
+import { TierGate } from '../keyspace/tier-gate.js';
+import { ValueDisk } from '../tier/value-disk.js';
 
 /** What a node's tiered stores share: a disk for their values, and the way for operations that need them. */
 export class NodeTier {

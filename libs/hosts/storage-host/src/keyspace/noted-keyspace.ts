@@ -1,5 +1,5 @@
 import type { ValueType } from '#libs/data/engine';
-import { StorageKeyspace } from '../../keyspace/keyspace.js';
+import { StorageKeyspace } from './keyspace.js';
 
 /** Notes what entries were before, for followers of a store and where conflicts are merged. */
 export class NotedKeyspace extends StorageKeyspace {

@@ -1,6 +1,6 @@
 import { BOUNDS, FormerIncarnations } from '#libs/foundation/kernel';
 import { type Frame, type OperationsReader, PartAssembler, PartSender } from '#libs/protocol/wire';
-import type { PartitionOwnership, RouteVerdict } from '../topology/partition-ownership.js';
+import type { PartitionOwnership, RouteVerdict } from '../context/partition-ownership.js';
 
 /** Bytes of frames that one gateway may have waiting here for a newer cluster table. */
 const MAX_PARKED_BYTES = 4 * 1024 * 1024;
