@@ -20,31 +20,36 @@ import {
 import { MemberMonitor, type MonitorCounters } from '#libs/control/membership';
 import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
 import { subjectsOf, type Subjects } from '#libs/protocol/wire';
-import { Admission } from './admission.js';
-import { subscribeCoordinator } from './bus-binding.js';
-import { BusEventBus } from './bus-event-bus.js';
-import { carryOut } from './carry-out.js';
-import { addConfiguredStores, warnOfPartitionCount } from './configured-stores.js';
-import { ControlInbox } from './control-inbox.js';
-import { countersOf, type CoordinatorCounters } from './coordinator-counters.js';
-import { FailureWatch } from './failure-watch.js';
-import { FeatureLevels } from './feature-levels.js';
+import { Admission } from './members/admission.js';
+import { subscribeCoordinator } from './inbox/bus-binding.js';
+import { BusEventBus } from './state/bus-event-bus.js';
+import { carryOut } from './leader/carry-out.js';
+import { addConfiguredStores, warnOfPartitionCount } from './leader/configured-stores.js';
+import { ControlInbox } from './inbox/control-inbox.js';
+import { countersOf, type CoordinatorCounters } from './context/coordinator-counters.js';
+import { FailureWatch } from './members/failure-watch.js';
+import { FeatureLevels } from './members/feature-levels.js';
 import { CoordinatorGroup } from './group/coordinator-group.js';
 import { Founding } from './group/founding.js';
 import { GroupMembers } from './group/group-members.js';
 import { LeaderWatch } from './group/leader-watch.js';
 import { RefusalNotes } from './group/refusal-notes.js';
-import { LateAnswers } from './late-answers.js';
-import { LeaderDuties } from './leader-duties.js';
-import { LimitedLog } from './limited-log.js';
-import { MemberRegistry } from './member-registry.js';
-import { coordinatorOptions, monitorOptions, type CoordinatorIdentity, type CoordinatorOptions } from './options.js';
-import { ownHeartbeat } from './own-heartbeat.js';
-import { Publisher } from './publisher.js';
+import { LateAnswers } from './inbox/late-answers.js';
+import { LeaderDuties } from './leader/leader-duties.js';
+import { LimitedLog } from './context/limited-log.js';
+import { MemberRegistry } from './members/member-registry.js';
+import {
+  coordinatorOptions,
+  monitorOptions,
+  type CoordinatorIdentity,
+  type CoordinatorOptions,
+} from './context/options.js';
+import { ownHeartbeat } from './group/own-heartbeat.js';
+import { Publisher } from './state/publisher.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
 import { raftTiming } from './raft/raft-timing.js';
 import { StateKeeper } from './state/state-keeper.js';
-import { WaitingChanges } from './waiting-changes.js';
+import { WaitingChanges } from './leader/waiting-changes.js';
 
 export interface CoordinatorDependencies extends RaftMemberPorts {
   readonly options: CoordinatorIdentity & Partial<CoordinatorOptions>;

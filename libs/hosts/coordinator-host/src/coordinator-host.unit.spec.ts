@@ -27,8 +27,8 @@ import {
 import { analyse } from '#libs/control/ring';
 import { subjectsOf } from '#libs/protocol/wire';
 import { CoordinatorHost } from './coordinator-host.js';
-import { CollectingLogger, FakeDisk, ManualTime, RecordingBus, SeededRng } from './fake-ports.support.spec.js';
-import { DEFAULT_COORDINATOR_OPTIONS, type CoordinatorOptions } from './options.js';
+import { CollectingLogger, FakeDisk, ManualTime, RecordingBus, SeededRng } from './context/fake-ports.support.spec.js';
+import { DEFAULT_COORDINATOR_OPTIONS, type CoordinatorOptions } from './context/options.js';
 import { decodeIdentity, encodeIdentity, IDENTITY_PATH, RAFT_FOLDER } from './group/identity-file.js';
 
 const SUBJECTS = subjectsOf('test');

@@ -1,12 +1,12 @@
-export { BusEventBus } from './bus-event-bus.js';
-export type { CoordinatorCounters } from './coordinator-counters.js';
+export { BusEventBus } from './state/bus-event-bus.js';
+export type { CoordinatorCounters } from './context/coordinator-counters.js';
 export { CoordinatorHost, type CoordinatorDependencies } from './coordinator-host.js';
 export {
   DEFAULT_COORDINATOR_OPTIONS,
   coordinatorOptions,
   type CoordinatorIdentity,
   type CoordinatorOptions,
-} from './options.js';
+} from './context/options.js';
 export { otherClusterText } from './group/other-cluster-text.js';
 export { CoordinatorFilesError, IDENTITY_PATH, RAFT_FOLDER } from './group/identity-file.js';
 export { DEFAULT_RAFT_OPTIONS, type RaftOptions } from './raft/raft-timing.js';

@@ -4,9 +4,9 @@
  * its own heartbeat asks, and coordinators answer it at once with theirs.
  */
 import type { Heartbeat } from '#libs/control/cluster';
-import { COORDINATOR_BOUNDS } from '../bounds.js';
-import type { LimitedLog } from '../limited-log.js';
-import type { CoordinatorOptions } from '../options.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
+import type { LimitedLog } from '../context/limited-log.js';
+import type { CoordinatorOptions } from '../context/options.js';
 import { otherClusterText } from './other-cluster-text.js';
 
 interface Heard {

@@ -4,7 +4,7 @@
  */
 import type { Heartbeat } from '#libs/control/cluster';
 import { ENTRY_TYPES, type LogStorage, type NodeId } from '#libs/control/raft';
-import type { LimitedLog } from '../limited-log.js';
+import type { LimitedLog } from '../context/limited-log.js';
 import { enrolmentIn } from '../state/commands.js';
 import type { CoordinatorGroup } from './coordinator-group.js';
 

@@ -1,4 +1,4 @@
-import { Coordinators, NAMES } from '../coordinators.support.spec.js';
+import { Coordinators, NAMES } from './coordinators.support.spec.js';
 
 const SHORTAGE = /^the coordinators have no leader: of 3 that vote/;
 

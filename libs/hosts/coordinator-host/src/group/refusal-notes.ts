@@ -6,8 +6,8 @@ import { encodeIdLost, encodeRefused } from '#libs/control/cluster';
 import { utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
-import { COORDINATOR_BOUNDS } from '../bounds.js';
-import type { LimitedLog } from '../limited-log.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
+import type { LimitedLog } from '../context/limited-log.js';
 
 const KINDS = { REFUSED: 1, TO_END: 2 } as const;
 const HEAD_BYTES = 2;

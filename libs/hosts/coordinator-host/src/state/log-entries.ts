@@ -1,5 +1,5 @@
 import type { ClusterEvent } from '#libs/control/cluster';
-import { COORDINATOR_BOUNDS } from '../bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 /**
  * The events of a decision, by entries of the log: more than one only where they are too many. A leader may fail between two of them, and

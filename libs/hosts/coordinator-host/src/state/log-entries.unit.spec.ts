@@ -1,5 +1,5 @@
 import type { ClusterEvent } from '#libs/control/cluster';
-import { COORDINATOR_BOUNDS } from '../bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 import { logEntriesOf } from './log-entries.js';
 
 const MOST = COORDINATOR_BOUNDS.maxEventsPerEntry;

@@ -19,7 +19,7 @@ import {
   type EventBatch,
 } from '#libs/control/cluster';
 import { ByteReader, ByteWriter, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
-import { COORDINATOR_BOUNDS } from '../bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 import type { StateMachine } from '../raft/raft-member.js';
 import { decodeCommand, readCoordinator, writeCoordinator } from './commands.js';
 import { EventHistory } from './event-history.js';

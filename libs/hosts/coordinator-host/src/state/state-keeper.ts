@@ -15,8 +15,8 @@ import {
   type Refusal,
 } from '#libs/control/cluster';
 import type { Clock, Logger } from '#libs/foundation/ports';
-import { COORDINATOR_BOUNDS } from '../bounds.js';
-import type { Publisher } from '../publisher.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
+import type { Publisher } from './publisher.js';
 import type { RaftMember } from '../raft/raft-member.js';
 import { commandVersion, encodeCommand, type ReplicatedCommand } from './commands.js';
 import { logEntriesOf } from './log-entries.js';

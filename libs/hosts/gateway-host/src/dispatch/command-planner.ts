@@ -6,10 +6,10 @@ import { parseInteger, RequestScanner, type RespVersion } from '#libs/protocol/r
 import { OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
 import { Gather } from './gather.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { PartitionSet } from '../routing/partition-set.js';
+import type { PartitionSet } from '../sessions/partition-set.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { RejectedPlan } from '../routing/router-events.js';
-import type { ReplySink } from '../routing/reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 import { ScanWalk } from './scan-walk.js';
 
 const CURSOR_PREFIX_SPAN = 2 ** 39;

@@ -25,7 +25,7 @@ import type { CommandContext, Deferred } from './command-context.js';
 import type { CommandPlanner } from './command-planner.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OperationRouter } from '../routing/operation-router.js';
-import type { ReplySink } from '../routing/reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import { TracedSink } from './traced-sink.js';
 

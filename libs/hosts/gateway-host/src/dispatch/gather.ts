@@ -1,7 +1,7 @@
 import type { StorageCommand } from '#libs/commands';
 import { assertNever, errorCodeOf, ERRORS, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { REPLIES, ReplyReader, ReplyWriter, type RespVersion } from '#libs/protocol/resp';
-import type { ReplySink } from '../routing/reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 const INTERNAL_ERROR = latin1Bytes('-ERR a storage node answered something unexpected\r\n');
 const MINUS = 0x2d;

@@ -2,7 +2,7 @@ import type { StorageCommand } from '#libs/commands';
 import { CommandRunner, type CommandRunnerParts } from './command-runner.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
-import type { ReplySink } from '../routing/reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 /**
  * A runner that asks copies of filters before it sends a command out. It takes the place of the plain one while a store

@@ -1,6 +1,6 @@
 import { parseInteger } from '#libs/protocol/resp';
-import type { PartitionSet } from '../routing/partition-set.js';
-import type { ReplySink } from '../routing/reply-sink.js';
+import type { PartitionSet } from '../sessions/partition-set.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 const COLON = 0x3a;
 /** `:` before the number, CRLF behind it. */

@@ -1,6 +1,6 @@
 import { hexText } from '#libs/foundation/kernel';
 import type { Logger, Span } from '#libs/foundation/ports';
-import type { ReplySink } from '../routing/reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 const MINUS = 0x2d;
 

@@ -16,7 +16,7 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import { NearMemory } from './near-memory.js';
 import { NearStore } from './near-store.js';
 import type { OperationRouter } from '../routing/operation-router.js';
-import type { ReplySink } from '../routing/reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** What a command is to copies of filters. */
 const ROLES = { none: 0, read: 1, write: 2, anyWrite: 3 } as const;

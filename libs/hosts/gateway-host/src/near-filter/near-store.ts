@@ -3,7 +3,7 @@ import { FilterCopy, HashNotes } from '#libs/data/filter';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
 import { decodeReply, type RespValue } from '#libs/protocol/resp';
 import type { NearMemory } from './near-memory.js';
-import type { ReplySink } from '../routing/reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 const NEVER_MS = -Infinity;
 /** Asks for a copy whatever it is like. */

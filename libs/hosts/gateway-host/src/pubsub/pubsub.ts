@@ -23,7 +23,7 @@ import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
 import { ListenerIndex } from './listener-index.js';
 import { MessageWriter, type Publication } from './message-writer.js';
-import { SessionSubscriptions } from './session-subscriptions.js';
+import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
 
 /** What a subscription takes besides its name, roughly. */
 const SUBSCRIPTION_BYTES = 200;

@@ -7,11 +7,11 @@ import { CLUSTER_LIMITS, type RoutingTable, type TableStore } from '#libs/contro
 import type { Clock, Rng } from '#libs/foundation/ports';
 import { appendOperation, CONSISTENCY, consistencyOf, OPERATION_FLAGS, redirectToPrimary } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import { READ_PLACES } from '../routing/in-flight-operations.js';
-import type { InFlightRecords } from '../routing/in-flight-records.js';
-import type { OperationRoutes } from '../routing/large-operations.js';
-import type { InFlightFrame, NodeLink } from '../routing/node-link.js';
-import type { ReplySink } from '../routing/reply-sink.js';
+import { READ_PLACES } from '../in-flight/in-flight-operations.js';
+import type { InFlightRecords } from '../in-flight/in-flight-records.js';
+import type { OperationRoutes } from '../in-flight/large-operations.js';
+import type { InFlightFrame, NodeLink } from '../in-flight/node-link.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 import { SessionReads } from '../sessions/session-reads.js';
 
 /** After a replica has sent a read back its partition's reads go to the primary for so long. */

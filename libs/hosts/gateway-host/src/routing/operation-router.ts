@@ -10,15 +10,15 @@ import {
   REPLY_STATUS,
   type Subjects,
 } from '#libs/protocol/wire';
-import { InFlightOperations, OPERATION_STATES, READ_PLACES } from './in-flight-operations.js';
-import { InFlightRecords } from './in-flight-records.js';
-import { LargeOperations } from './large-operations.js';
-import type { InFlightFrame, NodeLink } from './node-link.js';
-import { NodeLinks } from './node-links.js';
+import { InFlightOperations, OPERATION_STATES, READ_PLACES } from '../in-flight/in-flight-operations.js';
+import { InFlightRecords } from '../in-flight/in-flight-records.js';
+import { LargeOperations } from '../in-flight/large-operations.js';
+import type { InFlightFrame, NodeLink } from '../in-flight/node-link.js';
+import { NodeLinks } from '../in-flight/node-links.js';
 import type { GatewayOptions } from '../context/options.js';
-import { hasSameRoute, PartitionRoutes } from './partition-routes.js';
+import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
 import { ReplicaReads } from '../replica-reads/replica-reads.js';
-import type { ReplySink } from './reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 import type { RejectedPlan, RouterEvents } from './router-events.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 

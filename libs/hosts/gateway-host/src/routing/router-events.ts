@@ -1,4 +1,4 @@
-import type { ReplySink } from './reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** An operation over several partitions that was sent back: whoever planned it plans it again, partition by partition. */
 export interface RejectedPlan {

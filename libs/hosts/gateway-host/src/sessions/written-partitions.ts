@@ -1,4 +1,4 @@
-import { PartitionSet } from '../routing/partition-set.js';
+import { PartitionSet } from './partition-set.js';
 
 export type PartitionsByStore = ReadonlyMap<number, PartitionSet>;
 

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { PartitionSet } from '../routing/partition-set.js';
+import { PartitionSet } from './partition-set.js';
 import { type PartitionsByStore, WrittenPartitions } from './written-partitions.js';
 
 const PARTITIONS = 70;

@@ -15,8 +15,8 @@ import {
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import { CollectingLogger, ManualNetwork, SeededRng, type ManualBus } from '#libs/testing/test-ports';
 import { subjectsOf } from '#libs/protocol/wire';
-import { CoordinatorHost } from './coordinator-host.js';
-import type { CoordinatorOptions } from './options.js';
+import { CoordinatorHost } from '../coordinator-host.js';
+import type { CoordinatorOptions } from '../context/options.js';
 
 export const SUBJECTS = subjectsOf('test');
 export const NAMES = ['c1', 'c2', 'c3'];

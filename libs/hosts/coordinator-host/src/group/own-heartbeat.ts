@@ -6,8 +6,8 @@ import {
   type HeldBack,
   type ReportedState,
 } from '#libs/control/cluster';
-import type { CoordinatorGroup } from './group/coordinator-group.js';
-import type { CoordinatorOptions } from './options.js';
+import type { CoordinatorGroup } from './coordinator-group.js';
+import type { CoordinatorOptions } from '../context/options.js';
 
 /** What a coordinator says of itself: ready once it knows a leader, itself or another. */
 export function ownHeartbeat(

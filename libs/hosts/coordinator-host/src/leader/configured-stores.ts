@@ -9,8 +9,8 @@ import {
   type ClusterTable,
   type StoreDefinition,
 } from '#libs/control/cluster';
-import type { LimitedLog } from './limited-log.js';
-import type { StateKeeper } from './state/state-keeper.js';
+import type { LimitedLog } from '../context/limited-log.js';
+import type { StateKeeper } from '../state/state-keeper.js';
 
 export function addConfiguredStores(
   definitions: readonly StoreDefinition[],

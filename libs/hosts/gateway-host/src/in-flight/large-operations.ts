@@ -10,7 +10,7 @@ import type { NodeLink } from './node-link.js';
 import type { NodeLinks } from './node-links.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { PartitionRoutes } from './partition-routes.js';
-import type { ReplySink } from './reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** What the router does for all operations alike. */
 export interface OperationRoutes {

@@ -3,7 +3,7 @@
  * and whoever asks takes the first answer. Where none of them is there, its own comes late.
  */
 import type { Timers } from '#libs/foundation/ports';
-import { COORDINATOR_BOUNDS } from './bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 const OTHERS_FIRST_MS = 250;
 

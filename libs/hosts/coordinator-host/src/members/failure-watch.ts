@@ -14,9 +14,9 @@ import type { Prober } from '#libs/hosts/cluster-member';
 import type { JudgedMember, Judgement, MemberMonitor, ProbeRound } from '#libs/control/membership';
 import type { MemberJudge } from './admission.js';
 import { IdHolders, type HolderState } from './id-holders.js';
-import type { LimitedLog } from './limited-log.js';
+import type { LimitedLog } from '../context/limited-log.js';
 import type { MemberRegistry } from './member-registry.js';
-import type { CoordinatorOptions } from './options.js';
+import type { CoordinatorOptions } from '../context/options.js';
 
 const STANDINGS: Readonly<Record<NodeStatus, JudgedMember['standing']>> = {
   up: 'up',

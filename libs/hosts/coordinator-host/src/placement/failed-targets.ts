@@ -4,7 +4,7 @@
  * those that lead to nothing.
  */
 import type { ClusterEvent } from '#libs/control/cluster';
-import { COORDINATOR_BOUNDS } from './bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 /** `doubtful`: one move at a time, behind those to others. `waiting`: none for now. */
 export type TargetStanding = 'sound' | 'doubtful' | 'waiting';

@@ -16,12 +16,12 @@ import type { Rng } from '#libs/foundation/ports';
 import { place } from '#libs/control/ring';
 import { Formation } from './formation.js';
 import type { HolderState } from './id-holders.js';
-import type { LimitedLog } from './limited-log.js';
-import type { CoordinatorOptions } from './options.js';
-import type { CoordinatorGroup } from './group/coordinator-group.js';
-import type { GroupMembers } from './group/group-members.js';
-import type { RefusalNote } from './group/refusal-notes.js';
-import type { StateKeeper } from './state/state-keeper.js';
+import type { LimitedLog } from '../context/limited-log.js';
+import type { CoordinatorOptions } from '../context/options.js';
+import type { CoordinatorGroup } from '../group/coordinator-group.js';
+import type { GroupMembers } from '../group/group-members.js';
+import type { RefusalNote } from '../group/refusal-notes.js';
+import type { StateKeeper } from '../state/state-keeper.js';
 
 export interface AdmissionListener {
   /** Of each heartbeat of a member. */

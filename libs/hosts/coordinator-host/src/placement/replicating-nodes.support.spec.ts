@@ -21,9 +21,9 @@ import {
   type TablePartition,
 } from '#libs/control/cluster';
 import { subjectsOf } from '#libs/protocol/wire';
-import { CoordinatorHost } from './coordinator-host.js';
-import { CollectingLogger, FakeDisk, ManualTime, RecordingBus, SeededRng } from './fake-ports.support.spec.js';
-import type { CoordinatorOptions } from './options.js';
+import { CoordinatorHost } from '../coordinator-host.js';
+import { CollectingLogger, FakeDisk, ManualTime, RecordingBus, SeededRng } from '../context/fake-ports.support.spec.js';
+import type { CoordinatorOptions } from '../context/options.js';
 
 export const SUBJECTS = subjectsOf('test');
 const TICK_MS = 100;

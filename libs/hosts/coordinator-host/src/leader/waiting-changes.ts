@@ -4,7 +4,7 @@
  */
 import { NO_QUORUM_AFTER_MS, type ChangeReply, type ChangeRequest } from '#libs/control/cluster';
 import type { TimerHandle, Timers } from '#libs/foundation/ports';
-import { COORDINATOR_BOUNDS } from './bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 interface WaitingChange {
   readonly request: ChangeRequest;

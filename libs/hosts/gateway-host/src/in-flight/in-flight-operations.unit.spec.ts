@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { InFlightOperations, OPERATION_STATES } from './in-flight-operations.js';
-import type { ReplySink } from './reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 const SINK: ReplySink = { onReply: () => undefined };
 

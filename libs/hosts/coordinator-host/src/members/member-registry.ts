@@ -2,7 +2,7 @@
 import type { ClusterTable, Heartbeat, HeldBack, Member, TableNode } from '#libs/control/cluster';
 import type { MemberMonitor } from '#libs/control/membership';
 import { Absences } from './absences.js';
-import type { CoordinatorOptions } from './options.js';
+import type { CoordinatorOptions } from '../context/options.js';
 
 /** Heartbeats that may be missing before time counts as one in which nobody could be heard. */
 const LONGEST_GAP_INTERVALS = 2;

@@ -4,11 +4,11 @@
  * that is about to be taken in.
  */
 import { CLUSTER_LIMITS, type ClusterTable, type Heartbeat } from '#libs/control/cluster';
-import type { GroupMembers } from './group/group-members.js';
-import type { LimitedLog } from './limited-log.js';
+import type { GroupMembers } from '../group/group-members.js';
+import type { LimitedLog } from '../context/limited-log.js';
 import type { MemberRegistry } from './member-registry.js';
-import type { CoordinatorOptions } from './options.js';
-import type { StateKeeper } from './state/state-keeper.js';
+import type { CoordinatorOptions } from '../context/options.js';
+import type { StateKeeper } from '../state/state-keeper.js';
 
 export interface FeatureLevelsParts {
   readonly options: CoordinatorOptions;

@@ -1,7 +1,7 @@
-import type { Admission } from './admission.js';
-import type { ControlInbox } from './control-inbox.js';
-import type { LeaderDuties } from './leader-duties.js';
-import type { Publisher } from './publisher.js';
+import type { Admission } from '../members/admission.js';
+import type { ControlInbox } from '../inbox/control-inbox.js';
+import type { LeaderDuties } from '../leader/leader-duties.js';
+import type { Publisher } from '../state/publisher.js';
 
 /** Totals since the start, for metrics. */
 export interface CoordinatorCounters {

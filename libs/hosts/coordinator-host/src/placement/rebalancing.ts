@@ -3,14 +3,14 @@
  * progress; a change of primary until the new one is heard to serve.
  */
 import type { ClusterEvent, ClusterTable, Heartbeat } from '#libs/control/cluster';
-import { COORDINATOR_BOUNDS } from './bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 import { FailedTargets } from './failed-targets.js';
 import { MoveWatch } from './move-watch.js';
-import type { CoordinatorOptions } from './options.js';
+import type { CoordinatorOptions } from '../context/options.js';
 import type { Step } from './rebalance-steps.js';
 import { Rebalancer } from './rebalancer.js';
 import type { ReplicaStandings } from './replica-standings.js';
-import type { StateKeeper } from './state/state-keeper.js';
+import type { StateKeeper } from '../state/state-keeper.js';
 
 const CAUSES_OF_STEPS: ReadonlySet<ClusterEvent['type']> = new Set(['PartitionMoved', 'StoreDefined', 'StoreAltered']);
 

@@ -1,4 +1,4 @@
-import { COORDINATOR_BOUNDS } from './bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 import { PromotionRetries } from './promotion-retries.js';
 
 const { firstRetryMs, longestRetryMs, forgetFailuresMs } = COORDINATOR_BOUNDS;

@@ -1,6 +1,6 @@
 import { assert } from '#libs/foundation/kernel';
 import type { InFlightFrame } from './node-link.js';
-import type { ReplySink } from './reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 export const OPERATION_STATES = { free: 0, sent: 1, held: 2 } as const;
 

@@ -4,7 +4,7 @@
  * that a partition whose owners cannot agree costs next to nothing.
  */
 import type { PromotionFailed } from '#libs/control/cluster';
-import { COORDINATOR_BOUNDS } from './bounds.js';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 const { firstRetryMs, longestRetryMs, forgetFailuresMs, maxTriedOwners } = COORDINATOR_BOUNDS;
 

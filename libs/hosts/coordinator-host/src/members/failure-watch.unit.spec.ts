@@ -12,7 +12,7 @@ import { DEFAULT_MEMBERSHIP_OPTIONS, MemberMonitor } from '#libs/control/members
 import { CollectingLogger, ManualNetwork, SeededRng } from '#libs/testing/test-ports';
 import { subjectsOf } from '#libs/protocol/wire';
 import { FailureWatch } from './failure-watch.js';
-import { LimitedLog } from './limited-log.js';
+import { LimitedLog } from '../context/limited-log.js';
 import { MemberRegistry } from './member-registry.js';
 
 const TICK_MS = 100;

@@ -6,7 +6,7 @@ import {
   type ClusterState,
 } from '#libs/control/cluster';
 import { BusEventBus } from './bus-event-bus.js';
-import { CollectingLogger, ManualTime, RecordingBus } from './fake-ports.support.spec.js';
+import { CollectingLogger, ManualTime, RecordingBus } from '../context/fake-ports.support.spec.js';
 import { Publisher } from './publisher.js';
 
 const SUBJECT = 'table';

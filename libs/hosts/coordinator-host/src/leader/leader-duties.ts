@@ -4,17 +4,17 @@
  */
 import type { ClusterEvent, ClusterTable, EpochReports, Heartbeat, Leave } from '#libs/control/cluster';
 import type { Bus } from '#libs/foundation/ports';
-import type { Admission } from './admission.js';
-import type { FailureWatch } from './failure-watch.js';
-import type { LimitedLog } from './limited-log.js';
-import type { MemberRegistry } from './member-registry.js';
-import type { CoordinatorOptions } from './options.js';
-import { PromotionRetries } from './promotion-retries.js';
-import type { Publisher } from './publisher.js';
-import { Rebalancing } from './rebalancing.js';
-import { ReplicaStandings } from './replica-standings.js';
-import { ReplicationWarning } from './replication-warning.js';
-import type { StateKeeper } from './state/state-keeper.js';
+import type { Admission } from '../members/admission.js';
+import type { FailureWatch } from '../members/failure-watch.js';
+import type { LimitedLog } from '../context/limited-log.js';
+import type { MemberRegistry } from '../members/member-registry.js';
+import type { CoordinatorOptions } from '../context/options.js';
+import { PromotionRetries } from '../placement/promotion-retries.js';
+import type { Publisher } from '../state/publisher.js';
+import { Rebalancing } from '../placement/rebalancing.js';
+import { ReplicaStandings } from '../placement/replica-standings.js';
+import { ReplicationWarning } from '../placement/replication-warning.js';
+import type { StateKeeper } from '../state/state-keeper.js';
 
 export interface LeaderDutiesParts {
   readonly bus: Bus;

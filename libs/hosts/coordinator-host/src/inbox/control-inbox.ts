@@ -21,9 +21,9 @@ import {
 import { DecodeError } from '#libs/foundation/kernel';
 import type { CoordinatorInbound } from './bus-binding.js';
 import type { LateAnswers } from './late-answers.js';
-import type { LimitedLog } from './limited-log.js';
-import type { Publisher } from './publisher.js';
-import type { StateKeeper } from './state/state-keeper.js';
+import type { LimitedLog } from '../context/limited-log.js';
+import type { Publisher } from '../state/publisher.js';
+import type { StateKeeper } from '../state/state-keeper.js';
 
 export interface ControlInboxHandlers {
   onHeartbeat(heartbeat: Heartbeat): void;

@@ -1,6 +1,6 @@
 /** Tells operators once that partitions cannot have as many owners as the stores ask for, and once that they can again. */
 import { replicationShortage, type ClusterTable } from '#libs/control/cluster';
-import type { LimitedLog } from './limited-log.js';
+import type { LimitedLog } from '../context/limited-log.js';
 
 export class ReplicationWarning {
   private said: string | undefined;

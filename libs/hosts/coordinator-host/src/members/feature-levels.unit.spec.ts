@@ -1,7 +1,7 @@
 import { FEATURE_LEVEL, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { encodeMessage, ENTRY_TYPES } from '#libs/control/raft';
 import { FRAME_HEADER_BYTES } from '#libs/protocol/wire';
-import { Coordinators, NAMES, SUBJECTS } from './coordinators.support.spec.js';
+import { Coordinators, NAMES, SUBJECTS } from '../group/coordinators.support.spec.js';
 
 const EARLIER = { featureLevel: FIRST_FEATURE_LEVEL };
 

@@ -1,6 +1,6 @@
 import type { ChangeReply, ChangeRequest, ClusterChange } from '#libs/control/cluster';
-import type { GroupMembers } from './group/group-members.js';
-import type { StateKeeper } from './state/state-keeper.js';
+import type { GroupMembers } from '../group/group-members.js';
+import type { StateKeeper } from '../state/state-keeper.js';
 
 /** Carries out changes that somebody asked for, all or none, and says so once the group has agreed. */
 export function carryOut(

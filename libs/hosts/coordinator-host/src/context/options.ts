@@ -16,7 +16,7 @@ import {
 } from '#libs/control/membership';
 import type { RingOptions } from '#libs/control/ring';
 import { isSubjectToken } from '#libs/protocol/wire';
-import { DEFAULT_RAFT_OPTIONS, raftTiming, type RaftOptions } from './raft/raft-timing.js';
+import { DEFAULT_RAFT_OPTIONS, raftTiming, type RaftOptions } from '../raft/raft-timing.js';
 
 const GROUP_ID_OR_NONE = /^(?:[0-9a-f]{32})?$/;
 
