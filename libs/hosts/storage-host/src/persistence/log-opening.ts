@@ -15,7 +15,7 @@ import type { Clock, Disk, Logger } from '#libs/foundation/ports';
 import { factorOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
 import type { NodeStores } from '../node/node-stores.js';
 import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
-import { openSeals } from '../replication/seals.js';
+import { openSeals } from './seals.js';
 import type { DamageMark } from './damage-mark.js';
 import type { HybridClock } from './hybrid-clock.js';
 import { LeftOutGroups } from './left-out.js';

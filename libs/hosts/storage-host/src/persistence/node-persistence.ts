@@ -3,7 +3,7 @@ import { type ChangeId, latestId } from '#libs/data/change-feed';
 import { type ClusterTable, type FolderReport, mayReturnEmpty, type RoutingTable } from '#libs/control/cluster';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
 import type { Clock, Disk, Logger, Rng, Timers } from '#libs/foundation/ports';
-import { KeptSpans } from '../subscribers/change-feed/kept-spans.js';
+import { KeptSpans } from './kept-spans.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { PersistenceOptions } from '../context/options.js';
 import type { PartitionOwnership } from '../context/partition-ownership.js';

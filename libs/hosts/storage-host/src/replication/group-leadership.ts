@@ -21,7 +21,7 @@ import { CommitTracker, type GroupPositions, partitionOf } from '#libs/durabilit
 import type { NodeStores } from '../node/node-stores.js';
 import { assignmentOf, isStillThere } from './group-roles.js';
 import { NodeNumbers } from './node-numbers.js';
-import type { Seals } from './seals.js';
+import type { Seals } from '../persistence/seals.js';
 
 export interface GroupLeadershipParts {
   readonly nodeId: string;

@@ -33,7 +33,7 @@ import { OwnProgress } from './own-progress.js';
 import { ledPartitions, type ReplicaReport, replicaReports, ReplicaStandings } from './replica-standings.js';
 import { ReplicatedLog } from './replicated-log.js';
 import { ReplyGate } from './reply-gate.js';
-import type { Seals } from './seals.js';
+import type { Seals } from '../persistence/seals.js';
 import { TailLoans } from './tail-loans.js';
 import { TurnCommits } from './turn-commits.js';
 

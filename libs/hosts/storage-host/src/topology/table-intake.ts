@@ -6,7 +6,7 @@ import type { RoutingTable } from '#libs/control/cluster';
 import type { Disk } from '#libs/foundation/ports';
 import { GROUPS_PER_PARTITION } from '#libs/durability/replication';
 import type { NodePersistence } from '../persistence/node-persistence.js';
-import { openSeals, type Seals } from '../replication/seals.js';
+import { openSeals, type Seals } from '../persistence/seals.js';
 
 export interface TableIntakeParts {
   /** Undefined where the node keeps nothing. */

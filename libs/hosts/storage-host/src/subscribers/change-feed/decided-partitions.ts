@@ -4,7 +4,7 @@
  */
 import type { ChangeId } from '#libs/data/change-feed';
 import { isUsed, NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import type { ForeignSpans } from './foreign-spans.js';
+import type { ForeignSpans } from '../../persistence/foreign-spans.js';
 import { addPartition, noPartitions } from './partition-bits.js';
 
 export class DecidedPartitions {

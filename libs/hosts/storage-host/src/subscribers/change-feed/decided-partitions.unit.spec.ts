@@ -2,7 +2,7 @@ import { type ChangeId, FIRST_ID } from '#libs/data/change-feed';
 import { RoutingTable } from '#libs/control/cluster';
 import { StorageBench } from '../../storage-bench.support.spec.js';
 import { DecidedPartitions } from './decided-partitions.js';
-import { ForeignSpans } from './foreign-spans.js';
+import { ForeignSpans } from '../../persistence/foreign-spans.js';
 
 const [EARLIER, THIS] = [1, 2];
 const at = (ms: number): ChangeId => ({ ms, sequence: 0 });

@@ -3,7 +3,7 @@ import { type ChangeId, type ChangesAnswer, type ChangesAsked, FIRST_ID, idText 
 import type { RoutingTable, TableStore } from '#libs/control/cluster';
 import type { Bus, BusSubscription, Logger, Timers } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
-import type { Arrival } from './foreign-spans.js';
+import type { Arrival } from '../../persistence/foreign-spans.js';
 import type { StreamLimits } from '../../context/options.js';
 import { JetStreamApi } from './jetstream-api.js';
 import type { ChangeSink } from './group-outlet.js';

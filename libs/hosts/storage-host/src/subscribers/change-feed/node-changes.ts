@@ -36,7 +36,7 @@ import { ChangeArchive } from './change-archive.js';
 import { CommittedFeeds } from './committed-feeds.js';
 import { DecidedPartitions } from './decided-partitions.js';
 import { FeedPublishers } from './feed-publishers.js';
-import { type Arrival, ForeignSpans } from './foreign-spans.js';
+import { type Arrival, ForeignSpans } from '../../persistence/foreign-spans.js';
 import type { ChangeSink } from './group-outlet.js';
 
 const TICK_MS = 100;

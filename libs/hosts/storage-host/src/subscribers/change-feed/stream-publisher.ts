@@ -12,7 +12,7 @@ import {
   laterId,
 } from '#libs/data/change-feed';
 import type { Timers } from '#libs/foundation/ports';
-import { type Arrival, NO_ARRIVAL } from './foreign-spans.js';
+import { type Arrival, NO_ARRIVAL } from '../../persistence/foreign-spans.js';
 import type { JetStreamApi } from './jetstream-api.js';
 import { linesByPartition, PartitionPublisher } from './partition-publisher.js';
 

@@ -5,7 +5,7 @@
 import type { ChangeId } from '#libs/data/change-feed';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
-import { checked, withChecksum } from '../../persistence/checked-bytes.js';
+import { checked, withChecksum } from './checked-bytes.js';
 import { ForeignSpans } from './foreign-spans.js';
 
 const SPANS_FILE = 'earlier-owners';
