@@ -1,10 +1,10 @@
 export type { GroupOutcome, GroupRequest } from './feed/group-request.js';
-export type { FeedOutcome, FeedPart, FeedRange, FeedRequest } from './feed-request.js';
-export { absentReplyBytes } from './absent-replies.js';
-export { ACL_CATEGORIES, aclCategories } from './acl-categories.js';
-export type { CheckpointAnswer, Checkpoints } from './checkpoints.js';
+export type { FeedOutcome, FeedPart, FeedRange, FeedRequest } from './feed/feed-request.js';
+export { absentReplyBytes } from './table/absent-replies.js';
+export { ACL_CATEGORIES, aclCategories } from './table/acl-categories.js';
+export type { CheckpointAnswer, Checkpoints } from './context/checkpoints.js';
 export { ALL_COMMANDS } from './all-commands.js';
-export { ALL_KEYS, KEY_VALUE_PAIRS, NO_KEYS, ONE_KEY, TWO_KEYS } from './command-row.js';
+export { ALL_KEYS, KEY_VALUE_PAIRS, NO_KEYS, ONE_KEY, TWO_KEYS } from './table/command-row.js';
 export type {
   AbsentReply,
   AclCategory,
@@ -16,16 +16,16 @@ export type {
   KeyAccess,
   KeyPositions,
   ReplyMerge,
-} from './command-row.js';
-export type { Command, ContainerCommand, GatewayCommand, Outcome, StorageCommand } from './command.js';
-export { unknownCommandText, wrongArityText } from './command-errors.js';
-export { arityMatches, firstKey, keyIndexes } from './command-keys.js';
-export { renderCommandReference } from './command-reference.js';
-export { CommandTable } from './command-table.js';
+} from './table/command-row.js';
+export type { Command, ContainerCommand, GatewayCommand, Outcome, StorageCommand } from './table/command.js';
+export { unknownCommandText, wrongArityText } from './table/command-errors.js';
+export { arityMatches, firstKey, keyIndexes } from './table/command-keys.js';
+export { renderCommandReference } from './table/command-reference.js';
+export { CommandTable } from './table/command-table.js';
 export { type CoordinatorsState, coordinatorsState, isGoneUnnoticed } from './cluster/coordinators-state.js';
 export { consistency, levelArgument, unknownLevelText } from './connection/consistency.js';
-export { DATABASE_COUNT } from './database-argument.js';
-export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } from './define-command.js';
+export { DATABASE_COUNT } from './arguments/database-argument.js';
+export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } from './table/define-command.js';
 export type {
   ClientSession,
   AbsentMember,
@@ -46,7 +46,7 @@ export type {
   SettingsPlan,
   ServerInfo,
   SlotRange,
-} from './gateway-context.js';
+} from './context/gateway-context.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
 export { isRename, setsExpiry, writeEventName } from './key-events/event-names.js';
 export { entityTag, ETAG_CHARS } from './hypercache/entity-tag.js';
@@ -62,8 +62,8 @@ export { hcAwaitreplicas } from './hypercache/hc-awaitreplicas.js';
 export { hcFiltercopy } from './hypercache/hc-filtercopy.js';
 export type { Channels, SubscriptionKind, Subscriptions } from './pubsub/channels.js';
 export { isForListeners, notForListenersText } from './pubsub/listener-commands.js';
-export { argumentBytes, argumentIs, argumentText, tailRequest } from './request.js';
-export type { Request } from './request.js';
+export { argumentBytes, argumentIs, argumentText, tailRequest } from './arguments/request.js';
+export type { Request } from './arguments/request.js';
 export { renderInfo } from './server/info.js';
 export { inOptionWords } from './store/option-words.js';
 export { policyRows, type PolicyRow } from './store/store-policies.js';
@@ -78,5 +78,5 @@ export {
   statisticsFields,
 } from './store/statistics-reply.js';
 export { StoreSummary, summariesOf } from './store/store-summary.js';
-export { ABSENT, KEEP_TTL, MAX_EXPIRES_AT_MS, NO_EXPIRY, STRING_TYPE, VALUE_TYPES } from './storage-context.js';
-export type { EntryRef, EntryView, Keyspace, RemovalCause, StorageContext } from './storage-context.js';
+export { ABSENT, KEEP_TTL, MAX_EXPIRES_AT_MS, NO_EXPIRY, STRING_TYPE, VALUE_TYPES } from './context/storage-context.js';
+export type { EntryRef, EntryView, Keyspace, RemovalCause, StorageContext } from './context/storage-context.js';

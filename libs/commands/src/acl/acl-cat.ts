@@ -1,8 +1,8 @@
-import { ACL_CATEGORIES, aclCategories } from '../acl-categories.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { argumentText, quotedText } from '../request.js';
+import { ACL_CATEGORIES, aclCategories } from '../table/acl-categories.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { argumentText, quotedText } from '../arguments/request.js';
 
 /** ACL CAT [category] */
 export const aclCat = defineGatewayCommand({

@@ -1,8 +1,8 @@
 import { newUser, userFault } from '#libs/control/cluster';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { argumentText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { argumentText } from '../arguments/request.js';
 import { replyToChange } from '../store/change-reply.js';
 
 /** ACL DELUSER name…: answers how many there were, once no gateway that hears the cluster lets them in. */

@@ -1,6 +1,6 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { argumentText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { argumentText } from '../arguments/request.js';
 
 /** ACL GETUSER name: a map in Redis's form; permissions are the same for everybody. */
 export const aclGetuser = defineGatewayCommand({

@@ -1,4 +1,4 @@
-import { defineHelpCommand } from '../define-help-command.js';
+import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** ACL HELP */
 export const aclHelp = defineHelpCommand({ id: 178, container: 'acl', group: 'server', since: '6.0.0' }, [

@@ -1,5 +1,5 @@
 import type { ClusterUser } from '#libs/control/cluster';
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** ACL LIST: a line for each user, which ACL SETUSER takes again behind the word `user`. */
 export const aclList = defineGatewayCommand({

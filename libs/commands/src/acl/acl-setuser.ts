@@ -1,8 +1,8 @@
 import { editedUser, newUser, type UserEdit, userFault } from '#libs/control/cluster';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { argumentText, MAX_TEXT_BYTES, quotedText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { argumentText, MAX_TEXT_BYTES, quotedText } from '../arguments/request.js';
 import { replyToChange } from '../store/change-reply.js';
 import { editOfRule } from './user-rules.js';
 

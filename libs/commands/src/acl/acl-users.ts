@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** ACL USERS */
 export const aclUsers = defineGatewayCommand({

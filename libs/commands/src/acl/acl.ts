@@ -1,4 +1,4 @@
-import { defineContainerCommand } from '../define-command.js';
+import { defineContainerCommand } from '../table/define-command.js';
 
 /** ACL: holds the subcommands about users. */
 export const acl = defineContainerCommand({

@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** ASKING: nothing to do, since no gateway answers -ASK. */
 export const asking = defineGatewayCommand({

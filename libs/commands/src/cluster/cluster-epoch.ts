@@ -1,5 +1,5 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 
 /** CLUSTER EPOCH: how far the cluster's history has come, as this gateway knows it; also since when no coordinator leads. */
 export const clusterEpoch = defineGatewayCommand({

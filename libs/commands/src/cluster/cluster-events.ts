@@ -1,12 +1,12 @@
 import { CLUSTER_LIMITS, EVENT_KINDS, type AnyEventNotice, type EventKind } from '#libs/control/cluster';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { oneOf, word } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { EventsOutcome, GatewayContext } from '../gateway-context.js';
-import { integerArgument } from '../number-arguments.js';
-import { failWith } from '../replies.js';
-import { argumentIs, argumentText } from '../request.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { EventsOutcome, GatewayContext } from '../context/gateway-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { failWith } from '../context/replies.js';
+import { argumentIs, argumentText } from '../arguments/request.js';
 
 /**
  * CLUSTER EVENTS [SINCE index] [COUNT n] [TYPE type ...]: what has happened to the cluster, as coordinators remember it. A join is

@@ -1,4 +1,4 @@
-import { defineHelpCommand } from '../define-help-command.js';
+import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** CLUSTER HELP */
 export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', group: 'cluster', since: '5.0.0' }, [

@@ -1,6 +1,6 @@
 import { latin1Bytes, SLOT_COUNT } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
-import type { ClusterView, GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { ClusterView, GatewayContext } from '../context/gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';
 import { coordinatorsState } from './coordinators-state.js';
 

@@ -1,5 +1,5 @@
 import { slotOfKey } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** CLUSTER KEYSLOT key: 0..16383. It answers in every mode, since slots exist in every mode. */
 export const clusterKeyslot = defineGatewayCommand({

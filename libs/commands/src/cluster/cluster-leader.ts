@@ -1,5 +1,5 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 
 /** CLUSTER LEADER: the coordinator that leads, as its heartbeats tell, or since when there is none. In every mode. */
 export const clusterLeader = defineGatewayCommand({

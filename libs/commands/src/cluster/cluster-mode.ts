@@ -1,5 +1,5 @@
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
 
 /**
  * True where the gateway presents itself as a node of a Redis Cluster. Else the error was answered that tells cluster

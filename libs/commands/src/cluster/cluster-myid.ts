@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 import { isClusterMode } from './cluster-mode.js';
 
 /** CLUSTER MYID: this gateway's id, 40 hex digits. */

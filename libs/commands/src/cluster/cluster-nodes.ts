@@ -1,6 +1,12 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
-import type { AbsentMember, ClusterNodeView, ClusterView, GatewayContext, SlotRange } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type {
+  AbsentMember,
+  ClusterNodeView,
+  ClusterView,
+  GatewayContext,
+  SlotRange,
+} from '../context/gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';
 import { rangesByGateway } from './ranges-by-gateway.js';
 

@@ -1,8 +1,8 @@
-import { word } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { argumentIs } from '../request.js';
+import { word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { argumentIs } from '../arguments/request.js';
 import { replyToChange } from '../store/change-reply.js';
 
 /** CLUSTER REBALANCE [STOP]: looks at once where partitions should be, or ends moves and begins no others. */

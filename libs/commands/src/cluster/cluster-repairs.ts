@@ -1,5 +1,5 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { replyRepairs } from './repair-reply.js';
 
 /** CLUSTER REPAIRS: how far each storage node has compared copies, or what the last time has come to. */

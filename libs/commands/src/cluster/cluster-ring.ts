@@ -1,8 +1,8 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { RingNodeReport } from '#libs/control/ring';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { fail } from '../replies.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { fail } from '../context/replies.js';
 
 /** CLUSTER RING: how evenly the partitions lie on the storage nodes, and what is still to move; in every mode. */
 export const clusterRing = defineGatewayCommand({

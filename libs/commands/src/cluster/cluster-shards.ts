@@ -1,6 +1,6 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { defineGatewayCommand } from '../define-command.js';
-import type { ClusterNodeView, GatewayContext, SlotRange } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { ClusterNodeView, GatewayContext, SlotRange } from '../context/gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';
 import { rangesByGateway } from './ranges-by-gateway.js';
 

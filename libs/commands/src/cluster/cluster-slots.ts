@@ -1,6 +1,6 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { defineGatewayCommand } from '../define-command.js';
-import type { ClusterNodeView, GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { ClusterNodeView, GatewayContext } from '../context/gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';
 
 /** CLUSTER SLOTS: slot ranges, each with the gateway to ask and then others that serve it as well. */

@@ -1,4 +1,4 @@
-import { defineContainerCommand } from '../define-command.js';
+import { defineContainerCommand } from '../table/define-command.js';
 
 /** CLUSTER: holds the subcommands that Redis Cluster clients ask. */
 export const cluster = defineContainerCommand({

@@ -1,4 +1,4 @@
-import type { ClusterNodeView, ClusterView } from '../gateway-context.js';
+import type { ClusterNodeView, ClusterView } from '../context/gateway-context.js';
 
 /**
  * Of the coordinators together. `degraded`: one leads, and another one is down. `no-quorum`: none leads; data is served by the last table

@@ -1,4 +1,4 @@
-import type { SlotRange } from '../gateway-context.js';
+import type { SlotRange } from '../context/gateway-context.js';
 
 /** Slot ranges by the Redis id of the gateway that is asked for them, in the order of their first range. */
 export function rangesByGateway(ranges: readonly SlotRange[]): ReadonlyMap<string, readonly SlotRange[]> {

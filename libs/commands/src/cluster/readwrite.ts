@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** READWRITE: nothing to do, since every gateway serves every key. */
 export const readwrite = defineGatewayCommand({

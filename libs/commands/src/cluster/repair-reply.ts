@@ -1,6 +1,6 @@
 import type { TableStore } from '#libs/control/cluster';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { RepairView } from '../gateway-context.js';
+import type { RepairView } from '../context/gateway-context.js';
 import { replyFields } from '../store/definition-reply.js';
 
 /** One map for each storage node; one that does not answer has only its name and state. */

@@ -1,6 +1,6 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { fail, failWith } from '../replies.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { fail, failWith } from '../context/replies.js';
 import { authenticate, DEFAULT_USER } from './authenticate.js';
 
 /** AUTH [username] password */

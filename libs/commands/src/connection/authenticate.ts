@@ -1,5 +1,5 @@
-import type { GatewayContext } from '../gateway-context.js';
-import { argumentText, MAX_TEXT_BYTES } from '../request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { argumentText, MAX_TEXT_BYTES } from '../arguments/request.js';
 
 /** Stands for the user of AUTH with a password alone. */
 export const DEFAULT_USER = 0;

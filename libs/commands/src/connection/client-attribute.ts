@@ -1,4 +1,4 @@
-import type { Request } from '../request.js';
+import type { Request } from '../arguments/request.js';
 
 const FIRST_PRINTABLE = 0x21;
 const LAST_PRINTABLE = 0x7e;

@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** CLIENT GETNAME: the connection's name, nil where it has none. */
 export const clientGetname = defineGatewayCommand({

@@ -1,4 +1,4 @@
-import { defineHelpCommand } from '../define-help-command.js';
+import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** CLIENT HELP */
 export const clientHelp = defineHelpCommand({ id: 21, container: 'client', group: 'connection', since: '5.0.0' }, [

@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** CLIENT ID: the number of this connection. */
 export const clientId = defineGatewayCommand({

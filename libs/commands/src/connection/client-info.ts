@@ -1,5 +1,5 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 import { clientLine } from './client-line.js';
 
 /** CLIENT INFO: this connection as a line of CLIENT LIST. */

@@ -1,9 +1,9 @@
-import { oneOf, word } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { ClientSession, GatewayContext } from '../gateway-context.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail, failWith } from '../replies.js';
-import { argumentIs, argumentText } from '../request.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { ClientSession, GatewayContext } from '../context/gateway-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentIs, argumentText } from '../arguments/request.js';
 import { clientTypeArgument, isOfType } from './client-type.js';
 
 /** CLIENT KILL address, or CLIENT KILL with filters that must all hold: how many clients were closed. */

@@ -1,4 +1,4 @@
-import type { ClientSession } from '../gateway-context.js';
+import type { ClientSession } from '../context/gateway-context.js';
 
 /**
  * A client as a line of CLIENT LIST, in the order of Redis 7.2's fields since tools parse it. What has no meaning here

@@ -1,10 +1,10 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
-import { oneOf, word } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { ClientSession, GatewayContext } from '../gateway-context.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail, failWith } from '../replies.js';
-import { argumentIs } from '../request.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { ClientSession, GatewayContext } from '../context/gateway-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentIs } from '../arguments/request.js';
 import { clientLine } from './client-line.js';
 import { clientTypeArgument, isOfType } from './client-type.js';
 

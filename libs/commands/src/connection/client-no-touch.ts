@@ -1,8 +1,8 @@
-import { ON_OFF } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { onOffArgument } from '../on-off-argument.js';
-import { fail } from '../replies.js';
+import { ON_OFF } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { onOffArgument } from '../arguments/on-off-argument.js';
+import { fail } from '../context/replies.js';
 
 /** CLIENT NO-TOUCH ON | OFF */
 export const clientNoTouch = defineGatewayCommand({

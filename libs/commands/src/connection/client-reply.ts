@@ -1,8 +1,8 @@
-import { oneOf, word } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { fail } from '../replies.js';
-import { argumentIs } from '../request.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { fail } from '../context/replies.js';
+import { argumentIs } from '../arguments/request.js';
 
 /** CLIENT REPLY ON | OFF | SKIP: only ON is answered; SKIP drops the next command's reply. */
 export const clientReply = defineGatewayCommand({

@@ -1,8 +1,8 @@
-import { oneOf } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { argumentIs, argumentText, quotedText } from '../request.js';
+import { oneOf } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
 import { isClientAttribute } from './client-attribute.js';
 
 /** CLIENT SETINFO LIB-NAME name | LIB-VER version: what client libraries tell about themselves. */

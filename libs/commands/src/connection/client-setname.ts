@@ -1,7 +1,7 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { argumentText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { argumentText } from '../arguments/request.js';
 import { INVALID_CLIENT_NAME, isClientAttribute } from './client-attribute.js';
 
 /** CLIENT SETNAME name: an empty name takes it away. */

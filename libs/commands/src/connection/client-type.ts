@@ -1,6 +1,6 @@
-import { failWith } from '../replies.js';
-import type { ClientSession, GatewayContext } from '../gateway-context.js';
-import { argumentText, quotedText } from '../request.js';
+import { failWith } from '../context/replies.js';
+import type { ClientSession, GatewayContext } from '../context/gateway-context.js';
+import { argumentText, quotedText } from '../arguments/request.js';
 
 const CLIENT_TYPES: ReadonlySet<string> = new Set(['normal', 'master', 'replica', 'slave', 'pubsub']);
 

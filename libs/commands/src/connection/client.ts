@@ -1,4 +1,4 @@
-import { defineContainerCommand } from '../define-command.js';
+import { defineContainerCommand } from '../table/define-command.js';
 
 /** CLIENT: holds the subcommands about connections. */
 export const client = defineContainerCommand({

@@ -1,9 +1,9 @@
 import { CONSISTENCY_LEVELS, type ConsistencyLevel } from '#libs/control/cluster';
-import { oneOf, word } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { argumentIs, quotedText, type Request } from '../request.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { argumentIs, quotedText, type Request } from '../arguments/request.js';
 
 /** The level that the store says. */
 const DEFAULT = 'default';

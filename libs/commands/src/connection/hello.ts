@@ -1,8 +1,8 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail, failWith } from '../replies.js';
-import { argumentIs, argumentText, quotedText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
 import { authenticate } from './authenticate.js';
 import { INVALID_CLIENT_NAME, isClientAttribute } from './client-attribute.js';
 

@@ -1,7 +1,7 @@
 import { REPLIES } from '#libs/protocol/resp';
-import { wrongArityText } from '../command-errors.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { wrongArityText } from '../table/command-errors.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 
 /** PING [message]: PONG, or the message; for a RESP2 client that listens to channels both, as a message. */
 export const ping = defineGatewayCommand({

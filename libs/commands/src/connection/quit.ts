@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** QUIT: OK, and the connection is closed after it. */
 export const quit = defineGatewayCommand({

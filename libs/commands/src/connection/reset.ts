@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** RESET: the connection is as new: RESP2, database 0, no name, to be authenticated again. */
 export const reset = defineGatewayCommand({

@@ -1,9 +1,9 @@
 import { latin1Text } from '#libs/foundation/kernel';
-import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../database-argument.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail, failWith } from '../replies.js';
+import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
 import { failUnknownStore } from '../store/known-store.js';
 
 /** SELECT index | store: one of the sixteen databases of the default store, or another store by its name. */

@@ -1,8 +1,8 @@
 import type { TableStore } from '#libs/control/cluster';
 import { utf8Text } from '#libs/foundation/kernel';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { argumentBytes } from '../request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { argumentBytes } from '../arguments/request.js';
 import { knowsStores } from '../store/known-store.js';
 
 const PREFIX = '__changes__:';

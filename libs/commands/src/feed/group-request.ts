@@ -1,7 +1,7 @@
 /** What commands ask of consumer groups, and what they get. */
 import type { ChangeId } from '#libs/data/change-feed';
 import type { TableStore } from '#libs/control/cluster';
-import type { FeedOutcome, FeedPart } from '../feed-request.js';
+import type { FeedOutcome, FeedPart } from './feed-request.js';
 
 interface GroupName {
   readonly store: TableStore;

@@ -2,7 +2,7 @@
 import { CHANGE_FLAGS, type ChangeId, ChangeReader, compareIds, idText } from '#libs/data/change-feed';
 import { hexText } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { FeedOutcome, FeedPart } from '../feed-request.js';
+import type { FeedOutcome, FeedPart } from './feed-request.js';
 
 const TRACE_BYTES = 16;
 const ALL_DATABASES = 255;

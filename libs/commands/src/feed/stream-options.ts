@@ -1,11 +1,11 @@
 /** Arguments that the commands of streams share. */
 import { type ChangeId, idPreceding, LAST_ID, parseId } from '#libs/data/change-feed';
 import { errorText } from '#libs/foundation/kernel';
-import type { FeedRange } from '../feed-request.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { integerArgument } from '../number-arguments.js';
-import { failWith } from '../replies.js';
-import { argumentIs, argumentText } from '../request.js';
+import type { FeedRange } from './feed-request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { failWith } from '../context/replies.js';
+import { argumentIs, argumentText } from '../arguments/request.js';
 import { feedStore } from './feed-key.js';
 
 /** Where nothing is said, and at most. */

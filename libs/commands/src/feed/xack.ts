@@ -1,8 +1,8 @@
 import { type ChangeId, parseId } from '#libs/data/change-feed';
 import { utf8Text } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { argumentBytes, argumentText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { argumentBytes, argumentText } from '../arguments/request.js';
 import { feedStore } from './feed-key.js';
 import { replyGroupFailure } from './reply-group.js';
 import { INVALID_ID, refuse } from './stream-options.js';

@@ -1,8 +1,8 @@
 import { parseId } from '#libs/data/change-feed';
 import { utf8Text } from '#libs/foundation/kernel';
-import { defineContainerCommand, defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { argumentBytes, argumentIs, argumentText } from '../request.js';
+import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
 import { feedStore } from './feed-key.js';
 import { replyGroupFailure } from './reply-group.js';
 import { INVALID_ID, refuse } from './stream-options.js';

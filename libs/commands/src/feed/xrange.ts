@@ -1,8 +1,8 @@
 import { errorText } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { integerArgument } from '../number-arguments.js';
-import { argumentIs, argumentText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { argumentIs, argumentText } from '../arguments/request.js';
 import { feedStore } from './feed-key.js';
 import { replyChanges, replyNoChanges } from './reply-changes.js';
 import { idBeforeStart, idOfEnd, INVALID_ID, MAX_COUNT, refuse } from './stream-options.js';

@@ -1,7 +1,7 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { defineGatewayCommand } from '../define-command.js';
-import type { FeedOutcome, FeedRange } from '../feed-request.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { FeedOutcome, FeedRange } from './feed-request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { feedKey } from './feed-key.js';
 import { replyChanges, replyNoChanges } from './reply-changes.js';
 import { readOptions, streamRanges } from './stream-options.js';

@@ -1,7 +1,7 @@
 import { utf8Text } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { argumentBytes, argumentIs } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { argumentBytes, argumentIs } from '../arguments/request.js';
 import { replyGroupFailure } from './reply-group.js';
 import { readOptions, refuse, streamRanges } from './stream-options.js';
 import { replyStreams } from './xread.js';

@@ -1,12 +1,12 @@
-import { word } from '../argument-docs.js';
-import { TWO_KEYS } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { databaseArgument, DATABASE_ERRORS, isDatabaseError } from '../database-argument.js';
-import { defineStorageCommand } from '../define-command.js';
-import { fail, failWith } from '../replies.js';
-import { argumentIs } from '../request.js';
-import { ABSENT } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { word } from '../table/argument-docs.js';
+import { TWO_KEYS } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { databaseArgument, DATABASE_ERRORS, isDatabaseError } from '../arguments/database-argument.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentIs } from '../arguments/request.js';
+import { ABSENT } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { sameArguments } from './move-entry.js';
 
 /** COPY source destination [DB n] [REPLACE]: 1 where copied, with the expiry. */

@@ -1,6 +1,6 @@
-import type { Outcome } from '../command.js';
-import { ABSENT } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { ABSENT } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** EXISTS: how many of the request's keys exist; a key named twice counts twice. */
 export function countKeys({ keyspace, request, reply }: StorageContext): Outcome {

@@ -1,10 +1,10 @@
-import type { Outcome } from '../command.js';
-import { expiryArgument, INVALID_EXPIRY, NOT_AN_INTEGER } from '../number-arguments.js';
-import { fail, failWith } from '../replies.js';
-import { argumentIs, quotedText } from '../request.js';
-import type { Request } from '../request.js';
-import { ABSENT, NO_EXPIRY } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { expiryArgument, INVALID_EXPIRY, NOT_AN_INTEGER } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentIs, quotedText } from '../arguments/request.js';
+import type { Request } from '../arguments/request.js';
+import { ABSENT, NO_EXPIRY } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** EXPIRE and its family: `key time [NX | XX | GT | LT]`. */
 

@@ -1,6 +1,6 @@
-import { EXPIRE_CONDITION, KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import { defineStorageCommand } from '../define-command.js';
+import { EXPIRE_CONDITION, KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
 import { executeExpire } from './expire-time.js';
 
 /** EXPIREAT key unix-time-seconds [NX | XX | GT | LT]: 1 where the expiry was set; a time in the past deletes the key. */

@@ -1,8 +1,8 @@
 import { globMatch } from '#libs/protocol/resp';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { fail, moveHeaderBefore } from '../replies.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { fail, moveHeaderBefore } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { isPatternTooLong, patternArgument } from './pattern-argument.js';
 
 /** KEYS pattern: every matching key of the database, in no order. */

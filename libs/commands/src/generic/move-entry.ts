@@ -1,6 +1,6 @@
 import { equalBytes } from '#libs/foundation/kernel';
-import type { Request } from '../request.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Request } from '../arguments/request.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** What RENAME, RENAMENX and COPY share. */
 

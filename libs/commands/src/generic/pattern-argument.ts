@@ -1,6 +1,6 @@
 import { BOUNDS } from '#libs/foundation/kernel';
-import { argumentBytes } from '../request.js';
-import type { Request } from '../request.js';
+import { argumentBytes } from '../arguments/request.js';
+import type { Request } from '../arguments/request.js';
 
 const STAR = 0x2a;
 

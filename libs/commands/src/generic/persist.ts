@@ -1,9 +1,9 @@
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { ABSENT, NO_EXPIRY } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { ABSENT, NO_EXPIRY } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** PERSIST key: 1 where an expiry was taken away. */
 export const persist = defineStorageCommand({

@@ -1,6 +1,6 @@
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import { defineStorageCommand } from '../define-command.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
 import { replyExpiry } from './read-expiry.js';
 
 /** PEXPIRETIME key: the expiry in Unix milliseconds; -1 without an expiry, -2 without the key. */

@@ -1,7 +1,7 @@
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { ABSENT } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { ABSENT } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** RANDOMKEY: any key of the database, nil where it is empty. */
 export const randomkey = defineStorageCommand({

@@ -1,6 +1,6 @@
-import type { Outcome } from '../command.js';
-import { ABSENT, NO_EXPIRY } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { ABSENT, NO_EXPIRY } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 const NO_KEY_REPLY = -2;
 const NO_EXPIRY_REPLY = -1;

@@ -1,5 +1,5 @@
-import type { Outcome } from '../command.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** DEL and UNLINK: removes every key of the request; how many there were. */
 export function removeKeys({ keyspace, reply, request }: StorageContext): Outcome {

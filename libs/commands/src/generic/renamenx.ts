@@ -1,10 +1,10 @@
-import { KEY } from '../argument-docs.js';
-import { TWO_KEYS } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { fail } from '../replies.js';
-import { ABSENT } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { TWO_KEYS } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { fail } from '../context/replies.js';
+import { ABSENT } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { moveEntry, sameArguments } from './move-entry.js';
 
 /** RENAMENX key newkey: 1 where renamed, 0 where newkey exists. */

@@ -1,12 +1,12 @@
 import { globMatch, parseInteger } from '#libs/protocol/resp';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail, failWith, moveHeaderBefore } from '../replies.js';
-import { argumentIs, argumentText } from '../request.js';
-import type { Request } from '../request.js';
-import { VALUE_TYPES } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith, moveHeaderBefore } from '../context/replies.js';
+import { argumentIs, argumentText } from '../arguments/request.js';
+import type { Request } from '../arguments/request.js';
+import { VALUE_TYPES } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { isPatternTooLong, patternArgument } from './pattern-argument.js';
 
 /** SCAN cursor [MATCH pattern] [COUNT n] [TYPE type]: the next cursor (0 at the end) and some keys. */

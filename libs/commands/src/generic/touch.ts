@@ -1,6 +1,6 @@
-import { KEYS } from '../argument-docs.js';
-import { ALL_KEYS } from '../command-row.js';
-import { defineStorageCommand } from '../define-command.js';
+import { KEYS } from '../table/argument-docs.js';
+import { ALL_KEYS } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
 import { touchKeys } from './count-keys.js';
 
 /** TOUCH key…: as EXISTS; the look-up itself marks a key as used. */

@@ -1,10 +1,10 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { ABSENT, VALUE_TYPES } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { ABSENT, VALUE_TYPES } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** TYPE key: `string`, …, or `none` where the key is absent. */
 export const type = defineStorageCommand({

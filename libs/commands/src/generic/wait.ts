@@ -1,7 +1,7 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail, failWith } from '../replies.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
 
 /** WAIT numreplicas timeout: how many replicas have what this connection has written, once there are enough of them. */
 export const wait = defineGatewayCommand({

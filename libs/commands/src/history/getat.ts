@@ -1,11 +1,11 @@
 import { parseTime } from '#libs/data/history';
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { fail, failWith } from '../replies.js';
-import { argumentText } from '../request.js';
-import { STRING_TYPE, type StorageContext } from '../storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentText } from '../arguments/request.js';
+import { STRING_TYPE, type StorageContext } from '../context/storage-context.js';
 import { FUTURE, MAX_AHEAD_MS, NO_HISTORY, NO_TIME } from './no-history.js';
 
 /** GETAT key time: the value as of a time, nil where there was none; an error where the history does not reach so far. */

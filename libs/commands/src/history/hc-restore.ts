@@ -1,11 +1,11 @@
 import { hexText } from '#libs/foundation/kernel';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail, failWith } from '../replies.js';
-import { argumentIs, type Request } from '../request.js';
-import type { StorageContext } from '../storage-context.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentIs, type Request } from '../arguments/request.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { RESTORE_MODES } from './entry-history.js';
 import { NO_HISTORY } from './no-history.js';
 

@@ -1,13 +1,13 @@
 import type { HistoryRow } from '#libs/data/history';
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
 import { replyTime } from '../hypercache/reply-time.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail, failWith } from '../replies.js';
-import { argumentIs } from '../request.js';
-import { type StorageContext, VALUE_TYPES } from '../storage-context.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentIs } from '../arguments/request.js';
+import { type StorageContext, VALUE_TYPES } from '../context/storage-context.js';
 import { NO_HISTORY } from './no-history.js';
 
 const DEFAULT_COUNT = 10;

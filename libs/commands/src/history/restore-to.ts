@@ -1,11 +1,11 @@
 import { parseTime } from '#libs/data/history';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { word } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { isPatternTooLong, patternArgument } from '../generic/pattern-argument.js';
-import { fail, failWith } from '../replies.js';
-import { argumentIs, argumentText } from '../request.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentIs, argumentText } from '../arguments/request.js';
 import { FUTURE, MAX_AHEAD_MS, NO_TIME } from './no-history.js';
 import type { RestoreOutcome } from './restore-request.js';
 

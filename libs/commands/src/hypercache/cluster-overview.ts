@@ -1,7 +1,7 @@
 import { RespError } from '#libs/protocol/resp';
 import { isGoneUnnoticed } from '../cluster/coordinators-state.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { ClusterView, GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { ClusterView, GatewayContext } from '../context/gateway-context.js';
 import { replyFields, type Field } from '../store/definition-reply.js';
 import { ratioText } from '../store/statistics-reply.js';
 import { StoreSummary, summariesOf } from '../store/store-summary.js';

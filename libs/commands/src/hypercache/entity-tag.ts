@@ -1,6 +1,6 @@
 import { equalsIgnoreCase } from '#libs/foundation/kernel';
-import type { Request } from '../request.js';
-import type { EntryView } from '../storage-context.js';
+import type { Request } from '../arguments/request.js';
+import type { EntryView } from '../context/storage-context.js';
 
 /**
  * Entity tags: the entry's 16-bit version in hex, a dash, and a 64-bit hash of its content in hex. The version alone

@@ -1,8 +1,8 @@
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail } from '../replies.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** HC.AWAITREPLICAS count milliseconds: WAIT's part at the storage nodes. */
 export const hcAwaitreplicas = defineStorageCommand({

@@ -1,7 +1,7 @@
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { fail, failWith } from '../replies.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { fail, failWith } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** HC.CHECKPOINT: BGSAVE's part at the storage nodes: how many begin a checkpoint, those left out that write one already. */
 export const hcCheckpoint = defineStorageCommand({

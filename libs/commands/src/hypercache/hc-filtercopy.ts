@@ -1,8 +1,8 @@
 import { BOUNDS } from '#libs/foundation/kernel';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { quotedText } from '../request.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { quotedText } from '../arguments/request.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 const MAX_VERSION_CHARS = 64;
 

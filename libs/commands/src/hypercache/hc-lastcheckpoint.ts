@@ -1,4 +1,4 @@
-import { defineStorageCommand } from '../define-command.js';
+import { defineStorageCommand } from '../table/define-command.js';
 
 const SECOND_MS = 1_000;
 

@@ -1,6 +1,6 @@
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** HC.RESETSTAT: CONFIG RESETSTAT's part at the storage nodes. */
 export const hcResetstat = defineStorageCommand({

@@ -1,7 +1,7 @@
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { argumentText } from '../request.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { argumentText } from '../arguments/request.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { STORE_VALUE_NAMES } from '../store/store-report.js';
 
 /**

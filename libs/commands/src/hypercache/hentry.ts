@@ -1,8 +1,8 @@
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { ABSENT, NO_EXPIRY, VALUE_TYPES, type StorageContext } from '../storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { ABSENT, NO_EXPIRY, VALUE_TYPES, type StorageContext } from '../context/storage-context.js';
 import { replyTime } from './reply-time.js';
 
 const FIELDS = 7;

@@ -1,8 +1,8 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { oneOf, word } from '../argument-docs.js';
-import { failWith } from '../replies.js';
-import { argumentIs, argumentText, quotedText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import { failWith } from '../context/replies.js';
+import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
 import { replyToChange } from '../store/change-reply.js';
 
 /** HFILTER store enable|disable: switches a store's filter on every storage node. */

@@ -1,10 +1,10 @@
 import { STORE_NUMBERS, type StoreFilter } from '#libs/control/cluster';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { oneOf, word } from '../argument-docs.js';
-import { switchArgument } from '../on-off-argument.js';
-import { failWith } from '../replies.js';
-import { argumentIs, argumentText, quotedText, type Request } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import { switchArgument } from '../arguments/on-off-argument.js';
+import { failWith } from '../context/replies.js';
+import { argumentIs, argumentText, quotedText, type Request } from '../arguments/request.js';
 import { replyToChange } from '../store/change-reply.js';
 import { nearStalenessArgument, rateArgument } from '../store/store-options.js';
 

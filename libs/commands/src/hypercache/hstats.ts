@@ -1,6 +1,6 @@
 import { RespError } from '#libs/protocol/resp';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { filterFields, replyFields } from '../store/definition-reply.js';
 import { knownStore } from '../store/known-store.js';
 import { nearFilterStatistics, statisticsFields } from '../store/statistics-reply.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { latin1Bytes } from '#libs/foundation/kernel';
-import type { EntryView } from '../storage-context.js';
+import type { EntryView } from '../context/storage-context.js';
 import { StorageBench } from '../testing/storage-bench.js';
 import { ETAG_CHARS, entityTag } from './entity-tag.js';
 

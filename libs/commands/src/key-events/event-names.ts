@@ -1,5 +1,5 @@
-import type { CommandRow } from '../command-row.js';
-import type { Request } from '../request.js';
+import type { CommandRow } from '../table/command-row.js';
+import type { Request } from '../arguments/request.js';
 import { parseStringOptions, OPTION, SET_OPTIONS } from '../string/string-options.js';
 
 /** What Redis calls the change that a command makes to a key, where that is not the command's own name. */

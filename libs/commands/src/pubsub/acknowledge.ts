@@ -1,8 +1,8 @@
 /** What the commands that begin and end subscriptions have in common: a message for each name, as Redis's clients expect it. */
 import { BOUNDS, latin1Text } from '#libs/foundation/kernel';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import type { Request } from '../request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import type { Request } from '../arguments/request.js';
 import type { SubscriptionKind } from './channels.js';
 
 const WORDS: Readonly<Record<SubscriptionKind, string>> = {

@@ -1,9 +1,9 @@
 import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
-import type { GatewayContext } from '../gateway-context.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { isPatternTooLong, patternArgument } from '../generic/pattern-argument.js';
-import { failWith } from '../replies.js';
-import { quotedText } from '../request.js';
+import { failWith } from '../context/replies.js';
+import { quotedText } from '../arguments/request.js';
 import type { SubscriptionKind } from './channels.js';
 
 /** PUBSUB CHANNELS and SHARDCHANNELS: the names that match the pattern, where there is one. */

@@ -1,4 +1,4 @@
-import type { CommandRow } from '../command-row.js';
+import type { CommandRow } from '../table/command-row.js';
 
 /** What a RESP2 client may send while it listens: its replies could not be told from messages otherwise. */
 const ALLOWED: ReadonlySet<string> = new Set([

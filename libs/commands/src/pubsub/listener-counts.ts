@@ -1,4 +1,4 @@
-import type { GatewayContext } from '../gateway-context.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { namesFrom } from './acknowledge.js';
 import type { SubscriptionKind } from './channels.js';
 

@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** PUBLISH channel message: how many clients of this gateway got it; those of other gateways get it too. */
 export const publish = defineGatewayCommand({

@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 import { writeActiveNames } from './active-names.js';
 
 /** PUBSUB CHANNELS [pattern]: what clients of this gateway listen to. */

@@ -1,4 +1,4 @@
-import { defineHelpCommand } from '../define-help-command.js';
+import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** PUBSUB HELP */
 export const pubsubHelp = defineHelpCommand({ id: 814, container: 'pubsub', group: 'pubsub', since: '6.2.0' }, [

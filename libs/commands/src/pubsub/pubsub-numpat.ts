@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** PUBSUB NUMPAT: how many different patterns clients of this gateway listen to. */
 export const pubsubNumPat = defineGatewayCommand({

@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 import { writeListenerCounts } from './listener-counts.js';
 
 /** PUBSUB SHARDNUMSUB [shardchannel …]: each with the number of clients of this gateway that listen to it by its name. */

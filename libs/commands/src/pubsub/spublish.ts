@@ -1,5 +1,5 @@
-import { ONE_KEY } from '../command-row.js';
-import { defineGatewayCommand } from '../define-command.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** SPUBLISH shardchannel message: as PUBLISH, for those who listen by SSUBSCRIBE. */
 export const spublish = defineGatewayCommand({

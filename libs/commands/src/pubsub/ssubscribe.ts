@@ -1,5 +1,5 @@
-import { ALL_KEYS } from '../command-row.js';
-import { defineGatewayCommand } from '../define-command.js';
+import { ALL_KEYS } from '../table/command-row.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 import { subscribeAll } from './acknowledge.js';
 
 /** SSUBSCRIBE shardchannel … */

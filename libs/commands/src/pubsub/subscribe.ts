@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 import { subscribeAll } from './acknowledge.js';
 
 /** SUBSCRIBE channel … */

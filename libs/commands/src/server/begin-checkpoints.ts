@@ -1,5 +1,5 @@
 import { RespError } from '#libs/protocol/resp';
-import type { GatewayContext } from '../gateway-context.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 
 /** Has every storage node write a checkpoint. Answers `begun`, or the error `busy` where all of them write one already. */
 export function beginCheckpoints(context: GatewayContext, begun: string, busy: string): void {

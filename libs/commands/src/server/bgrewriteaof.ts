@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 import { beginCheckpoints } from './begin-checkpoints.js';
 
 /** BGREWRITEAOF: as BGSAVE, since a checkpoint is what shortens the log. */

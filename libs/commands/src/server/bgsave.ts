@@ -1,8 +1,8 @@
-import { word } from '../argument-docs.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { fail } from '../replies.js';
-import { argumentIs } from '../request.js';
+import { word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { fail } from '../context/replies.js';
+import { argumentIs } from '../arguments/request.js';
 import { beginCheckpoints } from './begin-checkpoints.js';
 
 /** BGSAVE [SCHEDULE]: SCHEDULE waits in Redis until a rewrite of its log is over, which here is the same as a save. */

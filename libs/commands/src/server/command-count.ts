@@ -1,4 +1,4 @@
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** COMMAND COUNT: how many commands there are, subcommands not counted. */
 export const commandCount = defineGatewayCommand({

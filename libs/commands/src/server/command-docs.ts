@@ -1,5 +1,5 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { namedCommand } from './named-command.js';
 import { writeCommandDocs } from './write-command-docs.js';
 

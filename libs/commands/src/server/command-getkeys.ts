@@ -1,8 +1,8 @@
-import { arityMatches, keyIndexes } from '../command-keys.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { failWith } from '../replies.js';
-import { tailRequest } from '../request.js';
+import { arityMatches, keyIndexes } from '../table/command-keys.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { tailRequest } from '../arguments/request.js';
 
 /** COMMAND GETKEYS command…: the keys of a full command. */
 export const commandGetkeys = defineGatewayCommand({

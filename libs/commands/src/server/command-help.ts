@@ -1,4 +1,4 @@
-import { defineHelpCommand } from '../define-help-command.js';
+import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** COMMAND HELP */
 export const commandHelp = defineHelpCommand(

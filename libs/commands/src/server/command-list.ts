@@ -1,12 +1,12 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
-import { aclCategories } from '../acl-categories.js';
-import { oneOf } from '../argument-docs.js';
-import type { CommandRow } from '../command-row.js';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { fail } from '../replies.js';
-import { argumentIs, argumentText } from '../request.js';
+import { aclCategories } from '../table/acl-categories.js';
+import { oneOf } from '../table/argument-docs.js';
+import type { CommandRow } from '../table/command-row.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { fail } from '../context/replies.js';
+import { argumentIs, argumentText } from '../arguments/request.js';
 
 /** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]: names; filters see subcommands, too. */
 export const commandList = defineGatewayCommand({

@@ -1,5 +1,5 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { writeCommandInfo } from './write-command-info.js';
 
 /** COMMAND: details about every command; it has subcommands, too. */

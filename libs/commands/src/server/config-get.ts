@@ -1,8 +1,8 @@
 import { latin1Bytes, utf8Bytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { argumentText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { argumentText } from '../arguments/request.js';
 
 /** CONFIG GET pattern…: a map of the settings whose names match any pattern, whatever its case. */
 export const configGet = defineGatewayCommand({

@@ -1,4 +1,4 @@
-import { defineHelpCommand } from '../define-help-command.js';
+import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** CONFIG HELP */
 export const configHelp = defineHelpCommand({ id: 135, container: 'config', group: 'server', since: '5.0.0' }, [

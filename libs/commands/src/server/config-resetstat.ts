@@ -1,6 +1,6 @@
 import { RespError } from '#libs/protocol/resp';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 
 /** CONFIG RESETSTAT: the counters of INFO and of stores begin at zero again, here and at every storage node. */
 export const configResetstat = defineGatewayCommand({

@@ -1,5 +1,5 @@
-import { defineGatewayCommand } from '../define-command.js';
-import { failWith } from '../replies.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import { failWith } from '../context/replies.js';
 
 /** CONFIG REWRITE: writes what was changed at run time into the gateway's YAML file, see docs/reference/configuration.md. */
 export const configRewrite = defineGatewayCommand({

@@ -1,8 +1,8 @@
 import { utf8Text } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { fail, failWith } from '../replies.js';
-import { argumentBytes, argumentText, quotedText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { fail, failWith } from '../context/replies.js';
+import { argumentBytes, argumentText, quotedText } from '../arguments/request.js';
 
 /**
  * CONFIG SET name value…: all of them take effect, or none. Answered once the cluster has the change and this gateway works

@@ -1,4 +1,4 @@
-import { defineContainerCommand } from '../define-command.js';
+import { defineContainerCommand } from '../table/define-command.js';
 
 /** CONFIG: holds the subcommands about settings. */
 export const config = defineContainerCommand({

@@ -1,6 +1,6 @@
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** DBSIZE: how many keys the database has. */
 export const dbsize = defineStorageCommand({

@@ -1,7 +1,7 @@
-import type { Outcome } from '../command.js';
-import { fail } from '../replies.js';
-import { argumentIs } from '../request.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { fail } from '../context/replies.js';
+import { argumentIs } from '../arguments/request.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** FLUSHDB and FLUSHALL: ASYNC and SYNC are read and mean the same, since space is always reclaimed later. */
 export function flush(context: StorageContext, scope: 'database' | 'store'): Outcome {

@@ -1,5 +1,5 @@
-import { FLUSH_MODE } from '../argument-docs.js';
-import { defineStorageCommand } from '../define-command.js';
+import { FLUSH_MODE } from '../table/argument-docs.js';
+import { defineStorageCommand } from '../table/define-command.js';
 import { flush } from './flush.js';
 
 /** FLUSHALL [ASYNC | SYNC] */

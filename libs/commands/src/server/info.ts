@@ -1,7 +1,7 @@
 import { utf8Bytes } from '#libs/foundation/kernel';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext, ServerInfo } from '../gateway-context.js';
-import { argumentText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext, ServerInfo } from '../context/gateway-context.js';
+import { argumentText } from '../arguments/request.js';
 
 /** INFO [section…]: `field:value` lines under a title per section; unknown sections are left out. */
 export const info = defineGatewayCommand({

@@ -1,5 +1,5 @@
 import { RespError } from '#libs/protocol/resp';
-import { defineGatewayCommand } from '../define-command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
 
 /** LASTSAVE: since when every storage node has had a checkpoint; before its first one a node's start counts, as in Redis. */
 export const lastsave = defineGatewayCommand({

@@ -1,6 +1,6 @@
-import type { CommandRow } from '../command-row.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { argumentText } from '../request.js';
+import type { CommandRow } from '../table/command-row.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { argumentText } from '../arguments/request.js';
 
 const MAX_NAME_BYTES = 64;
 

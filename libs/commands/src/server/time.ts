@@ -1,5 +1,5 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 
 /** TIME: [Unix time in seconds, microseconds of that second]. */
 export const time = defineGatewayCommand({

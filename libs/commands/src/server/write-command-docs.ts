@@ -1,6 +1,6 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { ArgumentDoc, CommandRow } from '../command-row.js';
-import type { CommandDirectory } from '../gateway-context.js';
+import type { ArgumentDoc, CommandRow } from '../table/command-row.js';
+import type { CommandDirectory } from '../context/gateway-context.js';
 
 /** One command's name and documentation as COMMAND DOCS prints them: a map's key and its value. */
 export function writeCommandDocs(reply: ReplyWriter, table: CommandDirectory, command: CommandRow): void {

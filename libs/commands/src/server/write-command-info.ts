@@ -1,8 +1,8 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { aclCategories } from '../acl-categories.js';
-import type { CommandRow } from '../command-row.js';
-import { commandTips } from '../command-tips.js';
-import type { CommandDirectory } from '../gateway-context.js';
+import { aclCategories } from '../table/acl-categories.js';
+import type { CommandRow } from '../table/command-row.js';
+import { commandTips } from '../table/command-tips.js';
+import type { CommandDirectory } from '../context/gateway-context.js';
 
 /**
  * One command as COMMAND INFO prints it since Redis 7.0: ten fields, the last its subcommands in the same shape.

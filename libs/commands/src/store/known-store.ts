@@ -1,8 +1,8 @@
 import type { TableStore } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
-import type { GatewayContext } from '../gateway-context.js';
-import { fail } from '../replies.js';
-import { argumentText } from '../request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { fail } from '../context/replies.js';
+import { argumentText } from '../arguments/request.js';
 
 /** Names of stores that an error lists. */
 const MAX_LISTED = 10;

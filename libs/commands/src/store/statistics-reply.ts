@@ -1,5 +1,5 @@
 /** A store's statistics over all storage nodes as fields of a reply: HSTATS, STORE INFO, REST. */
-import type { NearFilterFigures } from '../gateway-context.js';
+import type { NearFilterFigures } from '../context/gateway-context.js';
 import type { Field } from './definition-reply.js';
 import { ratio, type StoreSummary } from './store-summary.js';
 

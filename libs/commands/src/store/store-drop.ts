@@ -1,6 +1,6 @@
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
-import { argumentText } from '../request.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { argumentText } from '../arguments/request.js';
 import { replyToChange } from './change-reply.js';
 
 /** STORE DROP name: the store goes, and its entries with it, on every node. */

@@ -1,4 +1,4 @@
-import { defineHelpCommand } from '../define-help-command.js';
+import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** STORE HELP */
 export const storeHelp = defineHelpCommand({ id: 917, container: 'store', group: 'store', since: 'hypercache' }, [

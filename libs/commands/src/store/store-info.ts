@@ -1,6 +1,6 @@
 import { RespError } from '#libs/protocol/resp';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { definitionFields, replyFields, type Field } from './definition-reply.js';
 import { knownStore } from './known-store.js';
 import { statisticsFields } from './statistics-reply.js';

@@ -8,8 +8,8 @@ import {
   STORE_ENGINES,
   STORE_TYPES,
 } from '#libs/control/cluster';
-import { oneOf, word } from '../argument-docs.js';
-import type { ArgumentDoc } from '../command-row.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import type { ArgumentDoc } from '../table/command-row.js';
 
 export const STORE_OPTION_DOCS: readonly ArgumentDoc[] = [
   oneOf(

@@ -18,8 +18,8 @@ import {
 } from '#libs/control/cluster';
 import { parseDuration } from '#libs/data/history';
 import { equalBytes, parseByteSize, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
-import { integerArgument } from '../number-arguments.js';
-import { argumentBytes, argumentIs, argumentText, quotedText, type Request } from '../request.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { argumentBytes, argumentIs, argumentText, quotedText, type Request } from '../arguments/request.js';
 
 /** Options of one command; more cannot say anything new. */
 const MAX_OPTIONS = 64;

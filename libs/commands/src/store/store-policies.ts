@@ -1,7 +1,7 @@
 import { POLICY_NAMES, REDIS_POLICIES, STORE_PRESETS, STORE_TYPES } from '#libs/control/cluster';
 import { POLICIES } from '#libs/data/engine';
-import { defineGatewayCommand } from '../define-command.js';
-import type { GatewayContext } from '../gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { replyFields } from './definition-reply.js';
 
 /** STORE POLICIES: the eviction policies, what they do, and what Redis calls them. */

@@ -1,4 +1,4 @@
-import { defineContainerCommand } from '../define-command.js';
+import { defineContainerCommand } from '../table/define-command.js';
 
 /** STORE: holds the subcommands about stores. */
 export const store = defineContainerCommand({

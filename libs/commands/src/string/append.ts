@@ -1,11 +1,11 @@
 import { copyBytes } from '#libs/foundation/kernel';
-import { KEY, VALUE } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { fail } from '../replies.js';
-import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY, VALUE } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { fail } from '../context/replies.js';
+import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { storeValue } from './store-value.js';
 
 /** APPEND key value: the new length; the expiry stays. */

@@ -1,6 +1,6 @@
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import { defineStorageCommand } from '../define-command.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
 import { incrementBy } from './increment.js';
 
 /** DECR key: the new number. */

@@ -1,10 +1,10 @@
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import { defineStorageCommand } from '../define-command.js';
-import type { Outcome } from '../command.js';
-import { fail } from '../replies.js';
-import { ABSENT, STRING_TYPE } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import type { Outcome } from '../table/command.js';
+import { fail } from '../context/replies.js';
+import { ABSENT, STRING_TYPE } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { replyValue } from './reply-value.js';
 
 /** GETDEL key: the value, and the key is gone. */

@@ -1,10 +1,10 @@
-import { expirationDoc, KEY, word } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { dropReply, fail } from '../replies.js';
-import { ABSENT, NO_EXPIRY, STRING_TYPE } from '../storage-context.js';
-import type { EntryRef, StorageContext } from '../storage-context.js';
+import { expirationDoc, KEY, word } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { dropReply, fail } from '../context/replies.js';
+import { ABSENT, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
+import type { EntryRef, StorageContext } from '../context/storage-context.js';
 import {
   expiryOfOptions,
   failExpiry,

@@ -1,12 +1,12 @@
 import { REPLIES } from '#libs/protocol/resp';
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { integerArgument } from '../number-arguments.js';
-import { fail } from '../replies.js';
-import { ABSENT, STRING_TYPE } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail } from '../context/replies.js';
+import { ABSENT, STRING_TYPE } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** GETRANGE key start end: the bytes from start to end inclusive; negative positions count from the end. */
 export const getrange = defineStorageCommand({

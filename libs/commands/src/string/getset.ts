@@ -1,7 +1,7 @@
-import { KEY, VALUE } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import { defineStorageCommand } from '../define-command.js';
-import { NO_EXPIRY } from '../storage-context.js';
+import { KEY, VALUE } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { NO_EXPIRY } from '../context/storage-context.js';
 import { replaceAndGet } from './set.js';
 
 /** GETSET key value: sets the value and answers the old one. */

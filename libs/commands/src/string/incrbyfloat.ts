@@ -1,11 +1,11 @@
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import { KEY } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { fail } from '../replies.js';
-import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { fail } from '../context/replies.js';
+import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { addLongDoubles, formatLongDouble, parseLongDouble } from './long-double.js';
 
 /** INCRBYFLOAT key increment: the new number as a string, never in exponent form; the expiry stays. */

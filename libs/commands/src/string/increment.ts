@@ -1,9 +1,9 @@
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
-import type { Outcome } from '../command.js';
-import { INT64_MAX, INT64_MIN, writeDecimal } from '../number-arguments.js';
-import { fail } from '../replies.js';
-import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { INT64_MAX, INT64_MIN, writeDecimal } from '../arguments/number-arguments.js';
+import { fail } from '../context/replies.js';
+import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 const MAX_INT64_CHARS = 20;
 

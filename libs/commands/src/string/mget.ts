@@ -1,9 +1,9 @@
-import { KEYS } from '../argument-docs.js';
-import { ALL_KEYS } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { ABSENT, STRING_TYPE } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEYS } from '../table/argument-docs.js';
+import { ALL_KEYS } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { ABSENT, STRING_TYPE } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** MGET key…: the values in the order of the keys; nil where a key is absent or holds no string. */
 export const mget = defineStorageCommand({

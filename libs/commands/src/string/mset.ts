@@ -1,8 +1,8 @@
-import { KEY_VALUES } from '../argument-docs.js';
-import { KEY_VALUE_PAIRS } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY_VALUES } from '../table/argument-docs.js';
+import { KEY_VALUE_PAIRS } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { storePairs } from './store-pairs.js';
 
 /**

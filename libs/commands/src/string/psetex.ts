@@ -1,6 +1,6 @@
-import { KEY, VALUE } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import { defineStorageCommand } from '../define-command.js';
+import { KEY, VALUE } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
 import { setWithExpiry } from './set-with-expiry.js';
 
 /** PSETEX key milliseconds value: sets the value with an expiry. */

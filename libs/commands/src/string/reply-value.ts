@@ -1,5 +1,5 @@
 import { BOUNDS } from '#libs/foundation/kernel';
-import type { EntryRef, EntryView, StorageContext } from '../storage-context.js';
+import type { EntryRef, EntryView, StorageContext } from '../context/storage-context.js';
 
 /** Answers an entry's value; a large one stays where it lies until it has been sent. Only one value of a reply may go this way. */
 export function replyValue({ keyspace, reply }: StorageContext, ref: EntryRef, view: EntryView): void {

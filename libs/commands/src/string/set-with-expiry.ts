@@ -1,6 +1,6 @@
-import type { Outcome } from '../command.js';
-import { expiryArgument } from '../number-arguments.js';
-import type { StorageContext } from '../storage-context.js';
+import type { Outcome } from '../table/command.js';
+import { expiryArgument } from '../arguments/number-arguments.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { storeValue } from './store-value.js';
 import { failExpiry, isExpiryError } from './string-options.js';
 

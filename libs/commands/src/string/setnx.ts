@@ -1,9 +1,9 @@
-import { KEY, VALUE } from '../argument-docs.js';
-import { ONE_KEY } from '../command-row.js';
-import type { Outcome } from '../command.js';
-import { defineStorageCommand } from '../define-command.js';
-import { ABSENT, NO_EXPIRY } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { KEY, VALUE } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { ABSENT, NO_EXPIRY } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { storeValue } from './store-value.js';
 
 /** SETNX key value: 1 where the key was absent and is set, else 0. */

@@ -1,6 +1,6 @@
-import { fail } from '../replies.js';
-import { NO_EXPIRY } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { fail } from '../context/replies.js';
+import { NO_EXPIRY } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import { storeValue } from './store-value.js';
 
 /** Sets all pairs of key and value that the request consists of, or none. False where it did not happen: then an error was answered. */

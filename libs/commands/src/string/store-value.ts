@@ -1,5 +1,5 @@
-import { fail } from '../replies.js';
-import type { StorageContext } from '../storage-context.js';
+import { fail } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /**
  * Sets a key to the value that argument `valueIndex` holds. With an expiry in the past it is there for nobody, and goes as whatever has

@@ -1,5 +1,5 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
-import { MAX_EXPIRES_AT_MS } from '../storage-context.js';
+import { MAX_EXPIRES_AT_MS } from '../context/storage-context.js';
 import { StorageBench } from '../testing/storage-bench.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";

@@ -1,10 +1,10 @@
-import { argumentIs } from '../request.js';
-import type { Request } from '../request.js';
-import { fail, failWith } from '../replies.js';
-import type { Outcome } from '../command.js';
-import { expiryArgument, INVALID_EXPIRY, NOT_AN_INTEGER } from '../number-arguments.js';
-import { KEEP_TTL, NO_EXPIRY } from '../storage-context.js';
-import type { StorageContext } from '../storage-context.js';
+import { argumentIs } from '../arguments/request.js';
+import type { Request } from '../arguments/request.js';
+import { fail, failWith } from '../context/replies.js';
+import type { Outcome } from '../table/command.js';
+import { expiryArgument, INVALID_EXPIRY, NOT_AN_INTEGER } from '../arguments/number-arguments.js';
+import { KEEP_TTL, NO_EXPIRY } from '../context/storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /**
  * The options of SET and GETEX. They are parsed into one integer (flags, and the index of the expiry's argument above

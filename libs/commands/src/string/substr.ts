@@ -1,4 +1,4 @@
-import { defineStorageCommand } from '../define-command.js';
+import { defineStorageCommand } from '../table/define-command.js';
 import { getrange } from './getrange.js';
 
 /** SUBSTR key start end: GETRANGE under its first name. */

@@ -1,8 +1,8 @@
 import { assert, errorText, latin1Text } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { Request } from '../request.js';
-import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../storage-context.js';
-import type { EntryRef, EntryView, Keyspace, RemovalCause } from '../storage-context.js';
+import type { Request } from '../arguments/request.js';
+import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
+import type { EntryRef, EntryView, Keyspace, RemovalCause } from '../context/storage-context.js';
 
 interface FakeEntry {
   readonly key: string;

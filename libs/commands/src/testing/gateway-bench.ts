@@ -11,11 +11,11 @@ import { assert, latin1Text } from '#libs/foundation/kernel';
 import { ReplyWriter, type RespValue } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
 import { ALL_COMMANDS } from '../all-commands.js';
-import { unknownCommandText, wrongArityText } from '../command-errors.js';
-import { arityMatches } from '../command-keys.js';
-import { CommandTable } from '../command-table.js';
+import { unknownCommandText, wrongArityText } from '../table/command-errors.js';
+import { arityMatches } from '../table/command-keys.js';
+import { CommandTable } from '../table/command-table.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
-import type { FeedOutcome, FeedRequest } from '../feed-request.js';
+import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
 import type {
   AbsentMember,
   ClientSession,
@@ -27,7 +27,7 @@ import type {
   MoveView,
   RepairView,
   SlotRange,
-} from '../gateway-context.js';
+} from '../context/gateway-context.js';
 import { PlainChannels } from './plain-channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
 import { requestOf, wordsOf } from './request-text.js';

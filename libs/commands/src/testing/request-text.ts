@@ -1,5 +1,5 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
-import type { Request } from '../request.js';
+import type { Request } from '../arguments/request.js';
 
 /** A request of the given arguments; strings are taken byte for byte (Latin-1). */
 export function requestOf(...args: readonly (string | Uint8Array)[]): Request {

@@ -1,12 +1,12 @@
 import { assert, latin1Text } from '#libs/foundation/kernel';
 import { ReplyWriter } from '#libs/protocol/resp';
 import { ALL_COMMANDS } from '../all-commands.js';
-import { unknownCommandText, wrongArityText } from '../command-errors.js';
-import { arityMatches } from '../command-keys.js';
-import type { CheckpointAnswer } from '../checkpoints.js';
-import { CommandTable } from '../command-table.js';
+import { unknownCommandText, wrongArityText } from '../table/command-errors.js';
+import { arityMatches } from '../table/command-keys.js';
+import type { CheckpointAnswer } from '../context/checkpoints.js';
+import { CommandTable } from '../table/command-table.js';
 import type { EntryHistory } from '../history/entry-history.js';
-import type { StorageContext } from '../storage-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 import type { StoreReport } from '../store/store-report.js';
 import { FakeKeyspace } from './fake-keyspace.js';
 import { requestOf, wordsOf } from './request-text.js';

@@ -1,4 +1,4 @@
-import { ALL_COMMANDS } from './all-commands.js';
+import { ALL_COMMANDS } from '../all-commands.js';
 import { renderCommandReference } from './command-reference.js';
 import { CommandTable } from './command-table.js';
 

@@ -1,7 +1,7 @@
 import { latin1Text } from '#libs/foundation/kernel';
 import { absentReplyBytes } from './absent-replies.js';
-import { ALL_COMMANDS } from './all-commands.js';
-import { StorageBench } from './testing/storage-bench.js';
+import { ALL_COMMANDS } from '../all-commands.js';
+import { StorageBench } from '../testing/storage-bench.js';
 
 const READS = ALL_COMMANDS.filter(({ absentReply }) => absentReply !== undefined);
 

@@ -1,8 +1,8 @@
-import { ALL_COMMANDS } from './all-commands.js';
+import { ALL_COMMANDS } from '../all-commands.js';
 import { unknownCommandText, wrongArityText } from './command-errors.js';
 import { arityMatches, firstKey, keyIndexes } from './command-keys.js';
 import { CommandTable } from './command-table.js';
-import { requestOf } from './testing/request-text.js';
+import { requestOf } from '../testing/request-text.js';
 
 const table = new CommandTable(ALL_COMMANDS);
 

@@ -1,7 +1,7 @@
 import type { CommandRow } from './command-row.js';
 import type { CommandTable } from './command-table.js';
-import { quotedText } from './request.js';
-import type { Request } from './request.js';
+import { quotedText } from '../arguments/request.js';
+import type { Request } from '../arguments/request.js';
 
 /** Errors about the request as a whole, in Redis 7.0's words; texts without the leading `-`. */
 

@@ -12,12 +12,12 @@ import type {
 import type { RepairAsked, RepairReport } from '#libs/durability/replication';
 import type { ReplyWriter, RespValue, RespVersion } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
-import type { CommandRow } from './command-row.js';
-import type { GroupOutcome, GroupRequest } from './feed/group-request.js';
-import type { FeedOutcome, FeedRequest } from './feed-request.js';
-import type { Channels, Subscriptions } from './pubsub/channels.js';
-import type { RestoreOutcome, RestoreRequest } from './history/restore-request.js';
-import type { Request } from './request.js';
+import type { CommandRow } from '../table/command-row.js';
+import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
+import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
+import type { Channels, Subscriptions } from '../pubsub/channels.js';
+import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
+import type { Request } from '../arguments/request.js';
 
 /** One client connection as commands see and change it. */
 export interface ClientSession {

@@ -1,6 +1,6 @@
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import type { Request } from './request.js';
-import { MAX_EXPIRES_AT_MS } from './storage-context.js';
+import { MAX_EXPIRES_AT_MS } from '../context/storage-context.js';
 
 /**
  * Numbers among the arguments. Redis reads 64-bit integers everywhere; those within 53 bits take the cheap path, and

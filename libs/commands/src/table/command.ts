@@ -1,6 +1,6 @@
 import type { CommandRoute, CommandRow } from './command-row.js';
-import type { GatewayContext } from './gateway-context.js';
-import type { StorageContext } from './storage-context.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import type { StorageContext } from '../context/storage-context.js';
 
 /** What an execution yields: finished, or what it waits for before it runs again or answers. */
 export type Outcome = 'done' | 'wait-commit' | 'wait-copy' | 'wait-disk' | 'wait-key' | 'wait-memory' | 'wait-parts';

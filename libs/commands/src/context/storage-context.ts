@@ -1,8 +1,8 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { EntryHistory } from './history/entry-history.js';
+import type { EntryHistory } from '../history/entry-history.js';
 import type { Checkpoints } from './checkpoints.js';
-import type { Request } from './request.js';
-import type { StoreReport } from './store/store-report.js';
+import type { Request } from '../arguments/request.js';
+import type { StoreReport } from '../store/store-report.js';
 
 /** What an entry holds. */
 export const VALUE_TYPES = ['string', 'hash', 'list', 'set', 'zset', 'stream'] as const;

@@ -1,7 +1,7 @@
 import { ERRORS, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { ErrorCode } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { Outcome } from './command.js';
+import type { Outcome } from '../table/command.js';
 
 /** What commands answer beyond the reply writer's own types: rows of the error table, and late headers. */
 

@@ -1,8 +1,8 @@
 import { assert, equalsIgnoreCase } from '#libs/foundation/kernel';
 import type { CommandRow } from './command-row.js';
 import type { Command } from './command.js';
-import type { CommandDirectory } from './gateway-context.js';
-import type { Request } from './request.js';
+import type { CommandDirectory } from '../context/gateway-context.js';
+import type { Request } from '../arguments/request.js';
 
 /**
  * Every command by name and by id. A name is found from its bytes in a request without making a string: a hash of

@@ -1,5 +1,5 @@
 import type { CommandRow } from './command-row.js';
-import type { Request } from './request.js';
+import type { Request } from '../arguments/request.js';
 
 /** Where a request's keys stand, from the positions in its command's row. */
 

@@ -1,0 +1,8 @@
+import type { Command } from '../table/command.js';
+import { getat } from './getat.js';
+import { hcRestore } from './hc-restore.js';
+import { history } from './history.js';
+import { restoreTo } from './restore-to.js';
+
+/** Commands that read and restore the history of keys. */
+export const HISTORY_COMMANDS: readonly Command[] = [history, getat, restoreTo, hcRestore];

@@ -1,0 +1,47 @@
+import type { Command } from '../table/command.js';
+import { bgrewriteaof } from './bgrewriteaof.js';
+import { bgsave } from './bgsave.js';
+import { commandCount } from './command-count.js';
+import { commandDocs } from './command-docs.js';
+import { commandGetkeys } from './command-getkeys.js';
+import { commandHelp } from './command-help.js';
+import { commandInfo } from './command-info.js';
+import { commandList } from './command-list.js';
+import { command } from './command.js';
+import { configGet } from './config-get.js';
+import { configHelp } from './config-help.js';
+import { configResetstat } from './config-resetstat.js';
+import { configRewrite } from './config-rewrite.js';
+import { configSet } from './config-set.js';
+import { config } from './config.js';
+import { dbsize } from './dbsize.js';
+import { flushall } from './flushall.js';
+import { flushdb } from './flushdb.js';
+import { info } from './info.js';
+import { lastsave } from './lastsave.js';
+import { time } from './time.js';
+
+/** Commands that inspect and administer the server. */
+export const SERVER_COMMANDS: readonly Command[] = [
+  command,
+  commandCount,
+  commandDocs,
+  commandInfo,
+  commandList,
+  commandGetkeys,
+  commandHelp,
+  info,
+  config,
+  configGet,
+  configSet,
+  configResetstat,
+  configRewrite,
+  configHelp,
+  time,
+  dbsize,
+  flushdb,
+  flushall,
+  bgsave,
+  bgrewriteaof,
+  lastsave,
+];
