@@ -24,7 +24,6 @@ export { renderCommandReference } from './table/command-reference.js';
 export { CommandTable } from './table/command-table.js';
 export { type CoordinatorsState, coordinatorsState, isGoneUnnoticed } from './cluster/coordinators-state.js';
 export { consistency, levelArgument, unknownLevelText } from './connection/consistency.js';
-export { DATABASE_COUNT } from './arguments/database-argument.js';
 export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } from './table/define-command.js';
 export type {
   ClientSession,
@@ -78,5 +77,5 @@ export {
   statisticsFields,
 } from './store/statistics-reply.js';
 export { StoreSummary, summariesOf } from './store/store-summary.js';
-export { ABSENT, KEEP_TTL, MAX_EXPIRES_AT_MS, NO_EXPIRY, STRING_TYPE, VALUE_TYPES } from './context/storage-context.js';
+export { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE, VALUE_TYPES } from './context/storage-context.js';
 export type { EntryRef, EntryView, Keyspace, RemovalCause, StorageContext } from './context/storage-context.js';

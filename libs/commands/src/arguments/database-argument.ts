@@ -1,10 +1,8 @@
-import { errorText } from '#libs/foundation/kernel';
+import { DATABASE_COUNT, errorText } from '#libs/foundation/kernel';
 import { integerArgument } from './number-arguments.js';
 import type { Request } from './request.js';
 
 /** The number of one of the sixteen databases, as SELECT and COPY take it. */
-
-export const DATABASE_COUNT = 16;
 
 const NO_INTEGER = -1;
 const NO_INT32 = -2;

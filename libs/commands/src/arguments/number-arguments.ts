@@ -1,14 +1,11 @@
+import { INT64_MAX, INT64_MIN, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import type { Request } from './request.js';
-import { MAX_EXPIRES_AT_MS } from '../context/storage-context.js';
 
 /**
  * Numbers among the arguments. Redis reads 64-bit integers everywhere; those within 53 bits take the cheap path, and
  * only the rest costs a BigInt.
  */
-
-export const INT64_MAX = 0x7fff_ffff_ffff_ffffn;
-export const INT64_MIN = -INT64_MAX - 1n;
 
 /**
  * A 64-bit integer argument, undefined where it is none. Beyond 53 bits the nearest double: enough for positions and

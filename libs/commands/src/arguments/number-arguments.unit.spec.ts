@@ -1,7 +1,6 @@
 import fc from 'fast-check';
-import { latin1Text } from '#libs/foundation/kernel';
+import { latin1Text, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 import { expiryArgument, INVALID_EXPIRY, NOT_AN_INTEGER, writeDecimal } from './number-arguments.js';
-import { MAX_EXPIRES_AT_MS } from '../context/storage-context.js';
 import { requestOf } from '../testing/request-text.js';
 
 describe('writeDecimal', () => {

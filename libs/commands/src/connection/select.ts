@@ -1,3 +1,4 @@
+import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { latin1Text } from '#libs/foundation/kernel';
 import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -20,8 +21,6 @@ export const select = defineGatewayCommand({
   run,
 });
 
-/** The store whose keys carry a database number. */
-const DEFAULT_STORE = 'default';
 const MAX_STORE_NAME_BYTES = 256;
 
 function run(context: GatewayContext): void {
@@ -29,7 +28,7 @@ function run(context: GatewayContext): void {
   if (integerArgument(request, 1) === undefined) return selectByName(context);
   const database = databaseArgument(request, 1);
   if (isDatabaseError(database)) return void failWith(context, DATABASE_ERRORS[database]);
-  if (session.store !== DEFAULT_STORE && !context.selectStore(DEFAULT_STORE))
+  if (session.store !== DEFAULT_STORE_NAME && !context.selectStore(DEFAULT_STORE_NAME))
     return void fail(context, 'UNKNOWN_STORE');
   session.database = database;
   reply.ok();

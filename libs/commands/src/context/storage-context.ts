@@ -34,11 +34,6 @@ export type RemovalCause = 'deleted' | 'expired' | 'evicted';
 
 export const KEEP_TTL = -1;
 export const NO_EXPIRY = 0;
-/**
- * The latest expiry that commands hand to a keyspace (the year 10889); later ones are cut to it, so that a time
- * always fits 48 bits. Redis itself accepts any 64-bit time.
- */
-export const MAX_EXPIRES_AT_MS = 2 ** 48 - 1;
 
 /**
  * The keys that one operation may touch, seen by a command. Every change is decided here, recorded as an event and

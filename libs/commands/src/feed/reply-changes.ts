@@ -1,11 +1,9 @@
 /** Changes as entries of a stream: an id, and names and values in turn. */
 import { CHANGE_FLAGS, type ChangeId, ChangeReader, compareIds, idText } from '#libs/data/change-feed';
-import { hexText } from '#libs/foundation/kernel';
+import { ALL_DATABASES, hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { FeedOutcome, FeedPart } from './feed-request.js';
 
-const TRACE_BYTES = 16;
-const ALL_DATABASES = 255;
 const reader = new ChangeReader();
 
 export function replyChanges(reply: ReplyWriter, { changes, count, gone = [] }: FeedPart): void {
@@ -59,7 +57,7 @@ function replyChange(reply: ReplyWriter, change: ChangeReader): void {
   if (hasOldValue) bytes(reply, 'old_value', buffer, change.oldOffset, change.oldLength);
   if (isLeftOut) text(reply, 'values_left_out', '1');
   if (!change.hasTrace) return;
-  text(reply, 'trace_id', hexText(buffer.subarray(change.traceOffset, change.traceOffset + TRACE_BYTES)));
+  text(reply, 'trace_id', hexText(buffer.subarray(change.traceOffset, change.traceOffset + TRACE_ID_BYTES)));
 }
 
 function text(reply: ReplyWriter, name: string, value: string): void {

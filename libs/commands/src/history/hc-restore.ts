@@ -1,4 +1,4 @@
-import { hexText } from '#libs/foundation/kernel';
+import { DATABASE_COUNT, hexText } from '#libs/foundation/kernel';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
@@ -37,8 +37,6 @@ export const hcRestore = defineStorageCommand({
   execute,
 });
 
-const DATABASES = 16;
-
 function execute(context: StorageContext): Outcome {
   const { request, reply } = context;
   const mode = RESTORE_MODES.find((each) => argumentIs(request, 2, each));
@@ -47,7 +45,7 @@ function execute(context: StorageContext): Outcome {
   const [pattern, from] = [bytesOf(request, 5), bytesOf(request, 6)];
   if (mode === undefined || pattern === 'malformed' || from === 'malformed') return fail(context, 'SYNTAX');
   if (atMs === undefined || atMs < 0 || database === undefined) return fail(context, 'NOT_AN_INTEGER');
-  if (database < 0 || database >= DATABASES) return fail(context, 'SYNTAX');
+  if (database < 0 || database >= DATABASE_COUNT) return fail(context, 'SYNTAX');
   const past = context.history;
   if (past === undefined) return failWith(context, NO_HISTORY);
   const answer = past.restore({ mode, atMs, database, pattern, from });

@@ -1,9 +1,9 @@
+import { INT64_MIN } from '#libs/foundation/kernel';
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { INT64_MIN } from '../arguments/number-arguments.js';
 import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { incrementBy, incrementWide } from './increment.js';

@@ -1,6 +1,7 @@
+import { INT64_MAX, INT64_MIN } from '#libs/foundation/kernel';
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import type { Outcome } from '../table/command.js';
-import { INT64_MAX, INT64_MIN, writeDecimal } from '../arguments/number-arguments.js';
+import { writeDecimal } from '../arguments/number-arguments.js';
 import { fail } from '../context/replies.js';
 import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';

@@ -1,5 +1,4 @@
-import { latin1Bytes } from '#libs/foundation/kernel';
-import { MAX_EXPIRES_AT_MS } from '../context/storage-context.js';
+import { latin1Bytes, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 import { StorageBench } from '../testing/storage-bench.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";

@@ -1,4 +1,4 @@
-import { assert, BOUNDS } from '#libs/foundation/kernel';
+import { assert, BOUNDS, MAX_REPLICATION_FACTOR, SLOT_COUNT } from '#libs/foundation/kernel';
 
 const KIB = 1024;
 
@@ -8,9 +8,9 @@ export const CLUSTER_LIMITS = {
   maxNodes: 512,
   /** Coordinators of one cluster: each change waits for a majority of them. */
   maxCoordinators: 15,
-  maxPartitions: 16384,
+  maxPartitions: SLOT_COUNT,
   /** Owners of one partition, so also the highest replication factor. */
-  maxOwners: 8,
+  maxOwners: MAX_REPLICATION_FACTOR,
   /** Owners of all partitions together: the table is one message. Three each of 16,384, or eight each of 4,096. */
   maxCopies: 49_152,
   /** Partitions that move at a time. */

@@ -11,7 +11,7 @@ import {
   readKeyedBody,
   REMOVAL_CAUSES,
 } from '#libs/data/events';
-import type { ByteWriter } from '#libs/foundation/kernel';
+import { type ByteWriter, MAX_REPLICATION_FACTOR } from '#libs/foundation/kernel';
 import { MAX_CHANGE_VALUE_BYTES } from './bounds.js';
 import { type ChangeId, placeInTime, sequenceOf } from './change-id.js';
 import { CHANGE_CAUSES, CHANGE_FLAGS, ChangeFields, writeChange } from './change-record.js';
@@ -21,9 +21,6 @@ export const FEED_LEVELS = { off: 0, keys: 1, values: 2 } as const;
 
 /** Whether another node decided about the partition at that time: a copy brings such events into a node's log. */
 export type IsForeign = (partition: number, wallMs: number, logical: number) => boolean;
-
-/** The highest replication factor: a partition has so many groups at most. */
-const GROUPS = 8;
 
 interface FoundChange {
   /** Place among the changes of the same time. */
@@ -57,7 +54,7 @@ export class ChangeExtractor {
     private readonly levels: Uint8Array,
     private readonly isForeign: IsForeign,
   ) {
-    const groupCount = partitionCount * GROUPS;
+    const groupCount = partitionCount * MAX_REPLICATION_FACTOR;
     this.places = new Uint32Array(groupCount);
     this.timesMs = new Float64Array(groupCount).fill(-1);
     this.logicals = new Uint16Array(groupCount);
@@ -86,7 +83,7 @@ export class ChangeExtractor {
 
   /** What comes next of the partition's group begins with the first record of a time. */
   restart(partition: number, group: number): void {
-    this.timesMs[partition * GROUPS + group - 1] = -1;
+    this.timesMs[partition * MAX_REPLICATION_FACTOR + group - 1] = -1;
   }
 
   /** The id that the last record has, or would have. */
@@ -128,7 +125,7 @@ export class ChangeExtractor {
 
   private takePlace(partition: number, group: number): number {
     const { places, timesMs, logicals, wallMs, logical } = this;
-    const at = partition * GROUPS + group - 1;
+    const at = partition * MAX_REPLICATION_FACTOR + group - 1;
     if (timesMs[at] !== wallMs || logicals[at] !== logical) {
       timesMs[at] = wallMs;
       logicals[at] = logical;

@@ -1,10 +1,7 @@
 /** A change as a line of JSON, for people and for programs that know nothing of its bytes. */
-import { hexText, latin1Text, utf8Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, hexText, latin1Text, TRACE_ID_BYTES, utf8Text } from '#libs/foundation/kernel';
 import { idText } from './change-id.js';
-import { CHANGE_FLAGS, CHANGE_TRACE_BYTES, type ChangeReader } from './change-record.js';
-
-/** Of `cleared`: every database. */
-const ALL_DATABASES = 255;
+import { CHANGE_FLAGS, type ChangeReader } from './change-record.js';
 
 export interface ReadableChange {
   readonly id: string;
@@ -45,7 +42,7 @@ export function readableChange(change: ChangeReader, store: string): ReadableCha
     ...((flags & CHANGE_FLAGS.value) === 0 ? {} : textOf('value', buffer, change.valueOffset, change.valueLength)),
     ...((flags & CHANGE_FLAGS.oldValue) === 0 ? {} : textOf('old_value', buffer, change.oldOffset, change.oldLength)),
     ...((flags & CHANGE_FLAGS.leftOut) === 0 ? {} : { values_left_out: true }),
-    ...(change.hasTrace ? { trace_id: hexText(buffer.subarray(traceOffset, traceOffset + CHANGE_TRACE_BYTES)) } : {}),
+    ...(change.hasTrace ? { trace_id: hexText(buffer.subarray(traceOffset, traceOffset + TRACE_ID_BYTES)) } : {}),
   };
 }
 

@@ -18,7 +18,7 @@
  * | 48 | bytes of the key, of the value and of the value before, u32 each |
  * | 60 | key, value, value before, and where there is one the trace id (16 bytes) |
  */
-import { type ByteWriter, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
+import { type ByteWriter, DecodeError, TRACE_ID_BYTES, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { type ChangeId, compareIds } from './change-id.js';
 
 export const CHANGE_CAUSES = {
@@ -45,7 +45,6 @@ export const CHANGE_FLAGS = {
 
 export const CHANGE_VERSION = 1;
 export const CHANGE_HEADER_BYTES = 60;
-export const CHANGE_TRACE_BYTES = 16;
 
 const NAMES = new Map<number, ChangeCause>(
   Object.entries(CHANGE_CAUSES).map(([name, code]) => [code, name as ChangeCause]),
@@ -76,7 +75,7 @@ export class ChangeFields {
 
 export function writeChange(writer: ByteWriter, fields: ChangeFields): void {
   const { flags, buffer, keyLength, valueLength, oldLength } = fields;
-  const traceBytes = (flags & CHANGE_FLAGS.trace) === 0 ? 0 : CHANGE_TRACE_BYTES;
+  const traceBytes = (flags & CHANGE_FLAGS.trace) === 0 ? 0 : TRACE_ID_BYTES;
   const length = CHANGE_HEADER_BYTES + keyLength + valueLength + oldLength + traceBytes;
   writer.reserve(length);
   const at = writer.length;
@@ -130,7 +129,7 @@ export class ChangeReader implements ChangeId {
     if (version !== CHANGE_VERSION) throw new UnsupportedVersionError('a change', version, CHANGE_VERSION);
     this.offset = next;
     this.length = length;
-    const traceBytes = this.hasTrace ? CHANGE_TRACE_BYTES : 0;
+    const traceBytes = this.hasTrace ? TRACE_ID_BYTES : 0;
     const parts = this.keyLength + this.valueLength + this.oldLength + traceBytes;
     if (CHANGE_HEADER_BYTES + parts !== length) throw new DecodeError('change length is wrong');
     this.next = next + length;

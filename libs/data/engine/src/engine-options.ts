@@ -1,5 +1,5 @@
 /** What a store's engine is made with. */
-import { assert } from '#libs/foundation/kernel';
+import { assert, SLOT_COUNT } from '#libs/foundation/kernel';
 import { MIN_SEGMENT_BYTES } from './memory/arena.js';
 import type { PolicyOptions } from './eviction/registry.js';
 
@@ -18,7 +18,6 @@ export interface StoreEngineOptions {
   readonly keepsTimes?: boolean;
 }
 
-const MAX_PARTITIONS = 16384;
 /**
  * Nearly all of a segment of this size can lie in huge pages of 2 MiB, which spare a look-up most misses of the TLB, and
  * glibc always maps it by itself. What has not been written to costs addresses, no memory.
@@ -30,7 +29,7 @@ const SEGMENTS_PER_LIMIT = 16;
 /** The options that say how much memory the engine has, with defaults, after a check. */
 export function limitsOf(options: StoreEngineOptions): Required<Omit<StoreEngineOptions, 'policy' | 'keepsTimes'>> {
   const { partitionCount, hashSeed, limitBytes } = options;
-  assert(partitionCount >= 1 && partitionCount <= MAX_PARTITIONS, 'partition count out of range');
+  assert(partitionCount >= 1 && partitionCount <= SLOT_COUNT, 'partition count out of range');
   assert(limitBytes >= 0, 'limit must not be negative');
   return {
     partitionCount,

@@ -16,11 +16,9 @@ export { EntryView } from './records/entry-view.js';
 export { KeyHasher, PREFIX_BITS, prefixOf } from './index/key-hash.js';
 export { PREFETCH_KEYS, PrefetchBatch } from './index/prefetch-batch.js';
 export {
-  DATABASE_COUNT,
   encodeEntryBody,
   entryBodyLength,
   EntryHeader,
-  MAX_EXPIRES_AT_MS,
   parseEntryBody,
   VALUE_TYPE,
   type ValueType,
@@ -28,7 +26,6 @@ export {
 } from './records/record.js';
 export type { EvictionScope, VictimVisitor } from './eviction/eviction-policy.js';
 export { DEFAULT_POLICY, POLICIES, POLICY_NAMES, type PolicyName, type PolicyOptions } from './eviction/registry.js';
-export { ALL_DATABASES } from './index/scan-run.js';
 export { SCAN_END } from './index/shard-walk.js';
 export { StoreEngine } from './store-engine.js';
 export type { StoreStats } from './store-stats.js';

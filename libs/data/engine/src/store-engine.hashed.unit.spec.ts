@@ -1,10 +1,9 @@
 /** What a filter in front of the engine needs of it: hashes, a scan of everything, and a share of the limit. */
-import { ByteWriter, utf8Bytes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, ByteWriter, utf8Bytes } from '#libs/foundation/kernel';
 import { EntryView } from './records/entry-view.js';
 import { prefixOf } from './index/key-hash.js';
 import { encodeEntryBody } from './records/record.js';
 import { ABSENT } from './records/entry-ref.js';
-import { ALL_DATABASES } from './index/scan-run.js';
 import { SCAN_END } from './index/shard-walk.js';
 import { StoreEngine } from './store-engine.js';
 

@@ -1,10 +1,9 @@
 /** Shards of thousands of entries at a tight limit: pages split and merge, logs are cleaned, and nothing is lost. */
 import fc from 'fast-check';
-import { ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { EntryView } from './records/entry-view.js';
 import { encodeEntryBody } from './records/record.js';
 import { ABSENT } from './records/entry-ref.js';
-import { ALL_DATABASES } from './index/scan-run.js';
 import { SCAN_END } from './index/shard-walk.js';
 import { StoreEngine } from './store-engine.js';
 

@@ -1,10 +1,9 @@
 /** The engine against a plain Map: any sequence of operations, and the accounts must be right after each. */
 import fc from 'fast-check';
-import { ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { EntryView } from './records/entry-view.js';
 import { encodeEntryBody } from './records/record.js';
 import { ABSENT } from './records/entry-ref.js';
-import { ALL_DATABASES } from './index/scan-run.js';
 import { SCAN_END } from './index/shard-walk.js';
 import { StoreEngine } from './store-engine.js';
 

@@ -9,7 +9,14 @@
  * A reference is valid until the next mutation of the store (any shard). A partition number must be below
  * partitionCount. Visitors must not mutate the store unless their method allows it.
  */
-import { ByteWriter, DecodeError, assert } from '#libs/foundation/kernel';
+import {
+  ALL_DATABASES,
+  ByteWriter,
+  DATABASE_COUNT,
+  DecodeError,
+  assert,
+  MAX_EXPIRES_AT_MS,
+} from '#libs/foundation/kernel';
 import { CollectionEntry } from './collections/collection-entry.js';
 import type { Collections } from './collections/collections.js';
 import { isRoot, type OwnedTrees } from './collections/owned-trees.js';
@@ -28,9 +35,8 @@ import type { PolicyOptions } from './eviction/registry.js';
 import type { PolicySeat } from './eviction/policy-seat.js';
 import type { PrefetchBatch } from './index/prefetch-batch.js';
 import type { Prefetcher } from './index/prefetcher.js';
-import { DATABASE_COUNT, EntryHeader, MAX_EXPIRES_AT_MS, parseEntryBody } from './records/record.js';
+import { EntryHeader, parseEntryBody } from './records/record.js';
 import type { RecordLog } from './records/record-log.js';
-import { ALL_DATABASES } from './index/scan-run.js';
 import { ENTRIES, EXPIRING, SHARD_WORDS, type ShardState } from './records/shard-state.js';
 import { SCAN_END, type ShardWalk } from './index/shard-walk.js';
 import { readStats, type StoreStats } from './store-stats.js';

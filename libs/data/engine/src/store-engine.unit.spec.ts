@@ -1,9 +1,8 @@
-import { BOUNDS, ByteWriter, DecodeError, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, BOUNDS, ByteWriter, DecodeError, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import { EntryView } from './records/entry-view.js';
 import { KeyHasher } from './index/key-hash.js';
 import { encodeEntryBody } from './records/record.js';
 import { ABSENT } from './records/entry-ref.js';
-import { ALL_DATABASES } from './index/scan-run.js';
 import { SCAN_END } from './index/shard-walk.js';
 import { StoreEngine } from './store-engine.js';
 

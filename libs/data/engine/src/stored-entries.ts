@@ -2,7 +2,7 @@
  * The entries themselves: written, replaced and removed in log, index and expiry heap together, and counted.
  * Short entries lie in the log; long ones leave a stub there and have a block of their own (stored-record.ts).
  */
-import { assert, BOUNDS } from '#libs/foundation/kernel';
+import { assert, BOUNDS, DATABASE_COUNT } from '#libs/foundation/kernel';
 import { type Arena, UNIT_BYTES } from './memory/arena.js';
 import type { OwnedTrees } from './collections/owned-trees.js';
 import type { EntryFinder } from './index/entry-finder.js';
@@ -11,15 +11,7 @@ import type { ExpiryHeap } from './expiry/expiry-heap.js';
 import type { MemoryBudget } from './memory/memory-budget.js';
 import type { PageTable } from './records/page-table.js';
 import type { PolicySeat } from './eviction/policy-seat.js';
-import {
-  DATABASE_COUNT,
-  expiryBytes,
-  EXPIRY_FLAG,
-  EntryHeader,
-  parseEntryBody,
-  POLICY_BITS,
-  TYPE_BITS,
-} from './records/record.js';
+import { expiryBytes, EXPIRY_FLAG, EntryHeader, parseEntryBody, POLICY_BITS, TYPE_BITS } from './records/record.js';
 import { PAGE_SHIFT, type RecordLog } from './records/record-log.js';
 import { ENTRIES, EXPIRING, SHARD_WORDS, type ShardState } from './records/shard-state.js';
 import type { SlotIndex } from './index/slot-index.js';

@@ -4,11 +4,10 @@
  *
  * Body: flags u8, the trace id (16 bytes) where there is one, and the rest is the value.
  */
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import { EVENT_KINDS, type EventBatch, type EventReader } from './event-record.js';
 
 const FLAGS = { trace: 1, value: 2, leftOut: 4 } as const;
-const TRACE_BYTES = 16;
 
 /** What is noted; one object serves many. */
 export class ChangeNote {
@@ -37,7 +36,7 @@ export function writeChangeNote(
   writer.u8(
     (trace === undefined ? 0 : FLAGS.trace) | (kept === undefined ? 0 : FLAGS.value) | (isLeftOut ? FLAGS.leftOut : 0),
   );
-  if (trace !== undefined) writer.bytes(trace, 0, TRACE_BYTES);
+  if (trace !== undefined) writer.bytes(trace, 0, TRACE_ID_BYTES);
   if (kept !== undefined) writer.bytes(kept);
   batch.end();
   // It has changed no entry.
@@ -50,7 +49,7 @@ const NOTE = new ChangeNote();
 export function readChangeNote({ buffer, bodyOffset, bodyLength }: EventReader): ChangeNote {
   const flags = bodyLength === 0 ? 0 : buffer[bodyOffset];
   const hasTrace = (flags & FLAGS.trace) !== 0;
-  const headBytes = 1 + (hasTrace ? TRACE_BYTES : 0);
+  const headBytes = 1 + (hasTrace ? TRACE_ID_BYTES : 0);
   if (bodyLength < headBytes) throw new DecodeError('event body is truncated');
   NOTE.hasTrace = hasTrace;
   NOTE.hasValue = (flags & FLAGS.value) !== 0;

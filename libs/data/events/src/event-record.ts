@@ -1,4 +1,11 @@
-import { ByteWriter, DecodeError, hasRoomAround, SLOT_COUNT, UnsupportedVersionError } from '#libs/foundation/kernel';
+import {
+  ByteWriter,
+  DATABASE_COUNT,
+  DecodeError,
+  hasRoomAround,
+  SLOT_COUNT,
+  UnsupportedVersionError,
+} from '#libs/foundation/kernel';
 
 /**
  * Events as records: what happened, in the past tense, with everything that is needed to apply it again. The same
@@ -50,9 +57,6 @@ export type RemovalCauseName = keyof typeof REMOVAL_CAUSES;
 
 /** Detail of a CollectionUnit with which its collection begins. */
 export const FIRST_UNIT = 1;
-
-/** Detail of ShardCleared: every database. Otherwise the detail is the database's number. */
-export const ALL_DATABASES = 255;
 
 /** The newest that this release reads and writes. */
 export const EVENT_FORMAT_VERSION = 3;
@@ -349,7 +353,7 @@ export function readKeyedBody(reader: EventReader, into: KeyedBody): void {
   if (reader.bodyLength < headBytes) throw new DecodeError('event body is truncated');
   const { buffer, bodyOffset } = reader;
   into.database = buffer[bodyOffset];
-  if (into.database > 15) throw new DecodeError('event names a database above 15');
+  if (into.database >= DATABASE_COUNT) throw new DecodeError(`event names a database above ${DATABASE_COUNT - 1}`);
   into.timeMs = hasTime ? readU53(buffer, bodyOffset + 1) : 0;
   into.keyOffset = bodyOffset + headBytes;
   into.keyLength = reader.bodyLength - headBytes;

@@ -1,8 +1,7 @@
 import fc from 'fast-check';
-import { DecodeError } from '#libs/foundation/kernel';
+import { ALL_DATABASES, DecodeError } from '#libs/foundation/kernel';
 import { isAwaited, markAwaited } from './awaited-records.js';
 import {
-  ALL_DATABASES,
   EVENT_HEADER_BYTES,
   EVENT_KINDS,
   EventBatch,

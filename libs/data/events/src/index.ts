@@ -2,7 +2,6 @@ export { isAwaited, markAwaited } from './awaited-records.js';
 export { ChangeNote, readChangeNote, writeChangeNote } from './change-note.js';
 export { type ChangeOrigin, type Moment, readChangeOrigin, writeChangeOrigin } from './change-origin.js';
 export {
-  ALL_DATABASES,
   EVENT_FORMAT_VERSION,
   EVENT_HEADER_BYTES,
   EVENT_KINDS,

@@ -1,5 +1,6 @@
 /** A store engine as the source of its filter's keys. */
-import { ALL_DATABASES, EntryView, type StoreEngine } from '#libs/data/engine';
+import { EntryView, type StoreEngine } from '#libs/data/engine';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { KeyVisitor, ShardKeys } from './shard-keys.js';
 
 export class EngineKeys implements ShardKeys {

@@ -1,6 +1,6 @@
 /** The filter of a real engine: hashes, scans and budget fit together, and the rate is what was asked for. */
-import { ABSENT, ALL_DATABASES, encodeEntryBody, EntryView, StoreEngine } from '#libs/data/engine';
-import { ByteWriter, utf8Bytes } from '#libs/foundation/kernel';
+import { ABSENT, encodeEntryBody, EntryView, StoreEngine } from '#libs/data/engine';
+import { ALL_DATABASES, ByteWriter, utf8Bytes } from '#libs/foundation/kernel';
 import { EngineKeys } from './engine-keys.js';
 import { StoreFilter } from './store-filter.js';
 

@@ -4,11 +4,9 @@
  * entry gets in exactly once, and a removal never takes an equal fingerprint of another entry.
  */
 import { prefixOf } from '#libs/data/engine';
+import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
 import type { CuckooTable } from './cuckoo-table.js';
 import type { ShardKeys } from './shard-keys.js';
-
-/** Above every cursor; prefixes have 39 bits. */
-const PREFIXES = 2 ** 39;
 
 export class ShardBuild {
   /** The table had no room: it is lost, and a larger one is needed. */
@@ -29,7 +27,7 @@ export class ShardBuild {
 
   /** Share of the shard that has been visited. */
   get progress(): number {
-    return this.cursor / PREFIXES;
+    return this.cursor / CURSOR_PREFIX_SPAN;
   }
 
   /** Visits about `maxKeys` keys more; whether that was the end. */
@@ -37,7 +35,7 @@ export class ShardBuild {
     this.visited = 0;
     if (this.isFailed) return false;
     const next = keys.scan(this.partition, this.cursor, maxKeys, this.visit);
-    this.cursor = next < 0 ? PREFIXES : next;
+    this.cursor = next < 0 ? CURSOR_PREFIX_SPAN : next;
     return next < 0;
   }
 

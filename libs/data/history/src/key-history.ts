@@ -1,5 +1,5 @@
 /** What a key's versions, newest first, and the times at which its shard was cleared say together. */
-import { ALL_DATABASES } from '#libs/data/events';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import { isLive, type KeyVersion } from './key-version.js';
 import { isAfter, type Moment } from './moment.js';
 

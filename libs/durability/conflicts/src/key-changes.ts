@@ -4,7 +4,6 @@
  */
 import { checkEntryValue, EntryHeader, parseEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import {
-  ALL_DATABASES,
   EVENT_KINDS,
   EventReader,
   isAwaited,
@@ -15,7 +14,7 @@ import {
   readKeyedBody,
   REMOVAL_CAUSES,
 } from '#libs/data/events';
-import { latin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
 import { parseInt64 } from '#libs/protocol/resp';
 import { KeyChange, type KeyName } from './key-change.js';
 

@@ -2,7 +2,7 @@
 import type { ConflictPolicy } from '#libs/control/cluster';
 import { EntryHeader, parseEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import type { ChangeOrigin } from '#libs/data/events';
-import { latin1Bytes } from '#libs/foundation/kernel';
+import { INT64_MAX, INT64_MIN, latin1Bytes } from '#libs/foundation/kernel';
 import { parseInt64 } from '#libs/protocol/resp';
 import type { KeyChange } from './key-change.js';
 import { compareMoments, resolve, type SideOfKey } from './resolve.js';
@@ -26,9 +26,6 @@ export interface Settlement {
   /** What is to be noted of the event that makes it so. */
   readonly origin: ChangeOrigin;
 }
-
-const INT64_MAX = 2n ** 63n - 1n;
-const INT64_MIN = -(2n ** 63n);
 
 /** `ours` undefined: nothing has happened to the key here; `current`: the entry as it is here now. */
 export function settle(

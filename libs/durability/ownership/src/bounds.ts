@@ -1,10 +1,10 @@
-import { assert, BOUNDS } from '#libs/foundation/kernel';
+import { assert, BOUNDS, MAX_REPLICATION_FACTOR, SLOT_COUNT } from '#libs/foundation/kernel';
 
 /** Everything in ownership that could grow or repeat has its bound here. */
 export const OWNERSHIP_BOUNDS = {
-  maxPartitions: 16_384,
+  maxPartitions: SLOT_COUNT,
   /** Of one partition, as in cluster tables. */
-  maxOwners: 8,
+  maxOwners: MAX_REPLICATION_FACTOR,
   /** Partitions that one frame carries; more take several frames. */
   maxFrameRecords: 4_096,
   /** A candidate asks so many times for seals, then gives up. */

@@ -1,13 +1,13 @@
-import { assert, BOUNDS } from '#libs/foundation/kernel';
+import { assert, BOUNDS, MAX_REPLICATION_FACTOR, SLOT_COUNT } from '#libs/foundation/kernel';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
 /** Everything in replication that could grow or repeat has its bound here. */
 export const REPLICATION_BOUNDS = {
-  maxPartitions: 16_384,
+  maxPartitions: SLOT_COUNT,
   /** The highest replication factor. */
-  maxFactor: 8,
+  maxFactor: MAX_REPLICATION_FACTOR,
   /** Nodes that a group's primary counts: its owners, and those that they replace. */
   maxMembers: 16,
   /** Frames that one replica has not acknowledged, in bytes; beyond, its groups are behind. */

@@ -24,3 +24,13 @@ export { allocateMessage, hasRoomAround } from './message-memory.js';
 export { crc16, partitionShift, SLOT_COUNT, slotOfKey } from './hash-slot.js';
 export { FormerIncarnations } from './former-incarnations.js';
 export { UnsupportedVersionError, versionFault } from './unsupported-version-error.js';
+export {
+  ALL_DATABASES,
+  CURSOR_PREFIX_SPAN,
+  DATABASE_COUNT,
+  INT64_MAX,
+  INT64_MIN,
+  MAX_EXPIRES_AT_MS,
+  MAX_REPLICATION_FACTOR,
+  TRACE_ID_BYTES,
+} from './shared-constants.js';

@@ -1,4 +1,5 @@
 import { CLUSTER_LIMITS, DEFAULT_REPLICATION_FACTOR, FEATURE_LEVEL, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
+import { SLOT_COUNT } from '#libs/foundation/kernel';
 import { FailureDetectorConfig } from './failure-detector-config.js';
 import { RingConfig } from './ring-config.js';
 import {
@@ -109,7 +110,7 @@ export class ClusterConfig {
     env: ['HC_PARTITIONS'],
     flag: 'partitions',
     min: 1,
-    max: 16_384,
+    max: SLOT_COUNT,
   })
   partitions = 256;
 

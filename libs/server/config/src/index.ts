@@ -13,7 +13,7 @@ export { DEFAULT_CONFIG_FILE, loadConfig, type ConfigSources } from './load-conf
 export { machineMemoryBytes, nodeMemoryBytes } from './machine-memory.js';
 export { NatsConfig, NatsTlsConfig } from './nats-config.js';
 export { NetworkConfig, ProtocolsConfig } from './network-config.js';
-export { resolveNodeId } from './node-id.js';
+export { MAX_NODE_ID_LENGTH, resolveNodeId } from './node-id.js';
 export { MemoryConfig, PressureConfig } from './memory-config.js';
 export {
   FSYNC_POLICIES,

@@ -12,7 +12,7 @@ import type { HyperCacheConfig, Role } from './hypercache-config.js';
 import { errorCode, reasonOf } from './system-error.js';
 
 const FILE_NAME = 'node-id';
-const MAX_LENGTH = 64;
+export const MAX_NODE_ID_LENGTH = 64;
 
 /** Throws ConfigError where the file holds no usable name, or cannot be written. */
 export function resolveNodeId(config: HyperCacheConfig, role: Role, host: string = hostname()): string {
@@ -23,7 +23,7 @@ export function resolveNodeId(config: HyperCacheConfig, role: Role, host: string
     if (isSubjectToken(kept)) return kept;
     throw new ConfigError([notAllowed(file, kept, '1 to 64 letters, digits, "-" and "_", or remove the file')]);
   }
-  const made = `${role}-${host.replace(/[^A-Za-z0-9_-]/g, '-')}`.slice(0, MAX_LENGTH);
+  const made = `${role}-${host.replace(/[^A-Za-z0-9_-]/g, '-')}`.slice(0, MAX_NODE_ID_LENGTH);
   write(config.persistence.dataDir, file, made);
   return made;
 }

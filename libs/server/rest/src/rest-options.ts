@@ -1,3 +1,4 @@
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Clock, Logger, Telemetry } from '#libs/foundation/ports';
 import type { RestGateway } from './rest-gateway.js';
 
@@ -52,5 +53,5 @@ export const REST_BOUNDS = {
   /** Events that are listed where a request does not say how many. */
   listedEvents: 100,
   /** Databases of the store `default`. */
-  databases: 16,
+  databases: DATABASE_COUNT,
 } as const;

@@ -13,12 +13,11 @@ import {
   UseGuards,
 } from '@nestjs/common';
 import type { Response } from 'express';
-import { replicasOfNew, storeFromPreset } from '#libs/control/cluster';
+import { DEFAULT_STORE_NAME, replicasOfNew, storeFromPreset } from '#libs/control/cluster';
 import { StoreSummary, summariesOf } from '#libs/commands';
 import type { TraceContext } from '#libs/foundation/ports';
 import { BearerGuard } from './bearer-guard.js';
 import { CommandRunner } from './command-runner.js';
-import { NUMBERED_STORE } from './database.js';
 import { ProblemException } from './problem.js';
 import { BodyReader } from './request-body.js';
 import { contextOf, type RestRequest } from './request-context.js';
@@ -123,7 +122,7 @@ export class StoresController {
   }
 
   private async statistics(store: string, trace: TraceContext | undefined): Promise<StoreStatistics> {
-    const isNumbered = store === NUMBERED_STORE;
+    const isNumbered = store === DEFAULT_STORE_NAME;
     const numbers = Array.from({ length: isNumbered ? REST_BOUNDS.databases : 1 }, (_, database) => database);
     const replies = await Promise.all(
       numbers.map((database) => this.commands.run({ store, database, trace }, ['DBSIZE'])),

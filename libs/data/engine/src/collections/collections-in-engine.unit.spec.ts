@@ -1,8 +1,7 @@
 // A store's entries keep what collections ask of a slot, at the store's limit too: a root takes the place of a root.
-import { ByteWriter, latin1Bytes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, ByteWriter, latin1Bytes } from '#libs/foundation/kernel';
 import { encodeEntryBody, VALUE_TYPE } from '../records/record.js';
 import { EntryView } from '../records/entry-view.js';
-import { ALL_DATABASES } from '../index/scan-run.js';
 import { StoreEngine } from '../store-engine.js';
 import type { CollectionEntry } from './collection-entry.js';
 import { checkPacked } from './packed-check.js';

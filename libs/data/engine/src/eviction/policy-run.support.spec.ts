@@ -1,9 +1,8 @@
 /** An engine with some policy beside a plain Map: every operation goes to both, and the accounts must be right. */
-import { ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { EntryView } from '../records/entry-view.js';
 import { encodeEntryBody } from '../records/record.js';
 import { ABSENT } from '../records/entry-ref.js';
-import { ALL_DATABASES } from '../index/scan-run.js';
 import { StoreEngine } from '../store-engine.js';
 import type { PolicyOptions } from './registry.js';
 

@@ -1,3 +1,5 @@
+import { assert, CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
+
 /**
  * The seeded hash of (database, key): two 32-bit lanes that are mixed into each other at the end, in Int32 arithmetic
  * (BigInt would allocate). Lane A follows the round of MurmurHash3 x86_32 (Austin Appleby), lane B that of xxHash32
@@ -16,6 +18,7 @@ const FINAL_2 = 0xc2b2ae35 | 0;
 /** Bits of the low lane that a scan prefix takes after the 32 of the high lane. */
 const PREFIX_LOW_BITS = 7;
 export const PREFIX_BITS = 32 + PREFIX_LOW_BITS;
+assert(2 ** PREFIX_BITS === CURSOR_PREFIX_SPAN, 'a SCAN cursor holds exactly one hash prefix');
 /** Scan prefixes per value of the high lane. */
 export const PREFIXES_PER_HASH = 1 << PREFIX_LOW_BITS;
 

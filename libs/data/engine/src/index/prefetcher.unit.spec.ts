@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { ByteWriter, utf8Bytes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, ByteWriter, utf8Bytes } from '#libs/foundation/kernel';
 import { EntryView } from '../records/entry-view.js';
 import { PREFETCH_KEYS, PrefetchBatch } from './prefetch-batch.js';
 import { encodeEntryBody } from '../records/record.js';
@@ -84,7 +84,7 @@ describe('prefetching', () => {
       for (const key of next) store(engine, key, 20);
     }
     expect(all.every((key) => find(engine, key) === 20)).toBe(true);
-    for (let partition = 0; partition < PARTITIONS; partition++) engine.applyClear(partition, -1);
+    for (let partition = 0; partition < PARTITIONS; partition++) engine.applyClear(partition, ALL_DATABASES);
     prefetch(engine, all.slice(0, PREFETCH_KEYS));
     expect(find(engine, all[0])).toBe(-1);
   });

@@ -1,11 +1,9 @@
 /** The entries of a shard that share a tag, in the order of their full hash prefixes: a scan's smallest step. */
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { EntryLocator } from './entry-locator.js';
 import { type KeyHasher } from './key-hash.js';
 import type { RecordLog } from '../records/record-log.js';
 import type { PageCursor } from './slot-page.js';
-
-/** As the database of a scan, a count or a clear. */
-export const ALL_DATABASES = -1;
 
 export class ScanRun {
   /** Slots of the run, and entries of the wanted database that are not before the wanted prefix. */

@@ -10,15 +10,19 @@
  * compared between owners. Lengths stand before the optional fields so that a key comparison needs no branch on those
  * before the key's length is known.
  */
-import { BOUNDS, DecodeError, assert, type ByteWriter, copyWords } from '#libs/foundation/kernel';
+import {
+  BOUNDS,
+  DATABASE_COUNT,
+  DecodeError,
+  assert,
+  type ByteWriter,
+  copyWords,
+  MAX_EXPIRES_AT_MS,
+} from '#libs/foundation/kernel';
 
 /** What a value is; every number but `STRING` is reserved for the collections. */
 export const VALUE_TYPE = { STRING: 0, HASH: 1, LIST: 2, SET: 3, ZSET: 4, STREAM: 5 } as const;
 export type ValueType = (typeof VALUE_TYPE)[keyof typeof VALUE_TYPE];
-
-export const DATABASE_COUNT = 16;
-/** The largest expiry time that the 6 bytes hold. */
-export const MAX_EXPIRES_AT_MS = 2 ** 48 - 1;
 
 export const EXPIRY_FLAG = 0x01;
 export const TYPE_SHIFT = 1;

@@ -1,8 +1,7 @@
 import fc from 'fast-check';
-import { BOUNDS, ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { BOUNDS, ByteWriter, DecodeError, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 import {
   EntryHeader,
-  MAX_EXPIRES_AT_MS,
   encodeEntryBody,
   entryBodyLength,
   parseEntryBody,

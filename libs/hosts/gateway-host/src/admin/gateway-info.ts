@@ -6,6 +6,7 @@ import {
   type StoreStats,
   type TableStore,
 } from '#libs/control/cluster';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
 import type { GatewayOptions } from '../context/options.js';
@@ -167,7 +168,7 @@ export class GatewayInfo implements ServerInfo {
   private keyspace(): Rows {
     const rows: [string, string][] = [];
     const [all, expiring] = this.keysOf(DEFAULT_STORE_ID);
-    for (let database = 0; database < 16; database++) {
+    for (let database = 0; database < DATABASE_COUNT; database++) {
       const keys = this.sum((stats) => stats.databaseKeys[database] ?? 0);
       // Expiries are counted for the store alone, so databases get their share by keys: exact where one holds all.
       const expires = Math.min(keys, Math.round((expiring * keys) / Math.max(1, all)));

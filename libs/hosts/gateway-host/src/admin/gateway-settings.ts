@@ -9,6 +9,7 @@ import {
   storeFromPreset,
 } from '#libs/control/cluster';
 import { inOptionWords, type RuntimeSettings, type SettingsPlan } from '#libs/commands';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { SettingChange } from '#libs/foundation/ports';
 import type { GatewayOptions } from '../context/options.js';
 import { DEFAULT_STORE_SETTINGS, REDIS_ALIASES, SettingRefusal } from './redis-settings.js';
@@ -37,7 +38,7 @@ export class GatewaySettings implements RuntimeSettings {
     this.fixed = new Map([
       ['bind', options.advertise.host],
       ['cluster-enabled', options.mode === 'cluster' ? 'yes' : 'no'],
-      ['databases', '16'],
+      ['databases', String(DATABASE_COUNT)],
       ['port', String(options.advertise.respPort)],
       ['proto-max-bulk-len', String(options.maxValueBytes)],
       ['save', ''],

@@ -5,12 +5,11 @@
  */
 import type { RoutingTable } from '#libs/control/cluster';
 import type { RestoreMode, RestoreOutcome, RestoreRequest } from '#libs/commands';
-import { errorText, hexText, latin1Text } from '#libs/foundation/kernel';
+import { CURSOR_PREFIX_SPAN, errorText, hexText, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import { NodeAsker, type NodeAskerParts } from '../change-feed/node-asker.js';
 
-const CURSOR_PREFIX_SPAN = 2 ** 39;
 /** Partitions at once: most of a piece's time goes by waiting for the disk. */
 const PARALLEL = 16;
 /** A piece is tried again so often, at this distance: partitions change their owners, histories begin. */

@@ -1,6 +1,14 @@
 import { type CommandTable, keyIndexes, type StorageCommand } from '#libs/commands';
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import { assert, BOUNDS, ByteWriter, errorText, type ErrorCode, latin1Bytes } from '#libs/foundation/kernel';
+import {
+  assert,
+  BOUNDS,
+  ByteWriter,
+  CURSOR_PREFIX_SPAN,
+  errorText,
+  type ErrorCode,
+  latin1Bytes,
+} from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { parseInteger, RequestScanner, type RespVersion } from '#libs/protocol/resp';
 import { OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
@@ -12,7 +20,6 @@ import type { RejectedPlan } from '../routing/router-events.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { ScanWalk } from './scan-walk.js';
 
-const CURSOR_PREFIX_SPAN = 2 ** 39;
 const CRLF = latin1Bytes('\r\n');
 const KEY_TOO_LONG = `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
 

@@ -1,10 +1,9 @@
-import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { CURSOR_PREFIX_SPAN, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { encodeCommand, ReplyReader, type RequestScanner } from '#libs/protocol/resp';
 import type { OperationFields } from '#libs/protocol/wire';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
-const CURSOR_PREFIX_SPAN = 2 ** 39;
 /** Storage nodes asked for one SCAN: a client with few keys is not sent through every partition by itself. */
 const MAX_HOPS = 512;
 

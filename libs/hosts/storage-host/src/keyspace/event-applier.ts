@@ -1,6 +1,6 @@
 import { ABSENT, checkEntryValue } from '#libs/data/engine';
-import { ALL_DATABASES, EVENT_KINDS, type EventReader, type KeyedBody, readKeyedBody } from '#libs/data/events';
-import { BOUNDS, DecodeError, hasRoomAround } from '#libs/foundation/kernel';
+import { EVENT_KINDS, type EventReader, type KeyedBody, readKeyedBody } from '#libs/data/events';
+import { ALL_DATABASES, BOUNDS, DecodeError, hasRoomAround } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';

@@ -7,8 +7,8 @@ import {
   VALUE_TYPE,
   type ValueType,
 } from '#libs/data/engine';
-import { ALL_DATABASES, EVENT_KINDS, type EventBatch } from '#libs/data/events';
-import { assert, BOUNDS, slotOfKey } from '#libs/foundation/kernel';
+import { EVENT_KINDS, type EventBatch } from '#libs/data/events';
+import { ALL_DATABASES, assert, BOUNDS, CURSOR_PREFIX_SPAN, slotOfKey } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { EntryRemover } from '../stores/entry-remover.js';
@@ -20,9 +20,6 @@ import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { WriteAdmission } from './write-admission.js';
-
-/** SCAN cursors: 14 bits of partition above 39 bits of hash prefix, together below 2^53. */
-const CURSOR_PREFIX_SPAN = 2 ** 39;
 
 const RANDOM_TRIES = 16;
 /** Room for an entry with a longer value is made before its event is written, which takes time by itself. */

@@ -1,4 +1,5 @@
-import { ABSENT, ALL_DATABASES, type EntryRef, EntryView, SCAN_END } from '#libs/data/engine';
+import { ABSENT, type EntryRef, EntryView, SCAN_END } from '#libs/data/engine';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { ExpiryWriter } from './expiry-writer.js';
 import type { StoreShards } from '../stores/store-shards.js';

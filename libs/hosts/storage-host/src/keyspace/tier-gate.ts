@@ -1,6 +1,6 @@
 import { type Command, keyIndexes, type Request } from '#libs/commands';
 import { ABSENT, encodeEntryBody, EntryView, type ValueType } from '#libs/data/engine';
-import { ByteWriter, type ErrorCode, SLOT_COUNT, slotOfKey } from '#libs/foundation/kernel';
+import { ByteWriter, DATABASE_COUNT, type ErrorCode, SLOT_COUNT, slotOfKey } from '#libs/foundation/kernel';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -12,7 +12,6 @@ import type { ValueDisk } from '../tier/value-disk.js';
 
 /** Values on their way from the disk at once; a single operation may ask for more. */
 const MAX_FETCHING_BYTES = 64 * 1024 * 1024;
-const DATABASES = 16;
 /** What an entry takes beside key and value, at most; pages are a matter of the whole store. */
 const ENTRY_BYTES = 64;
 
@@ -89,7 +88,7 @@ export class TierGate {
   private isAnyOnDisk(command: Command, count: number, request: Request, tier: StoreTier, database: number): boolean {
     const { buffer, offsets, lengths } = request;
     const isAcross = ACROSS_DATABASES.has(command.name);
-    const end = isAcross ? DATABASES : database + 1;
+    const end = isAcross ? DATABASE_COUNT : database + 1;
     for (let i = 0; i < count; i++) {
       const index = this.keys[i];
       const partition = partitionOf(request, index, tier.keys.partitionCount);
@@ -133,7 +132,7 @@ export class TierGate {
     visit: (partition: number, database: number, index: number) => void,
   ): void {
     const isAcross = ACROSS_DATABASES.has(command.name);
-    const [first, end] = isAcross ? [0, DATABASES] : [database, database + 1];
+    const [first, end] = isAcross ? [0, DATABASE_COUNT] : [database, database + 1];
     for (const index of keys) {
       const partition = partitionOf(request, index, store.engine.partitionCount);
       for (let each = first; each < end; each++) visit(partition, each, index);

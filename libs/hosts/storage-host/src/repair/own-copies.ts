@@ -2,7 +2,8 @@
  * What this node has of a group, as answers to the questions of whoever compares copies: another node, or this one where it leads the
  * group. Answers about digests and entries hold for one position, at which all owners have applied the same records.
  */
-import { ABSENT, ALL_DATABASES, isCollectionRoot, prefixOf, SCAN_END } from '#libs/data/engine';
+import { ABSENT, isCollectionRoot, prefixOf, SCAN_END } from '#libs/data/engine';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type {
@@ -20,8 +21,6 @@ export const MAX_RANGE_ENTRIES = 1024;
 /** Entries that one answer names, and from how many bytes on it ends. */
 export const MAX_LISTED_ENTRIES = 64;
 const MAX_LISTED_BYTES = 256 * 1024;
-/** Behind every prefix of the engine's scan. */
-export const PREFIX_END = 2 ** 39;
 
 const ELSEWHERE = { kind: 'elsewhere' } as const;
 const NO_BODY = { kind: 'body', body: new Uint8Array(0) } as const;

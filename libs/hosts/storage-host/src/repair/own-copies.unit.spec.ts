@@ -2,13 +2,13 @@
 import * as fc from 'fast-check';
 import { storeFromPreset } from '#libs/control/cluster';
 import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
-import { ByteWriter, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
+import { ByteWriter, CURSOR_PREFIX_SPAN, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import { GroupPositions } from '#libs/durability/replication';
 import { elementOf } from '../types/collections.support.spec.js';
 import { StoreShards } from '../stores/store-shards.js';
 import type { DigestAnswer, EntriesAnswer } from './compare-messages.js';
 import { judgeCopies } from './judge-copies.js';
-import { OwnCopies, PREFIX_END } from './own-copies.js';
+import { OwnCopies } from './own-copies.js';
 
 const PARTITION = 1;
 const AT = { storeId: 0, partition: PARTITION, epoch: 3, sequence: 40, from: 0 };
@@ -67,7 +67,7 @@ class Owner {
   }
 
   list(): EntriesAnswer {
-    return this.copies.answer({ ...AT, kind: 'entries', before: PREFIX_END, round: 0 }) as EntriesAnswer;
+    return this.copies.answer({ ...AT, kind: 'entries', before: CURSOR_PREFIX_SPAN, round: 0 }) as EntriesAnswer;
   }
 }
 

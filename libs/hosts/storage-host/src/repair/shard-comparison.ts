@@ -7,11 +7,12 @@
  */
 import { SCAN_END } from '#libs/data/engine';
 import type { RepairFigures } from '#libs/durability/replication';
+import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { Answer, DigestAnswer, EntriesAnswer, OwnersEntry, Question } from './compare-messages.js';
 import type { EntryHealer } from './entry-healer.js';
 import { isSame, judgeCopies, type Verdict } from './judge-copies.js';
-import { MAX_RANGE_ENTRIES, type OwnCopies, PREFIX_END } from './own-copies.js';
+import { MAX_RANGE_ENTRIES, type OwnCopies } from './own-copies.js';
 import type { ShardFindings } from './shard-findings.js';
 
 /** Entries are listed one by one in ranges of so many, and ranges that differ shrink to an eighth each time. */
@@ -192,7 +193,7 @@ export class ShardComparison {
 }
 
 function endOf(next: number): number {
-  return next === SCAN_END ? PREFIX_END : next;
+  return next === SCAN_END ? CURSOR_PREFIX_SPAN : next;
 }
 
 function isSameDigest(a: DigestAnswer, b: DigestAnswer): boolean {

@@ -8,11 +8,10 @@ import {
   type ValueType,
 } from '#libs/data/engine';
 import { EVENT_KINDS, type EventBatch, FIRST_UNIT } from '#libs/data/events';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 import { TierCopy } from '../tier/tier-copy.js';
 
-const DATABASES = 16;
 /** Entries looked at per call of the engine's scan: so many may come beyond the bytes of a chunk. */
 const SCAN_ENTRIES = 32;
 
@@ -74,7 +73,7 @@ export class ShardCopier {
         position.large.length = 0;
         continue;
       }
-      for (; position.database < DATABASES; position.database++, position.prefix = 0) {
+      for (; position.database < DATABASE_COUNT; position.database++, position.prefix = 0) {
         if (this.collectDatabase(position, store)) return true;
       }
     }

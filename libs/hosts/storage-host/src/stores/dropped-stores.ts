@@ -1,4 +1,5 @@
-import { ALL_DATABASES, type StoreEngine } from '#libs/data/engine';
+import { type StoreEngine } from '#libs/data/engine';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { StoreShards } from './store-shards.js';
 
 /** Log pages that one step cleans at most, or as much of the collections that are gone. */

@@ -1,7 +1,6 @@
 import type { StoreFilter as FilterSettings } from '#libs/control/cluster';
 import {
   ABSENT,
-  ALL_DATABASES,
   type CollectionEntry,
   EntryHeader,
   type EntryRef,
@@ -9,6 +8,7 @@ import {
   type StoreEngine,
 } from '#libs/data/engine';
 import { encodeFilterCopy, EngineKeys, filterCopyBytes, type FilterDecisions, StoreFilter } from '#libs/data/filter';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 
 /** Entries whose time counts for {@link FilteredEngine.storedAtMs}. */
 const LONG_BYTES = 1024;

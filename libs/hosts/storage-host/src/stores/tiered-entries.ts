@@ -1,4 +1,5 @@
-import { ALL_DATABASES, type CollectionEntry, EntryHeader, parseEntryBody, type StoreEngine } from '#libs/data/engine';
+import { type CollectionEntry, EntryHeader, parseEntryBody, type StoreEngine } from '#libs/data/engine';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import { FilteredEngine } from './filtered-engine.js';
 import type { StoreTier } from '../tier/store-tier.js';
 

@@ -2,12 +2,11 @@
  * How a value is named on disk: store, partition and database in front of the key, so that a cleared database, a partition that
  * moves away and a dropped store are each one range.
  */
-import { latin1Text } from '#libs/foundation/kernel';
+import { DATABASE_COUNT, latin1Text } from '#libs/foundation/kernel';
 import type { OrderedRange } from '#libs/foundation/ports';
 
 const DATABASE_AT = 5;
 const KEY_AT = 6;
-const DATABASES = 16;
 
 function prefix(storeId: number, partition: number, database: number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);
@@ -43,7 +42,7 @@ export function databaseRange(storeId: number, partition: number, database: numb
 }
 
 export function partitionRange(storeId: number, partition: number): OrderedRange {
-  return { from: prefix(storeId, partition, 0, KEY_AT), to: prefix(storeId, partition, DATABASES, KEY_AT) };
+  return { from: prefix(storeId, partition, 0, KEY_AT), to: prefix(storeId, partition, DATABASE_COUNT, KEY_AT) };
 }
 
 export function storeRange(storeId: number): OrderedRange {

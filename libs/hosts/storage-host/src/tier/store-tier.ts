@@ -1,7 +1,6 @@
 import type { TableStore } from '#libs/control/cluster';
 import {
   ABSENT,
-  ALL_DATABASES,
   encodeEntryBody,
   EntryView,
   type EntryRef,
@@ -11,7 +10,7 @@ import {
   StoreEngine,
   VALUE_TYPE,
 } from '#libs/data/engine';
-import { ByteWriter } from '#libs/foundation/kernel';
+import { ALL_DATABASES, ByteWriter, DATABASE_COUNT } from '#libs/foundation/kernel';
 import { databaseRange, diskKey, diskName, partitionRange } from './disk-keys.js';
 import type { ValueDisk } from './value-disk.js';
 
@@ -25,7 +24,6 @@ const EVICTED_AT_ONCE = 4;
 const MAX_EVICTIONS = 16;
 /** In place of a value: its type and its length. */
 const STUB_BYTES = 5;
-const DATABASES = 16;
 
 /** What became of an entry that memory has no room for. */
 export type Demotion = 'on disk' | 'kept' | 'refused';
@@ -64,7 +62,7 @@ export class StoreTier {
   ) {
     const { partitionCount } = memory;
     this.keys = new StoreEngine({ partitionCount, hashSeed, limitBytes: 0 });
-    this.bytes = new Float64Array(partitionCount * DATABASES);
+    this.bytes = new Float64Array(partitionCount * DATABASE_COUNT);
   }
 
   get count(): number {
@@ -151,10 +149,10 @@ export class StoreTier {
     const { storeId } = this;
     this.keys.applyClear(partition, database);
     this.total -= count;
-    const [first, end] = database === ALL_DATABASES ? [0, DATABASES] : [database, database + 1];
+    const [first, end] = database === ALL_DATABASES ? [0, DATABASE_COUNT] : [database, database + 1];
     for (let i = first; i < end; i++) {
-      this.usedBytes -= this.bytes[partition * DATABASES + i];
-      this.bytes[partition * DATABASES + i] = 0;
+      this.usedBytes -= this.bytes[partition * DATABASE_COUNT + i];
+      this.bytes[partition * DATABASE_COUNT + i] = 0;
     }
     this.disk.dropRange(
       database === ALL_DATABASES ? partitionRange(storeId, partition) : databaseRange(storeId, partition, database),
@@ -244,6 +242,6 @@ export class StoreTier {
   private note(partition: number, database: number, valueLength: number, sign: 1 | -1): void {
     this.total += sign;
     this.usedBytes += sign * valueLength;
-    this.bytes[partition * DATABASES + database] += sign * valueLength;
+    this.bytes[partition * DATABASE_COUNT + database] += sign * valueLength;
   }
 }

@@ -1,13 +1,11 @@
-import type { MemberStats, StoreStats } from '#libs/control/cluster';
+import { DEFAULT_STORE_NAME, type MemberStats, type StoreStats } from '#libs/control/cluster';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { ProcessUsage } from '#libs/foundation/ports';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { Durability } from '../persistence/durability.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { NodeParts } from './table-change.js';
-
-const DATABASES = 16;
-const DEFAULT_STORE = 'default';
 
 /** What a storage node tells of itself in its heartbeats. */
 export function memberStats(
@@ -18,7 +16,7 @@ export function memberStats(
   { refusal }: Pick<Durability, 'refusal'>,
 ): MemberStats {
   const perStore: StoreStats[] = [];
-  const databaseKeys = new Array<number>(DATABASES).fill(0);
+  const databaseKeys = new Array<number>(DATABASE_COUNT).fill(0);
   let keys = 0;
   let expiringKeys = 0;
   let usedBytes = 0;
@@ -34,7 +32,7 @@ export function memberStats(
       usedBytes: totals.usedBytes,
       limitBytes: totals.limitBytes,
     });
-    if (store.definition.name === DEFAULT_STORE) countDatabases(store, ownership, databaseKeys);
+    if (store.definition.name === DEFAULT_STORE_NAME) countDatabases(store, ownership, databaseKeys);
   }
   return {
     keys,
@@ -56,7 +54,7 @@ export function memberStats(
 }
 
 function countDatabases(store: StoreShards, ownership: PartitionOwnership, databaseKeys: number[]): void {
-  for (let database = 0; database < DATABASES; database++) {
+  for (let database = 0; database < DATABASE_COUNT; database++) {
     for (let partition = 0; partition < ownership.partitionCount; partition++) {
       if (ownership.decides(partition, store.factor)) databaseKeys[database] += store.count(partition, database);
     }

@@ -1,5 +1,6 @@
 /** What the documentation says of batches. */
 import { ApiBody, ApiConsumes, ApiOperation, ApiParam, ApiTags } from '@nestjs/swagger';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { BatchController } from '../batch-controller.js';
 import { problem } from '../problem.js';
 import { REST_BOUNDS } from '../rest-options.js';
@@ -23,7 +24,12 @@ function batch(
   return [
     ApiTags('batches'),
     ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
-    query('database', 'Database of the store `default`.', { type: 'integer', minimum: 0, maximum: 15, default: 0 }, 0),
+    query(
+      'database',
+      'Database of the store `default`.',
+      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
+      0,
+    ),
     ...dataHeaders(),
     ApiConsumes('application/json'),
     ApiBody({ required: true, schema: ref(body), examples: { batch: { summary: 'A batch', value: { entries } } } }),

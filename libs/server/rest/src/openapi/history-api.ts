@@ -1,5 +1,6 @@
 /** What the documentation says of the history of entries. */
 import { ApiBody, ApiConsumes, ApiOperation, ApiParam, ApiTags } from '@nestjs/swagger';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { HistoryController } from '../history-controller.js';
 import { DATA_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses, query } from './describe.js';
 import { HISTORY_PROBLEMS, keyInputs } from './keys-api.js';
@@ -41,7 +42,12 @@ export function describeHistory(): void {
       description: 'Answers once all is done, however long that takes. It can be undone in the same way.',
     }),
     ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
-    query('database', 'Database of the store `default`.', { type: 'integer', minimum: 0, maximum: 15, default: 0 }, 0),
+    query(
+      'database',
+      'Database of the store `default`.',
+      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
+      0,
+    ),
     ...commonHeaders(),
     ApiConsumes('application/json'),
     ApiBody({

@@ -1,5 +1,6 @@
 /** What the documentation says of single entries. */
 import { ApiBody, ApiConsumes, ApiOperation, ApiParam, ApiResponse, ApiTags } from '@nestjs/swagger';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { CREATED_HEADER, TTL_HEADER } from '../expiry.js';
 import { KeysController } from '../keys-controller.js';
 import { REST_BOUNDS } from '../rest-options.js';
@@ -60,7 +61,12 @@ export function keyInputs(): MethodDecorator[] {
       schema: { type: 'string', example: 'user:1' },
     }),
     query('encoding', 'How the key is written in the path.', KEY_PATH_ENCODING_SCHEMA, 'percent'),
-    query('database', 'Database of the store `default`.', { type: 'integer', minimum: 0, maximum: 15, default: 0 }, 0),
+    query(
+      'database',
+      'Database of the store `default`.',
+      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
+      0,
+    ),
     ...dataHeaders(),
   ];
 }

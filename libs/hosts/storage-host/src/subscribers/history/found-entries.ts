@@ -4,6 +4,7 @@
  */
 import { EntryView, isCollectionRoot } from '#libs/data/engine';
 import { BEGINNING, encodeVersion, entryPrefix, versionKey } from '#libs/data/history';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Timers } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { PartitionOwnership } from '../../context/partition-ownership.js';
@@ -11,7 +12,6 @@ import type { StoreShards } from '../../stores/store-shards.js';
 import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';
 
-const DATABASES = 16;
 /** Written in one step, give or take some entries. */
 const STEP_BYTES = 64 * 1024;
 const SCAN_ENTRIES = 32;
@@ -65,7 +65,7 @@ export class FoundEntries {
 
   /** Undefined where the walk is over, or of no use any more. */
   private goOn(walk: Walk | undefined): Walk | undefined {
-    if (walk === undefined || walk.database === DATABASES) return undefined;
+    if (walk === undefined || walk.database === DATABASE_COUNT) return undefined;
     const { history, store, partition, endings } = walk;
     const { book, stores } = this.parts;
     const isSame = book.stores.get(history.storeId) === history && stores.byId.get(history.storeId) === store;
@@ -104,7 +104,7 @@ export class FoundEntries {
     }
     if (walk.prefix >= 0) return;
     walk.prefix = 0;
-    if (++walk.database < DATABASES) return;
+    if (++walk.database < DATABASE_COUNT) return;
     history.shards[partition].sinceMs = this.parts.latestMs();
     writes.touch(history, partition);
   }

@@ -13,8 +13,7 @@ import {
   readVersionKey,
   behind,
 } from '#libs/data/history';
-import { ALL_DATABASES } from '#libs/data/events';
-import { latin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
 import type { Logger, OrderedEntry } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
 import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';

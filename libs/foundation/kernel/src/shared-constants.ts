@@ -1,0 +1,26 @@
+/** Constants that several libs must agree on. Stored data, wire formats or replies depend on each value. */
+
+/** The number of databases in the default store (`SELECT 0` to `SELECT 15`). */
+export const DATABASE_COUNT = 16;
+
+/** Used in place of a database number to mean every database. Event records and change records store it in one byte. */
+export const ALL_DATABASES = 255;
+
+/**
+ * The latest expiry time (in the year 10889), which is the largest that fits in 48 bits. Commands clamp later times to it;
+ * Redis accepts any 64-bit time.
+ */
+export const MAX_EXPIRES_AT_MS = 2 ** 48 - 1;
+
+/** The number of key hash prefixes. A SCAN cursor is `partition * CURSOR_PREFIX_SPAN + prefix`, which stays below 2^53. */
+export const CURSOR_PREFIX_SPAN = 2 ** 39;
+
+/** The highest replication factor, and therefore the highest number of replication groups in a partition. */
+export const MAX_REPLICATION_FACTOR = 8;
+
+/** The length of a W3C trace id. */
+export const TRACE_ID_BYTES = 16;
+
+/** The range of Redis integers. */
+export const INT64_MAX = 2n ** 63n - 1n;
+export const INT64_MIN = -(2n ** 63n);
