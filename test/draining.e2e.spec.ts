@@ -37,9 +37,10 @@ describe('SIGTERM of storage nodes, one after the other', () => {
       expect(await node.terminate()).toEqual({ code: 0, signal: null });
       await expectAllKeys();
     }
-    const startedAt = performance.now();
     expect(await cluster.storageNodes[2].terminate()).toEqual({ code: 0, signal: null });
-    expect(performance.now() - startedAt).toBeLessThan(2_500);
+    // A node that had waited would give the drain timeout, or a silent coordinator, as its reason.
+    const messages = cluster.storageNodes[2].log().map(({ message }) => message);
+    expect(messages).toContainEqual(expect.stringMatching(/nothing is left to hand over|no other storage node is up/));
   }, 90_000);
 
   it('gives a node that comes back its share again', async () => {

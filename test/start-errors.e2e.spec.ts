@@ -143,10 +143,9 @@ describe('without a nats-server', () => {
     const gateway = service('gateway', { NATS_URL: `nats://127.0.0.1:${await freePort()}` });
     gateway.spawn();
     await until('it has said that it waits', () => saysItWaits(gateway));
-    const startedAt = performance.now();
     const { signal } = await gateway.terminate();
     expect(signal).toBeNull();
-    expect(performance.now() - startedAt).toBeLessThan(5_000);
+    expect(gateway.stdout + gateway.stderr).not.toMatch(/within \d+ ms/);
   });
 });
 

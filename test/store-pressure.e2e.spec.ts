@@ -1,6 +1,7 @@
 // Stores of 32 MiB that are given three times as much, in entries of mixed sizes, by a Redis client: with policies of every kind they
 // stay within their limit by their own account, and the process within the limit and a stated slack by the system's.
 import type { PolicyName } from '#libs/control/cluster';
+import { explorationSize } from './support/long-run.js';
 import { withRaw } from './client-cases/target.js';
 import { type Standalone, startStandalone } from './support/hypercache.js';
 import { encoded, type RawConnection } from './support/raw-connection.js';
@@ -91,14 +92,16 @@ describe('a store that is given three times its limit', () => {
   let standalone: Standalone;
   afterEach(() => standalone?.stop());
 
-  // Of policies that evict by the order of use one stands for all: what they have in common is looked at here.
-  it.each<readonly [PolicyName, string]>([
+  // One policy represents all those that evict by recency: this spec checks what they have in common.
+  const policies: (readonly [PolicyName, string])[] = [
     ['sieve', 'general'],
     ['w-tinylfu', 'general'],
     ['noeviction', 'general'],
     ['session', 'session'],
     ['ttl-only', 'ttl-only'],
-  ])(
+  ];
+
+  it.each(explorationSize({ short: policies.slice(0, 1), long: policies }))(
     'stays within it with the policy %s',
     async (policy, type) => {
       standalone = await startStandalone({ HC_NODE_MEMORY_LIMIT: '256mb' });

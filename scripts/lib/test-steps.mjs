@@ -14,6 +14,10 @@ const JEST_TIMEOUT_MS = 45 * 60_000;
 /** The kinds of specs, by the middle of their file names. */
 export const SUITES = ['unit', 'int', 'sim', 'e2e'];
 
+const TYPES_CACHE = join(CACHE_DIR, 'types.tsbuildinfo');
+/** Specs that only `npm run test:long` runs. */
+const LONG_SPECS = '\\.long\\.\\w+\\.spec\\.ts$';
+
 const node = (script, ...args) =>
   run(process.execPath, [inRoot('node_modules', script), ...args], { timeoutMs: CHECK_TIMEOUT_MS });
 
@@ -29,7 +33,7 @@ async function buildStep() {
 /** name → check; the slowest first, so that two lanes end at about the same time. */
 export const CHECKS = {
   build: buildStep,
-  types: () => node('typescript/bin/tsc', '--noEmit', '-p', 'tsconfig.json'),
+  types: () => node('typescript/bin/tsc', '--noEmit', '-p', 'tsconfig.build.json', '--tsBuildInfoFile', TYPES_CACHE),
   format: () => node('prettier/bin/prettier.cjs', '--check', '.', '--log-level', 'warn'),
   imports: () =>
     node(
@@ -73,7 +77,8 @@ function jestArguments({ matched = [], ignored = [], paths = [], coverage }) {
   args.push('--json', `--outputFile=${JEST_RESULTS}`);
   if (coverage) args.push('--coverage', '--coverageReporters=json-summary', '--coverageDirectory=coverage');
   for (const pattern of matched) args.push(`--testMatch=${pattern}`);
-  if (ignored.length > 0) args.push('--testPathIgnorePatterns', '/node_modules/', '/dist/', ...ignored);
+  args.push('--testPathIgnorePatterns', '/node_modules/', '/dist/', ...ignored);
+  if (process.env.TEST_LONG !== '1') args.push(LONG_SPECS);
   return paths.length > 0 ? [...args, '--testPathPatterns', ...paths] : args;
 }
 

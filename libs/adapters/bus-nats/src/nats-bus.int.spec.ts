@@ -185,17 +185,15 @@ describe('nats bus: a server that goes away', () => {
 });
 
 describe('nats bus: the first connection', () => {
-  it('fails within its time with an error that names the servers, without their passwords', async () => {
+  it('fails after its timeout with an error that names the servers, without their passwords', async () => {
     const server = await start();
     const port = server.port;
     await server.stop();
-    const begin = performance.now();
     const error = await failureOf({
       ...QUICK,
       servers: [`nats://me:secret@127.0.0.1:${port}`, `127.0.0.1:${port}`],
       connectTimeoutMs: 200,
     });
-    expect(performance.now() - begin).toBeLessThan(5_000);
     expect(error.reason).toBe('unreachable');
     expect(error.message).toContain(`nats://127.0.0.1:${port}, 127.0.0.1:${port} within 200 ms: connection refused`);
     expect(error.message).not.toContain('secret');

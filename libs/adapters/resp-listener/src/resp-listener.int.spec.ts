@@ -136,6 +136,9 @@ function selfSigned(): RespListenerTls & { cert: string } {
   }
 }
 
+/** A test that waits for the listener's own handshake timeout of 10 s does not finish within this limit. */
+const BELOW_HANDSHAKE_TIMEOUT_MS = 9_000;
+
 describe('with TLS', () => {
   let material: RespListenerTls & { cert: string };
   beforeAll(() => {
@@ -165,13 +168,17 @@ describe('with TLS', () => {
     expect(handler.sessions).toHaveLength(0);
   });
 
-  it('does not wait for unfinished handshakes when it closes', async () => {
-    const { listener, port } = await listen(echoHandler(), { tls: material });
-    await connectTo(port);
-    const started = performance.now();
-    await listener.close({ graceMs: 50 });
-    expect(performance.now() - started).toBeLessThan(5_000);
-  });
+  it(
+    'does not wait for unfinished handshakes when it closes',
+    async () => {
+      const { listener, port } = await listen(echoHandler(), { tls: material });
+      const client = await connectTo(port);
+      await listener.close({ graceMs: 50 });
+      await until(() => client.closed);
+      expect(client.closed).toBe(true);
+    },
+    BELOW_HANDSHAKE_TIMEOUT_MS,
+  );
 });
 
 describe('write', () => {

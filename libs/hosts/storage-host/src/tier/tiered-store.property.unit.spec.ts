@@ -1,5 +1,6 @@
 /** A tiered store and one in memory are told the same: both must answer the same, whatever lies where. */
 import fc from 'fast-check';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { MEMORY, TIERED, TierRig } from './tier-rig.support.spec.js';
 
 const KEYS = 60;
@@ -61,7 +62,7 @@ it('answers as a store in memory does', () => {
       demotions += rig.tier.statistics.demotions;
       expect(rig.bench.hosts.get('s1')?.statistics.evicted).toBe(0);
     }),
-    { numRuns: 8 },
+    { numRuns: explorationSize({ short: 2, long: 8 }) },
   );
   expect(demotions).toBeGreaterThan(100);
 });

@@ -1,8 +1,9 @@
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { runClusterLife, type ClusterLifeResult } from './cluster-life.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
 
-const FIXED = 60;
-const RANDOM = 20;
+const FIXED = explorationSize({ short: 6, long: 60 });
+const RANDOM = explorationSize({ short: 1, long: 20 });
 /** In the title of its test, so that a failure can be replayed: npm run sim -- --suite cluster --copies 1 --seed N. */
 const RANDOM_START = Math.floor(Math.random() * 0x1_0000_0000);
 const TIMEOUT_MS = 900_000;

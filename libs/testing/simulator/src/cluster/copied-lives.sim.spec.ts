@@ -1,11 +1,12 @@
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { runClusterLife, type ClusterLifeResult } from './cluster-life.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
 
 /** Lives with disks cost twice as much as others: these are shorter and fewer. */
 const SECONDS = 8;
 const COPIES = 3;
-const FIXED = 6;
-const RANDOM = 3;
+const FIXED = explorationSize({ short: 3, long: 6 });
+const RANDOM = explorationSize({ short: 1, long: 3 });
 const RANDOM_START = Math.floor(Math.random() * 0x1_0000_0000);
 const TIMEOUT_MS = 600_000;
 

@@ -1,8 +1,9 @@
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { drawPlan } from './life-plan.js';
 import { runLife } from './life.js';
 
-const FIXED = 60;
-const RANDOM = 20;
+const FIXED = explorationSize({ short: 12, long: 60 });
+const RANDOM = explorationSize({ short: 2, long: 20 });
 /** In the title of its test, so that a failure can be replayed: npm run sim -- --suite raft --seed N. */
 const RANDOM_START = Math.floor(Math.random() * 0x1_0000_0000);
 const TIMEOUT_MS = 600_000;

@@ -1,5 +1,6 @@
 /** Whatever becomes of a partition's owners, its history tells what was, or says that it cannot. */
 import { SeededRng } from '#libs/testing/test-ports';
+import { explorationSize } from '../../../../../../test/support/long-run.js';
 import { NIL, text } from './history-rig.support.spec.js';
 import { JoinedCluster, KEYS } from './joined-cluster.support.spec.js';
 
@@ -97,7 +98,7 @@ describe('histories of partitions whose owners change', () => {
     ['all of it', false],
     ['nothing that was not, where owners do not answer', true],
   ])('tell %s', (_what, mayFail) => {
-    for (let seed = 1; seed <= 4; seed++) {
+    for (let seed = 1; seed <= explorationSize({ short: 1, long: 4 }); seed++) {
       const rng = new SeededRng(seed);
       const cluster = new ChangingCluster((count) => rng.nextU32() % count);
       for (let step = 0; step < STEPS; step++) {
