@@ -71,7 +71,7 @@ export class OperationExecutor implements StorageContext {
 
   get history(): EntryHistory | undefined {
     const { nodeStores, keyspace, scanner: request, database, nowMs } = this;
-    const { store, partitions } = keyspace;
+    const { store, partitions } = keyspace.scope;
     return nodeStores.past?.of({ store, partition: partitions[0], request, database, nowMs });
   }
 
@@ -153,9 +153,9 @@ export class OperationExecutor implements StorageContext {
       this.reply.error(errorText(refusal));
       return 'done';
     }
-    if (store.factor <= this.keyspace.ownership.lastPlace && command.ignoresEntries !== true) {
+    if (store.factor <= this.keyspace.scope.ownership.lastPlace && command.ignoresEntries !== true) {
       const lacking = this.partitionsWithoutCopy(reader, store);
-      if (lacking.some((partition) => this.keyspace.ownership.firstPlaces[partition] >= store.factor)) {
+      if (lacking.some((partition) => this.keyspace.scope.ownership.firstPlaces[partition] >= store.factor)) {
         this.reply.error(errorText('COPIES_AWAY'));
         return 'done';
       }
@@ -183,7 +183,7 @@ export class OperationExecutor implements StorageContext {
 
   /** Those of the operation's partitions that this node leads without being one of those that have the store. */
   private partitionsWithoutCopy(reader: OperationsReader, { factor }: StoreShards): readonly number[] {
-    const { places } = this.keyspace.ownership;
+    const { places } = this.keyspace.scope.ownership;
     return reader.partitions().filter((partition) => places[partition] >= factor);
   }
 

@@ -22,7 +22,7 @@ import {
   readFrameType,
   REPLY_STATUS,
 } from '#libs/protocol/wire';
-import { NotedKeyspace } from '../keyspace/noted-keyspace.js';
+import { StorageKeyspace } from '../keyspace/keyspace.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import { GatewayLinks } from '../gateways/gateway-links.js';
 import { LookAhead } from './look-ahead.js';
@@ -250,8 +250,8 @@ export class OperationIntake {
     const store = this.parts.nodeStores.byId.get(reader.storeId);
     const at = reply.length;
     if (mayRun && store !== undefined && this.mayReadAsReplica(reader, store)) {
-      executor.keyspace.hasMetExpired = false;
-      if (executor.run(reader, store, nowMs) === 'done' && !executor.keyspace.hasMetExpired) {
+      executor.keyspace.scope.hasMetExpired = false;
+      if (executor.run(reader, store, nowMs) === 'done' && !executor.keyspace.scope.hasMetExpired) {
         statistics.replicaReads++;
         return true;
       }
@@ -387,7 +387,7 @@ export class OperationIntake {
     const { ports, options, commands, events, nodeStores, statistics, durability, shardClock } = this.parts;
     const { remover, pressured } = nodeStores;
     const { reply, ownership } = this;
-    const keyspace = new NotedKeyspace(events, reply, ownership, ports.rng, statistics, remover, pressured);
+    const keyspace = new StorageKeyspace({ events, reply, ownership, rng: ports.rng, statistics, remover, pressured });
     return new OperationExecutor(
       commands,
       keyspace,

@@ -1,0 +1,68 @@
+import { ABSENT, type EntryRef, KEEP_TTL, NO_EXPIRY } from '#libs/commands';
+import type { ExpiryWriter } from './expiry-writer.js';
+import type { KeyLookup } from './key-lookup.js';
+import type { OperationScope } from './operation-scope.js';
+import type { WriteAdmission } from './write-admission.js';
+
+/** Applies a store's TTL rules to key arguments, and maintains the creation times on which the maximum TTL depends. */
+export class KeyExpiry {
+  constructor(
+    private readonly scope: OperationScope,
+    private readonly lookup: KeyLookup,
+    private readonly admission: WriteAdmission,
+    private readonly writer: ExpiryWriter,
+  ) {}
+
+  /** Changes an entry's expiry, capped at the store's maximum TTL. Returns false, with an error reply, if out of memory. */
+  set(keyIndex: number, ref: EntryRef, expiresAtMs: number): boolean {
+    const { store, request, nowMs, database } = this.scope;
+    const partition = this.scope.partitionOf(keyIndex);
+    const expiry = store.ttlRules.atMost(expiresAtMs, store.engine.times.createdAtMs(partition, ref) || nowMs);
+    const offset = request.offsets[keyIndex];
+    const length = request.lengths[keyIndex];
+    const isSet = this.writer.set(store, partition, ref, expiry, nowMs, database, request.buffer, offset, length);
+    if (!isSet) return this.admission.refuseExpiry();
+    this.admission.hasChanged = true;
+    return true;
+  }
+
+  /** Returns the expiry to store with a new value. `requestedMs` is a time, NO_EXPIRY or KEEP_TTL. */
+  forWrite(partition: number, keyIndex: number, requestedMs: number, createdAtMs: number): number {
+    return requestedMs === KEEP_TTL
+      ? this.currentExpiry(partition, keyIndex, createdAtMs)
+      : this.applyRules(keyIndex, requestedMs, createdAtMs);
+  }
+
+  /** Returns the time from which the maximum TTL counts: the creation of the key's live entry, or else now. */
+  creationTimeMs(partition: number, keyIndex: number): number {
+    const { store, database, nowMs } = this.scope;
+    if (!store.ttlRules.needCreation) return nowMs;
+    const ref = this.lookup.findLive(partition, keyIndex, database);
+    return ref === ABSENT ? nowMs : store.engine.times.createdAtMs(partition, ref) || nowMs;
+  }
+
+  /** Sets the creation time of an entry that has just been stored. */
+  setCreationTime(partition: number, keyIndex: number, database: number, createdAtMs: number): void {
+    const { engine } = this.scope.store;
+    const { buffer, offsets, lengths } = this.scope.request;
+    const ref = engine.find(partition, database, buffer, offsets[keyIndex], lengths[keyIndex]);
+    engine.times.setCreated(partition, ref, createdAtMs);
+  }
+
+  private currentExpiry(partition: number, keyIndex: number, createdAtMs: number): number {
+    const { store, request, database, nowMs } = this.scope;
+    const { buffer, offsets, lengths } = request;
+    const ref = store.entries.find(partition, database, buffer, offsets[keyIndex], lengths[keyIndex]);
+    const isGone = ref === ABSENT || store.isExpired(partition, ref, nowMs);
+    if (isGone) return this.applyRules(keyIndex, NO_EXPIRY, createdAtMs);
+    return store.ttlRules.atMost(store.engine.expiresAtMs(ref), createdAtMs);
+  }
+
+  private applyRules(keyIndex: number, expiresAtMs: number, createdAtMs: number): number {
+    const { scope } = this;
+    const { ttlRules } = scope.store;
+    if (!ttlRules.apply) return expiresAtMs;
+    const { buffer, offsets, lengths } = scope.request;
+    return ttlRules.expiryOfWrite(expiresAtMs, scope.nowMs, createdAtMs, buffer, offsets[keyIndex], lengths[keyIndex]);
+  }
+}

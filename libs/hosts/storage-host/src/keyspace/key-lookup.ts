@@ -1,0 +1,56 @@
+import { ABSENT, type EntryRef } from '#libs/commands';
+import type { StorageStatistics } from '../stats/statistics.js';
+import type { EntryRemover } from '../stores/entry-remover.js';
+import type { OperationScope } from './operation-scope.js';
+
+/** Finds the entries of key arguments. It expires entries lazily and counts hits and misses. */
+export class KeyLookup {
+  constructor(
+    private readonly scope: OperationScope,
+    private readonly remover: EntryRemover,
+    private readonly statistics: StorageStatistics,
+  ) {}
+
+  /** Counts a hit or a miss, and marks the entry as used for the eviction policy. */
+  forRead(keyIndex: number): EntryRef {
+    const { scope } = this;
+    const ref = this.peek(keyIndex);
+    if (ref !== ABSENT) scope.store.engine.touch(scope.partitionOf(keyIndex), ref, scope.nowMs);
+    return ref;
+  }
+
+  /** Counts a hit or a miss, but does not mark the entry as used. */
+  peek(keyIndex: number): EntryRef {
+    const { scope } = this;
+    const ref = this.findLive(scope.partitionOf(keyIndex), keyIndex, scope.database);
+    if (ref === ABSENT) {
+      this.statistics.misses++;
+      scope.store.statistics.misses++;
+    } else {
+      this.statistics.hits++;
+      scope.store.statistics.hits++;
+    }
+    return ref;
+  }
+
+  /** Marks the entry as used, but counts no hit or miss. */
+  forWrite(keyIndex: number): EntryRef {
+    const { scope } = this;
+    const partition = scope.partitionOf(keyIndex);
+    const ref = this.findLive(partition, keyIndex, scope.database);
+    if (ref !== ABSENT) scope.store.engine.touch(partition, ref, scope.nowMs);
+    return ref;
+  }
+
+  /** Returns the entry of a key, or ABSENT if it is missing or expired. A primary removes the expired entry. */
+  findLive(partition: number, keyIndex: number, database: number): EntryRef {
+    const { scope } = this;
+    const { store } = scope;
+    const { buffer, offsets, lengths } = scope.request;
+    const ref = store.entries.find(partition, database, buffer, offsets[keyIndex], lengths[keyIndex]);
+    if (ref === ABSENT || !store.isExpired(partition, ref, scope.nowMs)) return ref;
+    if (!scope.ownership.isServing(partition)) scope.hasMetExpired = true;
+    else this.remover.remove(store, partition, ref, 'expired', database, buffer, offsets[keyIndex], lengths[keyIndex]);
+    return ABSENT;
+  }
+}

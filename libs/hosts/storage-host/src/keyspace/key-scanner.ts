@@ -1,0 +1,94 @@
+import { ABSENT, type EntryRef, type EntryView } from '#libs/commands';
+import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
+import type { Rng } from '#libs/foundation/ports';
+import type { OperationScope } from './operation-scope.js';
+
+/** Random picks before {@link KeyScanner.random} falls back to a linear search. */
+const MAX_RANDOM_ATTEMPTS = 16;
+
+/** Counts, samples and iterates the entries of the operation's database. It never changes an entry. */
+export class KeyScanner {
+  constructor(
+    private readonly scope: OperationScope,
+    private readonly rng: Rng,
+  ) {}
+
+  /** The count includes expired entries that have not been removed yet. */
+  size(): number {
+    const { store, partitions, partitionCount, database } = this.scope;
+    let total = 0;
+    for (let i = 0; i < partitionCount; i++) total += store.count(partitions[i], database);
+    return total;
+  }
+
+  random(): EntryRef {
+    const total = this.size();
+    if (total === 0) return ABSENT;
+    for (let attempt = 0; attempt < MAX_RANDOM_ATTEMPTS; attempt++) {
+      const partition = this.partitionAtRank(this.rng.nextU32() % total);
+      const ref = this.scope.store.randomEntry(partition, this.rng.nextU32());
+      if (ref !== ABSENT && this.isVisible(partition, ref)) return ref;
+    }
+    return this.firstVisible();
+  }
+
+  /** Continues into the following partitions for as long as this node serves them. Returns the next cursor. */
+  scan(cursor: number, count: number, visit: (view: EntryView) => void): number {
+    const { store, database, ownership, entry } = this.scope;
+    let partition = Math.floor(cursor / CURSOR_PREFIX_SPAN);
+    let prefix = cursor % CURSOR_PREFIX_SPAN;
+    let seen = 0;
+    const visitLive = (ref: EntryRef): void => {
+      seen++;
+      if (this.isVisible(partition, ref)) visit(entry);
+    };
+    while (partition < ownership.partitionCount) {
+      const next = store.scan(partition, database, prefix, count - seen, visitLive);
+      if (next >= 0) return partition * CURSOR_PREFIX_SPAN + next;
+      partition++;
+      prefix = 0;
+      if (seen >= count || !ownership.decides(partition, store.factor)) break;
+    }
+    return partition >= ownership.partitionCount ? 0 : partition * CURSOR_PREFIX_SPAN;
+  }
+
+  forEach(visit: (view: EntryView) => void): void {
+    const { store, partitions, partitionCount, entry } = this.scope;
+    for (let i = 0; i < partitionCount; i++) {
+      const partition = partitions[i];
+      store.forEach(partition, (ref) => {
+        if (this.isVisible(partition, ref)) visit(entry);
+      });
+    }
+  }
+
+  /** Whether the entry is live and in the operation's database. Leaves the entry in the scope's view. */
+  private isVisible(partition: number, ref: EntryRef): boolean {
+    const { store, entry, database, nowMs } = this.scope;
+    store.read(ref, entry);
+    return entry.database === database && !store.isExpired(partition, ref, nowMs);
+  }
+
+  /** Returns the partition that holds entry number `rank`, counting through the operation's partitions in order. */
+  private partitionAtRank(rank: number): number {
+    const { store, partitions, partitionCount, database } = this.scope;
+    let rest = rank;
+    for (let i = 0; i < partitionCount; i++) {
+      rest -= store.count(partitions[i], database);
+      if (rest < 0) return partitions[i];
+    }
+    return partitions[0];
+  }
+
+  private firstVisible(): EntryRef {
+    const { store, partitions, partitionCount } = this.scope;
+    let found: EntryRef = ABSENT;
+    for (let i = 0; i < partitionCount && found === ABSENT; i++) {
+      const partition = partitions[i];
+      store.forEach(partition, (ref) => {
+        if (found === ABSENT && this.isVisible(partition, ref)) found = ref;
+      });
+    }
+    return found;
+  }
+}

@@ -1,0 +1,213 @@
+import { ABSENT, type EntryRef, type RemovalCause } from '#libs/commands';
+import { encodeEntryBody, isCollectionRoot, VALUE_TYPE, type ValueType } from '#libs/data/engine';
+import { EVENT_KINDS, type EventBatch } from '#libs/data/events';
+import { ALL_DATABASES, BOUNDS } from '#libs/foundation/kernel';
+import type { PressuredWrite } from '../memory/pressured-write.js';
+import type { EntryRemover } from '../stores/entry-remover.js';
+import { LargeCopier, placeOf } from '../types/large-copier.js';
+import type { KeyExpiry } from './key-expiry.js';
+import type { KeyLookup } from './key-lookup.js';
+import type { OperationScope } from './operation-scope.js';
+import type { WriteAdmission } from './write-admission.js';
+import { ZeroCopyWriter } from './zero-copy-writer.js';
+
+/** From this length on, memory for a value is freed before its event is encoded, because encoding it is expensive. */
+const EARLY_ADMISSION_BYTES = 16 * 1024;
+
+export interface KeyWriterParts {
+  readonly scope: OperationScope;
+  readonly lookup: KeyLookup;
+  readonly expiry: KeyExpiry;
+  readonly admission: WriteAdmission;
+  readonly events: EventBatch;
+  readonly remover: EntryRemover;
+  readonly pressured: PressuredWrite;
+}
+
+/**
+ * The write path. Every change is admitted, recorded as an event and then applied. The event is encoded once, into the
+ * turn's batch, and the engine copies the entry from there.
+ */
+export class KeyWriter {
+  private readonly scope: OperationScope;
+  private readonly lookup: KeyLookup;
+  private readonly expiry: KeyExpiry;
+  private readonly admission: WriteAdmission;
+  private readonly batch: EventBatch;
+  private readonly remover: EntryRemover;
+  private readonly pressured: PressuredWrite;
+  private readonly zeroCopy: ZeroCopyWriter;
+  private readonly largeCopier: LargeCopier;
+  /** Whether the last write may have evicted entries, possibly the previous entry of its own key. */
+  private mayHaveEvicted = false;
+
+  constructor({ scope, lookup, expiry, admission, events, remover, pressured }: KeyWriterParts) {
+    this.scope = scope;
+    this.lookup = lookup;
+    this.expiry = expiry;
+    this.admission = admission;
+    this.batch = events;
+    this.remover = remover;
+    this.pressured = pressured;
+    this.zeroCopy = new ZeroCopyWriter(scope, events, admission);
+    this.largeCopier = new LargeCopier(events, pressured);
+  }
+
+  setString(keyIndex: number, value: Uint8Array, offset: number, length: number, requestedExpiryMs: number): boolean {
+    const { scope, expiry } = this;
+    const { database } = scope;
+    const partition = scope.partitionOf(keyIndex);
+    const createdAtMs = expiry.creationTimeMs(partition, keyIndex);
+    const expiresAtMs = expiry.forWrite(partition, keyIndex, requestedExpiryMs, createdAtMs);
+    const isSet = this.setEntry(partition, database, VALUE_TYPE.STRING, keyIndex, value, offset, length, expiresAtMs);
+    if (isSet && createdAtMs !== scope.nowMs && this.mayHaveEvicted) {
+      expiry.setCreationTime(partition, keyIndex, database, createdAtMs);
+    }
+    return isSet;
+  }
+
+  remove(keyIndex: number, ref: EntryRef, cause: RemovalCause): void {
+    const { store, request, database } = this.scope;
+    const { buffer, offsets, lengths } = request;
+    const partition = this.scope.partitionOf(keyIndex);
+    this.admission.hasChanged = true;
+    this.remover.remove(store, partition, ref, cause, database, buffer, offsets[keyIndex], lengths[keyIndex]);
+  }
+
+  /** Deletes a key from memory or, in a tiered store, from disk. Returns false if it has no live entry. */
+  delete(keyIndex: number): boolean {
+    const { store, request, database, nowMs } = this.scope;
+    const partition = this.scope.partitionOf(keyIndex);
+    const ref = this.lookup.findLive(partition, keyIndex, database);
+    if (ref !== ABSENT) {
+      this.remove(keyIndex, ref, 'deleted');
+      return true;
+    }
+    if (store.tier === undefined) return false;
+    const offset = request.offsets[keyIndex];
+    const length = request.lengths[keyIndex];
+    return this.remover.deleteOnDisk(store, store.tier, partition, database, request.buffer, offset, length, nowMs);
+  }
+
+  clear(extent: 'database' | 'store'): void {
+    const { store, partitions, partitionCount } = this.scope;
+    const database = extent === 'store' ? ALL_DATABASES : this.scope.database;
+    for (let i = 0; i < partitionCount; i++) {
+      const partition = partitions[i];
+      if (store.count(partition) === 0) continue;
+      this.admission.hasChanged = true;
+      this.batch.shardCleared(store.definition.id, partition, store.nextSequence(partition), database);
+      store.entries.clear(partition, extent === 'store' ? undefined : database);
+    }
+  }
+
+  copy(sourceIndex: number, ref: EntryRef, targetIndex: number, targetDatabase: number): boolean {
+    const { store, entry } = this.scope;
+    store.read(ref, entry);
+    const { type, buffer, valueOffset: offset, valueLength: length, expiresAtMs } = entry;
+    const partition = this.scope.partitionOf(targetIndex);
+    // The target inherits the creation time, so renaming a key does not extend its maximum TTL.
+    const createdAtMs = store.engine.times.createdAtMs(partition, ref);
+    const isCopied = isCollectionRoot(buffer, entry)
+      ? this.copyLargeCollection(partition, sourceIndex, targetIndex, targetDatabase)
+      : this.setEntry(partition, targetDatabase, type as ValueType, targetIndex, buffer, offset, length, expiresAtMs);
+    if (isCopied && createdAtMs !== 0) this.expiry.setCreationTime(partition, targetIndex, targetDatabase, createdAtMs);
+    return isCopied;
+  }
+
+  private copyLargeCollection(
+    partition: number,
+    sourceIndex: number,
+    targetIndex: number,
+    targetDatabase: number,
+  ): boolean {
+    const { store, request, database, nowMs } = this.scope;
+    if (this.admission.isKeyTooLong(targetIndex)) return false;
+    const source = placeOf(request, sourceIndex, database);
+    const target = placeOf(request, targetIndex, targetDatabase);
+    const [outcome, bytes] = this.largeCopier.copy(store, partition, source, target, nowMs);
+    if (outcome !== 'made') return this.admission.refuse(outcome, bytes, targetIndex);
+    this.admission.hasChanged = true;
+    store.statistics.sets++;
+    return true;
+  }
+
+  /** Stores an entry. If the store has a change feed or merges conflicts, a change note follows the entry's event. */
+  private setEntry(
+    partition: number,
+    database: number,
+    type: ValueType,
+    keyIndex: number,
+    value: Uint8Array,
+    offset: number,
+    length: number,
+    expiresAtMs: number,
+  ): boolean {
+    const { store } = this.scope;
+    if (!store.isNoted) {
+      return this.recordAndApply(partition, database, type, keyIndex, value, offset, length, expiresAtMs);
+    }
+    const { notes } = this.remover;
+    const needsOldValue = store.isMerged || store.definition.changes === 'values';
+    const old = needsOldValue ? notes.valueOf(store, this.lookup.findLive(partition, keyIndex, database)) : undefined;
+    const isSet = this.recordAndApply(partition, database, type, keyIndex, value, offset, length, expiresAtMs);
+    if (isSet) notes.add(store, partition, old);
+    return isSet;
+  }
+
+  private recordAndApply(
+    partition: number,
+    database: number,
+    type: ValueType,
+    keyIndex: number,
+    value: Uint8Array,
+    offset: number,
+    length: number,
+    expiresAtMs: number,
+  ): boolean {
+    const { scope, batch, admission } = this;
+    const { store, request, nowMs } = scope;
+    if (admission.isKeyTooLong(keyIndex)) return false;
+    const isLarge = length >= EARLY_ADMISSION_BYTES && value === request.buffer;
+    if (isLarge) {
+      if (!admission.admitLarge(keyIndex, length)) return false;
+      const mayAvoidCopy = length >= BOUNDS.largeBytes && type === VALUE_TYPE.STRING && scope.partition >= 0;
+      if (mayAvoidCopy && this.zeroCopy.set(keyIndex, database, offset, length, expiresAtMs)) return this.stored(true);
+    }
+
+    const sequence = store.nextSequence(partition);
+    const bodyAt = batch.begin(EVENT_KINDS.entrySet, 0, store.definition.id, partition, sequence);
+    const bodyLength = encodeEntryBody(
+      batch.writer,
+      database,
+      type,
+      expiresAtMs,
+      request.buffer,
+      request.offsets[keyIndex],
+      request.lengths[keyIndex],
+      value,
+      offset,
+      length,
+    );
+    const { engine, entries, marks } = store;
+    const isUnderPressure = engine.usedBytes >= marks.tightBytes || bodyLength > marks.largestEntryBytes;
+    const { buffer: records } = batch.writer;
+    if (!isUnderPressure && entries.set(partition, sequence & 0xffff, records, bodyAt, bodyLength, nowMs)) {
+      batch.end();
+      return this.stored(isLarge);
+    }
+
+    // The events of evictions must precede the entry's event, so withdraw it and write it again after them.
+    batch.cancel();
+    store.returnSequence(partition);
+    const outcome = this.pressured.set(store, partition, records, bodyAt, bodyLength, nowMs, !admission.hasChanged);
+    return outcome === 'made' ? this.stored(true) : admission.refuse(outcome, bodyLength, keyIndex);
+  }
+
+  private stored(mayHaveEvicted: boolean): true {
+    this.scope.store.statistics.sets++;
+    this.mayHaveEvicted = mayHaveEvicted;
+    this.admission.hasChanged = true;
+    return true;
+  }
+}

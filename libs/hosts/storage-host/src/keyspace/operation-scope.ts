@@ -1,0 +1,64 @@
+import type { Request } from '#libs/commands';
+import { EntryView } from '#libs/data/engine';
+import { assert, slotOfKey } from '#libs/foundation/kernel';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
+import type { StoreShards } from '../stores/store-shards.js';
+
+/** The value of {@link OperationScope.partition} for an operation that spans several partitions. */
+const SEVERAL_PARTITIONS = -1;
+const INITIAL_PARTITION_CAPACITY = 16;
+
+/**
+ * The operation that is being executed: its store, arguments, database, time and partitions. All parts of the keyspace
+ * share one instance, which is rebound for every operation.
+ */
+export class OperationScope {
+  store!: StoreShards;
+  request!: Request;
+  database = 0;
+  nowMs = 0;
+  /** The operation's only partition. Negative if it has several. */
+  partition = 0;
+  /** The first {@link partitionCount} elements are the operation's partitions. */
+  partitions: Uint16Array = new Uint16Array(INITIAL_PARTITION_CAPACITY);
+  partitionCount = 0;
+  /**
+   * Set when a lookup on a replica finds an expired entry, which only the primary may remove. {@link bind} does not
+   * clear it: the caller that needs it does.
+   */
+  hasMetExpired = false;
+  /** The view through which commands read entries. Every read overwrites it. */
+  readonly entry = new EntryView();
+
+  constructor(public ownership: PartitionOwnership) {}
+
+  /** Starts an operation on one partition. {@link addPartition} adds more. */
+  bind(store: StoreShards, request: Request, database: number, partition: number, nowMs: number): void {
+    this.store = store;
+    this.request = request;
+    this.database = database;
+    this.nowMs = nowMs;
+    this.partition = partition;
+    this.partitions[0] = partition;
+    this.partitionCount = 1;
+  }
+
+  addPartition(partition: number): void {
+    if (this.partitionCount === this.partitions.length) {
+      const grown = new Uint16Array(this.partitions.length * 2);
+      grown.set(this.partitions);
+      this.partitions = grown;
+    }
+    this.partitions[this.partitionCount++] = partition;
+    this.partition = SEVERAL_PARTITIONS;
+  }
+
+  /** Returns the partition of a key argument. The key is hashed only if the operation spans several partitions. */
+  partitionOf(keyIndex: number): number {
+    if (this.partition >= 0) return this.partition;
+    const { buffer, offsets, lengths } = this.request;
+    const partition = slotOfKey(buffer, offsets[keyIndex], lengths[keyIndex]) >>> this.ownership.partitionShift;
+    assert(this.ownership.isServing(partition), 'a key is in a partition that this node does not serve');
+    return partition;
+  }
+}
