@@ -65,29 +65,51 @@ export interface LaterAnswers {
 /** Begins what a command waits for; `finish` gives the reply to write. */
 export type Deferred = (finish: (write: (reply: ReplyWriter) => void) => void) => void;
 
+export interface CommandContextParts {
+  readonly reply: ReplyWriter;
+  readonly table: CommandTable;
+  readonly cluster: ClusterView;
+  readonly settings: RuntimeSettings;
+  readonly info: ServerInfo;
+  readonly options: GatewayOptions;
+  readonly registry: ClientRegistry;
+  readonly later: LaterAnswers;
+  readonly near: NearFilters;
+  readonly pubsub: PubSub;
+}
+
 /** The context of commands that the gateway answers itself; one object serves all, see {@link aim}. */
 export class CommandContext implements GatewayContext {
   request!: Request;
   session!: ClientSession;
   nowMs = 0;
   nowMicros = 0;
+  readonly reply: ReplyWriter;
+  readonly table: CommandTable;
+  readonly cluster: ClusterView;
+  readonly settings: RuntimeSettings;
+  readonly info: ServerInfo;
   readonly channels: ClientChannels;
+  private readonly options: GatewayOptions;
+  private readonly registry: ClientRegistry;
+  private readonly later: LaterAnswers;
+  private readonly near: NearFilters;
+  private readonly pubsub: PubSub;
   private target!: GatewaySession;
   private deferred: Deferred | undefined;
 
-  constructor(
-    readonly reply: ReplyWriter,
-    readonly table: CommandTable,
-    readonly cluster: ClusterView,
-    readonly settings: RuntimeSettings,
-    readonly info: ServerInfo,
-    private readonly options: GatewayOptions,
-    private readonly registry: ClientRegistry,
-    private readonly later: LaterAnswers,
-    private readonly near: NearFilters,
-    private readonly pubsub: PubSub,
-  ) {
-    this.channels = new ClientChannels(pubsub, reply);
+  constructor(parts: CommandContextParts) {
+    this.reply = parts.reply;
+    this.table = parts.table;
+    this.cluster = parts.cluster;
+    this.settings = parts.settings;
+    this.info = parts.info;
+    this.options = parts.options;
+    this.registry = parts.registry;
+    this.later = parts.later;
+    this.near = parts.near;
+    this.pubsub = parts.pubsub;
+    this.channels = new ClientChannels(parts.pubsub, parts.reply);
   }
 
   get serverVersion(): string {

@@ -1,0 +1,320 @@
+/**
+ * Constructs the components of a gateway in dependency order. A component reads only from components that were constructed before it.
+ * Calls in the other direction are events.
+ */
+import type { CommandTable } from '#libs/commands';
+import {
+  DEFAULT_STORE_ID,
+  DEFAULT_STORE_NAME,
+  FEATURE_LEVEL,
+  NO_STATS,
+  storeFromPreset,
+  type ChangeOutcome,
+  type ClusterChange,
+  type RoutingTable,
+  type TableStore,
+} from '#libs/control/cluster';
+import { DecodeError } from '#libs/foundation/kernel';
+import type { Logger } from '#libs/foundation/ports';
+import { ClusterMember, drawIncarnation, type ClusterMemberHost } from '#libs/hosts/cluster-member';
+import { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { subjectsOf, type Subjects } from '#libs/protocol/wire';
+import { ClusterChanges } from './admin/cluster-changes.js';
+import { ClusterQuestions } from './admin/cluster-questions.js';
+import { GatewayClusterView } from './admin/gateway-cluster-view.js';
+import { GatewayInfo } from './admin/gateway-info.js';
+import { GatewaySettings } from './admin/gateway-settings.js';
+import { Restores } from './admin/restores.js';
+import { GatewayFeeds, type GatewayFeedsParts } from './change-feed/gateway-feeds.js';
+import type { GatewayPorts } from './context/gateway-ports.js';
+import type { GatewayOptions } from './context/options.js';
+import { NO_SETTINGS } from './context/settings-source.js';
+import { GatewayStatistics } from './context/statistics.js';
+import { Turn } from './context/turn.js';
+import { ClientConnections } from './dispatch/client-connections.js';
+import { CommandContext, type LaterAnswers } from './dispatch/command-context.js';
+import { CommandPlanner } from './dispatch/command-planner.js';
+import { CommandRunner } from './dispatch/command-runner.js';
+import { NearCommandRunner } from './dispatch/near-command-runner.js';
+import { NestedCommands } from './dispatch/nested-commands.js';
+import { ReplicaWaits } from './dispatch/replica-waits.js';
+import { NearFilters } from './near-filter/near-filters.js';
+import { PubSub } from './pubsub/pubsub.js';
+import { OperationRouter } from './routing/operation-router.js';
+import { RetryTimer } from './routing/retry-timer.js';
+
+const INITIAL_REPLY_BYTES = 4096;
+
+/** The stores that clients can select before the first cluster table arrives. */
+const INITIAL_STORES: readonly TableStore[] = [
+  { id: DEFAULT_STORE_ID, ...storeFromPreset('general', { name: DEFAULT_STORE_NAME }) },
+];
+
+/** The events that the components report to the host. None fires during construction. */
+export interface GatewayEvents extends Pick<ClusterMemberHost, 'onTable' | 'onIdLost'> {
+  onEndOfTurn(): void;
+}
+
+export interface GatewayInputs {
+  readonly ports: GatewayPorts;
+  /** All components share this object, so a change at run time reaches all of them. */
+  readonly options: GatewayOptions;
+  readonly commands: CommandTable;
+  /** The host owns this state. Heartbeats report it. */
+  readonly lifecycle: { readonly isStopping: boolean };
+  readonly events: GatewayEvents;
+}
+
+/** The components that most others depend on. */
+interface Base extends GatewayInputs {
+  readonly subjects: Subjects;
+  readonly statistics: GatewayStatistics;
+  readonly turn: Turn;
+  readonly member: ClusterMember;
+  readonly scanner: RequestScanner;
+  readonly reply: ReplyWriter;
+  readonly nested: NestedCommands;
+  routing(): RoutingTable | undefined;
+  stores(): readonly TableStore[];
+  /** Runs an action that decodes a bus message. A malformed message is counted, logged and dropped. */
+  guard(action: () => void): void;
+}
+
+/** The components that carry commands and messages between clients and the bus. */
+interface DataPath {
+  readonly pubsub: PubSub;
+  readonly router: OperationRouter;
+  readonly retries: RetryTimer;
+  readonly planner: CommandPlanner;
+  readonly waits: ReplicaWaits;
+  readonly nearFilters: NearFilters;
+  readonly connections: ClientConnections;
+}
+
+/** The components behind CLUSTER, CONFIG and INFO. */
+interface Admin {
+  readonly view: GatewayClusterView;
+  readonly settings: GatewaySettings;
+  readonly info: GatewayInfo;
+  readonly changes: ClusterChanges;
+  readonly questions: ClusterQuestions;
+  /** Requests cluster changes, then opens a turn so that the reply is flushed. */
+  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
+}
+
+/** The components behind commands that can outlast the request timeout. */
+interface LongRunning {
+  readonly feeds: GatewayFeeds;
+  readonly restores: Restores;
+}
+
+interface Runners {
+  readonly runner: CommandRunner;
+  /** Replaces `runner` while any store allows near filters. */
+  readonly nearRunner: CommandRunner;
+}
+
+export type GatewayParts = Base & DataPath & Admin & LongRunning & Runners;
+
+export function wireGateway(inputs: GatewayInputs): GatewayParts {
+  const base = wireBase(inputs);
+  const dataPath = wireDataPath(base);
+  const admin = wireAdmin(base, dataPath);
+  const longRunning = wireLongRunning(base, admin);
+  const runners = wireRunners(base, dataPath, admin, longRunning);
+  dataPath.connections.runner = runners.runner;
+  return { ...base, ...dataPath, ...admin, ...longRunning, ...runners };
+}
+
+function wireBase(inputs: GatewayInputs): Base {
+  const { ports, options, commands, events } = inputs;
+  const statistics = new GatewayStatistics(commands.maxId + 1);
+  const turn = new Turn(ports.clock, ports.timers, events.onEndOfTurn);
+  const member = createMember(inputs, statistics);
+  return {
+    ...inputs,
+    subjects: subjectsOf(options.cluster),
+    statistics,
+    turn,
+    member,
+    scanner: new RequestScanner(requestLimits(options)),
+    reply: new ReplyWriter(INITIAL_REPLY_BYTES),
+    nested: new NestedCommands(() => turn.open()),
+    routing: () => member.routing,
+    stores: () => member.routing?.table.stores ?? INITIAL_STORES,
+    guard: createGuard(statistics, ports.logger),
+  };
+}
+
+function wireDataPath(base: Base): DataPath {
+  const { ports, options, commands, subjects, statistics, turn, member, scanner, stores, guard } = base;
+  const { data, clock, timers, rng, logger } = ports;
+  const { mode } = options;
+  const pubsub = new PubSub({ data, timers, rng, subjects, turn, mode, isAstray: () => member.isAstray, guard });
+  const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
+  const router: OperationRouter = new OperationRouter(data, clock, rng, subjects, options, statistics, {
+    isRead: (commandId) => commands.byId(commandId)?.flags.includes('readonly') === true,
+    onDirty: () => turn.open(),
+    onMultiRejected: (plan) => planner.replan(plan),
+    onHeld: retries.arm,
+    onNewerTable: () => member.requestTable(),
+  });
+  const planner = new CommandPlanner(router, commands, rng, mode === 'standalone', requestLimits(options));
+  const waits = new ReplicaWaits(router, planner, clock, options);
+  const nearFilters = new NearFilters(commands, scanner, router, clock, logger);
+  const connections = new ClientConnections({
+    options,
+    scanner,
+    statistics,
+    turn,
+    clock,
+    logger,
+    stores,
+    isSaturated: () => router.isSaturated,
+    onListenerGone: (session) => pubsub.unsubscribeAll(session),
+  });
+  return { pubsub, router, retries, planner, waits, nearFilters, connections };
+}
+
+function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin {
+  const { ports, options, subjects, statistics, turn, member, routing, stores } = base;
+  const { control, data, clock, timers, rng } = ports;
+  const view = new GatewayClusterView(options, clock);
+  const onResetStatistics = (): void => {
+    statistics.reset();
+    info.resetCounters();
+    nearFilters.resetCounters();
+  };
+  const defaultStore = (): TableStore | undefined => routing()?.table.stores.find(({ id }) => id === DEFAULT_STORE_ID);
+  const settings = new GatewaySettings(options, ports.settings ?? NO_SETTINGS, onResetStatistics, defaultStore);
+  const inFlight = (): number => router.operations.count;
+  const info = new GatewayInfo(options, statistics, view, settings, clock, inFlight, stores, pubsub.listeners);
+  const changes = new ClusterChanges({
+    bus: control,
+    clock,
+    timers,
+    rng,
+    subject: subjects.change,
+    timing: options,
+    routing,
+    requestTable: () => member.requestTable(),
+    foreignClusterId: () => view.foreignClusterId(),
+  });
+  const questions = new ClusterQuestions({ control, data, subjects, options, routing, onAnswered: () => turn.open() });
+  const change: Admin['change'] = (requested, onOutcome) =>
+    changes.request(requested, (outcome) => {
+      onOutcome(outcome);
+      turn.open();
+    });
+  return { view, settings, info, changes, questions, change };
+}
+
+function wireLongRunning(base: Base, { change }: Admin): LongRunning {
+  const { ports, options, subjects, turn, nested, routing, stores, guard } = base;
+  const parts: GatewayFeedsParts = {
+    data: ports.data,
+    clock: ports.clock,
+    timers: ports.timers,
+    subjects,
+    guard,
+    timeoutMs: () => options.requestTimeoutMs,
+    routing,
+    stores,
+    run: (store, words, onValue) => nested.add(store, words, onValue),
+    change,
+    onAnswer: () => turn.open(),
+  };
+  return { feeds: new GatewayFeeds(parts), restores: new Restores(parts) };
+}
+
+function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
+  const { options, commands: table, statistics, scanner, reply } = base;
+  const { clock, logger, telemetry } = base.ports;
+  const { router, planner, nearFilters, connections, pubsub } = dataPath;
+  const context = new CommandContext({
+    reply,
+    table,
+    cluster: admin.view,
+    settings: admin.settings,
+    info: admin.info,
+    options,
+    registry: connections,
+    later: deferredReplies(base, dataPath, admin, longRunning),
+    near: nearFilters,
+    pubsub,
+  });
+  const { nodeId } = options;
+  const parts = { nodeId, table, scanner, reply, context, router, planner, statistics, clock, logger, telemetry };
+  return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters) };
+}
+
+/** Collects the asynchronous operations that a gateway command can wait for before it replies. */
+function deferredReplies(
+  { turn, nested }: Base,
+  { connections, waits }: DataPath,
+  { change, questions }: Admin,
+  { feeds, restores }: LongRunning,
+): LaterAnswers {
+  return {
+    feeds,
+    restores,
+    change,
+    events: questions.events,
+    repairs: questions.repairs,
+    run: (words, onValue) => nested.add(DEFAULT_STORE_NAME, words, onValue),
+    awaitReplicas: (session, replicas, timeoutMs, onReached) => {
+      connections.block(session);
+      waits.begin(session, replicas, timeoutMs, (reached) => {
+        onReached(reached);
+        connections.unblock(session);
+        turn.open();
+      });
+    },
+  };
+}
+
+function createMember(inputs: GatewayInputs, statistics: GatewayStatistics): ClusterMember {
+  const { ports, options, lifecycle, events } = inputs;
+  const memberOptions = {
+    cluster: options.cluster,
+    clusterId: options.clusterId ?? '',
+    nodeId: options.nodeId,
+    role: 'gateway',
+    softwareVersion: options.softwareVersion,
+    endpoints: options.advertise,
+    zone: options.zone,
+    weight: 1,
+    heartbeatMs: options.heartbeatMs,
+    tableRequestMs: options.tableRequestMs,
+    featureLevel: options.featureLevel ?? FEATURE_LEVEL,
+    capabilities: options.capabilities ?? [],
+  } as const;
+  const host: ClusterMemberHost = {
+    reportedState: () => (lifecycle.isStopping ? 'draining' : 'ready'),
+    stats: () => ({ ...NO_STATS, connections: statistics.connectionsOpen, operations: statistics.totalRequests() }),
+    moves: () => [],
+    onTable: events.onTable,
+    onIdLost: events.onIdLost,
+  };
+  return new ClusterMember(ports.control, ports, memberOptions, host, drawIncarnation(ports.rng));
+}
+
+function createGuard(statistics: GatewayStatistics, logger: Logger): Base['guard'] {
+  return (action) => {
+    try {
+      action();
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      statistics.malformedFrames++;
+      logger.log('WARN', 'GATEWAY', `malformed message dropped: ${error.message}`);
+    }
+  };
+}
+
+function requestLimits({ maxValueBytes, maxArguments, maxInlineBytes }: GatewayOptions): {
+  readonly maxBulkBytes: number;
+  readonly maxArguments: number;
+  readonly maxInlineBytes: number;
+} {
+  return { maxBulkBytes: maxValueBytes, maxArguments, maxInlineBytes };
+}
