@@ -17,7 +17,21 @@ const GROUPS = {
  * The folders inside each host, lowest first. A folder may import only the folders before it, so no two folders import each other.
  * The files at the top of a host construct it and may import every folder.
  */
-const HOST_FOLDERS = {};
+const HOST_FOLDERS = {
+  'coordinator-host': ['raft', 'context', 'state', 'group', 'members', 'placement', 'leader', 'inbox'],
+  'gateway-host': [
+    'context',
+    'sessions',
+    'in-flight',
+    'replica-reads',
+    'routing',
+    'near-filter',
+    'pubsub',
+    'change-feed',
+    'admin',
+    'dispatch',
+  ],
+};
 
 const anyOf = (names) => `(?:${names.join('|')})`;
 const inLibs = (folders) => `^libs/${anyOf(folders)}/`;

@@ -47,7 +47,10 @@ describe('the history of a cluster’s entries', () => {
     const emptied = now(cluster);
     cluster.advance(10);
     expect(fieldsOf(later(cluster, `restore-to ${before} match key:* dryrun`, 'g2'))).toMatchObject({
-      ...{ set: 300, deleted: 1, left: 0, skipped: 0 },
+      set: 300,
+      deleted: 1,
+      left: 0,
+      skipped: 0,
     });
     expect(two.call('dbsize')).toBe(':2\r\n');
     expect(fieldsOf(later(cluster, `restore-to ${before} match key:*`, 'g2'))).toMatchObject({ set: 300, deleted: 1 });
