@@ -1,9 +1,3 @@
-/**
- * A coordinator: one of several that keep the cluster's table together, by Raft. Not on the path of any request: gateways
- * and storage nodes work on with their last table while nobody leads. The leader admits members, notices their silence,
- * forms the cluster, moves partitions and publishes the table; the order is always decide, agree, publish.
- */
-import { drawIncarnation, Prober, ProbeResponder } from '#libs/hosts/cluster-member';
 import {
   encodeHeartbeat,
   isUsed,
@@ -17,76 +11,58 @@ import {
   type Member,
   type MembershipProvider,
 } from '#libs/control/cluster';
-import { MemberMonitor, type MonitorCounters } from '#libs/control/membership';
+import type { MonitorCounters } from '#libs/control/membership';
 import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
-import { subjectsOf, type Subjects } from '#libs/protocol/wire';
-import { Admission } from './members/admission.js';
-import { subscribeCoordinator } from './inbox/bus-binding.js';
-import { BusEventBus } from './state/bus-event-bus.js';
-import { carryOut } from './leader/carry-out.js';
-import { addConfiguredStores, warnOfPartitionCount } from './leader/configured-stores.js';
-import { ControlInbox } from './inbox/control-inbox.js';
-import { countersOf, type CoordinatorCounters } from './context/coordinator-counters.js';
-import { FailureWatch } from './members/failure-watch.js';
-import { FeatureLevels } from './members/feature-levels.js';
-import { CoordinatorGroup } from './group/coordinator-group.js';
-import { Founding } from './group/founding.js';
-import { GroupMembers } from './group/group-members.js';
-import { LeaderWatch } from './group/leader-watch.js';
-import { RefusalNotes } from './group/refusal-notes.js';
-import { LateAnswers } from './inbox/late-answers.js';
-import { LeaderDuties } from './leader/leader-duties.js';
-import { LimitedLog } from './context/limited-log.js';
-import { MemberRegistry } from './members/member-registry.js';
+import type { CoordinatorCounters } from './context/coordinator-counters.js';
 import {
   coordinatorOptions,
   monitorOptions,
   type CoordinatorIdentity,
   type CoordinatorOptions,
 } from './context/options.js';
+import type { GroupMembers } from './group/group-members.js';
 import { ownHeartbeat } from './group/own-heartbeat.js';
-import { Publisher } from './state/publisher.js';
+import type { ControlInbox } from './inbox/control-inbox.js';
+import { subscribeCoordinator } from './inbox/coordinator-subjects.js';
+import { carryOut } from './leader/carry-out.js';
+import { addConfiguredStores, warnOfPartitionCount } from './leader/configured-stores.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
-import { raftTiming } from './raft/raft-timing.js';
-import { StateKeeper } from './state/state-keeper.js';
-import { WaitingChanges } from './leader/waiting-changes.js';
+import { wireCoordinator, type CoordinatorParts } from './wiring.js';
 
+/** The ports and options of a coordinator. Omitted options take their defaults. */
 export interface CoordinatorDependencies extends RaftMemberPorts {
   readonly options: CoordinatorIdentity & Partial<CoordinatorOptions>;
 }
 
-/** What may change at run time. */
+/** The options that can change at run time. */
 export type CoordinatorTuning = Pick<CoordinatorOptions, 'suspectAfterMs' | 'downAfterMs' | 'failureDetector'>;
 
-/** Looks after everything this many times per heartbeat interval. */
+/** Periodic work runs this many times per heartbeat interval. */
 const TICKS_PER_HEARTBEAT = 5;
 
+/**
+ * A coordinator is a member of the Raft group that maintains the cluster table. The leader admits members, detects failures, forms the
+ * cluster and moves partitions. Every change is decided, then committed, then published.
+ *
+ * Coordinators are not on the request path. While there is no leader, gateways and storage nodes keep working with their last table.
+ *
+ * This class holds the lifecycle: start, stop, leadership changes and periodic work. `wiring.ts` constructs the components.
+ */
 export class CoordinatorHost implements CoordinatorService, MembershipProvider {
+  /** Publishes and subscribes to cluster events. */
   readonly events: EventBus;
+  /** The options in effect, with defaults filled in. */
   readonly options: CoordinatorOptions;
-  /** This process's own, drawn at its start. */
+  /** A random number that distinguishes this process from others with the same node id. */
   readonly incarnation: number;
-  /** What comes in over the bus. */
+  /** The handlers of inbound control messages. */
   readonly inbox: ControlInbox;
+  /** The membership of the Raft group. */
   readonly coordinators: GroupMembers;
-  /** Called once where this coordinator cannot go on: its process is to end. */
+  /** Called once if this coordinator cannot continue. The process should then exit. */
   onFailed: (error: Error) => void = () => undefined;
 
-  private readonly subjects: Subjects;
-  private readonly log: LimitedLog;
-  private readonly publisher: Publisher;
-  private readonly keeper: StateKeeper;
-  private readonly group: CoordinatorGroup;
-  private readonly founding: Founding;
-  private readonly leaderWatch: LeaderWatch;
-  private readonly refusals: RefusalNotes;
-  private readonly monitor: MemberMonitor;
-  private readonly registry: MemberRegistry;
-  private readonly probes: ProbeResponder;
-  private readonly admission: Admission;
-  private readonly duties: LeaderDuties;
-  private readonly levels: FeatureLevels;
-  private readonly waiting: WaitingChanges;
+  private readonly parts: CoordinatorParts;
   private readonly subscriptions: BusSubscription[] = [];
   private readonly tickMs: number;
   private ticker: TimerHandle | undefined;
@@ -97,308 +73,303 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   private nextHeartbeatMs = 0;
   private nextAnswerMs = 0;
 
-  constructor(private readonly deps: CoordinatorDependencies) {
-    const { bus, clock, timers, logger, rng } = deps;
-    const options = coordinatorOptions(deps.options);
-    this.options = options;
-    const { cluster, nodeId } = options;
-    this.incarnation = drawIncarnation(rng);
-    this.subjects = subjectsOf(cluster);
-    this.log = new LimitedLog(logger, clock);
-    this.events = new BusEventBus(bus, logger, cluster);
-    this.publisher = new Publisher(deps, this.events, this.subjects.table);
-    this.keeper = new StateKeeper(deps, this.publisher, {
-      onDecided: (events) => this.duties.onDecided(events, clock.monotonicMs()),
-      onAgreed: () => this.onAgreed(),
-      onLeading: () => this.onLeading(),
-      onFollowing: () => this.say('this coordinator does not lead any more'),
-    });
-    const groupOptions = { nodeId, cluster, clusterId: options.clusterId, timing: raftTiming(options.raft) };
-    this.group = new CoordinatorGroup(deps, this.subjects, groupOptions, this.keeper.replicated, {
+  constructor(deps: CoordinatorDependencies) {
+    this.options = coordinatorOptions(deps.options);
+    this.parts = wireCoordinator(deps, this.options, {
       onMember: (member) => this.onMember(member),
-      onProgress: () => this.keeper.onProgress(),
+      onLeading: () => this.onLeading(),
+      onFollowing: () => this.logRaft('this coordinator does not lead any more'),
+      onDecided: (events) => this.parts.duties.onDecided(events, this.nowMs()),
+      onAgreed: () => this.onAgreed(),
+      onHeartbeat: (heartbeat) => this.onHeartbeat(heartbeat, this.nowMs()),
+      onChangeRequest: (request, onDone) => this.change(request, onDone),
       onFailed: (error) => this.fail(error),
     });
-    this.founding = new Founding(options);
-    this.coordinators = new GroupMembers(nodeId, this.group, this.keeper);
-    this.leaderWatch = new LeaderWatch(this.group, () => this.coordinators.enrolled, this.log);
-    this.refusals = new RefusalNotes(bus, this.subjects, this.log);
-    this.probes = new ProbeResponder(bus, clock, { cluster, nodeId, incarnation: this.incarnation });
-    this.monitor = new MemberMonitor(monitorOptions(options), rng);
-    this.registry = new MemberRegistry(this.monitor, options);
-    const failures = this.watchFailures();
-    this.admission = new Admission(options, rng, this.keeper, this.group, this.coordinators, this.log, failures, {
-      onMemberHeard: (heartbeat, nowMs) => this.duties.heard(heartbeat, nowMs),
-      onRefused: (note) => this.refusals.tell(this.group.groupId, note),
-    });
-    const { keeper, publisher, registry, admission, log, coordinators } = this;
-    this.levels = new FeatureLevels({ options, keeper, registry, coordinators, log });
-    this.duties = new LeaderDuties({ bus, options, keeper, publisher, registry, admission, failures, log });
-    this.waiting = new WaitingChanges(timers, () => this.group.isLeaderless);
-    const lateAnswers = new LateAnswers(timers, () => this.group.isLeaderless);
-    this.inbox = new ControlInbox(keeper, publisher, lateAnswers, this.log, {
-      onHeartbeat: (heartbeat) => this.observe(heartbeat, clock.monotonicMs()),
-      takesChanges: () => this.keeper.isLeading || this.group.isLeaderless,
-      onLeave: (leave) => this.duties.left(leave, clock.monotonicMs()),
-      onPromotionsFailed: (reports) => this.duties.promotionsFailed(reports, clock.monotonicMs()),
-      change: (request, onDone) => this.change(request, onDone),
-    });
-    this.tickMs = Math.max(1, Math.floor(options.heartbeatMs / TICKS_PER_HEARTBEAT));
+    this.events = this.parts.eventBus;
+    this.incarnation = this.parts.incarnation;
+    this.inbox = this.parts.inbox;
+    this.coordinators = this.parts.coordinators;
+    this.tickMs = Math.max(1, Math.floor(this.options.heartbeatMs / TICKS_PER_HEARTBEAT));
   }
 
   /**
-   * Reads the files and begins; an error means that this coordinator must not run. One that is alone in its group is
-   * ready once it leads; others have to find each other first, or to hear that nobody else is there.
+   * Loads the coordinator's files and starts it. An error means that this coordinator must not run. The only member of a group calls back
+   * once it is the leader. Any other coordinator calls back without waiting for a group or a leader.
    */
   start(onReady: (error?: Error) => void): void {
-    const begun = (error?: Error): void => {
+    const { ports, group, keeper, founding } = this.parts;
+    const onLoaded = (error?: Error): void => {
       if (error !== undefined) {
-        this.deps.logger.log('ERROR', 'COORDINATOR', error.message, { error });
+        ports.logger.log('ERROR', 'COORDINATOR', error.message, { error });
         return onReady(error);
       }
       this.begin();
-      if (this.group.member?.isAlone !== true || this.keeper.isLeading) onReady();
+      if (group.member?.isAlone !== true || keeper.isLeading) onReady();
       else this.onFirstLead = onReady;
     };
-    this.group.load((error) => {
-      if (error === undefined && this.group.isBlank && this.founding.isImmediate) this.group.found(begun);
-      else begun(error);
+    group.load((error) => {
+      if (error === undefined && group.isBlank && founding.isImmediate) group.found(onLoaded);
+      else onLoaded(error);
     });
   }
 
-  /** Changes when silent members are suspected and declared down; the caller has checked that both fit together. */
+  /** Changes the failure detection settings at run time. The caller must have validated them together. */
   tune(tuning: CoordinatorTuning): void {
     Object.assign(this.options, tuning);
-    this.monitor.tune(monitorOptions(this.options));
+    this.parts.monitor.tune(monitorOptions(this.options));
   }
 
-  /** Ends without leaving the cluster; a write under way is waited for. */
+  /** Stops without leaving the cluster. Waits for a disk write in progress. */
   stop(onStopped: () => void): void {
+    const { probes, waiting, group } = this.parts;
     this.ticker?.cancel();
     this.stopListening?.();
-    this.probes.stop();
-    this.waiting.clear();
+    probes.stop();
+    waiting.clear();
     for (const subscription of this.subscriptions.splice(0)) subscription.unsubscribe();
-    this.group.stop(onStopped);
+    group.stop(onStopped);
   }
 
-  /** Takes the inbound messages from the bus port; apps whose controllers hand them to the inbox do not need it. */
+  /** Subscribes the inbox directly on the bus port. The Nest service does not call this, because its controller binds the same subjects. */
   bindToBus(): void {
-    this.subscriptions.push(...subscribeCoordinator(this.deps.bus, this.subjects, this.inbox));
+    const { ports, subjects } = this.parts;
+    this.subscriptions.push(...subscribeCoordinator(ports.bus, subjects, this.inbox));
   }
 
+  /** Returns the latest committed table known here, or undefined before the cluster is formed. */
   clusterTable(): ClusterTable | undefined {
-    return this.publisher.table;
+    return this.parts.publisher.table;
   }
 
+  /** Calls the listener with each new committed table. Returns a function that removes the listener. */
   onTable(listener: (table: ClusterTable) => void): () => void {
-    return this.publisher.onTable(listener);
+    return this.parts.publisher.onTable(listener);
   }
 
+  /** Applies the requested changes if this coordinator is the leader. Otherwise the request waits for a leader. */
   change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void {
-    const { groupId } = this.group;
-    // The first answer counts for whoever asks, so only the coordinators of its own cluster give one.
+    const { group, keeper, duties, waiting, log } = this.parts;
+    const { groupId } = group;
+    // The sender accepts the first reply, so a coordinator of another cluster must not reply.
     if (groupId !== '' && request.clusterId !== groupId) {
       const details = { clusterId: request.clusterId };
-      this.log.log('WARN', 'COORDINATOR', 'a request for changes of another cluster was left unanswered', { details });
-    } else if (this.keeper.isLeading) {
-      const lost = this.duties.lostNodes(this.deps.clock.monotonicMs());
-      carryOut(request, this.keeper, this.coordinators, lost, onDone);
-    } else this.waiting.add(request, onDone);
+      log.log('WARN', 'COORDINATOR', 'a request for changes of another cluster was left unanswered', { details });
+    } else if (keeper.isLeading) {
+      carryOut(request, keeper, this.coordinators, duties.lostNodes(this.nowMs()), onDone);
+    } else {
+      waiting.add(request, onDone);
+    }
   }
 
+  /** Returns every member of the table, with its last heartbeat and failure detector state. */
   members(): readonly Member[] {
-    const nowMs = this.deps.clock.monotonicMs();
-    return (this.publisher.table?.nodes ?? []).map((node) => this.registry.view(node, nowMs));
+    const nowMs = this.nowMs();
+    return (this.clusterTable()?.nodes ?? []).map((node) => this.parts.registry.view(node, nowMs));
   }
 
+  /** Returns one member, or undefined if the table has no such node. */
   member(nodeId: string): Member | undefined {
-    const node = this.publisher.table?.nodes.find((candidate) => candidate.nodeId === nodeId);
-    return node && this.registry.view(node, this.deps.clock.monotonicMs());
+    const node = this.clusterTable()?.nodes.find((candidate) => candidate.nodeId === nodeId);
+    return node && this.parts.registry.view(node, this.nowMs());
   }
 
-  /** This coordinator's place in the group, for metrics and tests; undefined while it has none. */
+  /** This coordinator's Raft member, for metrics and tests. Undefined until it has founded or joined a group. */
   get raft(): RaftMember | undefined {
-    return this.group.member;
+    return this.parts.group.member;
   }
 
-  /** What the group has agreed on, as far as this coordinator has applied it. */
+  /** The committed state, as far as this coordinator has applied it. */
   get agreed(): ClusterState {
-    return this.keeper.replicated.cluster;
+    return this.parts.keeper.replicated.cluster;
   }
 
-  /** Batches that were agreed on and did not follow on the state before them; always 0 where leaders do their part. */
+  /** The number of committed event batches that did not follow from the preceding state. Any value but 0 indicates a bug in a leader. */
   get strayBatches(): number {
-    return this.keeper.replicated.strayBatches;
+    return this.parts.keeper.replicated.strayBatches;
   }
 
+  /** True while this coordinator is the leader and can decide changes. */
   get isLeading(): boolean {
-    return this.keeper.isLeading;
+    return this.parts.keeper.isLeading;
   }
 
-  /** Itself or another: changes are made. */
+  /** True while this coordinator knows of a leader, which may be itself. */
   get knowsLeader(): boolean {
-    return this.group.knowsLeader;
+    return this.parts.group.knowsLeader;
   }
 
+  /** Totals since the process started. */
   get counters(): CoordinatorCounters {
-    return countersOf(this.inbox, this.admission, this.publisher, this.duties);
+    const { inbox, admission, publisher, duties } = this.parts;
+    const { started, finished, aborted, ...primaryChanges } = duties.count;
+    return {
+      heartbeats: inbox.count.heartbeats,
+      refusedHeartbeats: admission.refused,
+      malformedMessages: inbox.count.malformed,
+      tablesPublished: publisher.tablesPublished,
+      movesStarted: started,
+      movesFinished: finished,
+      movesAborted: aborted,
+      ...primaryChanges,
+    };
   }
 
+  /** The failure detector's totals since the process started. */
   get monitorCounters(): MonitorCounters {
-    return this.monitor.counters;
+    return this.parts.monitor.counters;
   }
 
-  /** Why this coordinator cannot do its part now; undefined where it can. */
+  /** The reason why this coordinator is not ready, or undefined if it is ready. */
   get trouble(): string | undefined {
+    const { group, refusals, founding, leaderWatch } = this.parts;
     if (this.failure !== undefined) return `the coordinator has failed: ${this.failure.message}`;
-    if (this.group.isBlank) {
-      const obstacle = this.refusals.last ?? this.founding.obstacle(this.deps.clock.monotonicMs());
+    if (group.isBlank) {
+      const obstacle = refusals.last ?? founding.obstacle(this.nowMs());
       return `the coordinator has no group yet: ${obstacle ?? 'nobody has founded one'}`;
     }
-    return this.leaderWatch.trouble;
-  }
-
-  private watchFailures(): FailureWatch {
-    const { options, monitor, registry, log, keeper } = this;
-    const prober = new Prober(this.deps.bus, options.cluster);
-    const nowMs = (): number => this.deps.clock.monotonicMs();
-    const apply = keeper.apply.bind(keeper);
-    return new FailureWatch({ options, monitor, registry, prober, log, nowMs, apply });
+    return leaderWatch.trouble;
   }
 
   private begin(): void {
-    const nowMs = this.deps.clock.monotonicMs();
-    this.lastTickMs = nowMs;
-    const onToEnd = (groupId: string, reason: string): void => {
-      if (groupId === this.group.groupId && !this.keeper.isLeading)
-        this.fail(new Error(`this coordinator ends: ${reason}`));
+    const { ports, group, keeper, refusals, probes } = this.parts;
+    this.lastTickMs = this.nowMs();
+    const onRejected = (groupId: string, reason: string): void => {
+      if (groupId === group.groupId && !keeper.isLeading) this.fail(new Error(`this coordinator ends: ${reason}`));
     };
-    this.subscriptions.push(this.refusals.listen(this.group.raftId, onToEnd));
-    this.probes.start();
-    this.stopListening = this.deps.bus.onStatus((status) => this.onBusStatus(status));
-    this.ticker = this.deps.timers.every(this.tickMs, () => this.tick());
+    this.subscriptions.push(refusals.listen(group.raftId, onRejected));
+    probes.start();
+    this.stopListening = ports.bus.onStatus((status) => this.onBusStatus(status));
+    this.ticker = ports.timers.every(this.tickMs, () => this.tick());
     this.tick();
   }
 
   private onMember(member: RaftMember): void {
+    const { group, keeper } = this.parts;
     const { voters } = member.status.configuration;
-    this.say('this coordinator has a group', { groupId: this.group.groupId, raftId: this.group.raftId, voters });
-    this.keeper.attach(member);
+    this.logRaft('this coordinator has a group', { groupId: group.groupId, raftId: group.raftId, voters });
+    keeper.attach(member);
   }
 
   private onLeading(): void {
-    const nowMs = this.deps.clock.monotonicMs();
-    this.say('this coordinator leads', { term: this.group.member?.status.term });
+    const { group, keeper, duties, waiting, log } = this.parts;
+    const nowMs = this.nowMs();
+    this.logRaft('this coordinator leads', { term: group.member?.status.term });
     this.coordinators.reconcile();
-    this.duties.begin(nowMs);
-    this.announceSelf(nowMs);
-    const { table } = this.keeper.state;
+    duties.begin(nowMs);
+    this.sendHeartbeat(nowMs);
+    const { table } = keeper.state;
     if (table !== undefined) {
-      this.tellOfLead(table);
-      addConfiguredStores(this.options.stores, this.keeper, this.log);
-      warnOfPartitionCount(table, this.options.partitionCount, this.log);
+      this.recordElection(table);
+      addConfiguredStores(this.options.stores, keeper, log);
+      warnOfPartitionCount(table, this.options.partitionCount, log);
     }
-    this.waiting.release((request, onDone) => this.change(request, onDone));
+    waiting.release((request, onDone) => this.change(request, onDone));
     this.onFirstLead?.();
     this.onFirstLead = undefined;
   }
 
-  /** After the election, so that it costs no time of one. */
-  private tellOfLead({ featureLevel }: ClusterTable): void {
-    const term = this.group.member?.status.term;
+  /** Adds the election to the cluster events. This is a separate log entry, so that it does not delay the election itself. */
+  private recordElection({ featureLevel }: ClusterTable): void {
+    const { group, keeper } = this.parts;
+    const term = group.member?.status.term;
     if (term === undefined || !isUsed('leaderEvents', featureLevel)) return;
-    this.keeper.apply({ type: 'TakeLead', nodeId: this.options.nodeId, term });
+    keeper.apply({ type: 'TakeLead', nodeId: this.options.nodeId, term });
   }
 
-  /** The agreed state is another one: followers watch its members too, so that whoever wins knows them. */
+  /** Followers also track the members of each committed table, so that a new leader already knows them. */
   private onAgreed(): void {
-    const nowMs = this.deps.clock.monotonicMs();
-    if (this.keeper.isLeading) return this.duties.goOn(nowMs);
-    const { table } = this.keeper.state;
-    if (table !== undefined) this.registry.follow(table, nowMs);
+    const { keeper, duties, registry } = this.parts;
+    const nowMs = this.nowMs();
+    if (keeper.isLeading) return duties.goOn(nowMs);
+    const { table } = keeper.state;
+    if (table !== undefined) registry.follow(table, nowMs);
   }
 
+  /** Heartbeats that were missed while this coordinator was disconnected must not count against their senders. */
   private onBusStatus(status: Bus['status']): void {
     if (status !== 'connected') return;
-    this.registry.startAfresh(this.deps.clock.monotonicMs());
-    if (this.keeper.isLeading) this.publisher.publishTable();
+    const { registry, keeper, publisher } = this.parts;
+    registry.startAfresh(this.nowMs());
+    if (keeper.isLeading) publisher.publishTable();
   }
 
-  private observe(heartbeat: Heartbeat, nowMs: number): void {
-    this.levels.heard(heartbeat, nowMs);
-    this.leaderWatch.heard(heartbeat, nowMs);
-    if (this.group.isBlank) this.listenForFounders(heartbeat, nowMs);
-    else if (this.group.groupId !== '' && isBlank(heartbeat) && nowMs >= this.nextAnswerMs) this.answerBlank(nowMs);
-    if (this.keeper.isLeading) return this.admission.observe(heartbeat, nowMs);
-    const known = this.keeper.state.table?.nodes.find(({ nodeId }) => nodeId === heartbeat.nodeId);
-    if (known?.incarnation === heartbeat.incarnation) this.registry.heard(heartbeat, nowMs);
+  private onHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
+    const { levels, leaderWatch, group, keeper, admission, registry } = this.parts;
+    levels.heard(heartbeat, nowMs);
+    leaderWatch.heard(heartbeat, nowMs);
+    if (group.isBlank) this.observeFounders(heartbeat, nowMs);
+    else if (group.groupId !== '' && isBlank(heartbeat) && nowMs >= this.nextAnswerMs) this.answerBlank(nowMs);
+    if (keeper.isLeading) return admission.observe(heartbeat, nowMs);
+    const known = keeper.state.table?.nodes.find(({ nodeId }) => nodeId === heartbeat.nodeId);
+    if (known?.incarnation === heartbeat.incarnation) registry.heard(heartbeat, nowMs);
   }
 
-  /** A blank coordinator's heartbeat asks whether there is a group for a cluster of its name. */
+  /** Tells a coordinator without a group that this cluster already has one. Replies at most once per tick. */
   private answerBlank(nowMs: number): void {
     this.nextAnswerMs = nowMs + this.tickMs;
-    this.announceSelf(nowMs);
+    this.sendHeartbeat(nowMs);
   }
 
-  private listenForFounders(heartbeat: Heartbeat, nowMs: number): void {
-    const { founding } = this;
+  /** While this coordinator has no group, other members' heartbeats determine whether it may found one. */
+  private observeFounders(heartbeat: Heartbeat, nowMs: number): void {
+    const { founding, group, log } = this.parts;
     const hadRival = founding.hasRival;
-    if (founding.observe(heartbeat, nowMs, this.group.raftId)) this.announceSelf(nowMs);
+    if (founding.observe(heartbeat, nowMs, group.raftId)) this.sendHeartbeat(nowMs);
     if (founding.hasRival === hadRival) return;
     const reason = `this coordinator founds no cluster: ${founding.obstacle(nowMs)}`;
     if (founding.isExcluded) this.fail(new Error(reason));
     else if (!founding.isExpected && this.options.coordinators[0] === this.options.nodeId)
-      this.log.log('ERROR', 'RAFT', reason);
+      log.log('ERROR', 'RAFT', reason);
   }
 
   private tick(): void {
-    const nowMs = this.deps.clock.monotonicMs();
-    if (nowMs - this.lastTickMs > this.options.heartbeatMs + this.tickMs) this.registry.startAfresh(nowMs);
+    const { ports, registry, group, founding, leaderWatch, keeper, duties, levels, log } = this.parts;
+    const nowMs = this.nowMs();
+    // A late tick means that this process was paused. Heartbeats missed during the pause must not count against their senders.
+    if (nowMs - this.lastTickMs > this.options.heartbeatMs + this.tickMs) registry.startAfresh(nowMs);
     this.lastTickMs = nowMs;
-    const asks = this.group.isBlank && this.founding.onBus(this.deps.bus.status === 'connected', nowMs);
-    if (asks || nowMs >= this.nextHeartbeatMs) this.announceSelf(nowMs);
-    if (this.group.isBlank && this.founding.isDue(nowMs)) {
-      this.group.found((error) => error === undefined || this.fail(error));
-    }
-    if (this.group.isBlank) this.founding.tell(nowMs, this.log);
-    this.leaderWatch.tick(this.deps.bus.status === 'connected', this.options.downAfterMs, nowMs);
-    if (!this.keeper.isLeading) return;
+    const isSeekingGroup = group.isBlank && founding.onBus(ports.bus.status === 'connected', nowMs);
+    if (isSeekingGroup || nowMs >= this.nextHeartbeatMs) this.sendHeartbeat(nowMs);
+    if (group.isBlank && founding.isDue(nowMs)) group.found((error) => error === undefined || this.fail(error));
+    if (group.isBlank) founding.tell(nowMs, log);
+    leaderWatch.tick(ports.bus.status === 'connected', this.options.downAfterMs, nowMs);
+    if (!keeper.isLeading) return;
     this.coordinators.reconcile();
-    this.duties.tick(nowMs);
-    this.levels.tick(nowMs);
+    duties.tick(nowMs);
+    levels.tick(nowMs);
   }
 
-  private announceSelf(nowMs: number): void {
+  private sendHeartbeat(nowMs: number): void {
+    const { ports, subjects, publisher, keeper, registry, group, admission } = this.parts;
     this.nextHeartbeatMs = nowMs + this.options.heartbeatMs;
-    const { table } = this.publisher;
-    const heldBack = table === undefined || !this.keeper.isLeading ? [] : this.registry.heldBack(table, nowMs);
-    const heartbeat = ownHeartbeat(this.options, this.incarnation, this.group, table, heldBack);
-    if (this.keeper.isLeading) this.admission.observe(heartbeat, nowMs);
-    this.deps.bus.publish(this.subjects.heartbeat, encodeHeartbeat(heartbeat));
+    const { table } = publisher;
+    const heldBack = table === undefined || !keeper.isLeading ? [] : registry.heldBack(table, nowMs);
+    const heartbeat = ownHeartbeat(this.options, this.incarnation, group, table, heldBack);
+    if (keeper.isLeading) admission.observe(heartbeat, nowMs);
+    ports.bus.publish(subjects.heartbeat, encodeHeartbeat(heartbeat));
   }
 
+  /** The state of a failed coordinator is stale, so it stops replying and sending heartbeats. */
   private fail(error: Error): void {
     if (this.failure !== undefined) return;
     this.failure = error;
-    this.keeper.halt();
-    this.fallSilent();
+    this.parts.keeper.halt();
+    this.ticker?.cancel();
+    this.parts.waiting.clear();
+    this.inbox.close();
     this.onFailed(error);
   }
 
-  /** What this coordinator knows is stale from now on, so it answers nobody and says nothing. */
-  private fallSilent(): void {
-    this.ticker?.cancel();
-    this.waiting.clear();
-    this.inbox.close();
+  private nowMs(): number {
+    return this.parts.ports.clock.monotonicMs();
   }
 
-  private say(message: string, details: Readonly<Record<string, unknown>> = {}): void {
-    this.deps.logger.log('INFO', 'RAFT', message, { details });
+  private logRaft(message: string, details: Readonly<Record<string, unknown>> = {}): void {
+    this.parts.ports.logger.log('INFO', 'RAFT', message, { details });
   }
 }
 
-/** From a coordinator that has no group. */
+/** Returns true if the heartbeat comes from a coordinator that has no group. */
 function isBlank({ role, clusterId }: Heartbeat): boolean {
   return role === 'coordinator' && clusterId === '';
 }

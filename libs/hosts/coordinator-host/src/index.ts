@@ -12,3 +12,4 @@ export { CoordinatorFilesError, IDENTITY_PATH, RAFT_FOLDER } from './group/ident
 export { DEFAULT_RAFT_OPTIONS, type RaftOptions } from './raft/raft-timing.js';
 export type { RaftMember } from './raft/raft-member.js';
 export { decodeCommand, type ReplicatedCommand } from './state/commands.js';
+export { COORDINATOR_SUBJECTS, type CoordinatorSubject } from './inbox/coordinator-subjects.js';

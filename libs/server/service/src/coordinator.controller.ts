@@ -1,49 +1,29 @@
 import { Controller, Inject } from '@nestjs/common';
 import { EventPattern, MessagePattern, Payload } from '@nestjs/microservices';
-import { CoordinatorHost } from '#libs/hosts/coordinator-host';
+import { COORDINATOR_SUBJECTS, CoordinatorHost, type CoordinatorSubject } from '#libs/hosts/coordinator-host';
 import type { BusPattern } from './bus-transport.js';
 
-/** Inbound messages of the control plane, as protobuf bytes; the host decides everything. */
+/** Passes control messages, as protobuf bytes, to the coordinator's inbox. It has one handler per row of `COORDINATOR_SUBJECTS`. */
 @Controller()
 export class CoordinatorController {
-  constructor(@Inject(CoordinatorHost) private readonly host: CoordinatorHost) {}
+  constructor(@Inject(CoordinatorHost) readonly host: CoordinatorHost) {}
+}
 
-  @EventPattern<BusPattern>('heartbeat')
-  heartbeat(@Payload() payload: Uint8Array): void {
-    this.host.inbox.onHeartbeat(payload);
-  }
+for (const subject of COORDINATOR_SUBJECTS) addHandler(subject);
 
-  @EventPattern<BusPattern>('leave')
-  leave(@Payload() payload: Uint8Array): void {
-    this.host.inbox.onLeave(payload);
+/** Adds the equivalent of `@MessagePattern(name) name(@Payload() payload)`, or `@EventPattern` for an event, to the controller. */
+function addHandler({ name, kind, handle }: CoordinatorSubject): void {
+  function onEvent(this: CoordinatorController, payload: Uint8Array): void {
+    handle(this.host.inbox, payload, () => undefined);
   }
-
-  @MessagePattern<BusPattern>('tableRequest')
-  tableRequest(@Payload() payload: Uint8Array): Uint8Array | undefined {
-    return this.host.inbox.onTableRequest(payload);
+  // The promise stays pending if this coordinator does not reply. Nothing refers to it then, so it is garbage collected.
+  function onRequest(this: CoordinatorController, payload: Uint8Array): Promise<Uint8Array> {
+    return new Promise((resolve) => handle(this.host.inbox, payload, resolve));
   }
-
-  /** Another coordinator may answer, so a Promise that never settles is in order. */
-  @MessagePattern<BusPattern>('events')
-  events(@Payload() payload: Uint8Array): Promise<Uint8Array> {
-    return new Promise((resolve) => this.host.inbox.onEventsRequest(payload, resolve));
-  }
-
-  /** As above: the source asks again. */
-  @MessagePattern<BusPattern>('moveFinished')
-  moveFinished(@Payload() payload: Uint8Array): Promise<Uint8Array> {
-    return new Promise((resolve) => this.host.inbox.onMoveFinished(payload, resolve));
-  }
-
-  /** As above: a storage node reports again. */
-  @MessagePattern<BusPattern>('epochReports')
-  epochReports(@Payload() payload: Uint8Array): Promise<Uint8Array> {
-    return new Promise((resolve) => this.host.inbox.onEpochReports(payload, resolve));
-  }
-
-  /** As above: a gateway asks again, with the same request id. */
-  @MessagePattern<BusPattern>('change')
-  change(@Payload() payload: Uint8Array): Promise<Uint8Array> {
-    return new Promise((resolve) => this.host.inbox.onChange(payload, resolve));
-  }
+  const { prototype } = CoordinatorController;
+  const descriptor = { value: kind === 'event' ? onEvent : onRequest, writable: true, configurable: true };
+  const pattern = kind === 'event' ? EventPattern<BusPattern>(name) : MessagePattern<BusPattern>(name);
+  Object.defineProperty(prototype, name, descriptor);
+  Payload()(prototype, name, 0);
+  pattern(prototype, name, descriptor);
 }

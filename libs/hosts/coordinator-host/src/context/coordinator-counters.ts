@@ -1,9 +1,4 @@
-import type { Admission } from '../members/admission.js';
-import type { ControlInbox } from '../inbox/control-inbox.js';
-import type { LeaderDuties } from '../leader/leader-duties.js';
-import type { Publisher } from '../state/publisher.js';
-
-/** Totals since the start, for metrics. */
+/** Totals since the process started, for metrics. */
 export interface CoordinatorCounters {
   readonly heartbeats: number;
   readonly refusedHeartbeats: number;
@@ -12,27 +7,9 @@ export interface CoordinatorCounters {
   readonly movesStarted: number;
   readonly movesFinished: number;
   readonly movesAborted: number;
-  /** Partitions that got another primary: since theirs was gone, and back to where the placement has it. */
+  /** Partitions that got a new primary because theirs was unavailable. */
   readonly failovers: number;
+  /** Partitions whose primary role returned to the node that the placement prefers. */
   readonly handBacks: number;
   readonly failedPromotions: number;
-}
-
-export function countersOf(
-  inbox: ControlInbox,
-  admission: Admission,
-  publisher: Publisher,
-  duties: LeaderDuties,
-): CoordinatorCounters {
-  const { started, finished, aborted, ...changes } = duties.count;
-  return {
-    heartbeats: inbox.count.heartbeats,
-    refusedHeartbeats: admission.refused,
-    malformedMessages: inbox.count.malformed,
-    tablesPublished: publisher.tablesPublished,
-    movesStarted: started,
-    movesFinished: finished,
-    movesAborted: aborted,
-    ...changes,
-  };
 }

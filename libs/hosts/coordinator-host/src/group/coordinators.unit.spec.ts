@@ -337,9 +337,21 @@ describe('who may be a coordinator', () => {
     const world = new Coordinators().formed();
     const endpoints = { host: 'h', respPort: 0, httpPort: 0, adminPort: 0 };
     const stranger = encodeHeartbeat({
-      ...{ featureLevel: FEATURE_LEVEL, cluster: 'test', nodeId: 'c3', role: 'coordinator', incarnation: 9 },
-      ...{ softwareVersion: '0', endpoints, zone: '', weight: 1, tableVersion: 0, clusterId: '', state: 'ready' },
-      ...{ stats: NO_STATS, moves: [], capabilities: [] },
+      featureLevel: FEATURE_LEVEL,
+      cluster: 'test',
+      nodeId: 'c3',
+      role: 'coordinator',
+      incarnation: 9,
+      softwareVersion: '0',
+      endpoints,
+      zone: '',
+      weight: 1,
+      tableVersion: 0,
+      clusterId: '',
+      state: 'ready',
+      stats: NO_STATS,
+      moves: [],
+      capabilities: [],
       raft: { raftId: 9, term: 0, isLeader: false, coordinators: [] },
     });
     world.host('c1').inbox.onHeartbeat(stranger);
@@ -466,7 +478,8 @@ describe('who may be a coordinator', () => {
     for (const nodeId of ['c2', 'c1']) {
       expect(world.change(forget(nodeId))).toEqual([
         {
-          ...{ accepted: false, code: 'conflict' },
+          accepted: false,
+          code: 'conflict',
           reason: expect.stringMatching(`^the coordinator "${nodeId}" is up, .* CLUSTER FORGET ${nodeId} FORCE`),
         },
       ]);

@@ -19,7 +19,6 @@ import {
   type MoveFinished,
 } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
-import type { CoordinatorInbound } from './bus-binding.js';
 import type { LateAnswers } from './late-answers.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { Publisher } from '../state/publisher.js';
@@ -35,7 +34,7 @@ export interface ControlInboxHandlers {
   change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void;
 }
 
-export class ControlInbox implements CoordinatorInbound {
+export class ControlInbox {
   readonly count = { heartbeats: 0, malformed: 0 };
   private isClosed = false;
 

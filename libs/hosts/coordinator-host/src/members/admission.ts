@@ -206,7 +206,14 @@ function isReturning({ status }: TableNode, isCurrent: boolean): boolean {
 function nodeOf(heartbeat: Heartbeat): TableNode {
   const { nodeId, role, incarnation, softwareVersion, endpoints, zone, weight, raft, capabilities } = heartbeat;
   return {
-    ...{ nodeId, role, incarnation, softwareVersion, endpoints, zone, weight, status: 'up' },
+    nodeId,
+    role,
+    incarnation,
+    softwareVersion,
+    endpoints,
+    zone,
+    weight,
+    status: 'up',
     ...(raft === undefined ? {} : { raftId: raft.raftId }),
     ...(capabilities.includes(REPLICATION) ? { replicates: true } : {}),
     ...(capabilities.includes(ZSTD) ? { readsZstd: true } : {}),

@@ -1,0 +1,171 @@
+/**
+ * Constructs the components of a coordinator in dependency order. A component reads only from components that were constructed before
+ * it. Calls in the other direction are events.
+ */
+import type { ChangeReply, ChangeRequest, ClusterEvent, EventBus, Heartbeat } from '#libs/control/cluster';
+import { MemberMonitor } from '#libs/control/membership';
+import { drawIncarnation, Prober, ProbeResponder } from '#libs/hosts/cluster-member';
+import { subjectsOf, type Subjects } from '#libs/protocol/wire';
+import { LimitedLog } from './context/limited-log.js';
+import { monitorOptions, type CoordinatorOptions } from './context/options.js';
+import { CoordinatorGroup } from './group/coordinator-group.js';
+import { Founding } from './group/founding.js';
+import { GroupMembers } from './group/group-members.js';
+import { LeaderWatch } from './group/leader-watch.js';
+import { RefusalNotes } from './group/refusal-notes.js';
+import { ControlInbox } from './inbox/control-inbox.js';
+import { LateAnswers } from './inbox/late-answers.js';
+import { LeaderDuties } from './leader/leader-duties.js';
+import { WaitingChanges } from './leader/waiting-changes.js';
+import { Admission } from './members/admission.js';
+import { FailureWatch } from './members/failure-watch.js';
+import { FeatureLevels } from './members/feature-levels.js';
+import { MemberRegistry } from './members/member-registry.js';
+import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
+import { raftTiming } from './raft/raft-timing.js';
+import { BusEventBus } from './state/bus-event-bus.js';
+import { Publisher } from './state/publisher.js';
+import { StateKeeper } from './state/state-keeper.js';
+
+/** The events that the components report to the host. None fires during construction. */
+export interface CoordinatorEvents {
+  /** This coordinator has founded or joined a Raft group. */
+  onMember(member: RaftMember): void;
+  /** This coordinator has become the leader and has applied all committed entries. */
+  onLeading(): void;
+  onFollowing(): void;
+  /** The leader has decided on these events. They are not committed yet. */
+  onDecided(events: readonly ClusterEvent[]): void;
+  /** The committed state has changed. */
+  onAgreed(): void;
+  onHeartbeat(heartbeat: Heartbeat): void;
+  onChangeRequest(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void;
+  /** The Raft member has stopped permanently. */
+  onFailed(error: Error): void;
+}
+
+/** The replicated state and the Raft group that maintains it. */
+interface Consensus {
+  readonly ports: RaftMemberPorts;
+  readonly options: CoordinatorOptions;
+  readonly incarnation: number;
+  readonly subjects: Subjects;
+  readonly log: LimitedLog;
+  readonly eventBus: EventBus;
+  readonly publisher: Publisher;
+  readonly keeper: StateKeeper;
+  readonly group: CoordinatorGroup;
+  readonly founding: Founding;
+  readonly coordinators: GroupMembers;
+  readonly leaderWatch: LeaderWatch;
+  readonly refusals: RefusalNotes;
+}
+
+/** The components that track the members, and the leader's work that follows from them. */
+interface Membership {
+  readonly probes: ProbeResponder;
+  readonly monitor: MemberMonitor;
+  readonly registry: MemberRegistry;
+  readonly admission: Admission;
+  readonly levels: FeatureLevels;
+  readonly duties: LeaderDuties;
+}
+
+/** The components that receive requests from other members. */
+interface Requests {
+  readonly waiting: WaitingChanges;
+  readonly inbox: ControlInbox;
+}
+
+export type CoordinatorParts = Consensus & Membership & Requests;
+
+export function wireCoordinator(
+  ports: RaftMemberPorts,
+  options: CoordinatorOptions,
+  events: CoordinatorEvents,
+): CoordinatorParts {
+  const consensus = wireConsensus(ports, options, events);
+  const membership = wireMembership(consensus);
+  return { ...consensus, ...membership, ...wireRequests(consensus, membership, events) };
+}
+
+function wireConsensus(ports: RaftMemberPorts, options: CoordinatorOptions, events: CoordinatorEvents): Consensus {
+  const { bus, clock, logger, rng } = ports;
+  const { cluster, clusterId, nodeId } = options;
+  const incarnation = drawIncarnation(rng);
+  const subjects = subjectsOf(cluster);
+  const log = new LimitedLog(logger, clock);
+  const eventBus = new BusEventBus(bus, logger, cluster);
+  const publisher = new Publisher(ports, eventBus, subjects.table);
+  const keeper = new StateKeeper(ports, publisher, events);
+  const groupOptions = { nodeId, cluster, clusterId, timing: raftTiming(options.raft) };
+  const group = new CoordinatorGroup(ports, subjects, groupOptions, keeper.replicated, {
+    onMember: events.onMember,
+    onProgress: () => keeper.onProgress(),
+    onFailed: events.onFailed,
+  });
+  const coordinators = new GroupMembers(nodeId, group, keeper);
+  return {
+    ports,
+    options,
+    incarnation,
+    subjects,
+    log,
+    eventBus,
+    publisher,
+    keeper,
+    group,
+    founding: new Founding(options),
+    coordinators,
+    leaderWatch: new LeaderWatch(group, () => coordinators.enrolled, log),
+    refusals: new RefusalNotes(bus, subjects, log),
+  };
+}
+
+function wireMembership(consensus: Consensus): Membership {
+  const { options, incarnation, log, publisher, keeper, group, coordinators, refusals } = consensus;
+  const { bus, clock, rng } = consensus.ports;
+  const { cluster, nodeId } = options;
+  const probes = new ProbeResponder(bus, clock, { cluster, nodeId, incarnation });
+  const monitor = new MemberMonitor(monitorOptions(options), rng);
+  const registry = new MemberRegistry(monitor, options);
+  const failures = new FailureWatch({
+    options,
+    monitor,
+    registry,
+    prober: new Prober(bus, cluster),
+    log,
+    nowMs: () => clock.monotonicMs(),
+    apply: keeper.apply.bind(keeper),
+  });
+  const admission = new Admission(options, rng, keeper, group, coordinators, log, failures, {
+    onMemberHeard: (heartbeat, nowMs) => duties.heard(heartbeat, nowMs),
+    onRefused: (note) => refusals.tell(group.groupId, note),
+  });
+  const levels = new FeatureLevels({ options, keeper, registry, coordinators, log });
+  const duties: LeaderDuties = new LeaderDuties({
+    bus,
+    options,
+    keeper,
+    publisher,
+    registry,
+    admission,
+    failures,
+    log,
+  });
+  return { probes, monitor, registry, admission, levels, duties };
+}
+
+function wireRequests(consensus: Consensus, { duties }: Membership, events: CoordinatorEvents): Requests {
+  const { log, publisher, keeper, group } = consensus;
+  const { clock, timers } = consensus.ports;
+  const isLeaderless = (): boolean => group.isLeaderless;
+  const inbox = new ControlInbox(keeper, publisher, new LateAnswers(timers, isLeaderless), log, {
+    onHeartbeat: events.onHeartbeat,
+    takesChanges: () => keeper.isLeading || group.isLeaderless,
+    onLeave: (leave) => duties.left(leave, clock.monotonicMs()),
+    onPromotionsFailed: (reports) => duties.promotionsFailed(reports, clock.monotonicMs()),
+    change: events.onChangeRequest,
+  });
+  return { waiting: new WaitingChanges(timers, isLeaderless), inbox };
+}
