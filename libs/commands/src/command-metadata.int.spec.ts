@@ -3,6 +3,7 @@ import { decoded } from './testing/decoded.js';
 import type { Plain } from './testing/decoded.js';
 import { GatewayBench } from './testing/gateway-bench.js';
 import { describeBesideRedis, RealRedis } from '../../../test/support/real-redis.js';
+import { NUMKEYS_ROWS } from './testing/numkeys-rows.support.spec.js';
 import { wordsOf } from './testing/request-text.js';
 
 /** What COMMAND INFO and COMMAND DOCS say, and what gateway commands answer, beside Redis 7.0. */
@@ -55,10 +56,12 @@ function argumentShapes(docs: Plain): Plain {
 describeBesideRedis('metadata beside redis-server 7.0', () => {
   let redis: RealRedis;
   const bench = new GatewayBench();
+  const numkeysBench = new GatewayBench(NUMKEYS_ROWS);
   beforeAll(async () => {
     redis = await RealRedis.start();
     await redis.run([['HELLO', '3']]);
     bench.session.protocol = 3;
+    numkeysBench.session.protocol = 3;
   });
   afterAll(() => redis.stop());
 
@@ -73,6 +76,26 @@ describeBesideRedis('metadata beside redis-server 7.0', () => {
   it.each(['get', 'mset', 'rename', 'client|id'])('the same bytes for COMMAND INFO %s', async (name) => {
     const [theirs] = await redis.run([['COMMAND', 'INFO', name]]);
     expect(bench.run(`COMMAND INFO ${name}`)).toBe(theirs);
+  });
+
+  it.each(NUMKEYS_ROWS.map((row) => row.name))('the key positions and specifications of %s', async (name) => {
+    const [theirs] = await redis.run([['COMMAND', 'INFO', name]]);
+    const keyFields = (reply: string): Plain => {
+      const row = infoRow((decoded(reply) as Plain[])[0], false) as Plain[];
+      return [...row.slice(3, 6), row[8]];
+    };
+    expect(keyFields(numkeysBench.run(`COMMAND INFO ${name}`))).toEqual(keyFields(theirs));
+  });
+
+  it.each(
+    ['0', '1', '2', '3', '-1', 'x'].flatMap((numkeys) => [
+      `zunionstore out ${numkeys} a b`,
+      `lmpop ${numkeys} a b`,
+      `eval script ${numkeys} a b`,
+    ]),
+  )('COMMAND GETKEYS %s', async (line) => {
+    const [theirs] = await redis.run([wordsOf(`COMMAND GETKEYS ${line}`)]);
+    expect(numkeysBench.run(`COMMAND GETKEYS ${line}`)).toBe(theirs);
   });
 
   it.each(KNOWN.map((row) => row.name))('COMMAND DOCS %s', async (name) => {

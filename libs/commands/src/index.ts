@@ -4,7 +4,7 @@ export { absentReplyBytes } from './table/absent-replies.js';
 export { ACL_CATEGORIES, aclCategories } from './table/acl-categories.js';
 export type { CheckpointAnswer, Checkpoints } from './context/checkpoints.js';
 export { ALL_COMMANDS } from './all-commands.js';
-export { ALL_KEYS, KEY_VALUE_PAIRS, NO_KEYS, ONE_KEY, TWO_KEYS } from './table/command-row.js';
+export { ALL_KEYS, countedKeys, holdsFor, KEY_VALUE_PAIRS, NO_KEYS, ONE_KEY, TWO_KEYS } from './table/command-row.js';
 export type {
   AbsentReply,
   AclCategory,
@@ -19,7 +19,7 @@ export type {
 } from './table/command-row.js';
 export type { Command, ContainerCommand, GatewayCommand, Outcome, StorageCommand } from './table/command.js';
 export { unknownCommandText, wrongArityText } from './table/command-errors.js';
-export { arityMatches, firstKey, keyIndexes } from './table/command-keys.js';
+export { arityMatches, hasKeys, keyIndexes, numkeysArgument } from './table/command-keys.js';
 export { renderCommandReference } from './table/command-reference.js';
 export { CommandTable } from './table/command-table.js';
 export { type CoordinatorsState, coordinatorsState, isGoneUnnoticed } from './cluster/coordinators-state.js';
@@ -47,7 +47,7 @@ export type {
   SlotRange,
 } from './context/gateway-context.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
-export { isRename, setsExpiry, writeEventName } from './key-events/event-names.js';
+export { removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';
 export { entityTag, ETAG_CHARS } from './hypercache/entity-tag.js';
 export {
   type EntryHistory,

@@ -9,6 +9,7 @@ export const ping = defineGatewayCommand({
   name: 'ping',
   arity: -1,
   flags: ['fast'],
+  allowedWhileSubscribed: true,
   group: 'connection',
   since: '1.0.0',
   summary: 'Returns PONG, or the given message.',

@@ -6,6 +6,7 @@ export const quit = defineGatewayCommand({
   name: 'quit',
   arity: -1,
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
+  allowedWhileSubscribed: true,
   group: 'connection',
   since: '1.0.0',
   summary: 'Closes the connection.',

@@ -6,6 +6,7 @@ export const reset = defineGatewayCommand({
   name: 'reset',
   arity: 1,
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
+  allowedWhileSubscribed: true,
   group: 'connection',
   since: '6.2.0',
   summary: 'Resets the connection to the state of a new one.',

@@ -21,6 +21,8 @@ export const copy = defineStorageCommand({
     ['RO', 'access'],
     ['OW', 'update'],
   ],
+  notifications: { stored: 'copy_to' },
+  crossesDatabases: true,
   group: 'generic',
   since: '6.2.0',
   summary: 'Copies the value and the expiry of a key to another key.',

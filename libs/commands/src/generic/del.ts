@@ -13,6 +13,8 @@ export const del = defineStorageCommand({
   flags: ['write'],
   keys: ALL_KEYS,
   keyAccess: [['RM', 'delete']],
+  notifications: 'implied',
+  overwritesValue: true,
   group: 'generic',
   since: '1.0.0',
   summary: 'Deletes keys.',

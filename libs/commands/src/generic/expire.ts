@@ -12,6 +12,7 @@ export const expire = defineStorageCommand({
   flags: ['write', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
+  notifications: 'implied',
   group: 'generic',
   since: '1.0.0',
   summary: 'Sets the time to live of a key, in seconds.',

@@ -12,6 +12,7 @@ export const expireat = defineStorageCommand({
   flags: ['write', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
+  notifications: 'implied',
   group: 'generic',
   since: '1.2.0',
   summary: 'Sets the expiry of a key as a Unix time in seconds.',

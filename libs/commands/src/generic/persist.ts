@@ -14,6 +14,7 @@ export const persist = defineStorageCommand({
   flags: ['write', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
+  notifications: 'implied',
   group: 'generic',
   since: '2.2.0',
   summary: 'Removes the expiry of a key.',

@@ -12,6 +12,7 @@ export const pexpire = defineStorageCommand({
   flags: ['write', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
+  notifications: 'implied',
   group: 'generic',
   since: '2.6.0',
   summary: 'Sets the time to live of a key, in milliseconds.',

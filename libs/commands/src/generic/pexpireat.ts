@@ -12,6 +12,7 @@ export const pexpireat = defineStorageCommand({
   flags: ['write', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
+  notifications: 'implied',
   group: 'generic',
   since: '2.6.0',
   summary: 'Sets the expiry of a key as a Unix time in milliseconds.',

@@ -19,6 +19,7 @@ export const rename = defineStorageCommand({
     ['RW', 'access', 'delete'],
     ['OW', 'update'],
   ],
+  notifications: { stored: 'rename_to', removed: 'rename_from' },
   group: 'generic',
   since: '1.0.0',
   summary: 'Renames a key and overwrites the destination.',

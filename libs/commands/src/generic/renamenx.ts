@@ -19,6 +19,7 @@ export const renamenx = defineStorageCommand({
     ['RW', 'access', 'delete'],
     ['OW', 'insert'],
   ],
+  notifications: { stored: 'rename_to', removed: 'rename_from' },
   group: 'generic',
   since: '1.0.0',
   summary: 'Renames a key only where the destination does not exist.',

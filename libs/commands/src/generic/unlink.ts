@@ -13,6 +13,8 @@ export const unlink = defineStorageCommand({
   flags: ['write', 'fast'],
   keys: ALL_KEYS,
   keyAccess: [['RM', 'delete']],
+  notifications: 'implied',
+  overwritesValue: true,
   group: 'generic',
   since: '4.0.0',
   summary: 'Deletes keys; the same as DEL, since space is always reclaimed later.',

@@ -22,6 +22,7 @@ export const hcRestore = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
+  notifications: { stored: 'hc.restore' },
   group: 'hypercache',
   since: 'hypercache',
   summary: 'Gives some entries of a partition the state that they had at a time; RESTORE-TO sends it.',

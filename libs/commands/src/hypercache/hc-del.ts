@@ -17,6 +17,7 @@ export const hcDel = defineStorageCommand({
   flags: ['write'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'delete']],
+  notifications: 'implied',
   group: 'hypercache',
   since: 'hypercache',
   summary: 'Deletes a key, with a tag only where it is still the expected version.',

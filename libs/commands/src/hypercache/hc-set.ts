@@ -23,6 +23,7 @@ export const hcSet = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update']],
+  notifications: { stored: 'set' },
   group: 'hypercache',
   since: 'hypercache',
   summary: 'Sets the string value of a key, on a condition, and returns its new entity tag.',

@@ -1,29 +1,23 @@
-import type { CommandRow } from '../table/command-row.js';
+/** Reads the names of keyspace notifications from a command's row. */
 import type { Request } from '../arguments/request.js';
-import { parseStringOptions, OPTION, SET_OPTIONS } from '../string/string-options.js';
+import { type CommandRow, holdsFor, type NamedNotifications } from '../table/command-row.js';
 
-/** What Redis calls the change that a command makes to a key, where that is not the command's own name. */
-const NAMES: ReadonlyMap<string, string> = new Map([
-  ...['setnx', 'setex', 'psetex', 'getset', 'mset', 'msetnx', 'hc.set'].map((name) => [name, 'set'] as const),
-  ...['incr', 'decr', 'decrby'].map((name) => [name, 'incrby'] as const),
-  ['copy', 'copy_to'],
-  ['rename', 'rename_to'],
-  ['renamenx', 'rename_to'],
-]);
-const TIMES = OPTION.ex | OPTION.px | OPTION.exAt | OPTION.pxAt;
-
-/** The event of a key that the command has written. */
-export function writeEventName({ name }: CommandRow): string {
-  return NAMES.get(name) ?? name;
+/** The event for a key whose value was stored while the command ran. */
+export function writeEventName(command: CommandRow): string {
+  return namedNotifications(command)?.stored ?? command.name;
 }
 
-/** Whether the command moves entries to other names: their events are of no class of values, and tell of both names. */
-export function isRename({ name }: CommandRow): boolean {
-  return name === 'rename' || name === 'renamenx';
+/** The event for a key that was deleted while the command, if any, ran. Expiry and eviction have their own events. */
+export function removalEventName(command: CommandRow | undefined): string {
+  return namedNotifications(command)?.removed ?? 'del';
 }
 
-/** Whether the command gives what it writes an expiry of its own, of which Redis tells by a second event. */
-export function setsExpiry({ name }: CommandRow, request: Request): boolean {
-  if (name === 'setex' || name === 'psetex') return true;
-  return name === 'set' && (parseStringOptions(request, 3, SET_OPTIONS) & TIMES) !== 0;
+/** Whether the request stores its value with an expiry of its own, for which Redis sends an extra `expire` event. */
+export function setsExpiry(command: CommandRow, request: Request): boolean {
+  return holdsFor(namedNotifications(command)?.setsExpiry, request);
+}
+
+function namedNotifications(command: CommandRow | undefined): NamedNotifications | undefined {
+  const notifications = command?.notifications;
+  return notifications === 'implied' ? undefined : notifications;
 }

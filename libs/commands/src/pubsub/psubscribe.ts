@@ -7,6 +7,7 @@ export const psubscribe = defineGatewayCommand({
   name: 'psubscribe',
   arity: -2,
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
+  allowedWhileSubscribed: true,
   group: 'pubsub',
   since: '2.0.0',
   summary: 'Listens to all channels that match glob patterns.',

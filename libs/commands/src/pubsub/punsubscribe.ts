@@ -7,6 +7,7 @@ export const punsubscribe = defineGatewayCommand({
   name: 'punsubscribe',
   arity: -1,
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
+  allowedWhileSubscribed: true,
   group: 'pubsub',
   since: '2.0.0',
   summary: 'Ends listening to patterns, or to all of them.',

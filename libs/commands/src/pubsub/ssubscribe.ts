@@ -10,6 +10,7 @@ export const ssubscribe = defineGatewayCommand({
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
   keys: ALL_KEYS,
   keyAccess: [['not_key']],
+  allowedWhileSubscribed: true,
   group: 'pubsub',
   since: '7.0.0',
   summary: 'Listens to shard channels.',

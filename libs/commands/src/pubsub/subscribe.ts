@@ -7,6 +7,7 @@ export const subscribe = defineGatewayCommand({
   name: 'subscribe',
   arity: -2,
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
+  allowedWhileSubscribed: true,
   group: 'pubsub',
   since: '2.0.0',
   summary: 'Listens to channels: what is published there comes as messages.',

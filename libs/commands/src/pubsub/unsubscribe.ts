@@ -7,6 +7,7 @@ export const unsubscribe = defineGatewayCommand({
   name: 'unsubscribe',
   arity: -1,
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
+  allowedWhileSubscribed: true,
   group: 'pubsub',
   since: '2.0.0',
   summary: 'Ends listening to channels, or to all of them.',

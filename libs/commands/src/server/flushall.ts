@@ -10,6 +10,7 @@ export const flushall = defineStorageCommand({
   route: 'all',
   merge: 'ok',
   flags: ['write'],
+  notifications: 'implied',
   group: 'server',
   since: '1.0.0',
   summary: 'Removes all keys of all databases of the store.',

@@ -1,6 +1,6 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { aclCategories } from '../table/acl-categories.js';
-import type { CommandRow } from '../table/command-row.js';
+import type { CommandRow, KeyAccess } from '../table/command-row.js';
 import { commandTips } from '../table/command-tips.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
 
@@ -34,29 +34,47 @@ function writeWords(reply: ReplyWriter, words: readonly string[]): void {
   for (const word of words) reply.simple(word);
 }
 
-/** One specification for all keys, or one for each where their access differs. */
+/** One entry of COMMAND INFO's key specifications. */
+interface KeySpec {
+  readonly access: readonly KeyAccess[];
+  /** The argument at which the search for keys begins. */
+  readonly index: number;
+  readonly type: 'range' | 'keynum';
+  readonly spec: Readonly<Record<string, number>>;
+}
+
+function keySpecsOf({ keyAccess, keys }: CommandRow): readonly KeySpec[] {
+  const rangeCount = keys.numkeysIndex > 0 ? keyAccess.length - 1 : keyAccess.length;
+  const lastOfRange = keys.last < 0 ? keys.last : keys.last - keys.first;
+  // If the keys of the fixed range differ in access, each specification covers one key.
+  const range = { lastkey: rangeCount > 1 ? 0 : lastOfRange, keystep: keys.step, limit: 0 };
+  return keyAccess.map((access, at) =>
+    at < rangeCount
+      ? { access, index: keys.first + at, type: 'range', spec: range }
+      : { access, index: keys.numkeysIndex, type: 'keynum', spec: { keynumidx: 0, firstkey: 1, keystep: 1 } },
+  );
+}
+
 function writeKeySpecs(reply: ReplyWriter, command: CommandRow): void {
-  const { keyAccess, keys } = command;
-  const separate = keyAccess.length > 1;
-  reply.setHeader(keyAccess.length);
-  for (const [at, access] of keyAccess.entries()) {
+  const specs = keySpecsOf(command);
+  reply.setHeader(specs.length);
+  for (const { access, index, type, spec } of specs) {
     reply.mapHeader(3);
     reply.bulkText('flags');
     writeWords(reply, access);
     reply.bulkText('begin_search');
-    reply.mapHeader(2);
-    reply.bulkText('type');
-    reply.bulkText('index');
-    reply.bulkText('spec');
-    writeNumbers(reply, { index: keys.first + at });
+    writeSearchStep(reply, 'index', { index });
     reply.bulkText('find_keys');
-    reply.mapHeader(2);
-    reply.bulkText('type');
-    reply.bulkText('range');
-    reply.bulkText('spec');
-    const lastKey = keys.last < 0 ? keys.last : keys.last - keys.first;
-    writeNumbers(reply, { lastkey: separate ? 0 : lastKey, keystep: keys.step, limit: 0 });
+    writeSearchStep(reply, type, spec);
   }
+}
+
+function writeSearchStep(reply: ReplyWriter, type: string, spec: Readonly<Record<string, number>>): void {
+  reply.mapHeader(2);
+  reply.bulkText('type');
+  reply.bulkText(type);
+  reply.bulkText('spec');
+  writeNumbers(reply, spec);
 }
 
 function writeNumbers(reply: ReplyWriter, fields: Readonly<Record<string, number>>): void {

@@ -17,6 +17,7 @@ export const append = defineStorageCommand({
   flags: ['write', 'denyoom', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'insert']],
+  notifications: { stored: 'append' },
   group: 'string',
   since: '2.0.0',
   summary: 'Appends to the string value of a key; creates the key where it does not exist.',

@@ -12,6 +12,7 @@ export const decr = defineStorageCommand({
   flags: ['write', 'denyoom', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update']],
+  notifications: { stored: 'incrby' },
   group: 'string',
   since: '1.0.0',
   summary: 'Subtracts one from the integer value of a key; an absent key counts as 0.',

@@ -17,6 +17,7 @@ export const decrby = defineStorageCommand({
   flags: ['write', 'denyoom', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update']],
+  notifications: { stored: 'incrby' },
   group: 'string',
   since: '1.0.0',
   summary: 'Subtracts a number from the integer value of a key; an absent key counts as 0.',

@@ -16,6 +16,7 @@ export const getdel = defineStorageCommand({
   flags: ['write', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'delete']],
+  notifications: 'implied',
   group: 'string',
   since: '6.2.0',
   summary: 'Returns the string value of a key and deletes the key.',

@@ -24,6 +24,7 @@ export const getex = defineStorageCommand({
   flags: ['write', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update']],
+  notifications: 'implied',
   group: 'string',
   since: '6.2.0',
   summary: 'Returns the string value of a key and sets or removes its expiry.',

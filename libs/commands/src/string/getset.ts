@@ -13,6 +13,7 @@ export const getset = defineStorageCommand({
   flags: ['write', 'denyoom', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update']],
+  notifications: { stored: 'set' },
   group: 'string',
   since: '1.0.0',
   summary: 'Sets the string value of a key and returns the old one.',

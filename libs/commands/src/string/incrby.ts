@@ -16,6 +16,7 @@ export const incrby = defineStorageCommand({
   flags: ['write', 'denyoom', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update']],
+  notifications: { stored: 'incrby' },
   group: 'string',
   since: '1.0.0',
   summary: 'Adds a number to the integer value of a key; an absent key counts as 0.',

@@ -17,6 +17,7 @@ export const incrbyfloat = defineStorageCommand({
   flags: ['write', 'denyoom', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update']],
+  notifications: { stored: 'incrbyfloat' },
   group: 'string',
   since: '2.6.0',
   summary: 'Adds to the floating point value of a key; an absent key counts as 0.',

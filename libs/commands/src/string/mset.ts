@@ -18,6 +18,8 @@ export const mset = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: KEY_VALUE_PAIRS,
   keyAccess: [['OW', 'update']],
+  notifications: { stored: 'set' },
+  overwritesValue: true,
   group: 'string',
   since: '1.0.1',
   summary: 'Sets the string values of several keys.',

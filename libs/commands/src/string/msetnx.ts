@@ -15,6 +15,7 @@ export const msetnx = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: KEY_VALUE_PAIRS,
   keyAccess: [['OW', 'insert']],
+  notifications: { stored: 'set' },
   group: 'string',
   since: '1.0.1',
   summary: 'Sets the string values of several keys only where none of them exists.',

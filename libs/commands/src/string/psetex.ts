@@ -12,6 +12,8 @@ export const psetex = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: ONE_KEY,
   keyAccess: [['OW', 'update']],
+  notifications: { stored: 'set', setsExpiry: true },
+  overwritesValue: true,
   group: 'string',
   since: '2.6.0',
   summary: 'Sets the string value of a key with an expiry in milliseconds.',

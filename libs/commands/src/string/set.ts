@@ -5,6 +5,7 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { dropReply, fail } from '../context/replies.js';
 import { ABSENT, STRING_TYPE } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
+import type { Request } from '../arguments/request.js';
 import { storeValue } from './store-value.js';
 import {
   expiryOfOptions,
@@ -14,6 +15,7 @@ import {
   parseStringOptions,
   SET_OPTIONS,
   SYNTAX_ERROR,
+  TIMES,
 } from './string-options.js';
 
 /** SET key value [NX | XX] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL]: options in any order. */
@@ -25,6 +27,8 @@ export const set = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update', 'variable_flags']],
+  notifications: { stored: 'set', setsExpiry: hasExpiryOption },
+  overwritesValue: hasNoOptions,
   group: 'string',
   since: '1.0.0',
   summary: 'Sets the string value of a key, whatever it held; with options only on a condition, or with an expiry.',
@@ -38,6 +42,14 @@ export const set = defineStorageCommand({
   ],
   execute,
 });
+
+function hasNoOptions(request: Request): boolean {
+  return request.count === 3;
+}
+
+function hasExpiryOption(request: Request): boolean {
+  return (parseStringOptions(request, 3, SET_OPTIONS) & TIMES) !== 0;
+}
 
 function execute(context: StorageContext): Outcome {
   const options = parseStringOptions(context.request, 3, SET_OPTIONS);

@@ -15,6 +15,7 @@ export const setnx = defineStorageCommand({
   flags: ['write', 'denyoom', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['OW', 'insert']],
+  notifications: { stored: 'set' },
   group: 'string',
   since: '1.0.0',
   summary: 'Sets the string value of a key only where the key does not exist.',

@@ -17,6 +17,7 @@ export const setrange = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
+  notifications: { stored: 'setrange' },
   group: 'string',
   since: '2.2.0',
   summary: 'Overwrites a part of the string value of a key; creates the key where it does not exist.',

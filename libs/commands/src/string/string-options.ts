@@ -23,7 +23,8 @@ export const OPTION = {
   pxAt: 256,
 } as const;
 
-const TIMES = OPTION.ex | OPTION.px | OPTION.exAt | OPTION.pxAt;
+/** The options that give an expiry time. */
+export const TIMES = OPTION.ex | OPTION.px | OPTION.exAt | OPTION.pxAt;
 const EXPIRIES = TIMES | OPTION.keepTtl | OPTION.persist;
 const INDEX_SHIFT = 10;
 

@@ -6,6 +6,7 @@ export const substr = defineStorageCommand({
   ...getrange,
   id: 318,
   name: 'substr',
+  flags: ['readonly'],
   since: '1.0.0',
   deprecated: { since: '2.0.0', replacedBy: '`GETRANGE`' },
 });

@@ -1,32 +1,48 @@
-import type { CommandRow } from './command-row.js';
+/** Finds the keys of a request from the positions in its command's row. */
+import { parseInteger } from '#libs/protocol/resp';
 import type { Request } from '../arguments/request.js';
+import type { CommandRow } from './command-row.js';
 
-/** Where a request's keys stand, from the positions in its command's row. */
-
-/** Index of the first key argument, or 0 where the command has no keys. */
-export function firstKey(command: CommandRow): number {
-  return command.keys.first;
+/** Whether the command takes keys. A request of a `numkeys` command may still have none. */
+export function hasKeys({ keys }: CommandRow): boolean {
+  return keys.first > 0 || keys.numkeysIndex > 0;
 }
 
 /**
- * Writes the indexes of the key arguments into `out` and answers how many there are. Where `out` is too short, only
- * as many as fit are written, and the answer tells the room that is needed.
+ * Writes the indexes of the request's key arguments to `out` and returns their number. If that exceeds `out.length`,
+ * only the first indexes were written: call again with a larger array.
+ *
+ * An invalid `numkeys` argument contributes no keys. The command's handler replies with the error.
  */
 export function keyIndexes(command: CommandRow, request: Request, out: Int32Array): number {
-  const { first, last, step } = command.keys;
-  if (first === 0) return 0;
-  const end = Math.min(last < 0 ? request.count + last : last, request.count - 1);
+  const { first, last, step, numkeysIndex } = command.keys;
   let found = 0;
-  for (let index = first; index <= end; index += step) {
-    if (found < out.length) out[found] = index;
-    found++;
+  if (first > 0) {
+    const end = Math.min(last < 0 ? request.count + last : last, request.count - 1);
+    for (let index = first; index <= end; index += step) {
+      if (found < out.length) out[found] = index;
+      found++;
+    }
   }
-  return found;
+  if (numkeysIndex === 0) return found;
+  const count = numkeysArgument(request, numkeysIndex) ?? 0;
+  for (let i = 0; i < count && found + i < out.length; i++) out[found + i] = numkeysIndex + 1 + i;
+  return found + count;
 }
 
 /**
- * True where the count of arguments (the name's own included) fits the command's arity, and where pairs of keys and
- * values are whole: so MSET with an odd rest is refused before it is split.
+ * Parses a `numkeys` argument. Returns undefined unless it is an integer between 0 and the number of arguments after it.
+ * Handlers must use this function too, so that they touch only the keys by which the request was routed.
+ */
+export function numkeysArgument(request: Request, index: number): number | undefined {
+  if (index >= request.count) return undefined;
+  const count = parseInteger(request.buffer, request.offsets[index], request.lengths[index]);
+  return count !== undefined && count >= 0 && count < request.count - index ? count : undefined;
+}
+
+/**
+ * Whether `count` arguments, including the name, fit the command's arity. Key-value pairs must be complete, so that an
+ * MSET without its last value is rejected before it is split.
  */
 export function arityMatches(command: CommandRow, count: number): boolean {
   const { arity, keys } = command;

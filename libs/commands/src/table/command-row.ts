@@ -1,9 +1,10 @@
 /**
- * Commands as rows: name, arity, flags, keys, route and documentation. Routing, arity errors, COMMAND INFO and the
- * reference follow from the row alone; command.ts adds what runs.
+ * A command's row holds everything that generic code needs to know about the command. Routing, arity errors, keyspace
+ * notifications, tiering, COMMAND INFO and the reference all follow from it. `command.ts` adds the handler.
  */
+import type { Request } from '../arguments/request.js';
 
-/** Redis's command flags, as COMMAND INFO prints them. */
+/** Redis command flags, as COMMAND INFO prints them. */
 export type CommandFlag =
   | 'write'
   | 'readonly'
@@ -15,60 +16,71 @@ export type CommandFlag =
   | 'noscript'
   | 'no_async_loading'
   | 'no_auth'
+  | 'no_mandatory_keys'
   | 'allow_busy'
   | 'sentinel'
   | 'movablekeys'
   | 'pubsub';
 
-/** Redis's group names, for COMMAND DOCS and the generated reference. */
+/** The group under which COMMAND DOCS and the generated reference list a command. */
 export type CommandGroup =
   'string' | 'generic' | 'connection' | 'server' | 'cluster' | 'pubsub' | 'store' | 'hypercache';
 
-/** Where the keys stand, in Redis's terms: first and last index (negative from the end) and step; 0,0,0 for none. */
+/**
+ * Which arguments are keys: a range at fixed positions, a list whose length is given by a `numkeys` argument, or both.
+ * Use one of the constants below, {@link keyRange} or {@link countedKeys}.
+ */
 export interface KeyPositions {
+  /** Index of the first key of the fixed range, or 0 if there is no such range. */
   readonly first: number;
+  /** Index of the last key of the fixed range. A negative index counts from the end of the request. */
   readonly last: number;
+  /** Distance between two keys of the fixed range. */
   readonly step: number;
+  /** Index of the `numkeys` argument, which its keys follow directly, or 0 if there is none. */
+  readonly numkeysIndex: number;
+  /** True if every request has exactly one key, at `first`. The gateway's fast path routes by that key. */
+  readonly isSingleKey: boolean;
 }
 
 /**
  * Where a command runs.
- * - `gateway`: answered by the gateway itself.
- * - `key`: sent to the primary of its keys; several keys must lie in one partition (else CROSSSLOT), unless one node
- *   owns everything.
- * - `split`: its keys may lie anywhere; each node gets the arguments of its own keys, replies are merged by `merge`.
- * - `all`: sent to every primary, each answers for all its partitions; replies are merged by `merge`.
- * - `cursor`: SCAN: the partition stands in the cursor.
+ * - `gateway`: on the gateway itself.
+ * - `key`: on the primary of its keys. In a cluster, keys in different partitions fail with CROSSSLOT.
+ * - `split`: each node receives the arguments for its own keys, and `merge` combines the replies.
+ * - `all`: on every primary, for all of its partitions, and `merge` combines the replies.
+ * - `cursor`: on the primary of the partition that is encoded in the cursor, as for SCAN.
  */
 export type CommandRoute = 'gateway' | 'key' | 'split' | 'all' | 'cursor';
 
 /**
- * How replies of several nodes become one: `sum` or `min` of integers, `concat` of arrays, `keyed` (array elements put back in
- * the order of the keys), `ok` (first error, else OK), `pick` (one of the non-nil replies at random), `nodes` (an array
- * of the replies as they are; a node may be in it several times).
+ * How the gateway combines the replies of several nodes.
+ * - `sum`, `min`: the sum or minimum of integers.
+ * - `concat`: the concatenation of arrays.
+ * - `keyed`: one array, with its elements in the order of the request's keys.
+ * - `ok`: the first error, or OK.
+ * - `pick`: a random non-nil reply.
+ * - `nodes`: an array of the unchanged replies. A node may appear more than once.
  */
 export type ReplyMerge = 'sum' | 'min' | 'concat' | 'keyed' | 'ok' | 'pick' | 'nodes';
 
-/** One argument of a command as COMMAND DOCS describes it. */
+/** One argument of a command, as COMMAND DOCS describes it. */
 export interface ArgumentDoc {
   readonly name: string;
   readonly type: 'key' | 'string' | 'integer' | 'double' | 'pattern' | 'unix-time' | 'pure-token' | 'oneof' | 'block';
   readonly token?: string;
   readonly since?: string;
-  /** For keys: the row of {@link CommandRow.keyAccess} that it belongs to; 0 where left out. */
+  /** For a key argument: its index in {@link CommandRow.keyAccess}. Defaults to 0. */
   readonly keySpec?: number;
   readonly optional?: boolean;
   readonly multiple?: boolean;
   readonly arguments?: readonly ArgumentDoc[];
 }
 
-/**
- * What a read answers for an absent key: nil, nil where it answers arrays, 0, the -2 of TTL, the `none` of TYPE; see
- * absent-replies.ts.
- */
+/** The reply of a read to a missing key: nil, a nil array, 0, TTL's -2 or TYPE's `none`. */
 export type AbsentReply = 'null' | 'null-array' | 'zero' | 'minus-two' | 'none';
 
-/** What a command does with its keys, in the words of COMMAND INFO's key specifications. */
+/** What a command does with a key: the flags of COMMAND INFO's key specifications. */
 export type KeyAccess =
   'RO' | 'RW' | 'OW' | 'RM' | 'access' | 'update' | 'insert' | 'delete' | 'variable_flags' | 'not_key';
 
@@ -76,45 +88,103 @@ export type KeyAccess =
 export type AclCategory =
   'keyspace' | 'read' | 'write' | 'string' | 'pubsub' | 'admin' | 'fast' | 'slow' | 'dangerous' | 'connection';
 
-/** What is known about a command, apart from what runs it. */
+/** A property that holds for every request of a command (`true`), or for those that the function accepts. */
+export type RequestCondition = true | ((request: Request) => boolean);
+
+/** The keyspace notifications of a command that stores values, by their Redis event names. */
+export interface NamedNotifications {
+  /** The event for a key whose value the command stores, such as `set` or `incrby`. */
+  readonly stored: string;
+  /** The event for a key that the command removes. Defaults to `del`. */
+  readonly removed?: string;
+  /** Whether the command stores the value with an expiry of its own. Redis then also sends `expire`. */
+  readonly setsExpiry?: RequestCondition;
+}
+
+/**
+ * The keyspace notifications of a write command. `implied` is for a command that stores no value: its `del`, `expire`
+ * and `persist` events follow from the changes that it makes.
+ */
+export type Notifications = NamedNotifications | 'implied';
+
+/** Everything about a command except its handler. */
 export interface CommandRow {
-  /** Stable number on the wire: never reused, never changed. */
+  /** Identifies the command on the wire. Never change or reuse an id. */
   readonly id: number;
-  /** Lower case; subcommands as `client|setname`. */
+  /** In lower case. A subcommand is written as `client|setname`. */
   readonly name: string;
-  /** Redis's convention: exact count with the name (and subcommand) itself, or minus the least count. */
+  /** As in Redis: the argument count, including the name and subcommand. A negative arity is a minimum. */
   readonly arity: number;
   readonly flags: readonly CommandFlag[];
   readonly keys: KeyPositions;
-  /** One row for all keys, or one row for each of them where they differ; empty where there are none. */
+  /**
+   * The key specifications. The fixed range has one for all of its keys, or one per key if they differ. The keys after
+   * `numkeys` have one more, which comes last. Empty for a command without keys.
+   */
   readonly keyAccess: readonly (readonly KeyAccess[])[];
   readonly route: CommandRoute;
-  /** For the routes whose replies come from several nodes. */
+  /** Required for the `split` and `all` routes. */
   readonly merge?: ReplyMerge;
-  /** Of commands that ask for nothing that lies in the store: nodes answer them also where they have no copy of it. */
+  /** Required for a storage command with the `write` flag. */
+  readonly notifications?: Notifications;
+  /**
+   * The command replaces or deletes all of its keys without reading their entries, so a tiered store does not load them
+   * from disk first.
+   */
+  readonly overwritesValue?: RequestCondition;
+  /**
+   * The command may use its keys in a database other than the connection's. A tiered store then loads the keys in every
+   * database, and the gateway stops trusting its near filter for their partitions.
+   */
+  readonly crossesDatabases?: true;
+  /** The command reads no entries, so a node runs it even for partitions in which it holds no replica of the store. */
   readonly ignoresEntries?: true;
-  /** Of reads that tell more of an entry than replicas have: its primary alone answers them, whatever the store permits. */
+  /** The read returns metadata that replicas lack, so it always runs on the primary. */
   readonly needsPrimary?: true;
   /**
-   * Of reads that, of one absent key, answer the same whatever else stands in the request: such a reply needs no look at
-   * the keys of a storage node where the absence is known.
+   * The read's reply to a single missing key, if no other argument can change that reply. A gateway whose near filter
+   * rules out the key sends it without contacting a storage node.
    */
   readonly absentReply?: AbsentReply;
+  /** A RESP2 client may send the command while it has subscriptions. */
+  readonly allowedWhileSubscribed?: true;
   readonly group: CommandGroup;
-  /** The Redis version that brought the command, or `hypercache`. */
+  /** The Redis version that introduced the command, or `hypercache`. */
   readonly since: string;
   readonly summary: string;
   readonly complexity: string;
   readonly arguments: readonly ArgumentDoc[];
-  /** ACL categories beyond those that follow from the flags and the group. */
+  /** ACL categories in addition to those that follow from the flags and the group. */
   readonly categories: readonly AclCategory[];
-  /** Tips of COMMAND INFO beyond those that follow from the route and the merge. */
+  /** COMMAND INFO tips in addition to those that follow from the route and the merge. */
   readonly tips: readonly string[];
   readonly deprecated?: { readonly since: string; readonly replacedBy: string };
 }
 
-export const NO_KEYS: KeyPositions = { first: 0, last: 0, step: 0 };
-export const ONE_KEY: KeyPositions = { first: 1, last: 1, step: 1 };
-export const TWO_KEYS: KeyPositions = { first: 1, last: 2, step: 1 };
-export const ALL_KEYS: KeyPositions = { first: 1, last: -1, step: 1 };
-export const KEY_VALUE_PAIRS: KeyPositions = { first: 1, last: -1, step: 2 };
+/** Keys at fixed positions, given as in COMMAND INFO. */
+export function keyRange(first: number, last: number, step: number): KeyPositions {
+  return { first, last, step, numkeysIndex: 0, isSingleKey: first > 0 && first === last };
+}
+
+export const NO_KEYS: KeyPositions = keyRange(0, 0, 0);
+export const ONE_KEY: KeyPositions = keyRange(1, 1, 1);
+export const TWO_KEYS: KeyPositions = keyRange(1, 2, 1);
+export const ALL_KEYS: KeyPositions = keyRange(1, -1, 1);
+export const KEY_VALUE_PAIRS: KeyPositions = keyRange(1, -1, 2);
+
+/**
+ * Keys that follow a `numkeys` argument. `before` gives the keys at fixed positions in front of that argument.
+ *
+ * @example
+ * countedKeys(1); // LMPOP numkeys key [key ...] LEFT
+ * countedKeys(2); // EVAL script numkeys [key ...] [arg ...]
+ * countedKeys(2, ONE_KEY); // ZUNIONSTORE destination numkeys key [key ...]
+ */
+export function countedKeys(numkeysIndex: number, before: KeyPositions = NO_KEYS): KeyPositions {
+  return { first: before.first, last: before.last, step: before.step, numkeysIndex, isSingleKey: false };
+}
+
+/** Evaluates an optional condition of a row for one request. */
+export function holdsFor(condition: RequestCondition | undefined, request: Request): boolean {
+  return condition !== undefined && (condition === true || condition(request));
+}

@@ -1,6 +1,6 @@
 import { ALL_COMMANDS } from '../all-commands.js';
 import { unknownCommandText, wrongArityText } from './command-errors.js';
-import { arityMatches, firstKey, keyIndexes } from './command-keys.js';
+import { arityMatches, keyIndexes } from './command-keys.js';
 import { CommandTable } from './command-table.js';
 import { requestOf } from '../testing/request-text.js';
 
@@ -101,7 +101,7 @@ describe('keys and arity', () => {
     const command = table.lookup(request)!;
     const out = new Int32Array(8);
     expect([...out.subarray(0, keyIndexes(command, request, out))]).toEqual(indexes);
-    expect(firstKey(command)).toBe(indexes[0] ?? 0);
+    expect(command.keys.first).toBe(indexes[0] ?? 0);
   });
 
   it('tells the room that is needed and never reads past the request', () => {

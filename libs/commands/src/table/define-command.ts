@@ -1,31 +1,40 @@
+/**
+ * Builds command rows. Each function fills in the defaults and throws if the row is incomplete or contradicts itself, so
+ * such a row fails when its module loads.
+ */
 import { assert } from '#libs/foundation/kernel';
-import { NO_KEYS } from './command-row.js';
-import type { CommandRow } from './command-row.js';
+import { hasKeys } from './command-keys.js';
+import { type CommandFlag, type CommandRow, NO_KEYS, type Notifications } from './command-row.js';
 import type { ContainerCommand, GatewayCommand, StorageCommand } from './command.js';
 
-/**
- * How a command's row is made: what most rows share is filled in, and what would make a row contradict itself is
- * refused when the module loads.
- */
 type DefaultedFields = 'keys' | 'keyAccess' | 'arguments' | 'categories' | 'tips';
 type Row<C extends CommandRow> = Omit<C, DefaultedFields | 'route'> & Partial<Pick<C, DefaultedFields>>;
 
+/** A row with the `write` flag compiles only if it states its notifications. */
+type StatedNotifications =
+  { readonly flags: readonly Exclude<CommandFlag, 'write'>[] } | { readonly notifications: Notifications };
+
 const DEFAULTS = { keys: NO_KEYS, keyAccess: [], arguments: [], categories: [], tips: [] } as const;
 
-export function defineStorageCommand(row: Row<StorageCommand> & Pick<StorageCommand, 'route'>): StorageCommand {
+/** Defines a command that runs on storage nodes. */
+export function defineStorageCommand(
+  row: Row<StorageCommand> & Pick<StorageCommand, 'route'> & StatedNotifications,
+): StorageCommand {
   const command: StorageCommand = { ...DEFAULTS, ...row };
   assertRow(command);
-  const merges = command.route === 'split' || command.route === 'all';
-  assert(merges === (command.merge !== undefined), `${command.name}: exactly split and all commands have a merge`);
+  assertRoute(command);
+  assertWrites(command);
   return command;
 }
 
+/** Defines a command that runs on the gateway. */
 export function defineGatewayCommand(row: Row<GatewayCommand>): GatewayCommand {
   const command: GatewayCommand = { ...DEFAULTS, ...row, route: 'gateway' };
   assertRow(command);
   return command;
 }
 
+/** Defines a command that only has subcommands, such as CLIENT. */
 export function defineContainerCommand(row: Omit<Row<ContainerCommand>, 'container' | 'arity'>): ContainerCommand {
   const command: ContainerCommand = { ...DEFAULTS, ...row, arity: -2, route: 'gateway', container: true };
   assertRow(command);
@@ -33,8 +42,35 @@ export function defineContainerCommand(row: Omit<Row<ContainerCommand>, 'contain
 }
 
 function assertRow(command: CommandRow): void {
-  const { name, keys, keyAccess } = command;
-  assert(/^[a-z._-]+(\|[a-z-]+)?$/.test(name), `${name}: a command's name is lower case`);
-  assert((keys.first === 0) === (keyAccess.length === 0), `${name}: keys and their access go together`);
-  assert(Number.isInteger(command.id) && command.id > 0 && command.id < 0x10000, `${name}: ids have 16 bits`);
+  const { name, keys, keyAccess, flags } = command;
+  assert(/^[a-z._-]+(\|[a-z-]+)?$/.test(name), `${name}: the name must be in lower case`);
+  assert(Number.isInteger(command.id) && command.id > 0 && command.id < 0x10000, `${name}: the id must fit 16 bits`);
+  assert(hasKeys(command) === keyAccess.length > 0, `${name}: keys and keyAccess must be given together`);
+  if (keys.numkeysIndex === 0) return;
+  assert(flags.includes('movablekeys'), `${name}: a numkeys command needs the movablekeys flag`);
+  assert(keys.last >= 0 && keys.last < keys.numkeysIndex, `${name}: fixed keys must come before numkeys`);
+  assert(
+    keys.first > 0 ? keyAccess.length > 1 : keyAccess.length === 1,
+    `${name}: the keys after numkeys need one keyAccess entry of their own`,
+  );
+  assert(command.absentReply === undefined, `${name}: a numkeys command cannot have an absentReply`);
+}
+
+function assertRoute(command: StorageCommand): void {
+  const { name, route, keys } = command;
+  const merges = route === 'split' || route === 'all';
+  assert(merges === (command.merge !== undefined), `${name}: the split and all routes, and no others, need a merge`);
+  assert(route !== 'key' || hasKeys(command), `${name}: the key route needs keys`);
+  // The gateway rebuilds each node's share from the name and the keys with their values, and drops anything else.
+  assert(route !== 'split' || (keys.first === 1 && keys.last === -1), `${name}: the split route takes only keys`);
+}
+
+function assertWrites({ name, flags, notifications, overwritesValue }: StorageCommand): void {
+  const isWrite = flags.includes('write');
+  assert(isWrite === (notifications !== undefined), `${name}: write commands, and no others, must state notifications`);
+  assert(
+    notifications !== 'implied' || !flags.includes('denyoom'),
+    `${name}: a denyoom command stores values, so it must name its notification`,
+  );
+  assert(isWrite || overwritesValue === undefined, `${name}: only a write command can overwrite a value`);
 }

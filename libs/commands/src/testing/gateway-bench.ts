@@ -13,6 +13,7 @@ import type { RingReport } from '#libs/control/ring';
 import { ALL_COMMANDS } from '../all-commands.js';
 import { unknownCommandText, wrongArityText } from '../table/command-errors.js';
 import { arityMatches } from '../table/command-keys.js';
+import type { Command } from '../table/command.js';
 import { CommandTable } from '../table/command-table.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
 import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
@@ -78,7 +79,7 @@ export function clientSession(id: number): Mutable<ClientSession> {
 
 /** A gateway in plain values: runs its commands by text and answers their RESP bytes as Latin-1 text. */
 export class GatewayBench {
-  readonly table = new CommandTable(ALL_COMMANDS);
+  readonly table: CommandTable;
   readonly reply = new ReplyWriter();
   readonly session = clientSession(1);
   readonly otherSessions = [clientSession(2), clientSession(3)];
@@ -134,6 +135,10 @@ export class GatewayBench {
   readonly waits: (readonly [replicas: number, timeoutMs: number])[] = [];
   replicasReached = 0;
   nowMs = 1_700_000_000_000;
+
+  constructor(extraCommands: readonly Command[] = []) {
+    this.table = new CommandTable([...ALL_COMMANDS, ...extraCommands]);
+  }
 
   /** `line` as typed into redis-cli. */
   run(line: string): string {

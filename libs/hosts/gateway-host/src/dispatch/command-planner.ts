@@ -20,6 +20,8 @@ import type { RejectedPlan } from '../routing/router-events.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { ScanWalk } from './scan-walk.js';
 
+/** Runs the requests of a `numkeys` command that name no key: the count is 0, or invalid and the handler rejects it. */
+const KEYLESS_PARTITION = 0;
 const CRLF = latin1Bytes('\r\n');
 const KEY_TOO_LONG = `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
 
@@ -86,6 +88,7 @@ export class CommandPlanner {
   private planKeys(request: PlannedRequest, routing: RoutingTable): void {
     const { command, scanner, sink, position, startedMs } = request;
     const count = this.findKeys(command, scanner, routing);
+    if (count === 0) return this.router.send(sink, position, KEYLESS_PARTITION, startedMs);
     for (let i = 0; i < count; i++) {
       if (scanner.lengths[this.keys[i]] > BOUNDS.maxKeyBytes) return answerText(request, KEY_TOO_LONG);
     }

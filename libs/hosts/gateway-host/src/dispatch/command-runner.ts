@@ -190,7 +190,7 @@ export class CommandRunner {
     const isWrite = this.writes[command.id] === 1;
     // Nobody will know when it was answered, and so from when on replicas have it.
     if (isWrite && !isHeard) session.readsPrimary = true;
-    if (command.route === 'key' && command.keys.last === firstKey) {
+    if (command.route === 'key' && command.keys.isSingleKey) {
       const partition = this.partitionOf(routing, firstKey);
       if (isWrite) {
         if (session.reads !== undefined) router.reads.beforeWrite(session, partition);

@@ -2,6 +2,8 @@ import { NO_NODE, type RoutingTable, type StoreDefinition } from '#libs/control/
 import {
   absentReplyBytes,
   type CommandTable,
+  hasKeys,
+  hcFiltercopy,
   keyIndexes,
   type NearFilterFigures,
   NO_NEAR_FILTER,
@@ -20,8 +22,6 @@ import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** What a command is to copies of filters. */
 const ROLES = { none: 0, read: 1, write: 2, anyWrite: 3 } as const;
-/** They may write to another database than the session's: which key that is, is theirs to know. */
-const CROSS_DATABASE = new Set(['copy', 'move']);
 
 /**
  * Copies of the filters of those stores that permit them (`filter.near_staleness_ms`): a read of one key that a copy does
@@ -32,7 +32,6 @@ export class NearFilters {
   private readonly memory = new NearMemory();
   /** By command id. */
   private readonly roles: Uint8Array;
-  private readonly copyCommandId: number;
   private keys = new Int32Array(16);
   private hasher = new KeyHasher(0);
   private hashSeed: number | undefined;
@@ -51,7 +50,6 @@ export class NearFilters {
   ) {
     this.roles = new Uint8Array(table.maxId + 1);
     for (const command of table.all()) if (command.route !== 'gateway') this.roles[command.id] = roleOf(command);
-    this.copyCommandId = table.byName('hc.filtercopy')?.id ?? 0;
   }
 
   /** Whether there is any store that permits copies. */
@@ -160,7 +158,7 @@ export class NearFilters {
   private ask(store: NearStore, partition: number, epoch: number, nowMs: number): void {
     const command = encodeCommand(store.ask(partition, epoch, nowMs));
     const { fields } = this.router;
-    fields.commandId = this.copyCommandId;
+    fields.commandId = hcFiltercopy.id;
     fields.flags = 0;
     fields.database = 0;
     fields.storeId = store.storeId;
@@ -181,7 +179,7 @@ export class NearFilters {
     const { scanner, hasher } = this;
     const key = command.keys.first;
     const length = scanner.lengths[key];
-    const isOneKey = command.keys.last === key || scanner.count === key + 1;
+    const isOneKey = command.keys.isSingleKey || scanner.count === key + 1;
     if (!isOneKey || length > BOUNDS.maxKeyBytes || command.absentReply === undefined) return undefined;
     const partition = routing.partitionOf(scanner.buffer, scanner.offsets[key], length);
     const hash = hasher.hash(database, scanner.buffer, scanner.offsets[key], length);
@@ -205,7 +203,7 @@ export class NearFilters {
       this.keys = new Int32Array(count);
       count = keyIndexes(command, scanner, this.keys);
     }
-    const isElsewhere = CROSS_DATABASE.has(command.name);
+    const isElsewhere = command.crossesDatabases === true;
     for (let i = 0; i < count; i++) {
       const key = this.keys[i];
       const partition = routing.partitionOf(scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
@@ -239,5 +237,5 @@ function roleOf(command: StorageCommand): number {
   if (command.absentReply !== undefined) return ROLES.read;
   if (command.flags.includes('readonly')) return ROLES.none;
   // A cursor that stands for a key, so that the command can wait, is none.
-  return command.keys.first > 0 && command.route !== 'cursor' ? ROLES.write : ROLES.anyWrite;
+  return hasKeys(command) && command.route !== 'cursor' ? ROLES.write : ROLES.anyWrite;
 }

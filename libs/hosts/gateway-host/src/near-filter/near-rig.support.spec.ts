@@ -7,7 +7,7 @@ import {
   type StoreFilter,
   storeFromPreset,
 } from '#libs/control/cluster';
-import { ALL_COMMANDS, CommandTable } from '#libs/commands';
+import { ALL_COMMANDS, CommandTable, type StorageCommand } from '#libs/commands';
 import { SLOT_COUNT, slotOfKey, utf8Bytes } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
 import { STORAGE_DEFAULTS, StorageHost } from '#libs/hosts/storage-host';
@@ -22,7 +22,6 @@ import {
 import { subjectsOf } from '#libs/protocol/wire';
 import { GATEWAY_DEFAULTS, GatewayHost } from '../index.js';
 
-const TABLE = new CommandTable(ALL_COMMANDS);
 const SUBJECTS = subjectsOf('t');
 const IDENTITY = { cluster: 't', softwareVersion: '0', zone: '' };
 const NODES = ['s1', 's2'];
@@ -46,6 +45,7 @@ export class NearRig {
   filter: StoreFilter;
   consistency: ConsistencyLevel = 'one';
   storeId = 1;
+  private readonly commands: CommandTable;
   private readonly coordinator: ManualBus;
   private readonly rng = new SeededRng();
   private tableVersion = 0;
@@ -53,7 +53,9 @@ export class NearRig {
   constructor(
     filter: StoreFilter = NEAR,
     readonly partitionCount = 8,
+    extraCommands: readonly StorageCommand[] = [],
   ) {
+    this.commands = new CommandTable([...ALL_COMMANDS, ...extraCommands]);
     this.filter = filter;
     this.coordinator = this.network.bus();
     this.owners = Array.from({ length: partitionCount }, (_, i) => NODES[i % 2]);
@@ -101,7 +103,7 @@ export class NearRig {
 
   /** Commands that have reached storage nodes. */
   executed(name: string): number {
-    const id = TABLE.byName(name)!.id;
+    const id = this.commands.byName(name)!.id;
     return [...this.storage.values()].reduce((sum, { statistics }) => sum + statistics.operations[id], 0);
   }
 
@@ -150,7 +152,7 @@ export class NearRig {
   private addStorage(nodeId: string): void {
     const advertise = { host: 'h', adminPort: 0 };
     const options = { ...STORAGE_DEFAULTS, ...IDENTITY, nodeId, advertise, weight: 1 };
-    const host = new StorageHost(this.ports(), options, TABLE);
+    const host = new StorageHost(this.ports(), options, this.commands);
     this.storage.set(nodeId, host);
     host.start();
   }
@@ -158,7 +160,7 @@ export class NearRig {
   private addGateway(nodeId: string): void {
     const advertise = { host: '127.0.0.1', respPort: 6379, httpPort: 0, adminPort: 0 };
     const options = { ...GATEWAY_DEFAULTS, ...IDENTITY, nodeId, mode: 'cluster' as const, advertise };
-    const host = new GatewayHost(this.ports(), { ...options, users: new Map() }, TABLE);
+    const host = new GatewayHost(this.ports(), { ...options, users: new Map() }, this.commands);
     this.gateways.set(nodeId, host);
     host.start();
   }

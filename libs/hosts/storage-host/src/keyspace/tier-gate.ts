@@ -1,4 +1,4 @@
-import { type Command, keyIndexes, type Request } from '#libs/commands';
+import { type Command, holdsFor, keyIndexes, type Request } from '#libs/commands';
 import { ABSENT, encodeEntryBody, EntryView, type ValueType } from '#libs/data/engine';
 import { ByteWriter, DATABASE_COUNT, type ErrorCode, SLOT_COUNT, slotOfKey } from '#libs/foundation/kernel';
 import type { EntryRemover } from '../stores/entry-remover.js';
@@ -14,11 +14,6 @@ import type { ValueDisk } from '../tier/value-disk.js';
 const MAX_FETCHING_BYTES = 64 * 1024 * 1024;
 /** What an entry takes beside key and value, at most; pages are a matter of the whole store. */
 const ENTRY_BYTES = 64;
-
-/** These write over their keys whatever they held, or delete them; SET does so where it has no options. */
-const NEED_NO_VALUES = new Set(['del', 'mset', 'psetex', 'setex', 'unlink']);
-/** These look for their key in another database too. */
-const ACROSS_DATABASES = new Set(['copy', 'move']);
 
 /** A key of an operation whose value is on disk. */
 interface KeyOnDisk extends WantedValue {
@@ -78,7 +73,7 @@ export class TierGate {
       return 'wait-disk';
     }
     if (tier.count === 0) return 'done';
-    if (NEED_NO_VALUES.has(command.name) || (command.name === 'set' && request.count === 3)) return 'done';
+    if (holdsFor(command.overwritesValue, request)) return 'done';
     if (!this.isAnyOnDisk(command, count, request, tier, database)) return 'done';
     const keys = this.keys.slice(0, count);
     return this.bringBack({ command, keys, request, store, tier, database, nowMs });
@@ -87,7 +82,7 @@ export class TierGate {
   /** Whether one of the operation's keys, which have just been read, is on disk. For nearly all operations that is all, so it makes no objects. */
   private isAnyOnDisk(command: Command, count: number, request: Request, tier: StoreTier, database: number): boolean {
     const { buffer, offsets, lengths } = request;
-    const isAcross = ACROSS_DATABASES.has(command.name);
+    const isAcross = command.crossesDatabases === true;
     const end = isAcross ? DATABASE_COUNT : database + 1;
     for (let i = 0; i < count; i++) {
       const index = this.keys[i];
@@ -131,7 +126,7 @@ export class TierGate {
     { command, keys, request, store, database }: Lookup,
     visit: (partition: number, database: number, index: number) => void,
   ): void {
-    const isAcross = ACROSS_DATABASES.has(command.name);
+    const isAcross = command.crossesDatabases === true;
     const [first, end] = isAcross ? [0, DATABASE_COUNT] : [database, database + 1];
     for (const index of keys) {
       const partition = partitionOf(request, index, store.engine.partitionCount);

@@ -1,5 +1,5 @@
 import { decodeHeartbeat } from '#libs/control/cluster';
-import { defineStorageCommand, type StorageCommand } from '#libs/commands';
+import { defineStorageCommand, ONE_KEY, type StorageCommand } from '#libs/commands';
 import { BOUNDS, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { OPERATION_FLAGS, OPERATIONS_HEADER_BYTES, writeFrameHeader } from '#libs/protocol/wire';
 import { DEFAULT_STORE, MIB, oneNode, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
@@ -10,7 +10,8 @@ function throwing(): StorageCommand {
     name: 'boom',
     arity: 2,
     flags: ['write'],
-    keys: { first: 1, last: 1, step: 1 },
+    keys: ONE_KEY,
+    notifications: 'implied',
     group: 'generic',
     since: '1.0.0',
     summary: 'Fails.',

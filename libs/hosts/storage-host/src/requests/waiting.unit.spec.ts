@@ -1,4 +1,4 @@
-import { defineStorageCommand, type StorageCommand } from '#libs/commands';
+import { defineStorageCommand, ONE_KEY, ALL_KEYS, type StorageCommand } from '#libs/commands';
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
@@ -18,7 +18,8 @@ function bench(options: Partial<StorageOptions> = {}, disk?: Disk) {
     name: 'slow',
     arity: -2,
     flags: ['write'],
-    keys: { first: 1, last: 1, step: 1 },
+    keys: ONE_KEY,
+    notifications: { stored: 'append' },
     group: 'generic',
     since: '1.0.0',
     summary: 'Waits.',
@@ -34,7 +35,7 @@ function bench(options: Partial<StorageOptions> = {}, disk?: Disk) {
       return 'done';
     },
   } as Parameters<typeof defineStorageCommand>[0]) as StorageCommand;
-  const slowAll: StorageCommand = { ...slow, id: 9999, name: 'slowall', keys: { first: 1, last: -1, step: 1 } };
+  const slowAll: StorageCommand = { ...slow, id: 9999, name: 'slowall', keys: ALL_KEYS };
   const parts = new StorageBench(4, MIB, [slow, slowAll]);
   const host = parts.node('s1', options, disk);
   parts.publishTable();

@@ -1,4 +1,5 @@
 /** A storage node with a memory store and a tiered one, whose disks answer with the turns of the bench. */
+import type { StorageCommand } from '#libs/commands';
 import { storeFromPreset, type StoreOverrides, type TableStore } from '#libs/control/cluster';
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import { MemoryOrderedStores, type OrderedFault } from '#libs/testing/ordered-memory';
@@ -32,8 +33,9 @@ export class TierRig {
       persistence: { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB },
     },
     partitionCount = 4,
+    extraCommands: readonly StorageCommand[] = [],
   ) {
-    this.bench = new StorageBench(partitionCount);
+    this.bench = new StorageBench(partitionCount, MIB, extraCommands);
     const general = storeFromPreset('general', { name: 'default', memoryLimitBytes: 256 * MIB });
     this.bench.stores = [{ id: MEMORY, ...general }, store];
     this.disk = new MemoryDisk({ runLater: (turn) => this.bench.time.endOfTurn(turn) });

@@ -7,10 +7,10 @@ import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import {
   ABSENT,
   EVENT_CLASSES,
-  isRename,
   keyIndexes,
   type Outcome,
   parseEventClasses,
+  removalEventName,
   type Request,
   setsExpiry,
   type StorageCommand,
@@ -109,7 +109,7 @@ export class KeyspaceEvents {
     const { readTo } = this;
     if (events.length === readTo) return;
     this.readTo = events.length;
-    this.readRemovals(readTo, command !== undefined && isRename(command) ? 'rename_from' : 'del');
+    this.readRemovals(readTo, removalEventName(command));
     // Without a command entries only expire or are evicted.
     if (command !== undefined && context !== undefined) this.readWrites(readTo, command, context);
   }
