@@ -229,7 +229,5 @@ export type {
   EventBusCounters,
   Member,
   MembershipProvider,
-  RoutingProvider,
 } from './messages/services.js';
 export { TableDecoder } from './codec/table-decoder.js';
-export { TableRoutingProvider } from './table/table-routing-provider.js';

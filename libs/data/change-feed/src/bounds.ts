@@ -7,5 +7,3 @@ export const MAX_CHANGE_VALUE_BYTES = 128 * KIB;
 export const TAIL_BYTES = 16 * MIB;
 /** Changes in one answer of a storage node; one always fits. */
 export const ANSWER_BYTES = 384 * KIB;
-/** The longest answer: what was there when the last change was added. */
-export const MAX_ANSWER_BYTES = 800 * KIB;

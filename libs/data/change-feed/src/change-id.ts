@@ -52,11 +52,6 @@ export function laterId(a: ChangeId, b: ChangeId): ChangeId {
   return compareIds(a, b) >= 0 ? a : b;
 }
 
-/** The next one after `id`. */
-export function idAfter({ ms, sequence }: ChangeId): ChangeId {
-  return sequence < Number.MAX_SAFE_INTEGER ? { ms, sequence: sequence + 1 } : { ms: ms + 1, sequence: 0 };
-}
-
 /** The one before it; the first has none. */
 export function idPreceding({ ms, sequence }: ChangeId): ChangeId {
   if (sequence > 0) return { ms, sequence: sequence - 1 };

@@ -4,7 +4,6 @@ export {
   compareIds,
   earlierId,
   FIRST_ID,
-  idAfter,
   idAtEnd,
   idBefore,
   idPreceding,

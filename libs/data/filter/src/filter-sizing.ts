@@ -15,7 +15,6 @@ import { falsePositiveRate } from './cuckoo-table.js';
 
 export const MIN_RATE = 0.0001;
 export const MAX_RATE = 0.1;
-export const DEFAULT_RATE = 0.01;
 
 /** A table is replaced by a larger one from this load on; it goes on to take some 5 % more meanwhile. */
 const GROW_LOAD = 0.88;

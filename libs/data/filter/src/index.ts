@@ -1,6 +1,6 @@
 export { EngineKeys } from './engine-keys.js';
 export { encodeFilterCopy, FilterCopy, filterCopyBytes, type FilterTable } from './filter-copy.js';
-export { DEFAULT_RATE, MAX_RATE, MIN_RATE } from './filter-sizing.js';
+export { MAX_RATE, MIN_RATE } from './filter-sizing.js';
 export type { FilterDecisions, FilterStats } from './filter-stats.js';
 export type { Charge } from './filter-tables.js';
 export { HashNotes } from './hash-notes.js';

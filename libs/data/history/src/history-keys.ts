@@ -79,11 +79,6 @@ export function versionsUpTo(prefix: Uint8Array, latest: Moment): KeyRange {
   return { from: versionKey(prefix, latest), to: behindEntry(prefix) };
 }
 
-/** The versions of an entry before this moment. */
-export function versionsBefore(prefix: Uint8Array, moment: Moment): KeyRange {
-  return { from: behind(versionKey(prefix, moment)), to: behindEntry(prefix) };
-}
-
 export const LATEST: Moment = { ms: Number.MAX_SAFE_INTEGER, sequence: Number.MAX_SAFE_INTEGER };
 
 /** The first key behind all versions of the entry. */

@@ -21,9 +21,6 @@ export interface FileKind {
   readonly oldestVersion: number;
   readonly headBytes: number;
 }
-
-/** Where the fields of a kind begin. */
-export const HEAD_FIELDS_AT = 24;
 const CHECKSUM_BYTES = 4;
 
 export interface FileHead {

@@ -36,12 +36,6 @@ export const COMPRESSION_BOUNDS = {
   minOperationsBytes: BOUNDS.partBytes,
 } as const;
 
-/** Bytes of the frames that were sent compressed. */
-export interface CompressionFigures {
-  readonly before: number;
-  readonly after: number;
-}
-
 export class CompressingBus implements Bus {
   /** Whether frames are compressed; those of others are read in any case. */
   isSending = false;

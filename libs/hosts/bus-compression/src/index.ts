@@ -1,1 +1,1 @@
-export { CompressingBus, COMPRESSION_BOUNDS, type CompressionFigures } from './compressing-bus.js';
+export { CompressingBus, COMPRESSION_BOUNDS } from './compressing-bus.js';

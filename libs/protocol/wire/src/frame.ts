@@ -41,8 +41,6 @@ export const FRAME_TYPES = {
   COMPRESSED: 0x40,
 } as const;
 
-export type FrameTypeName = keyof typeof FRAME_TYPES;
-
 const MAGIC_H = 0x48;
 const MAGIC_Y = 0x59;
 const MAGIC_P = 0x50;

@@ -1,11 +1,4 @@
-export {
-  FRAME_HEADER_BYTES,
-  FRAME_TYPES,
-  FRAME_VERSION,
-  readFrameType,
-  writeFrameHeader,
-  type FrameTypeName,
-} from './frame.js';
+export { FRAME_HEADER_BYTES, FRAME_TYPES, FRAME_VERSION, readFrameType, writeFrameHeader } from './frame.js';
 export {
   COMPRESSED_HEADER_BYTES,
   decodeCompressed,

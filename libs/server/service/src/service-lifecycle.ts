@@ -30,7 +30,6 @@ type Step<Phase> = { readonly phase: Phase; readonly name: string; readonly run:
 export class ServiceLifecycle {
   private readonly starts: Step<StartPhase>[] = [];
   private readonly stops: Step<StopPhase>[] = [];
-  private current: string | undefined;
 
   constructor(private readonly logger: Logger) {}
 
@@ -40,11 +39,6 @@ export class ServiceLifecycle {
 
   onStop(phase: StopPhase, name: string, run: () => Promise<void>): void {
     this.stops.push({ phase, name, run });
-  }
-
-  /** The step that is running, for the message when time runs out. */
-  get currentStep(): string | undefined {
-    return this.current;
   }
 
   /** Fails with the first step that does. */
@@ -71,7 +65,6 @@ export class ServiceLifecycle {
   }
 
   private async run(step: Step<string>): Promise<void> {
-    this.current = step.name;
     this.logger.log('DEBUG', 'LIFECYCLE', `${step.phase}: ${step.name}`);
     await step.run();
   }

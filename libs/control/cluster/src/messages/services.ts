@@ -35,14 +35,6 @@ export interface MembershipProvider {
   member(nodeId: string): Member | undefined;
 }
 
-/** Where keys are served. Keys are ranges of bytes. */
-export interface RoutingProvider {
-  /** The id of the node that serves the key; undefined while none does. */
-  routeKey(buffer: Uint8Array, offset: number, length: number): string | undefined;
-  /** Whether this process's own node serves the key. */
-  isLocal(buffer: Uint8Array, offset: number, length: number): boolean;
-}
-
 /** How often each kind of thing happened on an event bus so far. */
 export interface EventBusCounters {
   readonly published: ReadonlyMap<EventNoticeName, number>;

@@ -59,10 +59,6 @@ export class RoutingTable {
     return slotOfKey(buffer, offset, length) >>> this.partitionShift;
   }
 
-  partitionOfSlot(slot: number): number {
-    return slot >>> this.partitionShift;
-  }
-
   /** The index of a node in this table, or {@link NO_NODE}. */
   nodeIndexOf(nodeId: string): number {
     return this.indexes.get(nodeId) ?? NO_NODE;

@@ -2,7 +2,6 @@ import { slotOfKey, utf8Bytes } from '#libs/foundation/kernel';
 import { type ClusterTable, settledPartition, type TableNode } from './cluster-table.js';
 import type { NodeStatus } from './member.js';
 import { RoutingTable } from './routing-table.js';
-import { TableRoutingProvider } from './table-routing-provider.js';
 
 const node = (nodeId: string, status: NodeStatus): TableNode => ({
   nodeId,
@@ -65,22 +64,6 @@ describe('the routing table', () => {
       const key = utf8Bytes(`__${name}`);
       const slot = slotOfKey(key, 2, key.length - 2);
       expect(table.partitionOf(key, 2, key.length - 2)).toBe(Math.floor((slot * count) / 16384));
-      expect(table.partitionOfSlot(slot)).toBe(Math.floor((slot * count) / 16384));
     }
-  });
-
-  it('serves as a routing provider', () => {
-    const provider = new TableRoutingProvider('a');
-    const key = utf8Bytes('foo');
-    expect(provider.routeKey(key, 0, 3)).toBeUndefined();
-    expect(provider.isLocal(key, 0, 3)).toBe(false);
-    const single = (owner: number): RoutingTable =>
-      new RoutingTable({ ...TABLE, partitions: [settledPartition(1, [owner])] });
-    provider.use(single(0));
-    expect([provider.routeKey(key, 0, 3), provider.isLocal(key, 0, 3)]).toEqual(['a', true]);
-    provider.use(single(1));
-    expect([provider.routeKey(key, 0, 3), provider.isLocal(key, 0, 3)]).toEqual(['b', false]);
-    provider.use(single(2));
-    expect(provider.routeKey(key, 0, 3)).toBeUndefined();
   });
 });

@@ -125,12 +125,6 @@ export class RecordLists {
     return this.openLink(this.newestLow[list], this.newestHigh[list]);
   }
 
-  /** Goes from the record that {@link oldest} or this found to the next newer one; false where there is none. */
-  toNewer(): boolean {
-    this.readLink(this.bytes, this.at - this.front, NEWER_AT);
-    return this.openLink(this.low, this.high);
-  }
-
   /** Tells the neighbours of moved records; with several lists, a record's policy bits say which is its own. */
   pageMoved(shard: number, page: number, target: number, from: number, offsets: Uint16Array): void {
     const { arena, log, front } = this;

@@ -55,8 +55,6 @@ export type LifeStep = { readonly atMs: number } & (
   | { readonly kind: 'peace'; readonly forMs: number }
 );
 
-export type StepKind = LifeStep['kind'];
-
 export interface LifePlan {
   readonly seed: number;
   /** Machines from 1 to this one hold the first members. */
