@@ -51,6 +51,11 @@ describe('standalone', () => {
     expect(await talk('SET hello world\r\nGET hello\r\nQUIT\r\n')).toBe('+OK\r\n$5\r\nworld\r\n+OK\r\n');
   });
 
+  it('accepts commands that need the latest feature level as soon as it is ready', async () => {
+    await service.whenReady();
+    expect(await talk('ACL SETUSER early on >secret\r\nACL DELUSER early\r\nQUIT\r\n')).toBe('+OK\r\n:1\r\n+OK\r\n');
+  });
+
   it('tells what its process takes', async () => {
     let text = '';
     while (!/used_memory_rss:[1-9]/.test(text)) text = await talk('INFO memory\r\nQUIT\r\n');

@@ -10,6 +10,7 @@ import {
   encodeChangeRequest,
   encodeHeartbeat,
   FEATURE_LEVEL,
+  FIRST_FEATURE_LEVEL,
   encodeLeave,
   encodeMoveFinished,
   encodePingReply,
@@ -255,6 +256,19 @@ describe('forming a cluster', () => {
     world.bus.deliver(SUBJECTS.tableRequest, request, 'inbox');
     expect(world.bus.payloadsOf('inbox').map(decodeClusterTable)).toEqual([world.table]);
     expect(world.host.clusterTable()).toEqual(world.table);
+  });
+
+  it.each([
+    [{ isStandalone: true }, FEATURE_LEVEL],
+    [{ isStandalone: true, partitionCount: 16384 }, FEATURE_LEVEL],
+    [{ isStandalone: true, featureLevel: FIRST_FEATURE_LEVEL }, FIRST_FEATURE_LEVEL],
+    [{ isStandalone: false }, FIRST_FEATURE_LEVEL],
+  ])('with %j publishes its first table at feature level %i', (options, level) => {
+    const world = new World(options);
+    world.start();
+    world.member('s1');
+    world.run(2000);
+    expect(world.tables[0].featureLevel).toBe(level);
   });
 
   it('tells local listeners of each durable table until they end it', () => {

@@ -51,6 +51,7 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
       endpoints: context.endpoints,
       softwareVersion: context.softwareVersion,
       featureLevel: cluster.featureLevel,
+      isStandalone: context.role === 'standalone',
       zone: cluster.zone,
       // In standalone the coordinator goes by another name than the process.
       coordinators: context.role === 'standalone' ? [] : cluster.coordinators,

@@ -30,6 +30,8 @@ export interface CoordinatorOptions {
   readonly softwareVersion: string;
   /** The highest feature level that this process works at; not above that of its release. */
   readonly featureLevel: number;
+  /** True if all members run in this process. A new cluster then starts at their feature level. */
+  readonly isStandalone: boolean;
   readonly zone: string;
   /** Node ids of all coordinators, the same list at each; the first one founds the group. None: this one alone. */
   readonly coordinators: readonly string[];
@@ -82,6 +84,7 @@ export const DEFAULT_COORDINATOR_OPTIONS: Omit<CoordinatorOptions, keyof Coordin
   endpoints: { host: '127.0.0.1', respPort: 0, httpPort: 0, adminPort: 0 },
   softwareVersion: '',
   featureLevel: FEATURE_LEVEL,
+  isStandalone: false,
   zone: '',
   heartbeatMs: 500,
   suspectAfterMs: 1500,

@@ -110,6 +110,16 @@ export class Admission {
       owners: placement.map((ids) => ids.map((id) => indexOf.get(id) as number)),
       stores,
     });
+    if (this.options.isStandalone) this.raiseToLevelOf(members);
+  }
+
+  /**
+   * No member of an earlier release can join a standalone process, so there is no reason to wait for further
+   * heartbeats. The new level is committed together with the formation, before the gateway accepts commands.
+   */
+  private raiseToLevelOf(members: readonly Heartbeat[]): void {
+    const level = Math.min(this.options.featureLevel, ...members.map(({ featureLevel }) => featureLevel));
+    this.keeper.apply({ type: 'RaiseFeatureLevel', level });
   }
 
   /** Coordinators have a list of their own. */
