@@ -129,7 +129,14 @@ export class StorageBench {
     });
     const processUsage = { rssBytes: () => 300 * MIB, cpuMs: () => 1_234 };
     const ports = {
-      ...{ control, data, clock: time, timers, rng, processUsage, logger, telemetry },
+      control,
+      data,
+      clock: time,
+      timers,
+      rng,
+      processUsage,
+      logger,
+      telemetry,
       ...(disk !== undefined && { disk }),
       ...(ordered !== undefined && { ordered }),
     };

@@ -1,407 +1,258 @@
-import { type ClusterTable, isUsed, NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import { type ClusterMember, type ClusterMemberHost, drawIncarnation } from '#libs/hosts/cluster-member';
 import type { CommandTable } from '#libs/commands';
+import { type ClusterTable, isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { EventBatch } from '#libs/data/events';
 import type { SyncPolicy } from '#libs/durability/event-log';
-import { EventBatch } from '#libs/data/events';
-import { errorText } from '#libs/foundation/kernel';
 import { OWNERSHIP_BOUNDS } from '#libs/durability/ownership';
-import { GroupPositions } from '#libs/durability/replication';
+import { errorText } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
-import { subjectsOf, type Subjects } from '#libs/protocol/wire';
-import { NodeChanges } from './subscribers/change-feed/node-changes.js';
-import { keyspaceEventsFor } from './subscribers/notifications/keyspace-events.js';
-import { Drain } from './topology/drain.js';
-import { historyOf, type NodeHistory } from './subscribers/history/node-history.js';
-import { memberStats } from './topology/member-stats.js';
-import { ExpirySlices } from './node/expiry-slices.js';
-import { MemorySlices } from './memory/memory-slices.js';
-import { MoveEndpoint } from './migration/move-endpoint.js';
-import { MoveSource } from './migration/move-source.js';
-import { MoveTarget } from './migration/move-target.js';
-import { NodeStores } from './node/node-stores.js';
-import { OperationIntake } from './requests/operation-intake.js';
+import type { ClusterMember, ClusterMemberHost } from '#libs/hosts/cluster-member';
+import type { NodeConflicts } from './conflicts/node-conflicts.js';
 import type { StorageOptions } from './context/options.js';
-import { PARTITION_STATES, PartitionOwnership } from './context/partition-ownership.js';
-import { CopyBudget } from './snapshot/copy-budget.js';
-import { type Durability, NO_LOG } from './persistence/durability.js';
-import { NodePersistence } from './persistence/node-persistence.js';
-import { TurnClock } from './persistence/turn-clock.js';
-import { NodeReplication } from './replication/node-replication.js';
-import type { ReplicaReport } from './replication/replica-standings.js';
-import { ShardClock } from './stores/shard-clock.js';
-import { storageMember } from './topology/storage-member.js';
+import type { PartitionOwnership } from './context/partition-ownership.js';
 import type { StoragePorts } from './context/storage-ports.js';
-import { StorageStatistics } from './stats/statistics.js';
+import type { NodeStores } from './node/node-stores.js';
+import type { NodePersistence } from './persistence/node-persistence.js';
+import type { NodeRepair } from './repair/node-repair.js';
+import type { NodeReplication } from './replication/node-replication.js';
+import type { ReplicaReport } from './replication/replica-standings.js';
+import type { StorageStatistics } from './stats/statistics.js';
 import type { StoreShards } from './stores/store-shards.js';
-import { TableIntake } from './topology/table-intake.js';
-import { TurnEnd } from './turn-end.js';
-import { applyStores, applyTable, type NodeParts, settleRole } from './topology/table-change.js';
+import { keyspaceEventsFor } from './subscribers/notifications/keyspace-events.js';
+import { type ReplicationParts, type StorageParts, wireReplication, wireStorageNode } from './wiring.js';
 
 const TICK_MS = 50;
 
 /**
- * A storage node: executes the operations of the partitions that the cluster table gives it, and answers with finished
- * RESP bytes. Synchronous: a frame's operations run to their end in the call that delivers it.
+ * A storage node. It executes the operations of the partitions that the cluster table assigns to it, and replies with
+ * encoded RESP. Execution is synchronous: the operations of a frame run in the call that delivers the frame.
+ *
+ * This class is the node's lifecycle: `recover`, `start`, optionally `drain`, then `stop`. The components are
+ * constructed in `wiring.ts`, and the end of each turn is defined in `turn-pipeline.ts`.
  */
 export class StorageHost {
   readonly statistics: StorageStatistics;
+  /** Distinguishes this process from earlier and later processes with the same node id. */
   readonly incarnation: number;
   readonly nodeStores: NodeStores;
+  /** The stores by id. */
   readonly stores: ReadonlyMap<number, StoreShards>;
-  ownership = new PartitionOwnership(1);
-  /** Undefined where the node keeps nothing over restarts. */
+  /** Undefined if persistence is off. */
   readonly persistence: NodePersistence | undefined;
-  /** Called when another process, a later or an earlier one, has the node id: this one should end. */
+  readonly member: ClusterMember;
+
+  /** Called when another process holds this node id. This process should exit. */
   onIdLost: ClusterMemberHost['onIdLost'] = () => undefined;
-  /** Called when the node can keep no promise any more, since its disk has failed it: this process should end. */
+  /** Called when the node cannot read its seals from disk, and so cannot take part safely. This process should exit. */
   onFailed: (error: Error) => void = () => undefined;
-  /** Called with each new table before anything else follows it, and before a start reads the log with what the last process has kept of its table. */
+  /** Called with each cluster table before it is applied, and with the saved table before the WAL is replayed. */
   onNewTable: (table: ClusterTable) => void = () => undefined;
-  /** Sees the events of every turn before they are dropped; the batch is reused, nothing of it may be kept. */
+  /** Called with the events of each turn. The batch is reused, so the callback must copy what it keeps. */
   onEvents: (events: EventBatch) => void = () => undefined;
 
-  private readonly changes: NodeChanges;
-  private readonly history: NodeHistory | undefined;
-  private readonly subjects: Subjects;
-  readonly member: ClusterMember;
-  private readonly intake: OperationIntake;
-  private readonly events = new EventBatch();
-  private readonly moveSource: MoveSource;
-  private moveTarget: MoveTarget;
-  /** Made with the first table, for as many partitions as that has. */
-  replication: NodeReplication | undefined;
-  private readonly hybridClock: TurnClock;
-  private readonly copyBudget: CopyBudget;
+  private readonly parts: StorageParts;
+  private replicated: ReplicationParts | undefined;
   private readonly subscriptions: BusSubscription[] = [];
   private readonly handles: TimerHandle[] = [];
-  private readonly shardClock: ShardClock;
-  private readonly shardTimeMs = (): number => this.shardClock.nowMs();
-  private readonly drainage: Drain;
-  private readonly memorySlices: MemorySlices;
-  private readonly expirySlices: ExpirySlices;
-  private readonly durability: Durability;
-  /** The table that counts; a newer one that has not been saved yet waits. */
-  private current: RoutingTable | undefined;
-  /** Whether the table counts this very process as the node. */
-  private isMember = false;
-  private stopping = false;
-  private readonly tables: TableIntake;
-  private readonly turnEnd = new TurnEnd(() => this.endTurn());
 
-  constructor(
-    private readonly ports: StoragePorts,
-    private readonly options: StorageOptions,
-    table: CommandTable,
-  ) {
-    const { rng, data, clock, logger } = ports;
-    this.incarnation = drawIncarnation(rng);
-    this.shardClock = new ShardClock(clock);
-    this.hybridClock = new TurnClock(this.shardClock);
-    this.copyBudget = new CopyBudget(options.moveBytesPerSecond, clock);
-    this.subjects = subjectsOf(options.cluster);
-    this.statistics = new StorageStatistics(table.maxId + 1);
-    this.nodeStores = new NodeStores(this.events, this.statistics, options, ports.logger);
-    const wake = (name: string): void => this.wake(name);
-    this.nodeStores.openTier(ports, wake);
-    this.stores = this.nodeStores.byId;
-    const { shardTimeMs } = this;
-    const afterSlice = (): void => this.emitEvents();
-    this.memorySlices = new MemorySlices(this.nodeStores.memory, clock, ports.timers, shardTimeMs, afterSlice);
-    this.moveSource = new MoveSource(
-      ports,
-      this.subjects,
-      options,
-      () => [...this.stores.values()],
-      this.incarnation,
-      data.maxPayloadBytes,
-      (partition) => this.seal(partition),
-      () => this.nodeStores.past,
-    );
-    this.persistence = this.makePersistence();
-    this.durability = this.persistence?.log ?? NO_LOG;
-    this.tables = new TableIntake({
-      persistence: this.persistence,
-      disk: ports.disk,
-      isCounted: (routing) => this.isCounted(routing),
-      follow: (routing) => this.follow(routing),
+  constructor(ports: StoragePorts, options: StorageOptions, commands: CommandTable) {
+    const parts = wireStorageNode(ports, options, commands, {
+      onTable: (routing) => this.applyTable(routing),
+      onSavedTable: (table) => this.onNewTable(table),
+      onTableNeeded: () => this.member.requestTable(),
+      onKeyReady: (name) => this.wake(name),
+      onEvents: (events) => this.onEvents(events),
       onFailed: (error) => this.onFailed(error),
+      onIdLost: (to) => this.onIdLost(to),
     });
-    const { hybridClock, subjects, persistence, nodeStores: stores, durability, incarnation } = this;
-    this.drainage = new Drain({ clock, logger, options, incarnation, stores });
-    this.expirySlices = new ExpirySlices({ ports, options, stores, durability, shardTimeMs, afterSlice });
-    const guard = (action: () => void): void => this.intake.guard(action);
-    const shared = { ports, options, subjects, hybridClock, persistence };
-    this.history = historyOf({ ...shared, stores, shardTimeMs, wake, guard, ownership: () => this.ownership });
-    this.changes = new NodeChanges({ ...shared, incarnation, replication: () => this.replication });
-    this.moveTarget = this.makeMoveTarget();
-    this.intake = this.makeIntake(table);
-    this.member = this.makeMember();
+    this.parts = parts;
+    this.statistics = parts.statistics;
+    this.incarnation = parts.state.incarnation;
+    this.nodeStores = parts.stores;
+    this.stores = parts.stores.byId;
+    this.persistence = parts.persistence;
+    this.member = parts.member;
   }
 
-  /** Has a cluster table in which this process takes part, and a bus to work with. */
+  /** Whether the cluster table lists this process, the data bus is connected and the node is not stopping. */
   get ready(): boolean {
-    return !this.stopping && this.isMember && this.ports.data.status === 'connected';
+    const { state, ports } = this.parts;
+    return !state.isStopping && state.isMember && ports.data.status === 'connected';
   }
 
-  /** Sent to other nodes because partitions move, since the start. */
-  get movedBytes(): number {
-    return this.moveSource.bytesSent;
-  }
-
-  /** Nodes that this one sends its records to. */
-  replicas(): readonly ReplicaReport[] {
-    return this.replication?.replicas() ?? [];
-  }
-
-  get routing(): RoutingTable | undefined {
-    return this.current;
-  }
-
-  /** What the node is busy with before it can join its cluster; undefined once it is done. */
+  /** Describes the current step of recovery. Undefined if no recovery is in progress. */
   get recovering(): string | undefined {
     return this.persistence?.progress;
   }
 
-  /** What to tell people about stores and disk. */
+  /** The cluster table in effect. */
+  get routing(): RoutingTable | undefined {
+    return this.parts.state.routing;
+  }
+
+  /** This node's role and epoch in each partition. */
+  get ownership(): PartitionOwnership {
+    return this.parts.state.ownership;
+  }
+
+  /** Undefined before the first cluster table, and in a cluster with too many partitions for replication. */
+  get replication(): NodeReplication | undefined {
+    return this.replicated?.replication;
+  }
+
+  /** Conflict resolution. Defined whenever {@link replication} is. */
+  get conflicts(): NodeConflicts | undefined {
+    return this.replicated?.conflicts;
+  }
+
+  /** Anti-entropy repair. Defined whenever {@link replication} is. */
+  get repair(): NodeRepair | undefined {
+    return this.replicated?.repair;
+  }
+
+  /** The bytes that this process has sent to other nodes to move partitions. */
+  get movedBytes(): number {
+    return this.parts.moveSource.bytesSent;
+  }
+
+  /** Returns the status of each node that this node replicates to. */
+  replicas(): readonly ReplicaReport[] {
+    return this.replication?.replicas() ?? [];
+  }
+
+  /** Returns the current warnings about the stores and the disk, for operators. */
   notices(): readonly string[] {
-    const refusal = this.durability.refusal === undefined ? [] : [errorText(this.durability.refusal)];
-    return [...refusal, ...(this.persistence?.notices() ?? []), ...this.nodeStores.notices()];
+    const { refusal } = this.parts.durability;
+    const refusals = refusal === undefined ? [] : [errorText(refusal)];
+    return [...refusals, ...(this.persistence?.notices() ?? []), ...this.nodeStores.notices()];
   }
 
-  /** Selects the keyspace notifications to publish, in the letters of Redis's `notify-keyspace-events`. */
-  notifyKeyspaceEvents(classes: string, bus: Bus): void {
-    const { events, stores } = this;
-    const subject = this.subjects.keyspaceEvents;
-    this.nodeStores.keyspaceEvents = keyspaceEventsFor(classes, { events, stores, bus, subject });
-  }
-
+  /** Changes when the WAL is synced to disk. */
   setSyncPolicy(policy: SyncPolicy): void {
     this.persistence?.log.setPolicy(policy);
   }
 
-  /** Brings back what the node has kept, before it starts; calls back then, or with what went wrong. */
+  /** Selects the keyspace notifications to publish, in the letters of Redis's `notify-keyspace-events`. */
+  notifyKeyspaceEvents(classes: string, bus: Bus): void {
+    const { events, subjects } = this.parts;
+    const subject = subjects.keyspaceEvents;
+    this.nodeStores.keyspaceEvents = keyspaceEventsFor(classes, { events, stores: this.stores, bus, subject });
+  }
+
+  /** Restores the node's data from disk. Call {@link start} once the callback reports no error. */
   recover(onRecovered: (error: Error | undefined) => void): void {
     if (this.persistence === undefined) onRecovered(undefined);
     else this.persistence.open(onRecovered);
   }
 
-  /** Joins the cluster. */
+  /** Subscribes to the node's subjects, starts its timers and joins the cluster. */
   start(): void {
-    const { data, timers } = this.ports;
-    const { nodeId, expirySweepMs } = this.options;
+    const { ports, options, subjects, intake, moveEndpoint, changes, pipeline } = this.parts;
+    const { data, timers } = ports;
     this.subscriptions.push(
-      data.subscribe(this.subjects.operations(nodeId), (message) => this.intake.onOperations(message)),
-    );
-    const moves = new MoveEndpoint(
-      data,
-      this.moveSource,
-      () => this.moveTarget,
-      (target, frame) => this.durability.acknowledge(target, frame),
-    );
-    this.subscriptions.push(
-      data.subscribe(this.subjects.moves(nodeId), (message) => {
-        this.intake.guard(() => moves.onMessage(message));
-        this.emitEvents();
+      data.subscribe(subjects.operations(options.nodeId), (message) => intake.onOperations(message)),
+      data.subscribe(subjects.moves(options.nodeId), (message) => {
+        intake.guard(() => moveEndpoint.onMessage(message));
+        pipeline.endTurn();
       }),
     );
-    this.handles.push(this.changes.start());
-    this.handles.push(timers.every(expirySweepMs, () => this.sweep()));
-    this.handles.push(timers.every(TICK_MS, () => this.tick()));
+    this.handles.push(
+      changes.start(),
+      timers.every(options.expirySweepMs, () => this.sweep()),
+      timers.every(TICK_MS, () => this.tick()),
+    );
     this.member.start();
   }
 
-  /** Hands its partitions over and serves meanwhile; calls back once that is done, or of no use. `stop` follows. */
+  /**
+   * Transfers this node's partitions while it keeps serving. Calls back when the transfer finishes or cannot proceed.
+   * Call {@link stop} afterwards.
+   */
   drain(onDrained: () => void): void {
-    this.drainage.begin(this.routing, onDrained);
+    this.parts.drain.begin(this.routing, onDrained);
     this.member.announce();
   }
 
-  /** Leaves the cluster. Nothing is in flight between turns, so there is nothing to wait for. */
+  /** Leaves the cluster. No operation executes between turns, so the callback waits only for the WAL to close. */
   stop(onStopped: () => void): void {
-    this.stopping = true;
+    const { state, memorySlices, expirySlices, moveSource, history } = this.parts;
+    state.isStopping = true;
     this.member.stop();
     for (const handle of this.handles) handle.cancel();
-    this.memorySlices.stop();
-    this.expirySlices.stop();
-    this.moveSource.stop();
-    this.history?.stop();
+    memorySlices.stop();
+    expirySlices.stop();
+    moveSource.stop();
+    history?.stop();
     for (const subscription of this.subscriptions) subscription.unsubscribe();
     if (this.persistence === undefined) onStopped();
     else this.persistence.log.close(onStopped);
   }
 
-  /** Executes, in order, the operations that wait for a key; see {@link keyName}. */
+  /** Resumes, in order, the operations that wait for a key. `name` is the result of `keyName`. */
   wake(name: string): void {
-    if (!this.stopping) this.intake.wake(name);
+    if (!this.parts.state.isStopping) this.parts.intake.wake(name);
   }
 
-  /** The point where the turn's events go to the log and the replicas. */
-  private emitEvents(): void {
-    this.turnEnd.run();
-  }
-
-  private endTurn(): void {
-    const { events, replication, statistics } = this;
-    if (events.length > 0) {
-      this.hybridClock.advance(this.hybridClock.nowMs());
-      this.onEvents(events);
-    }
-    this.moveSource.follow(events);
-    replication?.ship(events);
-    this.changes.onTurn(events);
-    this.durability.record(events);
-    this.nodeStores.keyspaceEvents?.endTurn(replication?.turns ?? this.durability);
-    statistics.events += events.count;
-    statistics.eventBytes += events.length;
-    events.reset();
-    replication?.endTurn();
-    if (events.length > 0) this.turnEnd.run();
-  }
-
-  /** The partition is about to have another primary. */
-  private seal(partition: number): void {
-    this.ownership.states[partition] = PARTITION_STATES.sealed;
-    for (const store of this.stores.values()) store.setRole(partition, false, true);
-  }
-
-  private resize(partitionCount: number): void {
-    if (this.ownership.partitionCount === partitionCount) return;
-    this.ownership = new PartitionOwnership(partitionCount);
-    this.nodeStores.positions = new GroupPositions(partitionCount);
-    this.events.origin = { epochs: this.ownership.epochs, groups: this.nodeStores.factors };
-    this.moveTarget = this.makeMoveTarget();
-  }
-
-  private follow(routing: RoutingTable): void {
-    if (this.stopping) return;
-    this.current = routing;
+  private applyTable(routing: RoutingTable): void {
+    const { state, events, moveSource, roles, changes, history, intake, pipeline, drain } = this.parts;
+    if (state.isStopping) return;
+    state.routing = routing;
     this.onNewTable(routing.table);
-    this.resize(routing.partitionCount);
-    this.events.marksFlushes = isUsed('flushMarks', routing.table.featureLevel);
-    this.moveSource.clusterId = routing.table.clusterId;
-    this.isMember = this.isCounted(routing);
-    this.replication ??= this.makeReplication();
-    applyTable(routing, this.self, this.nodeParts);
-    if (this.isMember) this.replication?.follow(routing);
-    for (let partition = 0; partition < routing.partitionCount; partition++) this.settleRole(partition);
-    this.changes.onTable(routing);
-    this.history?.follow(routing);
-    this.intake.onTable(this.ownership, this.isMember, routing.tableVersion);
-    this.emitEvents();
-    this.drainage.look(routing);
+    roles.resize(routing.partitionCount);
+    events.marksFlushes = isUsed('flushMarks', routing.table.featureLevel);
+    moveSource.clusterId = routing.table.clusterId;
+    state.isMember = state.isListedIn(routing);
+    this.replicated ??= this.startReplication();
+    roles.apply(routing);
+    changes.onTable(routing);
+    history?.follow(routing);
+    // Operations that waited for this table resume here, so the roles, the feed and the history must be up to date.
+    intake.onTable(state.ownership, state.isMember, routing.tableVersion);
+    pipeline.endTurn();
+    drain.look(routing);
   }
 
-  /** Whether the table counts this process as the node. */
-  private isCounted(routing: RoutingTable): boolean {
-    const { nodeId } = this.options;
-    return routing.nodes.some((node) => node.nodeId === nodeId && node.incarnation === this.incarnation);
-  }
-
-  private get self(): number {
-    return this.isMember ? (this.current?.nodeIndexOf(this.options.nodeId) ?? NO_NODE) : NO_NODE;
-  }
-
-  private get nodeParts(): NodeParts {
-    const { ownership, nodeStores: stores, moveSource: source, moveTarget: target, replication } = this;
-    return { ownership, stores, source, target, replication };
-  }
-
-  private settleRole(partition: number): void {
-    if (this.current !== undefined) settleRole(this.current, this.self, partition, this.nodeParts);
+  /** Returns undefined if there are more partitions than the ownership protocol supports. Each then has one owner. */
+  private startReplication(): ReplicationParts | undefined {
+    const { tables, intake } = this.parts;
+    const { seals } = tables;
+    if (seals === undefined || seals.stored.length > OWNERSHIP_BOUNDS.maxPartitions) return undefined;
+    const replicated = wireReplication(this.parts, seals);
+    const { replication, conflicts, reads, repair } = replicated;
+    const guard = (action: () => void): void => intake.guard(action);
+    this.subscriptions.push(
+      ...replication.subscribe(),
+      conflicts.subscribe(),
+      reads.subscribe(guard),
+      ...repair.subscribe(guard),
+    );
+    return replicated;
   }
 
   private tick(): void {
-    const nowMs = this.ports.clock.monotonicMs();
+    const { ports, history, moveSource, drain, intake } = this.parts;
+    const nowMs = ports.clock.monotonicMs();
     this.persistence?.tick(nowMs);
-    this.history?.tick(nowMs);
-    this.moveSource.tick(nowMs);
-    this.drainage.look(this.routing);
-    this.intake.tick(nowMs);
-    this.replication?.tick();
+    history?.tick(nowMs);
+    moveSource.tick(nowMs);
+    drain.look(this.routing);
+    intake.tick(nowMs);
+    if (this.replicated !== undefined) this.tickReplication(this.replicated);
   }
 
+  private tickReplication({ replication, repair, reads }: ReplicationParts): void {
+    const nowMs = this.parts.ports.clock.monotonicMs();
+    replication.tick(nowMs);
+    repair.tick(nowMs);
+    reads.tick(nowMs);
+    replication.flush();
+  }
+
+  /** Runs one bounded step of active expiry, store maintenance and eviction. */
   private sweep(): void {
-    this.expirySlices.run();
+    const { expirySlices, memorySlices, pipeline } = this.parts;
+    expirySlices.run();
     this.nodeStores.sweep();
-    this.memorySlices.run();
-    this.emitEvents();
-  }
-
-  private makeIntake(commands: CommandTable): OperationIntake {
-    const { ports, options, events, nodeStores, statistics, shardClock, durability } = this;
-    return new OperationIntake({
-      ...{ ports, options, commands, events, nodeStores, statistics, shardClock, durability },
-      subject: this.subjects.operations(options.nodeId),
-      requestTable: () => this.member.requestTable(),
-      endTurn: () => this.emitEvents(),
-    });
-  }
-
-  /** Undefined where there are more partitions than owners can agree on: each has one then. */
-  private makeReplication(): NodeReplication | undefined {
-    const { ports, options, subjects, incarnation, nodeStores, durability, hybridClock, shardTimeMs } = this;
-    const { seals } = this.tables;
-    if (seals === undefined || seals.stored.length > OWNERSHIP_BOUNDS.maxPartitions) return undefined;
-    const replication = new NodeReplication({
-      ...{ ports, options, subjects, incarnation, durability, seals, hybridClock, shardTimeMs, events: this.events },
-      nodeId: options.nodeId,
-      stores: nodeStores,
-      budget: this.copyBudget,
-      chunkBytes: options.moveChunkBytes,
-      backlogBytes: options.backlogBytes,
-      replyFrames: this.intake.links.frames,
-      repair: options.repair,
-      holds: (partition) => this.ownership.isOwner(partition),
-      onRole: (partition) => this.settleRole(partition),
-      onCommitted: (group) => this.changes.onCommitted(group),
-      endTurn: () => this.emitEvents(),
-    });
-    this.intake.attachReplication(replication.gate, replication.reads);
-    this.subscriptions.push(...replication.subscribe((action) => this.intake.guard(action)));
-    return replication;
-  }
-
-  private makePersistence(): NodePersistence | undefined {
-    const { ports, options, nodeStores, shardClock } = this;
-    const { disk } = ports;
-    const { persistence: settings } = options;
-    if (disk === undefined || settings === undefined) return undefined;
-    return new NodePersistence({
-      ports: { ...ports, disk: nodeStores.tier?.paced(disk) ?? disk },
-      nodeId: options.nodeId,
-      incarnation: this.incarnation,
-      settings,
-      stores: nodeStores,
-      hybridClock: this.hybridClock,
-      shardClock,
-      prepare: (table) => {
-        this.onNewTable(table);
-        this.resize(table.partitions.length);
-        applyStores(table, nodeStores);
-        nodeStores.memory.balance();
-        return this.ownership;
-      },
-    });
-  }
-
-  private makeMoveTarget(): MoveTarget {
-    const { stores, nodeStores, ownership, incarnation, events, shardTimeMs } = this;
-    const { pressured, positions, past } = nodeStores;
-    const isMember = (): boolean => this.isMember;
-    return new MoveTarget(ownership, stores, isMember, pressured, shardTimeMs, incarnation, events, positions, past);
-  }
-
-  private makeMember(): ClusterMember {
-    const { ports, options, statistics: counts, durability, incarnation } = this;
-    const host: ClusterMemberHost = {
-      reportedState: () => (this.stopping || this.drainage.isUnderWay ? 'draining' : 'ready'),
-      stats: () => memberStats(this.nodeParts, counts, this.intake.links.size, ports.processUsage, durability),
-      moves: () => [...this.moveSource.progress(), ...(this.replication?.progress() ?? [])],
-      replication: () => this.replication?.standing() ?? { laggingCount: 0, lagging: [] },
-      folder: () => this.persistence?.folder(this.member.routing?.table) ?? {},
-      onTable: (routing) => this.tables.take(routing),
-      onIdLost: (to) => this.onIdLost(to),
-    };
-    return storageMember(ports, options, host, incarnation, this.hybridClock);
+    memorySlices.run();
+    pipeline.endTurn();
   }
 }

@@ -17,15 +17,14 @@ export function addReplicationMetrics(registry: MetricsRegistry, host: StorageHo
   registry.counter({
     ...METRICS.replicationLostSuffixes,
     labelNames: ['reason'],
-    read: () =>
-      Array.from(host.replication?.conflicts.losses ?? [], ([reason, value]) => ({ labels: { reason }, value })),
+    read: () => Array.from(host.conflicts?.losses ?? [], ([reason, value]) => ({ labels: { reason }, value })),
   });
   registry.gauge({
     ...METRICS.clockOffset,
     labelNames: [],
-    read: () => [{ labels: {}, value: (host.replication?.conflicts.clockAheadMs ?? 0) / 1000 }],
+    read: () => [{ labels: {}, value: (host.conflicts?.clockAheadMs ?? 0) / 1000 }],
   });
-  const repairs = (): Readonly<RepairFigures> => host.replication?.repair.totals ?? noFigures();
+  const repairs = (): Readonly<RepairFigures> => host.repair?.totals ?? noFigures();
   registry.counter({
     ...METRICS.repairCompared,
     labelNames: [],

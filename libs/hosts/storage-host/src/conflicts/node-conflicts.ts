@@ -1,17 +1,16 @@
 /**
- * A storage node's part in conflicts: as a primary it settles what replicas alone have, as a replica it tells its primary of it. Both go by
- * times, so the clock is watched too.
+ * Conflict resolution in one storage node. As a primary, the node merges the records that only a divergent replica has.
+ * As a replica, it sends such records to its primary. Resolution compares timestamps, so clock skew is monitored too.
  */
 import type { RoutingTable } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { Position } from '#libs/durability/ownership';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
+import type { DivergenceResolver, NodeReplication } from '../replication/node-replication.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
 import type { TurnClock } from '../persistence/turn-clock.js';
-import type { GroupRecords } from '../replication/group-records.js';
-import type { NodeLinks } from '../replication/node-links.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import { ClockWatch } from './clock-watch.js';
 import { ConflictWriter } from './conflict-writer.js';
@@ -23,34 +22,35 @@ export interface NodeConflictsParts {
   readonly options: StorageOptions;
   readonly subjects: Subjects;
   readonly stores: NodeStores;
-  /** Of the turn under way. */
+  /** The events of the current turn. */
   readonly events: EventBatch;
-  readonly links: NodeLinks;
-  /** Whether this node has begun an epoch of the group: it may need this very replica to serve. */
-  leads(group: number): boolean;
-  readonly records: GroupRecords;
   readonly hybridClock: TurnClock;
-  scheduleTurn(): void;
+  readonly replication: NodeReplication;
 }
 
-export class NodeConflicts {
+export class NodeConflicts implements DivergenceResolver {
   private readonly reconciler: Reconciler;
   private readonly clock: ClockWatch;
 
   constructor(private readonly parts: NodeConflictsParts) {
-    const { ports, options, events, stores, links, records, hybridClock: turns } = parts;
+    const { ports, options, subjects, events, stores, replication, hybridClock: turns } = parts;
+    const { leadership, links, records } = replication;
     const { nodeId, cluster, maxClockSkewMs: maxSkewMs } = options;
     this.clock = new ClockWatch({ ports, nodeId, cluster, maxSkewMs, turns });
     this.reconciler = new Reconciler({
-      ...parts,
+      ports,
+      subjects,
+      stores,
       nodeId,
       writer: new ConflictWriter(events, stores),
+      leads: (group) => leadership.node.hasBegun(group),
+      scheduleTurn: () => replication.scheduleTurn(),
       readTail: (read, visit, done) => records.read(read, visit, done),
       resume: (group, peer) => links.links.get(peer)?.link.askAnew(group, stores.positions.epochs[group]),
     });
   }
 
-  /** By how much this node's time is ahead of that of most others. */
+  /** How far this node's clock is ahead of the median of the other nodes. */
   get clockAheadMs(): number {
     return this.clock.aheadMs;
   }
@@ -60,18 +60,20 @@ export class NodeConflicts {
     return this.clock.errorMs;
   }
 
-  /** Replicas' suffixes of which nothing became, by reason. */
+  /** The number of divergent log suffixes that were discarded unresolved, by reason. */
   get losses(): ReadonlyMap<string, number> {
     return this.reconciler.losses;
   }
 
-  /** `run` is given what is to be done about each question. */
-  subscribe(run: (action: () => void) => void): BusSubscription {
-    const { ports, options, subjects, stores, records } = this.parts;
+  /** Serves requests from primaries for this node's divergent records. */
+  subscribe(): BusSubscription {
+    const { ports, options, subjects, stores, replication } = this.parts;
+    const { records } = replication;
     const { data } = ports;
     const lender = new SuffixLender({ positions: stores.positions, maxPayloadBytes: data.maxPayloadBytes, records });
     return data.subscribe(subjects.suffixOf(options.nodeId), ({ payload, replyTo }) => {
-      if (replyTo !== undefined) run(() => lender.answer(payload, (frame) => data.publish(replyTo, frame)));
+      if (replyTo === undefined) return;
+      replication.handleMessage(() => lender.answer(payload, (frame) => data.publish(replyTo, frame)));
     });
   }
 
@@ -80,13 +82,11 @@ export class NodeConflicts {
     return this.reconciler.mayReplace(group, peer, last);
   }
 
-  /** To be called at the end of each turn, once its events are in the log; whether there is more to do at once. */
   endTurn(): boolean {
     this.reconciler.step();
     return this.reconciler.wantsTurn;
   }
 
-  /** To be called every 50 ms or so. */
   tick(routing: RoutingTable | undefined): void {
     this.reconciler.tick();
     this.clock.tick(routing);

@@ -161,8 +161,13 @@ export class Reconciler {
       details,
     });
     this.publish('ConflictsSettled', {
-      ...{ partition: `${partition}`, nodeId: peer, adopted: `${counts.adopted}`, theirs: `${counts.theirs}` },
-      ...{ ours: `${counts.ours}`, merged: `${counts.merged}`, refused: `${counts['no-room']}` },
+      partition: `${partition}`,
+      nodeId: peer,
+      adopted: `${counts.adopted}`,
+      theirs: `${counts.theirs}`,
+      ours: `${counts.ours}`,
+      merged: `${counts.merged}`,
+      refused: `${counts['no-room']}`,
     });
   }
 

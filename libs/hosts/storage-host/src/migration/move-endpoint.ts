@@ -10,7 +10,7 @@ import {
 } from '#libs/protocol/wire';
 import type { MoveSource } from './move-source.js';
 import type { MoveTarget } from './move-target.js';
-import type { FrameTarget } from '../persistence/durability.js';
+import type { Durability } from '../persistence/durability.js';
 
 /** Takes what other storage nodes send about partition copies: chunks for this node, and acknowledgements of its own. */
 export class MoveEndpoint {
@@ -19,9 +19,9 @@ export class MoveEndpoint {
   constructor(
     private readonly bus: Bus,
     private readonly source: MoveSource,
-    private readonly target: () => MoveTarget,
-    /** Sends what says that a part of a copy is here, as soon as it is here for good. */
-    private readonly acknowledge: (target: FrameTarget, frame: Uint8Array) => void,
+    private readonly target: MoveTarget,
+    /** Holds each acknowledgement until the chunk is durable. */
+    private readonly durability: Pick<Durability, 'acknowledge'>,
   ) {}
 
   /** Throws DecodeError on what is malformed. */
@@ -43,6 +43,6 @@ export class MoveEndpoint {
 
   private answer(replyTo: string, frame: Uint8Array): void {
     const source = { send: (answer: Uint8Array) => this.bus.publish(replyTo, answer) };
-    this.acknowledge(source, this.target().onFrame(frame));
+    this.durability.acknowledge(source, this.target.onFrame(frame));
   }
 }

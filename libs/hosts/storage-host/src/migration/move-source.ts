@@ -10,9 +10,12 @@ import {
   PartSender,
   type Subjects,
 } from '#libs/protocol/wire';
+import type { NodeState } from '../context/node-state.js';
+import { PARTITION_STATES } from '../context/partition-ownership.js';
+import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
 import { CopyBudget } from '../snapshot/copy-budget.js';
-import type { LentPasts, MovedPasts } from '../node/moved-pasts.js';
+import type { LentPasts } from '../node/moved-pasts.js';
 import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -70,6 +73,14 @@ export interface MoveSourcePorts {
   readonly logger: Logger;
 }
 
+export interface MoveSourceParts {
+  readonly ports: MoveSourcePorts;
+  readonly options: StorageOptions;
+  readonly subjects: Subjects;
+  readonly state: NodeState;
+  readonly stores: NodeStores;
+}
+
 /**
  * Copies partitions to their next primary: chunk by chunk, each sent when the one before has been acknowledged, while
  * operations go on and their changes are sent along. Only for the last of them is the partition sealed. The coordinator
@@ -85,21 +96,14 @@ export class MoveSource {
   private readonly records = new EventBatch();
   private readonly copier: ShardCopier;
   private readonly budget: CopyBudget;
+  private readonly maxFrameBytes: number;
   private readonly reader = new EventReader();
   /** By partition: the moves whose partition still changes. */
   private readonly followed = new Map<number, OutgoingMove>();
 
-  constructor(
-    private readonly ports: MoveSourcePorts,
-    private readonly subjects: Subjects,
-    private readonly options: StorageOptions,
-    private readonly stores: () => readonly StoreShards[],
-    private readonly incarnation: number,
-    private readonly maxFrameBytes: number,
-    /** Nothing is executed in the partition from then on. */
-    private readonly seal: (partition: number) => void,
-    private readonly pasts: () => MovedPasts | undefined,
-  ) {
+  constructor(private readonly parts: MoveSourceParts) {
+    const { ports, options } = parts;
+    this.maxFrameBytes = ports.data.maxPayloadBytes;
     this.copier = new ShardCopier(this.records, options.moveChunkBytes);
     this.budget = new CopyBudget(options.moveBytesPerSecond, ports.clock);
   }
@@ -131,27 +135,27 @@ export class MoveSource {
       if (move.past?.isReading !== true) continue;
       // Its answer would be sent beside the changes with the same index, of which the target takes one frame alone.
       move.past = undefined;
-      move.rest = this.ports.timers.after(0, () => this.goOn(move));
+      move.rest = this.parts.ports.timers.after(0, () => this.goOn(move));
     }
   }
 
   /** Starts copying a partition that this node serves. */
   begin(partition: number, epoch: number, moveId: number, target: string): void {
-    const subject = this.subjects.moves(target);
-    const replyTo = this.subjects.moves(this.options.nodeId);
+    const subject = this.parts.subjects.moves(target);
+    const replyTo = this.parts.subjects.moves(this.parts.options.nodeId);
     const move: OutgoingMove = {
       partition,
       epoch,
       moveId,
       target,
       token: moveId >>> 0,
-      sender: new PartSender(this.ports.rng.nextU32(), this.maxFrameBytes, (frame) =>
-        this.ports.data.publish(subject, frame, { replyTo }),
+      sender: new PartSender(this.parts.ports.rng.nextU32(), this.maxFrameBytes, (frame) =>
+        this.parts.ports.data.publish(subject, frame, { replyTo }),
       ),
-      stores: this.stores(),
+      stores: this.currentStores(),
       position: new CopyPosition(partition),
       changes: new ByteWriter(),
-      past: this.pasts()?.lend(partition),
+      past: this.parts.stores.past?.lend(partition),
       isScanned: false,
       isSealed: false,
       index: 0,
@@ -186,10 +190,10 @@ export class MoveSource {
       return this.finish(move, 'copied', '');
     }
     move.index++;
-    const tookMs = this.ports.clock.monotonicMs() - move.sentAtMs;
+    const tookMs = this.parts.ports.clock.monotonicMs() - move.sentAtMs;
     const restMs = Math.min(REST_SHARE * tookMs, MAX_REST_MS);
     if (move.isSealed || restMs < 1) this.goOn(move);
-    else move.rest = this.ports.timers.after(restMs, () => this.goOn(move));
+    else move.rest = this.parts.ports.timers.after(restMs, () => this.goOn(move));
   }
 
   /** Nothing is sent any more. */
@@ -206,8 +210,8 @@ export class MoveSource {
     for (const move of this.moves.values()) {
       if (move.isHeldBack) this.goOn(move);
       if (move.isHeldBack || move.rest !== undefined) continue;
-      if (nowMs - move.sentAtMs < this.options.moveAckMs) continue;
-      if (move.outcome === 'copying') this.fail(move, `no acknowledgement within ${this.options.moveAckMs} ms`);
+      if (nowMs - move.sentAtMs < this.parts.options.moveAckMs) continue;
+      if (move.outcome === 'copying') this.fail(move, `no acknowledgement within ${this.parts.options.moveAckMs} ms`);
       else this.report(move);
     }
   }
@@ -233,7 +237,7 @@ export class MoveSource {
 
   /** The target refuses entries of stores that have been dropped. */
   private collect({ position, stores }: OutgoingMove): boolean {
-    const present = this.stores();
+    const present = this.currentStores();
     return this.copier.collect(position, stores, (store) => !present.includes(store));
   }
 
@@ -259,10 +263,17 @@ export class MoveSource {
     if (this.moves.get(move.partition) === move && move.outcome === 'copying') this.sendNext(move);
   }
 
+  private currentStores(): readonly StoreShards[] {
+    return [...this.parts.stores.byId.values()];
+  }
+
+  /** Stops executing operations in the partition, which is about to get another primary. */
   private sealFor(move: OutgoingMove): void {
     move.isSealed = true;
     this.followed.delete(move.partition);
-    this.seal(move.partition);
+    const { state, stores } = this.parts;
+    state.ownership.states[move.partition] = PARTITION_STATES.sealed;
+    for (const store of stores.byId.values()) store.setRole(move.partition, false, true);
   }
 
   private send(move: OutgoingMove, piece?: Uint8Array): void {
@@ -279,12 +290,12 @@ export class MoveSource {
     move.bytesCopied += frame.length;
     this.bytesSent += frame.length;
     this.budget.spend(frame.length);
-    move.sentAtMs = this.ports.clock.monotonicMs();
+    move.sentAtMs = this.parts.ports.clock.monotonicMs();
     if (!move.sender.send(frame)) this.fail(move, 'the bus refused the frame');
   }
 
   private writeSequences(partition: number): void {
-    const stores = this.stores();
+    const stores = this.currentStores();
     this.writer.u16(stores.length);
     for (const store of stores) {
       this.writer.u16(store.definition.id);
@@ -305,27 +316,32 @@ export class MoveSource {
   }
 
   private report(move: OutgoingMove): void {
-    move.sentAtMs = this.ports.clock.monotonicMs();
+    move.sentAtMs = this.parts.ports.clock.monotonicMs();
     const report = encodeMoveFinished({
       clusterId: this.clusterId,
       partition: move.partition,
       epoch: move.epoch,
-      source: this.options.nodeId,
+      source: this.parts.options.nodeId,
       target: move.target,
       moveId: move.moveId,
-      incarnation: this.incarnation,
+      incarnation: this.parts.state.incarnation,
       targetIncarnation: move.targetIncarnation,
       ok: move.outcome === 'copied',
       reason: move.reason,
     });
-    this.ports.control.request(this.subjects.moveFinished, report, this.options.moveAckMs, (outcome) => {
-      if (!outcome.ok) this.log(`coordinator did not answer about partition ${move.partition}: ${outcome.reason}`);
-    });
+    this.parts.ports.control.request(
+      this.parts.subjects.moveFinished,
+      report,
+      this.parts.options.moveAckMs,
+      (outcome) => {
+        if (!outcome.ok) this.log(`coordinator did not answer about partition ${move.partition}: ${outcome.reason}`);
+      },
+    );
     if (move.outcome === 'failed')
       this.log(`move of partition ${move.partition} to ${move.target} failed: ${move.reason}`);
   }
 
   private log(message: string): void {
-    this.ports.logger.log('WARN', 'REPLICATION', message, { nodeId: this.options.nodeId });
+    this.parts.ports.logger.log('WARN', 'REPLICATION', message, { nodeId: this.parts.options.nodeId });
   }
 }

@@ -1,6 +1,5 @@
 import { type EventBatch, EventReader } from '#libs/data/events';
 import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
-import type { GroupPositions } from '#libs/durability/replication';
 import {
   encodeMoveAck,
   MOVE_HEADER_BYTES,
@@ -9,11 +8,18 @@ import {
   readMoveEnd,
   readMoveHeader,
 } from '#libs/protocol/wire';
+import type { NodeState } from '../context/node-state.js';
+import type { NodeStores } from '../node/node-stores.js';
 import { EventApplier } from '../keyspace/event-applier.js';
-import type { MovedPasts } from '../node/moved-pasts.js';
-import type { PressuredWrite } from '../memory/pressured-write.js';
-import type { StoreShards } from '../stores/store-shards.js';
-import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
+import { PARTITION_STATES } from '../context/partition-ownership.js';
+
+export interface MoveTargetParts {
+  readonly state: NodeState;
+  readonly stores: NodeStores;
+  /** The events of the current turn. Received entries reach the WAL through this batch. */
+  readonly events: EventBatch;
+  shardTimeMs(): number;
+}
 
 interface IncomingMove {
   /** The table version that began the move. */
@@ -31,31 +37,24 @@ export class MoveTarget {
   private readonly moves = new Map<number, IncomingMove>();
   private readonly reader = new EventReader();
   private readonly writer = new ByteWriter();
-  private readonly applier: EventApplier;
+  private applier: EventApplier;
 
-  constructor(
-    private readonly ownership: PartitionOwnership,
-    private readonly stores: ReadonlyMap<number, StoreShards>,
-    /** Whether the table counts this very process: one that it does not count yet would drop the copy with the next table. */
-    private readonly isMember: () => boolean,
-    pressured: PressuredWrite,
-    private readonly shardTimeMs: () => number,
-    private readonly incarnation: number,
-    /** Where the node's log learns of what arrives. */
-    private readonly batch: EventBatch,
-    private readonly positions: GroupPositions,
-    /** Undefined where the node keeps no histories. */
-    private readonly pasts?: MovedPasts,
-  ) {
-    this.applier = new EventApplier(pressured);
+  constructor(private readonly parts: MoveTargetParts) {
+    this.applier = new EventApplier(parts.stores.pressured);
+  }
+
+  /** Forgets all incoming moves. Called when the partition count changes. */
+  reset(): void {
+    this.moves.clear();
+    this.applier = new EventApplier(this.parts.stores.pressured);
   }
 
   /** Applies one MOVE frame and answers its acknowledgement. */
   onFrame(frame: Uint8Array): Uint8Array {
     const header = readMoveHeader(frame);
     const { partition, epoch, token, index } = header;
-    const { incarnation } = this;
-    const accepted = partition < this.ownership.partitionCount && this.apply(header, frame);
+    const { incarnation, ownership } = this.parts.state;
+    const accepted = partition < ownership.partitionCount && this.apply(header, frame);
     return encodeMoveAck(this.writer, { partition, epoch, token, index, accepted, incarnation });
   }
 
@@ -81,13 +80,13 @@ export class MoveTarget {
   /** Drops what this node has of the partition, in its log too. */
   clearShard(partition: number): void {
     let isEmpty = true;
-    for (const store of this.stores.values()) {
+    for (const store of this.parts.stores.byId.values()) {
       isEmpty &&= store.count(partition) === 0 && store.sequenceIn(partition) === 0;
       store.entries.clear(partition);
     }
-    this.positions.forget(partition);
-    this.pasts?.forget(partition);
-    if (!isEmpty) this.batch.partitionDropped(partition);
+    this.parts.stores.positions.forget(partition);
+    this.parts.stores.past?.forget(partition);
+    if (!isEmpty) this.parts.events.partitionDropped(partition);
   }
 
   private apply(header: MoveHeader, frame: Uint8Array): boolean {
@@ -105,17 +104,18 @@ export class MoveTarget {
     const { kind, partition } = header;
     if (kind === MOVE_KINDS.records) return this.applyRecords(partition, frame);
     if (kind === MOVE_KINDS.end) return this.complete(move, header, frame);
-    this.pasts?.take(partition, frame, MOVE_HEADER_BYTES);
+    this.parts.stores.past?.take(partition, frame, MOVE_HEADER_BYTES);
     return true;
   }
 
   private begin({ partition, epoch, token }: MoveHeader): boolean {
-    const { states } = this.ownership;
+    const { states } = this.parts.state.ownership;
     const current = this.moves.get(partition);
     if (current?.token === token) return true;
     if (current !== undefined && token < current.token) return false;
-    if (!this.isMember()) return false;
-    if (epoch < this.ownership.epochs[partition]) return false;
+    // A process that the table does not list yet would drop the partition with the next table.
+    if (!this.parts.state.isMember) return false;
+    if (epoch < this.parts.state.ownership.epochs[partition]) return false;
     if (states[partition] === PARTITION_STATES.serving || states[partition] === PARTITION_STATES.sealed) return false;
     this.clearShard(partition);
     states[partition] = PARTITION_STATES.receiving;
@@ -129,18 +129,18 @@ export class MoveTarget {
     applier.begin();
     while (reader.advance()) {
       if (reader.partition !== partition) throw new DecodeError('a move carries entries of one partition');
-      const store = this.stores.get(reader.storeId);
-      if (store === undefined || !applier.apply(store, reader, this.shardTimeMs())) return false;
+      const store = this.parts.stores.byId.get(reader.storeId);
+      if (store === undefined || !applier.apply(store, reader, this.parts.shardTimeMs())) return false;
     }
     applier.end();
-    this.batch.addRecords(frame, MOVE_HEADER_BYTES, frame.length - MOVE_HEADER_BYTES);
+    this.parts.events.addRecords(frame, MOVE_HEADER_BYTES, frame.length - MOVE_HEADER_BYTES);
     return true;
   }
 
   private complete(move: IncomingMove, header: MoveHeader, frame: Uint8Array): boolean {
     for (const [storeId, sequence] of readMoveEnd(frame)) {
-      const store = this.stores.get(storeId);
-      if (store !== undefined) this.positions.sequences[store.groupIn(header.partition)] = sequence;
+      const store = this.parts.stores.byId.get(storeId);
+      if (store !== undefined) this.parts.stores.positions.sequences[store.groupIn(header.partition)] = sequence;
     }
     move.complete = true;
     return true;

@@ -24,7 +24,12 @@ const QUESTION: fc.Arbitrary<Question> = fc.oneof(
 );
 
 const ENTRY = fc.record({
-  ...{ prefix: PREFIX, high: I32, low: I32, isDamaged: fc.boolean(), database: fc.nat(15), key: BYTES },
+  prefix: PREFIX,
+  high: I32,
+  low: I32,
+  isDamaged: fc.boolean(),
+  database: fc.nat(15),
+  key: BYTES,
 });
 const ANSWER: fc.Arbitrary<Answer> = fc.oneof(
   fc.constant({ kind: 'elsewhere' as const }),

@@ -3,7 +3,6 @@
  * its copies with those of the other owners, and heals what differs. A shard that clients use is compared in between. Owners apply the same records, so a difference at one position is
  * a fault: of memory, of a disk, of this program. Other nodes' passes are answered here as well.
  */
-import type { RoutingTable } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { BusMessage, BusSubscription, TimerHandle } from '#libs/foundation/ports';
 import {
@@ -16,10 +15,9 @@ import {
   type RepairReport,
 } from '#libs/durability/replication';
 import type { Subjects } from '#libs/protocol/wire';
+import type { NodeReplication } from '../replication/node-replication.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { HybridClock } from '../persistence/hybrid-clock.js';
-import type { GroupLeadership } from '../replication/group-leadership.js';
-import type { NodeLinks } from '../replication/node-links.js';
 import { ledPartitions } from '../replication/replica-standings.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -51,9 +49,7 @@ export interface NodeRepairParts {
   readonly stores: NodeStores;
   readonly hybridClock: HybridClock;
   readonly options: RepairOptions;
-  readonly leadership: GroupLeadership;
-  readonly links: NodeLinks;
-  routing(): RoutingTable | undefined;
+  readonly replication: Pick<NodeReplication, 'leadership' | 'links' | 'routing'>;
   /** What has been executed so far goes to log and replicas. */
   endTurn(): void;
 }
@@ -155,7 +151,7 @@ export class NodeRepair {
     const { usedStore: store, usedPartition: partition, byId } = this.parts.stores;
     if (store === undefined || byId.get(store.definition.id) !== store || store.tier !== undefined) return;
     const group = store.groupIn(partition);
-    const others = [...this.parts.leadership.othersOf(group)];
+    const others = [...this.parts.replication.leadership.othersOf(group)];
     if (others.length === 0 || !this.isSettled(group, others)) return;
     this.run({ storeId: store.definition.id, shards: [{ store, partition }], figures: noFigures(), done: 0 });
   }
@@ -168,11 +164,12 @@ export class NodeRepair {
 
   /** Tiered stores have values on disk, which has checksums of its own, and other ones on each node. */
   private ledShards(storeId: number | undefined): readonly Shard[] {
-    const { routing, nodeId, stores, leadership } = this.parts;
+    const { nodeId, stores, replication } = this.parts;
+    const { routing, leadership } = replication;
     const compared = [...stores.byId.values()].filter(
       ({ tier, definition }) => tier === undefined && (storeId === undefined || definition.id === storeId),
     );
-    return Array.from(ledPartitions(routing(), nodeId)).flatMap((partition) =>
+    return Array.from(ledPartitions(routing, nodeId)).flatMap((partition) =>
       compared
         .filter((store) => leadership.othersOf(store.groupIn(partition)).size > 0)
         .map((store) => ({ store, partition })),
@@ -222,10 +219,16 @@ export class NodeRepair {
   private comparisonOf({ store, partition }: Shard, { figures }: Pass, findings: ShardFindings): ShardComparison {
     const { own, healer, passes: round, parts } = this;
     const group = store.groupIn(partition);
-    const owners = [...parts.leadership.othersOf(group)];
+    const owners = [...parts.replication.leadership.othersOf(group)];
     findings.owners = [parts.nodeId, ...owners];
     return new ShardComparison({
-      ...{ store, partition, round, own, healer, figures, findings },
+      store,
+      partition,
+      round,
+      own,
+      healer,
+      figures,
+      findings,
       position: () => {
         parts.endTurn();
         const { epochs, sequences } = parts.stores.positions;
@@ -238,16 +241,16 @@ export class NodeRepair {
   }
 
   private copyAnew(group: number, owner: string): void {
-    const { ports, nodeId, links } = this.parts;
+    const { ports, nodeId, replication } = this.parts;
     const details = { partition: partitionOf(group), owner };
     const message = 'copies of a partition differ still: this owner gets all of it anew';
     ports.logger.log('WARN', 'REPLICATION', message, { nodeId, details });
-    links.links.get(owner)?.link.copyAnew(group);
+    replication.links.links.get(owner)?.link.copyAnew(group);
   }
 
   /** Nothing is decided without an owner who might know better. */
   private isSettled(group: number, owners: readonly string[]): boolean {
-    const { leadership, links } = this.parts;
+    const { leadership, links } = this.parts.replication;
     if (!leadership.node.isServing(group)) return false;
     const others = leadership.othersOf(group);
     const isInStep = (owner: string): boolean =>

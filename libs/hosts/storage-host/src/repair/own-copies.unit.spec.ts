@@ -163,7 +163,12 @@ describe('what an owner says of its copy', () => {
 
 describe('the judgement of copies', () => {
   const entry = (digest: number, isDamaged = false) => ({
-    ...{ prefix: 1, high: digest, low: 0, isDamaged, database: 0, key: utf8Bytes('k') },
+    prefix: 1,
+    high: digest,
+    low: 0,
+    isDamaged,
+    database: 0,
+    key: utf8Bytes('k'),
   });
   it.each([
     ['most owners', [[entry(1)], [entry(2)], [entry(2)]], 1, 'majority'],

@@ -54,9 +54,9 @@ class Rig extends ReplicatedBench {
   }
 
   get repair() {
-    const { replication } = this.host('s1');
-    if (replication === undefined) throw new Error('no table yet');
-    return replication.repair;
+    const { repair } = this.host('s1');
+    if (repair === undefined) throw new Error('no table yet');
+    return repair;
   }
 
   figures() {

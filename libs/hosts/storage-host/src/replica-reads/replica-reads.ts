@@ -2,12 +2,13 @@
  * Reads that this node answers as a replica, for stores that permit it (`replica_staleness_ms`): it asks the primaries that it follows how
  * far they are, several times within the shortest bound, also while nothing happens, and so knows how old its entries are.
  */
-import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { NO_NODE } from '#libs/control/cluster';
 import { groupOf } from '#libs/durability/replication';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
+import type { NodeState } from '../context/node-state.js';
+import type { NodeReplication } from '../replication/node-replication.js';
 import type { NodeStores } from '../node/node-stores.js';
-import type { GroupLeadership } from '../replication/group-leadership.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { LedPositionsWriter, readLedPositions } from './led-positions.js';
@@ -22,10 +23,8 @@ export interface ReplicaReadsParts {
   readonly subjects: Subjects;
   readonly nodeId: string;
   readonly stores: NodeStores;
-  readonly leadership: GroupLeadership;
-  routing(): RoutingTable | undefined;
-  /** Whether this node is, or is to be, an owner of the partition. */
-  holds(partition: number): boolean;
+  readonly state: NodeState;
+  readonly replication: Pick<NodeReplication, 'leadership' | 'routing'>;
 }
 
 export class ReplicaReads {
@@ -49,11 +48,11 @@ export class ReplicaReads {
 
   /** Whether what this node has of the store there, as a replica, is no older than the store permits. */
   mayAnswer(store: StoreShards, partition: number): boolean {
-    const { leadership, ports, holds } = this.parts;
+    const { replication, ports, state } = this.parts;
     const { replicaStalenessMs } = store.definition;
     if (replicaStalenessMs === 0 || partition >= this.parts.stores.positions.partitionCount) return false;
     const group = store.groupIn(partition);
-    if (!holds(partition) || leadership.node.hasBegun(group)) return false;
+    if (!state.ownership.isOwner(partition) || replication.leadership.node.hasBegun(group)) return false;
     return this.freshness.ageMs(group, ports.clock.monotonicMs()) <= replicaStalenessMs;
   }
 
@@ -72,12 +71,12 @@ export class ReplicaReads {
 
   /** Nodes that this one follows. */
   private primaries(): ReadonlySet<string> {
-    const { nodeId, holds } = this.parts;
-    const routing = this.parts.routing();
+    const { nodeId, state } = this.parts;
+    const { routing } = this.parts.replication;
     const found = new Set<string>();
     if (routing === undefined) return found;
     routing.servingOf.forEach((node, partition) => {
-      if (node !== NO_NODE && holds(partition)) found.add(routing.nodes[node].nodeId);
+      if (node !== NO_NODE && state.ownership.isOwner(partition)) found.add(routing.nodes[node].nodeId);
     });
     found.delete(nodeId);
     return found;
@@ -97,10 +96,10 @@ export class ReplicaReads {
 
   /** Groups of which another node might be the primary by now are left out. */
   private positions(): Uint8Array {
-    const { stores, leadership, nodeId } = this.parts;
+    const { stores, nodeId } = this.parts;
     const { writer } = this;
     const { epochs, sequences } = stores.positions;
-    const routing = this.parts.routing();
+    const { routing, leadership } = this.parts.replication;
     const factors = new Set(this.permitting().map(({ factor }) => factor));
     writer.begin();
     for (const partition of routing?.partitionsOf(routing.nodeIndexOf(nodeId)) ?? []) {

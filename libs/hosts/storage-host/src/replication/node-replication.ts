@@ -1,20 +1,19 @@
 /**
- * Replication in a storage node: which groups it leads and who of their owners has what; the records of each turn on their way to the
- * replicas; replies that wait for them; and the records that this node takes as a replica. The host tells it of tables, messages
- * and the ends of turns, and asks it which partitions may be served.
+ * Replication in one storage node. As a primary, the node sends the records of each turn to its replicas and tracks what
+ * is committed. As a replica, it applies and acknowledges the records of other primaries.
+ *
+ * A group is the unit of replication: the stores of one partition that have the same replication factor. Conflict
+ * resolution, repair, replica reads and the change feed are built on this class, which imports none of them.
  */
 import type { ReplicationStanding, RoutingTable } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
-import type { StopReason, TailLoan } from '#libs/durability/ownership';
+import type { Position, StopReason, TailLoan } from '#libs/durability/ownership';
 import { Backlog, type CatchUpBudget, partitionOf, RecordRuns } from '#libs/durability/replication';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
-import { NodeConflicts } from '../conflicts/node-conflicts.js';
+import type { NodeState } from '../context/node-state.js';
 import { EventApplier } from '../keyspace/event-applier.js';
-import { NodeRepair } from '../repair/node-repair.js';
-import type { RepairOptions } from '../context/repair-options.js';
 import type { NodeStores } from '../node/node-stores.js';
-import { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { StorageOptions } from '../context/options.js';
 import type { Durability } from '../persistence/durability.js';
 import type { TurnClock } from '../persistence/turn-clock.js';
@@ -28,7 +27,7 @@ import { GroupRecords } from './group-records.js';
 import { isHandover, isShared } from './group-roles.js';
 import { GrowthRounds } from './growth-rounds.js';
 import { Learners } from './learners.js';
-import { NodeLinks } from './node-links.js';
+import { NodeLinks, type NodeLinksParts } from './node-links.js';
 import { OwnProgress } from './own-progress.js';
 import { ledPartitions, type ReplicaReport, replicaReports, ReplicaStandings } from './replica-standings.js';
 import { ReplicatedLog } from './replicated-log.js';
@@ -37,37 +36,41 @@ import type { Seals } from '../persistence/seals.js';
 import { TailLoans } from './tail-loans.js';
 import { TurnCommits } from './turn-commits.js';
 
-/** People are told so often of a disk that does not take seals, which are tried again all the time. */
-const REFUSAL_TOLD_MS = 60_000;
+/** A failed write of the seals is retried continuously, so the error is logged at most once in this interval. */
+const SEAL_ERROR_LOG_INTERVAL_MS = 60_000;
 
 export interface NodeReplicationParts {
   readonly ports: StoragePorts;
   readonly options: StorageOptions;
   readonly subjects: Subjects;
-  readonly nodeId: string;
-  /** Of this process, as the cluster knows it. */
-  readonly incarnation: number;
+  readonly state: NodeState;
   readonly stores: NodeStores;
-  /** Of the turn under way. */
-  readonly events: EventBatch;
   readonly durability: Durability;
   readonly seals: Seals;
-  /** Times of the node's batches. */
+  /** Timestamps the node's event batches. */
   readonly hybridClock: TurnClock;
-  shardTimeMs(): number;
+  /** Limits the rate of snapshot transfers. */
   readonly budget: CatchUpBudget;
-  readonly chunkBytes: number;
-  readonly backlogBytes: number;
   readonly replyFrames: ReplyFrames;
-  readonly repair: RepairOptions;
-  /** Whether this node is, or is to be, an owner of the partition. */
-  holds(partition: number): boolean;
-  /** What this node may do with the partition has changed. */
+  shardTimeMs(): number;
+  /** Runs an action that decodes a message from another node. A malformed message is dropped and counted. */
+  guard(action: () => void): void;
+  /** Called when this node starts or stops serving a group of the partition. */
   onRole(partition: number): void;
-  /** More may be committed of a group, or this node begins to lead it. */
+  /** Called when the group's commit position may have advanced, and when this node starts to serve the group. */
   onCommitted(group: number): void;
-  /** Events have come up, or something is to be sent, outside of a turn. */
+  /** Ends a turn, so that pending events are logged and pending messages are sent. */
   endTurn(): void;
+}
+
+/** Decides what happens to the records that a replica has and its primary lacks, for example after a failover. */
+export interface DivergenceResolver {
+  /** Whether a snapshot may replace the data of a replica whose last record is `last`. If not, the link asks again. */
+  mayReplace(group: number, peer: string, last: Position): boolean;
+  /** Called after each turn's events are in the WAL. May append events. Returns true if it needs another turn at once. */
+  endTurn(): boolean;
+  /** Called with each tick of replication. */
+  tick(routing: RoutingTable | undefined): void;
 }
 
 export class NodeReplication {
@@ -75,12 +78,11 @@ export class NodeReplication {
   readonly leadership: GroupLeadership;
   readonly links: NodeLinks;
   readonly gate: ReplyGate;
-  readonly conflicts: NodeConflicts;
-  readonly repair: NodeRepair;
-  readonly reads: ReplicaReads;
   readonly records: GroupRecords;
-  /** For those who tell others what a turn of this node has done. */
+  /** Calls back when the events of a turn are committed. */
   readonly turns: TurnCommits;
+  /** The latest cluster table that lists this process. Only {@link follow} changes it. */
+  routing: RoutingTable | undefined;
   private readonly learners: Learners;
   private readonly reporter: EpochReporter;
   private readonly loans: TailLoans;
@@ -89,21 +91,22 @@ export class NodeReplication {
   private readonly own: OwnProgress;
   private readonly growth: GrowthRounds;
   private readonly standings: ReplicaStandings;
-  private routing: RoutingTable | undefined;
+  private resolver: DivergenceResolver | undefined;
   private isTurnDue = false;
-  /** Somebody may follow the changes of a store that has copies, or is to have some. */
-  private isFollowed = false;
-  /** The backlog does not know of them. */
+  /** Whether a store with a replication factor above one has a change feed. */
+  private hasReplicatedFeed = false;
+  /** Whether turns bypassed the backlog while this node was alone. */
   private hasMissedTurns = false;
-  private toldRefusedAtMs = -Infinity;
+  private sealErrorLoggedAtMs = -Infinity;
   private readonly onDurable = (): void => this.scheduleTurn();
 
   constructor(private readonly parts: NodeReplicationParts) {
-    const { ports, options, subjects, nodeId, incarnation, stores, durability, hybridClock } = parts;
+    const { ports, options, subjects, state, stores, durability, hybridClock } = parts;
+    const { nodeId, incarnation } = state;
     const { positions } = stores;
     const nowMs = (): number => this.nowMs;
     this.loans = new TailLoans(positions);
-    const backlog = new Backlog(positions.partitionCount, parts.backlogBytes);
+    const backlog = new Backlog(positions.partitionCount, options.backlogBytes);
     this.log = new ReplicatedLog(durability, backlog, hybridClock, () => hybridClock.nowMs() + options.maxClockSkewMs);
     this.records = new GroupRecords(backlog, durability, () => this.scheduleTurn());
     this.records.begin(positions, hybridClock.wallMs || parts.shardTimeMs());
@@ -115,76 +118,68 @@ export class NodeReplication {
     this.turns = new TurnCommits({ tracker, runs: this.runs, durability, nowMs });
     this.gate = new ReplyGate(this.leadership, positions, this.replies, ports.clock);
     this.links = new NodeLinks({
-      ...{ bus: ports.data, rng: ports.rng, subjects, nodeId, nowMs },
+      bus: ports.data,
+      rng: ports.rng,
+      subjects,
+      nodeId,
+      nowMs,
       link: this.linkParts(),
-      intake: {
-        ...{ positions, stores, log: this.log, ownership: node },
-        applier: new EventApplier(stores.pressured),
-        holds: (partition) => parts.holds(partition),
-        leads: (group) => node.hasBegun(group),
-        mayBring: (group, peer) => this.loans.mayBring(group, peer, node.sealedEpoch(group)),
-        onCopied: (group, isTaken) => this.loans.onCopied(group, isTaken, node, this.nowMs),
-      },
-    });
-    this.conflicts = new NodeConflicts({
-      ...parts,
-      links: this.links,
-      leads: (group) => node.hasBegun(group),
-      records: this.records,
-      scheduleTurn: () => this.scheduleTurn(),
+      intake: this.intakeParts(),
     });
     this.own = new OwnProgress(positions.groupCount, nodeId, this.leadership, this.log);
     this.growth = new GrowthRounds(nodeId, stores, this.links);
     this.standings = new ReplicaStandings(nodeId, stores, this.leadership, this.links);
-    this.repair = new NodeRepair({
-      ...parts,
-      options: parts.repair,
-      leadership: this.leadership,
-      links: this.links,
-      routing: () => this.routing,
-    });
-    this.reads = new ReplicaReads({ ...parts, leadership: this.leadership, routing: () => this.routing });
     const identity = { control: ports.control, nodeId, incarnation };
     const factors = (): Iterable<number> => stores.factorsInUse();
     this.learners = new Learners({ ...identity, subject: subjects.moveFinished, links: this.links, factors });
     this.reporter = new EpochReporter({ ...identity, subject: subjects.epochReports, stores });
   }
 
-  /** `guard` runs what reads what others have sent. */
-  subscribe(guard: (action: () => void) => void): readonly BusSubscription[] {
-    const { ports, subjects, nodeId } = this.parts;
-    const run = (action: () => void): void => {
-      guard(action);
-      // What this node may do is settled before the next message; what it says can wait for the turn's end.
-      this.advance();
-      this.scheduleTurn();
-    };
-    const ownership = ports.control.subscribe(subjects.ownership(nodeId), ({ payload, noResponders }) => {
-      if (!noResponders) run(() => this.leadership.node.receive(payload, this.nowMs));
-    });
-    const own = [ownership, this.conflicts.subscribe(run), this.reads.subscribe(guard)];
-    return [...own, ...this.links.subscribe(run), ...this.repair.subscribe(guard)];
+  /** Without a resolver, a snapshot replaces a divergent replica and the records that only it has are lost. */
+  attachResolver(resolver: DivergenceResolver): void {
+    this.resolver = resolver;
   }
 
-  /** A table that counts this process; roles follow by {@link NodeReplicationParts.onRole}. */
+  /** Subscribes to the ownership protocol, to records from primaries and to acknowledgements from replicas. */
+  subscribe(): readonly BusSubscription[] {
+    const { ports, subjects, state } = this.parts;
+    const ownership = ports.control.subscribe(subjects.ownership(state.nodeId), ({ payload, noResponders }) => {
+      if (!noResponders) this.handleMessage(() => this.leadership.node.receive(payload, this.nowMs));
+    });
+    return [ownership, ...this.links.subscribe((action) => this.handleMessage(action))];
+  }
+
+  /**
+   * Runs the handler of a message from another node. A change of role takes effect before the next message is handled.
+   * Outgoing records and acknowledgements can wait for the end of the turn.
+   */
+  handleMessage(handler: () => void): void {
+    this.parts.guard(handler);
+    this.advance();
+    this.scheduleTurn();
+  }
+
+  /** Applies a table that lists this process. Role changes are reported through {@link NodeReplicationParts.onRole}. */
   follow(routing: RoutingTable): void {
+    const { state, stores } = this.parts;
+    const { nodeId } = state;
     const before = this.routing;
     this.routing = routing;
     this.reporter.follow(routing);
     this.growth.follow(routing);
-    this.isFollowed = routing.table.stores.some(({ replicas, changes }) => replicas > 1 && changes !== 'off');
+    this.hasReplicatedFeed = routing.table.stores.some(({ replicas, changes }) => replicas > 1 && changes !== 'off');
     this.links.follow(routing, before);
     for (let partition = 0; partition < routing.partitionCount; partition++) {
       if (!isShared(routing, partition)) continue;
       this.leadership.assign(routing, partition, before);
       this.trimLinks(partition);
-      dropCopies(routing, partition, before, this.parts, this.log);
+      dropCopies(routing, partition, before, { nodeId, stores }, this.log);
     }
     this.advance();
-    for (const partition of ledPartitions(routing, this.parts.nodeId)) this.lead(partition);
+    for (const partition of ledPartitions(routing, nodeId)) this.lead(partition);
   }
 
-  /** This node is the partition's sole owner: see {@link GroupLeadership.leadAlone}. */
+  /** Starts an epoch as the partition's only owner. See {@link GroupLeadership.leadAlone}. */
   leadAlone(partition: number, epoch: number): boolean {
     return this.leadership.leadAlone(partition, epoch);
   }
@@ -193,7 +188,7 @@ export class NodeReplication {
     return this.leadership.isServing(partition);
   }
 
-  /** Sends what has happened in this turn to the replicas; the time is the turn's. */
+  /** Adds the turn's events to the backlog and sends them to the replicas. The hybrid clock must hold the turn's time. */
   ship(events: EventBatch): void {
     if (this.isAlone) {
       this.hasMissedTurns ||= events.length > 0;
@@ -205,7 +200,7 @@ export class NodeReplication {
     runs.addBatch(0, events.length, wallMs, logical);
     if (this.hasMissedTurns) this.records.begin(this.parts.stores.positions, wallMs, runs);
     this.hasMissedTurns = false;
-    // First, since a tail that ends before this turn would be read again.
+    // The backlog comes first: a catch-up read that ended before this turn would have to be repeated.
     this.records.add(runs);
     for (const each of this.links.links.values()) {
       each.link.endTurn(runs, nowMs);
@@ -214,13 +209,13 @@ export class NodeReplication {
     if (events.length > 0) this.own.note(runs);
   }
 
-  /** The log has been given everything up to here. */
+  /** Acknowledges and commits what it can. The WAL must have received all events so far. May append new events. */
   endTurn(): void {
     if (this.isAlone) return;
     this.growth.endTurn(this.nowMs);
     this.own.endTurn(this.onDurable);
     for (const intake of this.links.intakes.values()) intake.endTurn(this.nowMs, this.onDurable);
-    const hasConflicts = this.conflicts.endTurn();
+    const hasConflicts = this.resolver?.endTurn() === true;
     this.advance();
     this.learners.report(this.nowMs);
     if (hasConflicts) return this.scheduleTurn();
@@ -229,47 +224,60 @@ export class NodeReplication {
     }
   }
 
-  /** To be called every 50 ms or so. */
-  tick(): void {
-    const { nowMs } = this;
+  /** Drives timeouts and retries. Call it about every 50 ms, followed by {@link flush}. */
+  tick(nowMs: number): void {
     this.leadership.tick();
     this.links.tick(nowMs);
     this.own.tick(this.onDurable);
     for (const intake of this.links.intakes.values()) intake.tick(this.onDurable);
-    this.conflicts.tick(this.routing);
+    this.resolver?.tick(this.routing);
     this.reporter.tick(nowMs);
-    this.repair.tick(nowMs);
-    this.reads.tick(nowMs);
+  }
+
+  /** Processes all pending state changes and ends the turn. */
+  flush(): void {
     this.advance();
     this.parts.endTurn();
   }
 
+  /** Schedules one {@link flush} for when the current callback has returned. Repeated calls are coalesced. */
+  scheduleTurn(): void {
+    if (this.isTurnDue) return;
+    this.isTurnDue = true;
+    this.parts.ports.timers.endOfTurn(() => {
+      this.isTurnDue = false;
+      this.flush();
+    });
+  }
+
+  /** Returns the progress of the transfers to learners. */
   progress(): ReturnType<Learners['progress']> {
     return this.learners.progress();
   }
 
+  /** Returns the status of each node that this node replicates to. */
   replicas(): readonly ReplicaReport[] {
     return replicaReports(this.links, this.nowMs);
   }
 
-  /** What is amiss with the partitions that this node is to lead. */
+  /** Reports the partitions assigned to this primary that are not served or have a lagging replica. */
   standing(): ReplicationStanding {
-    return { ...this.standings.of(this.routing), clockErrorMs: this.conflicts.clockErrorMs };
+    return this.standings.of(this.routing);
   }
 
   /**
-   * Turns cost nothing then. Who begins an epoch as the last one of several owners counts its own records all the same, and followers of
-   * stores that are to have copies read them here.
+   * Whether turns can skip replication. A node without links still cannot skip it if it began an epoch as one of several
+   * owners, because it must count its own records, or if a change feed reads from the backlog.
    */
   private get isAlone(): boolean {
-    return this.links.isEmpty && !this.leadership.isShared && !this.isFollowed;
+    return this.links.isEmpty && !this.leadership.isShared && !this.hasReplicatedFeed;
   }
 
   private get nowMs(): number {
     return this.parts.ports.clock.monotonicMs();
   }
 
-  /** Carries out what has come up, until there is nothing more. */
+  /** Applies pending leadership changes, releases committed replies and completes log transfers to candidates. */
   private advance(): void {
     const { leadership, replies, loans } = this;
     for (let round = 0; round < 2; round++) {
@@ -290,17 +298,7 @@ export class NodeReplication {
     this.turns.settle();
   }
 
-  private scheduleTurn(): void {
-    if (this.isTurnDue) return;
-    this.isTurnDue = true;
-    this.parts.ports.timers.endOfTurn(() => {
-      this.isTurnDue = false;
-      this.advance();
-      this.parts.endTurn();
-    });
-  }
-
-  /** This node may lead the partition by the table: if it does, learners begin, and the coordinators hear of it. */
+  /** If this node serves the partition, starts the transfer to its learner and reports the epoch to the coordinators. */
   private lead(partition: number): void {
     const { routing } = this;
     if (routing === undefined || isHandover(routing, partition) || !this.isServing(partition)) return;
@@ -309,7 +307,7 @@ export class NodeReplication {
     if (outgoing.length > 0) this.reporter.served(partition, epoch, this.nowMs);
   }
 
-  /** Links of groups that this node leads end where the other node is none of their owners any more. */
+  /** Stops replicating the partition's groups to nodes that are neither owners nor learners. */
   private trimLinks(partition: number): void {
     for (const group of this.parts.stores.groupsIn(partition)) {
       if (!this.leadership.node.isServing(group)) continue;
@@ -320,10 +318,11 @@ export class NodeReplication {
     }
   }
 
-  private tellRefused(error: Error): void {
-    const { ports, nodeId } = this.parts;
-    if (this.nowMs - this.toldRefusedAtMs < REFUSAL_TOLD_MS) return;
-    this.toldRefusedAtMs = this.nowMs;
+  private logSealError(error: Error): void {
+    const { ports, state } = this.parts;
+    const { nodeId } = state;
+    if (this.nowMs - this.sealErrorLoggedAtMs < SEAL_ERROR_LOG_INTERVAL_MS) return;
+    this.sealErrorLoggedAtMs = this.nowMs;
     ports.logger.log('ERROR', 'REPLICATION', 'seals cannot be saved: other owners wait for them', { nodeId, error });
   }
 
@@ -353,7 +352,7 @@ export class NodeReplication {
     this.parts.onRole(partition);
   }
 
-  private lend(loan: TailLoan): void {
+  private sendTail(loan: TailLoan): void {
     if (this.loans.lend(loan)) this.links.bring(loan.partition, loan.epoch, loan.to);
   }
 
@@ -364,12 +363,15 @@ export class NodeReplication {
 
   private makeLeadership(): GroupLeadership {
     const { parts } = this;
-    const { ports, subjects, nodeId, stores, seals } = parts;
+    const { ports, subjects, state, stores, seals } = parts;
     return new GroupLeadership({
-      ...{ nodeId, stores, seals, holds: (partition) => parts.holds(partition) },
+      nodeId: state.nodeId,
+      stores,
+      seals,
+      holds: (partition) => state.ownership.isOwner(partition),
       nowMs: () => this.nowMs,
       send: (to, frame) => ports.control.publish(subjects.ownership(to), frame),
-      onSealsRefused: (error) => this.tellRefused(error),
+      onSealsRefused: (error) => this.logSealError(error),
       onSealsSaved: () => {
         for (const { intake } of this.links.intakes.values()) intake.onSealsSaved(this.nowMs);
         this.scheduleTurn();
@@ -379,21 +381,42 @@ export class NodeReplication {
       onFinish: (group) => parts.onRole(partitionOf(group)),
       isAwaited: (group) => this.replies.isAwaited(group),
       onStop: (group, epoch, reason) => this.onStop(group, epoch, reason),
-      lend: (loan) => this.lend(loan),
+      lend: (loan) => this.sendTail(loan),
       fetch: (request) => this.loans.want(request),
     });
   }
 
-  private linkParts(): ConstructorParameters<typeof NodeLinks>[0]['link'] {
-    const { leadership } = this;
-    const { stores, budget, chunkBytes } = this.parts;
+  /** The dependencies of each link from a primary. */
+  private intakeParts(): NodeLinksParts['intake'] {
+    const { state, stores } = this.parts;
+    const { node } = this.leadership;
     return {
-      ...{ stores, budget, chunkBytes, positions: stores.positions },
+      positions: stores.positions,
+      stores,
+      log: this.log,
+      ownership: node,
+      applier: new EventApplier(stores.pressured),
+      holds: (partition) => state.ownership.isOwner(partition),
+      leads: (group) => node.hasBegun(group),
+      mayBring: (group, peer) => this.loans.mayBring(group, peer, node.sealedEpoch(group)),
+      onCopied: (group, isTaken) => this.loans.onCopied(group, isTaken, node, this.nowMs),
+    };
+  }
+
+  /** The dependencies of each link to a replica. */
+  private linkParts(): NodeLinksParts['link'] {
+    const { leadership } = this;
+    const { options, stores, budget } = this.parts;
+    return {
+      stores,
+      budget,
+      chunkBytes: options.moveChunkBytes,
+      positions: stores.positions,
       ownership: leadership.node,
       readTail: (read, visit, done) => this.records.readFor(read, visit, done),
       onAcknowledged: (group, peer, sequence) => this.onAcknowledged(group, peer, sequence),
       onForgotten: (group, peer) => leadership.tracker.forget(group, leadership.numbers.of(peer)),
-      mayReplace: (group, peer, last) => this.conflicts.mayReplace(group, peer, last),
+      mayReplace: (group, peer, last) => this.resolver?.mayReplace(group, peer, last) ?? true,
       nowMs: () => this.nowMs,
     };
   }

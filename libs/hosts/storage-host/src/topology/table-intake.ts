@@ -22,7 +22,8 @@ export interface TableIntakeParts {
 export class TableIntake {
   /** By group; undefined before the first table. */
   seals: Seals | undefined;
-  private newest: RoutingTable | undefined;
+  /** The latest table received, which may not have taken effect yet. */
+  newest: RoutingTable | undefined;
   private isOpening = false;
   private followed = 0;
 

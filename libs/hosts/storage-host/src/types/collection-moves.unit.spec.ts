@@ -4,6 +4,7 @@ import { encodeEntryBody, VALUE_TYPE, type ValueType } from '#libs/data/engine';
 import { EVENT_KINDS, EventBatch } from '#libs/data/events';
 import { ByteWriter, DecodeError, latin1Bytes } from '#libs/foundation/kernel';
 import { beginMoveFrame, decodeMoveAck, finishMoveFrame, MOVE_KINDS } from '#libs/protocol/wire';
+import { NodeState } from '../context/node-state.js';
 import { add, contents, PARTITION, storeOf } from './collections.support.spec.js';
 import { MoveTarget } from '../migration/move-target.js';
 import { StorageBench } from '../storage-bench.support.spec.js';
@@ -76,17 +77,8 @@ describe('units that are not what they should be', () => {
     const { bench } = rig();
     const host = bench.hosts.get('s2');
     if (host === undefined) throw new Error('no target');
-    const { ownership, stores, nodeStores } = host;
-    const target = new MoveTarget(
-      ownership,
-      stores,
-      () => true,
-      nodeStores.pressured,
-      () => 1,
-      1,
-      new EventBatch(),
-      nodeStores.positions,
-    );
+    const state = Object.assign(new NodeState('s2', 1), { ownership: host.ownership, isMember: true });
+    const target = new MoveTarget({ state, stores: host.nodeStores, events: new EventBatch(), shardTimeMs: () => 1 });
     const records = new EventBatch();
     for (const { kind, key, type, value } of items) {
       records.begin(kind, 0, 0, PARTITION, 5);

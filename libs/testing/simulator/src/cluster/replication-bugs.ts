@@ -15,7 +15,10 @@ interface GatewayLink {
 }
 
 interface HostInsides {
-  readonly intake: { readonly links: { of(replySubject: string, nowMs: number): GatewayLink } };
+  readonly parts: {
+    readonly intake: { readonly links: { of(replySubject: string, nowMs: number): GatewayLink } };
+  };
+  replicated: { readonly replication: Replication } | undefined;
 }
 
 /** A property that is set while the host lives: each value is changed before anybody uses it. */
@@ -37,7 +40,7 @@ function whenSet<T extends object, K extends keyof T>(
 const ofReplication =
   (change: (replication: Replication) => void) =>
   (host: StorageHost): void =>
-    whenSet(host, 'replication', change);
+    whenSet(host as unknown as HostInsides, 'replicated', ({ replication }) => change(replication));
 
 export const repliesBeforeCommit = ofReplication(({ gate }) => {
   gate.holds = () => false;
@@ -60,7 +63,7 @@ export function keepsDivergentSuffix(host: StorageHost): void {
 
 /** Frames of operations that come again are executed again. */
 export function appliesDuplicates(host: StorageHost): void {
-  const { links } = (host as unknown as HostInsides).intake;
+  const { links } = (host as unknown as HostInsides).parts.intake;
   const linkOf = links.of.bind(links);
   links.of = (...where) => {
     const link = linkOf(...where);

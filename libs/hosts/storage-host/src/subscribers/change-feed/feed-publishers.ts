@@ -115,7 +115,11 @@ export class FeedPublishers {
     return new StreamPublisher({
       nextArrival,
       whenOthersHave: ({ nodeIds, until }, done) => this.whenPublished([...nodeIds], id, until, done),
-      ...{ api: this.api, timers, read, storeId: id, store: name },
+      api: this.api,
+      timers,
+      read,
+      storeId: id,
+      store: name,
       since: closed(),
       maxLineBytes: this.maxLineBytes,
       subjectOf: (partition) => subjects.changes(name, partition),

@@ -51,8 +51,6 @@ export interface NodeChangesParts {
   readonly hybridClock: TurnClock;
   /** Undefined where the node keeps no log: then changes are only in memory. */
   readonly persistence: NodePersistence | undefined;
-  /** Undefined before the first table, and where each partition has one owner. */
-  replication(): NodeReplication | undefined;
 }
 
 export class NodeChanges implements LogFollower {
@@ -60,6 +58,7 @@ export class NodeChanges implements LogFollower {
   private readonly levels = new Uint8Array(0x1_0000);
   private readonly factors = new Uint8Array(0x1_0000);
   private hasFeeds = false;
+  private replication: NodeReplication | undefined;
   private committed: CommittedFeeds | undefined;
   private partitionCount = 0;
   private extractor: ChangeExtractor | undefined;
@@ -94,6 +93,11 @@ export class NodeChanges implements LogFollower {
     this.decided = new DecidedPartitions(options.nodeId, parts.incarnation, () => this.spans);
     this.log = parts.persistence?.log;
     if (this.log !== undefined) this.log.follower = this;
+  }
+
+  /** Enables the feeds of replicated stores, from the next call of {@link onTable}. */
+  attachReplication(replication: NodeReplication): void {
+    this.replication = replication;
   }
 
   /** Answers gateways until that is cancelled. */
@@ -251,10 +255,9 @@ export class NodeChanges implements LogFollower {
   }
 
   private makeCommitted(partitionCount: number): CommittedFeeds | undefined {
-    const { parts, publisher, publishers } = this;
+    const { parts, replication, publisher, publishers } = this;
     const { data, clock, timers } = parts.ports;
     const { subjects } = parts;
-    const replication = parts.replication();
     if (replication === undefined) return undefined;
     const closed = (): ChangeId => this.now();
     const toBus = publisher && ((): ChangeSink => publisher.sink(closed));

@@ -6,8 +6,8 @@ import { EntryView, isCollectionRoot } from '#libs/data/engine';
 import { BEGINNING, encodeVersion, entryPrefix, versionKey } from '#libs/data/history';
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Timers } from '#libs/foundation/ports';
+import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
-import type { PartitionOwnership } from '../../context/partition-ownership.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';
@@ -31,7 +31,7 @@ export interface FoundEntriesParts {
   readonly book: HistoryBook;
   readonly stores: NodeStores;
   readonly timers: Timers;
-  ownership(): PartitionOwnership;
+  readonly state: NodeState;
   /** The latest time of any event so far. */
   latestMs(): number;
   /** Whether the partition's history may have come with it. */
@@ -75,7 +75,7 @@ export class FoundEntries {
   /** A shard that this node has as a whole, and whose history has not begun. */
   private next(): Walk | undefined {
     const { book, stores } = this.parts;
-    const ownership = this.parts.ownership();
+    const { ownership } = this.parts.state;
     for (const history of book.stores.values()) {
       const store = stores.byId.get(history.storeId);
       if (store === undefined) continue;

@@ -5,7 +5,7 @@
 import { readCleared, readShard, readVersionKey, rangeOf } from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
 import type { OrderedEntry } from '#libs/foundation/ports';
-import type { PartitionOwnership } from '../../context/partition-ownership.js';
+import type { NodeState } from '../../context/node-state.js';
 import type { HybridClock } from '../../persistence/hybrid-clock.js';
 import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';
@@ -30,7 +30,7 @@ export interface InheritedPastsParts {
   readonly book: HistoryBook;
   readonly recorder: LogRecorder;
   readonly hybridClock: HybridClock;
-  ownership(): PartitionOwnership;
+  readonly state: NodeState;
 }
 
 export class InheritedPasts {
@@ -77,7 +77,7 @@ export class InheritedPasts {
   /** Partitions that are this node's by now go on with their histories. */
   settle(): void {
     const { book, disk, recorder } = this.parts;
-    const ownership = this.parts.ownership();
+    const { ownership } = this.parts.state;
     const writes = new HistoryWrites();
     for (const [partition, inheritances] of this.arriving) {
       if (!ownership.isServing(partition)) continue;

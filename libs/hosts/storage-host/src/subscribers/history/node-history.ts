@@ -5,8 +5,8 @@ import { MARK_KEY, rangeOf } from '#libs/data/history';
 import { errorText } from '#libs/foundation/kernel';
 import type { OrderedRange, OrderedStores } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
+import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
-import type { PartitionOwnership } from '../../context/partition-ownership.js';
 import type { HybridClock } from '../../persistence/hybrid-clock.js';
 import type { NodeLog } from '../../persistence/node-log.js';
 import type { StoragePorts } from '../../context/storage-ports.js';
@@ -37,7 +37,7 @@ export interface NodeHistoryParts {
   readonly persistence: { readonly log: NodeLog } | undefined;
   readonly stores: NodeStores;
   readonly hybridClock: HybridClock;
-  ownership(): PartitionOwnership;
+  readonly state: NodeState;
   shardTimeMs(): number;
   /** Executes what waits for a key. */
   wake(name: string): void;
@@ -75,7 +75,7 @@ export class NodeHistory implements EntryPasts {
     log: NodeLog,
     ordered: OrderedStores,
   ) {
-    const { ports, stores, hybridClock, ownership, shardTimeMs, wake } = parts;
+    const { ports, stores, hybridClock, state, shardTimeMs, wake } = parts;
     const { timers, logger } = ports;
     const disk = new HistoryDisk(ordered, timers, logger);
     const book = new HistoryBook(disk);
@@ -83,7 +83,7 @@ export class NodeHistory implements EntryPasts {
     this.book = book;
     this.recorder = new LogRecorder({ log, disk, book, stores, logger });
     const { recorder } = this;
-    this.inherited = new InheritedPasts({ disk, book, recorder, hybridClock, ownership });
+    this.inherited = new InheritedPasts({ disk, book, recorder, hybridClock, state });
     const latestMs = (): number => this.latestMs();
     const isInherited = (partition: number): boolean => this.inherited.isAwaited(partition);
     const shared = { ...parts, ...ports, disk, book, recorder, latestMs, isInherited };
@@ -234,7 +234,7 @@ export class NodeHistory implements EntryPasts {
     // First: a reader that begins anew ends the histories that there are.
     if (wanted.size === 0) recorder.close();
     else if (!recorder.isReading) recorder.begin(undefined);
-    const isOwner = (partition: number): boolean => this.parts.ownership().isOwner(partition);
+    const isOwner = (partition: number): boolean => this.parts.state.ownership.isOwner(partition);
     for (const id of wanted) if (!book.stores.has(id)) book.begin(id, this.routing.partitionCount, isOwner);
   }
 

@@ -10,8 +10,8 @@ import type { Position } from '#libs/durability/ownership';
 import type { Bus, Clock, RequestOutcome, Rng, Timers } from '#libs/foundation/ports';
 import { groupOf } from '#libs/durability/replication';
 import type { Subjects } from '#libs/protocol/wire';
+import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
-import type { PartitionOwnership } from '../../context/partition-ownership.js';
 import { fellowsOf } from '../../replication/group-roles.js';
 import { type HistoryBook, HistoryWrites, type ShardHistory, type StoreHistory } from './history-book.js';
 import type { HistoryDisk } from './history-disk.js';
@@ -61,7 +61,7 @@ export interface PastBorrowerParts {
   readonly book: HistoryBook;
   readonly recorder: LogRecorder;
   readonly stores: NodeStores;
-  ownership(): PartitionOwnership;
+  readonly state: NodeState;
   /** Whether the partition's history may have come with it. */
   isInherited(partition: number): boolean;
   /** Runs what reads what others have sent. */
@@ -104,9 +104,9 @@ export class PastBorrower {
 
   /** A shard that this node has as a whole, and of which others may know more. */
   private lacksPast(store: StoreHistory, partition: number): boolean {
-    const { isInherited, ownership } = this.parts;
+    const { isInherited, state } = this.parts;
     const { awaitsPast, sinceMs } = store.shards[partition];
-    if (!awaitsPast || sinceMs > 0 || !ownership().isOwner(partition) || isInherited(partition)) return false;
+    if (!awaitsPast || sinceMs > 0 || !state.ownership.isOwner(partition) || isInherited(partition)) return false;
     return this.lastIn(store, partition).epoch > 0;
   }
 

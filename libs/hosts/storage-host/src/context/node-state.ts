@@ -1,0 +1,29 @@
+import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { PartitionOwnership } from './partition-ownership.js';
+
+/** The state that several components of a storage node read. Only the host's lifecycle and `topology/` change it. */
+export class NodeState {
+  /** Replaced when the partition count becomes known, so do not keep a reference to it across tables. */
+  ownership = new PartitionOwnership(1);
+  /** The cluster table in effect. A newer table takes effect only after it has been saved. */
+  routing: RoutingTable | undefined;
+  /** Whether the table in effect lists this process. */
+  isMember = false;
+  isStopping = false;
+
+  constructor(
+    readonly nodeId: string,
+    /** Distinguishes this process from earlier and later processes with the same node id. */
+    readonly incarnation: number,
+  ) {}
+
+  /** The index of this process in the table in effect, or `NO_NODE` if it is not a member. */
+  get nodeIndex(): number {
+    return this.isMember ? (this.routing?.nodeIndexOf(this.nodeId) ?? NO_NODE) : NO_NODE;
+  }
+
+  /** Whether a table lists this process, and not just another process with the same node id. */
+  isListedIn(routing: RoutingTable): boolean {
+    return routing.nodes.some((node) => node.nodeId === this.nodeId && node.incarnation === this.incarnation);
+  }
+}

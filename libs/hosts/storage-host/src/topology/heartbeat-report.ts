@@ -1,0 +1,67 @@
+import type { FolderReport, MemberStats, MoveProgress, ReplicationStanding } from '#libs/control/cluster';
+import type { NodeConflicts } from '../conflicts/node-conflicts.js';
+import type { NodeState } from '../context/node-state.js';
+import type { StoragePorts } from '../context/storage-ports.js';
+import type { GatewayLinks } from '../gateways/gateway-links.js';
+import type { MoveSource } from '../migration/move-source.js';
+import type { NodeStores } from '../node/node-stores.js';
+import type { Durability } from '../persistence/durability.js';
+import type { NodePersistence } from '../persistence/node-persistence.js';
+import type { NodeReplication } from '../replication/node-replication.js';
+import type { StorageStatistics } from '../stats/statistics.js';
+import type { Drain } from './drain.js';
+import { memberStats } from './member-stats.js';
+import type { TableIntake } from './table-intake.js';
+
+export interface HeartbeatReportParts {
+  readonly ports: StoragePorts;
+  readonly state: NodeState;
+  readonly stores: NodeStores;
+  readonly statistics: StorageStatistics;
+  readonly gateways: GatewayLinks;
+  readonly persistence: NodePersistence | undefined;
+  readonly durability: Durability;
+  readonly moveSource: MoveSource;
+  readonly drain: Drain;
+  readonly tables: TableIntake;
+}
+
+/** Collects what a storage node reports to the coordinators in each heartbeat. */
+export class HeartbeatReport {
+  private replication: NodeReplication | undefined;
+  private conflicts: NodeConflicts | undefined;
+
+  constructor(private readonly parts: HeartbeatReportParts) {}
+
+  /** Adds learner progress, replica lag and the clock error to the report. */
+  attachReplication(replication: NodeReplication, conflicts: NodeConflicts): void {
+    this.replication = replication;
+    this.conflicts = conflicts;
+  }
+
+  state(): 'draining' | 'ready' {
+    const { state, drain } = this.parts;
+    return state.isStopping || drain.isUnderWay ? 'draining' : 'ready';
+  }
+
+  stats(): MemberStats {
+    const { ports, state, stores, statistics, gateways, durability } = this.parts;
+    const { ownership } = state;
+    return memberStats({ stores, ownership }, statistics, gateways.size, ports.processUsage, durability);
+  }
+
+  moves(): readonly MoveProgress[] {
+    return [...this.parts.moveSource.progress(), ...(this.replication?.progress() ?? [])];
+  }
+
+  replicationStatus(): ReplicationStanding {
+    if (this.replication === undefined) return { laggingCount: 0, lagging: [] };
+    return { ...this.replication.standing(), clockErrorMs: this.conflicts?.clockErrorMs };
+  }
+
+  /** Describes what the data folder held at startup. */
+  folder(): FolderReport {
+    const { persistence, tables } = this.parts;
+    return persistence?.folder(tables.newest?.table) ?? {};
+  }
+}

@@ -1,0 +1,301 @@
+/**
+ * Constructs the components of a storage node in dependency order. A component receives the components below it
+ * directly, and reports upwards through callbacks. Nothing here subscribes or starts a timer; `StorageHost` does.
+ */
+import type { CommandTable } from '#libs/commands';
+import type { ClusterTable, RoutingTable } from '#libs/control/cluster';
+import { EventBatch } from '#libs/data/events';
+import { type ClusterMember, type ClusterMemberHost, drawIncarnation } from '#libs/hosts/cluster-member';
+import { type Subjects, subjectsOf } from '#libs/protocol/wire';
+import { NodeConflicts } from './conflicts/node-conflicts.js';
+import { NodeState } from './context/node-state.js';
+import type { StorageOptions } from './context/options.js';
+import type { StoragePorts } from './context/storage-ports.js';
+import { MemorySlices } from './memory/memory-slices.js';
+import { MoveEndpoint } from './migration/move-endpoint.js';
+import { MoveSource } from './migration/move-source.js';
+import { MoveTarget } from './migration/move-target.js';
+import { ExpirySlices } from './node/expiry-slices.js';
+import { NodeStores } from './node/node-stores.js';
+import { type Durability, NO_LOG } from './persistence/durability.js';
+import { NodePersistence } from './persistence/node-persistence.js';
+import type { Seals } from './persistence/seals.js';
+import { TurnClock } from './persistence/turn-clock.js';
+import { NodeRepair } from './repair/node-repair.js';
+import { ReplicaReads } from './replica-reads/replica-reads.js';
+import { NodeReplication } from './replication/node-replication.js';
+import { OperationIntake } from './requests/operation-intake.js';
+import { CopyBudget } from './snapshot/copy-budget.js';
+import { StorageStatistics } from './stats/statistics.js';
+import { ShardClock } from './stores/shard-clock.js';
+import { NodeChanges } from './subscribers/change-feed/node-changes.js';
+import { historyOf, type NodeHistory } from './subscribers/history/node-history.js';
+import { Drain } from './topology/drain.js';
+import { HeartbeatReport } from './topology/heartbeat-report.js';
+import { PartitionRoles } from './topology/partition-roles.js';
+import { storageMember } from './topology/storage-member.js';
+import { TableIntake } from './topology/table-intake.js';
+import { TurnPipeline } from './turn-pipeline.js';
+
+/** The events that the components report to the host. None is reported during construction. */
+export interface NodeListener {
+  /** A cluster table is ready to take effect. */
+  onTable(routing: RoutingTable): void;
+  /** Recovery has read the table that the previous process saved, and is about to replay the WAL. */
+  onSavedTable(table: ClusterTable): void;
+  /** An operation needs a newer cluster table than the one in effect. */
+  onTableNeeded(): void;
+  /** A disk read that operations wait for has finished. */
+  onKeyReady(name: string): void;
+  onEvents(events: EventBatch): void;
+  onFailed(error: Error): void;
+  readonly onIdLost: ClusterMemberHost['onIdLost'];
+}
+
+/** Configuration, clocks and the data in memory. */
+interface CoreParts {
+  readonly ports: StoragePorts;
+  readonly options: StorageOptions;
+  readonly subjects: Subjects;
+  readonly state: NodeState;
+  readonly statistics: StorageStatistics;
+  /** The events of the current turn. */
+  readonly events: EventBatch;
+  readonly stores: NodeStores;
+  readonly shardClock: ShardClock;
+  readonly hybridClock: TurnClock;
+  /** Limits the rate of snapshot transfers to replicas. */
+  readonly snapshotBudget: CopyBudget;
+  shardTimeMs(): number;
+}
+
+/** Which partitions this node holds, and their transfer between nodes. */
+interface PartitionParts {
+  readonly moveSource: MoveSource;
+  readonly moveTarget: MoveTarget;
+  readonly roles: PartitionRoles;
+}
+
+/** The consumers of a turn's events. */
+interface OutputParts {
+  readonly persistence: NodePersistence | undefined;
+  readonly durability: Durability;
+  readonly changes: NodeChanges;
+  readonly pipeline: TurnPipeline;
+}
+
+/** The sources of turns: requests, incoming partitions and background work. */
+interface InputParts {
+  readonly intake: OperationIntake;
+  readonly moveEndpoint: MoveEndpoint;
+  readonly history: NodeHistory | undefined;
+  readonly memorySlices: MemorySlices;
+  readonly expirySlices: ExpirySlices;
+}
+
+/** Cluster membership. */
+interface MembershipParts {
+  readonly tables: TableIntake;
+  readonly drain: Drain;
+  readonly heartbeat: HeartbeatReport;
+  readonly member: ClusterMember;
+}
+
+/** The components that exist for the whole life of the process. */
+export type StorageParts = CoreParts & PartitionParts & OutputParts & InputParts & MembershipParts;
+
+/** The components that are sized by the partition count, and so exist only after the first cluster table. */
+export interface ReplicationParts {
+  readonly replication: NodeReplication;
+  readonly conflicts: NodeConflicts;
+  readonly repair: NodeRepair;
+  readonly reads: ReplicaReads;
+}
+
+export function wireStorageNode(
+  ports: StoragePorts,
+  options: StorageOptions,
+  commands: CommandTable,
+  listener: NodeListener,
+): StorageParts {
+  const core = wireCore(ports, options, commands, listener);
+  const partitions = { ...core, ...wirePartitions(core) };
+  const outputs = { ...partitions, ...wireOutputs(partitions, listener) };
+  const inputs = { ...outputs, ...wireInputs(outputs, commands, listener) };
+  return { ...inputs, ...wireMembership(inputs, listener) };
+}
+
+/** Constructs replication and its users, and attaches them to the components that already run. */
+export function wireReplication(parts: StorageParts, seals: Seals): ReplicationParts {
+  const { ports, options, subjects, state, events, stores, hybridClock, roles, changes, pipeline, intake } = parts;
+  const { nodeId } = options;
+  const endTurn = (): void => pipeline.endTurn();
+  const replication = new NodeReplication({
+    ports,
+    options,
+    subjects,
+    state,
+    stores,
+    seals,
+    hybridClock,
+    durability: parts.durability,
+    shardTimeMs: parts.shardTimeMs,
+    budget: parts.snapshotBudget,
+    replyFrames: intake.links.frames,
+    guard: (action) => intake.guard(action),
+    onRole: (partition) => roles.update(partition),
+    onCommitted: (group) => changes.onCommitted(group),
+    endTurn,
+  });
+  const shared = { ports, subjects, nodeId, stores, replication };
+  const conflicts = new NodeConflicts({ ...shared, options, events, hybridClock });
+  const repair = new NodeRepair({ ...shared, options: options.repair, hybridClock, endTurn });
+  const reads = new ReplicaReads({ ...shared, state });
+
+  replication.attachResolver(conflicts);
+  roles.attachReplication(replication);
+  changes.attachReplication(replication);
+  pipeline.attachReplication(replication);
+  intake.attachReplication(replication.gate, reads);
+  parts.heartbeat.attachReplication(replication, conflicts);
+  return { replication, conflicts, repair, reads };
+}
+
+function wireCore(
+  ports: StoragePorts,
+  options: StorageOptions,
+  commands: CommandTable,
+  listener: NodeListener,
+): CoreParts {
+  const state = new NodeState(options.nodeId, drawIncarnation(ports.rng));
+  const shardClock = new ShardClock(ports.clock);
+  const hybridClock = new TurnClock(shardClock);
+  const snapshotBudget = new CopyBudget(options.moveBytesPerSecond, ports.clock);
+  const statistics = new StorageStatistics(commands.maxId + 1);
+  const events = new EventBatch();
+  const stores = new NodeStores(events, statistics, options, ports.logger);
+  stores.openTier(ports, listener.onKeyReady);
+  return {
+    ports,
+    options,
+    subjects: subjectsOf(options.cluster),
+    state,
+    statistics,
+    events,
+    stores,
+    shardClock,
+    hybridClock,
+    snapshotBudget,
+    shardTimeMs: () => shardClock.nowMs(),
+  };
+}
+
+function wirePartitions({ ports, options, subjects, state, events, stores, shardTimeMs }: CoreParts): PartitionParts {
+  const moveSource = new MoveSource({ ports, options, subjects, state, stores });
+  const moveTarget = new MoveTarget({ state, stores, events, shardTimeMs });
+  return { moveSource, moveTarget, roles: new PartitionRoles({ state, stores, moveSource, moveTarget }) };
+}
+
+function wireOutputs(parts: CoreParts & PartitionParts, listener: NodeListener): OutputParts {
+  const { ports, options, subjects, state, statistics, events, stores, hybridClock, moveSource } = parts;
+  const { incarnation } = state;
+  const persistence = wirePersistence(parts, listener);
+  const durability = persistence?.log ?? NO_LOG;
+  const changes = new NodeChanges({ ports, options, subjects, incarnation, hybridClock, persistence });
+  const pipeline = new TurnPipeline({
+    events,
+    hybridClock,
+    moveSource,
+    changes,
+    durability,
+    stores,
+    statistics,
+    onEvents: listener.onEvents,
+  });
+  return { persistence, durability, changes, pipeline };
+}
+
+/** Returns undefined if the node has no disk or persistence is off. */
+function wirePersistence(parts: CoreParts & PartitionParts, listener: NodeListener): NodePersistence | undefined {
+  const { ports, options, state, stores, hybridClock, shardClock, roles } = parts;
+  const { disk } = ports;
+  if (disk === undefined || options.persistence === undefined) return undefined;
+  return new NodePersistence({
+    ports: { ...ports, disk: stores.tier?.paced(disk) ?? disk },
+    nodeId: state.nodeId,
+    incarnation: state.incarnation,
+    settings: options.persistence,
+    stores,
+    hybridClock,
+    shardClock,
+    prepare: (table) => {
+      listener.onSavedTable(table);
+      return roles.prepareRecovery(table);
+    },
+  });
+}
+
+function wireInputs(
+  parts: CoreParts & PartitionParts & OutputParts,
+  commands: CommandTable,
+  listener: NodeListener,
+): InputParts {
+  const { ports, options, subjects, state, stores, shardTimeMs, persistence, durability, pipeline } = parts;
+  const endTurn = (): void => pipeline.endTurn();
+  const intake = new OperationIntake({
+    ports,
+    options,
+    commands,
+    durability,
+    events: parts.events,
+    nodeStores: stores,
+    statistics: parts.statistics,
+    shardClock: parts.shardClock,
+    subject: subjects.operations(options.nodeId),
+    requestTable: listener.onTableNeeded,
+    endTurn,
+  });
+  const history = historyOf({
+    ports,
+    options,
+    subjects,
+    state,
+    stores,
+    persistence,
+    shardTimeMs,
+    hybridClock: parts.hybridClock,
+    wake: listener.onKeyReady,
+    guard: (action) => intake.guard(action),
+  });
+  return {
+    intake,
+    history,
+    moveEndpoint: new MoveEndpoint(ports.data, parts.moveSource, parts.moveTarget, durability),
+    memorySlices: new MemorySlices(stores.memory, ports.clock, ports.timers, shardTimeMs, endTurn),
+    expirySlices: new ExpirySlices({ ports, options, stores, durability, shardTimeMs, afterSlice: endTurn }),
+  };
+}
+
+function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listener: NodeListener): MembershipParts {
+  const { ports, options, state, stores, persistence } = parts;
+  const { incarnation } = state;
+  const tables = new TableIntake({
+    persistence,
+    disk: ports.disk,
+    isCounted: (routing) => state.isListedIn(routing),
+    follow: listener.onTable,
+    onFailed: listener.onFailed,
+  });
+  const drain = new Drain({ clock: ports.clock, logger: ports.logger, options, incarnation, stores });
+  const heartbeat = new HeartbeatReport({ ...parts, gateways: parts.intake.links, drain, tables });
+  const host: ClusterMemberHost = {
+    reportedState: () => heartbeat.state(),
+    stats: () => heartbeat.stats(),
+    moves: () => heartbeat.moves(),
+    replication: () => heartbeat.replicationStatus(),
+    folder: () => heartbeat.folder(),
+    onTable: (routing) => tables.take(routing),
+    onIdLost: listener.onIdLost,
+  };
+  return { tables, drain, heartbeat, member: storageMember(ports, options, host, incarnation, parts.hybridClock) };
+}
