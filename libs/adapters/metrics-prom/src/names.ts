@@ -11,15 +11,15 @@ export const METRICS = {
   },
   requestErrors: {
     name: 'hypercache_request_errors_total',
-    help: 'Commands answered with an error, by command.',
+    help: 'Commands that returned an error, by command.',
   },
   requestDuration: {
     name: 'hypercache_request_duration_seconds',
-    help: 'Time from a command read to the answer of its storage node, by command.',
+    help: 'Time from reading a command to its storage node’s reply, by command.',
   },
   requestsInFlight: {
     name: 'hypercache_requests_in_flight',
-    help: 'Commands that wait for their reply.',
+    help: 'Commands waiting for a reply.',
   },
   requestTimeouts: {
     name: 'hypercache_request_timeouts_total',
@@ -27,11 +27,11 @@ export const METRICS = {
   },
   replicaReads: {
     name: 'hypercache_replica_reads_total',
-    help: 'Reads sent to a storage node as a replica, by outcome: answered, or refused since it may be too far behind.',
+    help: 'Reads sent to a replica, by outcome: answered, or refused because the replica may be too stale.',
   },
   hitRatio: {
     name: 'hypercache_cache_hit_ratio',
-    help: 'Hits among the reads of keys, 0 to 1.',
+    help: 'Fraction of key reads that were hits, 0 to 1.',
   },
   hits: {
     name: 'hypercache_cache_hits_total',
@@ -43,15 +43,15 @@ export const METRICS = {
   },
   sets: {
     name: 'hypercache_sets_total',
-    help: 'Entries written, new ones and over others, by store.',
+    help: 'Entries written, overwrites included, by store.',
   },
   deletes: {
     name: 'hypercache_deletes_total',
-    help: 'Entries that clients removed, by store.',
+    help: 'Entries deleted by clients, by store.',
   },
   storeDuration: {
     name: 'hypercache_store_operation_seconds',
-    help: 'Time of an operation at its storage node, by store and quantile (0.5, 0.99), within a factor of two.',
+    help: 'Operation time on the storage node, accurate to a factor of two, by store and quantile (0.5, 0.99).',
   },
   memoryUsage: {
     name: 'hypercache_memory_usage_bytes',
@@ -59,15 +59,15 @@ export const METRICS = {
   },
   memoryLimit: {
     name: 'hypercache_memory_limit_bytes',
-    help: 'Memory that a store may use on this node as things are: its own limit, or its share of the node.',
+    help: 'Current memory limit of a store on this node: its own limit or its share of the node.',
   },
   nodeMemoryUsage: {
     name: 'hypercache_node_memory_usage_bytes',
-    help: 'Bytes that all stores of this node use together.',
+    help: 'Bytes used by all stores on this node.',
   },
   nodeMemoryLimit: {
     name: 'hypercache_node_memory_limit_bytes',
-    help: 'Memory of all stores of this node together.',
+    help: 'Memory limit of all stores on this node.',
   },
   memoryWasted: {
     name: 'hypercache_memory_wasted_bytes',
@@ -75,15 +75,15 @@ export const METRICS = {
   },
   memoryReclaimable: {
     name: 'hypercache_memory_reclaimable_bytes',
-    help: 'Bytes in use that no entry needs: what cleaning can give back, and pages that are being filled, by store.',
+    help: 'Used bytes that hold no entry (holes that cleaning can reclaim, and open pages), by store.',
   },
   memoryFragmentation: {
     name: 'hypercache_memory_fragmentation_ratio',
-    help: 'Share of the memory that is free in pieces too small to be of use, 0 to 1, by store.',
+    help: 'Fraction of memory that is free in blocks too small to use, 0 to 1, by store.',
   },
   memoryPressure: {
     name: 'hypercache_memory_pressure_level',
-    help: 'Pressure on a store: 0 none, 1 cleaning, 2 evicting, 3 writes evict first.',
+    help: 'Memory pressure on a store: 0 none, 1 cleaning, 2 evicting, 3 writes evict first.',
   },
   allocations: {
     name: 'hypercache_allocations_total',
@@ -95,23 +95,23 @@ export const METRICS = {
   },
   evictions: {
     name: 'hypercache_evictions_total',
-    help: 'Entries evicted, by store and cause: pressure, limit (lowered), node (other stores have the memory).',
+    help: 'Entries evicted, by store and cause: pressure, limit (it was lowered), node (the node is full).',
   },
   memoryRefusals: {
     name: 'hypercache_memory_refusals_total',
-    help: 'Writes refused for want of memory, by store.',
+    help: 'Writes rejected for lack of memory, by store.',
   },
   memoryRefusedCopies: {
     name: 'hypercache_memory_refused_copies_total',
-    help: 'Copies of what other storage nodes have stored that found no memory on this one, so that they are made anew later.',
+    help: 'Replicated data that this node rejected for lack of memory. It is transferred again later.',
   },
   expirations: {
     name: 'hypercache_expirations_total',
-    help: 'Entries removed because their time to live was over, by store.',
+    help: 'Entries removed because they expired, by store.',
   },
   diskEntries: {
     name: 'hypercache_disk_entries',
-    help: 'Entries whose values lie on disk, by tiered store.',
+    help: 'Entries whose values are on disk, by tiered store.',
   },
   diskBytes: {
     name: 'hypercache_disk_bytes',
@@ -119,11 +119,11 @@ export const METRICS = {
   },
   diskDemotions: {
     name: 'hypercache_disk_demotions_total',
-    help: 'Entries that went to disk because memory had no room for them, by tiered store.',
+    help: 'Entries moved to disk because memory was full, by tiered store.',
   },
   diskHits: {
     name: 'hypercache_disk_hits_total',
-    help: 'Entries that came back from disk because they were asked for, by tiered store.',
+    help: 'Entries loaded from disk on access, by tiered store.',
   },
   diskErrors: {
     name: 'hypercache_disk_errors_total',
@@ -131,35 +131,35 @@ export const METRICS = {
   },
   filterLookups: {
     name: 'hypercache_filter_lookups_total',
-    help: 'Look-ups that asked the filter of a store, by store.',
+    help: 'Lookups that consulted the filter, by store.',
   },
   filterNegatives: {
     name: 'hypercache_filter_negatives_total',
-    help: 'Look-ups that the filter answered by "absent", by store.',
+    help: 'Lookups that the filter rejected as absent, by store.',
   },
   filterFalsePositives: {
     name: 'hypercache_filter_false_positives_total',
-    help: 'Look-ups of absent keys that the filter let through, by store.',
+    help: 'Lookups of absent keys that the filter did not reject, by store.',
   },
   filterLoad: {
     name: 'hypercache_filter_load',
-    help: 'Slots in use among those of the filter, 0 to 1, by store with a filter.',
+    help: 'Fraction of filter slots in use, 0 to 1, by store.',
   },
   filterBytes: {
     name: 'hypercache_filter_bytes',
-    help: 'Memory of the filter, which counts as its store’s, by store with a filter.',
+    help: 'Filter memory, by store. It counts towards the store’s limit.',
   },
   nearFilterHits: {
     name: 'hypercache_near_filter_hits_total',
-    help: 'Reads of absent keys that the gateway answered by its copies of the filter, by store that permits copies.',
+    help: 'Reads of absent keys served from the gateway’s cached filters, by store.',
   },
   nearFilterBytes: {
     name: 'hypercache_near_filter_bytes',
-    help: 'Memory of the gateway’s copies of the filter, by store that permits copies.',
+    help: 'Memory of the gateway’s cached filters, by store.',
   },
   nearFilterRefreshes: {
     name: 'hypercache_near_filter_refreshes_total',
-    help: 'Copies of a shard’s filter that were made or found to be as they were, by store that permits copies.',
+    help: 'Cached shard filters that were fetched or revalidated, by store.',
   },
   networkBytes: {
     name: 'hypercache_network_bytes_total',
@@ -175,11 +175,11 @@ export const METRICS = {
   },
   connections: {
     name: 'hypercache_connections',
-    help: 'Client connections open.',
+    help: 'Open client connections.',
   },
   channelMessages: {
     name: 'hypercache_channel_messages_total',
-    help: 'Messages of channels, by what became of them: written to a client (delivered), or not taken by the bus (dropped).',
+    help: 'Pub/sub messages, by outcome: delivered (to a client) or dropped (by the bus).',
   },
   connectionsAccepted: {
     name: 'hypercache_connections_accepted_total',
@@ -187,7 +187,7 @@ export const METRICS = {
   },
   connectionsRefused: {
     name: 'hypercache_connections_refused_total',
-    help: 'Client connections refused because there were too many.',
+    help: 'Client connections refused at the connection limit.',
   },
   replicationLag: {
     name: 'hypercache_replication_lag_seconds',
@@ -195,11 +195,11 @@ export const METRICS = {
   },
   replicationDelay: {
     name: 'hypercache_replication_delay_seconds',
-    help: 'How long the target takes to acknowledge events, a moving average, by source and target node.',
+    help: 'Moving average of the time that a replica takes to acknowledge events, by source and target node.',
   },
   replicationBehind: {
     name: 'hypercache_replication_behind_groups',
-    help: 'Partitions, by replication factor, of which the target does not get what happens yet, by source and target node.',
+    help: 'Replication groups in which the target is still catching up, by source and target node.',
   },
   replicationBytes: {
     name: 'hypercache_replication_sent_bytes_total',
@@ -207,57 +207,57 @@ export const METRICS = {
   },
   replicationCopies: {
     name: 'hypercache_replication_copies_total',
-    help: 'Partitions of which a whole copy was begun, since the log did not reach back, by source and target node.',
+    help: 'Snapshot transfers started because the log could not catch a replica up, by source and target node.',
   },
   repairCompared: {
     name: 'hypercache_repair_compared_total',
-    help: 'Entries that were found the same at all their owners.',
+    help: 'Entries that repair found equal on all owners.',
   },
   repairDifferences: {
     name: 'hypercache_repair_differences_total',
-    help: 'Entries of which owners had different copies although they had applied the same events, by outcome.',
+    help: 'Entries that differed between owners at the same log position, by outcome.',
   },
   replicationConflicts: {
     name: 'hypercache_replication_conflicts_total',
-    help: 'Keys that a node had changed without its primary, settled when it came back, by store and outcome.',
+    help: 'Divergent keys resolved when a former primary returned, by store and outcome.',
   },
   replicationLostSuffixes: {
     name: 'hypercache_replication_lost_suffixes_total',
-    help: 'Partitions of whose changes at a node without its primary nothing became, by reason.',
+    help: 'Partitions whose divergent changes were discarded, by reason.',
   },
   clockOffset: {
     name: 'hypercache_clock_offset_seconds',
-    help: 'How far the time of this storage node is ahead of that of most others.',
+    help: 'How far this storage node’s clock is ahead of most others.',
   },
   eventsAppended: {
     name: 'hypercache_log_events_total',
-    help: 'Events that changes of entries were recorded as.',
+    help: 'Events recorded for changes to entries.',
   },
   logWrittenBytes: {
     name: 'hypercache_log_written_bytes_total',
-    help: 'Bytes of the event log that were handed to the system.',
+    help: 'Bytes written to the event log.',
   },
   logBehindBytes: {
     name: 'hypercache_log_behind_checkpoint_bytes',
-    help: 'Bytes of the event log that a start would have to replay.',
+    help: 'Bytes of the event log that a restart would replay.',
   },
   logPendingBytes: {
     name: 'hypercache_log_pending_bytes',
-    help: 'Bytes of the event log that wait for the disk.',
+    help: 'Bytes of the event log waiting to be written.',
   },
-  logSyncs: { name: 'hypercache_log_syncs_total', help: 'How often the event log was forced to the disk.' },
-  logFailures: { name: 'hypercache_log_failures_total', help: 'Writes and syncs of the event log that failed.' },
+  logSyncs: { name: 'hypercache_log_syncs_total', help: 'Fsyncs of the event log.' },
+  logFailures: { name: 'hypercache_log_failures_total', help: 'Failed writes and fsyncs of the event log.' },
   logRefusing: {
     name: 'hypercache_log_refusing',
     help: 'Whether writes are refused because the event log cannot be written: 1 or 0.',
   },
   checkpoints: {
     name: 'hypercache_checkpoints_total',
-    help: 'Checkpoints that this storage node has tried to take, by outcome.',
+    help: 'Checkpoints attempted, by outcome.',
   },
   recoverySeconds: {
     name: 'hypercache_recovery_seconds',
-    help: 'How long reading checkpoint and log took at the start of this storage node.',
+    help: 'Time taken to load the checkpoint and replay the log at startup.',
   },
   logBytes: {
     name: 'hypercache_log_bytes',
@@ -281,71 +281,71 @@ export const METRICS = {
   },
   ringPartitions: {
     name: 'hypercache_ring_partitions',
-    help: 'Copies of partitions that the table gives this node.',
+    help: 'Partition replicas that the cluster table assigns to this node.',
   },
   ringPrimaries: {
     name: 'hypercache_ring_primaries',
-    help: 'Partitions that this node is the primary of.',
+    help: 'Partitions for which this node is the primary.',
   },
   ringDeviation: {
     name: 'hypercache_ring_deviation_ratio',
-    help: 'How far these are above (or below, negative) the share that the node has by weight, as a part of the share.',
+    help: 'Relative deviation of the node’s partition count from its share by weight; negative if below.',
   },
   ringPrimaryDeviation: {
     name: 'hypercache_ring_primary_deviation_ratio',
-    help: 'The same of the partitions that this node is the primary of: work lies where primaries are.',
+    help: 'Relative deviation of the node’s primary count from its share by weight; negative if below.',
   },
   partitionMoves: {
     name: 'hypercache_partition_moves',
-    help: 'Partitions on their way to another node.',
+    help: 'Partition moves in progress.',
   },
   partitionMovesTotal: {
     name: 'hypercache_partition_moves_total',
-    help: 'Moves of partitions that this coordinator has seen begin, end with a new owner, or come to nothing.',
+    help: 'Partition moves that this coordinator saw start, finish or abort.',
   },
   partitionMoveBytes: {
     name: 'hypercache_partition_move_bytes_total',
-    help: 'Bytes of entries that this storage node has sent to others because partitions move.',
+    help: 'Bytes of entries that this storage node sent for partition moves.',
   },
   partitionsUnderReplicated: {
     name: 'hypercache_partitions_under_replicated',
-    help: 'Partitions with fewer owners that are there than stores ask for.',
+    help: 'Partitions with fewer live owners than their stores require.',
   },
   partitionsChangingOwners: {
     name: 'hypercache_partitions_changing_owners',
-    help: 'Partitions whose owners have changed, and that are not served with them yet.',
+    help: 'Partitions whose owners changed and that are not yet served by the new owners.',
   },
   primaryChanges: {
     name: 'hypercache_primary_changes_total',
-    help: 'Partitions to which this coordinator gave another owner as primary: because theirs was gone or could not begin, or back to where the placement has it.',
+    help: 'Primary changes made by this coordinator: after a failure, after a failed promotion, or to restore the placement.',
   },
   promotionsFailed: {
     name: 'hypercache_promotions_failed_total',
-    help: 'Owners chosen as primaries that told this coordinator that they could not begin.',
+    help: 'Failed promotions that candidates reported to this coordinator.',
   },
   drainingNodes: {
     name: 'hypercache_draining_nodes',
-    help: 'Storage nodes that hand their partitions over, or have done so.',
+    help: 'Storage nodes that are draining or drained.',
   },
   raftTerm: {
     name: 'hypercache_raft_term',
-    help: 'Term of the Raft group of coordinators, as this one knows it.',
+    help: 'This coordinator’s current Raft term.',
   },
   raftIsLeader: {
     name: 'hypercache_raft_is_leader',
-    help: 'Whether this coordinator leads: 1 or 0.',
+    help: 'Whether this coordinator is the leader: 1 or 0.',
   },
   raftCommitIndex: {
     name: 'hypercache_raft_commit_index',
-    help: 'The last entry of the log that this coordinator knows a majority to have.',
+    help: 'Highest log index that this coordinator knows to be committed.',
   },
   raftAppliedIndex: {
     name: 'hypercache_raft_applied_index',
-    help: 'The last entry of the log that this coordinator has applied.',
+    help: 'Highest log index that this coordinator has applied.',
   },
   raftElections: {
     name: 'hypercache_raft_elections_total',
-    help: 'Elections that this coordinator has begun.',
+    help: 'Elections started by this coordinator.',
   },
   raftDroppedMessages: {
     name: 'hypercache_raft_dropped_messages_total',
@@ -353,7 +353,7 @@ export const METRICS = {
   },
   tableVersion: {
     name: 'hypercache_table_version',
-    help: 'Version of the partition table that this node acts on.',
+    help: 'Version of the cluster table that this node uses.',
   },
   members: {
     name: 'hypercache_members',
@@ -361,19 +361,19 @@ export const METRICS = {
   },
   memberPhi: {
     name: 'hypercache_member_phi',
-    help: 'How suspicious the silence of a member is (phi of the accrual failure detector).',
+    help: 'Suspicion level of a member (phi of the accrual failure detector).',
   },
   memberProbes: {
     name: 'hypercache_member_probe_rounds_total',
-    help: 'Rounds of probes of suspected members, by outcome.',
+    help: 'Probe rounds for suspected members, by outcome.',
   },
   memberFlaps: {
     name: 'hypercache_member_flaps_total',
-    help: 'Members held back since they came and went too often.',
+    help: 'Members held back because they were flapping.',
   },
   memberOutages: {
     name: 'hypercache_member_outages_total',
-    help: 'Times that most members fell silent at once, which blames nobody.',
+    help: 'Times that most members fell silent at once. No member is declared down for this.',
   },
   clusterEvents: {
     name: 'hypercache_cluster_events_total',
@@ -389,10 +389,10 @@ export const METRICS = {
   },
   raftVoters: {
     name: 'hypercache_raft_voters',
-    help: 'Coordinators that vote in the group; those that are taken in listen first.',
+    help: 'Voting coordinators. Learners are not counted.',
   },
   build: {
     name: 'hypercache_build_info',
-    help: '1, with the version as a label.',
+    help: 'Always 1, with the version as a label.',
   },
 } as const satisfies Record<string, MetricText>;

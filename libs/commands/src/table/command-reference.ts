@@ -1,7 +1,7 @@
 import type { ArgumentDoc, CommandGroup, CommandRoute, CommandRow } from './command-row.js';
 import type { CommandTable } from './command-table.js';
 
-/** The reference of all commands as Markdown, made of the same rows that run them. */
+/** Generates the Markdown command reference from the command table. */
 
 const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
   string: 'Strings',
@@ -9,17 +9,17 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
   connection: 'Connections',
   server: 'Server',
   cluster: 'Cluster',
-  pubsub: 'Channels',
+  pubsub: 'Pub/sub',
   store: 'Stores',
   hypercache: 'HyperCache',
 };
 
 const ROUTE_NOTES: Readonly<Record<CommandRoute, string>> = {
-  gateway: 'answered by the gateway',
-  key: 'runs at the primary of its key; several keys must lie in one partition',
-  split: 'split by key, so its keys may lie in any partitions; not atomic over them',
-  all: 'runs at every primary',
-  cursor: 'runs partition by partition, as its cursor goes on',
+  gateway: 'runs on the gateway',
+  key: 'runs on the key’s primary; multiple keys must be in one partition',
+  split: 'split by key; keys may be in any partition, and it is not atomic across partitions',
+  all: 'runs on every primary',
+  cursor: 'runs on one partition at a time, following the cursor',
 };
 
 export function renderCommandReference(table: CommandTable): string {

@@ -15,11 +15,11 @@ export class DebugConfig {
   })
   enabled = false;
 
-  @ChoiceSetting({ doc: 'Least severe level that they log then.', choices: LOG_LEVELS, runtime: true })
+  @ChoiceSetting({ doc: 'Log level of `debug.components`.', choices: LOG_LEVELS, runtime: true })
   level: LogLevel = 'DEBUG';
 
   @TextListSetting({
-    doc: 'Components of which more is logged; those that `logging` lets say even more go on doing so.',
+    doc: 'Components to debug. A more verbose level in `logging` still applies.',
     defaultText: 'all',
     pattern: new RegExp(`^(?:${NAMES.join('|')})$`, 'i'),
     allowed: `a list of ${NAMES.join(', ')}`,
@@ -28,7 +28,7 @@ export class DebugConfig {
   components: readonly string[] = [];
 
   @BooleanSetting({
-    doc: 'Whether each REST request is logged with its correlation id, by HTTP_API at the level DEBUG.',
+    doc: 'Whether to log each REST request with its correlation id (component HTTP_API, level DEBUG).',
     runtime: true,
   })
   correlationTracking = false;

@@ -7,7 +7,7 @@ const DEFAULTS = DEFAULT_DETECTOR_OPTIONS;
 /** How a coordinator tells members that have failed from those that are late; within the times of `cluster`. */
 export class FailureDetectorConfig {
   @NumberSetting({
-    doc: 'Suspicion (phi) from which on a node is suspected: -log10 of how likely a heartbeat comes so late.',
+    doc: 'Phi at which a node is suspected. Phi is -log10 of the probability that a heartbeat is this late.',
     min: 0.5,
     max: 100,
     runtime: true,
@@ -15,14 +15,14 @@ export class FailureDetectorConfig {
   phiThreshold = DEFAULTS.phiThreshold;
 
   @MillisecondsSetting({
-    doc: 'Heartbeats count as spread by at least this much, and by a quarter of their interval.',
+    doc: 'Minimum standard deviation assumed for heartbeat intervals. It is never below a quarter of the interval.',
     max: 60_000,
     runtime: true,
   })
   minStdMs = DEFAULTS.minStdMs;
 
   @IntegerSetting({
-    doc: 'Storage nodes and coordinators that are asked to ping a suspected node.',
+    doc: 'Number of storage nodes and coordinators asked to ping a suspected node.',
     min: 0,
     max: MEMBERSHIP_BOUNDS.maxProbePeers,
     runtime: true,
@@ -30,14 +30,14 @@ export class FailureDetectorConfig {
   probePeers = DEFAULTS.probePeers;
 
   @MillisecondsSetting({
-    doc: 'How long a ping of a suspected node waits for its answer.',
+    doc: 'Timeout of a ping to a suspected node.',
     max: CLUSTER_LIMITS.maxProbeTimeoutMs,
     runtime: true,
   })
   probeTimeoutMs = DEFAULTS.probeTimeoutMs;
 
   @MillisecondsSetting({
-    doc: 'A node that comes and goes is held back before it counts as up again, ever longer, up to four times this; 0: never.',
+    doc: 'Half-life of the penalty that delays a flapping node’s return, by at most four half-lives; 0 to disable.',
     min: 0,
     max: 3_600_000,
     runtime: true,

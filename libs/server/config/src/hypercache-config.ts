@@ -19,54 +19,54 @@ export type Role = (typeof ROLES)[number];
 
 /** Every setting of every service. Sections that a role does not use are checked all the same. */
 export class HyperCacheConfig {
-  @SectionOf(ClusterConfig, 'Who this node is, and how the cluster forms and notices failures')
+  @SectionOf(ClusterConfig, 'Node identity, cluster formation and membership')
   cluster = new ClusterConfig();
 
-  @SectionOf(RebalanceConfig, 'How partitions move when storage nodes come, go or change their weight')
+  @SectionOf(RebalanceConfig, 'Partition moves when storage nodes join, leave or change weight')
   rebalance = new RebalanceConfig();
-  @SectionOf(RepairConfig, 'How copies of entries are compared between their owners, and healed')
+  @SectionOf(RepairConfig, 'Anti-entropy repair between replicas')
   repair = new RepairConfig();
 
-  @SectionOf(RaftConfig, 'How coordinators agree; the same at all of them')
+  @SectionOf(RaftConfig, 'Consensus among coordinators; use the same values on all of them')
   raft = new RaftConfig();
 
-  @SectionOf(NetworkConfig, 'Where the node listens; port 0 takes any free port')
+  @SectionOf(NetworkConfig, 'Listening addresses; port 0 picks a free port')
   network = new NetworkConfig();
 
-  @SectionOf(ProtocolsConfig, 'Which protocols a gateway speaks, and whether frames between nodes are compressed')
+  @SectionOf(ProtocolsConfig, 'Gateway protocols and compression between nodes')
   protocols = new ProtocolsConfig();
 
-  @SectionOf(NatsConfig, 'The bus between the services; standalone does not use it')
+  @SectionOf(NatsConfig, 'The bus between the services; unused in standalone mode')
   nats = new NatsConfig();
 
-  @SectionOf(LimitsConfig, 'Bounds on clients, requests and buffers')
+  @SectionOf(LimitsConfig, 'Limits on clients, requests and buffers')
   limits = new LimitsConfig();
 
-  @SectionOf(SecurityConfig, 'Who may use the gateway')
+  @SectionOf(SecurityConfig, 'Authentication at the gateway')
   security = new SecurityConfig();
 
   @ListSetting(StoreConfig, {
-    doc: 'The stores. One named `default` is added where none is listed.',
+    doc: 'The stores. A store named `default` is added if it is not listed.',
     defaultText: 'one store, `default`',
   })
   stores: readonly StoreConfig[] = [defaultStore()];
 
-  @SectionOf(MemoryConfig, 'How much the stores hold')
+  @SectionOf(MemoryConfig, 'Memory limits')
   memory = new MemoryConfig();
 
-  @SectionOf(TracingConfig, 'Traces by OpenTelemetry’s protocol')
+  @SectionOf(TracingConfig, 'OpenTelemetry tracing (OTLP)')
   tracing = new TracingConfig();
 
-  @SectionOf(LoggingConfig, 'What is logged')
+  @SectionOf(LoggingConfig, 'Log levels')
   logging = new LoggingConfig();
 
-  @SectionOf(DebugConfig, 'More to see while a fault is looked for')
+  @SectionOf(DebugConfig, 'Extra logging for troubleshooting')
   debug = new DebugConfig();
 
-  @SectionOf(PersistenceConfig, 'What survives a restart')
+  @SectionOf(PersistenceConfig, 'The write-ahead log and checkpoints')
   persistence = new PersistenceConfig();
 
-  @SectionOf(ChangesConfig, 'Change feeds of stores')
+  @SectionOf(ChangesConfig, 'Change feeds and keyspace notifications')
   changes = new ChangesConfig();
 
   /** Where the settings came from. Not a setting. */

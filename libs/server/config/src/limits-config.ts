@@ -8,7 +8,7 @@ const GIB = 1_024 * MIB;
 /** Bounds that operators may change; the others stand in libs/foundation/kernel/src/bounds.ts. */
 export class LimitsConfig {
   @MillisecondsSetting({
-    doc: 'A request that has had no answer after this time fails; large ones have more, see transfer_bytes_per_second.',
+    doc: 'Deadline of a request. Large requests get more time; see `transfer_bytes_per_second`.',
     env: ['HC_REQUEST_TIMEOUT_MS'],
     flag: 'request-timeout-ms',
     min: 10,
@@ -18,7 +18,7 @@ export class LimitsConfig {
   requestTimeoutMs = 2_000;
 
   @BytesSetting({
-    doc: 'Requests with values of 4mb and more have so much more time: what their bytes take at this rate.',
+    doc: 'Transfer rate assumed to extend the deadline of requests with values of 4mb or more.',
     min: 64 * KIB,
     max: GIB,
     runtime: true,
@@ -26,7 +26,7 @@ export class LimitsConfig {
   transferBytesPerSecond: number = BOUNDS.transferBytesPerSecond;
 
   @MillisecondsSetting({
-    doc: 'A service that was told to stop and has not finished after this time ends anyway, with exit code 1.',
+    doc: 'Time after which a stopping service exits anyway, with code 1.',
     env: ['HC_SHUTDOWN_TIMEOUT_MS'],
     flag: 'shutdown-timeout-ms',
     min: 100,
@@ -35,7 +35,7 @@ export class LimitsConfig {
   shutdownTimeoutMs = 10_000;
 
   @IntegerSetting({
-    doc: 'Client connections of one gateway.',
+    doc: 'Maximum client connections per gateway.',
     env: ['HC_MAX_CLIENTS'],
     flag: 'max-clients',
     min: 1,
@@ -45,7 +45,7 @@ export class LimitsConfig {
   maxClients: number = BOUNDS.maxClients;
 
   @BytesSetting({
-    doc: 'Longest value.',
+    doc: 'Maximum size of a value.',
     env: ['HC_MAX_VALUE_BYTES'],
     flag: 'max-value-bytes',
     min: KIB,
@@ -54,7 +54,7 @@ export class LimitsConfig {
   maxValueBytes: number = BOUNDS.maxValueBytes;
 
   @MillisecondsSetting({
-    doc: 'A client that has sent nothing for this long is disconnected; 0 for never.',
+    doc: 'Idle time after which a client is disconnected; 0 for never.',
     min: 0,
     max: 2_147_483_647,
     runtime: true,
@@ -62,25 +62,25 @@ export class LimitsConfig {
   clientIdleTimeoutMs = 0;
 
   @MillisecondsSetting({
-    doc: 'Idle time after which TCP checks that a client is still there; 0 for never.',
+    doc: 'Idle time before TCP keepalive probes start; 0 to disable.',
     min: 0,
     runtime: true,
   })
   tcpKeepAliveMs = 300_000;
 
   @IntegerSetting({
-    doc: 'Unfinished pipelined commands of one client before its requests are no longer read.',
+    doc: 'Unfinished commands per client at which the gateway stops reading from it.',
     min: 1,
     max: 16 * MIB,
     runtime: true,
   })
   maxPipelinedCommands: number = BOUNDS.maxPipelinedCommands;
 
-  @IntegerSetting({ doc: 'Operations that a gateway has in flight over all its clients.', min: 1, max: 16 * MIB })
+  @IntegerSetting({ doc: 'Maximum operations in flight per gateway, over all clients.', min: 1, max: 16 * MIB })
   maxInFlightOperations: number = BOUNDS.maxInFlightOperations;
 
   @BytesSetting({
-    doc: 'Replies queued for one slow client before its requests are no longer read.',
+    doc: 'Queued reply bytes per client at which the gateway stops reading from it.',
     min: 16 * KIB,
     max: GIB,
     runtime: true,
@@ -88,7 +88,7 @@ export class LimitsConfig {
   pauseClientOutputBytes: number = BOUNDS.pauseClientOutputBytes;
 
   @BytesSetting({
-    doc: 'Replies queued for one slow client before it is disconnected; one value always fits, however long it may be.',
+    doc: 'Queued reply bytes per client at which it is disconnected. A single value always fits.',
     min: 64 * KIB,
     max: 4 * GIB,
     runtime: true,
@@ -96,7 +96,7 @@ export class LimitsConfig {
   maxClientOutputBytes: number = BOUNDS.maxClientOutputBytes;
 
   @BytesSetting({
-    doc: 'Unacknowledged bytes towards one storage node before the gateway stops sending to it.',
+    doc: 'Unacknowledged bytes per storage node at which the gateway stops sending to it.',
     min: BOUNDS.maxFrameBytes,
     max: GIB,
     runtime: true,
@@ -104,7 +104,7 @@ export class LimitsConfig {
   linkCreditBytes: number = BOUNDS.linkCreditBytes;
 
   @BytesSetting({
-    doc: 'Operations that wait at a gateway while their partition changes its owner.',
+    doc: 'Maximum bytes of operations that a gateway holds while their partitions change owners.',
     min: MIB,
     max: 4 * GIB,
     runtime: true,

@@ -4,7 +4,7 @@ import { BytesSetting, IntegerSetting, SectionOf } from './setting-types.js';
 /** How full a store, or a node, is before something is done about it; percentages of its limit. */
 export class PressureConfig {
   @IntegerSetting({
-    doc: 'Space of removed entries is reclaimed without waiting.',
+    doc: 'Usage at which the space of removed entries is reclaimed eagerly.',
     min: 10,
     max: 98,
     runtime: true,
@@ -12,7 +12,7 @@ export class PressureConfig {
   cleanPercent = 85;
 
   @IntegerSetting({
-    doc: 'Entries are evicted in the background, in small steps.',
+    doc: 'Usage at which background eviction starts.',
     min: 11,
     max: 99,
     runtime: true,
@@ -20,7 +20,7 @@ export class PressureConfig {
   evictPercent = 90;
 
   @IntegerSetting({
-    doc: 'A write evicts the room that it needs before it is accepted.',
+    doc: 'Usage at which a write must evict before it is accepted.',
     min: 12,
     max: 100,
     runtime: true,
@@ -30,7 +30,7 @@ export class PressureConfig {
 
 export class MemoryConfig {
   @BytesSetting({
-    doc: 'Memory of all stores of one storage node together; 0 for 60 % of what the machine or its container has.',
+    doc: 'Memory limit of all stores on one storage node; 0 for 60 % of the machine’s or container’s memory.',
     env: ['HC_NODE_MEMORY_LIMIT'],
     flag: 'node-memory-limit',
     runtime: true,
@@ -40,7 +40,7 @@ export class MemoryConfig {
   nodeLimit = 0;
 
   @BytesSetting({
-    doc: 'Memory on each storage node of a store that sets no limit of its own; 0 for none but that of the node.',
+    doc: 'Default memory limit of a store on each storage node; 0 for only the node’s limit.',
     env: ['HC_MEMORY_LIMIT'],
     flag: 'memory-limit',
     min: 0,
@@ -48,6 +48,6 @@ export class MemoryConfig {
   })
   defaultLimit = 0;
 
-  @SectionOf(PressureConfig, 'What is done as a store fills up, in percent of its limit; each more than the one before')
+  @SectionOf(PressureConfig, 'Memory pressure thresholds, in percent of a store’s limit and in ascending order')
   pressure = new PressureConfig();
 }

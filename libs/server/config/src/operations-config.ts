@@ -26,13 +26,13 @@ export class TracingConfig {
   })
   endpoint = '';
 
-  @IntegerSetting({ doc: 'Operations that are traced in a second at the most.', min: 0, max: 100_000, runtime: true })
+  @IntegerSetting({ doc: 'Maximum operations traced per second.', min: 0, max: 100_000, runtime: true })
   samplesPerSecond = 10;
 }
 
 export class LoggingConfig {
   @ChoiceSetting({
-    doc: 'Least severe level that is logged.',
+    doc: 'Minimum level that is logged.',
     env: ['HC_LOG_LEVEL'],
     flag: 'log-level',
     choices: LOG_LEVELS,
@@ -42,7 +42,7 @@ export class LoggingConfig {
   level: LogLevel = 'INFO';
 
   @LevelsSetting({
-    doc: 'Levels of single components, such as `RAFT: DEBUG`.',
+    doc: 'Levels of individual components, such as `RAFT: DEBUG`.',
     defaultText: 'none',
     env: ['HC_LOG_COMPONENTS'],
     flag: 'log-components',
@@ -55,7 +55,7 @@ export class LoggingConfig {
 
 export class PersistenceConfig {
   @TextSetting({
-    doc: 'Folder of what this node keeps over restarts; each node has its own.',
+    doc: 'Data folder. Each node needs its own.',
     defaultText: '`data/<role>`',
     env: ['HC_DATA_DIR'],
     flag: 'data-dir',
@@ -63,14 +63,14 @@ export class PersistenceConfig {
   dataDir = '';
 
   @BooleanSetting({
-    doc: 'Whether a storage node keeps its entries over restarts, in a log of all changes.',
+    doc: 'Whether a storage node logs all changes to disk, so that entries survive a restart.',
     env: ['HC_PERSISTENCE'],
     flag: 'persistence',
   })
   enabled = true;
 
   @ChoiceSetting({
-    doc: 'When that log is forced to the disk: before a write is acknowledged, every second, or when the system likes.',
+    doc: 'When the log is synced to disk: before each write is acknowledged, every second, or when the OS decides.',
     env: ['HC_APPENDFSYNC'],
     flag: 'appendfsync',
     choices: FSYNC_POLICIES,
@@ -79,34 +79,40 @@ export class PersistenceConfig {
   appendfsync: FsyncPolicy = 'everysec';
 
   @BytesSetting({
-    doc: 'A file of the log has about this size; what the last checkpoint holds is removed by whole files.',
+    doc: 'Approximate size of a log segment. The log is trimmed by whole segments.',
     min: 64 * 1_024,
     max: 1_024 ** 3,
   })
   segmentBytes = 64 * 1_024 ** 2;
 
   @BytesSetting({
-    doc: 'A checkpoint, which shortens the log, is taken after so much log, and not before the log has the size of the last one.',
+    doc: 'Log growth that triggers a checkpoint. The log must also be as large as the last checkpoint.',
     min: 64 * 1_024,
     max: 1_024 ** 4,
   })
   checkpointBytes = 256 * 1_024 ** 2;
 
   @BytesSetting({
-    doc: 'So much log is kept behind the last checkpoint, for replicas that were away and for readers of changes.',
+    doc: 'Log retained before the last checkpoint, for lagging replicas and change feed readers.',
     min: 0,
     max: 1_024 ** 4,
   })
   retentionBytes = 256 * 1_024 ** 2;
 
   @ChoiceSetting({
-    doc: 'Where a storage node finds its log damaged: `heal` reads it up to there and copies everything anew from other owners; `refuse` ends the start, as nodes without replicas do unless `accept_loss` is set.',
+    doc:
+      'What a storage node does with a damaged log at startup. `heal` reads up to the damage and takes snapshots ' +
+      'from other owners. `refuse` exits, as a node without replicas does unless `accept_loss` is set.',
     choices: DAMAGE_POLICIES,
   })
   onDamage: DamagePolicy = 'heal';
 
   @BooleanSetting({
-    doc: 'Whether a storage node whose data folder has been lost takes its place again, with an empty one, and one whose log is damaged goes on with what is left of it: what no other node has is gone then. Otherwise the one waits until it has its folder back or is forgotten, and the other does not start. A node that shares a store of `failover: safe` with others is not let in empty even so: it has to be forgotten.',
+    doc:
+      'Whether a storage node may rejoin with an empty data folder, or start with the remainder of a damaged log. ' +
+      'Data that no other node has is then lost. If false, the former waits for its folder or for `CLUSTER FORGET`, ' +
+      'and the latter does not start. A node that shares a `failover: safe` store never rejoins empty: it must be ' +
+      'forgotten.',
   })
   acceptLoss = false;
 }

@@ -1,4 +1,4 @@
-/** What documents say about the settings, made from the schema so that they cannot disagree. */
+/** Generates the configuration reference and the default YAML file from the schema. */
 import { SECTIONS, type SectionRow, type SettingRow } from './schema.js';
 import { sectionsOf, settingsOf, type SectionClass, type Setting } from './setting.js';
 import { settingText } from './setting-text.js';
@@ -14,29 +14,23 @@ function valueText({ setting, defaultValue }: Pick<SettingRow, 'setting' | 'defa
 
 const INTRODUCTION = `# Configuration
 
-Generated from the schema in \`libs/server/config\`; change it there.
+Generated from the schema in \`libs/server/config\` by \`npm run docs\`.
 
-Every service reads the same settings: from its defaults, then from a YAML file, then from environment variables, then from
-flags; later ones win. The file is the one that \`--config\` or \`HC_CONFIG\` names, else \`configs/hypercache.yaml\` where that
-exists. A variable that is empty counts as not set. Settings are checked when a service starts: each fault is one line on
-stderr that names the path, the value and what is allowed, and the exit code is 1.
+Every service reads the same settings. Later sources override earlier ones: defaults, a YAML file, environment variables,
+flags. The file is named by \`--config\` or \`HC_CONFIG\`; otherwise it is \`configs/hypercache.yaml\`, if that exists. An empty
+variable counts as unset. If settings are invalid, the service prints one line per error to stderr, with the path, the value
+and the allowed values, and exits with code 1.
 
-Where the column "run time" says yes, a setting may be changed while the services run, for every node at once: see
-[Changes at run time](#changes-at-run-time). All others need a restart of the nodes concerned.
+A setting marked "run time" can be [changed on all nodes without a restart](#changes-at-run-time).
 
-The variables besides the settings are \`HC_CONFIG\` (the file) and \`HC_READY_FILE\` (a file that the service writes once it is
-ready: role, node id, process id and the ports that it listens on, as JSON).
+If \`HC_READY_FILE\` is set, the service writes its role, node id, process id and ports to that file as JSON once it is ready.
 `;
 
 const RUN_TIME = `## Changes at run time
 
-\`CONFIG SET <setting> <value> [<setting> <value> …]\` at any gateway, or \`PATCH /api/v1/config\` with a JSON object of
-settings and values, changes all of the settings given or none. The coordinator keeps the change; the command returns once
-the gateway works by it, and every other node follows as it hears of the cluster's new table. A change wins over file,
-environment and flags, and survives restarts. The value \`default\` (\`null\` in REST) takes a change back, so that file,
-environment and flags count again, but for \`maxmemory\` and \`maxmemory-policy\`: stores do not remember what they had before.
-Where the gateway was started with the same value, as after \`CONFIG REWRITE\` and a restart, there is nothing to go back to:
-\`default\` is refused then, and the error names the default of the release, which can be set as any other value.
+Send \`CONFIG SET <setting> <value> [<setting> <value> …]\` or \`PATCH /api/v1/config\` to any gateway. Either all the given
+settings change or none does. The command returns once that gateway has applied the change, and the other nodes follow with the
+next cluster table. The change overrides the file, the environment and flags, and survives restarts.
 
 \`\`\`sh
 redis-cli CONFIG SET logging.level DEBUG limits.request_timeout_ms 500
@@ -45,17 +39,20 @@ redis-cli CONFIG SET logging.level default limits.request_timeout_ms default
 curl -X PATCH localhost:8080/api/v1/config -H 'content-type: application/json' -d '{"memory.pressure.evict_percent": 92}'
 \`\`\`
 
-Redis's names are understood too: \`maxclients\`, \`timeout\`, \`tcp-keepalive\` and \`loglevel\` are settings of ours, and
-\`maxmemory\` and \`maxmemory-policy\` are those of the store \`default\` on each storage node. \`appendonly\`, \`save\`,
-\`databases\` and a few others answer what they mean here, and cannot be set.
+The value \`default\` (\`null\` in REST) removes the override. It does not work for \`maxmemory\` and \`maxmemory-policy\`, because
+stores do not remember earlier values. It is also rejected if the gateway started with the same value, as after
+\`CONFIG REWRITE\` and a restart; the error then names the built-in default, which you can set explicitly.
 
-A change that a node cannot follow, because it contradicts a setting of its own or comes from a later release, is left out
-there and named in its log.
+The Redis names \`maxclients\`, \`timeout\`, \`tcp-keepalive\` and \`loglevel\` are aliases of settings. \`maxmemory\` and
+\`maxmemory-policy\` apply to the store \`default\` on each storage node. \`appendonly\`, \`save\`, \`databases\` and a few others are
+read-only.
 
-\`CONFIG REWRITE\` writes the changes into the YAML file that the gateway was started with, keeping its comments, so that
-they may be carried to other nodes and clusters; it fails where there is no file. \`configs/hypercache.yaml\`, which comes with the
-release, stays as it is: a copy with the changes is written into the gateway's data folder (\`data/standalone/hypercache.yaml\`
-after \`npm start\`), for use with \`--config\`. Stores are not written: the coordinator keeps them.
+A node skips and logs a change that contradicts its own settings or comes from a later release.
+
+\`CONFIG REWRITE\` writes the overrides to the gateway's YAML file and keeps its comments. It fails if there is no file. It never
+changes the bundled \`configs/hypercache.yaml\`: it writes a copy to the gateway's data folder instead
+(\`data/standalone/hypercache.yaml\` after \`npm start\`), for use with \`--config\`. Stores are not written, because the
+coordinators keep them.
 `;
 
 /** docs/reference/configuration.md. */
@@ -105,7 +102,7 @@ function tableRow(cells: readonly string[]): string {
 }
 
 const FILE_HEAD = `# HyperCache's settings with their defaults, generated from the schema in libs/server/config.
-# Environment variables (HC_<SECTION>_<KEY>) and flags win over this file; docs/reference/configuration.md lists all.
+# Environment variables (HC_<SECTION>_<KEY>) and flags override this file; see docs/reference/configuration.md.
 # Settings that are commented out have no fixed default.
 `;
 

@@ -3,19 +3,19 @@ import { BooleanSetting, BytesSetting, MillisecondsSetting } from './setting-typ
 /** How storage nodes compare copies of entries between their owners. */
 export class RepairConfig {
   @BooleanSetting({
-    doc: 'Whether storage nodes compare copies by themselves; `CLUSTER REPAIR` does in any case.',
+    doc: 'Whether storage nodes compare replicas periodically. `CLUSTER REPAIR` works regardless.',
   })
   enabled = true;
 
   @MillisecondsSetting({
-    doc: 'Pause between two times that a storage node compares all that it leads.',
+    doc: 'Delay between two passes over the partitions that a storage node leads.',
     min: 1_000,
     max: 7 * 86_400_000,
   })
   intervalMs = 3_600_000;
 
   @BytesSetting({
-    doc: 'Bytes per second that a storage node reads for it, answers to others included.',
+    doc: 'Bytes per second that a storage node may read for repair, including requests from other nodes.',
     min: 1_024,
     max: 1_024 ** 4,
   })

@@ -3,9 +3,9 @@ import { ChoiceSetting, IntegerSetting } from './setting-types.js';
 
 /** The consistent-hash ring by which partitions get their owners. A change moves nothing that has an owner. */
 export class RingConfig {
-  @ChoiceSetting({ doc: 'What puts nodes and partitions on the ring.', choices: RING_HASH_NAMES })
+  @ChoiceSetting({ doc: 'Hash function that places nodes and partitions on the ring.', choices: RING_HASH_NAMES })
   hash: RingHashName = 'sha256';
 
-  @IntegerSetting({ doc: 'Places on the ring of a storage node of weight 1.', min: 1, max: 4_096 })
+  @IntegerSetting({ doc: 'Virtual nodes of a storage node of weight 1.', min: 1, max: 4_096 })
   virtualNodes = VIRTUAL_NODES_PER_WEIGHT;
 }

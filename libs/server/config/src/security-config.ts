@@ -12,7 +12,7 @@ export class UserConfig {
 /** Who may use the gateway. Without a password and users everybody who reaches its ports may. */
 export class SecurityConfig {
   @TextSetting({
-    doc: 'Password of the user `default`, which is also that of plain `AUTH password`.',
+    doc: 'Password of the user `default`, also used by `AUTH password`.',
     defaultText: 'none: no authentication',
     env: ['HC_PASSWORD'],
     flag: 'password',
@@ -23,14 +23,14 @@ export class SecurityConfig {
   password = '';
 
   @ListSetting(UserConfig, {
-    doc: 'Further users, each with `name` and `password`.',
+    doc: 'Additional users, each with `name` and `password`.',
     defaultText: 'none',
     secret: true,
   })
   users: readonly UserConfig[] = [];
 
   @TextListSetting({
-    doc: 'Bearer tokens that REST accepts. Without any, REST is open to everybody who reaches its port.',
+    doc: 'Bearer tokens that REST accepts. If there are none, REST is open to anyone who can reach its port.',
     defaultText: 'none: no authentication',
     env: ['HC_REST_TOKENS'],
     flag: 'rest-tokens',

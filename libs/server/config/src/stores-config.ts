@@ -48,7 +48,7 @@ function byType(field: 'policy' | 'evictionScope' | 'defaultTtlMs' | 'idleTtlMs'
 /** A time to live for keys that begin alike. */
 export class TtlPrefixConfig {
   @TextSetting({
-    doc: 'How the keys begin.',
+    doc: 'Key prefix.',
     defaultText: 'none, it must be given',
     pattern: PREFIX,
     allowed: `1 to ${CLUSTER_LIMITS.maxTtlPrefixBytes} bytes without control characters`,
@@ -56,7 +56,7 @@ export class TtlPrefixConfig {
   prefix = '';
 
   @MillisecondsSetting({
-    doc: 'Their time to live where none is given; 0 for ever.',
+    doc: 'Default TTL of keys with this prefix; 0 for no expiry.',
     defaultText: 'none, it must be given',
     min: 0,
     max: MAX_TTL_MS,
@@ -70,14 +70,14 @@ export class FilterConfig {
   enabled = false;
 
   @NumberSetting({
-    doc: 'Share of the misses that the filter lets through.',
+    doc: 'Fraction of lookups of absent keys that the filter fails to reject.',
     min: STORE_LIMITS.minFalsePositiveRate,
     max: STORE_LIMITS.maxFalsePositiveRate,
   })
   falsePositiveRate = 0.01;
 
   @MillisecondsSetting({
-    doc: 'Gateways keep copies of the filter and may miss keys of other gateways for so long; 0 for no copies.',
+    doc: 'How long a gateway’s cached filter may miss keys written through other gateways; 0 to disable the cache.',
     min: 0,
     max: STORE_LIMITS.maxNearStalenessMs,
   })
@@ -87,17 +87,17 @@ export class FilterConfig {
 /** A named cache. What is left out follows from its type. */
 export class StoreConfig {
   @TextSetting({
-    doc: 'Name, for `SELECT <name>` and REST; `default` is the store of the numbered databases.',
+    doc: 'Name for `SELECT <name>` and REST. The store `default` holds the numbered databases.',
     pattern: /^[A-Za-z0-9_.-]{1,64}$/,
     allowed: '1 to 64 letters, digits, "-", "_" and "."',
   })
   name: string = DEFAULT_STORE_NAME;
 
-  @ChoiceSetting({ doc: 'What it holds, which decides what is evicted.', choices: STORE_TYPES })
+  @ChoiceSetting({ doc: 'Preset that supplies the default eviction policy and lifetimes.', choices: STORE_TYPES })
   type: StoreType = 'general';
 
   @BytesSetting({
-    doc: 'Memory on each storage node; 0 for no limit but that of the node.',
+    doc: 'Memory limit on each storage node; 0 for only the node’s limit.',
     defaultText: '`memory.default_limit`',
     min: 0,
     max: MAX_MEMORY_BYTES,
@@ -106,7 +106,7 @@ export class StoreConfig {
   memoryLimit: number | undefined;
 
   @ChoiceSetting({
-    doc: 'Which entries are evicted first. Names of Redis’s `maxmemory-policy` are taken too.',
+    doc: 'Eviction policy. Redis’s `maxmemory-policy` names are also accepted.',
     defaultText: byType('policy'),
     choices: POLICY_CHOICES,
     omittable: true,
@@ -114,7 +114,7 @@ export class StoreConfig {
   policy: string | undefined;
 
   @ChoiceSetting({
-    doc: 'Which entries may be evicted: `all`, or the `volatile` ones, which have an expiry.',
+    doc: 'Which entries may be evicted: `all`, or `volatile` for those with an expiry.',
     defaultText: byType('evictionScope'),
     choices: EVICTION_SCOPES,
     omittable: true,
@@ -122,7 +122,7 @@ export class StoreConfig {
   evictionScope: EvictionScope | undefined;
 
   @MillisecondsSetting({
-    doc: 'Time to live of entries that are written without one; 0 for ever.',
+    doc: 'TTL of entries that are written without one; 0 for no expiry.',
     defaultText: byType('defaultTtlMs'),
     min: 0,
     max: MAX_TTL_MS,
@@ -131,7 +131,7 @@ export class StoreConfig {
   defaultTtlMs: number | undefined;
 
   @MillisecondsSetting({
-    doc: 'Sessions that are not used for this long are removed; 0 for never. Stores of type `session`.',
+    doc: 'Idle time after which an entry of a `session` store is removed; 0 for never.',
     defaultText: byType('idleTtlMs'),
     min: 0,
     max: MAX_TTL_MS,
@@ -140,7 +140,7 @@ export class StoreConfig {
   idleTtlMs: number | undefined;
 
   @MillisecondsSetting({
-    doc: 'Entries go so long after they were created, however they are used and overwritten; 0 for no such bound.',
+    doc: 'Maximum lifetime of an entry from its creation, regardless of reads and overwrites; 0 for no limit.',
     defaultText: byType('maxTtlMs'),
     min: 0,
     max: MAX_TTL_MS,
@@ -148,11 +148,11 @@ export class StoreConfig {
   })
   maxTtlMs: number | undefined;
 
-  @BooleanSetting({ doc: 'Whether entries keep when they were created and changed last, at 9 bytes each.' })
+  @BooleanSetting({ doc: 'Whether entries record their creation and modification times, at 9 bytes per entry.' })
   timestamps = false;
 
   @IntegerSetting({
-    doc: 'Copies of each entry, each on another storage node.',
+    doc: 'Number of replicas of each entry, primary included, each on a different storage node.',
     defaultText: '`cluster.replication_factor`',
     min: 1,
     max: CLUSTER_LIMITS.maxOwners,
@@ -160,44 +160,49 @@ export class StoreConfig {
   })
   replicas: number | undefined;
 
-  @ChoiceSetting({ doc: 'What the change feed says: nothing, keys and causes, or values too.', choices: CHANGE_LEVELS })
+  @ChoiceSetting({
+    doc: 'What the change feed contains: nothing, keys and causes, or values too.',
+    choices: CHANGE_LEVELS,
+  })
   changes: ChangeLevel = 'off';
 
   @ChoiceSetting({
-    doc: 'Where entries lie: in `memory`, or `tiered`, which moves to disk what memory has no room for.',
+    doc: '`memory`, or `tiered` to move values to disk when memory is full.',
     choices: STORE_ENGINES,
   })
   engine: StoreEngineName = 'memory';
 
   @BytesSetting({
-    doc: 'Of tiered stores: values on the disk of each storage node; 0 for no limit.',
+    doc: 'Disk limit for a tiered store’s values on each storage node; 0 for no limit.',
     min: 0,
     max: MAX_MEMORY_BYTES,
   })
   maxDisk = 0;
 
   @MillisecondsSetting({
-    doc: 'How far back the history of entries reaches, for `HISTORY`, `GETAT` and `RESTORE-TO`; 0 for none.',
+    doc: 'How long entry history is kept for `HISTORY`, `GETAT` and `RESTORE-TO`; 0 to disable.',
     min: 0,
     max: MAX_TTL_MS,
   })
   historyMs = 0;
 
   @BytesSetting({
-    doc: 'What the history may take on the disk of each storage node, the present values included.',
+    doc: 'Disk limit for the history on each storage node, current values included.',
     min: STORE_LIMITS.minMemoryBytes,
     max: MAX_MEMORY_BYTES,
   })
   maxHistory = DEFAULT_HISTORY_BYTES;
 
   @ChoiceSetting({
-    doc: 'How many copies must have a change before it is answered, where a client does not say it.',
+    doc: 'Default consistency level: how many replicas must have a write before it is acknowledged.',
     choices: CONSISTENCY_LEVELS,
   })
   consistency: ConsistencyLevel = 'one';
 
   @ChoiceSetting({
-    doc: 'What counts where copies are lost: `safe`, nothing that was acknowledged is, or `available`, the rest is served.',
+    doc:
+      'Behaviour when replicas are down. `safe` waits for a majority; `available` serves from the remaining ones ' +
+      'and may lose writes.',
     defaultText: '`available`; `safe` with consistency `quorum` and `all`',
     choices: FAILOVER_MODES,
     omittable: true,
@@ -205,25 +210,25 @@ export class StoreConfig {
   failover: FailoverMode | undefined;
 
   @ChoiceSetting({
-    doc: 'Which change stays where two nodes have changed a key without knowing of each other; `merge` adds up numbers.',
+    doc: 'Which change wins when two nodes changed a key independently. `merge` adds up integer changes.',
     choices: CONFLICT_POLICIES,
   })
   conflicts: ConflictPolicy = 'last-writer-wins';
 
   @MillisecondsSetting({
-    doc: 'Reads at ONE may be answered by replicas that are no further behind than this; 0 for by the primary alone.',
+    doc: 'Maximum lag of a replica that serves reads at ONE; 0 to read only from the primary.',
     min: 0,
     max: STORE_LIMITS.maxReplicaStalenessMs,
   })
   replicaStalenessMs = 0;
 
   @ListSetting(TtlPrefixConfig, {
-    doc: 'Times to live by the beginning of the key, each with `prefix` and `ttl_ms`; the longest that fits counts.',
+    doc: 'Default TTLs by key prefix, each with `prefix` and `ttl_ms`. The longest match applies.',
     defaultText: 'none',
   })
   ttlPrefixes: readonly TtlPrefixConfig[] = [];
 
-  @SectionOf(FilterConfig, 'The filter that answers most misses')
+  @SectionOf(FilterConfig, 'The filter that rejects most lookups of absent keys')
   filter = new FilterConfig();
 }
 
