@@ -1,9 +1,9 @@
 /**
- * The data connection with large frames compressed: those that carry many records between storage nodes, and large values
- * between them and gateways. Hosts send and receive as they do without it.
+ * Wraps the data bus and compresses large frames: record batches between storage nodes, and large values between
+ * storage nodes and gateways. Compression is transparent to the hosts.
  *
- * Whoever has this bus reads compressed frames; it sends them to members that do so too, as the cluster table says, and only where
- * it is told to. So a cluster is upgraded, and the setting changed, node by node.
+ * This bus always reads compressed frames. It sends them only if compression is enabled and the cluster table shows
+ * that the receiver reads them. A cluster can therefore be upgraded, or the setting changed, one node at a time.
  */
 import type { ClusterTable } from '#libs/control/cluster';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
@@ -29,23 +29,28 @@ import {
 } from '#libs/protocol/wire';
 import { FrameReader } from './frame-reader.js';
 
+/** The sizes below which frames are sent uncompressed. */
 export const COMPRESSION_BOUNDS = {
-  /** Smaller frames gain little, and are those that somebody waits for. */
+  /** Smaller frames save few bytes and are usually sensitive to latency. */
   minFrameBytes: 16 * 1024,
-  /** Between gateways and storage nodes: batches of small operations are smaller than this, but for parts of large ones. */
+  /**
+   * The minimum between gateways and storage nodes. It excludes batches of small operations, and does not apply to the
+   * parts of a large one.
+   */
   minOperationsBytes: BOUNDS.partBytes,
 } as const;
 
 export class CompressingBus implements Bus {
-  /** Whether frames are compressed; those of others are read in any case. */
+  /** Whether outgoing frames are compressed. Incoming compressed frames are always read. */
   isSending = false;
+  /** The total bytes of the frames that were sent compressed, before and after compression. */
   readonly figures = { before: 0, after: 0 };
-  /** Members that read compressed frames, by node id. */
+  /** The members that read compressed frames, by node id. */
   private readers = new Map<string, FrameReader>();
 
   constructor(
     private readonly bus: Bus,
-    /** Zstd, which is what the frames and the cluster table say. */
+    /** Must be zstd, the codec that the frames and the cluster table declare. */
     private readonly codec: FrameCodec,
   ) {}
 
@@ -65,7 +70,7 @@ export class CompressingBus implements Bus {
     return this.bus.traffic;
   }
 
-  /** Learns who reads compressed frames; to be called with each new table. */
+  /** Updates the set of members that read compressed frames. Call it with each new table. */
   follow({ nodes }: Pick<ClusterTable, 'nodes'>): void {
     const reading = nodes.filter(({ readsZstd }) => readsZstd === true);
     this.readers = new Map(reading.map(({ nodeId }) => [nodeId, this.readers.get(nodeId) ?? new FrameReader()]));
@@ -112,7 +117,10 @@ export class CompressingBus implements Bus {
     return message;
   }
 
-  /** The frame within. What does not decode is handed on as it came: receivers refuse, count and log it as any unknown frame. */
+  /**
+   * Decompresses a message. One that cannot be decoded is passed on unchanged, so the receiver rejects, counts and logs
+   * it like any unknown frame.
+   */
   private restored(message: BusMessage): BusMessage {
     try {
       if (readFrameType(message.payload) !== FRAME_TYPES.COMPRESSED) return message;

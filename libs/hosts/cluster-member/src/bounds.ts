@@ -1,5 +1,5 @@
-/** Bounds of what a member does for others. */
+/** Limits on the work that a member does for other members. */
 export const CLUSTER_MEMBER_BOUNDS = {
-  /** Probes that a member makes for others at a time; more are dropped, and the asker hears nothing. */
+  /** The limit on concurrent indirect probes. Further requests are dropped without a reply. */
   maxProbes: 16,
 } as const;

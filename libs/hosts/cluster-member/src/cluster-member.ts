@@ -25,53 +25,61 @@ import { subjectsOf } from '#libs/protocol/wire';
 import { ProbeResponder } from './probe-responder.js';
 import { Prober } from './prober.js';
 
+/** The identity and timing of a cluster member. */
 export interface ClusterMemberOptions {
+  /** The cluster name. */
   readonly cluster: string;
-  /** The only cluster of that name to follow; empty or left out: the one whose table comes first. */
+  /**
+   * The id of the only cluster to join. If empty or omitted, the member joins the cluster whose table arrives first.
+   */
   readonly clusterId?: string;
   readonly nodeId: string;
   readonly role: MemberRole;
   readonly softwareVersion: string;
   readonly endpoints: Endpoints;
   readonly zone: string;
+  /** A storage node's share of the partitions, relative to other nodes. */
   readonly weight: number;
+  /** The interval between heartbeats. */
   readonly heartbeatMs: number;
+  /** The timeout of a table request, and the retry interval until the first table arrives. */
   readonly tableRequestMs: number;
-  /** The highest that this process works at. */
+  /** The highest feature level that this process supports. */
   readonly featureLevel: number;
-  /** What this process can do beyond {@link CAPABILITIES} of its release. */
+  /** Capabilities to advertise in addition to the {@link CAPABILITIES} of the release. */
   readonly capabilities?: readonly string[];
 }
 
-/** What a member asks of its host when it announces itself, and tells it. */
+/** The host's side of a member: it supplies the contents of heartbeats and receives cluster updates. */
 export interface ClusterMemberHost {
   reportedState(): ReportedState;
   stats(): MemberStats;
   moves(): readonly MoveProgress[];
-  /** Of storage nodes that replicate. */
+  /** The replication status. Only storage nodes that replicate provide it. */
   replication?(): ReplicationStanding;
-  /** Of storage nodes that keep their entries. */
+  /** The state of the data folder. Only storage nodes with persistence provide it. */
   folder?(): FolderReport;
-  /** Of storage nodes: see {@link PingReply.turnMs}. */
+  /** Only storage nodes provide it. See {@link PingReply.turnMs}. */
   turnMs?(): number;
-  /** A newer table arrived. */
+  /** Called with each newer cluster table. */
   onTable(routing: RoutingTable): void;
   /**
-   * Another process is the node, so this one should end: a later one, which the table counts in its place, or an earlier one, which lives and
-   * keeps the place.
+   * Called when another process holds this node id. This process should then exit. `later`: a newer process has
+   * replaced this one in the table. `earlier`: an older process is still alive and keeps the id.
    */
   onIdLost(to: 'later' | 'earlier'): void;
 }
 
 /**
- * The part of every gateway and storage node that belongs to the cluster: it announces the node by heartbeats, answers
- * probes, and follows the cluster table, of which only a higher version of the same cluster counts.
+ * The cluster membership of a gateway or storage node. It sends heartbeats, replies to probes and follows the cluster
+ * table. It accepts a table only if it has a higher version and belongs to the same cluster.
  */
 export class ClusterMember {
   /** Distinguishes this process from earlier ones with the same node id. */
   readonly incarnation: number;
+  /** The current routing table, or undefined until the first cluster table arrives. */
   routing: RoutingTable | undefined;
-  /** Answers those who ask whether this process, or one that it can reach, is alive. */
+  /** Replies to pings and indirect probes. */
   readonly probes: ProbeResponder;
   private readonly subjects;
   private subscriptions: readonly BusSubscription[] = [];
@@ -80,10 +88,10 @@ export class ClusterMember {
   private wasCounted = false;
   private readonly tables = new TableDecoder();
   private isSeeking = false;
-  /** Of a cluster that is beyond this process. */
+  /** The last unsupported feature level that was logged. */
   private refusedLevel = 0;
   private otherClusterId = '';
-  /** Why the cluster does not take this process in; empty where it does, or has not said. */
+  /** The reason why the cluster refuses this process. Empty if it was admitted or no reason has arrived. */
   private refusal = '';
   private stopped = false;
 
@@ -105,6 +113,7 @@ export class ClusterMember {
     });
   }
 
+  /** Subscribes to cluster tables, starts the heartbeats and requests the first table. */
   start(): void {
     this.subscriptions = [
       this.bus.subscribe(this.subjects.table, ({ payload }) => this.receive(payload, false)),
@@ -127,7 +136,7 @@ export class ClusterMember {
     );
   }
 
-  /** Says goodbye, so that nobody has to wait for the silence to be noticed. */
+  /** Stops and publishes a leave message, so that the cluster need not wait for the failure detector. */
   stop(): void {
     if (this.stopped) return;
     this.stopped = true;
@@ -138,7 +147,7 @@ export class ClusterMember {
     this.bus.publish(this.subjects.leave, encodeLeave({ cluster, nodeId, incarnation: this.incarnation }));
   }
 
-  /** Publishes a heartbeat at once, outside the interval, when something changed. */
+  /** Publishes a heartbeat now. Hosts call this to report a change before the next interval. */
   announce(): void {
     if (this.stopped) return;
     const { featureLevel, cluster, nodeId, role, softwareVersion, endpoints, zone, weight } = this.options;
@@ -165,7 +174,7 @@ export class ClusterMember {
     this.bus.publish(this.subjects.heartbeat, heartbeat);
   }
 
-  /** Asks for the table, because there is none yet or somebody spoke of a newer one. */
+  /** Requests the table, because there is none yet or another node has reported a newer version. */
   requestTable(): void {
     if (this.requestUnderWay || this.stopped) return;
     this.requestUnderWay = true;
@@ -181,28 +190,34 @@ export class ClusterMember {
     });
   }
 
-  /** As configured, else of the table, or of the entries that were here at the start; empty where there is none of these. */
+  /** The configured cluster id, else that of the table, else that of the data folder. Empty if there is none. */
   private get clusterId(): string {
     const { clusterId = '' } = this.options;
     return clusterId !== '' ? clusterId : (this.routing?.table.clusterId ?? this.keptClusterId);
   }
 
-  /** It is told which cluster to follow, and has not heard it: what is said under the cluster's name may be another one's. */
+  /**
+   * True if a cluster id is configured and no table of that cluster has arrived. Messages under the cluster's name may
+   * then come from another cluster.
+   */
   get isAstray(): boolean {
     return this.routing === undefined && (this.options.clusterId ?? '') !== '';
   }
 
-  /** What this process waits for as long as it is no member, for people; undefined where nothing is known to be in the way. */
+  /** A readable reason why this process is not a member yet, or undefined if no obstacle is known. */
   get whyNoMember(): string | undefined {
     const { routing, otherClusterId, refusal } = this;
-    // Whose coordinators refuse this node too.
+    // This takes precedence, because the other cluster's coordinators also send refusals.
     if (routing === undefined && otherClusterId !== '')
       return `no cluster table yet, but those of another cluster with this name (its id: ${otherClusterId})`;
     if (refusal !== '') return `the cluster does not take this node in: ${refusal}`;
     return routing === undefined ? 'no cluster table yet' : undefined;
   }
 
-  /** The same for gateways, which serve while they are only held back: the cluster knows them then. */
+  /**
+   * Like {@link whyNoMember}, but undefined once the table lists this node. A gateway can serve while its readmission
+   * is delayed.
+   */
   get whyUnknown(): string | undefined {
     const isKnown = this.routing !== undefined && this.routing.nodeIndexOf(this.options.nodeId) >= 0;
     return isKnown ? undefined : this.whyNoMember;
@@ -212,14 +227,14 @@ export class ClusterMember {
     return this.host.folder?.().keptClusterId ?? '';
   }
 
-  /** Entries of one cluster make a node no member of another one, whatever is configured. */
+  /** A node that holds data of one cluster never joins another, regardless of its configuration. */
   private isOwn({ clusterId }: ClusterTable): boolean {
     return [this.clusterId, this.keptClusterId].every((own) => own === '' || own === clusterId);
   }
 
   private receive(payload: Uint8Array, isReply: boolean): void {
     try {
-      // The answer while no cluster has been formed.
+      // An empty reply means that no cluster has been formed yet.
       if (isReply && payload.length === 0) return;
       const table = this.tables.decode(payload);
       if (!this.isOwn(table)) return this.ignoreOther(table.clusterId);
@@ -234,7 +249,7 @@ export class ClusterMember {
     }
   }
 
-  /** Said once: such tables come all the time. */
+  /** Logs once per cluster id, because tables are published repeatedly. */
   private ignoreOther(clusterId: string): void {
     if (clusterId === this.otherClusterId) return;
     this.otherClusterId = clusterId;
@@ -263,14 +278,17 @@ export class ClusterMember {
     }
   }
 
-  /** Said once: each heartbeat is refused for the same reason. */
+  /** Logs once per reason, because every heartbeat is refused again. */
   private waitFor(reason: string): void {
     if (reason === this.refusal) return;
     this.refusal = reason;
     this.log('ERROR', `this node waits: ${reason}`);
   }
 
-  /** Where no table has said so: this process had the id, and lost it, before it heard of either. It would be refused for ever. */
+  /**
+   * Handles a process that gained and lost the node id without seeing either in a table. It would otherwise be refused
+   * forever.
+   */
   private onIdLost(payload: Uint8Array): void {
     try {
       if (decodeIdLost(payload).incarnation === this.incarnation) this.host.onIdLost('later');
@@ -280,7 +298,10 @@ export class ClusterMember {
     }
   }
 
-  /** The others write what this process cannot read. Said once: tables come all the time. */
+  /**
+   * Rejects a cluster whose data this process cannot read. Logs once per level, because tables are published
+   * repeatedly.
+   */
   private refuse(level: number): void {
     if (level === this.refusedLevel) return;
     this.refusedLevel = level;
@@ -302,7 +323,9 @@ export class ClusterMember {
     else if (lacksFolder(routing.table, nodeId, this.host.folder?.() ?? {})) this.waitFor(emptyFolderText(nodeId));
   }
 
-  /** The earlier process may have ended without a word: then this one gets its place soon. */
+  /**
+   * Checks whether the process that holds this node id is alive. If it has crashed, this process will replace it soon.
+   */
   private seekHolder(): void {
     const { nodeId, heartbeatMs: timeoutMs } = this.options;
     const holder = this.routing?.nodes.find((node) => node.nodeId === nodeId);

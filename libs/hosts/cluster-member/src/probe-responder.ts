@@ -1,4 +1,4 @@
-/** Answers pings, and pings other members for those who ask (SWIM's indirect probes); every member has one. */
+/** Replies to pings, and pings other members on request (SWIM's indirect probes). Every member runs one. */
 import { decodePingRequest, decodeProbeRequest, encodePingReply, encodeProbeReply } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Bus, BusMessage, BusSubscription, Clock } from '#libs/foundation/ports';
@@ -6,19 +6,20 @@ import { subjectsOf } from '#libs/protocol/wire';
 import { CLUSTER_MEMBER_BOUNDS } from './bounds.js';
 import { Prober } from './prober.js';
 
+/** The identity of the process that replies to pings. */
 export interface ProbedSelf {
   readonly cluster: string;
   readonly nodeId: string;
   readonly incarnation: number;
-  /** Of storage nodes: see {@link PingReply.turnMs}. */
+  /** Only storage nodes provide it. See {@link PingReply.turnMs}. */
   turnMs?(): number;
 }
 
-/** Totals since the start. */
+/** Totals since the process started. */
 export interface ProbeCounters {
   readonly pings: number;
   readonly probes: number;
-  /** Probes refused since as many were under way as may be. */
+  /** Probe requests that were dropped at the concurrency limit. */
   readonly dropped: number;
   readonly malformed: number;
 }
@@ -54,12 +55,14 @@ export class ProbeResponder {
     ];
   }
 
-  /** Answers nothing more, probes under way included. */
+  /** Stops replying, also to the probes in progress. */
   stop(): void {
     for (const subscription of this.subscriptions.splice(0)) subscription.unsubscribe();
   }
 
-  /** A ping for an earlier process of this node id is not answered: that one is gone. */
+  /**
+   * Ignores a ping for another incarnation, so that a restarted node does not make its previous process appear alive.
+   */
   private pong(payload: Uint8Array, replyTo: string): void {
     const { incarnation } = decodePingRequest(payload);
     if (incarnation !== this.self.incarnation) return;

@@ -1,4 +1,4 @@
-/** Asks whether members are alive: directly by pings, and through peers by probes. */
+/** Checks whether members are alive, directly with pings or indirectly with probes through a peer. */
 import {
   decodePingReply,
   decodeProbeReply,
@@ -22,12 +22,12 @@ export class Prober {
     this.subjects = subjectsOf(cluster);
   }
 
-  /** Pings a member's process; `onEnd` is called once, with false where it has not answered in time. */
+  /** Pings a member's process. Calls `onEnd` once, with false if it did not reply in time. */
   ping(request: ProbeRequest, onEnd: (heard: boolean) => void): void {
     this.greet(request, (reply) => onEnd(reply !== undefined));
   }
 
-  /** The same, with what it has answered. */
+  /** Like {@link ping}, but passes the reply, or undefined if there was none. */
   greet({ target, incarnation, timeoutMs }: ProbeRequest, onEnd: (reply: PingReply | undefined) => void): void {
     const request = encodePingRequest({ incarnation });
     this.bus.request(this.subjects.ping(target), request, timeoutMs, (outcome) => {
@@ -37,8 +37,9 @@ export class Prober {
   }
 
   /**
-   * Looks for a process: `gone` where nobody listens under its node id, `unknown` where somebody does, and it has not answered in time. Members
-   * listen once they are counted, so a process that wants the id of another one is not taken for that.
+   * Checks whether a process exists. `gone` means that nothing subscribes under its node id. `unknown` means that it
+   * did not reply in time. Members subscribe only once the table lists them, so a process that is waiting for the id is
+   * not mistaken for its holder.
    */
   seek({ target, incarnation, timeoutMs }: ProbeRequest, onEnd: (found: 'alive' | 'gone' | 'unknown') => void): void {
     this.bus.request(this.subjects.ping(target), encodePingRequest({ incarnation }), timeoutMs, (outcome) => {
@@ -48,8 +49,8 @@ export class Prober {
   }
 
   /**
-   * Has `peer` ping the target; `onEnd` is called once, with nothing where the peer has not answered by `deadlineMs`
-   * from now, which leaves time for the ways to and from the peer.
+   * Asks `peer` to ping the target. Calls `onEnd` once, with undefined if the peer does not reply within `deadlineMs`.
+   * That time must cover the ping and the round trip to the peer.
    */
   probe(peer: string, probe: ProbeRequest, deadlineMs: number, onEnd: (reply: ProbeReply | undefined) => void): void {
     this.bus.request(this.subjects.probe(peer), encodeProbeRequest(probe), deadlineMs, (outcome) =>

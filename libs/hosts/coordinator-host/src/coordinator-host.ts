@@ -41,12 +41,14 @@ export type CoordinatorTuning = Pick<CoordinatorOptions, 'suspectAfterMs' | 'dow
 const TICKS_PER_HEARTBEAT = 5;
 
 /**
- * A coordinator is a member of the Raft group that maintains the cluster table. The leader admits members, detects failures, forms the
- * cluster and moves partitions. Every change is decided, then committed, then published.
+ * A coordinator is a member of the Raft group that maintains the cluster table. The leader admits members, detects
+ * failures, forms the cluster and moves partitions. Every change is decided, then committed, then published.
  *
- * Coordinators are not on the request path. While there is no leader, gateways and storage nodes keep working with their last table.
+ * Coordinators are not on the request path. While there is no leader, gateways and storage nodes keep working with
+ * their last table.
  *
- * This class holds the lifecycle: start, stop, leadership changes and periodic work. `wiring.ts` constructs the components.
+ * This class holds the lifecycle: start, stop, leadership changes and periodic work. `wiring.ts` constructs the
+ * components.
  */
 export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   /** Publishes and subscribes to cluster events. */
@@ -93,8 +95,8 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   /**
-   * Loads the coordinator's files and starts it. An error means that this coordinator must not run. The only member of a group calls back
-   * once it is the leader. Any other coordinator calls back without waiting for a group or a leader.
+   * Loads the coordinator's files and starts it. An error means that this coordinator must not run. The only member of
+   * a group calls back once it is the leader. Any other coordinator calls back without waiting for a group or a leader.
    */
   start(onReady: (error?: Error) => void): void {
     const { ports, group, keeper, founding } = this.parts;
@@ -130,7 +132,10 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     group.stop(onStopped);
   }
 
-  /** Subscribes the inbox directly on the bus port. The Nest service does not call this, because its controller binds the same subjects. */
+  /**
+   * Subscribes the inbox directly on the bus port. The Nest service does not call this, because its controller binds
+   * the same subjects.
+   */
   bindToBus(): void {
     const { ports, subjects } = this.parts;
     this.subscriptions.push(...subscribeCoordinator(ports.bus, subjects, this.inbox));
@@ -183,7 +188,10 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     return this.parts.keeper.replicated.cluster;
   }
 
-  /** The number of committed event batches that did not follow from the preceding state. Any value but 0 indicates a bug in a leader. */
+  /**
+   * The number of committed event batches that did not follow from the preceding state. Any value but 0 indicates a bug
+   * in a leader.
+   */
   get strayBatches(): number {
     return this.parts.keeper.replicated.strayBatches;
   }
@@ -268,7 +276,10 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     this.onFirstLead = undefined;
   }
 
-  /** Adds the election to the cluster events. This is a separate log entry, so that it does not delay the election itself. */
+  /**
+   * Adds the election to the cluster events. This is a separate log entry, so that it does not delay the election
+   * itself.
+   */
   private recordElection({ featureLevel }: ClusterTable): void {
     const { group, keeper } = this.parts;
     const term = group.member?.status.term;
@@ -325,7 +336,8 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   private tick(): void {
     const { ports, registry, group, founding, leaderWatch, keeper, duties, levels, log } = this.parts;
     const nowMs = this.nowMs();
-    // A late tick means that this process was paused. Heartbeats missed during the pause must not count against their senders.
+    // A late tick means that this process was paused. Heartbeats missed during the pause must not count against their
+    // senders.
     if (nowMs - this.lastTickMs > this.options.heartbeatMs + this.tickMs) registry.startAfresh(nowMs);
     this.lastTickMs = nowMs;
     const isSeekingGroup = group.isBlank && founding.onBus(ports.bus.status === 'connected', nowMs);

@@ -1,6 +1,6 @@
 /**
- * Constructs the components of a coordinator in dependency order. A component reads only from components that were constructed before
- * it. Calls in the other direction are events.
+ * Constructs the components of a coordinator in dependency order. A component reads only from components that were
+ * constructed before it. Calls in the other direction are events.
  */
 import type { ChangeReply, ChangeRequest, ClusterEvent, EventBus, Heartbeat } from '#libs/control/cluster';
 import { MemberMonitor } from '#libs/control/membership';

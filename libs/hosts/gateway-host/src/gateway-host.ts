@@ -28,10 +28,11 @@ import { wireGateway, type GatewayParts } from './wiring.js';
 const SWEEP_MS = 25;
 
 /**
- * A gateway reads client commands, sends each one to the primary of its keys and writes the replies in command order. It stores no
- * entries. The operations that one event-loop turn produces for a storage node are batched into one frame.
+ * A gateway reads client commands, sends each one to the primary of its keys and writes the replies in command order.
+ * It stores no entries. The operations that one event-loop turn produces for a storage node are batched into one frame.
  *
- * This class holds the lifecycle: start, stop, new cluster tables and the end of each turn. `wiring.ts` constructs the components.
+ * This class holds the lifecycle: start, stop, new cluster tables and the end of each turn. `wiring.ts` constructs the
+ * components.
  */
 export class GatewayHost {
   /** The counters behind the metrics and INFO. */
@@ -141,7 +142,10 @@ export class GatewayHost {
     member.start();
   }
 
-  /** Waits for the requests in flight, then leaves the cluster. The listener is responsible for closing client connections. */
+  /**
+   * Waits for the requests in flight, then leaves the cluster. The listener is responsible for closing client
+   * connections.
+   */
   stop(onStopped: () => void): void {
     const { feeds, restores, retries, member, turn } = this.parts;
     this.lifecycle.isStopping = true;
@@ -158,7 +162,10 @@ export class GatewayHost {
     turn.open();
   }
 
-  /** Returns true when every command of the client has been executed and its reply written to the socket, which can then be closed. */
+  /**
+   * Returns true when every command of the client has been executed and its reply written to the socket, which can then
+   * be closed.
+   */
   isIdle(session: GatewaySession): boolean {
     return session.unanswered === 0 && !session.isStalled && session.queuedReplyBytes === session.socket.queuedBytes;
   }
@@ -186,7 +193,10 @@ export class GatewayHost {
     runner.callerTrace = undefined;
   }
 
-  /** Asks the coordinator to apply the changes atomically. On success, calls back once this gateway's own table contains them. */
+  /**
+   * Asks the coordinator to apply the changes atomically. On success, calls back once this gateway's own table contains
+   * them.
+   */
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void {
     this.parts.change(changes, onOutcome);
   }
@@ -213,8 +223,8 @@ export class GatewayHost {
   }
 
   /**
-   * Sends everything that the turn has collected. Nested commands run first, so that their operations are part of this turn's frames.
-   * Paused connections resume last, because flushing their replies can lift the backpressure.
+   * Sends everything that the turn has collected. Nested commands run first, so that their operations are part of this
+   * turn's frames. Paused connections resume last, because flushing their replies can lift the backpressure.
    */
   private endTurn(): void {
     const { nested, router, pubsub, connections, changes, questions, waits } = this.parts;
@@ -230,8 +240,8 @@ export class GatewayHost {
   private onTable(routing: RoutingTable): void {
     const { nested, view, router, nearFilters, connections, runner, nearRunner, changes } = this.parts;
     this.onNewTable(routing.table);
-    // Logins can be verified only against a table. Commands queued before the first table run now, while the router has no routes, so
-    // that an unverified client cannot reach a storage node.
+    // Logins can be verified only against a table. Commands queued before the first table run now, while the router has
+    // no routes, so that an unverified client cannot reach a storage node.
     if (router.routing === undefined) nested.run(this);
     for (const part of [view, router, nearFilters, connections]) part.onTable(routing);
     connections.runner = nearFilters.isActive ? nearRunner : runner;

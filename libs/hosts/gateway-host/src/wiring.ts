@@ -1,6 +1,6 @@
 /**
- * Constructs the components of a gateway in dependency order. A component reads only from components that were constructed before it.
- * Calls in the other direction are events.
+ * Constructs the components of a gateway in dependency order. A component reads only from components that were
+ * constructed before it. Calls in the other direction are events.
  */
 import type { CommandTable } from '#libs/commands';
 import {

@@ -20,63 +20,86 @@ import { DEFAULT_RAFT_OPTIONS, raftTiming, type RaftOptions } from '../raft/raft
 
 const GROUP_ID_OR_NONE = /^(?:[0-9a-f]{32})?$/;
 
-/** What a coordinator is told; all but the identity has a default in {@link DEFAULT_COORDINATOR_OPTIONS}. */
+/**
+ * The options of a coordinator. All except `cluster` and `nodeId` have a default in
+ * {@link DEFAULT_COORDINATOR_OPTIONS}.
+ */
 export interface CoordinatorOptions {
+  /** The cluster name. It must be a valid subject token. */
   readonly cluster: string;
-  /** Of the group that this coordinator may found or belong to; empty: drawn where it founds one, and any elsewhere. */
+  /**
+   * The id of the only cluster that this coordinator may found or join. If empty, it joins any, or founds one with a
+   * random id.
+   */
   readonly clusterId: string;
   readonly nodeId: string;
   readonly endpoints: Endpoints;
   readonly softwareVersion: string;
-  /** The highest feature level that this process works at; not above that of its release. */
+  /** The highest feature level that this process supports. It must not exceed the level of its release. */
   readonly featureLevel: number;
   /** True if all members run in this process. A new cluster then starts at their feature level. */
   readonly isStandalone: boolean;
   readonly zone: string;
-  /** Node ids of all coordinators, the same list at each; the first one founds the group. None: this one alone. */
+  /**
+   * The node ids of all coordinators, in the same order on each. The first one founds the group. Empty means only this
+   * one.
+   */
   readonly coordinators: readonly string[];
   readonly raft: RaftOptions;
-  /** How long a blank coordinator listens for a cluster of its name before it founds one; 0: nobody else can be there. */
+  /**
+   * How long a coordinator without a group listens for an existing cluster of its name before it founds one. Use 0 only
+   * if no other coordinator can exist.
+   */
   readonly foundingListenMs: number;
-  /** How often members are expected to be heard, and this one announces itself. */
+  /** The heartbeat interval, both of this coordinator and as expected from other members. */
   readonly heartbeatMs: number;
-  /** Silence after which a member is suspected, and after which it is down. */
+  /** A member is suspected after this time without a heartbeat. */
   readonly suspectAfterMs: number;
+  /** A member is declared down after this time without a heartbeat. */
   readonly downAfterMs: number;
-  /** How members that have failed are told from those that are late, within those times. */
+  /** How the failure detector distinguishes failed members from slow ones, within the two limits above. */
   readonly failureDetector: DetectorOptions;
-  /** Silence after which a member that owns nothing is struck off the table. */
+  /** A member that owns no partitions is removed from the table after this time without a heartbeat. */
   readonly forgetAfterMs: number;
   /**
-   * Silence after which storage nodes count as lost where most of them are: what is left goes on without them as far as stores permit it.
+   * If most storage nodes are silent for this long, they count as lost. The remaining nodes then continue without them,
+   * for the stores that allow it.
    */
   readonly lostAfterMs: number;
-  /** Silence after which the places of a storage node whose partitions have other owners go to nodes that are up. */
+  /**
+   * The replicas of a storage node are reassigned to live nodes after it has been absent for this long, if its
+   * partitions have other owners.
+   */
   readonly replaceAfterMs: number;
-  /** Node ids that gateways and storage nodes must have; none: all that announce themselves are admitted. */
+  /** The node ids of the gateways and storage nodes that may join. If empty, any node may join. */
   readonly members: readonly string[];
-  /** How often the table is published although it has not changed. */
+  /** The interval at which an unchanged table is published again. */
   readonly tableBeaconMs: number;
-  /** A new cluster is formed once this many storage nodes are ready; 0: after the delay alone. */
+  /** A new cluster is formed as soon as this many storage nodes are ready. With 0, only `formationDelayMs` applies. */
   readonly expectedStorageNodes: number;
-  /** Wait since the first ready storage node after which a new cluster is formed with those that are there. */
+  /** A new cluster is formed with the nodes present at most this long after the first storage node is ready. */
   readonly formationDelayMs: number;
-  /** Of a new cluster; a power of two from 1 to 16384. */
+  /** The partition count of a new cluster: a power of two from 1 to 16384. */
   readonly partitionCount: number;
-  /** How partitions get their owners; the same at all coordinators, since whoever leads places them. */
+  /**
+   * How partitions are assigned to nodes. It must be the same on all coordinators, because any of them can become the
+   * leader.
+   */
   readonly ring: RingOptions;
+  /** Whether the leader moves partitions to match the placement. */
   readonly rebalance: boolean;
-  /** Wait after a change of the members, so that several changes become one rebalancing. */
+  /** The delay between a membership change and rebalancing, so that several changes cause only one rebalancing. */
   readonly rebalanceDelayMs: number;
   readonly maxConcurrentMoves: number;
-  /** A move without progress for so long is aborted. */
+  /** A partition move is aborted after this time without progress. */
   readonly moveTimeoutMs: number;
-  /** Wait after an aborted move before others are begun. */
+  /** The delay after an aborted move before new moves start. */
   readonly moveRetryMs: number;
-  /** Of a new cluster; an existing one gets those that it lacks. */
+  /** The stores of a new cluster. Any that an existing cluster lacks are added to it. */
   readonly stores: readonly StoreDefinition[];
 }
 
+/** The options that have no default. */
 export type CoordinatorIdentity = Pick<CoordinatorOptions, 'cluster' | 'nodeId'>;
 
 export const DEFAULT_COORDINATOR_OPTIONS: Omit<CoordinatorOptions, keyof CoordinatorIdentity> = {
@@ -110,7 +133,7 @@ export const DEFAULT_COORDINATOR_OPTIONS: Omit<CoordinatorOptions, keyof Coordin
   stores: [storeFromPreset('general', { name: DEFAULT_STORE_NAME, memoryLimitBytes: 1024 * 1024 * 1024 })],
 };
 
-/** Fills in the defaults; throws RangeError on settings that cannot work together. */
+/** Fills in the defaults. Throws RangeError if the options are invalid or inconsistent. */
 export function coordinatorOptions(given: CoordinatorIdentity & Partial<CoordinatorOptions>): CoordinatorOptions {
   const merged = { ...DEFAULT_COORDINATOR_OPTIONS, ...given };
   const options = merged.coordinators.length > 0 ? merged : { ...merged, coordinators: [merged.nodeId] };
@@ -140,7 +163,7 @@ export function coordinatorOptions(given: CoordinatorIdentity & Partial<Coordina
   return options;
 }
 
-/** What the monitor of the members needs of them. */
+/** Selects the options of the failure detector. */
 export function monitorOptions(options: CoordinatorOptions): MembershipOptions {
   const { heartbeatMs: intervalMs, suspectAfterMs, downAfterMs, failureDetector } = options;
   return { intervalMs, suspectAfterMs, downAfterMs, ...failureDetector };

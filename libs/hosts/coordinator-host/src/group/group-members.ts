@@ -1,7 +1,7 @@
 /**
- * Who is in the group, as its leader decides: blank coordinators are enrolled by name and become learners, learners that
- * have caught up become voters, and coordinators that were forgotten are taken out. One change at a time; what cannot be
- * done now is done at a later look.
+ * Manages the membership of the Raft group on the leader. A new coordinator is enrolled by name and becomes a learner.
+ * A learner that has caught up becomes a voter. A forgotten coordinator is removed. Only one change runs at a time; the
+ * next one starts in a later call.
  */
 import { CLUSTER_LIMITS, type Heartbeat } from '#libs/control/cluster';
 import { isVoter, membersOf } from '#libs/control/raft';
@@ -10,7 +10,7 @@ import { commandVersion, encodeCommand } from '../state/commands.js';
 import type { StateKeeper } from '../state/state-keeper.js';
 import type { CoordinatorGroup } from './coordinator-group.js';
 
-/** Entries that a learner may be behind when it becomes a voter: it gets them within a few messages. */
+/** A learner becomes a voter when it lags by at most this many entries, which take only a few messages. */
 const CAUGHT_UP_ENTRIES = 100;
 
 export class GroupMembers {
@@ -21,8 +21,8 @@ export class GroupMembers {
   ) {}
 
   /**
-   * Where this coordinator leads: why the coordinator that was heard cannot be one of this group, or undefined where it
-   * is, or is about to be.
+   * On the leader, returns why the sender of a heartbeat cannot join this group. Returns undefined if it is a member or
+   * is being added.
    */
   whyRefused({ nodeId, clusterId, raft }: Heartbeat): string | undefined {
     const { member, groupId } = this.group;
@@ -32,7 +32,7 @@ export class GroupMembers {
       return `it belongs to the cluster with id ${clusterId}, and this is the cluster with id ${groupId}`;
     }
     const { coordinators } = this.keeper.replicated;
-    // A group that has just begun knows nobody by name, this coordinator included.
+    // A newly founded group has not enrolled any coordinator yet, not even this one.
     if (coordinators.size === 0) return undefined;
     if (this.keeper.isBeingForgotten(nodeId)) return `"${nodeId}" is being forgotten`;
     const enrolled = coordinators.get(nodeId);
@@ -57,8 +57,8 @@ export class GroupMembers {
   }
 
   /**
-   * Whether a coordinator that has this group on its disk is none of its members any more. False while it still votes:
-   * others may need its vote until it has been taken out.
+   * Returns true if the sender's files belong to this group but it is no longer a member. Returns false while it is
+   * still in the Raft configuration, because its vote may be needed until it is removed.
    */
   hasForgotten({ nodeId, clusterId, raft }: Heartbeat): boolean {
     const { member, groupId } = this.group;
@@ -67,35 +67,35 @@ export class GroupMembers {
     return !isEnrolled && !membersOf(member.status.configuration).includes(raft.raftId);
   }
 
-  /** This coordinator's Raft id; 0 until its disk has been read. */
+  /** This coordinator's Raft id, or 0 until its identity file has been read. */
   get ownId(): number {
     return this.group.raftId;
   }
 
-  /** By node id, the Raft ids of all that have a place in the group, as far as this coordinator has applied its log. */
+  /** The Raft ids of the enrolled coordinators by node id, as far as this coordinator has applied its log. */
   get enrolled(): ReadonlyMap<string, number> {
     return this.keeper.replicated.coordinators;
   }
 
-  /** Of all that have a place in the group, but for those that are about to lose it. */
+  /** The node ids of the enrolled coordinators, except those that are being forgotten. */
   get names(): ReadonlySet<string> {
     return new Set([...this.enrolled.keys()].filter((nodeId) => !this.keeper.isBeingForgotten(nodeId)));
   }
 
-  /** Whether a coordinator's process takes part in the group. */
+  /** Returns whether the sender of a heartbeat is an enrolled coordinator. */
   includes({ nodeId, raft }: Heartbeat): boolean {
     return raft !== undefined && this.keeper.replicated.coordinators.get(nodeId) === raft.raftId;
   }
 
-  /** Whether this coordinator, which leads, hears the one that has the place of this name; also of itself. */
+  /** On the leader, returns whether the named coordinator has replied recently. The leader itself counts as active. */
   isActive(nodeId: string): boolean {
     const raftId = this.enrolled.get(nodeId);
     return raftId !== undefined && !this.keeper.isBeingForgotten(nodeId) && this.group.member?.isHeard(raftId) === true;
   }
 
   /**
-   * Why nodes cannot be forgotten all together: those that vote and stay must be able to agree without them. Undefined
-   * where they can, and for nodes that do not vote. What is decided already, and not agreed on yet, counts too.
+   * Returns why the nodes cannot be forgotten together, or undefined if they can. The remaining voters must be able to
+   * form a quorum. Removals that are decided but not yet committed are taken into account.
    */
   whyIndispensable(nodeIds: readonly string[]): string | undefined {
     const { member } = this.group;
@@ -113,7 +113,7 @@ export class GroupMembers {
     return `without ${names} too few coordinators would be left to agree on anything, since ${silent.join(', ')} cannot be heard: start it again, or CLUSTER FORGET it first`;
   }
 
-  /** To be called now and then where this coordinator leads. */
+  /** Starts the next pending membership change. The leader calls this periodically. */
   reconcile(): void {
     const { member, raftId } = this.group;
     if (member === undefined) return;
@@ -122,7 +122,7 @@ export class GroupMembers {
     const { configuration, commit } = member.status;
     const enrolled = new Set(coordinators.values());
     const strangers = membersOf(configuration).filter((id) => !enrolled.has(id));
-    // Those that are gone first, since their votes are missed while others leave; this one last.
+    // Remove unreachable members first, because they endanger the quorum of later removals. Remove this member last.
     const stranger =
       strangers.find((id) => !member.isHeard(id)) ?? strangers.find((id) => id !== raftId) ?? strangers[0];
     if (stranger !== undefined) {
@@ -147,7 +147,7 @@ export class GroupMembers {
   }
 }
 
-/** To forget the name would end the coordinator that has it. */
+/** Does not suggest CLUSTER FORGET, which would stop the running coordinator of that name. */
 function anotherProcess(nodeId: string): string {
   return (
     `the coordinator "${nodeId}" of this cluster is alive, and this is another process: give it another --node-id, or, where it belongs ` +
@@ -155,7 +155,7 @@ function anotherProcess(nodeId: string): string {
   );
 }
 
-/** Either its files are gone, or this is somebody else who has the name. */
+/** Either the coordinator's files were lost, or a different coordinator uses the same name. */
 function anotherDisk(nodeId: string): string {
   return (
     `"${nodeId}" is a coordinator of this cluster already, and this process does not have the files that it had. ` +

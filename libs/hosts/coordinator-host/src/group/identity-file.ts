@@ -1,7 +1,9 @@
 /**
- * Who a coordinator is in its Raft group: magic `HCCI`, format version (u32), Raft id (u32), name of the cluster and
- * id of the group (each length u8, ASCII), CRC-32 of all before it (u32). It is written before the id is announced, and
- * once more, with the group, after the first files of the log. So a group without a log is damage, never a beginning.
+ * The file that holds a coordinator's identity in its Raft group. Layout: magic `HCCI`, format version (u32), Raft id
+ * (u32), cluster name and group id (each a u8 length and ASCII), CRC-32 of all preceding bytes (u32).
+ *
+ * The file is first written before the Raft id is announced. It is written again with the group id after the first log
+ * files exist. A group id without a log therefore means data loss, never a first start.
  */
 import {
   ByteReader,
@@ -15,21 +17,23 @@ import {
 import type { Disk } from '#libs/foundation/ports';
 import { isSubjectToken } from '#libs/protocol/wire';
 
+/** The path of the identity file, relative to the data folder. */
 export const IDENTITY_PATH = 'coordinator/identity.bin';
+/** The folder of the Raft log and snapshots, relative to the data folder. */
 export const RAFT_FOLDER = 'coordinator/raft';
 
 const MAGIC = 0x49434348;
 const FILE_VERSION = 1;
 
 export interface CoordinatorIdentityRecord {
-  /** Drawn at random once for each disk; not 0. */
+  /** A random number that is drawn once per data folder. Never 0. */
   readonly raftId: number;
   readonly cluster: string;
-  /** The id of the cluster and of its Raft group; empty until this coordinator has founded or joined one. */
+  /** The id of the cluster and its Raft group. Empty until this coordinator has founded or joined one. */
   readonly groupId: string;
 }
 
-/** What a coordinator's files say forbids it to run. The message names the file and what to do. */
+/** The coordinator's files do not allow it to start. The message names the file and the remedy. */
 export class CoordinatorFilesError extends Error {
   override readonly name = 'CoordinatorFilesError';
 }
@@ -65,7 +69,7 @@ export function decodeIdentity(bytes: Uint8Array): CoordinatorIdentityRecord {
   return { raftId, cluster, groupId };
 }
 
-/** Undefined where there is none yet. */
+/** Reads the identity file. The identity is undefined if the file does not exist yet. */
 export function loadIdentity(
   disk: Disk,
   nodeId: string,
@@ -97,7 +101,7 @@ export function saveIdentity(
   disk.writeFileAtomic(IDENTITY_PATH, encodeIdentity(identity), (error) => done(error));
 }
 
-/** Files of every version end with their checksum. */
+/** Verifies the checksum, which is the last field in every format version. */
 function isWhole(bytes: Uint8Array): boolean {
   const checksumAt = bytes.length - 4;
   return new ByteReader(bytes, checksumAt).u32() === crc32(bytes, 0, checksumAt);

@@ -1,4 +1,4 @@
-/** The control plane's messages as a coordinator takes them: bytes in, bytes out. */
+/** Decodes the control messages that a coordinator receives, and encodes its replies. */
 import {
   decodeChangeRequest,
   decodeEpochReports,
@@ -27,9 +27,12 @@ import type { StateKeeper } from '../state/state-keeper.js';
 export interface ControlInboxHandlers {
   onHeartbeat(heartbeat: Heartbeat): void;
   onLeave(leave: Leave): void;
-  /** Whether a request for changes is any of this coordinator's business: mostly another one leads, and answers. */
+  /**
+   * Returns whether this coordinator handles change requests. A follower that knows a leader leaves them to that
+   * leader.
+   */
   takesChanges(): boolean;
-  /** Of the process that is the node. */
+  /** Called only for reports from the node's current incarnation. */
   onPromotionsFailed(reports: EpochReports): void;
   change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void;
 }
@@ -46,7 +49,7 @@ export class ControlInbox {
     private readonly handlers: ControlInboxHandlers,
   ) {}
 
-  /** Takes and answers nothing any more. */
+  /** Ignores all further messages. */
   close(): void {
     this.isClosed = true;
   }
@@ -65,14 +68,20 @@ export class ControlInbox {
     if (leave !== undefined) this.handlers.onLeave(leave);
   }
 
-  /** The table that the group has agreed on, as far as this coordinator knows, or no bytes while there is none; undefined once closed, and for those of another cluster. */
+  /**
+   * Returns the latest committed table known here, or empty bytes if there is none yet. Returns undefined, meaning no
+   * reply, if the inbox is closed or the request is malformed or from another cluster.
+   */
   onTableRequest(bytes: Uint8Array): Uint8Array | undefined {
     if (this.isClosed) return undefined;
     const request = this.decoded(decodeTableRequest, bytes);
     return request === undefined || this.isForeign(request) ? undefined : this.publisher.tableBytes;
   }
 
-  /** Events as far as this coordinator has applied them; no reply to what is no request, and to those of another cluster. */
+  /**
+   * Replies with the events that this coordinator has applied. Malformed requests and those from another cluster get no
+   * reply.
+   */
   onEventsRequest(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
     const request = this.decoded(decodeEventsRequest, bytes);
     if (request === undefined) return;
@@ -85,8 +94,8 @@ export class ControlInbox {
   }
 
   /**
-   * `reply` is called once the group has agreed on the outcome. It is never called while that cannot be said, so a source
-   * without an answer asks again and keeps the partition sealed until an answer or the table tells.
+   * Calls `reply` once the outcome is committed, and never while it is uncertain. A source that gets no reply retries,
+   * and keeps the partition sealed until a reply or the table shows the outcome.
    */
   onMoveFinished(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
     if (this.isClosed) return;
@@ -103,7 +112,10 @@ export class ControlInbox {
     this.keeper.whenAgreed(eventIndex, () => reply(answer));
   }
 
-  /** Like the above: who hears nothing reports again. What has failed is answered as heard, and seen to later. */
+  /**
+   * Calls `reply` once the reports are committed. A node that gets no reply retries. Failed promotions are acknowledged
+   * here and handled later.
+   */
   onEpochReports(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
     if (this.isClosed) return;
     const reports = this.decoded<EpochReports>(decodeEpochReports, bytes);
@@ -129,7 +141,7 @@ export class ControlInbox {
     this.handlers.change(request, (outcome) => reply(encodeChangeReply(outcome)));
   }
 
-  /** The first answer counts for whoever asks, so only the coordinators of its own cluster give one. */
+  /** The sender accepts the first reply, so a coordinator of another cluster must not reply. */
   private isForeign({ clusterId }: { readonly clusterId: string }): boolean {
     return clusterId !== '' && clusterId !== this.publisher.table?.clusterId;
   }

@@ -12,13 +12,16 @@ export interface CoordinatorSubject {
   /** The sender of a request waits for a reply. The sender of an event does not. */
   readonly kind: 'event' | 'request';
   /**
-   * Handles one message. For a request it calls `reply` at most once, possibly later. It may never call it: another coordinator then
-   * replies, or the sender retries.
+   * Handles one message. For a request it calls `reply` at most once, possibly later. It may never call it: another
+   * coordinator then replies, or the sender retries.
    */
   handle(inbox: ControlInbox, payload: Uint8Array, reply: (bytes: Uint8Array) => void): void;
 }
 
-/** The control subjects that a coordinator's inbox serves. The Nest controller and {@link subscribeCoordinator} both bind this table. */
+/**
+ * The control subjects that a coordinator's inbox serves. The Nest controller and {@link subscribeCoordinator} both
+ * bind this table.
+ */
 export const COORDINATOR_SUBJECTS: readonly CoordinatorSubject[] = [
   { name: 'heartbeat', kind: 'event', handle: (inbox, payload) => inbox.onHeartbeat(payload) },
   { name: 'leave', kind: 'event', handle: (inbox, payload) => inbox.onLeave(payload) },

@@ -1,8 +1,10 @@
 /**
- * Drives one {@link RaftNode}: ticks from the monotonic clock, messages over the bus, its log in files, the state
- * machine behind it. One Ready is under way at a time; what comes in while the disk writes is in the next one, but for
- * what needs no disk: messages that rest on nothing new, and entries to apply. A disk that failed once ends the member,
- * since nothing may be assumed durable any more.
+ * Drives one {@link RaftNode}: it supplies ticks from the monotonic clock, exchanges messages over the bus, persists
+ * the log and applies committed entries to the state machine.
+ *
+ * One Ready is processed at a time. Input that arrives during a disk write goes into the next Ready, except for work
+ * that needs no write: messages that depend on no unsaved state, and committed entries. A disk error stops the member
+ * permanently, because nothing can be assumed durable after it.
  */
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription, Clock, Disk, Logger, Rng, Timers, TimerHandle } from '#libs/foundation/ports';
@@ -38,18 +40,21 @@ export interface RaftMemberPorts {
   readonly logger: Logger;
 }
 
-/** What the log's commands change. `restore` and `apply` throw DecodeError for what this release cannot read. */
+/**
+ * The state that the log's commands change. `restore` and `apply` throw DecodeError for data that this release cannot
+ * read.
+ */
 export interface StateMachine {
-  /** Begins with a snapshot's bytes; none at all: with nothing. */
+  /** Replaces the state with a snapshot. Empty bytes mean the initial state. */
   restore(bytes: Uint8Array): void;
   apply(command: Uint8Array, version: number): void;
   snapshot(): Uint8Array;
 }
 
 export interface RaftMemberListener {
-  /** Entries were applied, or the role has changed, or nothing of both. */
+  /** Called after entries were applied or the role changed. It may also be called when neither happened. */
   onProgress(): void;
-  /** The member has stopped for good. */
+  /** Called when the member has stopped permanently. */
   onFailed(error: Error): void;
 }
 
@@ -101,12 +106,12 @@ export class RaftMember {
     return this.node.counters;
   }
 
-  /** Messages that were dropped before Raft saw them, by reason. */
+  /** The number of messages that were dropped before they reached Raft, by reason. */
   get dropped(): RaftMail['dropped'] {
     return this.mail.dropped;
   }
 
-  /** Why the member has stopped; undefined while it runs. */
+  /** The error that stopped the member, or undefined if there was none. */
   get failed(): Error | undefined {
     return this.failure;
   }
@@ -119,24 +124,24 @@ export class RaftMember {
     return this.isLeader && this.node.term === term;
   }
 
-  /** Leads, and has applied everything that was committed before its term: its state is the group's. */
+  /** True if this member is the leader and has applied all entries of earlier terms, so its state is current. */
   get isReadyLeader(): boolean {
     const { applied, term } = this.node.status;
     return this.isLeader && this.node.termAt(applied) === term;
   }
 
-  /** It lost a part of its log, and no leader has brought it back yet. */
+  /** True if this member lost part of its log and no leader has restored it yet. */
   get isIncomplete(): boolean {
     return this.node.isIncomplete;
   }
 
-  /** The only voter there is. */
+  /** True if this member is the only member of the group. */
   get isAlone(): boolean {
     const { voters, outgoing, learners } = this.node.status.configuration;
     return voters.length === 1 && outgoing.length === 0 && learners.length === 0 && voters[0] === this.parts.id;
   }
 
-  /** Begins to take messages and time; a group of one elects its only voter at once. */
+  /** Subscribes to Raft messages and starts the timer. The only member of a group elects itself immediately. */
   start(): void {
     this.subscription = this.ports.bus.subscribe(this.parts.subjectOf(this.parts.id), ({ payload }) =>
       this.receive(payload),
@@ -146,22 +151,22 @@ export class RaftMember {
     this.work();
   }
 
-  /** The term of an entry, as it is in memory; undefined for what is compacted or not there. */
+  /** Returns the term of an entry in the in-memory log, or undefined if the entry is compacted or does not exist. */
   termAt(index: number): number | undefined {
     return this.node.termAt(index);
   }
 
-  /** What is durable of the log, to look at. */
+  /** The durable part of the log, for inspection. */
   get log(): LogStorage {
     return this.parts.storage;
   }
 
-  /** What the log of a follower is known to have, where this member leads. */
+  /** On the leader, returns the highest index known to be replicated to a follower. */
   matchOf(id: NodeId): number | undefined {
     return this.node.matchOf(id);
   }
 
-  /** Whether a member has answered lately, where this one leads. */
+  /** On the leader, returns whether a member has replied recently. */
   isHeard(id: NodeId): boolean {
     return this.node.isHeard(id);
   }
@@ -178,7 +183,10 @@ export class RaftMember {
     return this.wake(this.node.transferLeadership(to));
   }
 
-  /** Calls back once a quorum has confirmed that this member led after the call; never where it did not. */
+  /**
+   * Calls back once a quorum has confirmed that this member was still the leader after the call. Otherwise it never
+   * calls back.
+   */
   confirm(done: () => void): void {
     this.catchUp();
     const context = ++this.lastRead;
@@ -186,8 +194,8 @@ export class RaftMember {
   }
 
   /**
-   * Ends after the write under way. A leader names its successor before, where a voter has all of the log; it does not wait for that
-   * one's election. Otherwise the others elect somebody once they have missed its heartbeats.
+   * Stops after the write in progress. A leader first transfers leadership if a voter has the whole log, but does not
+   * wait for the election. Otherwise the other members elect a leader after their election timeout.
    */
   stop(onStopped: () => void): void {
     if (this.isLeader && !this.isAlone) {
@@ -231,12 +239,12 @@ export class RaftMember {
     this.schedule();
   }
 
-  /** All ticks that are due, before anything else is looked at. */
+  /** Delivers all ticks that are due. This must precede any other input. */
   private catchUp(): void {
     for (let due = this.ticks.due(); due > 0; due--) this.node.tick();
   }
 
-  /** Somebody has joined a member that was alone: from now on others wait for its heartbeats. */
+  /** Switches to the normal tick interval once a second member has joined, because that member expects heartbeats. */
   private hurry(): void {
     if (!this.isUnhurried || this.isAlone || this.isOver) return;
     this.timer?.cancel();
@@ -249,7 +257,7 @@ export class RaftMember {
     return answer;
   }
 
-  /** At the end of the turn, so that what comes in together is written together. */
+  /** Defers work to the end of the turn, so that input that arrives together is written together. */
   private schedule(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
@@ -259,7 +267,10 @@ export class RaftMember {
     });
   }
 
-  /** What needs no disk goes on while the disk writes; what it has to write it begins to before anything is applied. */
+  /**
+   * Processes pending work. A write starts before entries are applied, and work that needs no write continues during
+   * it.
+   */
   private work(): void {
     while (!this.isOver) {
       for (const message of this.node.takeMessages()) this.mail.send(message);
@@ -272,7 +283,7 @@ export class RaftMember {
     }
   }
 
-  /** A role may change without anything else to do. */
+  /** Reports a role change that produced no other work. */
   private tellRole(): void {
     const { role } = this.node;
     if (role === this.toldRole) return;
@@ -291,7 +302,7 @@ export class RaftMember {
     });
   }
 
-  /** All of a Ready but the writing, in the order that Raft demands. */
+  /** Processes a Ready whose writes are complete, in the order that Raft requires. */
   private carryOut(ready: Ready): void {
     const { storage, listener } = this.parts;
     if (ready.hardState !== undefined) storage.hardState = ready.hardState;
@@ -307,7 +318,7 @@ export class RaftMember {
     this.hurry();
   }
 
-  /** False where it cannot be applied, which ends this member. */
+  /** Returns false if the entries cannot be applied, which stops this member. */
   private apply(committed: readonly Entry[], snapshot?: Snapshot): boolean {
     const { machine } = this.parts;
     try {
@@ -323,7 +334,7 @@ export class RaftMember {
     }
   }
 
-  /** What has been committed before a read was asked for has been applied here: leaders apply before they answer. */
+  /** Completes a read. The leader has already applied everything that was committed before the read was requested. */
   private answerRead(context: number): void {
     const done = this.reads.get(context);
     this.reads.delete(context);

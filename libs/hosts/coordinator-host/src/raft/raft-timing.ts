@@ -1,11 +1,11 @@
 import { COMPACTION, type CompactionPolicy } from '#libs/control/raft';
 
-/** How a Raft member tells time, and when it shortens its log. */
+/** The timing and log compaction options of a Raft member. */
 export interface RaftOptions {
-  /** A follower that has heard no leader for a time between these two asks for votes. */
+  /** A follower starts an election after a random time between these two limits without a message from a leader. */
   readonly electionTimeoutMinMs: number;
   readonly electionTimeoutMaxMs: number;
-  /** How often a leader is heard at the least. */
+  /** The interval between the leader's Raft heartbeats. */
   readonly heartbeatMs: number;
   readonly compaction: CompactionPolicy;
 }
@@ -19,7 +19,7 @@ export const DEFAULT_RAFT_OPTIONS: RaftOptions = {
 
 export interface RaftTiming {
   readonly tickMs: number;
-  /** Between two looks at the clock where nobody else is in the group: nothing depends on them. */
+  /** The timer interval while the group has only one member, when no timeout matters. */
   readonly aloneMs: number;
   readonly inTicks: {
     readonly electionTicks: number;
@@ -32,7 +32,7 @@ export interface RaftTiming {
 const TICK_MS = 10;
 const ALONE_MS = 200;
 
-/** In ticks; throws RangeError where the times do not fit together. */
+/** Converts the times to ticks. Throws RangeError if the options are inconsistent. */
 export function raftTiming(options: RaftOptions): RaftTiming {
   const { electionTimeoutMinMs, electionTimeoutMaxMs, heartbeatMs, compaction } = options;
   const ticks = (ms: number): number => Math.max(1, Math.round(ms / TICK_MS));

@@ -1,4 +1,7 @@
-/** Cluster events over the message bus: one subject per event name, so that subscribers get what they asked for. */
+/**
+ * Cluster events on the message bus. Each event name has its own subject, so a subscriber receives only the events it
+ * needs.
+ */
 import {
   decodeEventNotice,
   encodeEventNotice,

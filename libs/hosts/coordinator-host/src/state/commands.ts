@@ -1,6 +1,6 @@
 /**
- * What coordinators replicate: a kind (u8), then either a batch of cluster events (libs/control/cluster), or who gets a
- * place among the coordinators: Raft id (u32), node id (length u8, ASCII).
+ * The commands in the coordinators' Raft log. A command is a kind (u8) followed by either a batch of cluster events
+ * (libs/control/cluster) or the enrolment of a coordinator: Raft id (u32), node id (u8 length and ASCII).
  */
 import {
   decodeEventBatch,
@@ -19,18 +19,19 @@ import {
 } from '#libs/foundation/kernel';
 import { isSubjectToken } from '#libs/protocol/wire';
 
-/** The latest. The log keeps beside each command which version it is of. */
+/** The latest command version. The log stores the version next to each command. */
 export const COMMAND_VERSION = EVENT_BATCH_VERSION;
 const OLDEST_COMMAND_VERSION = 1;
 
 const KINDS = { EVENTS: 1, ENROL: 2 } as const;
 
+/** A decoded command of the coordinators' Raft log. */
 export type ReplicatedCommand =
   | { readonly type: 'events'; readonly batch: EventBatch }
-  /** This node is a coordinator under this Raft id from now on, until it is forgotten. */
+  /** Makes the node a coordinator with this Raft id, until CLUSTER FORGET removes it. */
   | { readonly type: 'enrol'; readonly nodeId: string; readonly raftId: number };
 
-/** As low as the command allows. */
+/** Returns the lowest version that can encode the command. */
 export function commandVersion(command: ReplicatedCommand): number {
   return command.type === 'events' ? eventBatchVersion(command.batch.events) : OLDEST_COMMAND_VERSION;
 }
@@ -47,7 +48,7 @@ export function encodeCommand(command: ReplicatedCommand): Uint8Array {
   return writer.toBytes();
 }
 
-/** Throws DecodeError. */
+/** Decodes a log entry. Throws DecodeError if it is malformed or has an unsupported version. */
 export function decodeCommand(bytes: Uint8Array, version: number): ReplicatedCommand {
   if (version < OLDEST_COMMAND_VERSION || version > COMMAND_VERSION) {
     throw new UnsupportedVersionError('a command', version, COMMAND_VERSION, OLDEST_COMMAND_VERSION);
@@ -61,7 +62,9 @@ export function decodeCommand(bytes: Uint8Array, version: number): ReplicatedCom
   return { type: 'enrol', nodeId, raftId };
 }
 
-/** Who gets a place by a command, which need not be agreed on yet; undefined for all other commands. */
+/**
+ * Returns the coordinator that a command enrols, or undefined for other commands. The command need not be committed.
+ */
 export function enrolmentIn(bytes: Uint8Array, version: number): { nodeId: string; raftId: number } | undefined {
   if (version !== OLDEST_COMMAND_VERSION || bytes[0] !== KINDS.ENROL) return undefined;
   return readCoordinator(new ByteReader(bytes, 1));

@@ -1,4 +1,4 @@
-/** What a gateway asks other members on behalf of people: coordinators for events, storage nodes about the comparison of copies. */
+/** Administrative queries: cluster events from the coordinators, and repair progress from the storage nodes. */
 import type { EventsRequest, RoutingTable } from '#libs/control/cluster';
 import type { EventsOutcome, RepairView } from '#libs/commands';
 import type { Bus } from '#libs/foundation/ports';
@@ -11,10 +11,10 @@ export interface ClusterQuestionsParts {
   readonly control: Bus;
   readonly data: Bus;
   readonly subjects: Subjects;
-  /** The time changes while the gateway runs. */
+  /** The timeout can change at run time. */
   readonly options: { readonly requestTimeoutMs: number; readonly clusterId?: string };
   routing(): RoutingTable | undefined;
-  /** Somebody has been told an answer. */
+  /** Called after each result has been delivered. */
   onAnswered(): void;
 }
 
@@ -28,19 +28,19 @@ export class ClusterQuestions {
     this.repairAsker = new RepairAsker({ ...parts, timing: parts.options });
   }
 
-  /** Under way. */
+  /** The number of queries in flight. */
   get count(): number {
     return this.history.count + this.repairAsker.count;
   }
 
-  /** Asks a coordinator for the events that it remembers; calls back once. */
+  /** Requests the retained cluster events from a coordinator. Calls back once. */
   readonly events = (request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void =>
     this.history.request(request, (outcome) => {
       onOutcome(outcome);
       this.parts.onAnswered();
     });
 
-  /** Asks storage nodes how far they have compared copies, or to begin; calls back once. */
+  /** Requests the repair progress of the storage nodes, and optionally starts a repair. Calls back once. */
   readonly repairs = (begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void =>
     this.repairAsker.ask(begin, (nodes) => {
       onNodes(nodes);

@@ -31,8 +31,8 @@ import type { GatewayOptions } from '../context/options.js';
 import { UnservedPartitions } from './unserved-partitions.js';
 
 /**
- * The cluster as clients are told. Redis Cluster clients see the gateways alone, each with a share of the slots, since
- * any gateway serves any key: they spread their load and never meet a redirection.
+ * The cluster as it is reported to clients. Any gateway serves any key, so Redis Cluster clients see only the gateways,
+ * each with a share of the slots. They spread their load and are never redirected.
  */
 export class GatewayClusterView implements ClusterView {
   private routing: RoutingTable | undefined;
@@ -81,8 +81,9 @@ export class GatewayClusterView implements ClusterView {
   }
 
   /**
-   * By the table, less the partitions that their primaries cannot serve. While no coordinator leads, those of nodes that fail or start
-   * again have no primary either, and nobody notes it in the table.
+   * Returns the coverage according to the table, minus the partitions that their primaries cannot serve. Without a
+   * leading coordinator the table does not record failures, so the partitions of silent or restarted nodes also count
+   * as unserved.
    */
   coverage(): CoverageView {
     const { routing, reports, unserved } = this;
@@ -116,7 +117,8 @@ export class GatewayClusterView implements ClusterView {
 
   onHeartbeat(heartbeat: Heartbeat): void {
     const { clusterId } = heartbeat;
-    // Another cluster may have this one's name, and members with the same node ids. Who names no cluster has none yet.
+    // Another cluster can have the same name and node ids. An empty cluster id means that the sender has not joined
+    // one.
     const isForeign = clusterId !== '' && this.clusterId !== '' && clusterId !== this.clusterId;
     if (isForeign) return this.leaderReport.hearForeign(heartbeat);
     this.reports.heard(heartbeat);
@@ -211,7 +213,7 @@ function absentOf(members: readonly string[], isPresent: (nodeId: string) => boo
   return members.filter((id) => !isPresent(id)).map((id) => ({ id, redisId: redisIdOf(id) }));
 }
 
-/** 40 hex digits, always the same for a node id. */
+/** Derives a stable Redis node id, 40 hex digits, from a node id. */
 function redisIdOf(nodeId: string): string {
   return hexText(sha256(utf8Bytes(nodeId)).subarray(0, 20));
 }

@@ -15,14 +15,14 @@ import type { GatewayStatistics } from '../context/statistics.js';
 
 type Rows = readonly (readonly [field: string, value: string])[];
 
-/** A node that has been silent for so long no longer counts. */
+/** The statistics of a node expire after this time without a heartbeat. */
 const STATS_VALID_MS = 10_000;
-/** Above this many nodes, those that have been silent are forgotten. */
+/** Expired statistics are removed once more than this many nodes are tracked. */
 const KEPT_NODES = 64;
 
 /**
- * The sections of INFO. What storage nodes know (keys, memory, hits) comes from their latest heartbeats, so it may be as
- * old as the heartbeat interval.
+ * The sections of INFO. Figures from storage nodes (keys, memory, hits) come from their latest heartbeats, so they can
+ * be one heartbeat interval old.
  */
 export class GatewayInfo implements ServerInfo {
   readonly sections = [
@@ -65,7 +65,7 @@ export class GatewayInfo implements ServerInfo {
     for (const [id, known] of this.storage) if (atMs - known.atMs >= STATS_VALID_MS) this.storage.delete(id);
   }
 
-  /** The storage nodes have reset their counters: until their next heartbeats, those last heard of count as zero. */
+  /** Zeroes the cached counters after the storage nodes have reset theirs. The next heartbeats replace them. */
   resetCounters(): void {
     for (const [id, { stats, atMs }] of this.storage) {
       this.storage.set(id, { stats: { ...stats, hits: 0, misses: 0, expired: 0, evicted: 0 }, atMs });
@@ -122,7 +122,7 @@ export class GatewayInfo implements ServerInfo {
 
   private memory(): Rows {
     const usedBytes = this.sum((stats) => stats.usedBytes);
-    // Those of the store default, as Redis's names have them everywhere.
+    // These fields describe the default store, like all Redis parameter names.
     const settings = this.settings.all();
     return [
       ['used_memory', String(usedBytes)],
@@ -170,7 +170,8 @@ export class GatewayInfo implements ServerInfo {
     const [all, expiring] = this.keysOf(DEFAULT_STORE_ID);
     for (let database = 0; database < DATABASE_COUNT; database++) {
       const keys = this.sum((stats) => stats.databaseKeys[database] ?? 0);
-      // Expiries are counted for the store alone, so databases get their share by keys: exact where one holds all.
+      // Expirations are counted per store, so each database gets a share in proportion to its keys. This is exact if
+      // one database holds all keys.
       const expires = Math.min(keys, Math.round((expiring * keys) / Math.max(1, all)));
       if (keys > 0) rows.push([`db${database}`, keyspaceText(keys, expires)]);
     }

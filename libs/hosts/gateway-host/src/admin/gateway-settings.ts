@@ -15,15 +15,15 @@ import type { GatewayOptions } from '../context/options.js';
 import { DEFAULT_STORE_SETTINGS, REDIS_ALIASES, SettingRefusal } from './redis-settings.js';
 import type { SettingsSource } from '../context/settings-source.js';
 
-/** What is shown until the cluster's table has come. */
+/** The default store that is reported until the first cluster table arrives. */
 const UNKNOWN_STORE = storeFromPreset('general', { name: DEFAULT_STORE_NAME });
-/** Takes a change back. */
+/** The value that reverts a run-time change. */
 const BACK_TO_START = 'default';
 const IMMUTABLE = "can't set immutable config";
 
 /**
- * What CONFIG GET and CONFIG SET see: every setting by its path, and Redis's own names, which answer what they mean here,
- * so that clients and tools that look at them decide right.
+ * The settings for CONFIG GET and CONFIG SET. Every setting is available by its path. Redis parameter names map to
+ * their equivalents, so that Redis clients and tools get meaningful values.
  */
 export class GatewaySettings implements RuntimeSettings {
   private readonly fixed: ReadonlyMap<string, string>;
@@ -32,7 +32,7 @@ export class GatewaySettings implements RuntimeSettings {
     options: GatewayOptions,
     private readonly source: SettingsSource,
     private readonly onReset: () => void,
-    /** Undefined until the cluster's table has come. */
+    /** Returns undefined until the first cluster table arrives. */
     private readonly defaultStore: () => StoreDefinition | undefined,
   ) {
     this.fixed = new Map([
@@ -99,7 +99,7 @@ export class GatewaySettings implements RuntimeSettings {
   }
 }
 
-/** Of the fields, only these can be set by names of Redis; the others are options of STORE ALTER. */
+/** The store fields that have a Redis parameter name. The other fields are options of STORE ALTER. */
 const REDIS_WORDS = {
   memoryLimitBytes: 'maxmemory',
   policy: 'maxmemory-policy',

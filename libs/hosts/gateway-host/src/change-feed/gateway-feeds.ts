@@ -1,4 +1,4 @@
-/** All of change feeds that a gateway has: readers and consumer groups, and what they need of the host. */
+/** The gateway's side of change feeds: readers and consumer groups. */
 import type { ChangeOutcome, ClusterChange, RoutingTable, TableStore } from '#libs/control/cluster';
 import type { FeedOutcome, FeedRequest, GroupOutcome, GroupRequest } from '#libs/commands';
 import type { Bus, Clock, Timers } from '#libs/foundation/ports';
@@ -16,13 +16,13 @@ export interface GatewayFeedsParts {
   readonly subjects: Subjects;
   timeoutMs(): number;
   routing(): RoutingTable | undefined;
-  /** Runs what reads an answer that may be malformed. */
+  /** Runs an action that decodes a reply, which may be malformed. */
   guard(action: () => void): void;
   stores(): readonly TableStore[];
   /** Runs a command in a store. */
   run(store: string, words: readonly string[], onValue: (value: RespValue) => void): void;
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
-  /** A client has got its answer, which is to be sent. */
+  /** Called when a reply to a client is ready to be flushed. */
   onAnswer(): void;
 }
 
@@ -36,7 +36,7 @@ export class GatewayFeeds {
     this.groups = new ConsumerGroups(new GroupEntries(parts), this.feeds, () => clock.monotonicMs());
   }
 
-  /** Reads changes; calls back once, perhaps much later where the request waits. */
+  /** Reads changes. Calls back once; a blocking request can take much longer than the request timeout. */
   read(request: FeedRequest, onOutcome: (outcome: FeedOutcome) => void): void {
     this.feeds.read(request, (outcome) => {
       onOutcome(outcome);
@@ -51,7 +51,7 @@ export class GatewayFeeds {
     });
   }
 
-  /** Answers all who wait, with nothing. */
+  /** Completes all blocked reads with an empty result. */
   stop(): void {
     this.feeds.stop();
   }

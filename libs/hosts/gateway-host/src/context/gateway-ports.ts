@@ -1,14 +1,17 @@
 import type { Bus, Clock, Logger, Rng, Telemetry, Timers } from '#libs/foundation/ports';
 import type { SettingsSource } from './settings-source.js';
 
+/** The ports through which a gateway performs I/O and reads time and randomness. */
 export interface GatewayPorts {
+  /** The bus connection for heartbeats, cluster tables and requests to coordinators. */
   readonly control: Bus;
+  /** The bus connection for operations, their replies and pub/sub messages. */
   readonly data: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly rng: Rng;
   readonly logger: Logger;
   readonly telemetry: Telemetry;
-  /** The configuration, as CONFIG GET and CONFIG SET see it; without it only Redis's names answer. */
+  /** The configuration for CONFIG GET and CONFIG SET. Without it, only the Redis parameter names are available. */
   readonly settings?: SettingsSource;
 }

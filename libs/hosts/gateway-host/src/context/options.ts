@@ -1,23 +1,25 @@
 import { DEFAULT_REPLICATION_FACTOR } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 
-/** Settings of a gateway; the configuration fills them in, tests and the simulator give their own. */
+/**
+ * The options of a gateway. The service derives them from its configuration; tests and the simulator pass their own.
+ */
 export interface GatewayOptions {
-  /** Cluster name: a subject token. */
+  /** The cluster name. It must be a valid subject token. */
   readonly cluster: string;
   /** See {@link ClusterMemberOptions.clusterId}. */
   readonly clusterId?: string;
   readonly nodeId: string;
-  /** Standalone: this process holds everything, so operations on several keys are atomic. */
+  /** In standalone mode one process holds all partitions, so multi-key operations are atomic. */
   readonly mode: 'standalone' | 'cluster';
   readonly softwareVersion: string;
-  /** The highest feature level that this process works at; that of its release where it is left out. */
+  /** The highest feature level that this process supports. Defaults to the level of its release. */
   readonly featureLevel?: number;
-  /** What this process can do beyond its release, as the cluster is told. */
+  /** Capabilities to advertise in addition to those of the release. */
   readonly capabilities?: readonly string[];
-  /** The Redis version that clients are told, since some adapt to it. */
+  /** The Redis version reported to clients. Some clients adapt their behaviour to it. */
   readonly redisVersion: string;
-  /** Where other members and clients reach this gateway. */
+  /** The address and ports at which clients and other members reach this gateway. */
   readonly advertise: {
     readonly host: string;
     readonly respPort: number;
@@ -25,33 +27,45 @@ export interface GatewayOptions {
     readonly adminPort: number;
   };
   readonly zone: string;
-  /** Node ids of the cluster's members where they are configured; empty where members come and go as they announce themselves. */
+  /** The node ids of a statically configured cluster. Empty if any node may join. */
   readonly members: readonly string[];
-  /** Copies of entries of stores that are created without saying how many. */
+  /** The replication factor of stores that are created without one. */
   readonly replicationFactor: number;
+  /** The interval between heartbeats. */
   readonly heartbeatMs: number;
+  /** The timeout of a table request, and the retry interval until the first table arrives. */
   readonly tableRequestMs: number;
-  /** An operation that has no answer by then gets an error. */
+  /** An operation that has no reply after this time fails with an error. */
   readonly requestTimeoutMs: number;
-  /** Large values have so much more time: what they take at this rate. */
+  /** An operation with a large value gets extra time: the time to transfer the value at this rate. */
   readonly transferBytesPerSecond: number;
-  /** How long operations wait before they are sent again to a node that could not take them. */
+  /** The delay before an operation that a node rejected is sent again. */
   readonly retryMs: number;
+  /** The limit on operations in flight, over all connections. */
   readonly maxInFlightOperations: number;
+  /** The gateway stops reading from a client that has this many unanswered commands. */
   readonly maxPipelinedCommands: number;
+  /** The limit on the bytes of operations that wait while their partition changes owner. */
   readonly maxHeldBytes: number;
+  /** The gateway stops reading from a client that has more reply bytes queued than this. */
   readonly pauseClientOutputBytes: number;
+  /** The gateway disconnects a client that has more reply bytes queued than this. */
   readonly maxClientOutputBytes: number;
+  /** The gateway stops reading from clients above this many unacknowledged bytes per storage node, on average. */
   readonly linkCreditBytes: number;
+  /** The maximum length of one command argument. */
   readonly maxValueBytes: number;
+  /** The maximum number of arguments of one command. */
   readonly maxArguments: number;
+  /** The maximum length of an inline command or a RESP header line. */
   readonly maxInlineBytes: number;
+  /** The connection limit that INFO reports. The listener enforces it. */
   readonly maxClients: number;
-  /** Users and their passwords; empty where no authentication is asked for. */
+  /** Passwords by user name. Empty if the configuration requires no authentication. */
   readonly users: ReadonlyMap<string, string>;
 }
 
-/** Options that may change while the gateway runs. */
+/** The options that can change at run time. */
 export type GatewayTuning = Pick<
   GatewayOptions,
   | 'requestTimeoutMs'
@@ -64,6 +78,7 @@ export type GatewayTuning = Pick<
   | 'maxClients'
 >;
 
+/** Defaults for the options that do not depend on the deployment. */
 export const GATEWAY_DEFAULTS = {
   redisVersion: '7.4.0',
   members: [],

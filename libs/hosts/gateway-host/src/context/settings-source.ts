@@ -1,19 +1,19 @@
 import type { SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
 
-/** The configuration as a gateway sees it; the service that starts the gateway fills it in. */
+/** The gateway's view of the configuration. The service that starts the gateway implements it. */
 export interface SettingsSource {
-  /** Every setting, with the value that counts now. */
+  /** Returns every setting with its current value. */
   views(): readonly SettingView[];
-  /** What is wrong with changes that are to be made together; empty where nothing is. */
+  /** Validates changes that are to be applied together. Returns an empty list if they are valid. */
   faultsOf(changes: readonly SettingChange[]): readonly SettingFault[];
-  /** Writes what was changed at run time into the service's file; answers why it could not. */
+  /** Writes the run-time changes to the configuration file. Returns the reason if that fails. */
   rewrite(): string | undefined;
 }
 
-/** Redis's words for a server that was started with flags alone. */
+/** The error that Redis returns for CONFIG REWRITE on a server without a configuration file. */
 export const NO_CONFIG_FILE = 'The server is running without a config file';
 
-/** Of a gateway that nobody configures: tests and the simulator. */
+/** The source for a gateway without a configuration, as in tests and the simulator. */
 export const NO_SETTINGS: SettingsSource = {
   views: () => [],
   faultsOf: (changes) => changes.map(({ path }) => ({ path, reason: 'no such setting' })),

@@ -1,4 +1,4 @@
-/** Upper bounds of the latency histogram's buckets, in seconds; a last bucket takes the rest. */
+/** The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts all larger values. */
 export const LATENCY_BUCKETS_SECONDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5,
 ] as const;
@@ -7,13 +7,13 @@ const BUCKETS = LATENCY_BUCKETS_SECONDS.length + 1;
 const BOUNDS_MS = Float64Array.from(LATENCY_BUCKETS_SECONDS, (seconds) => seconds * 1000);
 
 /**
- * Counters of a gateway as plain numbers and typed arrays: the hot path adds, the metrics adapter reads them when it is
- * scraped. Rows are command ids.
+ * The counters of a gateway, as plain numbers and typed arrays. The hot path increments them, and the metrics adapter
+ * reads them on each scrape. The arrays are indexed by command id.
  */
 export class GatewayStatistics {
   readonly requests: Float64Array;
   readonly errors: Float64Array;
-  /** Row-major: command id × latency bucket, of commands that storage nodes answered. */
+  /** The latency histogram of commands that storage nodes executed: one row per command id, one column per bucket. */
   readonly latencyCounts: Float64Array;
   readonly latencySumSeconds: Float64Array;
   connectionsOpened = 0;
@@ -22,11 +22,11 @@ export class GatewayStatistics {
   protocolErrors = 0;
   bytesIn = 0;
   bytesOut = 0;
-  /** Operations that had no answer within the deadline. */
+  /** Operations that got no reply before their deadline. */
   timeouts = 0;
-  /** Operations that were sent again after a definite non-execution. */
+  /** Operations that were sent again because they were known not to have been executed. */
   retries = 0;
-  /** Operations answered with CLUSTERDOWN. */
+  /** Operations that failed with CLUSTERDOWN. */
   clusterDown = 0;
   malformedFrames = 0;
   framesIn = 0;
@@ -53,6 +53,7 @@ export class GatewayStatistics {
     return total;
   }
 
+  /** Resets the per-command counters and the connection totals, for CONFIG RESETSTAT. */
   reset(): void {
     this.requests.fill(0);
     this.errors.fill(0);

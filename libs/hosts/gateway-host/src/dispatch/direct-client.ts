@@ -2,16 +2,18 @@ import type { ConsistencyLevel } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { ClientSocket, TraceContext } from '#libs/foundation/ports';
 
+/** The session state for one command that a caller in this process executes. */
 export interface ExecuteOptions {
+  /** The name of the store. */
   readonly store: string;
   readonly database: number;
-  /** Undefined for the level of the store. */
+  /** The consistency level. Defaults to the store's level. */
   readonly consistency?: ConsistencyLevel | undefined;
-  /** A caller's span: the operation is traced under it. */
+  /** The caller's span, which becomes the parent of the operation's span. */
   readonly trace?: TraceContext;
 }
 
-/** A caller inside the process in the place of a client connection: takes one reply. */
+/** Takes the place of a client socket for a caller in this process. It receives one reply. */
 export class DirectClient implements ClientSocket {
   readonly remoteAddress = 'internal';
   readonly localAddress = 'internal';

@@ -1,6 +1,6 @@
 /**
- * Channels of this gateway: who listens to what, and messages on their way. A message goes to the gateway's own listeners at once and
- * to other gateways by the bus, with all others of the turn. Nothing is kept for who does not listen.
+ * The pub/sub state of a gateway. A message is delivered to local subscribers immediately, and to other gateways over
+ * the bus in one batch per turn. Messages are not stored.
  */
 import type { SubscriptionKind } from '#libs/commands';
 import { BOUNDS, ByteWriter, DecodeError, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
@@ -25,7 +25,7 @@ import { ListenerIndex } from './listener-index.js';
 import { MessageWriter, type Publication } from './message-writer.js';
 import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
 
-/** What a subscription takes besides its name, roughly. */
+/** The approximate memory of a subscription, excluding its name. */
 const SUBSCRIPTION_BYTES = 200;
 
 export interface PubSubParts {
@@ -34,11 +34,11 @@ export interface PubSubParts {
   readonly rng: Rng;
   readonly subjects: Subjects;
   readonly turn: Turn;
-  /** Of a standalone process only its own storage node is on the bus. */
+  /** In standalone mode there are no other gateways to publish to. */
   readonly mode: GatewayOptions['mode'];
-  /** See {@link ClusterMember.isAstray}: channels of others are none of its business then. */
+  /** While this returns true, no message is exchanged over the bus. See {@link ClusterMember.isAstray}. */
   isAstray(): boolean;
-  /** Runs what reads a message that may be malformed. */
+  /** Runs an action that decodes a message, which may be malformed. */
   guard(action: () => void): void;
 }
 
@@ -48,11 +48,11 @@ export class PubSub {
     patterns: new ListenerIndex(),
     shardChannels: new ListenerIndex(),
   };
-  /** Messages written to clients. */
+  /** The number of messages written to clients. */
   delivered = 0;
   private readonly globs = new Map<string, Uint8Array>();
   private readonly interest: BusInterest;
-  /** By subject. */
+  /** The outgoing batches, by subject. */
   private readonly batches = new Map<string, PublicationBatch>();
   private readonly reader = new PublicationsReader();
   private readonly writer = new MessageWriter();
@@ -67,19 +67,19 @@ export class PubSub {
     this.interest = new BusInterest(data, timers, greet, (message) => guard(() => this.receive(message)));
   }
 
-  /** Tells our own messages from others'. Drawn late: most gateways have no listeners. */
+  /** Identifies this gateway's own messages. It is drawn on first use, because most gateways have no subscribers. */
   private get self(): number {
     return (this.incarnation ??= drawIncarnation(this.parts.rng));
   }
 
-  /** Messages that the bus did not take: clients of other gateways miss them. */
+  /** The number of messages that the bus rejected. Subscribers on other gateways missed them. */
   get dropped(): number {
     let dropped = 0;
     for (const batch of this.batches.values()) dropped += batch.dropped;
     return dropped;
   }
 
-  /** Of channel and message together. */
+  /** The maximum combined length of a channel name and its message. */
   get maxPublicationBytes(): number {
     return PublicationBatch.maxBytes(this.maxFrameBytes);
   }
@@ -124,19 +124,19 @@ export class PubSub {
     for (const subject of subjectsFor(kind, name, this.parts.subjects)) this.interest.remove(subject);
   }
 
-  /** The client has gone, or begins anew. */
+  /** Removes all subscriptions of a client that has disconnected or sent RESET. */
   unsubscribeAll(session: GatewaySession): void {
     const { subscriptions } = session;
     if (subscriptions !== undefined)
       for (const [kind, name] of subscriptions.all()) this.unsubscribe(session, kind, name);
   }
 
-  /** Calls back once no message can be missed any more, at once where that is so. */
+  /** Calls back once the bus has confirmed all subscriptions, immediately if it already has. */
   whenListening(action: () => void): void {
     this.interest.whenConfirmed(action);
   }
 
-  /** Answers how many clients of this gateway get the message. */
+  /** Publishes a message. Returns the number of receivers on this gateway. */
   publish(kind: 'channels' | 'shardChannels', publication: Publication): number {
     const receivers = this.deliver(kind, publication);
     if (this.parts.mode === 'standalone' || this.parts.isAstray()) return receivers;
@@ -151,7 +151,7 @@ export class PubSub {
     return receivers;
   }
 
-  /** The end of a turn: what was published leaves. */
+  /** Sends the messages that were published during this turn. */
   flush(): void {
     for (const batch of this.batches.values()) batch.flush();
   }
@@ -169,7 +169,7 @@ export class PubSub {
     if (readFrameType(payload) !== FRAME_TYPES.PUBLICATIONS) return;
     const { reader, parts } = this;
     reader.open(payload);
-    // Our own clients have got them already.
+    // Local subscribers have already received this gateway's own messages.
     if (reader.incarnation === this.self || parts.isAstray()) return;
     const isOfAll = subject === parts.subjects.publications || subject === parts.subjects.keyspaceEvents;
     while (reader.advance()) {

@@ -13,22 +13,22 @@ import { WrittenPartitions } from './written-partitions.js';
 
 export type ReplyMode = 'on' | 'off' | 'skip';
 
-/** A command that must not be executed before the ones before it have been answered. */
+/** A command that must not execute until all earlier commands of its client have been answered. */
 export interface LateCommand {
-  /** Of what it keeps, in bytes: it counts as replies do. */
+  /** The bytes that the command retains. They count towards the client's output limit. */
   readonly length: number;
-  /** Answers its reply. */
+  /** Executes the command and returns its reply. */
   execute(): Uint8Array;
 }
 
 export interface SessionEvents {
-  /** The session has bytes to send at the end of the turn. */
+  /** Called when the session has bytes to send at the end of the turn. */
   onOutput(session: GatewaySession): void;
 }
 
 /**
- * One client connection: its state as commands see it, the bytes not yet executed, and its replies, which leave in the
- * order of the commands whatever order they come in. A position is a command's place in that order.
+ * One client connection: the state that commands see, the input not yet executed, and the replies. Replies are sent in
+ * command order, regardless of the order in which they arrive. A position is a command's index in that order.
  */
 export class GatewaySession implements ClientSession, ReplySink {
   readonly input = new ConnectionInput();
@@ -40,33 +40,39 @@ export class GatewaySession implements ClientSession, ReplySink {
   store: string;
   storeId: number;
   user = 'default';
-  /** The last one that let it in. It outlasts a logout, as commands that wait do. */
+  /**
+   * The last credentials that were accepted. They are kept after a logout, because earlier commands may still be
+   * pending.
+   */
   login: Login | undefined;
-  /** Its last command changes the cluster, and is not answered yet. */
+  /** True while the client's last command is a cluster change that has no reply yet. */
   awaitsChange = false;
   noEvict = false;
   noTouch = false;
   replyMode: ReplyMode = 'on';
-  /** The level in the flags of its operations, ready to be or-ed in. */
+  /** The consistency level, encoded as operation flags. */
   levelFlags = 0;
-  /** Undefined while it listens to nothing. */
+  /** Undefined while the client has no subscriptions. */
   subscriptions: SessionSubscriptions | undefined;
-  /** Undefined until it writes. */
+  /** The partitions that the client has written to, for WAIT. Undefined until its first write. */
   written: WrittenPartitions | undefined;
-  /** Undefined until it reads from a store whose replicas may answer. */
+  /** Undefined until the client reads from a store that allows replica reads. */
   reads: SessionReads | undefined;
-  /** Whatever stores permit: its reads could miss writes of the same client, which came another way or have no reply. */
+  /**
+   * Disables replica reads. Set when the session cannot track the client's writes, because they use another session or
+   * get no reply.
+   */
   readsPrimary = false;
   lastCommandAtMs: number;
   lastCommandName = '';
   totalCommands = 0;
-  /** Not read for now: too much is unanswered or unsent. */
+  /** True while the client's commands are not executed, because of backpressure or a blocking command. */
   isStalled = false;
-  /** Its last command was a large one, which others would overtake: what comes behind it waits until all is answered. */
+  /** True after a large command. Later commands could overtake it, so they wait until all replies have arrived. */
   isAlone = false;
-  /** Sends that large command, which would overtake those before it: it waits until they have been answered. */
+  /** Sends a large command that waits for the replies to earlier commands, which it could otherwise overtake. */
   sendDelayed: (() => void) | undefined;
-  /** WAIT, or a change of the cluster, holds up what comes behind it. */
+  /** True while WAIT or a cluster change blocks the client's later commands. */
   isBlocked = false;
   isClosed = false;
   isDirty = false;
@@ -74,17 +80,17 @@ export class GatewaySession implements ClientSession, ReplySink {
   private level: ConsistencyLevel | undefined;
   private nextPosition = 0;
   private headPosition = 0;
-  /** Replies that came before their turn, and commands that wait for theirs. */
+  /** Replies that arrived out of order and commands that wait for their turn, by position. */
   private readonly early = new Map<number, Uint8Array | LateCommand>();
   private earlyBytes = 0;
-  /** Undefined until it wants no reply. */
+  /** Undefined until the client suppresses a reply with CLIENT REPLY. */
   private unwanted: UnwantedReplies | undefined;
   private output: Uint8Array | undefined;
   private outputLength = 0;
-  /** Sent since the last {@link flush}. */
+  /** The bytes sent since the last {@link flush}. */
   private sentBytes = 0;
   private closeAt = -1;
-  /** Place of what the next message must not come before; -1 for none. */
+  /** The position that the next pub/sub message must follow, or -1 if there is none. */
   private messagesAfter = -1;
 
   constructor(
@@ -127,29 +133,31 @@ export class GatewaySession implements ClientSession, ReplySink {
     return this.input.heldBytes;
   }
 
-  /** Commands without a reply yet. */
+  /** The number of commands whose replies are not in the output yet. */
   get unanswered(): number {
     return (this.nextPosition - this.headPosition) >>> 0;
   }
 
-  /** Commands that no reply has come for, also of those whose replies it does not want. */
+  /** The number of commands whose replies have not arrived, including suppressed replies. */
   get underWay(): number {
     return this.unanswered - this.early.size + (this.unwanted?.awaited ?? 0);
   }
 
-  /** The first command without a reply. */
+  /** The position of the first unanswered command. */
   get head(): number {
     return this.headPosition;
   }
 
-  /** Positions are 32 bits and start again from 0: a connection outlives 2^32 commands. */
+  /**
+   * Assigns the next position. Positions wrap around at 32 bits, because a connection can send more than 2^32 commands.
+   */
   takePosition(): number {
     const position = this.nextPosition;
     this.nextPosition = (position + 1) >>> 0;
     return position;
   }
 
-  /** Who takes the reply to the next command where the client does not want it. */
+  /** Returns the sink for the next command's reply when the client has suppressed it. */
   awaitUnwanted(): ReplySink {
     this.unwanted ??= new UnwantedReplies();
     this.unwanted.awaited++;
@@ -177,7 +185,7 @@ export class GatewaySession implements ClientSession, ReplySink {
       const end = offset + length;
       this.early.set(position, length > BOUNDS.largeBytes ? buffer.subarray(offset, end) : buffer.slice(offset, end));
       this.earlyBytes += length;
-      // Nothing to send yet, but what is held counts against the client's bound, which is checked when it is flushed.
+      // There is nothing to send yet, but buffered replies count towards the output limit, which the flush checks.
       if (!this.isDirty) this.events.onOutput(this);
       return;
     }
@@ -187,18 +195,21 @@ export class GatewaySession implements ClientSession, ReplySink {
     if (!this.isDirty) this.events.onOutput(this);
   }
 
-  /** Has a command executed and answered once all before it have been. One whose client goes meanwhile is executed still. */
+  /**
+   * Executes a command once all earlier commands have been answered. It is executed even if the client disconnects
+   * first.
+   */
   answerInTurn(command: LateCommand): void {
     this.early.set(this.takePosition(), command);
     this.earlyBytes += command.length;
   }
 
-  /** A reply to come that tells of subscriptions, at this place: messages follow it. */
+  /** Holds back pub/sub messages until the subscription confirmation at this position has been written. */
   holdMessagesUntil(position: number): void {
     this.messagesAfter = position;
   }
 
-  /** A message of a channel: it answers no command, so it waits for none but those that tell of subscriptions. */
+  /** Queues a pub/sub message. It is not a reply, so it waits only for pending subscription confirmations. */
   push(buffer: Uint8Array, length: number): void {
     if (this.isClosed || this.isClosing) return;
     if (this.messagesAfter >= 0 && ((this.messagesAfter - this.headPosition) | 0) >= 0) {
@@ -210,7 +221,7 @@ export class GatewaySession implements ClientSession, ReplySink {
     if (!this.isDirty) this.events.onOutput(this);
   }
 
-  /** Sends what has been collected; answers the number of bytes. */
+  /** Writes the buffered output to the socket. Returns the number of bytes written since the last flush. */
   flush(): number {
     const bytes = this.sentBytes + this.sendOutput();
     this.sentBytes = 0;
@@ -228,14 +239,14 @@ export class GatewaySession implements ClientSession, ReplySink {
     return outputLength;
   }
 
-  /** A large reply leaves at once from where it lies, behind what has been collected: nobody else writes there any more. */
+  /** Writes the buffered output, then a large reply without copying it. Nothing reuses the buffer of a large reply. */
   private sendLarge(reply: Uint8Array, output: Uint8Array): void {
     this.output = output;
     this.sentBytes += this.sendOutput() + reply.length;
     this.socket.write(reply);
   }
 
-  /** The connection is gone: replies still to come are dropped. */
+  /** Marks the connection as closed. Replies that arrive later are dropped. */
   close(): void {
     this.isClosed = true;
     if (this.output !== undefined) this.buffers.giveBack(this.output);
