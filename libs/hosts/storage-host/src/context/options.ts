@@ -3,67 +3,68 @@ import { REPLICATION_BOUNDS } from '#libs/durability/replication';
 import { PRESSURE_LEVELS, type PressureLevels } from './pressure-levels.js';
 import type { RepairOptions } from './repair-options.js';
 
-/** Settings of a storage node; the configuration fills them in, tests and the simulator give their own. */
+/** The settings of a storage node. They come from the configuration, or directly from a test or the simulator. */
 export interface StorageOptions {
-  /** Cluster name: a subject token. */
+  /** The cluster name. It must be valid as one token of a bus subject. */
   readonly cluster: string;
   /** See {@link ClusterMemberOptions.clusterId}. */
   readonly clusterId?: string;
   readonly nodeId: string;
   readonly softwareVersion: string;
-  /** The highest feature level that this process works at; that of its release where it is left out. */
+  /** The highest feature level that this process supports. Defaults to the level of its release. */
   readonly featureLevel?: number;
-  /** What this process can do beyond its release, as the cluster is told. */
+  /** The optional capabilities that this process announces to the cluster. */
   readonly capabilities?: readonly string[];
   readonly advertise: { readonly host: string; readonly adminPort: number };
   readonly zone: string;
   readonly weight: number;
   readonly heartbeatMs: number;
-  /** How long to wait for an answer when asking for the cluster table, and between two tries. */
+  /** The timeout of a request for the cluster table, and the interval between retries. */
   readonly tableRequestMs: number;
-  /** Memory of all stores of this node together. */
+  /** The memory limit for all stores of this node together. */
   readonly nodeMemoryBytes: number;
-  /** From which share of its memory on something is done about a store. */
+  /** The memory usage at which a store starts to reclaim space, evict and apply backpressure. */
   readonly pressureLevels: PressureLevels;
   readonly maxValueBytes: number;
   readonly maxKeyBytes: number;
   readonly maxArguments: number;
-  /** Active expiry: how often, and at most how many entries of a store in one slice of time (expiry-slices.ts). */
+  /** The interval between sweeps, which run active expiry and other background maintenance. */
   readonly expirySweepMs: number;
+  /** The most entries of one store that one slice of active expiry removes. */
   readonly expirySweepEntries: number;
-  /** Log pages cleaned at most each time, so that removals give their memory back although nothing is stored. */
+  /** The most memory pages of one store that a sweep compacts. This frees memory even when there are no writes. */
   readonly reclaimPages: number;
-  /** Operations of a frame whose entries are loaded together before the first of them is executed; 0 = none. */
+  /** How many operations of a frame have their entries prefetched together. 0 disables prefetching. */
   readonly lookAheadOperations: number;
-  /** That is done once a store uses so many bytes; smaller ones lie in the processor's caches for the most part. */
+  /** The smallest store that is prefetched. Smaller stores mostly fit in the CPU caches. */
   readonly lookAheadStoreBytes: number;
-  /** Keys that filters being built visit at most each time, over all stores. */
+  /** The most keys that one sweep visits to build filters, across all stores. */
   readonly filterSweepKeys: number;
-  /** How long an operation may wait here for a newer cluster table before it is sent back. */
+  /** How long an operation may wait for a newer cluster table before it is returned to the gateway. */
   readonly parkMs: number;
-  /** Partition copies: bytes per message, and how long one may stay unacknowledged. */
+  /** The size of one chunk of a partition move or snapshot transfer. */
   readonly moveChunkBytes: number;
+  /** How long a chunk of a partition move may stay unacknowledged before the move fails. */
   readonly moveAckMs: number;
-  /** Partition copies from this node, all together; 0 for no limit. */
+  /** The rate limit for outgoing partition moves and, separately, for snapshot transfers. 0 means no limit. */
   readonly moveBytesPerSecond: number;
-  /** The longest that a node which stops waits until others have its partitions; 0 for not at all. */
+  /** How long a stopping node waits for other nodes to take over its partitions. 0 means that it does not wait. */
   readonly drainTimeoutMs: number;
-  /** The last records of all groups, kept in memory for replicas that lack a little. */
+  /** The size of the replication backlog: the recent records kept in memory for replicas that fall behind. */
   readonly backlogBytes: number;
-  /** By how much clocks of storage nodes may differ before people are told; none follows one that is further ahead. */
+  /** The clock skew between storage nodes that causes a warning. A node never adopts a time that is further ahead. */
   readonly maxClockSkewMs: number;
   readonly changes: ChangeOptions;
-  /** Comparing copies with those of other owners. */
   readonly repair: RepairOptions;
-  /** Entries outlive the process, in a log on the node's disk; undefined: nothing is kept. */
+  /** Enables the WAL and checkpoints. Without them, the node's data is lost when the process ends. */
   readonly persistence?: PersistenceOptions;
 }
 
-/** Change feeds of those stores that have one. */
+/** Where the changes of stores with a change feed are published. */
 export interface ChangeOptions {
   /** Whether changes are published on the bus. */
   readonly publish: boolean;
-  /** Where they go to JetStream: how its stream is made. */
+  /** If set, changes are published to a JetStream stream with these limits. */
   readonly stream: StreamLimits | undefined;
 }
 
@@ -74,23 +75,25 @@ export interface StreamLimits {
   readonly replicas: number;
 }
 
+/** The settings of the WAL and its checkpoints. */
 export interface PersistenceOptions {
-  /** When the log is forced to the disk, as Redis's `appendfsync`; may be changed while the node runs. */
+  /** When the WAL is synced to disk, like Redis's `appendfsync`. It can be changed at runtime. */
   readonly sync: SyncPolicy;
   readonly segmentBytes: number;
-  /** Log behind the last checkpoint that makes the next one due, at least. */
+  /** The minimum growth of the WAL since the last checkpoint before the next one starts. */
   readonly checkpointBytes: number;
-  /** Log that no restart needs and that stays for replicas and readers of changes that were away; none by default. */
+  /** How much of the WAL is kept beyond what recovery needs, for lagging replicas and feed readers. Defaults to 0. */
   readonly retentionBytes?: number;
   /**
-   * Whether a log that is damaged is cut there, and what the node had copied anew from other owners; by default it is. Where there are none
-   * the node does not start, unless it accepts the loss.
+   * Whether a damaged WAL is truncated at the damage and the data is fetched again from other owners. Defaults to true.
+   * If there are no other owners, the node starts only with {@link acceptsLoss}.
    */
   readonly healsDamage?: boolean;
-  /** Whether the node may take its place again with an empty data folder, or with what is left of a damaged log; by default it may not. */
+  /** Whether the node may rejoin with an empty data folder or with the rest of a damaged WAL. Defaults to false. */
   readonly acceptsLoss?: boolean;
 }
 
+/** The defaults of the settings that do not identify the node. */
 export const STORAGE_DEFAULTS = {
   heartbeatMs: 500,
   tableRequestMs: 500,

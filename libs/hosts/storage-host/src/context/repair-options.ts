@@ -1,9 +1,9 @@
-/** How a node compares its copies with those of other owners. */
+/** The settings of anti-entropy repair, in which a primary compares its data with that of its replicas. */
 export interface RepairOptions {
-  /** Whether it does so by itself; it does when it is asked to in any case. */
+  /** Whether repair runs automatically. A requested repair always runs. */
   readonly isEnabled: boolean;
-  /** From the end of a pass to the beginning of the next one. */
+  /** The time from the end of one pass to the start of the next. */
   readonly intervalMs: number;
-  /** Read for it, answers to others included: a pass rests as long as that takes. */
+  /** The rate limit for the data that repair reads, including reads for other nodes. A pass pauses to stay below it. */
   readonly bytesPerSecond: number;
 }

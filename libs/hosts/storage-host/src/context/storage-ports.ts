@@ -10,6 +10,7 @@ import type {
   Timers,
 } from '#libs/foundation/ports';
 
+/** The interfaces through which a storage node performs I/O and reads time and randomness. */
 export interface StoragePorts {
   readonly control: Bus;
   readonly data: Bus;
@@ -17,11 +18,11 @@ export interface StoragePorts {
   readonly timers: Timers;
   readonly rng: Rng;
   readonly logger: Logger;
-  /** Where the host has no process to itself, as many have in one simulation, its heartbeats say 0. */
+  /** Omitted if the host shares its process, as in a simulation. Heartbeats then report zero CPU time and RSS. */
   readonly processUsage?: ProcessUsage;
   readonly telemetry: Telemetry;
-  /** The node's data folder; used where {@link StorageOptions.persistence} is set. */
+  /** The node's data folder. It is used only if {@link StorageOptions.persistence} is set. */
   readonly disk?: Disk;
-  /** Where tiered stores have what memory has no room for; without it they are as others. */
+  /** On-disk storage for tiered stores and history. Without it, tiered stores use only memory and there is no history. */
   readonly ordered?: OrderedStores;
 }

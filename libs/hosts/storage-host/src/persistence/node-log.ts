@@ -42,16 +42,16 @@ export interface NodeLogParts {
   readonly clock: HybridClock;
 }
 
-/** What the log has done and what it is about, in numbers; since the start, where they count something. */
+/** Statistics of the WAL. The counters start at zero when the process starts. */
 export interface LogReport {
   readonly writtenBytes: number;
   readonly syncs: number;
   readonly failures: number;
   readonly checkpoints: number;
   readonly failedCheckpoints: number;
-  /** Behind the last checkpoint. */
+  /** The size of the WAL after the last checkpoint. */
   readonly behindBytes: number;
-  /** Not written yet. */
+  /** The bytes that have been appended but not yet written to disk. */
   readonly pendingBytes: number;
 }
 
