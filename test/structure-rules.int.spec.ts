@@ -30,6 +30,7 @@ const PURE_GROUP_LIBS = [
   'hosts/storage-host',
 ];
 const OTHER_LIBS = ['foundation/ports', 'hosts/gateway-host', 'server/config', 'server/service', 'testing/simulator'];
+const STORAGE_HOST = 'libs/hosts/storage-host/src';
 
 /** An import that a rule forbids: the rule, the importing file, what it imports. */
 const FORBIDDEN = [
@@ -45,6 +46,11 @@ const FORBIDDEN = [
   ['group-cache', 'libs/cache/src/index.ts', '#libs/foundation/kernel'],
   ['core-uses-no-ports', 'libs/data/engine/src/index.ts', '#libs/foundation/ports'],
   ['hosts-are-independent', 'libs/hosts/storage-host/src/a.ts', '#libs/hosts/gateway-host'],
+  ['host-folder-order', `${STORAGE_HOST}/replication/a.ts`, '../conflicts/inner.js'],
+  ['host-folder-order', `${STORAGE_HOST}/replication/b.ts`, '../wiring.js'],
+  ['host-folder-order', `${STORAGE_HOST}/subscribers/change-feed/a.ts`, '../history/inner.js'],
+  ['host-folder-unlisted', `${STORAGE_HOST}/unknown/a.ts`, '../replication/inner.js'],
+  ['host-folder-unlisted', `${STORAGE_HOST}/subscribers/unknown/a.ts`, '../history/inner.js'],
   ['hosts-are-independent', 'libs/server/config/src/index.ts', '#libs/hosts/storage-host'],
   ['apps-import-no-test-code', 'apps/gateway/src/a.ts', '#libs/testing/simulator'],
   ['apps-import-no-test-code', 'apps/gateway/src/b.ts', '../../../test/helper.js'],
@@ -89,6 +95,9 @@ beforeEach(() => {
     write(`libs/${lib}/src/index.ts`, EMPTY);
   }
   write('libs/foundation/kernel/src/inner.ts', EMPTY);
+  for (const file of ['wiring', 'replication/inner', 'conflicts/inner', 'subscribers/history/inner']) {
+    write(`${STORAGE_HOST}/${file}.ts`, EMPTY);
+  }
   write('apps/gateway/src/main.ts', EMPTY);
   write('test/helper.ts', EMPTY);
 });
@@ -104,6 +113,9 @@ describe('import rules', () => {
     write('libs/data/engine/src/engine.unit.spec.ts', importing('node:fs', '#libs/server/config'));
     write('libs/testing/simulator/src/index.ts', importing('#libs/hosts/storage-host', '#libs/foundation/ports'));
     write('apps/gateway/src/main.ts', importing('#libs/server/service'));
+    write(`${STORAGE_HOST}/wiring.ts`, importing('./conflicts/inner.js', './subscribers/history/inner.js'));
+    write(`${STORAGE_HOST}/conflicts/inner.ts`, importing('../replication/inner.js'));
+    write(`${STORAGE_HOST}/replication/inner.unit.spec.ts`, importing('../wiring.js'));
     expect(importErrors()).toContain('no dependency violations found');
   });
 
@@ -111,9 +123,14 @@ describe('import rules', () => {
     for (const [, from, to] of FORBIDDEN) write(from, importing(to));
     write('libs/foundation/ports/src/a.ts', importing('./b.js'));
     write('libs/foundation/ports/src/b.ts', importing('./a.js'));
+    write(
+      `${STORAGE_HOST}/replication/c.ts`,
+      "import type { Inner } from '../conflicts/inner.js';\nexport type C = Inner;\n",
+    );
     const errors = importErrors();
     const silent = FORBIDDEN.filter(([rule, from]) => !errors.includes(`error ${rule}: ${from}`));
     expect(silent).toEqual([]);
+    expect(errors).toContain(`error host-folder-order: ${STORAGE_HOST}/replication/c.ts`);
     expect(errors).toContain('error no-circular: libs/foundation/ports/src/');
   });
 });
