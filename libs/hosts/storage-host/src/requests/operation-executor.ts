@@ -26,35 +26,62 @@ import type { StoreShards } from '../stores/store-shards.js';
 const MINUS = 0x2d;
 const SCRATCH_BYTES = 64 * 1024;
 
-/** Runs one operation against a store and writes its reply record. The context object is reused for all of them. */
+export interface OperationExecutorParts {
+  readonly commands: CommandTable;
+  readonly keyspace: StorageKeyspace;
+  readonly reply: ReplyWriter;
+  readonly options: StorageOptions;
+  readonly nodeStores: NodeStores;
+  readonly statistics: StorageStatistics;
+  readonly telemetry: Telemetry;
+  readonly logger: Logger;
+  readonly durability: Durability;
+  readonly shardClock: ShardClock;
+}
+
+/** Creates a scanner for the commands in operations, with the node's size limits. */
+export function createScanner({ maxValueBytes, maxKeyBytes, maxArguments }: StorageOptions): RequestScanner {
+  return new RequestScanner({
+    maxBulkBytes: Math.max(maxValueBytes, maxKeyBytes),
+    maxArguments,
+    maxInlineBytes: maxKeyBytes,
+  });
+}
+
+/** Executes one operation against a store and writes its reply record. It is also the context of every command. */
 export class OperationExecutor implements StorageContext {
-  private awaited: AwaitedReplicas | undefined;
   database = 0;
   nowMs = 0;
   readonly limits: { readonly maxValueBytes: number };
-  readonly scanner: RequestScanner;
+  readonly keyspace: StorageKeyspace;
+  readonly reply: ReplyWriter;
   readonly storeReports = (): readonly StoreReport[] => storeReports(this.nodeStores.byId.values());
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
+  private readonly commands: CommandTable;
+  private readonly options: StorageOptions;
+  private readonly nodeStores: NodeStores;
+  private readonly statistics: StorageStatistics;
+  private readonly telemetry: Telemetry;
+  private readonly logger: Logger;
+  private readonly durability: Durability;
+  private readonly shardClock: ShardClock;
+  private readonly scanner: RequestScanner;
+  private awaited: AwaitedReplicas | undefined;
   private readonly scratchBuffer = new Uint8Array(SCRATCH_BYTES);
 
-  constructor(
-    private readonly table: CommandTable,
-    readonly keyspace: StorageKeyspace,
-    readonly reply: ReplyWriter,
-    private readonly options: StorageOptions,
-    private readonly nodeStores: NodeStores,
-    private readonly statistics: StorageStatistics,
-    private readonly telemetry: Telemetry,
-    private readonly logger: Logger,
-    private readonly durability: Durability,
-    private readonly shardClock: ShardClock,
-  ) {
-    this.limits = { maxValueBytes: options.maxValueBytes };
-    this.scanner = new RequestScanner({
-      maxBulkBytes: Math.max(options.maxValueBytes, options.maxKeyBytes),
-      maxArguments: options.maxArguments,
-      maxInlineBytes: options.maxKeyBytes,
-    });
+  constructor(parts: OperationExecutorParts) {
+    this.keyspace = parts.keyspace;
+    this.reply = parts.reply;
+    this.commands = parts.commands;
+    this.options = parts.options;
+    this.nodeStores = parts.nodeStores;
+    this.statistics = parts.statistics;
+    this.telemetry = parts.telemetry;
+    this.logger = parts.logger;
+    this.durability = parts.durability;
+    this.shardClock = parts.shardClock;
+    this.limits = { maxValueBytes: parts.options.maxValueBytes };
+    this.scanner = createScanner(parts.options);
   }
 
   get nodeId(): string {
@@ -79,27 +106,27 @@ export class OperationExecutor implements StorageContext {
     return this.durability.checkpoints;
   }
 
-  /** Answers that no replica has anything, which is true where there is none; else the reply waits: see ReplyGate. */
+  /** Replies 0, which is correct without replicas. With replicas, ReplyGate holds the reply and replaces the count. */
   awaitReplicas(count: number, timeoutMs: number): void {
     this.awaited = { count, timeoutMs };
     this.reply.integer(0);
   }
 
-  /** What the operation that was executed last waits for, besides its level. */
+  /** Returns and clears what the last operation passed to {@link awaitReplicas}. */
   takeAwaited(): AwaitedReplicas | undefined {
     const { awaited } = this;
     this.awaited = undefined;
     return awaited;
   }
 
-  /** A large buffer is given to the caller alone, so that one large value does not keep it for ever. */
+  /** A large buffer is allocated per call, so that one large value does not pin that memory. */
   scratch(bytes: number): Uint8Array {
     return bytes <= SCRATCH_BYTES ? this.scratchBuffer : new Uint8Array(bytes);
   }
 
   /**
-   * Executes the reader's current record; its partitions have been found to be served here. Writes the reply record only
-   * where the outcome is `done`: an operation that waits is executed again later.
+   * Executes the reader's current operation, whose route the caller has checked. Writes a reply record only if the
+   * outcome is `done`. Otherwise the operation must be executed again later.
    */
   run(reader: OperationsReader, store: StoreShards | undefined, nowMs: number): Outcome {
     const span = reader.traceOffset >= 0 ? this.startSpan(reader) : undefined;
@@ -132,7 +159,7 @@ export class OperationExecutor implements StorageContext {
   }
 
   private execute(reader: OperationsReader, store: StoreShards | undefined): Outcome {
-    const command = this.table.byId(reader.commandId);
+    const command = this.commands.byId(reader.commandId);
     if (command === undefined || command.route === 'gateway') {
       this.reply.error(`ERR command id ${reader.commandId} is unknown to this storage node: is its version older?`);
       return 'done';
@@ -154,12 +181,8 @@ export class OperationExecutor implements StorageContext {
       return 'done';
     }
     if (store.factor <= this.keyspace.scope.ownership.lastPlace && command.ignoresEntries !== true) {
-      const lacking = this.partitionsWithoutCopy(reader, store);
-      if (lacking.some((partition) => this.keyspace.scope.ownership.firstPlaces[partition] >= store.factor)) {
-        this.reply.error(errorText('COPIES_AWAY'));
-        return 'done';
-      }
-      if (lacking.length > 0) return 'wait-copy';
+      const outcome = this.checkStoreIsHeld(reader, store);
+      if (outcome !== undefined) return outcome;
     }
     const { tier } = this.nodeStores;
     if (store.tier !== undefined && tier !== undefined) {
@@ -181,13 +204,20 @@ export class OperationExecutor implements StorageContext {
     return 'wait-memory';
   }
 
-  /** Those of the operation's partitions that this node leads without being one of those that have the store. */
-  private partitionsWithoutCopy(reader: OperationsReader, { factor }: StoreShards): readonly number[] {
-    const { places } = this.keyspace.scope.ownership;
-    return reader.partitions().filter((partition) => places[partition] >= factor);
+  /**
+   * This node may lead a partition without holding a store that has a low replication factor. The operation then waits
+   * for a leadership transfer, or fails if no owner of the store is reachable. Returns undefined if it can run here.
+   */
+  private checkStoreIsHeld(reader: OperationsReader, { factor }: StoreShards): Outcome | undefined {
+    const { places, firstPlaces } = this.keyspace.scope.ownership;
+    const lacking = reader.partitions().filter((partition) => places[partition] >= factor);
+    if (lacking.length === 0) return undefined;
+    if (lacking.every((partition) => firstPlaces[partition] < factor)) return 'wait-copy';
+    this.reply.error(errorText('COPIES_AWAY'));
+    return 'done';
   }
 
-  /** Answers an error instead of executing, with details behind its text where there are some. */
+  /** Writes an error reply without executing the operation. `details` follows the error's text. */
   refuse(reader: OperationsReader, code: ErrorCode, details?: string): void {
     const at = beginReply(this.reply);
     this.reply.error(details === undefined ? errorText(code) : `${errorText(code)}: ${details}`);
@@ -202,7 +232,7 @@ export class OperationExecutor implements StorageContext {
     }
     this.statistics.internalErrors++;
     this.reply.error(errorText('INTERNAL'));
-    const name = this.table.byId(reader.commandId)?.name ?? String(reader.commandId);
+    const name = this.commands.byId(reader.commandId)?.name ?? String(reader.commandId);
     this.logger.log('ERROR', 'STORAGE_ENGINE', 'command failed', { operation: name, error, success: false });
   }
 
@@ -212,7 +242,7 @@ export class OperationExecutor implements StorageContext {
       traceId: buffer.slice(traceOffset, traceOffset + 16),
       spanId: buffer.slice(traceOffset + 16, traceOffset + 24),
     };
-    const operation = this.table.byId(reader.commandId)?.name ?? 'unknown';
+    const operation = this.commands.byId(reader.commandId)?.name ?? 'unknown';
     return this.telemetry.startSpan(SPANS.storageExecute, 'consumer', parent, {
       'db.system': 'hypercache',
       'db.operation': operation,
@@ -225,7 +255,7 @@ export class OperationExecutor implements StorageContext {
     span.end(failed ? 'error reply' : undefined);
     this.logger.log('INFO', 'STORAGE_ENGINE', 'sampled operation executed', {
       correlationId,
-      operation: this.table.byId(reader.commandId)?.name ?? 'unknown',
+      operation: this.commands.byId(reader.commandId)?.name ?? 'unknown',
       traceId: hexText(span.context.traceId),
       spanId: hexText(span.context.spanId),
       success: !failed,
@@ -233,7 +263,7 @@ export class OperationExecutor implements StorageContext {
   }
 }
 
-/** Read before the command is executed, which a large value's event is written over. */
+/** Call this before executing the command: a zero-copy write overwrites the operation's record. */
 function requestIdOf({ buffer, traceOffset }: OperationsReader): string {
   return hexText(buffer.subarray(traceOffset + 16, traceOffset + 24));
 }

@@ -5,15 +5,16 @@ import { OperationsReader } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import { keyName } from '../stores/key-name.js';
 
-/** When an operation's gateway gives it up, and up to when that may be put off. */
 export interface WaitingTerm {
+  /** When the gateway times the operation out. */
   readonly deadlineMs: number;
+  /** The limit up to which the deadline may be extended. */
   readonly latestMs: number;
 }
 
-/** An operation that has not been answered: its record, and whose link it came on. */
+/** A queued operation, with the link that its reply goes to. */
 export interface WaitingOperation extends WaitingTerm {
-  /** Its record, or the whole message that it came in where that is large. */
+  /** A copy of the operation's record. A large record is not copied: this is then its whole frame. */
   readonly record: Uint8Array;
   readonly recordOffset: number;
   readonly link: GatewayLink;
@@ -24,35 +25,35 @@ export interface WaitingOperation extends WaitingTerm {
   readonly names: readonly string[];
 }
 
-/** Operations that wait for one another, in their order, and the names of all their keys. */
+/** Operations that share keys, in execution order, and the names of all their keys. */
 interface Queue {
   operations: WaitingOperation[];
   readonly names: Set<string>;
 }
 
-/** What waits together: some of the longest values, but no more than a part of what the node's stores may use, or the least bound. */
 const WAITING_SHARE = 1 / 2;
-const LEAST_WAITING_BYTES = 64 * 1024 * 1024;
+const MIN_WAITING_BYTES = 64 * 1024 * 1024;
 
+/** Returns the size limit of all queues: a few of the largest values, capped at a share of the node's memory. */
 export function maxWaitingBytes(maxValueBytes: number, nodeMemoryBytes: number): number {
   return Math.max(
-    LEAST_WAITING_BYTES,
+    MIN_WAITING_BYTES,
     Math.min(BOUNDS.maxWaitingValues * maxValueBytes, WAITING_SHARE * nodeMemoryBytes),
   );
 }
 
 /**
- * Operations whose execution waits: for memory, the disk, a commit or another client's push. Those that come later for
- * any of their keys queue behind them, so that a key's operations keep their order; other keys go on, and so do
- * operations without keys. A queue is woken as a whole, by the name of any of its keys; what still has to wait queues again.
+ * The wait queues: operations that wait for memory, the disk, a commit or another client's push. A later operation on
+ * any of their keys queues behind them, which preserves the order per key. Operations on other keys, or without keys,
+ * are not delayed. A queue is woken as a whole, by the name of any of its keys.
  *
- * Invariant: a name leads to one queue, which holds every waiting operation of that key. An operation that shares keys with
- * several queues makes them one.
+ * Invariant: a key name maps to one queue, which holds every waiting operation on that key. An operation that shares
+ * keys with several queues merges them.
  *
- * While nothing waits, this costs one comparison per operation.
+ * While nothing waits, the cost is one comparison per operation.
  */
 export class WaitingOperations {
-  /** By the name of each key. */
+  /** The queue of each key name. */
   private readonly queues = new Map<string, Queue>();
   private keys = new Int32Array(64);
   private readonly reader = new OperationsReader();
@@ -61,7 +62,7 @@ export class WaitingOperations {
   constructor(
     private readonly table: CommandTable,
     private readonly scanner: RequestScanner,
-    /** A single operation may be larger. */
+    /** The size limit of all queues together. A single operation may exceed it. */
     private readonly maxBytes: () => number,
   ) {}
 
@@ -69,7 +70,7 @@ export class WaitingOperations {
     return this.queues.size === 0;
   }
 
-  /** Whether others wait for one of the operation's keys; a copy of a filter says of all its store's keys in a partition whether they are there. */
+  /** Whether the operation must queue behind others. A filter copy reads all keys of its store and partition. */
   isBlocked(reader: OperationsReader): boolean {
     if (reader.commandId === hcFiltercopy.id)
       return this.all().some(({ operations }) =>
@@ -80,14 +81,14 @@ export class WaitingOperations {
     return this.namesOf(reader).some((name) => this.queues.has(name));
   }
 
-  /** Whether anything waits for a key. */
+  /** Whether any operation waits for a key. */
   has(name: string): boolean {
     return this.queues.has(name);
   }
 
   /**
-   * Lets an operation wait, and answers the name to wake it by: that of its first key. Undefined where too much waits
-   * already, or it has no keys.
+   * Queues an operation and returns the name of its first key, by which it can be woken. Returns undefined if the
+   * queues are full or the operation has no keys.
    */
   add(reader: OperationsReader, link: GatewayLink, { deadlineMs, latestMs }: WaitingTerm): string | undefined {
     const { buffer, recordOffset, recordLength, storeId } = reader;
@@ -103,7 +104,7 @@ export class WaitingOperations {
     return names[0];
   }
 
-  /** Takes all that waits for a key, and what waits behind that, in order. */
+  /** Removes the queue of a key and returns its operations in order. */
   take(name: string): readonly WaitingOperation[] {
     const queue = this.queues.get(name);
     if (queue === undefined) return [];
@@ -112,7 +113,7 @@ export class WaitingOperations {
     return queue.operations;
   }
 
-  /** Takes what waits in some partitions, of that what is given up before `dueMs`, and what waits with it. */
+  /** Takes every queue that has an operation on a matching partition with a deadline before `dueMs`. */
   takeWhere(isConcerned: (partition: number) => boolean, dueMs = Infinity): readonly WaitingOperation[] {
     return this.all()
       .filter(({ operations }) =>
@@ -122,8 +123,8 @@ export class WaitingOperations {
   }
 
   /**
-   * Puts off to `untilMs` when what waits for a key, or behind that, is given up, where that would be earlier; answers the links of
-   * those for which it is so. Their gateways have to be told.
+   * Extends the deadlines in a key's queue to `untilMs`, each at most to its `latestMs`. Returns the links of the
+   * extended operations. The caller must notify their gateways.
    */
   prolong(name: string, untilMs: number): readonly GatewayLink[] {
     const due = (this.queues.get(name)?.operations ?? []).filter(
@@ -133,7 +134,7 @@ export class WaitingOperations {
     return due.map(({ link }) => link);
   }
 
-  /** Drops what its gateway has given up by now, and takes what waits with it: that may have waited for nothing else. */
+  /** Drops timed-out operations. Takes the rest of their queues, which may have been waiting only for them. */
   expire(nowMs: number): readonly WaitingOperation[] {
     return this.all()
       .filter(({ operations }) => operations.some(({ deadlineMs }) => deadlineMs <= nowMs))

@@ -1,0 +1,78 @@
+import type { CommandTable } from '#libs/commands';
+import { BOUNDS } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import { beginReply, endReply, type OperationsReader, REPLY_STATUS } from '#libs/protocol/wire';
+import type { RouteVerdict } from '../context/partition-ownership.js';
+import type { GatewayLink } from '../gateways/gateway-link.js';
+import type { Durability } from '../persistence/durability.js';
+import type { ReplyGate } from '../replication/reply-gate.js';
+import type { StorageStatistics } from '../stats/statistics.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { OperationExecutor } from './operation-executor.js';
+import type { TableView } from './table-view.js';
+
+/** Details of NO_REPLICAS for a read that could return changes which a crash of the only owner would lose. */
+const ONLY_COPY_LACKS_CHANGES = '0 of 1 copies have every change on disk; what this would show may be lost';
+
+export interface OperationAdmissionParts {
+  readonly table: TableView;
+  readonly commands: CommandTable;
+  readonly durability: Durability;
+  readonly executor: OperationExecutor;
+  readonly reply: ReplyWriter;
+  readonly statistics: StorageStatistics;
+}
+
+/** Decides whether this node may execute an operation as its primary, and writes the reply if it may not. */
+export class OperationAdmission {
+  private gate: ReplyGate | undefined;
+
+  constructor(private readonly parts: OperationAdmissionParts) {}
+
+  attachReplication(gate: ReplyGate): void {
+    this.gate = gate;
+  }
+
+  /** Whether the log's backlog is too large to accept a frame or an operation of this size. */
+  isLogFull(bytes: number): boolean {
+    const { durability } = this.parts;
+    return durability.isFull || (bytes >= BOUNDS.largeBytes && !durability.hasRoomFor(bytes));
+  }
+
+  /** Checks the operation's route, then the log's backpressure. */
+  admit(link: GatewayLink, reader: OperationsReader, isLogFull: boolean): boolean {
+    const { table } = this.parts;
+    const verdict = table.allows(reader) ? link.judge(reader, table.ownership) : 'stale';
+    if (verdict !== 'serve') {
+      this.rejectRoute(link, reader, verdict);
+      return false;
+    }
+    if (isLogFull) this.parts.executor.refuse(reader, 'NODE_BUSY');
+    return !isLogFull;
+  }
+
+  /**
+   * Refuses a read at QUORUM or ALL that could return changes which a crash would lose, because the log has failed.
+   * The executor refuses writes in that state.
+   */
+  admitConsistency(reader: OperationsReader, store: StoreShards | undefined): boolean {
+    if (!this.parts.durability.lacksChanges || !this.readReliesOnLog(reader, store)) return true;
+    this.parts.executor.refuse(reader, 'NO_REPLICAS', ONLY_COPY_LACKS_CHANGES);
+    return false;
+  }
+
+  private readReliesOnLog(reader: OperationsReader, store: StoreShards | undefined): boolean {
+    const command = this.parts.commands.byId(reader.commandId);
+    if (store === undefined || command?.flags.includes('readonly') !== true) return false;
+    return command.ignoresEntries !== true && this.gate?.reliesOnLog(reader, store) === true;
+  }
+
+  /** Also fences the route, so that later operations cannot overtake the rejected one. */
+  private rejectRoute(link: GatewayLink, reader: OperationsReader, verdict: RouteVerdict): void {
+    const { table, reply, statistics } = this.parts;
+    statistics.rejected++;
+    link.raiseFences(reader, table.ownership.partitionCount);
+    const status = verdict === 'moving' ? REPLY_STATUS.moving : REPLY_STATUS.stale;
+    endReply(reply, beginReply(reply), reader.operationId, status);
+  }
+}

@@ -1,0 +1,170 @@
+import type { Outcome } from '#libs/commands';
+import { type EventBatch, markAwaited } from '#libs/data/events';
+import { BOUNDS } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import { beginRepliesFrame, finishRepliesFrame, OPERATION_FLAGS, type OperationsReader } from '#libs/protocol/wire';
+import type { GatewayLink } from '../gateways/gateway-link.js';
+import type { ReplyFrames } from '../gateways/reply-frames.js';
+import type { NodeStores } from '../node/node-stores.js';
+import type { Durability } from '../persistence/durability.js';
+import type { ReplyGate } from '../replication/reply-gate.js';
+import type { StorageStatistics } from '../stats/statistics.js';
+import type { ShardClock } from '../stores/shard-clock.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { LookAhead } from './look-ahead.js';
+import type { OperationAdmission } from './operation-admission.js';
+import type { OperationExecutor } from './operation-executor.js';
+import type { ReplicaReadHandler } from './replica-read-handler.js';
+import type { TableView } from './table-view.js';
+import type { WaitDeadlines } from './wait-deadlines.js';
+import type { WaitingOperation, WaitingOperations } from './waiting-operations.js';
+
+export interface OperationRunnerParts {
+  readonly clock: Clock;
+  readonly shardClock: ShardClock;
+  readonly table: TableView;
+  readonly nodeStores: NodeStores;
+  readonly events: EventBatch;
+  readonly durability: Durability;
+  readonly statistics: StorageStatistics;
+  readonly reply: ReplyWriter;
+  readonly replyFrames: ReplyFrames;
+  readonly lookAhead: LookAhead;
+  readonly admission: OperationAdmission;
+  readonly executor: OperationExecutor;
+  readonly replicaReads: ReplicaReadHandler;
+  readonly waiting: WaitingOperations;
+  readonly deadlines: WaitDeadlines;
+  /** Called when the turn's events are complete. */
+  endTurn(): void;
+}
+
+/**
+ * Runs operations in order and sends their replies. An operation has one of three results: its reply joins the current
+ * frame, the reply gate holds its reply until replicas acknowledge, or it enters a wait queue and runs again later.
+ */
+export class OperationRunner {
+  private gate: ReplyGate | undefined;
+  /** Whether the log's backpressure refuses the current frame or resumed operation. */
+  private isLogFull = false;
+
+  constructor(private readonly parts: OperationRunnerParts) {}
+
+  attachReplication(gate: ReplyGate): void {
+    this.gate = gate;
+  }
+
+  /** Runs the operations of an opened frame as one turn. Throws DecodeError, after replying to those that ran. */
+  runFrame(link: GatewayLink, reader: OperationsReader): void {
+    const { clock, shardClock, admission, lookAhead, reply } = this.parts;
+    const nowMs = shardClock.nowMs();
+    const beginMs = clock.monotonicMs();
+    const { incarnation } = reader;
+    this.isLogFull = admission.isLogFull(reader.buffer.length);
+    beginRepliesFrame(reply);
+    let count = 0;
+    try {
+      lookAhead.begin(reader);
+      while (reader.advance()) {
+        lookAhead.step();
+        if (this.run(link, reader, nowMs, undefined)) count++;
+        if (reply.length + reply.lent.length < BOUNDS.flushFrameBytes) continue;
+        this.sendReplies(link, incarnation, count);
+        beginRepliesFrame(reply);
+        count = 0;
+      }
+    } finally {
+      if (count > 0) this.sendReplies(link, incarnation, count);
+      this.endTurn(beginMs, nowMs);
+    }
+  }
+
+  /** Runs dequeued operations as one turn, with one frame per reply. Those that still have to wait are queued again. */
+  resume(operations: readonly WaitingOperation[]): void {
+    if (operations.length === 0) return;
+    const { clock, shardClock, admission, waiting, reply } = this.parts;
+    const nowMs = shardClock.nowMs();
+    const beginMs = clock.monotonicMs();
+    for (const operation of operations) {
+      const { link, incarnation } = operation;
+      if (incarnation !== link.incarnation) continue;
+      beginRepliesFrame(reply);
+      const reader = waiting.open(operation);
+      this.isLogFull = admission.isLogFull(reader.recordLength);
+      if (this.run(link, reader, nowMs, operation)) this.sendReplies(link, incarnation, 1);
+    }
+    this.endTurn(beginMs, nowMs);
+  }
+
+  /** Runs the reader's current operation. Returns true if its reply is in the current frame. */
+  private run(
+    link: GatewayLink,
+    reader: OperationsReader,
+    nowMs: number,
+    resumed: WaitingOperation | undefined,
+  ): boolean {
+    if ((reader.flags & OPERATION_FLAGS.replica) !== 0) {
+      this.parts.replicaReads.handle(reader, nowMs);
+      return true;
+    }
+    const { admission, waiting, nodeStores, executor, reply, events } = this.parts;
+    if (!admission.admit(link, reader, this.isLogFull)) return true;
+    const isBlocked = !waiting.isEmpty && waiting.isBlocked(reader);
+    const store = nodeStores.byId.get(reader.storeId);
+    if (!admission.admitConsistency(reader, store)) return true;
+    const replyAt = reply.length;
+    const eventsAt = events.length;
+    const outcome = isBlocked ? 'wait-key' : executor.run(reader, store, nowMs);
+    if (outcome === 'done') return !this.holdReply(link, reader, store, replyAt, eventsAt);
+    return !this.enqueue(link, reader, outcome, resumed);
+  }
+
+  /** Moves the reply at `replyAt` from the frame to the gate if it must wait for replicas. Returns whether it did. */
+  private holdReply(
+    link: GatewayLink,
+    reader: OperationsReader,
+    store: StoreShards | undefined,
+    replyAt: number,
+    eventsAt: number,
+  ): boolean {
+    const { gate } = this;
+    const { executor, reply, events } = this.parts;
+    const awaited = executor.takeAwaited();
+    if (gate === undefined || store === undefined) return false;
+    if (awaited !== undefined) return gate.holdsForReplicas(reader, store, link, reply, replyAt, awaited);
+    const hasChanged = events.length !== eventsAt;
+    const isHeld = gate.holds(reader, store, link, reply, replyAt, hasChanged);
+    if (isHeld) markAwaited(events, eventsAt);
+    return isHeld;
+  }
+
+  /** Queues the operation; a resumed one keeps its deadlines. Returns false, with an error reply, if it cannot wait. */
+  private enqueue(
+    link: GatewayLink,
+    reader: OperationsReader,
+    outcome: Outcome,
+    resumed: WaitingOperation | undefined,
+  ): boolean {
+    const { waiting, deadlines, executor } = this.parts;
+    const term = resumed ?? deadlines.termOf(reader);
+    const awaitsTransfer = outcome === 'wait-copy';
+    const isTooLate = awaitsTransfer && deadlines.isTooLateForTransfer(term);
+    if (!isTooLate && waiting.add(reader, link, term) !== undefined) return true;
+    executor.refuse(reader, awaitsTransfer ? 'COPIES_RETURNING' : 'NODE_BUSY');
+    return false;
+  }
+
+  private sendReplies(link: GatewayLink, incarnation: number, count: number): void {
+    const { reply, replyFrames, table, statistics, durability } = this.parts;
+    finishRepliesFrame(reply, incarnation, table.version, count);
+    statistics.framesOut++;
+    durability.reply(link.sender, replyFrames.copy(reply));
+  }
+
+  private endTurn(beginMs: number, nowMs: number): void {
+    const { clock, nodeStores } = this.parts;
+    nodeStores.endFrame(clock.monotonicMs() - beginMs, nowMs);
+    this.parts.endTurn();
+  }
+}
