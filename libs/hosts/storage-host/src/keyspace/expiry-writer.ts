@@ -4,10 +4,10 @@ import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { ENTRY_OVERHEAD_BYTES } from './write-admission.js';
 
-/** What a new expiry needs at most: longer entries have a block of their own, which it takes over. */
+/** The most memory that a new expiry needs. A longer entry has its own block, which is reused. */
 const MAX_ROOM_BYTES = 4 * 1024;
 
-/** Changes when entries expire, and records that; full stores have a reserve for it. */
+/** Changes the expiry of an entry and records the event. A full store has a memory reserve for this. */
 export class ExpiryWriter {
   private readonly entry = new EntryView();
 
@@ -16,7 +16,10 @@ export class ExpiryWriter {
     private readonly pressured: PressuredWrite,
   ) {}
 
-  /** `expiresAtMs`: 0 = never. False where there is no room, when the entry stays as it is. The key must not lie in the entry itself. */
+  /**
+   * An `expiresAtMs` of 0 removes the expiry. Returns false, with the entry unchanged, if memory is short. `key` must
+   * not point into the entry itself.
+   */
   set(
     store: StoreShards,
     partition: number,
@@ -29,12 +32,12 @@ export class ExpiryWriter {
     keyLength: number,
   ): boolean {
     if (this.apply(store, partition, ref, expiresAtMs, database, key, keyOffset, keyLength)) return true;
-    // What was cleaned to find room has moved it.
+    // The failed attempt may have cleaned pages and moved the entry.
     const moved = store.engine.find(partition, database, key, keyOffset, keyLength);
     store.read(moved, this.entry);
     const bytes = Math.min(keyLength + this.entry.valueLength + ENTRY_OVERHEAD_BYTES, MAX_ROOM_BYTES);
     return this.pressured.applyExpiry(store, bytes, nowMs, () => {
-      // Where room was made, it may have moved or gone.
+      // Freeing memory may have moved or evicted the entry.
       const found = store.engine.find(partition, database, key, keyOffset, keyLength);
       if (found === ABSENT) return true;
       return this.apply(store, partition, found, expiresAtMs, database, key, keyOffset, keyLength);

@@ -9,67 +9,67 @@ import type { StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
 
 /**
- * What one write may do in one store before it gives up, in evictions: a constant, and so much for each of its bytes that
- * the smallest entries, of 16 bytes and more, can make way for it.
+ * The eviction budget of one write in one store: a constant plus an amount per byte. It suffices even if only the
+ * smallest entries, of 16 bytes, are evicted.
  */
 const LEAST_WRITE_WORK = 1_024;
 const BYTES_PER_WORK = 16;
-/** A write that needs room frees this many times what it needs, and so much more: what is above a limit becomes less. */
+/** A write frees a multiple of what it needs plus a constant, so that usage above a limit shrinks. */
 const FREED_PER_BYTE = 2;
 const DEBT_STEP_BYTES = 2 * 1024;
 /**
- * Entries evicted at most after a frame: from the first number, where evicting begins, to the second one at the next level.
- * So a single write does not wait for what a page or a table took at once, and many writes are kept up with. The third
- * one is for a store above its target: its writes pay for themselves, and slices do the rest.
+ * The eviction budget after a frame. It grows from the first number at the eviction level to the second at the
+ * backpressure level. That keeps single writes fast and still keeps up with many writes. The third number applies to a
+ * store above its target, whose writes evict for themselves while slices do the rest.
  */
 const LEAST_TURN_EVICTIONS = 8;
 const TURN_EVICTIONS = 512;
 const DEBT_TURN_EVICTIONS = 32;
-/** The same per store and slice, and between two looks at the time. */
+/** The eviction budget per store and slice, and between two clock readings. */
 const SLICE_EVICTIONS = 1_024;
 const STEP_EVICTIONS = 32;
-/** Log pages cleaned per store and sweep from the first level on. */
+/** Log pages cleaned per store and sweep, from the cleaning level on. */
 const SWEEP_PAGES = 4;
-/** What index, pages and segments take beside a store's only entry: a share of it, and so many bytes. */
+/** The memory that index, pages and segments need in a store with one entry: a share plus a constant. */
 const OVERHEAD_SHARE = 1 / 256;
 const OVERHEAD_BYTES = 16 * 1024;
 /**
- * What entries that get an expiry may take beyond the limit of a store that is full and may not evict, as a share of it: so entries
- * of 100 bytes and more can all be told to go.
+ * The share by which a full store without eviction may exceed its limit to add expiries. It suffices to give every
+ * entry an expiry if entries have at least 100 bytes.
  */
 const EXPIRY_RESERVE_SHARE = 1 / 16;
-/** Sweeps after a copy found no room until others are tried, and until it is believed that there is room for all. */
+/** Sweeps after a replicated record was refused until transfers are retried, and until the shortage counts as over. */
 const SWEEPS_UNTIL_RETRY = 200;
 const SWEEPS_UNTIL_BELIEVED = 800;
 
 /**
- * The memory of a node's stores: who may use how much ({@link NodeBudget}), and evictions, which keep them there. In the
- * background entries go in bounded steps, after frames and in slices; a write that finds too little room makes it itself.
- * Only entries whose partition this node decides for are evicted, each as an event of its own.
+ * Divides a node's memory among its stores ({@link NodeBudget}) and enforces the shares by eviction. Background
+ * eviction runs in bounded steps, after frames and in time slices. A write that finds too little free memory evicts for
+ * itself. A node evicts only in partitions that it serves, with one event per entry.
  *
- * Invariant: the sum over the stores of max(limit, used) is at most the node's limit; or, where more is used already, it
- * does not grow. A store's engine stores nothing beyond its limit.
+ * Invariant: the sum of max(limit, used) over all stores is at most the node's limit. If it is already higher, it does
+ * not grow. An engine stores nothing beyond its limit.
  *
- * A store's own limit bounds what this node decides. What its primaries on other nodes have stored is taken beyond it too
- * ({@link lend}): at most what they may hold together, and never more than the node has.
+ * A store's own limit bounds only the writes that this node accepts as a primary. Replicated records may overcommit it
+ * ({@link lend}), up to what their primaries may hold together and never beyond the node's limit.
  *
- * Who pays for a write: up to the store's target the stores above theirs, which have borrowed what is asked for now, the
- * one with most to give back first; beyond it, the store itself. What a lender frees for a write is the writer's at once. A
- * store above its target (a limit was lowered) goes on writing as long as it evicts more than it takes. A write is
- * refused where none of them may evict, or where it is larger than its store's part of the node.
+ * While a store is below its target, its writes evict from the stores that are above theirs, largest excess first. The
+ * freed memory passes to the writing store at once. Beyond its target, a store evicts its own entries. A store above
+ * its target, for example after a limit was lowered, accepts writes as long as it evicts more than it adds. A write is
+ * refused if no store can evict for it, or if it is larger than its store's share of the node.
  */
 export class NodeMemory {
   readonly budget: NodeBudget;
-  /** Writes for which slices make room. */
+  /** The writes that wait for background eviction. */
   readonly awaited = new AwaitedRoom(this);
-  /** Records of other nodes that found no room. */
+  /** The number of replicated records that were refused for lack of memory. */
   refusedCopies = 0;
   private sweepsSinceRefusal = Infinity;
   private readonly stores = new Set<StoreShards>();
-  /** Those that were above their target and have not come down yet to where evicting begins. */
+  /** Stores that exceeded their target and are still above the eviction level. */
   private readonly shrinking = new Set<StoreShards>();
   private readonly dropped = new DroppedStores();
-  /** Which store the next slice begins with. */
+  /** Rotates the store with which a slice begins. */
   private turn = 0;
   private readonly evictor: Evictor;
 
@@ -98,24 +98,24 @@ export class NodeMemory {
     return sum;
   }
 
-  /** Whether other nodes should not begin to copy anything to this one: it has just been in vain. */
+  /** Whether other nodes should postpone transfers to this node, because it recently refused a replicated record. */
   get isPressed(): boolean {
     return this.sweepsSinceRefusal < SWEEPS_UNTIL_RETRY;
   }
 
-  /** Whether copies of what other nodes store lack here for want of memory. */
+  /** Whether replicas on this node may be incomplete for lack of memory. */
   get lacksCopies(): boolean {
     return this.sweepsSinceRefusal < SWEEPS_UNTIL_BELIEVED;
   }
 
-  /** Memory taken from the process, of which {@link usedBytes} are in use. */
+  /** The memory allocated from the process, of which {@link usedBytes} are in use. */
   get takenBytes(): number {
     let sum = 0;
     for (const { engine } of this.stores) sum += engine.stats().segmentBytes;
     return sum;
   }
 
-  /** Takes effect at once for what is stored from now on; what is above the new limit goes in steps. */
+  /** Applies new settings to writes at once. Usage above the new limit is evicted gradually. */
   configure(memoryBytes: number, levels: PressureLevels): void {
     checkLevels(levels);
     this.levels = levels;
@@ -128,7 +128,7 @@ export class NodeMemory {
     this.budget.add(store.share);
   }
 
-  /** The store's share is free for the others at once; its memory is given back by the slices that follow. */
+  /** Frees the store's share for other stores at once. The following slices release its memory. */
   remove(store: StoreShards): void {
     this.dropped.add(store);
     this.stores.delete(store);
@@ -136,7 +136,7 @@ export class NodeMemory {
     this.budget.remove(store.share);
   }
 
-  /** Gives every store the limit that is right as things are, while `asking` needs room for `bytes`. */
+  /** Recomputes the limits of all stores. `asking` is a store that needs `bytes` more. */
   balance(asking?: StoreShards, bytes = 0): void {
     for (const store of this.stores) {
       const { share, engine, definition, marks } = store;
@@ -149,28 +149,29 @@ export class NodeMemory {
     for (const store of this.stores) this.limit(store, store.share.limitBytes);
   }
 
-  /** After a frame that used `store`: where it is under pressure, a bounded step for all stores that should shrink. */
+  /** Call this after a frame that used `store`. If it is under pressure, all stores run a bounded eviction step. */
   relieve(store: StoreShards, nowMs: number): void {
     if (store.engine.usedBytes < store.marks.relieveBytes) return;
     this.balance();
     for (const each of this.stores) this.shrink(each, turnEvictions(each), nowMs);
   }
 
-  /** Looks again at what every store may use and can give back, and cleans some; {@link shrinkSlice} follows. */
+  /** Recomputes the limits and cleans some log pages. Call {@link shrinkSlice} afterwards. */
   sweep(): void {
     for (const { share } of this.stores) share.canShrink = true;
     this.balance();
     this.sweepsSinceRefusal++;
     for (const { engine, marks, share } of this.stores) {
-      // What a log is read into may be packed less densely than it was, and a store that may not evict has no other way down.
+      // Entries may be packed less densely after a restart, and cleaning is the only way for a store without eviction
+      // to shrink.
       const minGainBytes = engine.usedBytes > share.targetBytes ? 1 : undefined;
       if (engine.usedBytes >= marks.cleanBytes) engine.reclaim(SWEEP_PAGES, minGainBytes);
     }
   }
 
   /**
-   * Evicts where that should begin, a bounded number of entries and until `isOver`, and gives memory back that is free by now; true
-   * where more is to follow at once. Not in the midst of an operation.
+   * Evicts a bounded number of entries, until `isOver`, and releases free memory. Returns true if work remains. Do not
+   * call it during an operation.
    */
   shrinkSlice(nowMs: number, isOver: () => boolean): boolean {
     this.balance();
@@ -188,15 +189,15 @@ export class NodeMemory {
     return this.clearDropped(isOver) || hasFree || this.shrinking.size > 0;
   }
 
-  /** At least a step; whether there is more to do. */
+  /** Releases the memory of dropped stores, one step at least. Returns true if work remains. */
   private clearDropped(isOver: () => boolean): boolean {
     while (this.dropped.step()) if (isOver()) return true;
     return false;
   }
 
   /**
-   * Gives the process back what stores have taken and use no more, a step each at least: what one store lends to another would
-   * otherwise be taken twice. True where there is more to give back.
+   * Returns unused memory to the process, one step per store at least. Otherwise memory that passes from one store to
+   * another would be allocated twice. Returns true if work remains.
    */
   private compact(stores: readonly StoreShards[], isOver: () => boolean): boolean {
     let unfinished = stores;
@@ -216,8 +217,9 @@ export class NodeMemory {
   }
 
   /**
-   * Makes room for an entry of `bytes` by evictions, of stores that use more than their target and of this one. The work is
-   * bounded, in proportion to the bytes, so there may be too little yet; or by `turnWork`, of a write that can wait for the rest.
+   * Frees memory for an entry of `bytes` by evicting from stores above their target, then from this store. The work is
+   * bounded in proportion to `bytes`, so the result may be partial. A write that can wait for the rest passes its own
+   * bound as `turnWork`.
    */
   makeRoom(store: StoreShards, bytes: number, nowMs: number, turnWork?: number): Room {
     const { engine, share, marks } = store;
@@ -240,14 +242,14 @@ export class NodeMemory {
     return evicted > 0 || !this.evictor.isStuck ? 'some' : 'none';
   }
 
-  /** The largest entry that `store` takes as things are. */
+  /** Returns the size of the largest entry that the store can currently accept. */
   largestNow(store: StoreShards): number {
     return Math.floor(largestNow(store, this.limitBytes - this.usedBytes));
   }
 
   /**
-   * Lets a store have `bytes` for what other nodes have decided, also beyond its own limit: every store may evict for it. False where
-   * the node has no room all the same.
+   * Grants a store `bytes` for replicated records, even beyond its own limit. Any store may have to evict for it.
+   * Returns false if the node still lacks the memory.
    */
   lend(store: StoreShards, bytes: number, nowMs: number): boolean {
     if (this.grant(store, bytes, nowMs)) return true;
@@ -256,7 +258,7 @@ export class NodeMemory {
     return false;
   }
 
-  /** The same for an entry that gets an expiry: of a small reserve. */
+  /** Like {@link lend}, for adding an expiry to an entry. It draws on a small reserve. */
   lendForExpiry(store: StoreShards, bytes: number, nowMs: number): boolean {
     const mostBytes = this.budget.mostOf(store.share) * (1 + EXPIRY_RESERVE_SHARE);
     return store.engine.usedBytes + bytes <= mostBytes && this.grant(store, bytes, nowMs);
@@ -276,19 +278,19 @@ export class NodeMemory {
     return true;
   }
 
-  /** What a store that uses so much must ask for, so that its target has room for the entry below back-pressure. */
+  /** Returns how many bytes a store must request so that the entry fits below its backpressure level. */
   private asked(usedBytes: number, bytes: number): number {
     return Math.ceil(((usedBytes + bytes) * 100) / this.levels.backPressurePercent) - usedBytes;
   }
 
-  /** The largest entry that stays in a store of so many bytes: one above the level where evicting begins would go at once. */
+  /** Returns the largest entry for a store of this size. An entry above the eviction level would be evicted at once. */
   private largestEntry(memoryBytes: number): number {
     return memoryBytes * (this.levels.evictPercent / 100 - OVERHEAD_SHARE) - OVERHEAD_BYTES;
   }
 
   /**
-   * Lets stores above their target free what `store` needs to grow by `bytes`, and gives it that: limits go over with the bytes.
-   * False where some of them have more to give back.
+   * Evicts from stores above their target and passes the freed bytes to the limit of `store`, until it can grow by
+   * `bytes`. Returns false if that takes more work.
    */
   private callIn(store: StoreShards, bytes: number, work: number, nowMs: number): boolean {
     let missing = bytes;
@@ -307,7 +309,7 @@ export class NodeMemory {
     return missing <= 0 || this.largestLender() === undefined;
   }
 
-  /** The store that is furthest above its target and can shrink. */
+  /** Returns the store that is furthest above its target and can shrink. */
   private largestLender(): StoreShards | undefined {
     let found: StoreShards | undefined;
     let most = 0;
@@ -327,7 +329,7 @@ export class NodeMemory {
     marks.largestEntryBytes = this.largestEntry(this.budget.mostOf(share));
   }
 
-  /** A step of a store that should evict; false where there is nothing to do, or nothing that can be done. */
+  /** Runs one eviction step. Returns false if the store does not need to shrink, or cannot. */
   private shrink(store: StoreShards, maxEntries: number, nowMs: number): boolean {
     const { engine, marks, share } = store;
     if (engine.usedBytes <= marks.evictBytes) return false;

@@ -2,7 +2,7 @@ import type { EntryHistory, Request } from '#libs/commands';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { MovedPasts } from './moved-pasts.js';
 
-/** What is asked for of the past: an operation as the keyspace has it. */
+/** The operation on whose behalf history is read. */
 export interface AskedOperation {
   readonly store: StoreShards;
   readonly partition: number;
@@ -11,12 +11,12 @@ export interface AskedOperation {
   readonly nowMs: number;
 }
 
-/** What entries were, for those who execute operations, too. */
+/** The node's entry history, as the request path and replication use it. */
 export interface EntryPasts extends MovedPasts {
-  /** The past as this operation sees it; one object serves all. */
+  /** Returns the history as this operation sees it. The returned object is reused. */
   of(asked: AskedOperation): EntryHistory;
-  /** Whether other owners of the partition have, or may have, histories that this node is to get from them. */
+  /** Whether this node may still have to fetch history of the partition from other owners. */
   isArriving(partition: number): boolean;
-  /** What people should know of. */
+  /** Returns warnings for operators. */
   notices(): readonly string[];
 }

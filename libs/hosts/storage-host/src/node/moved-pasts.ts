@@ -1,18 +1,18 @@
-/** A partition's histories on their way to its next primary. */
+/** The transfer of a partition's history to its next primary. */
 export interface LentPasts {
-  /** Whether the next primary's clock has been told how far this one is. */
+  /** Whether the next primary has been sent this node's clock reading. */
   readonly hasBegun: boolean;
   readonly isReading: boolean;
-  /** The next piece; undefined behind the last one, and where the disk takes too long. */
+  /** Reads the next piece. It is undefined after the last piece, or if the disk takes too long. */
   next(done: (piece: Uint8Array | undefined) => void): void;
 }
 
-/** Histories, for those who move partitions. */
+/** The node's entry history, as partition moves use it. */
 export interface MovedPasts {
-  /** What a partition's next primary is to get; undefined where there is nothing. */
+  /** Starts a transfer to the partition's next primary. Returns undefined if there is nothing to send. */
   lend(partition: number): LentPasts | undefined;
-  /** A piece of it, in a frame from `offset` on. Throws DecodeError. */
+  /** Takes a received piece, which starts at `offset` in the frame. Throws DecodeError. */
   take(partition: number, frame: Uint8Array, offset: number): void;
-  /** What has come of it is void. */
+  /** Discards the pieces received so far. */
   forget(partition: number): void;
 }

@@ -15,31 +15,31 @@ import type { StoragePorts } from '../context/storage-ports.js';
 import { StoreShards } from '../stores/store-shards.js';
 import { NodeTier } from './node-tier.js';
 
-/** A node's stores, and what they need besides operations: cleaning, eviction, an account of time spent. */
+/** The stores of a node, with the services that they share: memory, disk tier, entry removal and statistics. */
 export class NodeStores {
   readonly byId = new Map<number, StoreShards>();
-  /** What clients have used last. */
+  /** The store and partition that clients used most recently. */
   usedStore: StoreShards | undefined;
   usedPartition = 0;
-  /** The stores of the frame under way; {@link StoreShards.frameOperations} says how many operations each had. */
+  /** The stores that the current frame uses. {@link StoreShards.frameOperations} counts their operations. */
   readonly inFrame: StoreShards[] = [];
   readonly remover: EntryRemover;
   readonly memory: NodeMemory;
   readonly pressured: PressuredWrite;
   readonly lifetimes: LifetimeWalk;
-  /** Undefined where the node has no place on disk for what memory has no room for: tiered stores are as others then. */
+  /** Undefined if the node has no disk tier. Tiered stores then use memory only. */
   tier: NodeTier | undefined;
-  /** Undefined while nobody wants notifications of what happens to keys. */
+  /** Undefined while keyspace notifications are off. */
   keyspaceEvents: KeyspaceNotifier | undefined;
-  /** What entries were; undefined where the node keeps nothing on disk. */
+  /** Entry history. Undefined if the node has no persistence. */
   past: EntryPasts | undefined;
-  /** Where the sequences of events stand; made for as many partitions as the cluster has. */
+  /** The epoch and sequence of each replication group. Replaced once the partition count is known. */
   positions = new GroupPositions(1);
-  /** By store id: its replication factor, which its events carry. */
+  /** The replication factor by store id. Events carry it. */
   readonly factors = new Uint8Array(0x1_0000);
-  /** Whose turn it is to build its filter first. */
+  /** Rotates which store builds its filter first. */
   private filterTurn = 0;
-  /** Whether people have been told that copies find no room. */
+  /** Whether the warning about insufficient memory for replicas has been logged. */
   private isToldOfCopies = false;
 
   constructor(
@@ -54,7 +54,7 @@ export class NodeStores {
     this.lifetimes = new LifetimeWalk(this.remover, new ExpiryWriter(events, this.pressured));
   }
 
-  /** Before any store is added. `wake`: executes what waits for a key. */
+  /** Call this before adding a store. `wake` resumes the operations that wait for a key. */
   openTier(ports: StoragePorts, wake: (name: string) => void): void {
     const { ordered } = ports;
     if (ordered !== undefined) this.tier = new NodeTier({ ...ports, ordered }, this.remover, this.pressured, wake);
@@ -72,36 +72,39 @@ export class NodeStores {
     memory.add(store);
   }
 
-  /** The replication factors that stores have: in each partition there is a group for each of them. */
+  /** Returns the replication factors of all stores. Each partition has one replication group per factor. */
   factorsInUse(): ReadonlySet<number> {
     return new Set(Array.from(this.byId.values(), ({ factor }) => factor));
   }
 
-  /** The groups of a partition. */
+  /** Returns the replication groups of a partition. */
   groupsIn(partition: number): readonly number[] {
     return Array.from(this.factorsInUse(), (factor) => groupOf(partition, factor));
   }
 
-  /** Whether all that this node has of the partition, but for what is of no use to others, has records of this epoch, or a later one. */
+  /**
+   * Whether every group that this node holds of the partition has records of this epoch or a later one. Incomplete
+   * groups are ignored, since other nodes cannot use them. False if the node holds no group.
+   */
   hasHeardOf(partition: number, epoch: number): boolean {
     const { epochs, incomplete } = this.positions;
     const held = this.groupsIn(partition).filter((group) => epochs[group] > 0);
     return held.length > 0 && held.every((group) => incomplete[group] === 1 || epochs[group] >= epoch);
   }
 
-  /** Those whose events are of the group. */
+  /** Returns the stores whose events belong to the group. */
   ofGroup(group: number): readonly StoreShards[] {
     return [...this.byId.values()].filter(({ factor }) => factor === factorOf(group));
   }
 
-  /** Whether a store of the factor would rather not be served than lose what was acknowledged. */
+  /** Whether any store with this factor prefers unavailability to the loss of acknowledged writes. */
   isSafe(factor: number): boolean {
     return [...this.byId.values()].some(
       ({ factor: own, definition }) => own === factor && definition.failover === 'safe',
     );
   }
 
-  /** Records that this node decides about the group from now on, under this epoch. */
+  /** Records that this node is the group's primary from now on, under this epoch. */
   startEpoch(group: number, epoch: number): void {
     const { sequences, epochs, incomplete } = this.positions;
     if (incomplete[group] === 1) this.acceptLoss(group);
@@ -111,7 +114,10 @@ export class NodeStores {
     epochs[group] = epoch;
   }
 
-  /** The end of the log is lost, some of it found no room, or its last copy was not ended, and no other node has the group. */
+  /**
+   * Accepts an incomplete group that no other node holds. A group is incomplete if the end of its log is lost, part of
+   * it did not fit in memory, or its last snapshot transfer did not finish.
+   */
   private acceptLoss(group: number): void {
     this.positions.accept(group);
     const details = { partition: partitionOf(group) };
@@ -119,7 +125,7 @@ export class NodeStores {
     this.logger.log('ERROR', 'PERSISTENCE', message, { details });
   }
 
-  /** The store's first operation of the frame under way follows, on this partition. */
+  /** Call this before a store's first operation in the current frame. */
   enterFrame(store: StoreShards, partition: number): void {
     this.usedStore = store;
     this.usedPartition = partition;
@@ -127,7 +133,7 @@ export class NodeStores {
     store.beginFrame();
   }
 
-  /** After the operations of a frame, which took `elapsedMs` together. */
+  /** Records latencies and relieves memory pressure after a frame whose operations took `elapsedMs` in total. */
   endFrame(elapsedMs: number, nowMs: number): void {
     const { inFrame, memory } = this;
     let operations = 0;
@@ -143,7 +149,7 @@ export class NodeStores {
     memory.awaited.endTurn();
   }
 
-  /** One line for each store of a frame whose filter has decided something. */
+  /** Logs one line for each store whose filter was used in the frame. */
   private traceFilters(stores: readonly StoreShards[]): void {
     for (const { definition, entries } of stores) {
       const decisions = entries.takeDecisions();
@@ -154,7 +160,7 @@ export class NodeStores {
     }
   }
 
-  /** Counts from zero again what was done here, to each store, and by its filter. */
+  /** Resets the counters of the node, its stores, their tiers and their filters. */
   resetStatistics(): void {
     this.statistics.reset();
     for (const { statistics, entries, tier } of this.byId.values()) {
@@ -164,7 +170,7 @@ export class NodeStores {
     }
   }
 
-  /** What to tell people about stores that are under back-pressure, or have no disk that they need. */
+  /** Returns warnings for operators about memory pressure, history and the disk tier. */
   notices(): readonly string[] {
     const stores = [...this.byId.values()];
     const fault = this.tier?.disk.fault;
@@ -177,7 +183,7 @@ export class NodeStores {
     ];
   }
 
-  /** Bounded steps of all that is to be done from time to time. */
+  /** Runs one bounded step of each periodic maintenance task. */
   sweep(): void {
     for (const { engine } of this.byId.values()) engine.reclaim(this.options.reclaimPages);
     this.tier?.sweep(this.byId);
@@ -187,7 +193,7 @@ export class NodeStores {
     this.reportLackingCopies();
   }
 
-  /** One step for all filters together; stores take turns at being first. */
+  /** Advances the filter builds within one shared budget. The stores take turns at going first. */
   private buildFilters(): void {
     const filtered = [...this.byId.values()].filter(({ entries }) => entries.filter !== undefined);
     this.filterTurn++;
@@ -197,7 +203,7 @@ export class NodeStores {
     }
   }
 
-  /** Says once when evicting does not keep up with writes, and once when it is over. */
+  /** Logs once when eviction falls behind the writes, and once when it has caught up. */
   private reportPressure(store: StoreShards): void {
     const { pressure } = store;
     if (store.isShort ? pressure >= 2 : pressure < 3) return;
@@ -206,7 +212,7 @@ export class NodeStores {
     else this.logger.log('INFO', 'STORAGE_ENGINE', `memory is no longer short: ${usageOf(store)}`);
   }
 
-  /** The same where the node as a whole keeps replicas from taking what their primaries have. */
+  /** Logs once when the node lacks memory for replicated records, and once when it has recovered. */
   private reportLackingCopies(): void {
     const { lacksCopies, usedBytes, limitBytes } = this.memory;
     if (lacksCopies === this.isToldOfCopies) return;

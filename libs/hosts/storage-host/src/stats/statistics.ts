@@ -1,29 +1,29 @@
 /**
- * Counters of a storage node as plain numbers and typed arrays: the hot path adds, the metrics adapter reads them when
- * it is scraped.
+ * The counters of a storage node. They are plain numbers and typed arrays, so that the hot path only increments them.
+ * The metrics adapter reads them on each scrape.
  */
 export class StorageStatistics {
-  /** Executed operations by command id. */
+  /** Executed operations, by command id. */
   readonly operations: Float64Array;
-  /** Operations that answered an error, by command id. */
+  /** Operations that replied with an error, by command id. */
   readonly errors: Float64Array;
   hits = 0;
   misses = 0;
   expired = 0;
   evicted = 0;
-  /** Not executed: sent back because of an old epoch, a fence or a move. */
+  /** Operations rejected without execution because of an old epoch, a fence or a partition move. */
   rejected = 0;
-  /** Reads that this node answered as a replica, and those that it sent back since it was, or might be, too far behind. */
+  /** Reads served as a replica, and reads rejected because the replica was or might have been too stale. */
   replicaReads = 0;
   replicaReadsRefused = 0;
-  /** Messages that were not well-formed, or came twice or late. */
+  /** Malformed frames, and frames that arrived twice or late. */
   malformedFrames = 0;
   duplicateFrames = 0;
   framesIn = 0;
   framesOut = 0;
   events = 0;
   eventBytes = 0;
-  /** Commands that failed with a defect of ours. */
+  /** Commands that threw an unexpected error. */
   internalErrors = 0;
 
   constructor(commandIds: number) {
@@ -31,7 +31,7 @@ export class StorageStatistics {
     this.errors = new Float64Array(commandIds);
   }
 
-  /** What CONFIG RESETSTAT resets: counters of commands and keys, not those of frames and defects. */
+  /** Implements CONFIG RESETSTAT: resets the command and key counters, but not those of frames and internal errors. */
   reset(): void {
     this.operations.fill(0);
     this.errors.fill(0);

@@ -2,30 +2,30 @@ import { CONFLICT_OUTCOMES } from '#libs/durability/conflicts';
 import { LatencyHistogram } from './latency-histogram.js';
 
 /**
- * Why an entry was evicted: the store was filling up (`pressure`), its own limit was lowered (`limit`), or the node has
- * less for it than it might use, because other stores have their share or the node's limit was lowered (`node`).
+ * Why an entry was evicted. `pressure`: the store was filling up. `limit`: the store's own limit was lowered. `node`:
+ * the node had less memory for the store, because other stores claimed their share or the node's limit was lowered.
  */
 export const EVICTION_CAUSES = ['pressure', 'limit', 'node'] as const;
 export type EvictionCause = (typeof EVICTION_CAUSES)[number];
 
-/** What became of a key that another node had changed; `no-room`: its change should count, and memory did not allow it. */
+/** How a conflict on a key was resolved. `no-room`: the other node's change won, but did not fit in memory. */
 export const SETTLED_OUTCOMES = [...CONFLICT_OUTCOMES, 'no-room'] as const;
 export type SettledOutcome = (typeof SETTLED_OUTCOMES)[number];
 
-/** Counters of one store on this node since the store appeared here, or since they were reset: the hot path adds, others read. */
+/** The counters of one store on this node, since the store was added or the counters were reset. */
 export class StoreStatistics {
   hits = 0;
   misses = 0;
-  /** Entries written, new ones and over others. */
+  /** Entries written, including overwrites. */
   sets = 0;
   deletes = 0;
   expired = 0;
   readonly evicted: Record<EvictionCause, number> = { pressure: 0, limit: 0, node: 0 };
-  /** Keys that a node had changed alone, or while others did, by what became of its changes. */
+  /** Keys with diverged changes, by how they were resolved. */
   readonly conflicts = noConflicts();
-  /** Writes refused for want of memory. */
+  /** Writes refused for lack of memory. */
   refusals = 0;
-  /** Time per operation, averaged over the operations of the frame that it came in. */
+  /** Time per operation, averaged over each frame. */
   readonly latency = new LatencyHistogram();
 
   reset(): void {

@@ -13,39 +13,39 @@ import type { ValueDisk } from '../tier/value-disk.js';
 import { TtlRules } from './ttl-rules.js';
 import { UnwalkedPartitions } from './unwalked-partitions.js';
 
-/** Of a store that may not evict: left free, since what is read from the log after a restart may be packed less densely than it was. */
+/** The share that a store without eviction leaves free, because entries may be packed less densely after a restart. */
 const REPACKING_SHARE = 1 / 128;
 
-/** One store on this node: its engine, the event sequence of each of its shards, its part of the node's memory. */
+/** One store on this node: its engine, the event sequences of its shards and its share of the node's memory. */
 export class StoreShards {
   readonly engine: StoreEngine;
-  /** The engine behind the store's filter: for look-ups by key, and for all that adds or removes keys. */
+  /** The engine behind the store's filter. Use it to find, add and remove keys, so that the filter stays current. */
   readonly entries: FilteredEngine;
-  /** What the store has on disk; undefined where memory is all it has. */
+  /** The store's disk tier. Undefined if the store uses memory only. */
   readonly tier: StoreTier | undefined;
   readonly statistics = new StoreStatistics();
-  /** What {@link NodeMemory} keeps: the store's share of the node, and from where on it is under pressure. */
+  /** The store's share of the node's memory. NodeMemory maintains it and {@link marks}. */
   readonly share = new BudgetShare();
   readonly marks = new PressureMarks();
   readonly growth = new OwnGrowth();
   readonly ownPart: OwnPart;
-  /** Whether events are noted with what they do not say themselves: for followers, or to merge conflicts. */
+  /** Whether change notes follow events. Change feeds and conflict merging need them. */
   isNoted: boolean;
-  /** Whether conflicts are merged: notes say also that there was no entry before. */
+  /** Whether conflicts are merged. A note then also records that a key had no previous entry. */
   isMerged: boolean;
-  /** How many copies there are of each entry; the same as long as there is the store. */
+  /** The replication factor. It never changes. */
   readonly factor: number;
-  /** Of operations that do not say what they ask for. */
+  /** The consistency level of operations that do not specify one. */
   consistency: Consistency;
   ttlRules: TtlRules;
   readonly unwalked = new UnwalkedPartitions();
-  /** 0 where idle entries stay. */
+  /** 0 if idle entries do not expire. */
   private idleTtlMs: number;
-  /** Whether people have been told that evicting does not keep up. */
+  /** Whether the warning that eviction is falling behind has been logged. */
   isShort = false;
-  /** Operations of the frame that is being executed. */
+  /** The number of operations on this store in the current frame. */
   frameOperations = 0;
-  /** Whether room is left in it for what other primaries have taken, since nothing could make way. */
+  /** Whether memory is reserved for writes that other primaries have accepted, because nothing can be evicted. */
   private isBounded = false;
 
   constructor(
@@ -83,7 +83,7 @@ export class StoreShards {
     for (let partition = 0; partition < partitionCount; partition++) this.setDecides(partition, false);
   }
 
-  /** Follows a changed definition. A lower limit takes effect in steps, see {@link NodeMemory}. */
+  /** Applies a changed definition. NodeMemory enforces a lower limit gradually. */
   redefine(definition: TableStore): void {
     const { policy, evictionScope, idleTtlMs, maxTtlMs } = this.definition;
     const keptTimes = keepsTimes(this.definition);
@@ -104,16 +104,16 @@ export class StoreShards {
     if (maxTtlMs !== definition.maxTtlMs) this.walkAnew();
   }
 
-  /** What this node may do with a partition: decide about its entries, and (also while it is sealed) be its primary. */
+  /** Sets this node's role in a partition. A sealed partition's primary is not serving. */
   setRole(partition: number, isServing: boolean, isPrimary: boolean): void {
-    // Where an entry lies is no decision about it, whoever makes those.
+    // Moving an entry to disk does not change it, so a replica may do that too.
     this.engine.setEvictable(partition, isServing || this.tier !== undefined);
     this.tier?.keys.setEvictable(partition, isServing);
     this.setDecides(partition, isServing);
     this.entries.setServed(partition, isPrimary);
   }
 
-  /** Whether this node decides about the entries of a partition, such as that their time is over. */
+  /** Whether this node may expire and evict the entries of a partition. */
   decides(partition: number): boolean {
     return this.engine.collector.isOwn(partition);
   }
@@ -133,14 +133,14 @@ export class StoreShards {
     }
   }
 
-  /** Entries in memory and on disk, expired ones included. */
+  /** Counts the entries in memory and on disk, including expired ones. */
   count(partition: number, database?: number): number {
     const { engine, tier } = this;
     const count = engine.count(partition, database);
     return tier === undefined ? count : count + tier.keys.count(partition, database);
   }
 
-  /** As {@link StoreEngine.scan}, with negative references for entries on disk. */
+  /** Like {@link StoreEngine.scan}. Entries on disk have negative references. */
   scan(
     partition: number,
     database: number,
@@ -151,31 +151,31 @@ export class StoreShards {
     return (this.tier ?? this.engine).scan(partition, database, fromPrefix, maxEntries, visit);
   }
 
-  /** The same for all entries of a shard. */
+  /** Visits all entries of a shard. Entries on disk have negative references. */
   forEach(partition: number, visit: (ref: EntryRef) => void): void {
     this.engine.forEach(partition, visit);
     this.tier?.keys.forEach(partition, (ref) => visit(-ref));
   }
 
-  /** Any entry of a shard. */
+  /** Returns a random entry of a shard. */
   randomEntry(partition: number, randomU32: number): EntryRef {
     const { engine, tier } = this;
     const isOnDisk = tier !== undefined && randomU32 % this.count(partition) >= engine.count(partition);
     return isOnDisk ? -tier.keys.randomEntry(partition, randomU32) : engine.randomEntry(partition, randomU32);
   }
 
-  /** An entry in memory, or (negative) on disk, of whose value there is only type and length then. */
+  /** Reads an entry into the view. For an entry on disk, only the type and length of the value are available. */
   read(ref: EntryRef, view: EntryView): void {
     if (ref >= 0 || this.tier === undefined) this.engine.read(ref, view);
     else this.tier.read(-ref, view);
   }
 
-  /** What the store uses without what cleaning can give back. */
+  /** The memory in use, excluding what cleaning can reclaim. */
   get heldBytes(): number {
     return this.engine.usedBytes - this.engine.reclaimableBytes;
   }
 
-  /** The first operation of a frame is about to use the store. */
+  /** Call this before the store's first operation in a frame. */
   beginFrame(): void {
     const { growth, marks, share } = this;
     growth.beginFrame(this.heldBytes);
@@ -183,18 +183,21 @@ export class StoreShards {
     marks.setFull(this.isBounded ? growth.fullBytes(share.targetBytes) : Infinity);
   }
 
-  /** What the store may use for new entries that this node decides about: less than the engine's limit where others may have taken some. */
+  /**
+   * The usage up to which this node accepts new entries as a primary. It is below the engine's limit if other primaries
+   * may have used part of the store's memory.
+   */
   get acceptedBytes(): number {
     const { growth, share, engine, definition } = this;
     const { limitBytes } = engine;
     if (this.isBounded) return Math.min(limitBytes, growth.mostBytes(this.heldBytes, share.targetBytes));
-    // A share of the target: while others make room, the limit is just what the next entry needs.
+    // Use the target: while other stores release memory, the limit covers only the next entry.
     return definition.policy === 'noeviction'
       ? Math.min(limitBytes, share.targetBytes * (1 - REPACKING_SHARE))
       : limitBytes;
   }
 
-  /** Of a store that may evict nothing, or only what expires. */
+  /** Whether eviction can free memory, for a store that evicts nothing or only entries with an expiry. */
   private hasEvictable(): boolean {
     const { engine, definition } = this;
     if (definition.policy === 'noeviction') return false;
@@ -208,13 +211,13 @@ export class StoreShards {
     return this.marks.pressureAt(this.engine.usedBytes);
   }
 
-  /** Whether so many bytes more fit without any eviction. */
+  /** Whether this many additional bytes fit without eviction. */
   hasRoomFor(bytes: number): boolean {
     const { engine, marks } = this;
     return engine.usedBytes + bytes <= Math.min(marks.tightBytes, engine.limitBytes);
   }
 
-  /** When an entry goes unless it is used before: by its expiry, its idle or its absolute lifetime, the nearest; 0 = never. */
+  /** Returns the earliest of an entry's expiry, idle timeout and maximum TTL, or 0 if it has none of them. */
   goesAtMs(partition: number, ref: EntryRef): number {
     if (ref < 0 && this.tier !== undefined) return this.tier.keys.expiresAtMs(-ref);
     const { engine, idleTtlMs, ttlRules } = this;
@@ -233,17 +236,17 @@ export class StoreShards {
     return goesAtMs !== 0 && goesAtMs <= nowMs;
   }
 
-  /** Whether the policy knows when entries were used. */
+  /** Whether the policy tracks when entries were last used. */
   private get isSession(): boolean {
     return this.definition.policy === 'session';
   }
 
-  /** The group of the store's events: all stores of its replication factor share one in each partition. */
+  /** Returns the store's replication group in a partition. Stores with the same replication factor share it. */
   groupIn(partition: number): number {
     return groupOf(partition, this.factor);
   }
 
-  /** The last event sequence of the store's group. */
+  /** Returns the last event sequence of the store's group. */
   sequenceIn(partition: number): number {
     return this.positions.sequences[this.groupIn(partition)];
   }
@@ -252,7 +255,7 @@ export class StoreShards {
     return ++this.positions.sequences[this.groupIn(partition)];
   }
 
-  /** Takes the sequence given last back, when its event was refused. */
+  /** Undoes {@link nextSequence} after its event was refused. */
   returnSequence(partition: number): void {
     this.positions.sequences[this.groupIn(partition)]--;
   }
@@ -262,17 +265,17 @@ function policyOf({ policy, evictionScope, idleTtlMs }: TableStore): PolicyOptio
   return { name: policy, scope: evictionScope, idleTtlMs };
 }
 
-/** There are conflicts where there are copies. */
+/** Conflicts can occur only in a replicated store. */
 function isMerged({ conflicts, replicas }: TableStore): boolean {
   return conflicts === 'merge' && replicas > 1;
 }
 
-/** The longest lifetime counts from creation, which the policy session keeps by itself. */
+/** The maximum TTL needs creation times. The session policy already tracks them. */
 function keepsTimes({ timestamps, maxTtlMs, policy }: TableStore): boolean {
   return timestamps || (maxTtlMs > 0 && policy !== 'session');
 }
 
-/** Other policies do not know when an entry was used last. */
+/** Only the session policy tracks when an entry was last used. */
 function idleTtlOf({ policy, idleTtlMs }: TableStore): number {
   return policy === 'session' ? idleTtlMs : 0;
 }
