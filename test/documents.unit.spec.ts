@@ -32,6 +32,24 @@ const CODE_PATH = /`((?:apps|bench|chaos|configs|docs|infra|libs|proto|scripts|t
 
 const exists = (path: string): boolean => existsSync(join(ROOT, path));
 
+/** The anchors that GitHub gives a page's headings. A repeated heading gets a numeric suffix. */
+function anchorsOf(text: string): Set<string> {
+  const anchors = new Set<string>();
+  const prose = text.replaceAll(/^```.*?^```/gms, '');
+  for (const [, heading] of prose.matchAll(/^#{1,6} +(.+)$/gm)) {
+    const slug = heading
+      .trim()
+      .toLowerCase()
+      .replaceAll(LINK, '')
+      .replaceAll(/[^\p{L}\p{N}_ -]/gu, '')
+      .replaceAll(' ', '-');
+    let anchor = slug;
+    for (let repeat = 1; anchors.has(anchor); repeat++) anchor = `${slug}-${repeat}`;
+    anchors.add(anchor);
+  }
+  return anchors;
+}
+
 describe('documents made from the code', () => {
   it.each(DOCUMENTS.map((document) => [document.path, document] as const))(
     '%s is current (npm run docs)',
@@ -48,6 +66,21 @@ describe('documents', () => {
         .map(([, target]) => target.replace(/#.*$/, ''))
         .filter((target) => target !== '' && !/^[a-z]+:/.test(target))
         .filter((target) => !exists(normalize(join(dirname(path), target))))
+        .map((target) => `${path}: ${target}`),
+    );
+    expect(broken).toEqual([]);
+  });
+
+  it('link to headings that exist', () => {
+    const broken = pages.flatMap(({ path, text }) =>
+      [...text.matchAll(LINK)]
+        .map(([, target]) => target)
+        .filter((target) => /^(?:[^:#]*\.md)?#/.test(target))
+        .filter((target) => {
+          const [file, anchor] = target.split('#');
+          const page = file === '' ? path : normalize(join(dirname(path), file));
+          return !exists(page) || !anchorsOf(readText(page)).has(anchor);
+        })
         .map((target) => `${path}: ${target}`),
     );
     expect(broken).toEqual([]);
