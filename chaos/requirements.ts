@@ -1,5 +1,5 @@
 /** What a run needs that is no part of the repository; asked before anything starts, so that no fault is left out in silence. */
-import { findNatsServer } from './cluster/cluster-scripts.js';
+import { findNatsServer } from '#libs/server/launcher';
 import { type FaultKind, PRIVILEGED_KINDS } from './nemesis/fault.js';
 import { ioObstacle } from './world/io-errors.js';
 import { namespaceObstacle } from './world/own-namespaces.js';

@@ -1,4 +1,5 @@
 // Stores that are filled and dropped one after the other: the process must not keep what the earlier ones have taken.
+import { NODE_TUNABLES } from '#libs/server/launcher';
 import { withRaw } from './client-cases/target.js';
 import { type Standalone, startStandalone } from './support/hypercache.js';
 import { encoded, type RawConnection } from './support/raw-connection.js';
@@ -12,9 +13,6 @@ const FIXED_BYTES = 240 * MIB;
 const STORE_BYTES = 48 * MIB;
 const STORES = 5;
 const BATCH_BYTES = MIB;
-const { NODE_TUNABLES } = (await import(new URL('../scripts/lib/node-flags.mjs', import.meta.url).href)) as {
-  readonly NODE_TUNABLES: Readonly<Record<string, string>>;
-};
 
 async function fill(raw: RawConnection, sizes: readonly number[]): Promise<void> {
   const values = sizes.map((size) => new Uint8Array(size).fill(120));

@@ -1,7 +1,7 @@
 // npm run sanity: what operators run against a cluster, here a small one that loses a gateway and a storage node.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { startCluster, type HyperCacheCluster } from './support/hypercache.js';
+import { startCluster, startStandalone, type HyperCacheCluster } from './support/hypercache.js';
 import { ROOT } from './support/source-tree.js';
 import { eventually } from './support/until.js';
 import { withRaw } from './client-cases/target.js';
@@ -107,4 +107,21 @@ describe('npm run sanity', () => {
     const later = await onCluster();
     expect(later.stdout).toMatch(/^FAIL {2}leader: .*hears nobody lead.*start coordinators/m);
   }, 90_000);
+});
+
+describe('npm run sanity against a standalone server', () => {
+  it('passes every check, and leaves no key behind', async () => {
+    const standalone = await startStandalone();
+    try {
+      const { respPort } = standalone.service.ports;
+      const { code, stdout } = await sanity('--gateways', `127.0.0.1:${respPort}`, '--increments', '5');
+      expect(stdout).not.toContain('FAIL');
+      expect(stdout.match(/^PASS {2}/gm)).toHaveLength(7);
+      expect(stdout).toContain('50 clients x 5 INCR = 250');
+      expect(code).toBe(0);
+      expect(await withRaw(respPort, (raw) => raw.run('DBSIZE'))).toBe(0);
+    } finally {
+      await standalone.stop();
+    }
+  }, 60_000);
 });

@@ -6,8 +6,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PARENT_GUARD_URL } from '#libs/server/launcher';
 import type { Resources } from './resources.js';
-import { inRoot, ROOT } from './root.js';
+import { ROOT } from './root.js';
 
 export interface ProcessSettings {
   readonly name: string;
@@ -20,7 +21,6 @@ export interface ProcessSettings {
   readonly stopLimitMs?: number;
 }
 
-const GUARD = inRoot('scripts', 'lib', 'cluster-guard.mjs');
 const POLL_MS = 5;
 const STOP_LIMIT_MS = 15_000;
 const LOG_LINES_SHOWN = 8;
@@ -53,7 +53,7 @@ export class BenchProcess {
     const { name, command, args, logFile, env, guarded } = settings;
     this.name = name;
     const log = openSync(logFile, 'a');
-    this.child = spawn(command, guarded ? ['--import', GUARD, ...args] : args, {
+    this.child = spawn(command, guarded ? ['--import', PARENT_GUARD_URL, ...args] : args, {
       cwd: ROOT,
       env: env ?? plainEnvironment(),
       detached: true,

@@ -1,6 +1,7 @@
 /** HyperCache's own processes, as their users start them: the apps one by one, or a cluster by its script. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { NATS_ENVIRONMENT, NODE_FLAGS } from '#libs/server/launcher';
 import { BenchProcess, plainEnvironment } from './child-process.js';
 import { HUGE_PAGES } from './huge-pages.js';
 import { accepts, freePort, LOOPBACK } from './ports.js';
@@ -37,10 +38,6 @@ interface ClusterFile {
   readonly processes: readonly { role: string; id: string; pid: number; ports: { resp: number; http: number } }[];
 }
 
-/** What `npm start` gives every service, see scripts/lib/node-flags.mjs. */
-const NODE_FLAGS = ['--max-semi-space-size=4', '--initial-old-space-size=96'];
-/** What `npm run cluster` gives its nats-server, see scripts/lib/cluster-nats.mjs. */
-const NATS_ENVIRONMENT = { GOGC: '800', GOMEMLIMIT: '1GiB' };
 /** It stops four groups of processes one after the other. */
 const CLUSTER_STOP_LIMIT_MS = 60_000;
 

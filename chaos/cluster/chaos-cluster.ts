@@ -7,21 +7,21 @@ import { join } from 'node:path';
 import type { Level } from '#libs/testing/linearizability';
 import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
 import { metricOf } from '../../bench/lib/metrics.js';
+import { ROOT } from '../../bench/lib/root.js';
 import type { Address } from '../load/chaos-connection.js';
 import { NATS } from '../nemesis/fault.js';
 import type { Cast } from '../nemesis/draw-episode.js';
 import type { World } from '../world/world.js';
 import {
-  type ClusterProcess,
+  type ClusterFolders,
+  ClusterProcess,
   findNatsServer,
-  type Folders,
   type MemberOptions,
   type MemberSettings,
   natsMember,
-  Process,
   serviceMember,
   serviceMembers,
-} from './cluster-scripts.js';
+} from '#libs/server/launcher';
 import { Starts } from './starts.js';
 
 export interface ClusterSize {
@@ -44,7 +44,7 @@ export class ChaosCluster {
   private readonly processes = new Map<string, ClusterProcess>();
   private readonly starts = new Starts();
   private readonly options: MemberOptions;
-  private readonly folders: Folders;
+  private readonly folders: ClusterFolders;
 
   constructor(
     size: ClusterSize,
@@ -71,6 +71,7 @@ export class ChaosCluster {
       httpPort: 0,
       natsPort: 0,
       logLevel: 'INFO',
+      workingDirectory: ROOT,
       serviceFlags: [...SERVICE_FLAGS, '--replication-factor', `${copies}`],
       placeOf: (id) => world.placeOf(id, this.of(NATS).ports.nats ?? 0),
     };
@@ -91,7 +92,7 @@ export class ChaosCluster {
     const nats = this.add(natsMember(findNatsServer(process.env), this.options, this.folders));
     await this.starts.start(nats);
     for (const settings of serviceMembers(this.options, this.folders, '')) this.add(settings);
-    this.add(serviceMember('storage-node', this.cast.storage.length, this.options, this.folders, ''));
+    this.add(serviceMember({ role: 'storage-node', index: this.cast.storage.length }, this.options, this.folders, ''));
     await Promise.all(
       this.services.filter((id) => id !== this.cast.newcomer).map((id) => this.starts.start(this.of(id))),
     );
@@ -165,7 +166,7 @@ export class ChaosCluster {
   }
 
   private add(settings: MemberSettings): ClusterProcess {
-    const one = new Process({ ...settings, onExit: (self, how) => this.onExit(self, how) });
+    const one = new ClusterProcess({ ...settings, onExit: (self, how) => this.onExit(self, how) });
     this.processes.set(one.id, one);
     return one;
   }

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '../../test/support/until.js';
-import { type ClusterProcess, type MemberSettings, Process } from './cluster-scripts.js';
+import { ClusterProcess, type MemberSettings } from '#libs/server/launcher';
 import { Starts } from './starts.js';
 
 const PORTS = { resp: 0, http: 0, admin: 0 };
@@ -34,7 +34,7 @@ describe('a process that is brought up', () => {
       readReport: () => (control.isReady ? PORTS : undefined),
       onExit: () => undefined,
     } satisfies MemberSettings & Readonly<Record<string, unknown>>;
-    const one = new Process(settings);
+    const one = new ClusterProcess(settings);
     running.push(one);
     return { one, control, starts: new Starts() };
   }

@@ -1,6 +1,6 @@
 /** Starts of processes while faults last, which may hit them too. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterProcess } from './cluster-scripts.js';
+import type { ClusterProcess } from '#libs/server/launcher';
 
 const READY_LIMIT_MS = 90_000;
 const RETRY_MS = 500;

@@ -14,7 +14,7 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Place } from '../cluster/cluster-scripts.js';
+import type { Place } from '#libs/server/launcher';
 import type { Cut } from '../nemesis/fault.js';
 import type { World } from './world.js';
 

@@ -3,13 +3,11 @@
  * else sees. The outer process only passes signals in and the exit code out.
  */
 import { spawn, spawnSync } from 'node:child_process';
-import { inRoot } from '../../bench/lib/root.js';
+import { PARENT_GUARD_URL } from '#libs/server/launcher';
 import type { Resources } from '../../bench/lib/resources.js';
 
 /** Set for the inner process, which forgets it at once: what it starts has no use for it. */
 const MARK = 'HYPERCACHE_CHAOS_INSIDE';
-/** It stops by itself when the outer process is gone. */
-const GUARD = inRoot('scripts', 'lib', 'cluster-guard.mjs');
 const isRoot = process.getuid?.() === 0;
 const UNSHARE = ['--net', '--mount', ...(isRoot ? [] : ['--user', '--map-root-user'])];
 /** What the world is made of, tried once: a link into another namespace, and a disk. */
@@ -38,7 +36,7 @@ export function namespaceObstacle(): string | undefined {
 
 /** Answers the exit code of the inner run. */
 export async function runInside(program: string, args: readonly string[], resources: Resources): Promise<number> {
-  const child = spawn('unshare', [...UNSHARE, process.execPath, '--import', GUARD, program, ...args], {
+  const child = spawn('unshare', [...UNSHARE, process.execPath, '--import', PARENT_GUARD_URL, program, ...args], {
     // In a process group of its own: Ctrl-C reaches the outer process, which passes it on once.
     detached: true,
     env: { ...process.env, [MARK]: '1' },

@@ -3,7 +3,7 @@
  * network namespace of its own, with links that can be cut and disks that can be filled.
  */
 import { LOOPBACK } from '../../bench/lib/ports.js';
-import type { Place } from '../cluster/cluster-scripts.js';
+import type { Place } from '#libs/server/launcher';
 import type { Cut } from '../nemesis/fault.js';
 
 export interface World {

@@ -10,6 +10,8 @@ const require = createRequire(import.meta.url);
 const DIST = inRoot('dist');
 /** Its folder for what several services use. */
 const SHARED = 'shared';
+/** Bundled on its own: code shared with the services would split their chunks further and slow their start. */
+const CLI = join(DIST, 'apps', 'cli', 'src', 'main.js');
 
 /**
  * Packages that stay files of their own: classic-level has a native part, of class-validator only what `libs/server/validation` names is loaded,
@@ -49,6 +51,12 @@ export async function bundle(programs) {
   const bundler = loadBundler();
   if (bundler === undefined || entryPoints.length === 0) return;
   rmSync(join(DIST, SHARED), { recursive: true, force: true });
+  const services = entryPoints.filter((program) => program !== CLI);
+  const groups = entryPoints.includes(CLI) ? [services, [CLI]] : [services];
+  await Promise.all(groups.map((group) => bundleGroup(bundler, group, group[0] === CLI ? 'cli-' : '')));
+}
+
+async function bundleGroup(bundler, entryPoints, chunkPrefix) {
   await bundler.build({
     entryPoints,
     outdir: DIST,
@@ -57,10 +65,10 @@ export async function bundle(programs) {
     bundle: true,
     // What services have in common is written once.
     splitting: true,
-    chunkNames: `${SHARED}/[name]-[hash]`,
+    chunkNames: `${SHARED}/${chunkPrefix}[name]-[hash]`,
     platform: 'node',
     format: 'esm',
-    target: 'node22',
+    target: 'node20.19',
     // Nest names providers, and errors name themselves, by their classes.
     keepNames: true,
     sourcemap: true,

@@ -16,3 +16,9 @@ export async function runBuilt(program, args) {
   process.argv = [process.argv[0], path, ...args];
   await import(pathToFileURL(path).href);
 }
+
+/** Runs a subcommand of `hypercache` in this process, with the script's arguments. Its messages name the npm script. */
+export async function runCli(npmScript, subcommand) {
+  process.env.HYPERCACHE_NPM_SCRIPT = npmScript;
+  await runBuilt('apps/cli/src/main.js', [...subcommand, ...process.argv.slice(2)]);
+}

@@ -3,6 +3,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { NODE_FLAGS } from '#libs/server/launcher';
 import { ROOT } from './source-tree.js';
 import { until } from './until.js';
 
@@ -34,10 +35,6 @@ const READY_LIMIT_MS = 60_000;
 const START_ATTEMPTS = 3;
 const PORT_TAKEN = /port \d+ is in use/;
 const MAX_OUTPUT_CHARS = 4_000_000;
-/** Those that scripts and images start services with. */
-const { NODE_FLAGS } = (await import(new URL('../../scripts/lib/node-flags.mjs', import.meta.url).href)) as {
-  readonly NODE_FLAGS: readonly string[];
-};
 /** What the tests' own environment says must not reach a service. */
 const FOREIGN_VARIABLES = /^(?:HC_|NATS_|OTEL_|NODE_OPTIONS$|NODE_V8_COVERAGE$)/;
 

@@ -8,7 +8,7 @@ export {
   type CoordinatorOptions,
 } from './context/options.js';
 export { otherClusterText } from './group/other-cluster-text.js';
-export { CoordinatorFilesError, IDENTITY_PATH, RAFT_FOLDER } from './group/identity-file.js';
+export { CoordinatorFilesError, decodeIdentity, IDENTITY_PATH, RAFT_FOLDER } from './group/identity-file.js';
 export { DEFAULT_RAFT_OPTIONS, type RaftOptions } from './raft/raft-timing.js';
 export type { RaftMember } from './raft/raft-member.js';
 export { decodeCommand, type ReplicatedCommand } from './state/commands.js';

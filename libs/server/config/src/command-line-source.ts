@@ -14,8 +14,8 @@ export interface CommandLine {
 }
 
 /** `argv` begins after the script's name. Throws ConfigError and HelpRequested. */
-export function readCommandLine(argv: readonly string[], role: Role): CommandLine {
-  const command = describe(role);
+export function readCommandLine(argv: readonly string[], role: Role, name = `hypercache-${role}`): CommandLine {
+  const command = describe(role, name);
   let output = '';
   command.exitOverride().configureOutput({
     writeOut: (text) => (output += text),
@@ -43,8 +43,8 @@ function toLayer(options: Readonly<Record<string, string>>): CommandLine {
   return { layer, configFile: options['config'] };
 }
 
-function describe(role: Role): Command {
-  const command = new Command(`hypercache-${role}`)
+function describe(role: Role, name: string): Command {
+  const command = new Command(name)
     .description(`HyperCache, role ${role}. Flags win over environment variables, and those over the file.`)
     .allowExcessArguments(false)
     .addOption(

@@ -19,13 +19,15 @@ export interface ConfigSources {
   readonly argv: readonly string[];
   readonly env: Environment;
   readonly role: Role;
+  /** The name of the program in the `--help` text. */
+  readonly commandName?: string | undefined;
 }
 
 export const DEFAULT_CONFIG_FILE = 'configs/hypercache.yaml';
 
 /** Throws ConfigError with every fault, and HelpRequested for `--help`. Reads no other file than the YAML. */
-export function loadConfig({ argv, env, role }: ConfigSources): HyperCacheConfig {
-  const commandLine = readCommandLine(argv, role);
+export function loadConfig({ argv, env, role, commandName }: ConfigSources): HyperCacheConfig {
+  const commandLine = readCommandLine(argv, role, commandName);
   const file = commandLine.configFile ?? (env['HC_CONFIG'] || undefined) ?? defaultFile();
   const yaml = file === undefined ? { layer: new Map(), errors: [] } : readFile(file);
   const layers = [roleDefaults(role), yaml.layer, readEnvironmentLayer(env), commandLine.layer];

@@ -38,6 +38,7 @@ export interface RunOptions extends ServiceDefinition {
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /** Failures that their message explains; of others the stack is printed too. */
 const EXPLAINED: readonly string[] = ['ConfigError', 'StartError'];
+const USAGE_EXIT_CODE = 2;
 const FLUSH_LIMIT_MS = 1_000;
 /** Ctrl-C in a terminal reaches the process twice at once, from the terminal and through npm: that is one wish. */
 const SAME_WISH_MS = 1_000;
@@ -69,14 +70,16 @@ export async function runService(options: RunOptions, host: ServiceProcess = pro
 }
 
 function readConfig({ role }: RunOptions, host: ServiceProcess): HyperCacheConfig | undefined {
+  // Set by the `hypercache` command, whose subcommands all report invalid input with the same exit code.
+  const commandName = host.env['HYPERCACHE_COMMAND'];
   try {
-    return loadConfig({ argv: host.argv.slice(2), env: host.env, role });
+    return loadConfig({ argv: host.argv.slice(2), env: host.env, role, commandName });
   } catch (error) {
     if (error instanceof HelpRequested) {
       host.stdout.write(error.text);
       host.exit(0);
     } else {
-      fail(host, error);
+      fail(host, error, commandName !== undefined && error instanceof ConfigError ? USAGE_EXIT_CODE : 1);
     }
     return undefined;
   }
@@ -159,10 +162,10 @@ function exitOnDefects(host: ServiceProcess, logger: PinoLogger): void {
   }
 }
 
-function fail(host: ServiceProcess, error: unknown): void {
+function fail(host: ServiceProcess, error: unknown, exitCode = 1): void {
   const lines = error instanceof ConfigError ? error.lines : [messageOf(error)];
   host.stderr.write(lines.map((line) => `hypercache: ${line}\n`).join(''));
-  host.exit(1);
+  host.exit(exitCode);
 }
 
 function messageOf(error: unknown): string {

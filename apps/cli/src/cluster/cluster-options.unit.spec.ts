@@ -1,0 +1,28 @@
+import { parseClusterOptions, type ClusterFlags } from './cluster-options.js';
+
+const parse = (flags: ClusterFlags, natsUrl?: string) =>
+  parseClusterOptions(flags, { serviceFlags: [], natsUrl, workingDirectory: '/app', clusterCommand: 'cluster' });
+
+describe('parseClusterOptions', () => {
+  it('keeps data in the working directory, or in a temporary folder if the port is not fixed', () => {
+    expect(parse({}).dataDir).toBe('/app/data/cluster-6379');
+    expect(parse({ respPort: '0' }).dataDir).toBeUndefined();
+    expect(parse({ respPort: '0', dataDir: '/data' }).dataDir).toBe('/data');
+  });
+
+  it('limits the default replication factor to the number of storage nodes', () => {
+    expect(['1', '2', '5'].map((storage) => parse({ storage }).replicationFactor)).toEqual([1, 2, 3]);
+    expect(parse({ storage: '5', rf: '5' }).replicationFactor).toBe(5);
+  });
+
+  it('rejects ports that overlap or exceed the range', () => {
+    expect(() => parse({ gateways: '2', httpPort: '6380' })).toThrow('--http-port: port 6380 is also that of --resp-port');
+    expect(() => parse({ gateways: '2', respPort: '65535' })).toThrow('2 gateways would pass port 65535');
+    expect(() => parse({ respPort: '4222' })).toThrow('--nats-port: port 4222');
+    expect(parse({ respPort: '4222' }, 'nats://127.0.0.1:4333').respPort).toBe(4222);
+  });
+
+  it('reports an invalid name and log level together', () => {
+    expect(() => parse({ name: 'a b', logLevel: 'loud' })).toThrow(/^--name a b: .*\n--log-level LOUD: /);
+  });
+});

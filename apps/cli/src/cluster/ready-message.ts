@@ -1,0 +1,52 @@
+/** The lines printed when a cluster is serving: its addresses, its size and the processes that are not ready. */
+import type { ClusterProcess, ProcessRole } from '#libs/server/launcher';
+import type { ClusterOptions } from './cluster-options.js';
+
+/** redis-cli reaches these addresses without `-h`. */
+const DEFAULT_HOSTS = ['127.0.0.1', '0.0.0.0'];
+
+interface StartedCluster {
+  readonly processes: readonly ClusterProcess[];
+  readonly natsUrl: string;
+  readonly dataDir: string;
+  readonly startMs: number;
+}
+
+function countText(processes: readonly ClusterProcess[], role: ProcessRole): string {
+  const all = processes.filter((one) => one.role === role);
+  const ready = all.filter(({ state }) => state === 'ready').length;
+  const noun = `${role.replace('-', ' ')}${all.length === 1 ? '' : 's'}`;
+  return `${ready === all.length ? '' : `${ready} of `}${all.length} ${noun}`;
+}
+
+function notReadyLines(one: ClusterProcess): string[] {
+  switch (one.state) {
+    case 'ready':
+      return [];
+    case 'starting': {
+      const { lastWarning } = one;
+      return [`Without ${one.id}, which is not ready yet${lastWarning === undefined ? '' : `: ${lastWarning}`}`];
+    }
+    case 'down':
+      return [one.notReadyMessage, `  (then: kill -USR2 ${process.pid} starts ${one.id} again)`];
+  }
+}
+
+export function readyMessage({ host, coordinators }: ClusterOptions, cluster: StartedCluster): string {
+  const { processes, natsUrl, dataDir, startMs } = cluster;
+  const gateways = processes.filter(({ role, state }) => role === 'gateway' && state === 'ready');
+  const addresses = (name: 'resp' | 'http'): string => gateways.map(({ ports }) => `${host}:${ports[name]}`).join(', ');
+  const counts = (['gateway', 'storage-node', 'coordinator'] as const).map((role) => countText(processes, role));
+  const lines = [
+    `Cluster ready in ${(startMs / 1000).toFixed(1)} s: RESP ${addresses('resp')}; REST ${addresses('http')}; ` +
+      `NATS ${natsUrl}; ${counts.join(', ')}; data and logs in ${dataDir}`,
+    ...processes.flatMap(notReadyLines),
+  ];
+  if (coordinators % 2 === 0) {
+    const tolerance = `of ${coordinators} coordinators as many may be down as of ${coordinators - 1}`;
+    lines.push(`Note: ${tolerance} (${coordinators / 2 - 1}): use an odd number`);
+  }
+  const hostFlag = DEFAULT_HOSTS.includes(host) ? '' : ` -h ${host}`;
+  lines.push(`Try: redis-cli${hostFlag} -p ${gateways[0].ports.resp} SET greeting hello`);
+  return lines.join('\n');
+}

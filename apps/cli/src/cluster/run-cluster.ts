@@ -1,0 +1,52 @@
+/** `hypercache cluster`: checks the preconditions, then runs a local cluster until a signal stops it. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { findNatsServer } from '#libs/server/launcher';
+import { onStopSignal } from '../stop-signals.js';
+import { storedClusterId } from './cluster-id.js';
+import type { ClusterOptions } from './cluster-options.js';
+import { clusterFilePath, runningClusterIn } from './data-folder.js';
+import { LocalCluster, type NatsSource } from './local-cluster.js';
+import { unavailablePorts } from './port-check.js';
+
+const CLUSTER_ID_BYTES = 16;
+
+/** Returns the exit code: 0 if every process stopped gracefully. */
+export async function runCluster(options: ClusterOptions): Promise<number> {
+  try {
+    const nats: NatsSource =
+      options.natsUrl === undefined ? { program: findNatsServer(process.env) } : { url: options.natsUrl };
+    await checkPreconditions(options);
+    const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'hypercache-cluster-'));
+    mkdirSync(dataDir, { recursive: true });
+    const clusterId = storedClusterId(dataDir) ?? randomBytes(CLUSTER_ID_BYTES).toString('hex');
+    const cluster = new LocalCluster({ ...options, clusterId }, dataDir);
+    onStopSignal(() => void cluster.stop(0));
+    process.on('SIGUSR2', () => cluster.restartDownProcesses());
+    cluster.start(nats).catch((error: Error) => {
+      if (cluster.isStopping) return;
+      console.error(`cluster: ${error.message}`);
+      void cluster.stop(1);
+    });
+    return await cluster.exitCode;
+  } catch (error) {
+    for (const line of (error as Error).message.split('\n')) console.error(`cluster: ${line}`);
+    return 1;
+  }
+}
+
+/** Throws an error with one line per problem. */
+async function checkPreconditions(options: ClusterOptions): Promise<void> {
+  const { dataDir } = options;
+  const other = dataDir === undefined ? undefined : runningClusterIn(dataDir);
+  if (dataDir !== undefined && other !== undefined) {
+    throw new Error(
+      `a cluster runs in ${dataDir} (process ${other.pid}); stop it, or choose another folder with --data-dir. ` +
+        `If that process is something else, remove ${clusterFilePath(dataDir)}`,
+    );
+  }
+  const problems = await unavailablePorts(options);
+  if (problems.length > 0) throw new Error(problems.join('\n'));
+}

@@ -1,0 +1,113 @@
+/** A minimal pipelining RESP2 client. Every error message starts with the server's address. */
+import { connect, type Socket } from 'node:net';
+import { decodeReply, encodeCommand, replyLength, RespError } from '#libs/protocol/resp';
+import type { Address, SanityOptions } from './sanity-options.js';
+
+const CONNECT_LIMIT_MS = 5_000;
+const REPLY_LIMIT_MS = 10_000;
+
+export type Reply = string | number | null | Reply[];
+
+interface PendingCommand {
+  readonly name: string;
+  readonly timeout: NodeJS.Timeout;
+  readonly resolve: (reply: Reply) => void;
+  readonly reject: (error: Error) => void;
+}
+
+export class RespClient {
+  readonly name: string;
+  private readonly socket: Socket;
+  private readonly pending: PendingCommand[] = [];
+  private unread: Buffer = Buffer.alloc(0);
+
+  constructor(readonly address: Address) {
+    this.name = `${address.host}:${address.port}`;
+    this.socket = connect({ ...address, noDelay: true });
+    this.socket.on('data', (chunk: Buffer) => this.onData(chunk));
+    this.socket.on('error', (error) => this.rejectPending(error.message));
+    this.socket.on('close', () => this.rejectPending('the connection was closed'));
+  }
+
+  /** Waits for the connection, and authenticates if there is a password. */
+  async open({ user, password }: Pick<SanityOptions, 'user' | 'password'>): Promise<void> {
+    await this.whenConnected();
+    if (password !== undefined) await this.run('AUTH', ...(user === undefined ? [] : [user]), password);
+  }
+
+  /** Rejects on an error reply. */
+  run(name: string, ...args: string[]): Promise<Reply> {
+    return new Promise((resolve, reject) => {
+      const timeout = setTimeout(
+        () => reject(new Error(`${this.name}: no reply to ${name} within ${REPLY_LIMIT_MS / 1000} s`)),
+        REPLY_LIMIT_MS,
+      );
+      this.pending.push({ name, timeout, resolve, reject });
+      this.socket.write(encodeCommand([name, ...args].map((word) => Buffer.from(word, 'utf8'))));
+    });
+  }
+
+  close(): void {
+    this.socket.destroy();
+  }
+
+  private whenConnected(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const fail = (reason: string | undefined): void => {
+        clearTimeout(timeout);
+        reject(new Error(`${this.name}: ${reason}`));
+      };
+      const timeout = setTimeout(() => fail(`no connection within ${CONNECT_LIMIT_MS / 1000} s`), CONNECT_LIMIT_MS);
+      this.socket.once('error', (error: NodeJS.ErrnoException) => fail(error.message || error.code));
+      this.socket.once('close', () => fail('the connection was closed'));
+      this.socket.once('connect', () => {
+        clearTimeout(timeout);
+        resolve();
+      });
+    });
+  }
+
+  private onData(chunk: Buffer): void {
+    const bytes = this.unread.length === 0 ? chunk : Buffer.concat([this.unread, chunk]);
+    let offset = 0;
+    while (offset < bytes.length) {
+      const length = replyLength(bytes, offset, bytes.length);
+      if (length === 0) break;
+      if (length < 0) return void this.socket.destroy(new Error('what came is no reply'));
+      this.onReply(decodeReply(bytes.subarray(offset, offset + length)));
+      offset += length;
+    }
+    this.unread = bytes.subarray(offset);
+  }
+
+  private onReply(reply: unknown): void {
+    const command = this.pending.shift();
+    if (command === undefined) return;
+    clearTimeout(command.timeout);
+    if (reply instanceof RespError) {
+      command.reject(new Error(`${this.name}: ${command.name} answered "${reply.message}"`));
+    } else {
+      command.resolve(decodeStrings(reply));
+    }
+  }
+
+  private rejectPending(reason: string): void {
+    for (const { name, timeout, reject } of this.pending.splice(0)) {
+      clearTimeout(timeout);
+      reject(new Error(`${this.name}: ${reason} before ${name} was answered`));
+    }
+  }
+}
+
+function decodeStrings(value: unknown): Reply {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('utf8');
+  return Array.isArray(value) ? value.map(decodeStrings) : (value as Reply);
+}
+
+/** Converts a RESP2 map, which is a flat list of names and values, to an object. */
+export function fieldsOf(reply: Reply): Record<string, Reply> {
+  const list = Array.isArray(reply) ? reply : [];
+  const fields: Record<string, Reply> = {};
+  for (let index = 0; index < list.length; index += 2) fields[String(list[index])] = list[index + 1];
+  return fields;
+}

@@ -1,0 +1,156 @@
+/**
+ * The processes of a local cluster and their command lines. Services are configured by flags, which override environment variables
+ * and files, so the user's own settings cannot make their ports or names collide.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { MemberSettings, ProcessPorts } from './cluster-process.js';
+import { NATS_ENVIRONMENT, NATS_HOST, natsArguments, reportedNatsPort } from './nats-server.js';
+import { serviceArguments, serviceEnvironment, type ServiceRole } from './service-process.js';
+
+export interface ClusterFolders {
+  readonly data: string;
+  readonly logs: string;
+  /** Holds the files in which processes report their ports. */
+  readonly run: string;
+}
+
+/** The address that a service listens on, its NATS URL, and a command that is prefixed to its own. */
+export interface Place {
+  readonly host: string;
+  readonly natsUrl: string;
+  readonly wrapper: readonly string[];
+}
+
+export interface MemberOptions {
+  readonly name: string;
+  readonly host: string;
+  readonly storage: number;
+  readonly coordinators: number;
+  readonly gateways: number;
+  /** The ports of the first gateway. Further gateways count up from them; 0 selects free ports. */
+  readonly respPort: number;
+  readonly httpPort: number;
+  readonly natsPort: number;
+  readonly natsHost?: string;
+  readonly logLevel: string;
+  readonly replicationFactor?: number;
+  readonly clusterId?: string | undefined;
+  /** Appended to the command line of every service. */
+  readonly serviceFlags: readonly string[];
+  /** Services look for their default configuration file here. */
+  readonly workingDirectory: string;
+  /** The command that started the cluster, for hints in error messages. */
+  readonly clusterCommand?: string;
+  /** Moves a service elsewhere, for example into a network namespace. */
+  readonly placeOf?: (id: string) => Place;
+}
+
+interface ReadyReport {
+  readonly pid: number;
+  readonly respPort: number;
+  readonly httpPort: number;
+  readonly adminPort: number;
+}
+
+const ID_PREFIXES: Readonly<Record<ServiceRole, string>> = {
+  coordinator: 'coordinator',
+  'storage-node': 'storage',
+  gateway: 'gateway',
+};
+
+const serviceId = (role: ServiceRole, index: number): string => `${ID_PREFIXES[role]}-${index + 1}`;
+
+export function natsMember(program: string, options: MemberOptions, folders: ClusterFolders): MemberSettings {
+  return {
+    role: 'nats',
+    id: 'nats',
+    logFile: join(folders.logs, 'nats.log'),
+    readyFile: join(folders.run, 'nats.json'),
+    launch: ({ ports }) => ({
+      command: program,
+      args: natsArguments(options.natsHost ?? NATS_HOST, ports.nats ?? options.natsPort, folders),
+      env: { ...NATS_ENVIRONMENT, ...process.env },
+      ipc: false,
+    }),
+    readReport: ({ pid }) => {
+      const port = pid === undefined ? undefined : reportedNatsPort(folders.run, pid);
+      return port === undefined ? undefined : { resp: 0, http: 0, admin: 0, nats: port };
+    },
+  };
+}
+
+/** The settings of one service. The index of a storage node may exceed the number that the cluster was formed with. */
+export function serviceMember(
+  { role, index }: { readonly role: ServiceRole; readonly index: number },
+  options: MemberOptions,
+  folders: ClusterFolders,
+  natsUrl: string,
+): MemberSettings {
+  const id = serviceId(role, index);
+  const readyFile = join(folders.run, `${id}.json`);
+  const place = options.placeOf?.(id) ?? { host: options.host, natsUrl, wrapper: [] };
+  const [command, ...wrapped] = [...place.wrapper, process.execPath];
+  const flags = ['--node-id', id, '--host', place.host, '--nats-servers', place.natsUrl];
+  flags.push('--data-dir', join(folders.data, id), '--admin-port', '0', ...clusterFlags(role, options));
+  return {
+    role,
+    id,
+    logFile: join(folders.logs, `${id}.log`),
+    readyFile,
+    clusterCommand: options.clusterCommand,
+    launch: ({ ports }) => {
+      const portFlags = role === 'gateway' ? gatewayPortFlags(index, options, ports) : [];
+      return {
+        command,
+        args: [...wrapped, ...serviceArguments(role, [...flags, ...portFlags, ...options.serviceFlags])],
+        env: { ...serviceEnvironment(process.env), HC_READY_FILE: readyFile },
+        cwd: options.workingDirectory,
+        ipc: true,
+      };
+    },
+    readReport: ({ pid }) => readPorts(readyFile, pid),
+  };
+}
+
+/** The settings of all services, in start order. */
+export function serviceMembers(options: MemberOptions, folders: ClusterFolders, natsUrl: string): MemberSettings[] {
+  const members = (role: ServiceRole, count: number): MemberSettings[] =>
+    Array.from({ length: count }, (_, index) => serviceMember({ role, index }, options, folders, natsUrl));
+  return [
+    ...members('coordinator', options.coordinators),
+    ...members('storage-node', options.storage),
+    ...members('gateway', options.gateways),
+  ];
+}
+
+function clusterFlags(role: ServiceRole, options: MemberOptions): string[] {
+  const { clusterId, replicationFactor = 1 } = options;
+  const flags = ['--cluster', options.name, '--log-level', options.logLevel];
+  flags.push('--expected-storage-nodes', String(options.storage));
+  if (clusterId) flags.push('--cluster-id', clusterId);
+  if (replicationFactor > 1) flags.push('--replication-factor', String(replicationFactor));
+  if (role === 'coordinator') {
+    const ids = Array.from({ length: options.coordinators }, (_, index) => serviceId('coordinator', index));
+    flags.push('--coordinators', ids.join(','));
+  }
+  return flags;
+}
+
+/** A restarted gateway gets its previous ports, so that clients can reconnect. */
+function gatewayPortFlags(index: number, options: MemberOptions, previous: ProcessPorts): string[] {
+  const nth = (firstPort: number): number => (firstPort === 0 ? 0 : firstPort + index);
+  const resp = previous.resp || nth(options.respPort);
+  const http = previous.http || nth(options.httpPort);
+  return ['--resp-port', String(resp), '--http-port', String(http)];
+}
+
+function readPorts(readyFile: string, pid: number | undefined): ProcessPorts | undefined {
+  try {
+    const report = JSON.parse(readFileSync(readyFile, 'utf8')) as ReadyReport;
+    return report.pid === pid ? { resp: report.respPort, http: report.httpPort, admin: report.adminPort } : undefined;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}

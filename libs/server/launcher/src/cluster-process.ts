@@ -1,0 +1,183 @@
+/**
+ * One process of a local cluster. It writes to a log file and runs in its own process group, so that Ctrl-C reaches only the
+ * launcher, which stops the processes in order.
+ */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { closeSync, existsSync, fstatSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { failureText, lastWarning } from './process-log.js';
+import { signalProcess, type ServiceRole } from './service-process.js';
+
+const MIN_READY_POLL_MS = 20;
+/** Polling slows down to this interval, because a process may wait hours for an operator. */
+const MAX_READY_POLL_MS = 500;
+
+export type ProcessRole = ServiceRole | 'nats';
+export type ProcessState = 'down' | 'starting' | 'ready';
+
+/** A port is 0 if the process does not listen on it. */
+export interface ProcessPorts {
+  readonly resp: number;
+  readonly http: number;
+  readonly admin: number;
+  readonly nats?: number;
+}
+
+export interface Launch {
+  readonly command: string;
+  readonly args: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  readonly cwd?: string;
+  readonly ipc: boolean;
+}
+
+export interface MemberSettings {
+  readonly role: ProcessRole;
+  readonly id: string;
+  readonly logFile: string;
+  readonly readyFile: string;
+  /** The command that started the cluster, for hints in error messages. */
+  readonly clusterCommand?: string | undefined;
+  /** Called for every start, because a restart reuses the ports of the first start. */
+  readonly launch: (self: ClusterProcess) => Launch;
+  /** Returns the ports once the process has reported that it is ready. */
+  readonly readReport: (self: ClusterProcess) => ProcessPorts | undefined;
+}
+
+interface ProcessSettings extends MemberSettings {
+  /** Called when the process exits without being asked to. */
+  readonly onExit: (self: ClusterProcess, reason: string) => void;
+}
+
+export class ClusterProcess {
+  state: ProcessState = 'down';
+  /** Kept across a restart until the next report. */
+  ports: ProcessPorts = { resp: 0, http: 0, admin: 0 };
+  /** Whether `stop` or `kill` was called since the last start. */
+  stopping = false;
+  /** The `performance.now()` of the last start. */
+  startedAt = 0;
+  /** Resolves when the most recently started process has exited. */
+  exited: Promise<void> = Promise.resolve();
+  private child: ChildProcess | undefined;
+  /** The size of the log before the last start. */
+  private logOffset = 0;
+
+  constructor(private readonly settings: ProcessSettings) {}
+
+  get id(): string {
+    return this.settings.id;
+  }
+
+  get role(): ProcessRole {
+    return this.settings.role;
+  }
+
+  get logFile(): string {
+    return this.settings.logFile;
+  }
+
+  get pid(): number | undefined {
+    return this.isRunning ? this.child?.pid : undefined;
+  }
+
+  get isRunning(): boolean {
+    return this.child !== undefined && this.child.exitCode === null && this.child.signalCode === null;
+  }
+
+  /** The last warning or error that was logged since the last start. */
+  get lastWarning(): string | undefined {
+    return lastWarning(this.logFile, this.logOffset);
+  }
+
+  /** Says that the process is not ready, with the reason from its log. */
+  get notReadyMessage(): string {
+    const { logFile } = this;
+    const seconds = ((performance.now() - this.startedAt) / 1000).toFixed(0);
+    const what = this.state === 'starting' ? `was not ready after ${seconds} s` : 'ended before it was ready';
+    const log = existsSync(logFile) ? readFileSync(logFile).subarray(this.logOffset).toString('utf8') : '';
+    return `${this.id} ${what}${failureText(logFile, log, this.settings.clusterCommand)}`;
+  }
+
+  start(): void {
+    rmSync(this.settings.readyFile, { force: true });
+    const { command, args, env, cwd, ipc } = this.settings.launch(this);
+    const log = openSync(this.logFile, 'a');
+    this.logOffset = fstatSync(log).size;
+    const child = spawn(command, args, {
+      cwd,
+      env,
+      detached: true,
+      windowsHide: true,
+      stdio: ipc ? ['ignore', log, log, 'ipc'] : ['ignore', log, log],
+    });
+    closeSync(log);
+    this.child = child;
+    this.stopping = false;
+    this.startedAt = performance.now();
+    this.state = 'starting';
+    this.exited = new Promise((resolve) => {
+      const onEnd = (reason: string): void => {
+        if (this.state === 'down') return;
+        this.state = 'down';
+        resolve();
+        if (!this.stopping) this.settings.onExit(this, reason);
+      };
+      child.once('error', (error) => onEnd(error.message));
+      child.once('exit', (code, signal) => onEnd(signal ?? `exit code ${code}`));
+    });
+  }
+
+  /** Rejects if the process exits before it is ready, or is not ready in time. */
+  async whenReady(limitMs = Infinity): Promise<void> {
+    const { child } = this;
+    await Promise.race([this.exited, this.pollReport(child, limitMs)]);
+    // The process may have exited and been restarted in the meantime.
+    if (this.child !== child) throw new Error(`${this.id} ended before it was ready`);
+    if (this.state !== 'ready') throw new Error(this.notReadyMessage);
+  }
+
+  /** Sends SIGTERM, and SIGKILL after the limit. Returns whether the process exited in time. */
+  async stop(limitMs: number): Promise<boolean> {
+    if (this.child === undefined || !this.isRunning) return true;
+    this.stopping = true;
+    signalProcess(this.child, 'SIGTERM');
+    const timer = new AbortController();
+    const inTime = await Promise.race([
+      this.exited.then(() => true),
+      sleep(limitMs, false, { signal: timer.signal }).catch(() => true),
+    ]);
+    timer.abort();
+    if (!inTime) await this.kill();
+    return inTime;
+  }
+
+  /** Sends SIGKILL and resolves when the process has exited. */
+  kill(): Promise<void> {
+    if (this.isRunning) {
+      this.stopping = true;
+      this.child?.kill('SIGKILL');
+    }
+    return this.exited;
+  }
+
+  /** Sends a signal that is not meant to end the process, such as SIGSTOP. */
+  signal(name: NodeJS.Signals): void {
+    if (this.isRunning) this.child?.kill(name);
+  }
+
+  private async pollReport(child: ChildProcess | undefined, limitMs: number): Promise<void> {
+    const calledAt = performance.now();
+    const waitedMs = (): number => performance.now() - calledAt;
+    while (this.child === child && this.state === 'starting' && waitedMs() <= limitMs) {
+      const ports = this.settings.readReport(this);
+      if (ports !== undefined) {
+        this.ports = ports;
+        this.state = 'ready';
+        return;
+      }
+      const pauseMs = Math.min(MAX_READY_POLL_MS, Math.max(MIN_READY_POLL_MS, waitedMs() / 100));
+      await sleep(pauseMs, undefined, { ref: false });
+    }
+  }
+}

@@ -1,0 +1,20 @@
+export {
+  natsMember,
+  serviceMember,
+  serviceMembers,
+  type ClusterFolders,
+  type MemberOptions,
+  type Place,
+} from './cluster-members.js';
+export {
+  ClusterProcess,
+  type MemberSettings,
+  type ProcessPorts,
+  type ProcessRole,
+  type ProcessState,
+} from './cluster-process.js';
+export { findNatsServer, NATS_ENVIRONMENT, NATS_HOST } from './nats-server.js';
+export { NODE_FLAGS, NODE_TUNABLES } from './node-flags.js';
+export { PACKAGE_ROOT, PARENT_GUARD_URL } from './package-paths.js';
+export { flagHint, lastWarning } from './process-log.js';
+export { serviceArguments, serviceEnvironment, signalProcess, type ServiceRole } from './service-process.js';

@@ -1,0 +1,24 @@
+/** How Node is tuned for a service. The start script in package.json and the Dockerfile repeat these values. */
+
+/**
+ * A small young generation saves about 20 MB per idle service and costs no throughput, because the hot path allocates little.
+ * The first full collection waits until 96 MB. Otherwise short-lived buffers trigger one every two seconds, which costs a sixth
+ * of a cluster's throughput.
+ */
+export const NODE_FLAGS: readonly string[] = ['--max-semi-space-size=4', '--initial-old-space-size=96'];
+
+/**
+ * glibc reads this variable only when a process starts.
+ *
+ * `hugetlb` requests transparent huge pages where the system leaves that to the program (`madvise`, the usual setting). Stores
+ * are then a fifth to a third faster.
+ *
+ * `mmap_threshold` maps every allocation of 4 MiB or more separately, so that freeing it returns the memory to the system. By default
+ * the threshold grows to 32 MiB. With a threshold of 1 MiB, allocating a 1.5 MiB buffer takes more than twice as long.
+ */
+export const NODE_TUNABLES = { GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=4194304' } as const;
+
+/** The engine releases freed memory with `ArrayBuffer.prototype.transfer`, which Node 20 has only behind a flag. */
+export function compatibilityFlags(nodeVersion: string): string[] {
+  return nodeVersion.startsWith('20.') ? ['--harmony-rab-gsab-transfer'] : [];
+}

@@ -1,0 +1,17 @@
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+
+/** Searches upwards, because this module runs at different depths: as source, compiled and bundled. */
+function findPackageRoot(start: string): string {
+  for (let folder = start; ; folder = dirname(folder)) {
+    if (existsSync(join(folder, 'package.json'))) return folder;
+    if (dirname(folder) === folder) throw new Error(`no package.json above ${start}`);
+  }
+}
+
+/** The checkout, or the installed package inside node_modules. */
+export const PACKAGE_ROOT = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
+
+/** The compiled parent-guard.ts, for Node's `--import` flag. "files" in package.json lists the same path. */
+export const PARENT_GUARD_URL = pathToFileURL(join(PACKAGE_ROOT, 'dist/libs/server/launcher/src/parent-guard.js')).href;

@@ -1,0 +1,24 @@
+/** How a service is started and signalled as a child process. No shell is involved. */
+import type { ChildProcess } from 'node:child_process';
+import { join } from 'node:path';
+import { compatibilityFlags, NODE_FLAGS, NODE_TUNABLES } from './node-flags.js';
+import { PACKAGE_ROOT, PARENT_GUARD_URL } from './package-paths.js';
+
+export type ServiceRole = 'coordinator' | 'storage-node' | 'gateway';
+
+/** The arguments for Node. The child needs an IPC channel, through which it notices the death of its parent. */
+export function serviceArguments(role: ServiceRole | 'standalone', flags: readonly string[]): string[] {
+  const program = join(PACKAGE_ROOT, 'dist', 'apps', role, 'src', 'main.js');
+  return [...NODE_FLAGS, ...compatibilityFlags(process.versions.node), '--import', PARENT_GUARD_URL, program, ...flags];
+}
+
+/** The environment of a service. Tunables that the user has set are kept. */
+export function serviceEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return { ...env, GLIBC_TUNABLES: env['GLIBC_TUNABLES'] || NODE_TUNABLES.GLIBC_TUNABLES };
+}
+
+/** Sends a signal that asks a child to stop. Windows would kill the child at once, so there the IPC channel is closed instead. */
+export function signalProcess(child: ChildProcess, signal: NodeJS.Signals): void {
+  if (process.platform === 'win32' && child.connected) child.disconnect();
+  else child.kill(signal);
+}
