@@ -1,40 +1,73 @@
 /**
- * Records of operations whose replies wait for replicas, as QUORUM and ALL ask for: should this node lose its place before they are
- * committed, nobody was told that they have happened. The highest bit of the detail says so; releases that do not know it
- * overlook it there. The detail of ShardCleared has no room for it, since it says which database: such a record has the bit in its group,
- * and is of format 3.
+ * An awaited record belongs to an operation whose reply waits for replicas (QUORUM or ALL). If the primary is replaced before such a
+ * record is committed, no client has been told that the operation succeeded.
+ *
+ * The flag is the highest bit of the detail, which older releases ignore. The detail of shardCleared holds a database number and has
+ * no spare bit, so that kind carries the flag in its group byte and uses format 3.
  */
-import { EVENT_KINDS, type EventBatch, EventReader, REMOVAL_CAUSES } from './event-record.js';
+import { assertNever } from '#libs/foundation/kernel';
+import { REMOVAL_CAUSES, tableByKind } from './event-kinds.js';
+import { type EventBatch, EventReader, type EventRecord } from './event-record.js';
 
 const AWAITED = 0x80;
 const FORMAT_AT = 4;
 const DETAIL_AT = 6;
 const GROUP_AT = 7;
-/** The first with the mark in the group. */
+/** The first format with the flag in the group byte. */
 const FLAGGED_FORMAT = 3;
 const READER = new EventReader();
 
-/** Marks what clients have changed in the batch's records from there on; what the node itself has decided stays as it is. */
+/** Where each kind carries the flag. `detail-if-deleted` leaves out expiry and eviction, which no client asked for. */
+const FLAG_LOCATIONS = tableByKind<'detail' | 'detail-if-deleted' | 'group' | 'none'>(
+  {
+    entrySet: 'detail',
+    entryRemoved: 'detail-if-deleted',
+    entryExpirySet: 'detail',
+    shardCleared: 'group',
+    // Readers compare the whole detail of a unit with FIRST_UNIT.
+    collectionUnit: 'none',
+    // The remaining kinds are not changes made by a client.
+    entryCreated: 'none',
+    entryModified: 'none',
+    epochStarted: 'none',
+    partitionDropped: 'none',
+    copyBegun: 'none',
+    copyEnded: 'none',
+    changeNoted: 'none',
+  },
+  'none',
+);
+
+/** Flags the clients' changes from offset `from` to the end of the batch as awaited. */
 export function markAwaited({ writer, length, marksFlushes }: EventBatch, from: number): void {
   if (length <= from) return;
-  READER.open(writer.buffer, from, length - from);
+  const { buffer } = writer;
+  READER.open(buffer, from, length - from);
   while (READER.advance()) {
-    const { recordOffset: at, kind } = READER;
-    if (isOfClient(READER)) writer.buffer[at + DETAIL_AT] |= AWAITED;
-    else if (kind === EVENT_KINDS.shardCleared && marksFlushes) {
-      writer.buffer[at + FORMAT_AT] = FLAGGED_FORMAT;
-      writer.buffer[at + GROUP_AT] |= AWAITED;
+    const { recordOffset: at, kind, detail } = READER;
+    const location = FLAG_LOCATIONS[kind];
+    switch (location) {
+      case 'detail':
+        buffer[at + DETAIL_AT] |= AWAITED;
+        break;
+      case 'detail-if-deleted':
+        if (detail === REMOVAL_CAUSES.deleted) buffer[at + DETAIL_AT] |= AWAITED;
+        break;
+      case 'group':
+        if (!marksFlushes) break;
+        buffer[at + FORMAT_AT] = FLAGGED_FORMAT;
+        buffer[at + GROUP_AT] |= AWAITED;
+        break;
+      case 'none':
+        break;
+      default:
+        assertNever(location);
     }
   }
 }
 
-/** Whether nobody has been told of the reader's record before it was committed. */
-export function isAwaited({ kind, detail, buffer, recordOffset, format }: EventReader): boolean {
+/** Whether the record is flagged as awaited, which means that no client was told of it before it was committed. */
+export function isAwaited({ kind, detail, buffer, recordOffset, format }: EventRecord): boolean {
   if (format >= FLAGGED_FORMAT) return (buffer[recordOffset + GROUP_AT] & AWAITED) !== 0;
-  return (detail & AWAITED) !== 0 && kind !== EVENT_KINDS.shardCleared;
-}
-
-function isOfClient({ kind, detail }: EventReader): boolean {
-  if (kind === EVENT_KINDS.entryRemoved) return detail === REMOVAL_CAUSES.deleted;
-  return kind === EVENT_KINDS.entrySet || kind === EVENT_KINDS.entryExpirySet;
+  return (detail & AWAITED) !== 0 && FLAG_LOCATIONS[kind] !== 'group';
 }

@@ -1,26 +1,30 @@
 /**
- * ChangeNoted, which adds to the event right before it what only the change feed wants to know: the value that the entry had
- * before, and the trace under which it happened. Nothing is to be applied.
+ * A changeNoted record that adds two things to the event directly before it: the entry's previous value and the trace id of the
+ * operation. The change feed and conflict resolution read it; it changes no entry.
  *
- * Body: flags u8, the trace id (16 bytes) where there is one, and the rest is the value.
+ * Body: flags u8, the trace id (16 bytes) if there is one, then the previous value.
  */
 import { DecodeError, TRACE_ID_BYTES } from '#libs/foundation/kernel';
-import { EVENT_KINDS, type EventBatch, type EventReader } from './event-record.js';
+import { EVENT_KINDS } from './event-kinds.js';
+import type { EventBatch, EventRecord } from './event-record.js';
 
 const FLAGS = { trace: 1, value: 2, leftOut: 4 } as const;
 
-/** What is noted; one object serves many. */
+/** The contents of a note, as offsets into the record's buffer. The object is reused. */
 export class ChangeNote {
   hasTrace = false;
   hasValue = false;
-  /** There was a value, too long or of a kind that is not noted. */
+  /** The entry had a value, which was omitted because of its length or type. */
   isLeftOut = false;
   traceOffset = 0;
   valueOffset = 0;
   valueLength = 0;
 }
 
-/** `trace` of 16 bytes or none; `value` undefined where the entry had none, `isLeftOut` where it is not to be noted. */
+/**
+ * Appends a note for the batch's last event. `trace` is a trace id, if there is one. `value` is undefined if the entry did not exist.
+ * `isLeftOut` records that it had a value without storing that value.
+ */
 export function writeChangeNote(
   batch: EventBatch,
   storeId: number,
@@ -39,14 +43,14 @@ export function writeChangeNote(
   if (trace !== undefined) writer.bytes(trace, 0, TRACE_ID_BYTES);
   if (kept !== undefined) writer.bytes(kept);
   batch.end();
-  // It has changed no entry.
+  // A note changes no entry.
   batch.count--;
 }
 
 const NOTE = new ChangeNote();
 
-/** What the reader's record notes, valid until the next call. Throws DecodeError. */
-export function readChangeNote({ buffer, bodyOffset, bodyLength }: EventReader): ChangeNote {
+/** Parses a changeNoted record. The result is valid until the next call. Throws DecodeError. */
+export function readChangeNote({ buffer, bodyOffset, bodyLength }: EventRecord): ChangeNote {
   const flags = bodyLength === 0 ? 0 : buffer[bodyOffset];
   const hasTrace = (flags & FLAGS.trace) !== 0;
   const headBytes = 1 + (hasTrace ? TRACE_ID_BYTES : 0);

@@ -1,19 +1,19 @@
 /**
- * A ChangeNoted that says of the event before it that it repeats what happened elsewhere and at another time: the primary has taken
- * it over from a node that had led the partition. So whoever compares times later goes by those of the change itself, and nothing is
- * taken over twice.
+ * A changeNoted record that marks the previous event as adopted from a former primary of the partition. It keeps the times of the
+ * original changes, so that later conflict resolution compares those times and adopts no change twice.
  *
- * Body: flags u8; time and position of the first and of the last change that it stands for (ms 64 bits, logical u16, epoch u32,
- * sequence 64 bits); a count u8 and so many epochs u32, each with the sequence (64 bits) up to which it contains the key's changes.
+ * Body: flags u8; the first and the last original change (each: ms u64, logical u16, epoch u32, sequence u64); a count u8; and that
+ * many pairs of an epoch u32 and the sequence u64 up to which the event includes that epoch's changes to the key.
  */
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
-import { EVENT_KINDS, type EventBatch, type EventReader } from './event-record.js';
+import { EVENT_KINDS } from './event-kinds.js';
+import type { EventBatch, EventRecord } from './event-record.js';
 
-/** Beside the flags of change-note.ts, whose readers find nothing for them here. */
+/** Distinct from the flags in change-note.ts, so readers of those notes find no trace id and no value. */
 const ORIGIN = 8;
 const MAX_EPOCHS = 16;
 
-/** When something happened, in an order that all nodes agree on: hybrid logical time, then the position of the event. */
+/** The time of an event, in an order that all nodes agree on: hybrid logical time first, then log position. */
 export interface Moment {
   readonly wallMs: number;
   readonly logical: number;
@@ -21,14 +21,15 @@ export interface Moment {
   readonly sequence: number;
 }
 
+/** The original changes that an adopted event stands for. */
 export interface ChangeOrigin {
   readonly first: Moment;
   readonly last: Moment;
-  /** By epoch. */
+  /** For each epoch, the last sequence that is included. */
   readonly contains: ReadonlyMap<number, number>;
 }
 
-/** To be called behind the event, and behind what {@link writeChangeNote} has to say of it. */
+/** Appends the origin of the batch's last event. If the event also has a change note, write that first. */
 export function writeChangeOrigin(
   batch: EventBatch,
   storeId: number,
@@ -52,12 +53,12 @@ export function writeChangeOrigin(
     writer.u53(last);
   }
   batch.end();
-  // It has changed no entry.
+  // A note changes no entry.
   batch.count--;
 }
 
-/** Undefined where the reader's ChangeNoted says something else. Throws DecodeError. */
-export function readChangeOrigin({ buffer, bodyOffset, bodyLength }: EventReader): ChangeOrigin | undefined {
+/** Parses a changeNoted record. Returns undefined if it is not an origin. Throws DecodeError. */
+export function readChangeOrigin({ buffer, bodyOffset, bodyLength }: EventRecord): ChangeOrigin | undefined {
   const reader = new ByteReader(buffer, bodyOffset, bodyLength);
   if (bodyLength === 0 || reader.u8() !== ORIGIN) return undefined;
   const [first, last] = [readMoment(reader), readMoment(reader)];

@@ -6,92 +6,66 @@ import {
   SLOT_COUNT,
   UnsupportedVersionError,
 } from '#libs/foundation/kernel';
+import { EVENT_KINDS, REMOVAL_CAUSES, type RemovalCauseName } from './event-kinds.js';
 
 /**
- * Events as records: what happened, in the past tense, with everything that is needed to apply it again. The same
- * bytes go to the engine, to the log, to replicas and into partition copies; only the primary makes them.
+ * The event record format. An event states a change that has happened, with everything needed to apply it again. Only the primary
+ * creates events; the same bytes go to the engine, the log, replicas and snapshots.
  *
  * | offset | field |
  * |---|---|
- * | 0 | record length u32, this header included |
+ * | 0 | record length u32, including this header |
  * | 4 | format version u8 |
- * | 5 | kind u8, see {@link EVENT_KINDS} |
- * | 6 | detail u8: the cause of a removal, what was cleared, that a unit is its collection's first, or the group that is copied |
- * | 7 | group u8: the replication factor of the store when this happened; 0 in copies |
+ * | 5 | kind u8 |
+ * | 6 | detail u8; its meaning depends on the kind |
+ * | 7 | group u8: the store's replication factor at the time; 0 in snapshots |
  * | 8 | store id u16 |
  * | 10 | partition u16 |
- * | 12 | sequence of the partition's group, 64 bits (below 2^53); in copies the entry's version |
- * | 20 | epoch of the partition u32; 0 in copies |
+ * | 12 | sequence in the partition's group, u64 (below 2^53); in snapshots, the entry's version |
+ * | 20 | partition epoch u32; 0 in snapshots |
  * | 24 | body |
  *
- * Format 3 has a mark in the highest bit of the group, see awaited-records.ts. A record is of format 2 where it has no such mark, so
- * that releases before read it. Format 1, which is still read, has its body at 20 and neither group nor epoch.
+ * event-kinds.ts lists the kinds with their details and bodies.
  *
- * Bodies: EntrySet: the engine's EntrySet body. EntryRemoved: database u8, key. EntryExpirySet: database u8, expiry in ms
- * 64 bits (0 = none), key. ShardCleared: none. In copies only: EntryCreated and EntryModified: database u8, time in ms 64 bits, key:
- * behind the entry's EntrySet, since that says nothing of when the entry came into being and was changed. CollectionUnit: an EntrySet body with a
- * part of a large collection as its value, which adds to what earlier ones have brought; the first one replaces what the key had. EpochStarted, of a group and no store: the epoch
- * u32 and the sequence 64 bits of the record before it. PartitionDropped, in a node's own log alone: what it has of a partition, of all
- * stores, is no more. So are CopyBegun and CopyEnded, with the group as their detail and 0 where others have it, and no body: what the
- * node has of the group is void, and a copy of its entries follows; that is whole, and the group's last record is the one of this
- * sequence and epoch. Without the end the node has the group in part; sequence and epoch of the begin are those of a record that
- * a log must have to have all that was void. ChangeNoted: see change-note.ts and change-origin.ts. The highest bit of some details: see awaited-records.ts.
+ * Format 3 has a flag in the highest bit of the group; see awaited-records.ts. Records without that flag are written as format 2,
+ * so that older releases can read them. Format 1 is still read: its body starts at offset 20, and it has no group or epoch.
  */
-export const EVENT_KINDS = {
-  entrySet: 1,
-  entryRemoved: 2,
-  entryExpirySet: 3,
-  shardCleared: 4,
-  entryCreated: 5,
-  collectionUnit: 6,
-  entryModified: 7,
-  epochStarted: 8,
-  partitionDropped: 9,
-  copyBegun: 10,
-  copyEnded: 11,
-  changeNoted: 12,
-} as const;
 
-export const REMOVAL_CAUSES = { deleted: 1, expired: 2, evicted: 3 } as const;
-export type RemovalCauseName = keyof typeof REMOVAL_CAUSES;
-
-/** Detail of a CollectionUnit with which its collection begins. */
-export const FIRST_UNIT = 1;
-
-/** The newest that this release reads and writes. */
+/** The newest record format that this release reads and writes. */
 export const EVENT_FORMAT_VERSION = 3;
+/** The header length of formats 2 and 3. */
 export const EVENT_HEADER_BYTES = 24;
 const UNFLAGGED_FORMAT_VERSION = 2;
 const OLDEST_FORMAT_VERSION = 1;
 const OLDEST_HEADER_BYTES = 20;
 const GROUP_BITS = 0x7f;
 
-/** What records say of where they come from, beside what each one is given. */
+/** The header fields that a batch looks up for each record. */
 export interface EventOrigin {
-  /** By partition. */
+  /** The current epoch of each partition. */
   readonly epochs: Uint32Array;
-  /** By store id. */
+  /** The replication factor of each store, by store id. */
   readonly groups: Uint8Array;
 }
 
 const NO_ORIGIN: EventOrigin = { epochs: new Uint32Array(SLOT_COUNT), groups: new Uint8Array(0x1_0000) };
 
 /**
- * The events of one turn, in order. Reset and reused: after warm-up it allocates nothing.
- * `body…` fields tell where the last record's body lies, so that it can be applied without decoding it again.
+ * The events of one turn, in order. The batch is reset and reused, so it allocates nothing after warm-up.
  */
 export class EventBatch {
+  /** Holds the records. Write a record's body here, between {@link begin} and {@link end}. */
   readonly writer = new ByteWriter(4 * 1024);
   origin: EventOrigin = NO_ORIGIN;
-  /** Whether flushes whose replies wait for replicas are marked as such: whoever gets the records has to read format 3. */
+  /** Whether flushes may be flagged as awaited. Every receiver of the records must then support format 3. */
   marksFlushes = true;
-  /** Events that changed entries. */
+  /** The number of events that changed entries. */
   count = 0;
   private recordAt = 0;
-  /** Where the last whole record ends: what a failed command left behind it is overwritten. */
+  /** The end of the last complete record. Bytes that a failed command left after it are overwritten. */
   private wholeBytes = 0;
 
-  /** Of all whole records, in bytes. */
+  /** The length of all complete records, in bytes. */
   get length(): number {
     return this.wholeBytes;
   }
@@ -102,7 +76,7 @@ export class EventBatch {
     this.wholeBytes = 0;
   }
 
-  /** Begins a record and answers where its body starts; write the body, then {@link end}. */
+  /** Begins a record and returns the offset of its body. Write the body, then call {@link end}. */
   begin(kind: number, detail: number, storeId: number, partition: number, sequence: number): number {
     const { writer } = this;
     const at = this.wholeBytes;
@@ -124,8 +98,9 @@ export class EventBatch {
   }
 
   /**
-   * As {@link begin}, for a record that ends in a large value, which stays where it lies in its message: all before it, the turn's
-   * earlier records too, is written in front of it. `headBytes`: of the body before the value. Answers -1 where there is no room.
+   * Like {@link begin}, for a record that ends with a large value. The value stays in its message, and everything before it, including
+   * the turn's earlier records, is written in front of it. `headBytes` is the length of the body before the value. Returns -1 if the
+   * message has too little space in front of the value.
    */
   beginBefore(
     message: Uint8Array,
@@ -147,12 +122,13 @@ export class EventBatch {
     return this.begin(kind, 0, storeId, partition, sequence);
   }
 
+  /** Completes the current record and counts it as a change. */
   end(): void {
     this.close();
     this.count++;
   }
 
-  /** Takes the record begun last back, when the engine refused it. */
+  /** Discards the current record, for example because the engine refused it. */
   cancel(): void {
     this.writer.length = this.wholeBytes;
   }
@@ -188,7 +164,7 @@ export class EventBatch {
     this.end();
   }
 
-  /** One time of an entry that is copied. */
+  /** Appends the creation or modification time of an entry in a snapshot. */
   entryTime(
     kind: typeof EVENT_KINDS.entryCreated | typeof EVENT_KINDS.entryModified,
     storeId: number,
@@ -210,7 +186,7 @@ export class EventBatch {
     this.end();
   }
 
-  /** The first record of an epoch; names the record before it, so that whoever has another one there notices. */
+  /** Appends the first record of an epoch. It names the previous record, so that a replica can detect a diverged log. */
   epochStarted(
     group: number,
     partition: number,
@@ -225,28 +201,29 @@ export class EventBatch {
     this.close();
   }
 
+  /** Records that this node has discarded the partition in all stores. */
   partitionDropped(partition: number): void {
     this.ownRecord(EVENT_KINDS.partitionDropped, 0, partition, 0, 0);
   }
 
-  /** What this node has of the group is void from here on, and copied entries follow. A log that reaches this position has all of it. */
+  /** Records that this node discards the group's data and a snapshot follows. A log that reaches this position has all of that data. */
   copyBegun(group: number, partition: number, epoch: number, sequence: number): void {
     this.ownRecord(EVENT_KINDS.copyBegun, group, partition, epoch, sequence);
   }
 
-  /** The copy is whole, and the group's next record here follows this position. */
+  /** Records that the snapshot is complete. The group's next record follows this position. */
   copyEnded(group: number, partition: number, epoch: number, sequence: number): void {
     this.ownRecord(EVENT_KINDS.copyEnded, group, partition, epoch, sequence);
   }
 
-  /** Adds whole records that another has written; they are no events of this turn, so they do not count as such. */
+  /** Appends complete records that another node wrote. They are not included in {@link count}. */
   addRecords(records: Uint8Array, offset: number, length: number): void {
     this.writer.length = this.wholeBytes;
     this.writer.bytes(records, offset, length);
     this.wholeBytes = this.writer.length;
   }
 
-  /** For the log of this node alone: of no group, so that nobody replicates it. */
+  /** Appends a record for this node's log only. It has no group, so it is not replicated. */
   private ownRecord(kind: number, detail: number, partition: number, epoch: number, sequence: number): void {
     this.begin(kind, detail, 0, partition, sequence);
     this.writer.buffer[this.recordAt + 7] = 0;
@@ -275,7 +252,10 @@ export class EventBatch {
   }
 }
 
-/** Walks records in a buffer without allocating, with every length checked. */
+/**
+ * Iterates over the record headers in a buffer, checking every length and allocating nothing per record. To interpret a record, pass
+ * the reader to an EventDecoder.
+ */
 export class EventReader {
   buffer: Uint8Array = EMPTY;
   format = 0;
@@ -286,7 +266,7 @@ export class EventReader {
   partition = 0;
   sequence = 0;
   epoch = 0;
-  /** Where the whole record lies, header included. */
+  /** The location of the whole record, including its header. */
   recordOffset = 0;
   recordLength = 0;
   bodyOffset = 0;
@@ -296,6 +276,7 @@ export class EventReader {
   private next = 0;
   private end = 0;
 
+  /** Positions the reader before the first record of the range. */
   open(buffer: Uint8Array, offset = 0, length = buffer.length - offset): void {
     this.buffer = buffer;
     this.view = new DataView(buffer.buffer, buffer.byteOffset, buffer.byteLength);
@@ -303,7 +284,7 @@ export class EventReader {
     this.end = offset + length;
   }
 
-  /** Moves to the next record; false at the end. */
+  /** Moves to the next record. Returns false at the end. Throws DecodeError. */
   advance(): boolean {
     const at = this.next;
     if (at === this.end) return false;
@@ -332,22 +313,26 @@ export class EventReader {
   }
 }
 
+/** The header and location of a reader's current record. Valid until the reader moves. */
+export type EventRecord = Readonly<Omit<EventReader, 'open' | 'advance'>>;
+
 function headerBytesOf(format: number): number {
   if (format === UNFLAGGED_FORMAT_VERSION || format === EVENT_FORMAT_VERSION) return EVENT_HEADER_BYTES;
   if (format === OLDEST_FORMAT_VERSION) return OLDEST_HEADER_BYTES;
   throw new UnsupportedVersionError('an event record', format, EVENT_FORMAT_VERSION, OLDEST_FORMAT_VERSION);
 }
 
-/** Key and fields of a removal, an expiry change or a time, read from an {@link EventReader}'s body. */
+/** The body of an entryRemoved, entryExpirySet, entryCreated or entryModified record. */
 export interface KeyedBody {
   database: number;
-  /** The entry's expiry, or when it was created or changed; 0 for a removal. */
+  /** The entry's expiry, creation or modification time; 0 for a removal. */
   timeMs: number;
   keyOffset: number;
   keyLength: number;
 }
 
-export function readKeyedBody(reader: EventReader, into: KeyedBody): void {
+/** Parses the record's body into `into`. Throws DecodeError. */
+export function readKeyedBody(reader: EventRecord, into: KeyedBody): void {
   const hasTime = reader.kind !== EVENT_KINDS.entryRemoved;
   const headBytes = hasTime ? 9 : 1;
   if (reader.bodyLength < headBytes) throw new DecodeError('event body is truncated');
@@ -359,8 +344,8 @@ export function readKeyedBody(reader: EventReader, into: KeyedBody): void {
   into.keyLength = reader.bodyLength - headBytes;
 }
 
-/** The record that an EpochStarted names as the one before it. */
-export function readEpochStarted(reader: EventReader): { readonly epoch: number; readonly sequence: number } {
+/** Returns the position of the record that precedes an epochStarted record. Throws DecodeError. */
+export function readEpochStarted(reader: EventRecord): { readonly epoch: number; readonly sequence: number } {
   if (reader.bodyLength !== 12) throw new DecodeError('event body is of the wrong length');
   const { buffer, bodyOffset } = reader;
   const epoch = new DataView(buffer.buffer, buffer.byteOffset + bodyOffset, 4).getUint32(0, true);

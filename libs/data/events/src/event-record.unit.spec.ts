@@ -1,16 +1,14 @@
 import fc from 'fast-check';
 import { ALL_DATABASES, DecodeError } from '#libs/foundation/kernel';
+import { EVENT_KINDS, REMOVAL_CAUSES, type RemovalCauseName } from './event-kinds.js';
 import { isAwaited, markAwaited } from './awaited-records.js';
 import {
   EVENT_HEADER_BYTES,
-  EVENT_KINDS,
   EventBatch,
   EventReader,
   type KeyedBody,
   readEpochStarted,
   readKeyedBody,
-  REMOVAL_CAUSES,
-  type RemovalCauseName,
 } from './event-record.js';
 
 const PLACE = {

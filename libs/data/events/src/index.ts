@@ -1,17 +1,32 @@
+/** Event records: the format in which every change to a store is logged, replicated and copied. */
 export { isAwaited, markAwaited } from './awaited-records.js';
 export { ChangeNote, readChangeNote, writeChangeNote } from './change-note.js';
 export { type ChangeOrigin, type Moment, readChangeOrigin, writeChangeOrigin } from './change-origin.js';
 export {
+  type EntryBodyReader,
+  EventDecoder,
+  type EventVisitor,
+  type KeyedBodyReader,
+  type NoteBodyReader,
+} from './event-decoder.js';
+export {
+  EVENT_KINDS,
+  type EventRole,
+  FIRST_UNIT,
+  REMOVAL_CAUSES,
+  type RemovalCauseName,
+  removalCauseOf,
+  roleOfKind,
+  tableByKind,
+} from './event-kinds.js';
+export {
   EVENT_FORMAT_VERSION,
   EVENT_HEADER_BYTES,
-  EVENT_KINDS,
   EventBatch,
   type EventOrigin,
   EventReader,
-  FIRST_UNIT,
+  type EventRecord,
+  type KeyedBody,
   readEpochStarted,
   readKeyedBody,
-  REMOVAL_CAUSES,
-  type KeyedBody,
-  type RemovalCauseName,
 } from './event-record.js';

@@ -1,85 +1,136 @@
-/** Makes versions of event records, for the stores that keep a history. */
-import { EntryHeader, isCollectionRoot, parseEntryBody } from '#libs/data/engine';
-import { EVENT_KINDS, EventReader, FIRST_UNIT, type KeyedBody, readKeyedBody, REMOVAL_CAUSES } from '#libs/data/events';
+/** Turns event records into key versions for the stores that keep a history. */
+import { isCollectionRoot } from '#libs/data/engine';
+import {
+  type EntryBodyReader,
+  EventDecoder,
+  EventReader,
+  type EventRecord,
+  type EventVisitor,
+  FIRST_UNIT,
+  type KeyedBody,
+  type KeyedBodyReader,
+  removalCauseOf,
+} from '#libs/data/events';
 import { entryPrefix, versionKey } from './history-keys.js';
 import type { Cleared } from './key-history.js';
 import { encodeExpiry, encodeVersion, type VersionCause } from './key-version.js';
 import type { Moment } from './moment.js';
 
+/** Receives what a {@link HistoryExtractor} finds. */
 export interface HistoryVisitor {
   /** Whether the store keeps a history. */
   keeps(storeId: number): boolean;
-  /** Key and value as they are to lie in the ordered store. */
+  /** Receives a new version as the key and value to write to the ordered store. */
   onVersion(storeId: number, partition: number, moment: Moment, key: Uint8Array, value: Uint8Array): void;
+  /** One database of the shard, or all of them, was cleared. */
   onCleared(storeId: number, partition: number, cleared: Cleared): void;
   /**
-   * What the node had of a partition is void, and what follows does not continue it: of the stores with this replication factor,
-   * of all for 0.
+   * The node discarded its data of the partition, and later records do not continue that history. Applies to the stores with this
+   * replication factor, or to all stores if `factor` is 0.
    */
   onEnded(partition: number, factor: number): void;
 }
 
+/** Reads batches of the log and reports their versions to a {@link HistoryVisitor}. */
 export class HistoryExtractor {
   private readonly reader = new EventReader();
-  private readonly header = new EntryHeader();
-  private readonly body: KeyedBody = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
+  private readonly decoder: EventDecoder<void, number>;
 
-  constructor(private readonly visitor: HistoryVisitor) {}
+  constructor(visitor: HistoryVisitor) {
+    this.decoder = new EventDecoder(new VersionBuilder(visitor));
+  }
 
-  /** One batch as it was appended to a log. Throws DecodeError. */
+  /** Reads one batch, which was appended to the log at `wallMs`. Throws DecodeError. */
   extract(records: Uint8Array, offset: number, length: number, wallMs: number): void {
-    const { reader, visitor } = this;
+    const { reader, decoder } = this;
     reader.open(records, offset, length);
-    while (reader.advance()) {
-      const { kind, group, partition, detail, storeId } = reader;
-      if (kind === EVENT_KINDS.partitionDropped) visitor.onEnded(partition, 0);
-      else if (kind === EVENT_KINDS.copyBegun) visitor.onEnded(partition, detail);
-      // What a copy brings is found in memory when the history of the shard begins anew.
-      else if (group > 0 && kind !== EVENT_KINDS.epochStarted && visitor.keeps(storeId)) this.take(wallMs);
-    }
-  }
-
-  private take(ms: number): void {
-    const { reader, header, body } = this;
-    const { buffer, bodyOffset, bodyLength, kind, detail, epoch, sequence, storeId, partition } = reader;
-    switch (kind) {
-      case EVENT_KINDS.entrySet: {
-        parseEntryBody(buffer, bodyOffset, bodyLength, header);
-        const isKept = !isCollectionRoot(buffer, header);
-        return this.emit(ms, header, isKept ? 'set' : 'left-out', (cause) =>
-          encodeVersion(cause, epoch, buffer, bodyOffset, isKept ? bodyLength : 0),
-        );
-      }
-      case EVENT_KINDS.collectionUnit:
-        if (detail !== FIRST_UNIT) return;
-        parseEntryBody(buffer, bodyOffset, bodyLength, header);
-        return this.emit(ms, header, 'left-out', (cause) => encodeVersion(cause, epoch, buffer, 0, 0));
-      case EVENT_KINDS.entryRemoved:
-        readKeyedBody(reader, body);
-        return this.emit(ms, body, causeOf(detail), (cause) => encodeVersion(cause, epoch, buffer, 0, 0));
-      case EVENT_KINDS.entryExpirySet:
-        readKeyedBody(reader, body);
-        return this.emit(ms, body, 'expire', () => encodeExpiry(epoch, body.timeMs));
-      case EVENT_KINDS.shardCleared:
-        return this.visitor.onCleared(storeId, partition, { ms, sequence, database: detail });
-      default:
-    }
-  }
-
-  private emit(
-    ms: number,
-    { database, keyOffset, keyLength }: Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>,
-    cause: VersionCause,
-    encode: (cause: VersionCause) => Uint8Array,
-  ): void {
-    const { storeId, partition, buffer, sequence } = this.reader;
-    const moment = { ms, sequence };
-    const prefix = entryPrefix(storeId, partition, database, buffer, keyOffset, keyLength);
-    this.visitor.onVersion(storeId, partition, moment, versionKey(prefix, moment), encode(cause));
+    while (reader.advance()) decoder.decode(reader, wallMs);
   }
 }
 
-function causeOf(detail: number): VersionCause {
-  if (detail === REMOVAL_CAUSES.expired) return 'expired';
-  return detail === REMOVAL_CAUSES.evicted ? 'evicted' : 'deleted';
+type KeyLocation = Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>;
+
+/** Defines what each event kind means for a history. The context is the time of the batch. */
+class VersionBuilder implements EventVisitor<void, number> {
+  constructor(private readonly history: HistoryVisitor) {}
+
+  onEntrySet(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
+    if (!this.isRecorded(record)) return;
+    const { buffer, bodyOffset, bodyLength, epoch } = record;
+    const entry = body.readEntry();
+    const version = isCollectionRoot(buffer, entry)
+      ? versionWithoutValue('left-out', record)
+      : encodeVersion('set', epoch, buffer, bodyOffset, bodyLength);
+    this.emit(record, entry, wallMs, version);
+  }
+
+  /** A large collection is recorded once, without its value. */
+  onCollectionUnit(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
+    if (!this.isRecorded(record) || record.detail !== FIRST_UNIT) return;
+    this.emit(record, body.readEntry(), wallMs, versionWithoutValue('left-out', record));
+  }
+
+  onEntryRemoved(record: EventRecord, body: KeyedBodyReader, wallMs: number): void {
+    if (!this.isRecorded(record)) return;
+    this.emit(record, body.readKeyed(), wallMs, versionWithoutValue(removalCauseOf(record.detail), record));
+  }
+
+  onEntryExpirySet(record: EventRecord, body: KeyedBodyReader, wallMs: number): void {
+    if (!this.isRecorded(record)) return;
+    const keyed = body.readKeyed();
+    this.emit(record, keyed, wallMs, encodeExpiry(record.epoch, keyed.timeMs));
+  }
+
+  onShardCleared(record: EventRecord, database: number, wallMs: number): void {
+    if (!this.isRecorded(record)) return;
+    this.history.onCleared(record.storeId, record.partition, { ms: wallMs, sequence: record.sequence, database });
+  }
+
+  onPartitionDropped({ partition }: EventRecord): void {
+    this.history.onEnded(partition, 0);
+  }
+
+  onCopyBegun({ partition }: EventRecord, factor: number): void {
+    this.history.onEnded(partition, factor);
+  }
+
+  onCopyEnded(): void {
+    // The old history ended at copyBegun, and the new one starts from the entries in memory.
+  }
+
+  onEntryCreated(): void {
+    // A snapshot's timestamp does not change the entry.
+  }
+
+  onEntryModified(): void {
+    // A snapshot's timestamp does not change the entry.
+  }
+
+  onEpochStarted(): void {
+    // A new epoch changes no entry, and each version stores its own epoch.
+  }
+
+  onChangeNoted(): void {
+    // The previous value is already in the history, and versions store no trace id or origin.
+  }
+
+  onUnknownKind(): void {
+    // Skipped: rejecting an unknown record is the applier's job.
+  }
+
+  /** Snapshot records (group 0) are left out: a shard's new history starts from the entries in memory, which include them. */
+  private isRecorded({ group, storeId }: EventRecord): boolean {
+    return group > 0 && this.history.keeps(storeId);
+  }
+
+  private emit(record: EventRecord, key: KeyLocation, wallMs: number, version: Uint8Array): void {
+    const { storeId, partition, buffer, sequence } = record;
+    const moment = { ms: wallMs, sequence };
+    const prefix = entryPrefix(storeId, partition, key.database, buffer, key.keyOffset, key.keyLength);
+    this.history.onVersion(storeId, partition, moment, versionKey(prefix, moment), version);
+  }
+}
+
+function versionWithoutValue(cause: VersionCause, { epoch, buffer }: EventRecord): Uint8Array {
+  return encodeVersion(cause, epoch, buffer, 0, 0);
 }

@@ -1,18 +1,18 @@
-/**
- * What a stretch of a group's log has changed, by key. It is given whole records in the order of the log, with the times of their
- * batches.
- */
-import { checkEntryValue, EntryHeader, parseEntryBody, VALUE_TYPE } from '#libs/data/engine';
+/** Summarizes a range of a group's log by key. Records arrive whole and in log order, with the hybrid times of their batches. */
+import { checkEntryValue, VALUE_TYPE } from '#libs/data/engine';
 import {
-  EVENT_KINDS,
+  type EntryBodyReader,
+  EventDecoder,
   EventReader,
+  type EventRecord,
+  type EventVisitor,
   isAwaited,
   type KeyedBody,
+  type KeyedBodyReader,
   type Moment,
-  readChangeNote,
-  readChangeOrigin,
-  readKeyedBody,
+  type NoteBodyReader,
   REMOVAL_CAUSES,
+  roleOfKind,
 } from '#libs/data/events';
 import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
 import { parseInt64 } from '#libs/protocol/resp';
@@ -20,173 +20,225 @@ import { KeyChange, type KeyName } from './key-change.js';
 
 const NO_BODY = new Uint8Array(0);
 
-/** Reads records; what they mean for a side is said by {@link TheirChanges} and {@link OurChanges}. */
-abstract class KeyChanges {
+type KeyLocation = Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>;
+
+/**
+ * Defines what each event kind means for conflict resolution. {@link TheirChanges} and {@link OurChanges} decide which records and
+ * keys count for their side.
+ */
+abstract class KeyChanges implements EventVisitor {
+  /** The changed keys, by `<store id>/<database>/<key>`. */
   readonly byName = new Map<string, KeyChange>();
-  protected readonly reader = new EventReader();
-  private readonly header = new EntryHeader();
-  private readonly keyed: KeyedBody = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
-  /** The change that notes add to, as long as nothing but notes comes. */
+  private readonly reader = new EventReader();
+  private readonly decoder: EventDecoder = new EventDecoder(this);
+  /** The hybrid time of the current batch. */
+  private wallMs = 0;
+  private logical = 0;
+  /** The change to which the following notes belong. */
   private noted: KeyChange | undefined;
-  /** It is an EntrySet, and what the entry was before is still to be told. */
+  /** Whether the last event was an entrySet whose note with the previous value has not arrived yet. */
   private isCounting = false;
+  /** The value of the last entrySet, if it is an integer. */
   private number: bigint | undefined;
 
-  /** Throws DecodeError. */
+  /** Whether this side needs the values that were written. */
+  protected abstract readonly keepsValues: boolean;
+
+  /** Whether the event counts for this side. Called once for each record that is not a note. */
+  protected abstract admit(record: EventRecord): boolean;
+
+  /** Returns the change that the record belongs to, or undefined if the record does not count. `isLapse`: expiry or eviction. */
+  protected abstract changeOf(
+    record: EventRecord,
+    key: KeyLocation,
+    at: Moment,
+    isLapse: boolean,
+  ): KeyChange | undefined;
+
+  /** Records that one database of a store, or all of them, was cleared. */
+  protected abstract clear(storeId: number, database: number, at: Moment): void;
+
+  /** Adds one batch of records. Throws DecodeError. */
   add(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
-    const { reader } = this;
+    const { reader, decoder } = this;
+    this.wallMs = wallMs;
+    this.logical = logical;
     reader.open(records, offset, length);
     while (reader.advance()) {
-      if (reader.kind === EVENT_KINDS.changeNoted) this.takeNote();
-      else {
+      if (roleOfKind(reader.kind) !== 'note') {
         this.end();
-        this.take({ wallMs, logical, epoch: reader.epoch, sequence: reader.sequence });
+        if (!this.admit(reader)) continue;
       }
+      decoder.decode(reader);
     }
   }
 
-  /** To be called where no record follows. */
+  /** Completes the last event, which gets no more notes. Call it after the last batch. */
   end(): void {
     if (this.isCounting) this.noted?.count(undefined, undefined);
     this.isCounting = false;
     this.noted = undefined;
   }
 
-  /** The change that the reader's record belongs to; undefined where the record does not count. */
-  protected abstract changeOf(name: string, at: Moment, keyOffset: number, keyLength: number): KeyChange | undefined;
-
-  /** All entries of a database are gone, or of the store. */
-  protected abstract clear(at: Moment): void;
-
-  /** Whether the change's value is needed. */
-  protected abstract readonly keepsValues: boolean;
-
-  protected take(at: Moment): void {
-    switch (this.reader.kind) {
-      case EVENT_KINDS.entrySet:
-        return this.set(at);
-      case EVENT_KINDS.entryRemoved:
-      case EVENT_KINDS.entryExpirySet:
-        return this.takeKeyed(at);
-      case EVENT_KINDS.shardCleared:
-        return this.clear(at);
-      default:
-    }
-  }
-
-  private set(at: Moment): void {
-    const { header } = this;
-    const { buffer, bodyOffset, bodyLength } = this.reader;
-    parseEntryBody(buffer, bodyOffset, bodyLength, header);
+  onEntrySet(record: EventRecord, body: EntryBodyReader): void {
+    const { buffer, bodyOffset, bodyLength } = record;
+    const entry = body.readEntry();
     if (this.keepsValues) checkEntryValue(buffer, bodyOffset, bodyLength);
-    const { database, keyOffset, keyLength, type, valueOffset, valueLength } = header;
-    const change = this.changeOf(this.nameOf(database, keyOffset, keyLength), at, keyOffset, keyLength);
-    change?.set(at, this.keepsValues ? buffer.slice(bodyOffset, bodyOffset + bodyLength) : NO_BODY);
-    this.noted = change;
+    const at = this.momentOf(record);
+    this.noted = this.changeOf(record, entry, at, false);
+    this.noted?.set(at, this.keepsValues ? buffer.slice(bodyOffset, bodyOffset + bodyLength) : NO_BODY);
     this.isCounting = true;
-    this.number = type === VALUE_TYPE.STRING ? parseInt64(buffer, valueOffset, valueLength) : undefined;
+    this.number =
+      entry.type === VALUE_TYPE.STRING ? parseInt64(buffer, entry.valueOffset, entry.valueLength) : undefined;
   }
 
-  private takeKeyed(at: Moment): void {
-    const { reader, keyed } = this;
-    readKeyedBody(reader, keyed);
-    const { database, keyOffset, keyLength, timeMs } = keyed;
-    const change = this.changeOf(this.nameOf(database, keyOffset, keyLength), at, keyOffset, keyLength);
-    if (hasLapsed(reader)) change?.lapse(at);
-    else if (reader.kind === EVENT_KINDS.entryRemoved) change?.remove(at);
-    else change?.setExpiry(at, timeMs);
-    this.noted = change;
+  onEntryRemoved(record: EventRecord, body: KeyedBodyReader): void {
+    const at = this.momentOf(record);
+    const isLapse = record.detail !== REMOVAL_CAUSES.deleted;
+    this.noted = this.changeOf(record, body.readKeyed(), at, isLapse);
+    if (isLapse) this.noted?.lapse(at);
+    else this.noted?.remove(at);
   }
 
-  private takeNote(): void {
-    const { reader, noted } = this;
+  onEntryExpirySet(record: EventRecord, body: KeyedBodyReader): void {
+    const at = this.momentOf(record);
+    const keyed = body.readKeyed();
+    this.noted = this.changeOf(record, keyed, at, false);
+    this.noted?.setExpiry(at, keyed.timeMs);
+  }
+
+  onShardCleared(record: EventRecord, database: number): void {
+    this.clear(record.storeId, database, this.momentOf(record));
+  }
+
+  onChangeNoted({ buffer }: EventRecord, body: NoteBodyReader): void {
+    const { noted } = this;
     if (noted === undefined) return;
-    const origin = readChangeOrigin(reader);
+    const origin = body.readOrigin();
     if (origin !== undefined) return noted.repeats(origin);
     if (!this.isCounting) return;
     this.isCounting = false;
-    const { hasValue, isLeftOut, valueOffset, valueLength } = readChangeNote(reader);
-    const wasAbsent = !hasValue && !isLeftOut;
-    noted.count(wasAbsent ? 0n : numberAt(reader.buffer, valueOffset, valueLength, hasValue), this.number);
+    const { hasValue, isLeftOut, valueOffset, valueLength } = body.readNote();
+    if (hasValue) noted.count(parseInt64(buffer, valueOffset, valueLength), this.number);
+    // A key that did not exist counts as 0.
+    else noted.count(isLeftOut ? undefined : 0n, this.number);
   }
 
-  private nameOf(database: number, keyOffset: number, keyLength: number): string {
-    const { storeId, buffer } = this.reader;
-    return `${storeId}/${database}/${latin1Text(buffer, keyOffset, keyLength)}`;
+  onCollectionUnit(): void {
+    // Large collections are not reconciled: a KeyChange holds a value as a single entry body.
+  }
+
+  onEntryCreated(): void {
+    // A snapshot's timestamp does not change the entry.
+  }
+
+  onEntryModified(): void {
+    // A snapshot's timestamp does not change the entry.
+  }
+
+  onEpochStarted(): void {
+    // A new epoch changes no entry, and each event carries its own epoch.
+  }
+
+  onPartitionDropped(): void {
+    // Local to one node, so it is not part of a group's log.
+  }
+
+  onCopyBegun(): void {
+    // Local to one node, so it is not part of a group's log.
+  }
+
+  onCopyEnded(): void {
+    // Local to one node, so it is not part of a group's log.
+  }
+
+  onUnknownKind(): void {
+    // Skipped: the key that it changes, if any, cannot be determined.
+  }
+
+  private momentOf({ epoch, sequence }: EventRecord): Moment {
+    return { wallMs: this.wallMs, logical: this.logical, epoch, sequence };
   }
 }
 
-/** What a node has done that led the group, and that its present primary knows nothing of. */
+/** The changes that a former primary of the group made and that the current primary does not have. */
 export class TheirChanges extends KeyChanges {
-  /** Records that nobody was told of: their operations asked for more copies than they got. */
+  /** The number of records that were dropped because their operations never got the required acknowledgements. */
   unacknowledged = 0;
   protected readonly keepsValues = true;
 
-  /** `ours`: what of the keys' changes is here already, since another node has brought it. */
+  /** `ours` identifies the changes that have already arrived through another node; they are skipped. */
   constructor(private readonly ours?: OurChanges) {
     super();
   }
 
-  protected override take(at: Moment): void {
-    if (isAwaited(this.reader)) this.unacknowledged++;
-    else super.take(at);
+  protected admit(record: EventRecord): boolean {
+    if (!isAwaited(record)) return true;
+    this.unacknowledged++;
+    return false;
   }
 
-  protected changeOf(name: string, at: Moment, keyOffset: number, keyLength: number): KeyChange | undefined {
-    const { byName, reader, ours } = this;
+  protected changeOf(record: EventRecord, location: KeyLocation, at: Moment, isLapse: boolean): KeyChange | undefined {
+    const { byName, ours } = this;
+    const name = nameOf(record, location);
     if ((ours?.byName.get(name)?.contains.get(at.epoch) ?? 0) >= at.sequence) return undefined;
     const known = byName.get(name);
     if (known !== undefined) return known;
-    // That says nothing of what clients want, unless they had changed it there.
-    if (hasLapsed(reader)) return undefined;
-    const { storeId, partition, buffer } = reader;
-    const database = Number(name.split('/', 2)[1]);
+    // Expiry and eviction matter only for a key that a client changed on that node.
+    if (isLapse) return undefined;
+    const { storeId, partition, buffer } = record;
+    const { database, keyOffset, keyLength } = location;
     const key = buffer.slice(keyOffset, keyOffset + keyLength);
     const change = new KeyChange({ storeId, partition, database, key }, at);
     byName.set(name, change);
     return change;
   }
 
-  /** Of the keys that were changed before it. What else there was is not known here, and stays. */
-  protected clear(at: Moment): void {
-    for (const change of this.byName.values()) if (isCleared(this.reader, change.name)) change.remove(at);
+  /** Removes only the keys that were changed earlier in the range. The other cleared keys are unknown here, so they are kept. */
+  protected clear(storeId: number, database: number, at: Moment): void {
+    for (const change of this.byName.values()) if (isCleared(change.name, storeId, database)) change.remove(at);
   }
 }
 
-/** What the present primary has done since, to keys that another node has changed too. */
+/** The changes that the current primary has made, since the logs diverged, to the keys that the other node also changed. */
 export class OurChanges extends KeyChanges {
   protected readonly keepsValues = false;
 
+  /** `wanted` holds the keys to track, indexed like {@link byName}. */
   constructor(private readonly wanted: ReadonlyMap<string, { readonly name: KeyName }>) {
     super();
   }
 
-  protected changeOf(name: string, at: Moment): KeyChange | undefined {
-    const { byName } = this;
-    const known = byName.get(name);
-    const wanted = this.wanted.get(name);
-    if (known !== undefined || wanted === undefined || hasLapsed(this.reader)) return known;
-    const change = new KeyChange(wanted.name, at);
-    byName.set(name, change);
-    return change;
+  protected admit(): boolean {
+    return true;
   }
 
-  protected clear(at: Moment): void {
+  protected changeOf(record: EventRecord, key: KeyLocation, at: Moment, isLapse: boolean): KeyChange | undefined {
+    const name = nameOf(record, key);
+    return isLapse ? this.byName.get(name) : this.track(name, at);
+  }
+
+  protected clear(storeId: number, database: number, at: Moment): void {
     for (const [name, wanted] of this.wanted) {
-      if (isCleared(this.reader, wanted.name)) this.changeOf(name, at)?.remove(at);
+      if (isCleared(wanted.name, storeId, database)) this.track(name, at)?.remove(at);
     }
   }
+
+  /** Returns the key's change, creating it if necessary, or undefined if the key is not wanted. */
+  private track(name: string, at: Moment): KeyChange | undefined {
+    const known = this.byName.get(name);
+    const wanted = this.wanted.get(name);
+    if (known !== undefined || wanted === undefined) return known;
+    const change = new KeyChange(wanted.name, at);
+    this.byName.set(name, change);
+    return change;
+  }
 }
 
-/** Whether a node has evicted the entry, or let it expire. */
-function hasLapsed({ kind, detail }: EventReader): boolean {
-  return kind === EVENT_KINDS.entryRemoved && detail !== REMOVAL_CAUSES.deleted;
+function nameOf({ storeId, buffer }: EventRecord, { database, keyOffset, keyLength }: KeyLocation): string {
+  return `${storeId}/${database}/${latin1Text(buffer, keyOffset, keyLength)}`;
 }
 
-function isCleared({ storeId, detail }: EventReader, name: KeyName): boolean {
-  return name.storeId === storeId && (detail === ALL_DATABASES || detail === name.database);
-}
-
-function numberAt(buffer: Uint8Array, offset: number, length: number, isThere: boolean): bigint | undefined {
-  return isThere ? parseInt64(buffer, offset, length) : undefined;
+function isCleared(name: KeyName, storeId: number, database: number): boolean {
+  return name.storeId === storeId && (database === ALL_DATABASES || database === name.database);
 }

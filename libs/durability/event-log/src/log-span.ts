@@ -3,7 +3,7 @@
  * begins without reading the log. Only a group's last records without a gap count; where others come before them in the stretch,
  * they are of another life of the group (it was copied anew, or left this node meanwhile).
  */
-import { EVENT_KINDS, EventReader } from '#libs/data/events';
+import { EventReader, roleOfKind } from '#libs/data/events';
 import { DecodeError } from '#libs/foundation/kernel';
 import { GroupPositions, groupOf, GROUPS_PER_PARTITION, NO_GROUP, type RecordRuns } from '#libs/durability/replication';
 
@@ -103,7 +103,7 @@ export class SpanBuilder {
     events.open(runs.buffer, runs.offsets[run], runs.ends[run] - runs.offsets[run]);
     while (events.advance()) {
       const { kind, detail: factor, partition, epoch, sequence } = events;
-      if (kind !== EVENT_KINDS.copyEnded) continue;
+      if (roleOfKind(kind) !== 'snapshot-end') continue;
       if (factor === 0 || factor > GROUPS_PER_PARTITION) throw new DecodeError(`replication factor ${factor}`);
       const group = groupOf(partition, factor);
       this.begin(group, epoch, sequence, runs.wallMs[0]);

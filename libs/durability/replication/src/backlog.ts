@@ -6,7 +6,7 @@
  * and number of the records; and their time. So a read walks back over its own group's entries alone, and nothing is done about
  * those that are overwritten: an entry counts while it lies less than one round behind the end.
  */
-import { EVENT_KINDS, EventReader, readEpochStarted } from '#libs/data/events';
+import { EventReader, readEpochStarted, roleOfKind } from '#libs/data/events';
 import { assert, BOUNDS, copyWords } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
 import { REPLICATION_BOUNDS } from './bounds.js';
@@ -226,7 +226,7 @@ export class Backlog {
     const { events, ring, words } = this;
     events.open(ring, entry + HEADER_BYTES, words[entry / 4 + LENGTH_WORD]);
     events.advance();
-    if (events.kind === EVENT_KINDS.epochStarted && events.sequence > after.sequence) {
+    if (roleOfKind(events.kind) === 'epoch-start' && events.sequence > after.sequence) {
       return readEpochStarted(events).epoch === after.epoch ? events.recordOffset : 0;
     }
     if (events.epoch !== after.epoch) return 0;
@@ -261,7 +261,7 @@ export class Backlog {
     const { events, ring, words } = this;
     events.open(ring, entry + HEADER_BYTES, words[entry / 4 + LENGTH_WORD]);
     events.advance();
-    return events.kind === EVENT_KINDS.epochStarted
+    return roleOfKind(events.kind) === 'epoch-start'
       ? readEpochStarted(events)
       : { epoch: events.epoch, sequence: events.sequence - 1 };
   }

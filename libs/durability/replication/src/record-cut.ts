@@ -1,4 +1,4 @@
-import { EVENT_KINDS, type EventReader } from '#libs/data/events';
+import { type EventReader, roleOfKind } from '#libs/data/events';
 
 /**
  * Where the records between `start` and `end` that `maxBytes` hold come to their end; `takesOne`: behind one of them at least. What is noted
@@ -18,7 +18,7 @@ export function endOfFitting(
   while (events.advance()) {
     const next = events.recordOffset + events.recordLength;
     const isTaken = next - start <= maxBytes || (takesOne && fitting === start);
-    if (!isTaken && (events.kind !== EVENT_KINDS.changeNoted || fitting === start)) break;
+    if (!isTaken && (roleOfKind(events.kind) !== 'note' || fitting === start)) break;
     fitting = next;
   }
   return fitting;

@@ -2,7 +2,7 @@
  * Batches of event records as runs: neighbours of one group and epoch whose sequences follow each other. Links decide by run
  * what they send, replicas what they take, and neither looks at the records again. Struct of arrays, reset and reused.
  */
-import { EVENT_KINDS, EventReader, readEpochStarted } from '#libs/data/events';
+import { EventReader, readEpochStarted, roleOfKind } from '#libs/data/events';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
 import { REPLICATION_BOUNDS } from './bounds.js';
 import type { GroupPositions } from './group-positions.js';
@@ -86,7 +86,7 @@ export class RecordRuns {
     const end = reader.recordOffset + reader.recordLength;
     const group = reader.group === 0 ? NO_GROUP : groupOf(reader.partition, reader.group);
     if (group !== this.groups[run] || end - this.offsets[run] > this.maxBytesWith(reader.kind)) return false;
-    if (reader.kind === EVENT_KINDS.epochStarted || reader.epoch !== this.epochs[run]) return false;
+    if (roleOfKind(reader.kind) === 'epoch-start' || reader.epoch !== this.epochs[run]) return false;
     if (group !== NO_GROUP && reader.sequence !== this.lasts[run] + 1) return false;
     this.lasts[run] = reader.sequence;
     this.ends[run] = end;
@@ -95,7 +95,7 @@ export class RecordRuns {
 
   /** Who has an event has what is noted of it, but for large ones, which are handed on where they lie. */
   private maxBytesWith(kind: number): number {
-    return kind === EVENT_KINDS.changeNoted ? BOUNDS.largeBytes : this.maxRunBytes;
+    return roleOfKind(kind) === 'note' ? BOUNDS.largeBytes : this.maxRunBytes;
   }
 
   private addRun(): void {
@@ -108,7 +108,7 @@ export class RecordRuns {
     this.offsets[run] = reader.recordOffset;
     this.ends[run] = reader.recordOffset + reader.recordLength;
     this.previousEpochs[run] = -1;
-    if (reader.kind === EVENT_KINDS.epochStarted) this.readStart(run);
+    if (roleOfKind(reader.kind) === 'epoch-start') this.readStart(run);
   }
 
   private readGroup(): number {

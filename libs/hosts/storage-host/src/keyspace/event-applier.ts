@@ -1,122 +1,177 @@
 import { ABSENT, checkEntryValue } from '#libs/data/engine';
-import { EVENT_KINDS, type EventReader, type KeyedBody, readKeyedBody } from '#libs/data/events';
-import { ALL_DATABASES, BOUNDS, DecodeError, hasRoomAround } from '#libs/foundation/kernel';
+import {
+  type EntryBodyReader,
+  EVENT_KINDS,
+  EventDecoder,
+  type EventRecord,
+  type EventVisitor,
+  type KeyedBody,
+  type KeyedBodyReader,
+} from '#libs/data/events';
+import { BOUNDS, DecodeError, hasRoomAround } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 /**
- * Applies what another has decided, or this node before it ended: records of a copy, of a log. It decides nothing, and what
- * has been applied already may be applied again where all that came after it follows: the end is the same.
+ * Applies events that were decided elsewhere or earlier: records from a primary, a snapshot or this node's log. It makes no decisions.
+ * A record may be applied twice, provided that all later records are applied again as well; the result is the same.
+ *
+ * Call {@link apply}, not the visitor methods. Each returns false if the change does not fit in memory. Replay and replication run
+ * this code for every event, so it allocates only under memory pressure and for large collections.
  */
-export class EventApplier {
-  private readonly body: KeyedBody = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
+export class EventApplier implements EventVisitor<boolean, StoreShards> {
+  private readonly decoder = new EventDecoder<boolean, StoreShards>(this);
   private readonly collections: ArrivingCollections;
+  /** The time at which the current record happened. */
+  private timeMs = 0;
 
   constructor(private readonly pressured: PressuredWrite) {
     this.collections = new ArrivingCollections(pressured);
   }
 
-  /** To be called before the records of a frame or chunk: a large collection's element lies in one as a whole. */
+  /** Call before the records of a frame or chunk. An element of a large collection never spans two of them. */
   begin(): void {
     this.collections.beginFrame();
   }
 
-  /** To be called after them. Throws DecodeError within an element. */
+  /** Call after the records of a frame. Throws DecodeError if the frame ends inside an element. */
   end(): void {
     this.collections.expectWhole();
   }
 
   /**
-   * Applies the reader's record, which happened at `timeMs`; false where the node's memory does not allow it, whatever is evicted.
-   * Throws DecodeError for a record that nobody could have written.
+   * Applies a record that happened at `timeMs`. Returns false if it does not fit in the node's memory, even after eviction.
+   * Throws DecodeError for an invalid record.
    */
-  apply(store: StoreShards, reader: EventReader, timeMs: number): boolean {
-    const { collections } = this;
-    if (reader.kind === EVENT_KINDS.collectionUnit) return collections.apply(store, reader, timeMs);
-    collections.expectWhole();
-    switch (reader.kind) {
-      case EVENT_KINDS.entrySet:
-        return this.set(store, reader, timeMs);
-      case EVENT_KINDS.entryRemoved:
-        return this.remove(store, reader);
-      case EVENT_KINDS.entryExpirySet:
-        return this.setExpiry(store, reader, timeMs);
-      case EVENT_KINDS.shardCleared:
-        return clear(store, reader);
-      case EVENT_KINDS.entryCreated:
-      case EVENT_KINDS.entryModified:
-        return this.setTime(store, reader, timeMs);
-      case EVENT_KINDS.changeNoted:
-        return true;
-      default:
-        throw new DecodeError(`event of unknown kind ${reader.kind}`);
-    }
+  apply(store: StoreShards, record: EventRecord, timeMs: number): boolean {
+    this.timeMs = timeMs;
+    // Only another unit may follow a unit that ends inside an element.
+    if (record.kind !== EVENT_KINDS.collectionUnit) this.collections.expectWhole();
+    return this.decoder.decode(record, store);
   }
 
-  private set(store: StoreShards, reader: EventReader, timeMs: number): boolean {
-    const { partition, sequence, buffer, bodyOffset, bodyLength } = reader;
+  /** Passes the body on unparsed, because the engine parses and validates it. */
+  onEntrySet(record: EventRecord, _body: EntryBodyReader, store: StoreShards): boolean {
+    const { partition, sequence, buffer, bodyOffset, bodyLength } = record;
     checkEntryValue(buffer, bodyOffset, bodyLength);
-    const isTight = store.engine.usedBytes >= store.marks.backPressureBytes;
-    const isKept =
-      bodyLength >= BOUNDS.largeBytes && bodyOffset + bodyLength === buffer.length && hasRoomAround(buffer);
-    if (isKept && !isTight && store.tier === undefined) {
-      if (store.entries.setKept(partition, sequence & 0xffff, buffer, bodyOffset, bodyLength, timeMs)) return true;
-    } else if (!isTight && store.entries.set(partition, sequence & 0xffff, buffer, bodyOffset, bodyLength, timeMs))
-      return true;
-    return this.setTight(store, reader, timeMs);
-  }
-
-  /** A full store makes room for what it takes over by evicting of what it has, where it may. */
-  private setTight(store: StoreShards, reader: EventReader, timeMs: number): boolean {
-    const { partition, sequence, buffer, bodyOffset, bodyLength } = reader;
-    const apply = (): boolean =>
-      store.entries.set(partition, sequence & 0xffff, buffer, bodyOffset, bodyLength, timeMs);
-    return this.pressured.applyDecided(store, bodyLength, timeMs, apply);
-  }
-
-  private remove(store: StoreShards, reader: EventReader): boolean {
-    const { body } = this;
-    const ref = this.find(store, reader);
-    const { database, keyOffset, keyLength } = body;
-    if (ref !== ABSENT) store.entries.remove(reader.partition, ref, database, reader.buffer, keyOffset, keyLength);
-    else store.tier?.forgetKey(reader.partition, database, reader.buffer, keyOffset, keyLength);
-    return true;
-  }
-
-  private setExpiry(store: StoreShards, reader: EventReader, timeMs: number): boolean {
-    const { partition, sequence, bodyLength } = reader;
-    const apply = (): boolean => {
-      const ref = this.find(store, reader);
-      const { database, timeMs: expiresAtMs, keyOffset, keyLength } = this.body;
+    if (store.engine.usedBytes < store.marks.backPressureBytes) {
       const version = sequence & 0xffff;
-      if (ref !== ABSENT) return store.engine.applyExpiry(partition, ref, version, expiresAtMs);
-      const { tier } = store;
-      return tier?.setExpiry(partition, version, expiresAtMs, database, reader.buffer, keyOffset, keyLength) ?? true;
-    };
-    return apply() || this.pressured.applyDecided(store, bodyLength, timeMs, apply);
+      const isZeroCopy =
+        bodyLength >= BOUNDS.largeBytes &&
+        bodyOffset + bodyLength === buffer.length &&
+        hasRoomAround(buffer) &&
+        store.tier === undefined;
+      const isStored = isZeroCopy
+        ? store.entries.setKept(partition, version, buffer, bodyOffset, bodyLength, this.timeMs)
+        : store.entries.set(partition, version, buffer, bodyOffset, bodyLength, this.timeMs);
+      if (isStored) return true;
+    }
+    return this.setUnderPressure(store, record);
   }
 
-  /** An entry has not become younger by its move: its absolute lifetime goes on from where it was. */
-  private setTime(store: StoreShards, reader: EventReader, nowMs: number): boolean {
-    const ref = this.find(store, reader);
-    if (ref === ABSENT) return true;
-    const { times } = store.engine;
-    // The other node's clock may be ahead of this one's.
-    const timeMs = Math.min(this.body.timeMs, nowMs);
-    if (reader.kind === EVENT_KINDS.entryCreated) times.setCreated(reader.partition, ref, timeMs);
-    else times.setModified(reader.partition, ref, timeMs);
+  onCollectionUnit(record: EventRecord, body: EntryBodyReader, store: StoreShards): boolean {
+    return this.collections.apply(store, record, body.readEntry(), this.timeMs);
+  }
+
+  onEntryRemoved(record: EventRecord, body: KeyedBodyReader, store: StoreShards): boolean {
+    const { partition, buffer } = record;
+    const keyed = body.readKeyed();
+    const { database, keyOffset, keyLength } = keyed;
+    const ref = find(store, record, keyed);
+    if (ref !== ABSENT) store.entries.remove(partition, ref, database, buffer, keyOffset, keyLength);
+    else store.tier?.forgetKey(partition, database, buffer, keyOffset, keyLength);
     return true;
   }
 
-  private find(store: StoreShards, reader: EventReader): number {
-    const { body } = this;
-    readKeyedBody(reader, body);
-    return store.engine.find(reader.partition, body.database, reader.buffer, body.keyOffset, body.keyLength);
+  onEntryExpirySet(record: EventRecord, body: KeyedBodyReader, store: StoreShards): boolean {
+    const keyed = body.readKeyed();
+    return setExpiry(store, record, keyed) || this.setExpiryUnderPressure(store, record, keyed);
+  }
+
+  onShardCleared({ partition }: EventRecord, database: number, store: StoreShards): boolean {
+    store.entries.clear(partition, database);
+    return true;
+  }
+
+  /** Restores the creation time, so that a transfer does not extend the entry's absolute lifetime. */
+  onEntryCreated(record: EventRecord, body: KeyedBodyReader, store: StoreShards): boolean {
+    const keyed = body.readKeyed();
+    const ref = find(store, record, keyed);
+    if (ref !== ABSENT) store.engine.times.setCreated(record.partition, ref, this.notInFuture(keyed.timeMs));
+    return true;
+  }
+
+  onEntryModified(record: EventRecord, body: KeyedBodyReader, store: StoreShards): boolean {
+    const keyed = body.readKeyed();
+    const ref = find(store, record, keyed);
+    if (ref !== ABSENT) store.engine.times.setModified(record.partition, ref, this.notInFuture(keyed.timeMs));
+    return true;
+  }
+
+  /** A note describes the previous event and changes no entry. */
+  onChangeNoted(): boolean {
+    return true;
+  }
+
+  /** Replay and replication handle this record themselves, and a snapshot must not contain it. */
+  onEpochStarted(record: EventRecord): never {
+    return reject(record);
+  }
+
+  /** Valid only in a node's own log, where replay handles it. */
+  onPartitionDropped(record: EventRecord): never {
+    return reject(record);
+  }
+
+  /** Valid only in a node's own log, where replay handles it. */
+  onCopyBegun(record: EventRecord): never {
+    return reject(record);
+  }
+
+  /** Valid only in a node's own log, where replay handles it. */
+  onCopyEnded(record: EventRecord): never {
+    return reject(record);
+  }
+
+  /** Skipping the record would let this node's data diverge unnoticed. */
+  onUnknownKind(record: EventRecord): never {
+    return reject(record);
+  }
+
+  /** Evicts entries, if the store allows it, until the record fits. Separate, so that only this path allocates the closure. */
+  private setUnderPressure(store: StoreShards, record: EventRecord): boolean {
+    const { partition, sequence, buffer, bodyOffset, bodyLength } = record;
+    const { timeMs } = this;
+    return this.pressured.applyDecided(store, bodyLength, timeMs, () =>
+      store.entries.set(partition, sequence & 0xffff, buffer, bodyOffset, bodyLength, timeMs),
+    );
+  }
+
+  /** Adding an expiry makes an entry longer, so it can need eviction too. */
+  private setExpiryUnderPressure(store: StoreShards, record: EventRecord, keyed: KeyedBody): boolean {
+    return this.pressured.applyDecided(store, record.bodyLength, this.timeMs, () => setExpiry(store, record, keyed));
+  }
+
+  /** The sender's clock may be ahead of this node's. */
+  private notInFuture(timeMs: number): number {
+    return Math.min(timeMs, this.timeMs);
   }
 }
 
-function clear(store: StoreShards, { partition, detail }: EventReader): boolean {
-  store.entries.clear(partition, detail === ALL_DATABASES ? undefined : detail);
-  return true;
+function find(store: StoreShards, { partition, buffer }: EventRecord, keyed: KeyedBody): number {
+  return store.engine.find(partition, keyed.database, buffer, keyed.keyOffset, keyed.keyLength);
+}
+
+function setExpiry(store: StoreShards, record: EventRecord, keyed: KeyedBody): boolean {
+  const { partition, sequence, buffer } = record;
+  const { database, timeMs: expiresAtMs, keyOffset, keyLength } = keyed;
+  const version = sequence & 0xffff;
+  const ref = find(store, record, keyed);
+  if (ref !== ABSENT) return store.engine.applyExpiry(partition, ref, version, expiresAtMs);
+  return store.tier?.setExpiry(partition, version, expiresAtMs, database, buffer, keyOffset, keyLength) ?? true;
+}
+
+function reject({ kind }: EventRecord): never {
+  throw new DecodeError(`event of unknown kind ${kind}`);
 }

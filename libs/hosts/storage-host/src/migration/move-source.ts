@@ -1,5 +1,5 @@
 import { encodeMoveFinished, type MoveProgress } from '#libs/control/cluster';
-import { EVENT_KINDS, EventBatch, EventReader } from '#libs/data/events';
+import { EventBatch, EventReader, roleOfKind } from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Bus, Clock, Logger, Rng, TimerHandle, Timers } from '#libs/foundation/ports';
 import {
@@ -126,7 +126,7 @@ export class MoveSource {
     while (reader.advance()) {
       const move = this.followed.get(reader.partition);
       // An epoch that starts is no change of an entry.
-      if (move === undefined || reader.kind === EVENT_KINDS.epochStarted) continue;
+      if (move === undefined || roleOfKind(reader.kind) === 'epoch-start') continue;
       move.changes.bytes(buffer, reader.recordOffset, reader.recordLength);
     }
     for (const move of this.followed.values()) {

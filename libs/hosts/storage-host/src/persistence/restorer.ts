@@ -3,8 +3,8 @@
  * decided anew; only where the stores may hold less than before does it evict.
  */
 import { type RecoveryVisitor, ReplayFilter, type ShardStart } from '#libs/durability/event-log';
-import { EVENT_KINDS, EventReader } from '#libs/data/events';
-import { DecodeError } from '#libs/foundation/kernel';
+import { EventReader, roleOfKind } from '#libs/data/events';
+import { assertNever, DecodeError } from '#libs/foundation/kernel';
 import { groupOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
 import { EventApplier } from '../keyspace/event-applier.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -86,14 +86,27 @@ export class Restorer implements RecoveryVisitor {
   private apply(timeMs: number): void {
     const { group, kind, detail, storeId, partition, epoch, sequence } = this.reader;
     this.checkPartition(partition);
-    if (kind === EVENT_KINDS.partitionDropped) return this.drop(partition);
-    if (kind === EVENT_KINDS.copyBegun) return this.beginCopy(detail, partition, epoch, sequence);
-    if (kind === EVENT_KINDS.copyEnded) return this.endCopy(detail, partition, epoch, sequence);
-    // Copies of entries have no position of their own; the EpochStarted behind them has.
-    if (group > 0) this.note(group, partition, epoch, sequence);
-    // They are of epoch 0, before all others: a checkpoint that has a position of the shard was begun after they had come.
-    const isContained = this.filter.contains(storeId, partition, epoch, sequence);
-    if (kind !== EVENT_KINDS.epochStarted && !isContained) this.applyToStore(timeMs);
+    const role = roleOfKind(kind);
+    switch (role) {
+      case 'data':
+      case 'note':
+        // Snapshot records (group 0) have no position; the epochStarted record that follows them has one.
+        if (group > 0) this.note(group, partition, epoch, sequence);
+        // Their epoch is 0, so a checkpoint that has a position for the shard contains them.
+        if (!this.filter.contains(storeId, partition, epoch, sequence)) this.applyToStore(timeMs);
+        return;
+      case 'epoch-start':
+        if (group > 0) this.note(group, partition, epoch, sequence);
+        return;
+      case 'partition-drop':
+        return this.drop(partition);
+      case 'snapshot-begin':
+        return this.beginCopy(detail, partition, epoch, sequence);
+      case 'snapshot-end':
+        return this.endCopy(detail, partition, epoch, sequence);
+      default:
+        return assertNever(role);
+    }
   }
 
   private applyToStore(timeMs: number): void {

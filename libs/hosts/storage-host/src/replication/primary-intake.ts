@@ -1,5 +1,5 @@
 /** One primary's node as this node, a replica, sees it: the intake of its records, which go to the log and the stores at once. */
-import { EVENT_KINDS, EventReader } from '#libs/data/events';
+import { EventReader, roleOfKind } from '#libs/data/events';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
 import {
   groupOf,
@@ -120,7 +120,7 @@ export class PrimaryIntake implements ReplicaHost {
     if (this.refused.size > 0) this.refused.clear();
     parts.applier.begin();
     while (reader.advance()) {
-      if (reader.kind === EVENT_KINDS.epochStarted) continue;
+      if (roleOfKind(reader.kind) === 'epoch-start') continue;
       const group = copyOf ?? groupOf(reader.partition, reader.group);
       if (this.refused.size > 0 && this.refused.has(group)) continue;
       const reason = this.applyRecord(wallMs);

@@ -1,5 +1,5 @@
-import { ABSENT, type CollectionEntry, EntryHeader, parseEntryBody, type ValueType } from '#libs/data/engine';
-import { type EventReader, FIRST_UNIT } from '#libs/data/events';
+import { ABSENT, type CollectionEntry, type EntryHeader, type ValueType } from '#libs/data/engine';
+import { type EventRecord, FIRST_UNIT } from '#libs/data/events';
 import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -13,7 +13,6 @@ const GRAIN_BYTES = 16 * 1024;
  * several, follow one another in one frame: so a frame begins and ends between elements.
  */
 export class ArrivingCollections {
-  private readonly header = new EntryHeader();
   private readonly entries = new WeakMap<StoreShards, CollectionEntry>();
   /** Whose element has not come as a whole yet, and what came of it. */
   private open: { readonly store: StoreShards; readonly key: Uint8Array; bytes: number } | undefined;
@@ -33,11 +32,10 @@ export class ArrivingCollections {
   /** Adds the unit of the reader's record; false where memory does not allow it. */
   apply(
     store: StoreShards,
-    { partition, sequence, detail, buffer, bodyOffset, bodyLength }: EventReader,
+    { partition, sequence, detail, buffer, bodyLength }: EventRecord,
+    header: EntryHeader,
     nowMs: number,
   ): boolean {
-    const { header } = this;
-    parseEntryBody(buffer, bodyOffset, bodyLength, header);
     if (header.bodyLength !== bodyLength) throw new DecodeError('bytes behind the unit');
     const { database, type, expiresAtMs, keyOffset, keyLength, valueOffset, valueLength } = header;
     const { engine } = store;
@@ -45,7 +43,7 @@ export class ArrivingCollections {
     if (!this.continues(store, buffer, keyOffset, keyLength)) {
       this.expectWhole();
       collections.beginRebuild();
-      if (detail === FIRST_UNIT) this.remove(store, partition, buffer);
+      if (detail === FIRST_UNIT) this.remove(store, partition, buffer, header);
     }
     const openBytes = this.open?.bytes ?? 0;
     const isRoomy = this.pressured.makeRoomForDecided(
@@ -65,8 +63,8 @@ export class ArrivingCollections {
   }
 
   /** What the key of the header had; the unit's collection is another one. */
-  private remove({ entries, engine }: StoreShards, partition: number, buffer: Uint8Array): void {
-    const { database, keyOffset, keyLength } = this.header;
+  private remove({ entries, engine }: StoreShards, partition: number, buffer: Uint8Array, header: EntryHeader): void {
+    const { database, keyOffset, keyLength } = header;
     const ref = engine.find(partition, database, buffer, keyOffset, keyLength);
     if (ref !== ABSENT) entries.remove(partition, ref, database, buffer, keyOffset, keyLength);
   }

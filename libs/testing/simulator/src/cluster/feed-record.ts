@@ -3,7 +3,7 @@
  * counts where it is in line with the last one of its partition; what another epoch did not go on behind is no part of the history.
  */
 import { DEFAULT_STORE_ID } from '#libs/control/cluster';
-import { EVENT_KINDS, EventReader, readEpochStarted } from '#libs/data/events';
+import { EVENT_KINDS, EventReader, readEpochStarted, tableByKind } from '#libs/data/events';
 
 export interface EventPlace {
   readonly epoch: number;
@@ -21,6 +21,25 @@ interface Epoch {
   /** The store's. */
   readonly changes: RecordedChange[];
 }
+
+/** The kinds that a feed must report. Kept separate from the feed's own code, which it checks. */
+const IS_CHANGE = tableByKind(
+  {
+    entrySet: true,
+    entryRemoved: true,
+    entryExpirySet: true,
+    shardCleared: true,
+    entryCreated: false,
+    collectionUnit: false,
+    entryModified: false,
+    epochStarted: false,
+    partitionDropped: false,
+    copyBegun: false,
+    copyEnded: false,
+    changeNoted: false,
+  },
+  false,
+);
 
 export class FeedRecord {
   /** Changes of all partitions. */
@@ -43,7 +62,7 @@ export class FeedRecord {
       if (events.group !== this.factor) continue;
       const epoch = this.epochOf(events.partition, events.epoch);
       if (events.kind === EVENT_KINDS.epochStarted) epoch.before = readEpochStarted(events);
-      else if (events.storeId === DEFAULT_STORE_ID && events.kind <= EVENT_KINDS.shardCleared) {
+      else if (events.storeId === DEFAULT_STORE_ID && IS_CHANGE[events.kind]) {
         // What a copy brings has happened before.
         const { sequence } = events;
         if (sequence <= (epoch.changes.at(-1)?.sequence ?? 0)) continue;

@@ -1,0 +1,149 @@
+import { VALUE_TYPE } from '#libs/data/engine';
+import {
+  type EntryBodyReader,
+  type EventRecord,
+  type EventVisitor,
+  type KeyedBody,
+  type KeyedBodyReader,
+  type NoteBodyReader,
+  readKeyedBody,
+  removalCauseOf,
+} from '#libs/data/events';
+import { MAX_CHANGE_VALUE_BYTES } from './bounds.js';
+import { CHANGE_CAUSES, CHANGE_FLAGS, ChangeFields } from './change-record.js';
+
+/**
+ * Defines what each event kind means for the change feed. Each method fills in {@link fields} and returns whether the record is a
+ * change that the feed publishes. The context says whether the store's feed includes values.
+ */
+export class ChangeBuilder implements EventVisitor<boolean, boolean> {
+  readonly fields = new ChangeFields();
+
+  /** Resets {@link fields} for the record, which gets the given id. Call it before decoding the record. */
+  begin(record: EventRecord, idMs: number, idSequence: number): void {
+    const { fields } = this;
+    fields.buffer = record.buffer;
+    fields.flags = 0;
+    fields.storeId = record.storeId;
+    fields.partition = record.partition;
+    fields.epoch = record.epoch;
+    fields.sequence = record.sequence;
+    fields.idMs = idMs;
+    fields.idSequence = idSequence;
+    fields.valueLength = 0;
+    fields.oldLength = 0;
+    fields.expiresAtMs = 0;
+  }
+
+  onEntrySet(_record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
+    const { fields } = this;
+    const entry = body.readEntry();
+    fields.cause = CHANGE_CAUSES.set;
+    fields.database = entry.database;
+    fields.expiresAtMs = entry.expiresAtMs;
+    fields.keyOffset = entry.keyOffset;
+    fields.keyLength = entry.keyLength;
+    if (!hasValues) return true;
+    if (entry.type !== VALUE_TYPE.STRING || entry.valueLength > MAX_CHANGE_VALUE_BYTES) {
+      fields.flags |= CHANGE_FLAGS.leftOut;
+    } else {
+      fields.flags |= CHANGE_FLAGS.value;
+      fields.valueOffset = entry.valueOffset;
+      fields.valueLength = entry.valueLength;
+    }
+    return true;
+  }
+
+  onEntryRemoved({ detail }: EventRecord, body: KeyedBodyReader): boolean {
+    this.setKeyed(CHANGE_CAUSES[removalCauseOf(detail)], body.readKeyed());
+    return true;
+  }
+
+  onEntryExpirySet(_record: EventRecord, body: KeyedBodyReader): boolean {
+    this.setKeyed(CHANGE_CAUSES.expire, body.readKeyed());
+    return true;
+  }
+
+  onShardCleared(_record: EventRecord, database: number): boolean {
+    const { fields } = this;
+    fields.cause = CHANGE_CAUSES.cleared;
+    fields.database = database;
+    fields.keyLength = 0;
+    return true;
+  }
+
+  /** Adds the trace id and the previous value to the change in {@link fields}. The note is not a change itself. */
+  onChangeNoted(_record: EventRecord, body: NoteBodyReader, hasValues: boolean): boolean {
+    const { fields } = this;
+    const note = body.readNote();
+    if (note.hasTrace) {
+      fields.flags |= CHANGE_FLAGS.trace;
+      fields.traceOffset = note.traceOffset;
+    }
+    if (!hasValues) return false;
+    if (note.isLeftOut || note.valueLength > MAX_CHANGE_VALUE_BYTES) {
+      fields.flags |= CHANGE_FLAGS.leftOut;
+    } else if (note.hasValue) {
+      fields.flags |= CHANGE_FLAGS.oldValue;
+      fields.oldOffset = note.valueOffset;
+      fields.oldLength = note.valueLength;
+    }
+    return false;
+  }
+
+  /** The feed does not report large collections, which are written in units by COPY, RENAME and repair. */
+  onCollectionUnit(): boolean {
+    return false;
+  }
+
+  /** A snapshot's timestamp does not change the entry. */
+  onEntryCreated(): boolean {
+    return false;
+  }
+
+  /** A snapshot's timestamp does not change the entry. */
+  onEntryModified(): boolean {
+    return false;
+  }
+
+  /** A new epoch changes no entry. */
+  onEpochStarted(): boolean {
+    return false;
+  }
+
+  /** Only this node drops the partition; its entries still exist in the cluster. */
+  onPartitionDropped(): boolean {
+    return false;
+  }
+
+  /** A snapshot transfers changes that have already been published. */
+  onCopyBegun(): boolean {
+    return false;
+  }
+
+  /** A snapshot transfers changes that have already been published. */
+  onCopyEnded(): boolean {
+    return false;
+  }
+
+  /**
+   * Unknown kinds are skipped; rejecting them is the applier's job. The exception is code 0, which no release writes. Release 0.1.0
+   * reads it as an expiry change, and every node must derive the same changes from the same bytes.
+   */
+  onUnknownKind(record: EventRecord): boolean {
+    if (record.kind !== 0) return false;
+    const keyed = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
+    readKeyedBody(record, keyed);
+    this.setKeyed(CHANGE_CAUSES.expire, keyed);
+    return true;
+  }
+
+  private setKeyed(cause: number, { database, timeMs, keyOffset, keyLength }: KeyedBody): void {
+    const { fields } = this;
+    fields.cause = cause;
+    fields.database = database;
+    fields.expiresAtMs = timeMs;
+    fields.keyOffset = keyOffset;
+    fields.keyLength = keyLength;
+  }
+}

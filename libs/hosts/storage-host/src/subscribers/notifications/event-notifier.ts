@@ -1,0 +1,154 @@
+import {
+  EVENT_CLASSES,
+  removalEventName,
+  type Request,
+  setsExpiry,
+  type StorageCommand,
+  writeEventName,
+} from '#libs/commands';
+import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import type { EntryHeader } from '#libs/data/engine';
+import {
+  type EntryBodyReader,
+  type EventBatch,
+  EventDecoder,
+  EventReader,
+  type EventRecord,
+  type EventVisitor,
+  FIRST_UNIT,
+  type KeyedBody,
+  type KeyedBodyReader,
+  removalCauseOf,
+} from '#libs/data/events';
+import { assert, latin1Text } from '#libs/foundation/kernel';
+import type { StoreShards } from '../../stores/store-shards.js';
+import type { KeyEventWriter } from './key-event-writer.js';
+
+/** The notification class of each value type, in the order of VALUE_TYPES. */
+const CLASS_OF_TYPE = [
+  EVENT_CLASSES.string,
+  EVENT_CLASSES.hash,
+  EVENT_CLASSES.list,
+  EVENT_CLASSES.set,
+  EVENT_CLASSES.zset,
+  EVENT_CLASSES.stream,
+];
+
+type KeyLocation = Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>;
+
+/** A command's events are read twice, because Redis reports removals first: RENAME announces the old name before the new one. */
+type Pass = 'removals' | 'writes';
+
+/** Defines which keyspace notifications each event kind produces. */
+export class EventNotifier implements EventVisitor<void, Pass> {
+  /** The keys of the current command that did not exist before it ran. Filled only if the class `new` is enabled. */
+  readonly absentKeys = new Set<string>();
+  private readonly reader = new EventReader();
+  private readonly decoder = new EventDecoder<void, Pass>(this);
+  private command: StorageCommand | undefined;
+  private request: Request | undefined;
+
+  constructor(
+    private readonly writer: KeyEventWriter,
+    private readonly stores: ReadonlyMap<number, StoreShards>,
+  ) {}
+
+  /** Writes the notifications for the events from offset `from` on. Without a command, only removals are reported. */
+  notify(events: EventBatch, from: number, command?: StorageCommand, request?: Request): void {
+    this.command = command;
+    this.request = request;
+    this.read(events, from, 'removals');
+    if (command !== undefined) this.read(events, from, 'writes');
+  }
+
+  /** Returns the part of a channel name after `@`: the database number in the default store, otherwise the store's name. */
+  spaceOf(storeId: number, database: number): string {
+    const name = this.stores.get(storeId)?.definition.name ?? DEFAULT_STORE_NAME;
+    return name === DEFAULT_STORE_NAME ? String(database) : name;
+  }
+
+  onEntryRemoved(record: EventRecord, body: KeyedBodyReader, pass: Pass): void {
+    if (pass !== 'removals') return;
+    const cause = removalCauseOf(record.detail);
+    if (cause === 'deleted')
+      this.publish(EVENT_CLASSES.generic, removalEventName(this.command), record, body.readKeyed());
+    else this.publish(EVENT_CLASSES[cause], cause, record, body.readKeyed());
+  }
+
+  onEntrySet(record: EventRecord, body: EntryBodyReader, pass: Pass): void {
+    if (pass === 'writes') this.publishWrite(record, body.readEntry());
+  }
+
+  /** A large collection is reported once, at its first unit. */
+  onCollectionUnit(record: EventRecord, body: EntryBodyReader, pass: Pass): void {
+    if (pass === 'writes' && record.detail === FIRST_UNIT) this.publishWrite(record, body.readEntry());
+  }
+
+  onEntryExpirySet(record: EventRecord, body: KeyedBodyReader, pass: Pass): void {
+    if (pass !== 'writes') return;
+    const keyed = body.readKeyed();
+    this.publish(EVENT_CLASSES.generic, keyed.timeMs === 0 ? 'persist' : 'expire', record, keyed);
+  }
+
+  onShardCleared(): void {
+    // Redis sends no keyspace notification for FLUSHDB or FLUSHALL.
+  }
+
+  onEntryCreated(): void {
+    // A snapshot's timestamp does not change the entry.
+  }
+
+  onEntryModified(): void {
+    // A snapshot's timestamp does not change the entry.
+  }
+
+  onEpochStarted(): void {
+    // A new epoch changes no entry.
+  }
+
+  onPartitionDropped(): void {
+    // Only this node drops the partition; its keys still exist in the cluster.
+  }
+
+  onCopyBegun(): void {
+    // A snapshot transfers changes that have already been reported.
+  }
+
+  onCopyEnded(): void {
+    // A snapshot transfers changes that have already been reported.
+  }
+
+  onChangeNoted(): void {
+    // A notification carries no previous value, trace id or origin.
+  }
+
+  onUnknownKind(): void {
+    // Skipped: rejecting an unknown record is the applier's job.
+  }
+
+  private read(events: EventBatch, from: number, pass: Pass): void {
+    const { reader, decoder } = this;
+    reader.open(events.writer.buffer, from, events.length - from);
+    // Records of group 0 come from a snapshot or are local to this node.
+    while (reader.advance()) if (reader.group !== 0) decoder.decode(reader, pass);
+  }
+
+  private publishWrite(record: EventRecord, entry: EntryHeader): void {
+    const { command, request, absentKeys } = this;
+    assert(command !== undefined && request !== undefined, 'writes are reported only for a command');
+    const isGeneric = command.group === 'generic';
+    // As in Redis, the target of RENAME or COPY is new even if it replaces a key.
+    const isNew =
+      isGeneric ||
+      (absentKeys.size > 0 && absentKeys.delete(latin1Text(record.buffer, entry.keyOffset, entry.keyLength)));
+    if (isNew) this.publish(EVENT_CLASSES.new, 'new', record, entry);
+    this.publish(isGeneric ? EVENT_CLASSES.generic : CLASS_OF_TYPE[entry.type], writeEventName(command), record, entry);
+    if (setsExpiry(command, request)) this.publish(EVENT_CLASSES.generic, 'expire', record, entry);
+  }
+
+  private publish(eventClass: number, name: string, record: EventRecord, key: KeyLocation): void {
+    const { writer } = this;
+    if (!writer.wants(eventClass)) return;
+    writer.write(name, this.spaceOf(record.storeId, key.database), record.buffer, key.keyOffset, key.keyLength);
+  }
+}
