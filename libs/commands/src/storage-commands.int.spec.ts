@@ -1,13 +1,11 @@
 import fc from 'fast-check';
-import { latin1Bytes } from '#libs/foundation/kernel';
 import { describeBesideRedis, RealRedis } from '../../../test/support/real-redis.js';
-import { StorageBench } from './testing/storage-bench.js';
+import { StorageBench } from './testing/storage-bench.support.spec.js';
 
 /**
  * Random command sequences over few keys, run on our commands and on Redis 7.0: every reply must have the same bytes.
  * Replies that depend on the clock may differ by the time between the two; lists without order are sorted.
  */
-const LIST_TYPE = 2;
 const RUNS = 250;
 const CLOCK_TOLERANCE_MS = 5000;
 
@@ -187,6 +185,9 @@ describeBesideRedis('storage commands beside redis-server 7.0', () => {
 
   it.each([2, 3] as const)('answer the same bytes in RESP%i', async (version) => {
     await redis.run([['HELLO', String(version)]]);
+    const bench = new StorageBench();
+    bench.protocol = version;
+    bench.maxValueBytes = 512 * 1024 * 1024;
     const property = fc.asyncProperty(
       fc.array(storageCommand, { minLength: 1, maxLength: 40, size: 'max' }),
       async (commands) => {
@@ -199,13 +200,11 @@ describeBesideRedis('storage commands beside redis-server 7.0', () => {
             : [command],
         );
         const [, ...theirs] = await redis.run([['FLUSHALL'], ...sent]);
-        const bench = new StorageBench();
-        bench.reply.version = version;
+        bench.run('FLUSHALL');
         bench.nowMs = Date.now();
-        bench.maxValueBytes = 512 * 1024 * 1024;
         for (const [at, command] of sent.entries()) {
           if (command[0] === 'RPUSH') {
-            bench.keyspace.put(command[1], latin1Bytes('list'), LIST_TYPE);
+            bench.putList(command[1]);
             continue;
           }
           // DBSIZE counts what has expired and was not yet removed, in Redis alone; its bad forms are compared.

@@ -1,8 +1,8 @@
-import { latin1Bytes } from '#libs/foundation/kernel';
-import { StorageBench } from '../testing/storage-bench.js';
+import { decoded } from '../testing/decoded.js';
+import { StorageBench } from '../testing/storage-bench.support.spec.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
-const LIST_TYPE = 2;
+const EXPIRY_OOM = `${OOM.trimEnd()} What the store keeps for expiries is used up too.\r\n`;
 
 let bench: StorageBench;
 beforeEach(() => {
@@ -17,7 +17,7 @@ describe('expiry', () => {
     expect(bench.run('PEXPIREAT k 1')).toBe(':1\r\n');
     bench.run('SET k v');
     expect(bench.run('GETEX k PXAT 1')).toBe('$1\r\nv\r\n');
-    expect(bench.keyspace.events).toEqual(['set k', 'deleted k', 'set k', 'deleted k', 'set k', 'deleted k']);
+    expect(bench.events).toEqual(['set k', 'deleted k', 'set k', 'deleted k', 'set k', 'deleted k']);
   });
 
   it('GT and LT compare with no expiry as the latest time', () => {
@@ -43,8 +43,8 @@ describe('expiry', () => {
 
   it('changes nothing without room', () => {
     bench.run('SET k v');
-    bench.keyspace.full = true;
-    expect(bench.run('EXPIRE k 5')).toBe(OOM);
+    bench.fillStoreAndExpiryReserve();
+    expect(bench.run('EXPIRE k 5')).toBe(EXPIRY_OOM);
     expect(bench.run('RENAME k k2')).toBe(OOM);
     expect(bench.run('RENAMENX k k2')).toBe(OOM);
     expect(bench.run('COPY k k2')).toBe(OOM);
@@ -54,13 +54,12 @@ describe('expiry', () => {
 
 describe('RENAME and COPY', () => {
   it('move value, type and expiry', () => {
-    bench.keyspace.nowMs = bench.nowMs;
-    bench.keyspace.put('l', latin1Bytes('x'), LIST_TYPE, bench.nowMs + 60_000);
+    bench.putList('l', bench.nowMs + 60_000);
     expect(bench.run('RENAME l m')).toBe('+OK\r\n');
     expect(bench.run('TYPE m')).toBe('+list\r\n');
     expect(bench.run('PTTL m')).toBe(':60000\r\n');
     expect(bench.run('EXISTS l')).toBe(':0\r\n');
-    expect(bench.keyspace.events).toEqual(['set m', 'deleted l']);
+    expect(bench.events).toEqual(['set m', 'deleted l']);
   });
 
   it('copies over an expired destination and to another database', () => {
@@ -72,7 +71,7 @@ describe('RENAME and COPY', () => {
     expect(bench.run('COPY a a DB 3')).toBe(':1\r\n');
     expect(bench.run('COPY a a DB 3')).toBe(':0\r\n');
     expect(bench.run('COPY a a REPLACE db 3')).toBe(':1\r\n');
-    bench.keyspace.database = 3;
+    bench.database = 3;
     expect(bench.run('GET a')).toBe('$3\r\nnew\r\n');
     expect(bench.run('DBSIZE')).toBe(':1\r\n');
   });
@@ -81,8 +80,11 @@ describe('RENAME and COPY', () => {
 describe('the whole keyspace', () => {
   it('scans in steps until the cursor is 0', () => {
     bench.run('MSET a1 1 a2 2 b1 3');
-    expect(bench.run('SCAN 0 COUNT 2 MATCH a*')).toBe('*2\r\n$1\r\n2\r\n*2\r\n$2\r\na1\r\n$2\r\na2\r\n');
-    expect(bench.run('SCAN 2 COUNT 2')).toBe('*2\r\n$1\r\n0\r\n*1\r\n$2\r\nb1\r\n');
+    // The keys come in hash order, which the bench's fixed seed makes repeatable.
+    const [cursor, keys] = decoded(bench.run('SCAN 0 COUNT 2 MATCH a*')) as [string, string[]];
+    expect(cursor).not.toBe('0');
+    expect(keys).toEqual(['a1', 'a2']);
+    expect(decoded(bench.run(`SCAN ${cursor} COUNT 2`))).toEqual(['0', ['b1']]);
     expect(bench.run('SCAN 0 COUNT 99999999999999999 TYPE list')).toBe('*2\r\n$1\r\n0\r\n*0\r\n');
     expect(bench.run('SCAN 9007199254740992')).toBe('-ERR invalid cursor\r\n');
     expect(bench.run('SCAN -1')).toBe('-ERR invalid cursor\r\n');
@@ -99,13 +101,13 @@ describe('the whole keyspace', () => {
     bench.run('MSET a 1 "" 2');
     expect(bench.run('KEYS *')).toBe('*2\r\n$1\r\na\r\n$0\r\n\r\n');
     expect(bench.run('KEYS a')).toBe('*1\r\n$1\r\na\r\n');
-    expect(bench.run('RANDOMKEY')).toBe('$1\r\na\r\n');
+    expect(new Set(Array.from({ length: 50 }, () => decoded(bench.run('RANDOMKEY'))))).toEqual(new Set(['a', '']));
     expect(bench.run('DBSIZE')).toBe(':2\r\n');
-    bench.keyspace.database = 1;
+    bench.database = 1;
     bench.run('SET c 3');
     expect(bench.run('FLUSHDB ASYNC')).toBe('+OK\r\n');
     expect(bench.run('DBSIZE')).toBe(':0\r\n');
-    bench.keyspace.database = 0;
+    bench.database = 0;
     expect(bench.run('DBSIZE')).toBe(':2\r\n');
     expect(bench.run('FLUSHALL')).toBe('+OK\r\n');
     expect(bench.run('DBSIZE')).toBe(':0\r\n');

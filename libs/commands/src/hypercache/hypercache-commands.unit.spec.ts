@@ -1,12 +1,11 @@
 import fc from 'fast-check';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import type { EntryView } from '../context/storage-context.js';
-import { StorageBench } from '../testing/storage-bench.js';
+import { StorageBench } from '../testing/storage-bench.support.spec.js';
 import { ETAG_CHARS, entityTag } from './entity-tag.js';
 
 const FAILED = '-PRECONDITION the entry is not the expected version\r\n';
 const WRONG_TYPE = '-WRONGTYPE Operation against a key holding the wrong kind of value\r\n';
-const LIST_TYPE = 2;
 
 let bench: StorageBench;
 beforeEach(() => {
@@ -65,7 +64,7 @@ describe('HC.SET, HC.GET and HC.DEL', () => {
     expect(bench.run('HC.SET k v PX x')).toBe('-ERR value is not an integer or out of range\r\n');
     bench.maxValueBytes = 1;
     expect(bench.run('HC.SET k vv')).toMatch(/^-ERR string exceeds/);
-    bench.keyspace.put('l', latin1Bytes('x'), LIST_TYPE);
+    bench.putList('l');
     for (const line of ['HC.GET l', 'HC.SET l v', `HC.DEL l IFTAG ${'0'.repeat(21)}`]) {
       expect(bench.run(line)).toBe(WRONG_TYPE);
     }

@@ -1,6 +1,6 @@
 import { errorText } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
-import { StorageBench } from '../testing/storage-bench.js';
+import { StorageBench } from '../testing/storage-bench.support.spec.js';
 import { decoded } from '../testing/decoded.js';
 import { GatewayBench } from '../testing/gateway-bench.js';
 

@@ -9,7 +9,7 @@ import { decodeReply, RespError } from '#libs/protocol/resp';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { decoded } from '../testing/decoded.js';
 import { GatewayBench, gatewayNode } from '../testing/gateway-bench.js';
-import { StorageBench } from '../testing/storage-bench.js';
+import { StorageBench } from '../testing/storage-bench.support.spec.js';
 import { STORE_VALUE_NAMES, type StoreReport, type StoreValues } from './store-report.js';
 import { summariesOf } from './store-summary.js';
 

@@ -1,10 +1,10 @@
-import { latin1Bytes, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
-import { StorageBench } from '../testing/storage-bench.js';
+import { MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
+import { StorageBench } from '../testing/storage-bench.support.spec.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
+const EXPIRY_OOM = `${OOM.trimEnd()} What the store keeps for expiries is used up too.\r\n`;
 const TOO_LONG = '-ERR string exceeds maximum allowed size (proto-max-bulk-len)\r\n';
 const WRONG_TYPE = '-WRONGTYPE Operation against a key holding the wrong kind of value\r\n';
-const LIST_TYPE = 2;
 
 let bench: StorageBench;
 beforeEach(() => {
@@ -19,7 +19,7 @@ describe('SET and its family', () => {
     expect(bench.run('TTL k')).toBe(':0\r\n');
     bench.nowMs += 400;
     expect(bench.run('GET k')).toBe('$-1\r\n');
-    expect(bench.keyspace.events).toEqual(['set k', 'expired k']);
+    expect(bench.events).toEqual(['set k', 'expired k']);
     bench.run('SET k v PX 500');
     bench.run('SET k w KEEPTTL');
     expect(bench.run('PTTL k')).toBe(':500\r\n');
@@ -32,7 +32,7 @@ describe('SET and its family', () => {
     expect(bench.run('SET k w EXAT 1')).toBe('+OK\r\n');
     expect(bench.run('SET other w PXAT 1')).toBe('+OK\r\n');
     expect(bench.run('EXISTS k other')).toBe(':0\r\n');
-    expect(bench.keyspace.events).toEqual(['set k', 'set k', 'set other', 'expired k', 'expired other']);
+    expect(bench.events).toEqual(['set k', 'set k', 'set other', 'expired k', 'expired other']);
   });
 
   it('cuts a time that 48 bits do not hold', () => {
@@ -44,22 +44,25 @@ describe('SET and its family', () => {
 
   it('answers only the error where GET was asked for and there is no room', () => {
     bench.run('SET k old');
-    bench.keyspace.full = true;
-    for (const line of ['SET k new GET', 'SET none new GET', 'GETSET k new', 'GETEX k EX 5']) {
+    bench.fillStoreAndExpiryReserve();
+    // A full store still accepts a value that fits in place of the old one.
+    const longer = 'v'.repeat(50);
+    for (const line of [`SET k ${longer} GET`, 'SET none new GET', `GETSET k ${longer}`]) {
       expect(bench.run(line)).toBe(OOM);
     }
+    expect(bench.run('GETEX k EX 5')).toBe(EXPIRY_OOM);
     for (const line of [
-      'SET k v',
+      `SET k ${longer}`,
       'SETNX n v',
-      'SETEX k 5 v',
+      `SETEX k 5 ${longer}`,
       'MSET a 1 b 2',
       'MSETNX a 1',
-      'APPEND k x',
+      `APPEND k ${longer}`,
       'APPEND n x',
     ]) {
       expect(bench.run(line)).toBe(OOM);
     }
-    for (const line of ['SETRANGE k 1 x', 'INCR n', 'INCRBY n 9223372036854775807', 'INCRBYFLOAT n 1.5']) {
+    for (const line of [`SETRANGE k 1 ${longer}`, 'INCR n', 'INCRBY n 9223372036854775807', 'INCRBYFLOAT n 1.5']) {
       expect(bench.run(line)).toBe(OOM);
     }
     expect(bench.run('GET k')).toBe('$3\r\nold\r\n');
@@ -78,7 +81,7 @@ describe('SET and its family', () => {
   });
 
   it('answers nil and old values as RESP3 asks', () => {
-    bench.reply.version = 3;
+    bench.protocol = 3;
     expect(bench.run('SET k v GET')).toBe('_\r\n');
     expect(bench.run('SET k w NX')).toBe('_\r\n');
     expect(bench.run('SET k w XX GET')).toBe('$1\r\nv\r\n');
@@ -90,7 +93,7 @@ describe('string commands on other types', () => {
   it('refuse them, but MGET answers nil and SET replaces them', () => {
     const lines = ['GET k', 'SET k v GET', 'GETEX k', 'GETDEL k', 'GETSET k v', 'APPEND k v', 'STRLEN k', 'INCR k'];
     lines.push('GETRANGE k 0 1', 'SETRANGE k 0 v', 'INCRBY k 9223372036854775807', 'INCRBYFLOAT k 1', 'HC.GET k');
-    bench.keyspace.put('k', latin1Bytes('x'), LIST_TYPE);
+    bench.putList('k');
     for (const line of lines) expect(bench.run(line)).toBe(WRONG_TYPE);
     expect(bench.run('MGET k')).toBe('*1\r\n$-1\r\n');
     expect(bench.run('TYPE k')).toBe('+list\r\n');
@@ -130,9 +133,9 @@ describe('numbers', () => {
 it('GET counts hits and misses, writes count none', () => {
   bench.run('SET k v');
   bench.run('INCR n');
-  expect([bench.keyspace.hits, bench.keyspace.misses]).toEqual([0, 0]);
+  expect([bench.hits, bench.misses]).toEqual([0, 0]);
   bench.run('GET k');
   bench.run('GET none');
   bench.run('MGET k none none');
-  expect([bench.keyspace.hits, bench.keyspace.misses]).toEqual([2, 3]);
+  expect([bench.hits, bench.misses]).toEqual([2, 3]);
 });

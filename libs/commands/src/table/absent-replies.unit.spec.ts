@@ -1,7 +1,7 @@
 import { latin1Text } from '#libs/foundation/kernel';
 import { absentReplyBytes } from './absent-replies.js';
 import { ALL_COMMANDS } from '../all-commands.js';
-import { StorageBench } from '../testing/storage-bench.js';
+import { StorageBench } from '../testing/storage-bench.support.spec.js';
 
 const READS = ALL_COMMANDS.filter(({ absentReply }) => absentReply !== undefined);
 
@@ -16,7 +16,7 @@ describe('replies for absent keys', () => {
     'of %s in RESP%i are what it answers where there is no such key',
     (name, version, { absentReply, flags, keys }) => {
       const bench = new StorageBench();
-      bench.reply.version = version;
+      bench.protocol = version;
       const bytes = absentReplyBytes(absentReply!, version);
       expect(bench.run(`${name} nobody`)).toBe(latin1Text(bytes, 0, bytes.length));
       expect(flags).toContain('readonly');

@@ -1,0 +1,154 @@
+import { ElementView, EntryHeader, parseEntryBody } from '#libs/data/engine';
+import { EVENT_KINDS, type EventBatch, EventReader, readKeyedBody, REMOVAL_CAUSES } from '#libs/data/events';
+import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
+import { ALL_COMMANDS } from '../all-commands.js';
+import type { CheckpointAnswer } from '../context/checkpoints.js';
+import { NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
+import type { StoreReport } from '../store/store-report.js';
+import { unknownCommandText, wrongArityText } from '../table/command-errors.js';
+import { arityMatches } from '../table/command-keys.js';
+import { CommandTable } from '../table/command-table.js';
+import type { Command, StorageCommand } from '../table/command.js';
+import { requestOf, wordsOf } from './request-text.js';
+import { PARTITION, SingleNode } from './single-node.support.spec.js';
+
+const TABLE = new CommandTable(ALL_COMMANDS);
+const CAUSE_NAMES = new Map<number, string>(Object.entries(REMOVAL_CAUSES).map(([name, code]) => [code, name]));
+
+/**
+ * Runs storage commands on a real storage node and returns their RESP replies as Latin-1 text. Commands see the node's
+ * own keyspace. The spec controls the clock, the value limit and what the node reports about itself.
+ */
+export class StorageBench {
+  protocol: RespVersion = 2;
+  database = 0;
+  /** The wall clock. Only move it forward. */
+  nowMs = 1_700_000_000_000;
+  maxValueBytes = 1024 * 1024;
+  storeReports: readonly StoreReport[] = [];
+  statisticsResets = 0;
+  checkpointAnswer: CheckpointAnswer = 'begun';
+  /** The changes that the node has recorded, such as `set k`, `expiry k`, `deleted k` and `expired k`. */
+  readonly events: string[] = [];
+  private readonly node: SingleNode;
+  private fillerCount = 0;
+
+  constructor() {
+    const commands = ALL_COMMANDS.map((command) => ('execute' in command ? this.withBenchContext(command) : command));
+    this.node = new SingleNode(new CommandTable(commands), () => this.nowMs);
+    this.node.host.onEvents = (batch) => this.recordEvents(batch);
+  }
+
+  get hits(): number {
+    return this.node.store.statistics.hits;
+  }
+
+  get misses(): number {
+    return this.node.store.statistics.misses;
+  }
+
+  /** Runs a line as typed into redis-cli. */
+  run(line: string): string {
+    return this.runWords(wordsOf(line));
+  }
+
+  /** Rejects unknown commands and wrong argument counts first, as a gateway does. */
+  runWords(words: readonly string[]): string {
+    const request = requestOf(...words);
+    const command = TABLE.lookup(request);
+    if (command === undefined) return errorReply(unknownCommandText(TABLE, request));
+    if (!arityMatches(command, request.count)) return errorReply(wrongArityText(command));
+    const { database, protocol } = this;
+    return this.node.execute({
+      commandId: command.id,
+      words: words.map((word) => latin1Bytes(word)),
+      database,
+      protocol,
+    });
+  }
+
+  /** Creates a list with one element directly in the engine, because no command creates lists. */
+  putList(key: string, expiresAtMs = NO_EXPIRY): void {
+    const { engine, entries } = this.node.store;
+    const keyBytes = latin1Bytes(key);
+    const entry = entries.collectionEntry();
+    entry.aim(PARTITION, this.database, keyBytes, 0, keyBytes.length);
+    entry.prepare(1, this.nowMs, expiresAtMs);
+    const element = new ElementView();
+    element.valueBuffer = latin1Bytes('x');
+    element.valueLength = 1;
+    engine.collections.lists.insert(entry, 0, element);
+  }
+
+  /** Fills the store until it rejects even the smallest new entry. */
+  private fillStore(): void {
+    for (const value of ['x'.repeat(2_000), 'x'.repeat(100), '']) {
+      while (this.runWords(['SET', `fill${this.fillerCount}`, value]) === '+OK\r\n') this.fillerCount++;
+    }
+  }
+
+  /** Fills the store, and then the reserve from which a full store still gives its entries an expiry. */
+  fillStoreAndExpiryReserve(): void {
+    const pairs = (): string[] => Array.from({ length: 100 }, (_, i) => [`fill${this.fillerCount + i}`, '']).flat();
+    while (this.runWords(['MSET', ...pairs()]) === '+OK\r\n') this.fillerCount += 100;
+    this.fillStore();
+    let i = 0;
+    while (this.run(`EXPIRE fill${i} 1000`) === ':1\r\n') i++;
+  }
+
+  private withBenchContext(command: StorageCommand): Command {
+    return { ...command, execute: (context) => command.execute(this.benchContext(context)) };
+  }
+
+  private benchContext(context: StorageContext): StorageContext {
+    const { request, reply, keyspace, nowMs, aheadMs, database, history, nodeId } = context;
+    return {
+      request,
+      reply,
+      keyspace,
+      nowMs,
+      aheadMs,
+      database,
+      history,
+      nodeId,
+      limits: { maxValueBytes: this.maxValueBytes },
+      storeReports: () => this.storeReports,
+      resetStatistics: () => void this.statisticsResets++,
+      checkpoints: { savedAtMs: nowMs, request: () => this.checkpointAnswer },
+      awaitReplicas: (count, timeoutMs) => reply.integer(Math.min(count, timeoutMs)),
+      // A reused scratch buffer holds old bytes, so a command must not rely on zeros.
+      scratch: (bytes) => context.scratch(bytes).fill(0x58, 0, bytes),
+    };
+  }
+
+  private recordEvents({ writer: { buffer }, length }: EventBatch): void {
+    const reader = new EventReader();
+    reader.open(buffer, 0, length);
+    while (reader.advance()) {
+      const change = describeChange(reader);
+      if (change !== undefined) this.events.push(change);
+    }
+  }
+}
+
+/** Returns undefined for an event that changes no single key. */
+function describeChange(reader: EventReader): string | undefined {
+  const { kind, detail, buffer, bodyOffset, bodyLength } = reader;
+  if (kind === EVENT_KINDS.entrySet) {
+    const header = new EntryHeader();
+    parseEntryBody(buffer, bodyOffset, bodyLength, header);
+    return `set ${latin1Text(buffer, header.keyOffset, header.keyLength)}`;
+  }
+  if (kind !== EVENT_KINDS.entryRemoved && kind !== EVENT_KINDS.entryExpirySet) return undefined;
+  const body = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
+  readKeyedBody(reader, body);
+  const name = kind === EVENT_KINDS.entryRemoved ? CAUSE_NAMES.get(detail) : 'expiry';
+  return `${name} ${latin1Text(buffer, body.keyOffset, body.keyLength)}`;
+}
+
+function errorReply(text: string): string {
+  const reply = new ReplyWriter();
+  reply.error(text);
+  return latin1Text(reply.buffer, 0, reply.length);
+}
