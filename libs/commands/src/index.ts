@@ -1,3 +1,7 @@
+/**
+ * The commands: one row of metadata and one handler each, in a folder per family. `table/` defines rows and finds them,
+ * `context/` declares what hosts provide to a handler, and `arguments/` parses requests.
+ */
 export type { GroupOutcome, GroupRequest } from './feed/group-request.js';
 export type { FeedOutcome, FeedPart, FeedRange, FeedRequest } from './feed/feed-request.js';
 export { absentReplyBytes } from './table/absent-replies.js';

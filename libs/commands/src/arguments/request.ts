@@ -1,8 +1,8 @@
 import { equalsIgnoreCase, latin1Text } from '#libs/foundation/kernel';
 
 /**
- * One parsed request as ranges of a buffer. The arrays are reused for the next request: nothing in here may be
- * kept. Argument 0 is the command's name; offsets and lengths are bytes in `buffer`.
+ * A parsed request, as byte ranges of `buffer`. Argument 0 is the command name. The arrays are reused for the next
+ * request, so no part of a request may be retained.
  */
 export interface Request {
   readonly buffer: Uint8Array;
@@ -11,33 +11,36 @@ export interface Request {
   readonly lengths: Int32Array;
 }
 
-/** Where {@link argumentText} cuts: no word, name or address is longer, and a hostile one must not become a string. */
+/**
+ * The length at which {@link argumentText} truncates. No valid option, name or address is longer, and the limit keeps a
+ * huge argument from becoming a string.
+ */
 export const MAX_TEXT_BYTES = 4096;
 
-/** An argument as text, one char per byte: for option words, names and error texts. Cut to MAX_TEXT_BYTES. */
+/** Returns an argument as Latin-1 text, truncated to MAX_TEXT_BYTES. For options, names and error messages. */
 export function argumentText(request: Request, index: number): string {
   return latin1Text(request.buffer, request.offsets[index], Math.min(request.lengths[index], MAX_TEXT_BYTES));
 }
 
-/** An argument as errors quote it: cut to `maxChars` and, as by C's `%s`, at its first zero byte. */
+/** Returns an argument for quoting in an error, truncated to `maxChars` and, like C's `%s`, at the first zero byte. */
 export function quotedText(request: Request, index: number, maxChars: number = MAX_TEXT_BYTES): string {
   const text = latin1Text(request.buffer, request.offsets[index], Math.min(request.lengths[index], maxChars));
   const end = text.indexOf('\0');
   return end < 0 ? text : text.slice(0, end);
 }
 
-/** A copy of an argument, for whoever keeps it. */
+/** Returns a copy of an argument, which the caller may retain. */
 export function argumentBytes(request: Request, index: number): Uint8Array {
   const offset = request.offsets[index];
   return request.buffer.slice(offset, offset + request.lengths[index]);
 }
 
-/** True where an argument spells an option word (given in lower case), whatever its case. */
+/** Whether an argument equals `lowerCaseWord`, ignoring case. */
 export function argumentIs(request: Request, index: number, lowerCaseWord: string): boolean {
   return equalsIgnoreCase(request.buffer, request.offsets[index], request.lengths[index], lowerCaseWord);
 }
 
-/** The request that begins at argument `first`, over the same buffer. */
+/** Returns the request that starts at argument `first`. It shares the buffer. */
 export function tailRequest(request: Request, first: number): Request {
   return {
     buffer: request.buffer,

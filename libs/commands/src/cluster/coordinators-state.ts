@@ -1,8 +1,8 @@
 import type { ClusterNodeView, ClusterView } from '../context/gateway-context.js';
 
 /**
- * Of the coordinators together. `degraded`: one leads, and another one is down. `no-quorum`: none leads; data is served by the last table
- * all the same, and nothing about the cluster can change.
+ * The health of the coordinator group. `degraded`: there is a leader, but a coordinator is down. `no-quorum`: there is
+ * no leader, so data is served by the last cluster table and the cluster cannot change.
  */
 export type CoordinatorsState = 'ok' | 'degraded' | 'no-quorum';
 
@@ -11,7 +11,7 @@ export function coordinatorsState(cluster: ClusterView): CoordinatorsState {
   return cluster.nodes.some(({ role, state }) => role === 'coordinator' && state === 'down') ? 'degraded' : 'ok';
 }
 
-/** Where no coordinator leads, nobody notes in the table that a member is gone. */
+/** Whether a member has stopped responding while there is no leader to record that in the cluster table. */
 export function isGoneUnnoticed(cluster: ClusterView, { id, role }: Pick<ClusterNodeView, 'id' | 'role'>): boolean {
   return role !== 'gateway' && cluster.leader() === undefined && cluster.isSilent(id);
 }

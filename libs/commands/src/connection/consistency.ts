@@ -5,13 +5,13 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, quotedText, type Request } from '../arguments/request.js';
 
-/** The level that the store says. */
+/** Selects the store's own level. */
 const DEFAULT = 'default';
 const MAX_QUOTED = 64;
 
 /**
- * CONSISTENCY [level [command …]]: answers the connection's level, sets it, or runs one command at another. The last is the
- * gateway's to do, before any command runs: what follows the level is a command like any other.
+ * CONSISTENCY [level [command ...]]: returns or sets the connection's level, or runs one command at another level. The
+ * gateway's dispatcher handles the last form itself, so that the nested command runs like any other.
  */
 export const consistency = defineGatewayCommand({
   id: 8,
@@ -43,7 +43,7 @@ function run(context: GatewayContext): void {
   reply.ok();
 }
 
-/** Undefined where the argument names no level. */
+/** Parses a consistency level. Returns undefined if the argument is not one. */
 export function levelArgument(request: Request, index: number): ConsistencyLevel | typeof DEFAULT | undefined {
   return ([...CONSISTENCY_LEVELS, DEFAULT] as const).find((level) => argumentIs(request, index, level));
 }

@@ -1,14 +1,18 @@
 /** A storage node's checkpoints, as commands see them. */
 
 /**
- * `under way`: one is being written. `off`: the node keeps nothing. `refused`: its disk fails at the moment. `lacks entries`: it would take the place
- * of a log that has more than memory had room for.
+ * The result of requesting a checkpoint.
+ * - `begun`: a checkpoint has started.
+ * - `under way`: one is already being written.
+ * - `off`: the node has no persistence.
+ * - `refused`: the disk is failing.
+ * - `lacks entries`: the log holds entries that did not fit in memory, and a checkpoint would lose them.
  */
 export type CheckpointAnswer = 'begun' | 'under way' | 'off' | 'refused' | 'lacks entries';
 
 export interface Checkpoints {
-  /** Wall-clock milliseconds: when the last one was complete, or the node had read what it kept; 0 where it keeps nothing. */
+  /** Wall-clock time at which the last checkpoint, or recovery, completed. 0 if the node has no persistence. */
   readonly savedAtMs: number;
-  /** Asks for one before the log makes it due. */
+  /** Requests a checkpoint before the size of the log triggers one. */
   request(): CheckpointAnswer;
 }

@@ -19,12 +19,12 @@ import type { Channels, Subscriptions } from '../pubsub/channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
 import type { Request } from '../arguments/request.js';
 
-/** One client connection as commands see and change it. */
+/** The state of one client connection, which commands can read and change. */
 export interface ClientSession {
   readonly id: number;
   readonly remoteAddress: string;
   readonly localAddress: string;
-  /** Wall-clock time of the connection, in milliseconds. */
+  /** Wall-clock time at which the client connected. */
   readonly connectedAtMs: number;
   readonly lastCommandAtMs: number;
   readonly lastCommandName: string;
@@ -43,41 +43,41 @@ export interface ClientSession {
   authenticated: boolean;
   noEvict: boolean;
   noTouch: boolean;
-  /** Of its operations that do not say it themselves; undefined for what their store says. */
+  /** The default consistency level of the connection's operations. Undefined selects the store's level. */
   consistency: ConsistencyLevel | undefined;
-  /** What it listens to; undefined where that is nothing. */
+  /** The client's subscriptions, or undefined if it has none. */
   readonly subscriptions: Subscriptions | undefined;
-  /** Reply mode of CLIENT REPLY: later replies are dropped while not `on`. */
+  /** The mode set by CLIENT REPLY. Replies are dropped unless it is `on`. */
   replyMode: 'on' | 'off' | 'skip';
 }
 
-/** A row of CLUSTER NODES and friends. */
+/** A cluster member, as CLUSTER NODES and similar commands show it. */
 export interface ClusterNodeView {
   readonly id: string;
-  /** 40 hex digits made of the id: what Redis clients expect as a node id. */
+  /** 40 hex digits derived from `id`: the node id format that Redis clients expect. */
   readonly redisId: string;
   readonly role: 'gateway' | 'storage-node' | 'coordinator';
   readonly host: string;
   readonly respPort: number;
   readonly state: 'up' | 'suspect' | 'down';
-  /** It is down since it was stopped in order. */
+  /** True if the node is down because it shut down gracefully. */
   readonly hasLeft?: boolean;
   readonly isSelf: boolean;
   readonly partitionCount: number;
 }
 
-/** A member that is configured and has never joined. */
+/** A configured member that has never joined. */
 export type AbsentMember = Pick<ClusterNodeView, 'id' | 'redisId'>;
 
-/** What a node says of itself in its heartbeats. */
+/** What a node reports about itself in heartbeats. */
 export interface NodeReport {
-  /** Memory that its stores may use together; 0 of nodes that hold no data. */
+  /** The memory available to all of the node's stores. 0 for a node that holds no data. */
   readonly capacityBytes: number;
-  /** Names of what its release can do beyond the cluster's feature level. */
+  /** The features that the node's release supports beyond the cluster's feature level. */
   readonly capabilities: readonly string[];
 }
 
-/** The coordinator that leads. */
+/** The leader of the coordinators. */
 export interface LeaderView {
   readonly nodeId: string;
   readonly host: string;
@@ -85,15 +85,15 @@ export interface LeaderView {
   readonly term: number;
 }
 
-/** No coordinator leads: what the cluster is can be read, and not changed. */
+/** The coordinators have no leader. The cluster table can be read but not changed. */
 export interface LeaderlessView {
-  /** Wall-clock milliseconds: when a leader was last heard here, or this gateway began to listen. */
+  /** Wall-clock time at which this gateway last heard from a leader, or started listening. */
   readonly sinceMs: number;
-  /** Of the last leader; 0 where none was ever heard. */
+  /** The term of the last leader, or 0 if this gateway has never heard from one. */
   readonly term: number;
 }
 
-/** A run of consecutive slots and the gateway that Redis Cluster clients are sent to for it. */
+/** A range of slots and the gateway to which Redis Cluster clients are directed for it. */
 export interface SlotRange {
   readonly first: number;
   readonly last: number;
@@ -101,36 +101,39 @@ export interface SlotRange {
   readonly otherGateways: readonly ClusterNodeView[];
 }
 
-/** A partition that another storage node is becoming an owner of. */
+/** A partition that is being transferred to a new owner. */
 export interface MoveView {
   readonly partition: number;
-  /** Node ids: who copies, who gets the copy, and the owner whose place it takes, empty where it gets one of its own. */
+  /**
+   * Node ids of the sender, the receiver and the owner that the receiver replaces. `replaces` is empty if the receiver
+   * is an additional owner.
+   */
   readonly source: string;
   readonly target: string;
   readonly replaces: string;
   readonly bytesCopied: number;
-  /** Wall-clock milliseconds: when this gateway first heard of it. */
+  /** Wall-clock time at which this gateway first saw the move. */
   readonly sinceMs: number;
   readonly state: 'starting' | 'copying';
 }
 
-/** How far a storage node has compared copies; undefined where it does not answer. */
+/** A storage node's progress in comparing replicas. `report` is undefined if the node did not respond. */
 export interface RepairView {
   readonly nodeId: string;
   readonly report: RepairReport | undefined;
 }
 
-/** The events that a coordinator remembers, or why there are none. */
+/** The cluster events that a coordinator retains, or the reason why they are unavailable. */
 export type EventsOutcome = ({ readonly ok: true } & EventsReply) | { readonly ok: false; readonly reason: string };
 
-/** What of the cluster is served now. */
+/** How much of the keyspace is available. */
 export interface CoverageView {
-  /** `fail` where some partition of the store `default` is refused: clients that ask for it connect only where it is `ok`. */
+  /** `fail` if any partition of the store `default` is unavailable. Some clients connect only if the state is `ok`. */
   readonly state: 'ok' | 'fail';
-  /** Those in which every store is served, and the slots in them. */
+  /** The number of partitions in which every store is available, and the number of their slots. */
   readonly partitions: number;
   readonly slots: number;
-  /** Names of the stores that are refused in some partition. */
+  /** The names of the stores that are unavailable in at least one partition. */
   readonly refusedStores: readonly string[];
 }
 
@@ -138,65 +141,68 @@ export interface ClusterView {
   readonly mode: 'standalone' | 'cluster';
   readonly clusterId: string;
   readonly tableVersion: number;
-  /** What all members may use; 0 where no table is known yet. */
+  /** The feature level that all members may use, or 0 before the first cluster table arrives. */
   readonly featureLevel: number;
   /** The highest epoch of any partition. */
   readonly currentEpoch: number;
   readonly partitionCount: number;
-  /** Copies of entries of stores that are created without saying how many. */
+  /** The replication factor of stores that are created without one. */
   readonly defaultReplicas: number;
-  /** Whether somebody has stopped rebalancing: CLUSTER REBALANCE STOP. */
+  /** True after CLUSTER REBALANCE STOP. */
   readonly rebalanceStopped: boolean;
   readonly self: ClusterNodeView;
   readonly nodes: readonly ClusterNodeView[];
-  /** Node ids that are configured as members, and are not in the cluster. */
+  /** The configured members that are not in the cluster. */
   readonly absent: readonly AbsentMember[];
-  /** Undefined of nodes that have not been heard here. */
+  /** Returns undefined if this gateway has received no heartbeat from the node. */
   reportOf(nodeId: string): NodeReport | undefined;
-  /** Looks at every partition. */
+  /** Computes the coverage by checking every partition. */
   coverage(): CoverageView;
   slotRanges(): readonly SlotRange[];
-  /** Undefined where none has been heard lately. */
+  /** Returns undefined if no leader was heard from recently. */
   leader(): LeaderView | undefined;
-  /** Undefined while one leads. */
+  /** Returns undefined while there is a leader. */
   leaderless(): LeaderlessView | undefined;
-  /** Whether a member has not been heard lately: while no coordinator leads, nobody says so in the table. */
+  /** Whether a member's heartbeats have stopped. Without a leader, the cluster table does not record that. */
   isSilent(nodeId: string): boolean;
-  /** Members that count as down although they may be there: they have come and gone too often, and are taken back later. */
+  /** Members that are kept marked as down for a while, although they may be reachable, because they were flapping. */
   heldBack(): readonly HeldBack[];
-  /** Ordered by partition. */
+  /** The moves in progress, ordered by partition. */
   moves(): readonly MoveView[];
-  /** How many copies there are of partitions; undefined where no table is known yet. */
+  /** The replica counts of the partitions. Undefined before the first cluster table arrives. */
   replication(): ReplicationReport | undefined;
-  /** Partitions that are not served yet, or of which an owner lacks something, as their primaries said last; 0: any one node may go. */
+  /**
+   * Counts the partitions that are not served yet or have a lagging owner, as last reported by their primaries. At 0,
+   * any one node can stop safely.
+   */
   laggingPartitions(): number;
-  /** How the partitions lie on the storage nodes; undefined where no table is known yet. */
+  /** The placement of partitions on storage nodes. Undefined before the first cluster table arrives. */
   ring(): RingReport | undefined;
 }
 
-/** What is to be done for a CONFIG SET, or why it cannot be done. */
+/** The cluster changes that carry out a CONFIG SET, or the reason why it is rejected. */
 export type SettingsPlan =
   | { readonly ok: true; readonly changes: readonly ClusterChange[] }
   | {
       readonly ok: false;
-      /** The setting at fault, as the client named it; undefined where it is not one alone. */
+      /** The rejected setting, as the client named it. Undefined if no single setting is at fault. */
       readonly name: string | undefined;
       readonly reason: string;
     };
 
-/** Settings as CONFIG GET and CONFIG SET see them: by path and by Redis's names, with values as texts. */
+/** The settings behind CONFIG GET and CONFIG SET. Each is known by its path or its Redis name, and values are text. */
 export interface RuntimeSettings {
-  /** Values by name, in the order of the names. */
+  /** Returns all values, ordered by name. */
   all(): ReadonlyMap<string, string>;
-  /** Checks new values by name, all together; changes nothing. */
+  /** Validates new values as a whole, without applying them. */
   plan(settings: ReadonlyMap<string, string>): SettingsPlan;
-  /** CONFIG REWRITE; answers why it failed. */
+  /** Runs CONFIG REWRITE. Returns the reason if it fails. */
   rewrite(): string | undefined;
-  /** CONFIG RESETSTAT. */
+  /** Resets this gateway's statistics, for CONFIG RESETSTAT. */
   resetStatistics(): void;
 }
 
-/** Sections of INFO: names to `field:value` rows, made when asked for. */
+/** The sections of INFO. The `field:value` rows of a section are computed on demand. */
 export interface ServerInfo {
   readonly sections: readonly string[];
   /** Sections that a plain INFO prints. */
@@ -204,9 +210,9 @@ export interface ServerInfo {
   render(section: string): readonly (readonly [field: string, value: string])[];
 }
 
-/** The command table as commands see it: what is known about commands, not what runs them. */
+/** A view of the command table that exposes the rows without their handlers. */
 export interface CommandDirectory {
-  /** As `CommandTable.lookup`. */
+  /** See `CommandTable.lookup`. */
   lookup(request: Request): CommandRow | undefined;
   byName(name: string): CommandRow | undefined;
   all(): readonly CommandRow[];
@@ -214,32 +220,32 @@ export interface CommandDirectory {
   subcommands(command: CommandRow): readonly CommandRow[];
 }
 
-/** The copies of a store's filter at the gateway that answers, and what they have done. */
+/** Statistics of this gateway's near filter for one store. A near filter is a local copy of the store's filter. */
 export interface NearFilterFigures {
-  /** Reads of absent keys that the gateway answered itself. */
+  /** Reads of missing keys that the gateway served itself. */
   readonly hits: number;
-  /** Shards of which it has a copy, fresh or not. */
+  /** The number of shards whose filter the gateway holds, fresh or stale. */
   readonly copies: number;
-  /** What copies take, and what was noted since they were made. */
+  /** Memory used by the copies and by the keys recorded since they were fetched. */
   readonly bytes: number;
-  /** Times that a copy was made, or found to be as it was. */
+  /** How often a copy was fetched or confirmed as unchanged. */
   readonly refreshes: number;
 }
 
-/** A user as a gateway knows it. */
+/** A user known to this gateway. */
 export interface KnownUser extends ClusterUser {
-  /** The gateway's configuration has one of this name, whether it was changed at run time or not. */
+  /** True if the gateway's configuration defines the user, even if it was changed at run time. */
   readonly isConfigured: boolean;
 }
 
-/** What a gateway command sees. Nothing of it may be kept. */
+/** The input of a gateway command. A command must not retain any part of it. */
 export interface GatewayContext {
   readonly request: Request;
-  /** Takes the replies; most commands write exactly one. */
+  /** Receives the replies. Most commands write exactly one. */
   readonly reply: ReplyWriter;
   readonly session: ClientSession;
   readonly nowMs: number;
-  /** Microseconds within the current millisecond, for TIME; 0 where the clock does not give them. */
+  /** Microseconds within the current millisecond, for TIME. 0 if the clock does not provide them. */
   readonly nowMicros: number;
   readonly cluster: ClusterView;
   readonly settings: RuntimeSettings;
@@ -249,48 +255,49 @@ export interface GatewayContext {
   readonly serverVersion: string;
   /** Every client of this gateway. */
   clients(): Iterable<ClientSession>;
-  /** Closes another client at once, or this one after its reply. */
+  /** Closes a client. The current client is closed after its reply, any other at once. */
   closeClient(id: number): void;
-  /** The stores, as the last table has them that this gateway has heard of. */
+  /** The stores in this gateway's latest cluster table. */
   stores(): readonly TableStore[];
-  /** Zeros where this gateway keeps no copies of the store's filter. */
+  /** Returns zeros if this gateway has no near filter for the store. */
   nearFilter(storeId: number): NearFilterFigures;
   /**
-   * Asks the coordinator for changes, all or none, and answers later: `answer` is called once, at the latest at the
-   * request deadline, and writes the reply. The command itself writes none. On `ok` this gateway's table holds them.
+   * Asks the coordinator to apply changes atomically, and defers the reply. The command writes no reply itself:
+   * `answer` is called once, no later than the request deadline, and writes it. On success, this gateway's cluster
+   * table already contains the changes.
    */
   changeCluster(changes: readonly ClusterChange[], answer: (reply: ReplyWriter, outcome: ChangeOutcome) => void): void;
-  /** Asks a coordinator for the events that it remembers, and answers later as {@link changeCluster} does. */
+  /** Fetches the cluster events that a coordinator retains. Defers the reply as {@link changeCluster} does. */
   clusterEvents(request: EventsRequest, answer: (reply: ReplyWriter, outcome: EventsOutcome) => void): void;
   /**
-   * Asks all storage nodes how far they have compared copies, has them begin with a store or `all` where that is said, and answers later
-   * as {@link changeCluster} does.
+   * Fetches the repair progress of every storage node, after starting a repair if `begin` selects a store or `all`.
+   * Defers the reply as {@link changeCluster} does.
    */
   repairs(begin: RepairAsked['begin'], answer: (reply: ReplyWriter, nodes: readonly RepairView[]) => void): void;
   /**
-   * Runs another command for this one, in the store `default`, and answers later as {@link changeCluster} does. The
-   * value is as RESP3 has it, errors included.
+   * Runs another command in the store `default`. `answer` receives its RESP3 value, which may be an error. Defers the
+   * reply as {@link changeCluster} does.
    */
   runCommand(words: readonly string[], answer: (reply: ReplyWriter, value: RespValue) => void): void;
-  /** Reads change feeds, and answers later as {@link changeCluster} does; where the request says so, it waits for changes. */
+  /** Reads change feeds, blocking if the request asks for it. Defers the reply as {@link changeCluster} does. */
   readFeeds(request: FeedRequest, answer: (reply: ReplyWriter, outcome: FeedOutcome) => void): void;
-  /** Uses a consumer group of a change feed, and answers later as {@link changeCluster} does. */
+  /** Runs a request on a consumer group of a change feed. Defers the reply as {@link changeCluster} does. */
   useGroup(request: GroupRequest, answer: (reply: ReplyWriter, outcome: GroupOutcome) => void): void;
-  /** Takes entries back to what they were, and answers once all of it is done. */
+  /** Restores entries to an earlier state. Defers the reply until the restore has finished. */
   restoreTo(request: RestoreRequest, answer: (reply: ReplyWriter, outcome: RestoreOutcome) => void): void;
   /**
-   * Answers later how many replicas have what this connection has written: once they are so many, or the time is over (0: a
-   * long one). Until then the connection executes nothing.
+   * Replies with the number of replicas that have this connection's writes, once `replicas` of them do or the timeout
+   * expires. A timeout of 0 selects a long default. The connection runs no other command meanwhile.
    */
   awaitReplicas(replicas: number, timeoutMs: number): void;
-  /** False where there is no such store. */
+  /** Selects a store for the connection. Returns false if the store does not exist. */
   selectStore(name: string): boolean;
-  /** Who may use this gateway, ordered by name. */
+  /** The users of this gateway, ordered by name. */
   users(): readonly KnownUser[];
-  /** Checks a user's password (`default` is the user of plain AUTH). */
+  /** Checks a user's password. AUTH without a user name checks the user `default`. */
   verifyPassword(user: string, password: string): boolean;
-  /** False where no password is configured: every connection is then the authenticated `default` user. */
+  /** False if no password is configured. Every connection is then authenticated as `default`. */
   readonly passwordRequired: boolean;
-  /** Back to the state of a new connection (RESET). */
+  /** Restores the state of a new connection, for RESET. */
   resetSession(): void;
 }

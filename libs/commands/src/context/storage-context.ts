@@ -4,17 +4,17 @@ import type { Checkpoints } from './checkpoints.js';
 import type { Request } from '../arguments/request.js';
 import type { StoreReport } from '../store/store-report.js';
 
-/** What an entry holds. */
+/** The types of value that an entry can hold. */
 export const VALUE_TYPES = ['string', 'hash', 'list', 'set', 'zset', 'stream'] as const;
 
 /** Index of strings in {@link VALUE_TYPES}. */
 export const STRING_TYPE = 0;
 
-/** A handle of a found entry, valid until the next change of the keyspace; {@link ABSENT} where there is none. */
+/** A handle to an entry, or {@link ABSENT}. Valid only until the next change to the keyspace. */
 export type EntryRef = number;
 export const ABSENT: EntryRef = 0;
 
-/** A found entry as ranges of the arena: valid until the next change of the keyspace. */
+/** An entry as byte ranges of the engine's memory. Valid only until the next change to the keyspace. */
 export interface EntryView {
   readonly buffer: Uint8Array;
   readonly keyOffset: number;
@@ -23,117 +23,128 @@ export interface EntryView {
   readonly valueLength: number;
   /** Index into {@link VALUE_TYPES}. */
   readonly type: number;
-  /** Milliseconds since the epoch, 0 for none. */
+  /** Unix time in milliseconds, or 0 if the entry does not expire. */
   readonly expiresAtMs: number;
   /** The low 16 bits of the shard's sequence at the entry's last change. */
   readonly version: number;
 }
 
-/** Why an entry goes, as its event says. */
+/** Why an entry is removed. The removal event records the cause. */
 export type RemovalCause = 'deleted' | 'expired' | 'evicted';
 
+/** As an expiry argument: keep the entry's current expiry. */
 export const KEEP_TTL = -1;
+/** As an expiry: the entry does not expire. */
 export const NO_EXPIRY = 0;
 
 /**
- * The keys that one operation may touch, seen by a command. Every change is decided here, recorded as an event and
- * then applied; commands never touch the engine. Keys are named by their argument's index.
+ * A command's access to the keys of one operation. Each change is checked, recorded as an event and then applied, so
+ * commands never touch the engine. A key is identified by its argument index in the request.
  */
 export interface Keyspace {
   /**
-   * Finds a live entry (an expired one is removed first, and absent). Counts a hit or a miss for reads, and the entry as
-   * used, which keeps it from eviction.
+   * Finds an entry for a read. An expired entry is removed and reported as ABSENT. Counts a hit or a miss, and marks
+   * the entry as used for the eviction policy.
    */
   lookup(keyIndex: number): EntryRef;
-  /** As lookup, for what tells about an entry without using it: TTL, EXISTS, TYPE. */
+  /** Like `lookup`, but does not mark the entry as used. For commands such as TTL, EXISTS and TYPE. */
   peek(keyIndex: number): EntryRef;
-  /** As lookup, for writes: counts no hit or miss, since Redis counts those of reads alone. */
+  /** Like `lookup`, but counts no hit or miss, because Redis counts them only for reads. */
   lookupForWrite(keyIndex: number): EntryRef;
   /**
-   * When a found entry goes, NO_EXPIRY for never: its own expiry, or the end of its idle time where the store has one and
-   * it is nearer.
+   * Returns when the entry expires, or NO_EXPIRY: the earlier of its own expiry and the end of the store's idle
+   * timeout.
    */
   goesAtMs(keyIndex: number, ref: EntryRef): number;
-  /** When a found entry was created, in milliseconds since the epoch; 0 where the store does not keep that. */
+  /** Returns the entry's creation time in Unix milliseconds, or 0 if the store does not track it. */
   createdAtMs(keyIndex: number, ref: EntryRef): number;
-  /** When its value or expiry changed last, of whole seconds; 0 where the store does not keep that. */
+  /** Returns when the entry's value or expiry last changed, to the second, or 0 if the store does not track it. */
   modifiedAtMs(keyIndex: number, ref: EntryRef): number;
-  /** The reusable view of an entry; the next call overwrites it. */
+  /** Returns a view of the entry. The next call overwrites the view. */
   view(ref: EntryRef): EntryView;
   /**
-   * Sets a string value. `value` may be a range of the request, of the arena (it is copied before anything changes)
-   * or of a scratch buffer. `expiresAtMs`: a time, NO_EXPIRY, or KEEP_TTL. False: the store has no room, and nothing
-   * changed. Then an OOM error was answered, or the operation is to run again, and what it answers does not count.
+   * Stores a string. `value` may be the request, a scratch buffer or an entry's view, which is copied before anything
+   * changes. `expiresAtMs` is a time, NO_EXPIRY or KEEP_TTL.
+   *
+   * Returns false, with nothing changed, if the store lacks memory. The command must then return without replying:
+   * either the error reply has been written, or the operation will run again.
    */
   setString(keyIndex: number, value: Uint8Array, offset: number, length: number, expiresAtMs: number): boolean;
   /**
-   * Makes room for the request's arguments as pairs of key and value, before the first of them is set: so that either all of
-   * them are stored or none. False as for setString.
+   * Reserves memory for all key-value pairs of the request, so that either all or none of them are stored. Call it
+   * before setting the first pair. Returns false as `setString` does.
    */
   admitPairs(): boolean;
+  /** Removes an entry that a lookup returned. */
   remove(keyIndex: number, ref: EntryRef, cause: RemovalCause): void;
-  /** Deletes the live entry of a key, without a look at its value; false where there is none. */
+  /** Deletes a key without reading its value. Returns false if the key does not exist. */
   delete(keyIndex: number): boolean;
-  /** NO_EXPIRY takes the expiry away. False as for setString. */
+  /** Sets the entry's expiry; NO_EXPIRY removes it. Returns false as `setString` does. */
   setExpiry(keyIndex: number, ref: EntryRef, expiresAtMs: number): boolean;
-  /** Entries of this connection's database in the partitions of this operation. */
+  /** Counts the entries of the connection's database in the operation's partitions. */
   size(): number;
-  /** Empties this connection's database, or every one, in the partitions of this operation. */
+  /** Empties the connection's database, or the whole store, in the operation's partitions. */
   clear(scope: 'database' | 'store'): void;
-  /** Any live entry of this connection's database in the partitions of this operation, or ABSENT. */
+  /** Returns a random entry of the connection's database in the operation's partitions, or ABSENT. */
   random(): EntryRef;
   /**
-   * Visits live entries of this connection's database from `cursor` on (0 starts, and answered 0 ends) in a layout
-   * independent order, about `count` of them; answers the next cursor, as a decimal below 2^53. `visit` must not change the
-   * keyspace.
+   * Visits about `count` entries of the connection's database, starting at `cursor`, in an order that does not depend
+   * on the memory layout. Returns the next cursor, which is below 2^53. Cursor 0 starts and ends a scan. `visit` must
+   * not change the keyspace.
    */
   scan(cursor: number, count: number, visit: (view: EntryView) => void): number;
-  /** Visits every live entry of this connection's database in the partitions of this operation. */
+  /** Visits every unexpired entry of the connection's database in the operation's partitions. */
   forEach(visit: (view: EntryView) => void): void;
-  /** Copies an entry to another key (and database) with its expiry; replaces what is there. False as for setString. */
+  /** Copies an entry and its expiry over another key, in any database. Returns false as `setString` does. */
   copy(sourceIndex: number, ref: EntryRef, targetIndex: number, targetDatabase: number): boolean;
   /**
-   * A copy of the table of the store's filter for the operation's first partition, `same` where it has the version
-   * given, undefined where there is none or it has more than `maxBytes`.
+   * Returns the encoded filter of the store for the operation's first partition. Returns `same` if the filter still has
+   * `knownVersion`, and undefined if there is no filter or it exceeds `maxBytes`.
    */
   filterCopy(knownVersion: string, maxBytes: number): Uint8Array | 'same' | undefined;
-  /** Lets a large value be read where it lies for as long as that takes, whatever becomes of its entry; false where it has to be copied. */
+  /**
+   * Pins a large value so that it can be read in place, even if its entry changes later. Returns false if the caller
+   * must copy the value instead.
+   */
   share(ref: EntryRef): boolean;
-  /** Finds a live entry in another database of the store, counting nothing. */
+  /**
+   * Finds an entry in any database of the store, without counting a hit or a miss. A command that passes another
+   * database than the connection's must set `crossesDatabases` in its row.
+   */
   lookupInDatabase(keyIndex: number, database: number): EntryRef;
 }
 
-/** What a storage command sees. One object serves every operation; nothing of it may be kept. */
+/** The input of a storage command. One object serves all operations, so a command must not retain any part of it. */
 export interface StorageContext {
   readonly request: Request;
-  /** Takes exactly one reply per operation. */
+  /** Each operation writes exactly one reply. */
   readonly reply: ReplyWriter;
   readonly keyspace: Keyspace;
-  /** Shard time in milliseconds since the epoch: one reading per batch. */
+  /** The node's time in Unix milliseconds. It is read once per batch and never goes backwards. */
   readonly nowMs: number;
-  /** By how much that is later than the node's wall clock, which was set back; see {@link expiryArgument}. */
+  /** How far `nowMs` is ahead of the wall clock after that clock was set back. See `expiryArgument`. */
   readonly aheadMs: number;
   /** The connection's database, 0..15. */
   readonly database: number;
   readonly limits: { readonly maxValueBytes: number };
-  /** What the node keeps of the past; undefined where it keeps nothing on disk. */
+  /** The history of entries. Undefined if the node has no persistence. */
   readonly history: EntryHistory | undefined;
-  /** Of this storage node. */
+  /** The id of this storage node. */
   readonly nodeId: string;
-  /** What this node knows of each store, made when asked for. */
+  /** Builds this node's report on each store. */
   readonly storeReports: () => readonly StoreReport[];
-  /** Counts from zero again what this node counts of commands, keys, stores and filters. */
+  /** Resets this node's statistics for commands, keys, stores and filters. */
   readonly resetStatistics: () => void;
-  /** Of this node. */
+  /** The checkpoints of this node. */
   readonly checkpoints: Checkpoints;
   /**
-   * Answers how many replicas have all that the store holds in the partitions of this operation: once they are `count`, after
-   * `timeoutMs`, or at once where there are not so many.
+   * Replies with the number of replicas that have every write to the store in the operation's partitions. The reply is
+   * sent when `count` replicas do, after `timeoutMs`, or at once if there are fewer than `count` replicas.
    */
   awaitReplicas(count: number, timeoutMs: number): void;
   /**
-   * A scratch buffer of at least `bytes` bytes for building a value, valid until the next call.
-   * The caller checks `limits` before asking for more than the inputs' sizes.
+   * Returns a buffer of at least `bytes` bytes for building a value, valid until the next call. Check `limits` before
+   * asking for more than the size of the inputs.
    */
   scratch(bytes: number): Uint8Array;
 }

@@ -1,42 +1,42 @@
-/** What commands and REST ask of change feeds, and what they get. */
+/** Requests to read change feeds, from commands and REST, and their results. */
 import type { ChangeId } from '#libs/data/change-feed';
 import type { TableStore } from '#libs/control/cluster';
 
 export interface FeedRange {
   readonly store: TableStore;
-  /** Undefined: only what happens from now on; the id 0-0, which nobody has seen: from the first change that is kept. */
+  /** Read the changes after this id. Undefined reads only future changes; 0-0 starts at the oldest retained change. */
   readonly after: ChangeId | undefined;
-  /** The last id that is wanted. */
+  /** The last id to return. */
   readonly until?: ChangeId;
-  /** `until` is the id of a change that somebody was given, whatever the clock says. */
+  /** `until` is the id of a change that was already delivered, so it is valid even if it is ahead of the clock. */
   readonly isSeen?: boolean;
 }
 
 export interface FeedRequest {
   readonly ranges: readonly FeedRange[];
-  /** At most so many changes of each range. */
+  /** The maximum number of changes per range. */
   readonly count: number;
-  /** How long to wait where there is none at all; 0 for ever, undefined not at all. */
+  /** How long to block if there are no changes. 0 blocks indefinitely; undefined does not block. */
   readonly blockMs: number | undefined;
-  /** Whoever asked has gone: nobody waits for the answer any more. */
+  /** Whether the client has disconnected, so that the read can be abandoned. */
   isGone?(): boolean;
 }
 
 export interface FeedPart {
-  /** Nothing was left out up to here. */
+  /** The result is complete up to this id. */
   readonly upTo: ChangeId;
-  /** As `ChangeReader` reads them. */
+  /** The changes, encoded for `ChangeReader`. */
   readonly changes: Uint8Array;
   readonly count: number;
-  /** What was asked for as seen, and is no longer kept, in order. */
+  /** The ids, in order, of requested changes that were delivered earlier and are no longer retained. */
   readonly gone?: readonly ChangeId[];
 }
 
 export type FeedOutcome =
   | { readonly ok: true; readonly parts: readonly FeedPart[] }
-  /** Changes behind the asked id are gone; all are there from `first` on. */
+  /** Some changes after the requested id were trimmed. The feed is complete from `first` on. */
   | { readonly ok: false; readonly reason: 'trimmed'; readonly first: ChangeId }
-  /** Some storage nodes do not answer; or too many wait already. */
+  /** `unavailable`: a storage node does not respond. `busy`: too many reads are already waiting. */
   | { readonly ok: false; readonly reason: 'unavailable' | 'busy' }
-  /** The gateway ends. */
+  /** The gateway is shutting down. */
   | { readonly ok: false; readonly reason: 'stopping' };

@@ -1,4 +1,4 @@
-/** What commands ask of consumer groups, and what they get. */
+/** Requests to the consumer groups of change feeds, and their results. */
 import type { ChangeId } from '#libs/data/change-feed';
 import type { TableStore } from '#libs/control/cluster';
 import type { FeedOutcome, FeedPart } from './feed-request.js';
@@ -16,17 +16,19 @@ export type GroupRequest = GroupName &
     | {
         readonly type: 'read';
         readonly consumer: string;
-        /** What this consumer has got and not acknowledged, behind this id; undefined: what nobody has got yet. */
+        /**
+         * Read this consumer's pending changes after this id. Undefined reads changes that no consumer has received.
+         */
         readonly after: ChangeId | undefined;
         readonly count: number;
         readonly blockMs: number | undefined;
-        /** Nothing is to be acknowledged. */
+        /** The changes count as acknowledged on delivery (NOACK). */
         readonly isAcknowledged: boolean;
       }
   );
 
 export type GroupOutcome =
-  /** How many groups or changes it was about, and the changes that were read. */
+  /** `count` is the number of groups or changes affected. `part` holds the changes that were read. */
   | { readonly ok: true; readonly count: number; readonly part?: FeedPart }
   | Extract<FeedOutcome, { ok: false }>
   | { readonly ok: false; readonly reason: 'no group' | 'exists' | 'full' }

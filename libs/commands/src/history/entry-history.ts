@@ -1,47 +1,49 @@
-/** What storage commands may ask of the past; see docs/guides/history.md. */
+/** The interface through which storage commands read and restore history. See docs/guides/history.md. */
 import type { HistoryRow, PastEntry } from '#libs/data/history';
 
 /**
- * `later`: it is read from disk; the command yields `wait-disk`, and asks again when it is executed again. `error`: a whole
- * error reply.
+ * The result of a history query. `later` means that the data is being read from disk: the command returns `wait-disk`
+ * and repeats the query when it runs again. `error` is a complete error reply.
  */
 export type HistoryAnswer<T> =
   'later' | { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: string };
 
-/** What a restore does with what it finds: nothing but to ask whether the history reaches so far, count, or change it. */
+/**
+ * `check` only verifies that the history reaches back far enough, `dryrun` counts the changes and `apply` makes them.
+ */
 export const RESTORE_MODES = ['check', 'dryrun', 'apply'] as const;
 export type RestoreMode = (typeof RESTORE_MODES)[number];
 
-/** One piece of the way back, through one database of a partition. */
+/** One batch of a restore, within one database of a partition. */
 export interface RestoreStep {
   readonly mode: RestoreMode;
   readonly database: number;
   readonly atMs: number;
-  /** Undefined for all keys. */
+  /** Undefined matches all keys. */
   readonly pattern: Uint8Array | undefined;
-  /** What the piece before said is next; undefined for the first. */
+  /** The `next` position returned by the previous batch, or undefined for the first batch. */
   readonly from: Uint8Array | undefined;
 }
 
 export interface RestoreCounts {
   readonly set: number;
   readonly deleted: number;
-  /** Were as they had been. */
+  /** Keys that already had the target state. */
   readonly left: number;
-  /** Large collections, whose past values are not kept. */
+  /** Large collections, whose earlier values are not retained. */
   readonly skipped: number;
 }
 
 export interface RestoredPiece extends RestoreCounts {
-  /** Undefined behind the last piece. */
+  /** Where the next batch starts, or undefined after the last batch. */
   readonly next: Uint8Array | undefined;
 }
 
 export interface EntryHistory {
-  /** What happened to the first key, newest first. */
+  /** Returns the versions of the request's first key, newest first. */
   versions(maxCount: number): HistoryAnswer<readonly HistoryRow[]>;
-  /** The first key's entry as of a time, undefined where there was none. */
+  /** Returns the entry of the request's first key as of `atMs`, or undefined if the key did not exist then. */
   entryAt(atMs: number): HistoryAnswer<PastEntry | undefined>;
-  /** In the operation's partition. */
+  /** Runs one batch of a restore in the operation's partition. */
   restore(step: RestoreStep): HistoryAnswer<RestoredPiece>;
 }

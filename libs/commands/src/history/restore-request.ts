@@ -1,20 +1,20 @@
 import type { RestoreCounts } from './entry-history.js';
 
-/** A way back, over all partitions. */
+/** A request to restore keys to an earlier state, across all partitions. */
 export interface RestoreRequest {
   readonly store: string;
   readonly database: number;
-  /** The time to go back to where it is `nowMs` for storage nodes, or a whole error reply. */
+  /** Given the storage nodes' current time, returns the time to restore to, or a complete error reply. */
   readonly atMs: (nowMs: number) => number | string;
-  /** Undefined for all keys. */
+  /** Undefined matches all keys. */
   readonly pattern: Uint8Array | undefined;
-  /** Nothing is changed. */
+  /** Count the changes without making them. */
   readonly isDryRun: boolean;
 }
 
-/** What was done; on an error perhaps a part of it, and the same request goes on with the rest. */
+/** The result of a restore. After an error the restore may be partial; repeating the request completes it. */
 export interface RestoreOutcome extends RestoreCounts {
   readonly tookMs: number;
-  /** A whole error reply; undefined where all went well. */
+  /** A complete error reply, or undefined on success. */
   readonly error: string | undefined;
 }

@@ -3,9 +3,10 @@ import type { Request } from '../arguments/request.js';
 import type { EntryView } from '../context/storage-context.js';
 
 /**
- * Entity tags: the entry's 16-bit version in hex, a dash, and a 64-bit hash of its content in hex. The version alone
- * repeats every 65,536 changes of a shard and the hash alone after a change back: together they tell entries apart
- * for REST's conditional requests. They are no secret and no signature.
+ * The length of an entity tag: the entry's 16-bit version in hex, a dash, and a 64-bit hash of its content in hex.
+ *
+ * The version alone repeats every 65,536 changes to a shard, and the hash alone repeats when a value is restored.
+ * Together they distinguish entries for REST's conditional requests. A tag is neither secret nor a signature.
  */
 
 export const ETAG_CHARS = 21;
@@ -17,7 +18,7 @@ export function entityTag(view: EntryView): string {
   return `${hex(view.version, VERSION_DIGITS)}-${hex(lanes[0], LANE_DIGITS)}${hex(lanes[1], LANE_DIGITS)}`;
 }
 
-/** True where an argument is the entry's tag, whatever its case. */
+/** Whether an argument equals the entry's tag, ignoring case. */
 export function tagMatches(request: Request, index: number, view: EntryView): boolean {
   if (request.lengths[index] !== ETAG_CHARS) return false;
   return equalsIgnoreCase(request.buffer, request.offsets[index], ETAG_CHARS, entityTag(view));

@@ -4,7 +4,7 @@ import { integerArgument } from '../arguments/number-arguments.js';
 import { fail } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 
-/** HC.AWAITREPLICAS count milliseconds: WAIT's part at the storage nodes. */
+/** HC.AWAITREPLICAS count milliseconds: the internal command that a gateway sends to storage nodes for WAIT. */
 export const hcAwaitreplicas = defineStorageCommand({
   id: 931,
   name: 'hc.awaitreplicas',

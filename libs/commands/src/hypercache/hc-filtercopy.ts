@@ -7,9 +7,9 @@ import type { StorageContext } from '../context/storage-context.js';
 const MAX_VERSION_CHARS = 64;
 
 /**
- * HC.FILTERCOPY version: a copy of the table of the store's filter for the operation's partition, as libs/data/filter encodes
- * it; `same` where it still has that version, nil where there is none, or one too large to copy. Gateways ask each
- * partition alone; of several, a node answers for the first.
+ * HC.FILTERCOPY version: returns the store's filter for the operation's partition, encoded by libs/data/filter. Returns
+ * `same` if the filter still has that version, and nil if there is no filter or it is too large. Gateways request one
+ * partition at a time; given several, a node uses the first.
  */
 export const hcFiltercopy = defineStorageCommand({
   id: 927,

@@ -1,6 +1,6 @@
 /**
- * Redis's `notify-keyspace-events`: a letter for each class of events that is told, and K and E for the channels on which. `A` stands
- * for all classes that come of changes.
+ * The bits of Redis's `notify-keyspace-events` setting. In its text form, one letter enables each class of events, `K`
+ * and `E` select the channels, and `A` enables all classes except `new` and `miss`.
  */
 export const EVENT_CLASSES = {
   generic: 1,
@@ -13,16 +13,16 @@ export const EVENT_CLASSES = {
   evicted: 128,
   stream: 256,
   module: 512,
-  /** A key came into being. */
+  /** A key was created. */
   new: 1024,
-  /** Not classes: the channels `__keyspace@…` and `__keyevent@…`. */
+  /** These two bits select the channels `__keyspace@…` and `__keyevent@…`. */
   keyspace: 2048,
   keyevent: 4096,
-  /** A key was read that is not there. */
+  /** A read found no key. */
   miss: 8192,
 } as const;
 
-/** In the order in which Redis prints them. */
+/** The letter of each bit, in the order in which Redis prints them. */
 const LETTERS: readonly (readonly [letter: string, bit: number])[] = [
   ['g', EVENT_CLASSES.generic],
   ['$', EVENT_CLASSES.string],
@@ -41,7 +41,7 @@ const LETTERS: readonly (readonly [letter: string, bit: number])[] = [
 ];
 const ALL = 1023;
 
-/** The classes that a text names, as bits; undefined where a letter means nothing. */
+/** Parses the text form of the setting into bits. Returns undefined if it contains an unknown letter. */
 export function parseEventClasses(text: string): number | undefined {
   let classes = 0;
   for (const letter of text) {

@@ -1,24 +1,24 @@
-/** Channels as commands see them. Names have one char per byte. */
+/** The Pub/Sub interface of gateway commands. Names are Latin-1 strings, with one character per byte. */
 export type SubscriptionKind = 'channels' | 'patterns' | 'shardChannels';
 
-/** What one client listens to. */
+/** The subscriptions of one client. */
 export type Subscriptions = Readonly<Record<SubscriptionKind, ReadonlySet<string>>>;
 
-/** Of the client whose command is under way, and of this gateway. */
+/** The subscriptions of the current client and of this gateway. */
 export interface Channels {
-  /** Why the client cannot listen to all of these; undefined where it can. */
+  /** Returns the reason why the client may not subscribe to all of `names`, or undefined if it may. */
   refusal(kind: SubscriptionKind, names: readonly string[]): string | undefined;
-  /** What the command answers goes to the client whatever its CLIENT REPLY says. So it does after `unsubscribe`. */
+  /** After `subscribe` or `unsubscribe`, the command's reply is sent regardless of the CLIENT REPLY mode. */
   subscribe(kind: SubscriptionKind, name: string): void;
   unsubscribe(kind: SubscriptionKind, name: string): void;
   /**
-   * Publishes the request's second argument to the channel that the first one names, and answers how many clients of this
-   * gateway got it; once the client's earlier commands have been answered, so that who gets the message sees what they did.
+   * Publishes argument 2 to the channel in argument 1, and replies with the number of receivers on this gateway. It
+   * waits for the replies to the client's earlier commands, so that a receiver sees their effects.
    */
   publish(kind: 'channels' | 'shardChannels'): void;
-  /** What clients of this gateway listen to. */
+  /** The channels or patterns to which clients of this gateway subscribe. */
   names(kind: SubscriptionKind): Iterable<string>;
   count(kind: SubscriptionKind): number;
-  /** How many of them listen to this. */
+  /** The number of this gateway's clients that subscribe to `name`. */
   listenerCount(kind: SubscriptionKind, name: string): number;
 }

@@ -4,7 +4,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { tailRequest } from '../arguments/request.js';
 
-/** COMMAND GETKEYS command…: the keys of a full command. */
+/** COMMAND GETKEYS command [arg ...]: returns the keys of the given command. */
 export const commandGetkeys = defineGatewayCommand({
   id: 105,
   name: 'command|getkeys',

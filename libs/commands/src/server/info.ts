@@ -30,7 +30,7 @@ function run(context: GatewayContext): void {
   reply.verbatim('txt', utf8Bytes(renderInfo(context.info, names)));
 }
 
-/** The text of the named sections in the server's own order; `default`, `all` and `everything` stand for several. */
+/** Renders the named INFO sections in the server's order. `default`, `all` and `everything` each select several. */
 export function renderInfo(source: ServerInfo, names: readonly string[]): string {
   const wanted = new Set(names);
   const everything = wanted.has('all') || wanted.has('everything');

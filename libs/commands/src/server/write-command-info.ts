@@ -5,8 +5,9 @@ import { commandTips } from '../table/command-tips.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
 
 /**
- * One command as COMMAND INFO prints it since Redis 7.0: ten fields, the last its subcommands in the same shape.
- * Clients parse this to find keys and slots, so the shapes are exact: sets in RESP3, words as simple strings.
+ * Writes a command in the COMMAND INFO format of Redis 7.0: ten fields, the last of which holds the subcommands.
+ * Clients parse this reply to find keys, so the types must match Redis exactly: sets in RESP3, and flags as simple
+ * strings.
  */
 export function writeCommandInfo(reply: ReplyWriter, table: CommandDirectory, command: CommandRow): void {
   reply.arrayHeader(10);

@@ -1,4 +1,4 @@
-/** A store's definition as fields of a reply: the same names in STORE LIST, STORE INFO and the filter's commands. */
+/** A store's definition as reply fields. STORE LIST, STORE INFO and the filter commands use the same names. */
 import { redisPolicyName, type StoreDefinition } from '#libs/control/cluster';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -42,7 +42,7 @@ export function filterFields({ filter }: StoreDefinition): readonly Field[] {
   ];
 }
 
-/** A map in RESP3, names and values in turn in RESP2. */
+/** Writes the fields as a map in RESP3, and as alternating names and values in RESP2. */
 export function replyFields(reply: ReplyWriter, fields: readonly Field[]): void {
   reply.mapHeader(fields.length);
   for (const [name, value] of fields) {

@@ -1,6 +1,6 @@
 import { inWordsOf, type StoreFieldWords } from '#libs/control/cluster';
 
-/** Fields of definitions as the options of STORE CREATE and STORE ALTER call them. */
+/** The STORE CREATE and STORE ALTER option for each field of a store definition. */
 const OPTION_WORDS: StoreFieldWords = {
   type: 'TYPE',
   policy: 'POLICY',
@@ -26,7 +26,7 @@ const OPTION_WORDS: StoreFieldWords = {
   'filter.nearStalenessMs': 'NEAR-FILTER-STALENESS-MS',
 };
 
-/** A refusal of a definition in the words of who writes STORE CREATE and STORE ALTER. */
+/** Rewrites a validation error to use the option names of STORE CREATE and STORE ALTER. */
 export function inOptionWords(reason: string): string {
   return inWordsOf(OPTION_WORDS, reason);
 }

@@ -1,12 +1,15 @@
-/** A store's statistics over all storage nodes as fields of a reply: HSTATS, STORE INFO, REST. */
+/** A store's cluster-wide statistics as reply fields, for HSTATS, STORE INFO and REST. */
 import type { NearFilterFigures } from '../context/gateway-context.js';
 import type { Field } from './definition-reply.js';
 import { ratio, type StoreSummary } from './store-summary.js';
 
-/** By level, see `pressure` in store-report.ts. */
+/** The name of each memory pressure level. See `pressure` in store-report.ts. */
 export const PRESSURE_LEVELS = ['none', 'cleaning', 'evicting', 'back-pressure'] as const;
 
-/** The same in a word for people and alerts: there is room, entries make way for new ones, or writes wait or are refused. */
+/**
+ * The health of each pressure level, for operators and alerts. `ok`: memory is free. `pressure`: entries are being
+ * evicted. `full`: writes wait or are rejected.
+ */
 export const HEALTH = ['ok', 'ok', 'pressure', 'full'] as const;
 
 const RATIO_DIGITS = 4;
@@ -51,7 +54,7 @@ export function statisticsFields(summary: StoreSummary): readonly Field[] {
   ];
 }
 
-/** What the filter does; zeros without one. */
+/** Returns the filter's statistics, which are zero for a store without a filter. */
 export function filterStatistics(summary: StoreSummary): readonly Field[] {
   const { values } = summary;
   return [
@@ -67,10 +70,10 @@ export function filterStatistics(summary: StoreSummary): readonly Field[] {
   ];
 }
 
-/** Of a gateway that keeps no copies. */
+/** The statistics of a gateway without a near filter. */
 export const NO_NEAR_FILTER: NearFilterFigures = { hits: 0, copies: 0, bytes: 0, refreshes: 0 };
 
-/** What the gateway that answers does with its copies of the filter; zeros without them. */
+/** Returns this gateway's near filter statistics as reply fields. */
 export function nearFilterStatistics({ hits, copies, bytes, refreshes }: NearFilterFigures): readonly Field[] {
   return [
     ['near_filter_hits', hits],

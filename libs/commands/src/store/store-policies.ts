@@ -33,10 +33,10 @@ export const storePolicies = defineGatewayCommand({
 export interface PolicyRow {
   readonly name: string;
   readonly doc: string;
-  /** Beside what every entry costs. */
+  /** The policy's memory overhead per entry. */
   readonly bytesPerEntry: number;
   readonly redisNames: readonly string[];
-  /** Store types whose preset it is. */
+  /** The store types that use this policy by default. */
   readonly defaultOf: readonly string[];
 }
 

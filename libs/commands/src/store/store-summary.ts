@@ -1,10 +1,10 @@
-/** The reports of all storage nodes put together: one summary for each store. */
+/** Aggregates the reports of all storage nodes into one summary per store. */
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { LATENCY_UNIT_US, STORE_VALUE_NAMES, STORE_VALUES, type StoreValueName } from './store-report.js';
 
 export class StoreSummary {
-  /** Storage nodes that have reported. */
+  /** The number of storage nodes that reported. */
   nodes = 0;
   readonly values: Record<StoreValueName, number>;
   readonly latencyCounts: number[] = [];
@@ -18,27 +18,27 @@ export class StoreSummary {
     return evicted_pressure + evicted_limit + evicted_node;
   }
 
-  /** Share of the look-ups that found something; 0 where there were none. */
+  /** The fraction of lookups that found a key, or 0 if there were no lookups. */
   get hitRatio(): number {
     return ratio(this.values.hits, this.values.hits + this.values.misses);
   }
 
-  /** Share of the memory taken from the process that is free in pieces too small to use. */
+  /** The fraction of allocated memory that is free in fragments too small to use. */
   get fragmentation(): number {
     return ratio(this.values.fragmented_bytes, this.values.segment_bytes);
   }
 
-  /** How far the filter's tables are built, from 0 to 1; 0 without a filter. */
+  /** The filter's build progress, from 0 to 1. 0 without a filter. */
   get filterProgress(): number {
     return ratio(this.values.filter_built_permille / 1000, this.values.filter_shards);
   }
 
-  /** The share of absent keys that the filter, as it is filled at present, is expected not to see as such. */
+  /** The filter's estimated false positive rate at its current load. */
   get filterEstimatedRate(): number {
     return ratio(this.values.filter_rate_ppm / 1e6, this.values.filter_ready_shards);
   }
 
-  /** Microseconds within which a share of the operations was carried out, rounded up to a bucket; 0 where unknown. */
+  /** Returns a latency quantile in microseconds, rounded up to a bucket boundary, or 0 if it is unknown. */
   latencyUs(quantile: number): number {
     const total = this.latencyCounts.reduce((sum, count) => sum + count, 0);
     if (total === 0) return 0;
@@ -64,7 +64,7 @@ export function ratio(part: number, whole: number): number {
   return whole === 0 ? 0 : part / whole;
 }
 
-/** By name of the store. A node that answered for several groups of its partitions counts once. */
+/** Returns the summaries by store name. A node that replied more than once is counted once. */
 export function summariesOf(reply: RespValue): ReadonlyMap<string, StoreSummary> {
   const summaries = new Map<string, StoreSummary>();
   const seen = new Set<string>();

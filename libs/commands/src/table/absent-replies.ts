@@ -1,4 +1,4 @@
-/** The finished replies for absent keys ({@link CommandRow.absentReply}), made once for each protocol. */
+/** Pre-encoded replies for missing keys in each protocol version. See `CommandRow.absentReply`. */
 import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
 import type { AbsentReply } from './command-row.js';
 
@@ -12,7 +12,7 @@ const WRITERS: Readonly<Record<AbsentReply, (reply: ReplyWriter) => void>> = {
 
 const REPLIES = { 2: repliesOf(2), 3: repliesOf(3) } as const;
 
-/** RESP bytes that must not be changed. */
+/** Returns the encoded reply. The bytes are shared and must not be modified. */
 export function absentReplyBytes(kind: AbsentReply, version: RespVersion): Uint8Array {
   return REPLIES[version][kind];
 }

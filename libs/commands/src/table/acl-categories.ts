@@ -1,6 +1,6 @@
 import type { AclCategory, CommandGroup, CommandRow } from './command-row.js';
 
-/** In the order in which Redis prints them. */
+/** All ACL categories, in the order in which Redis prints them. */
 export const ACL_CATEGORIES: readonly AclCategory[] = [
   'keyspace',
   'read',
@@ -21,7 +21,7 @@ const CATEGORY_OF_GROUP: Partial<Record<CommandGroup, AclCategory>> = {
   connection: 'connection',
 };
 
-/** The ACL categories of a command: those of its flags and its group, and those that its row adds. */
+/** Returns a command's ACL categories: those implied by its flags and group, and those listed in its row. */
 export function aclCategories(command: CommandRow): readonly AclCategory[] {
   const found = new Set<AclCategory>(command.categories);
   const { flags } = command;

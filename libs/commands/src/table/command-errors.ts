@@ -3,12 +3,12 @@ import type { CommandTable } from './command-table.js';
 import { quotedText } from '../arguments/request.js';
 import type { Request } from '../arguments/request.js';
 
-/** Errors about the request as a whole, in Redis 7.0's words; texts without the leading `-`. */
+/** Errors about a request as a whole, worded as in Redis 7.0 and without the leading `-`. */
 
 const MAX_NAME_CHARS = 128;
 const MAX_ARGUMENTS_CHARS = 128;
 
-/** For a request that {@link CommandTable.lookup} does not find. */
+/** The error for a request that {@link CommandTable.lookup} does not find. */
 export function unknownCommandText(table: CommandTable, request: Request): string {
   const name = quotedText(request, 0, MAX_NAME_CHARS);
   if (request.count > 1 && table.namesContainer(request)) {
@@ -22,7 +22,7 @@ export function unknownCommandText(table: CommandTable, request: Request): strin
   return `ERR unknown command '${name}', with args beginning with: ${shown}`;
 }
 
-/** For a request that `arityMatches` refuses. */
+/** The error for a request that `arityMatches` rejects. */
 export function wrongArityText(command: CommandRow): string {
   return `ERR wrong number of arguments for '${command.name}' command`;
 }

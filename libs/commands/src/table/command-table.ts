@@ -5,9 +5,11 @@ import type { CommandDirectory } from '../context/gateway-context.js';
 import type { Request } from '../arguments/request.js';
 
 /**
- * Every command by name and by id. A name is found from its bytes in a request without making a string: a hash of
- * the case-folded bytes leads into an open-addressing table, and the bytes decide. A subcommand's hash continues its
- * container's, and its slot names its container, so `client|id` as a single argument finds nothing.
+ * Finds commands by name and by id.
+ *
+ * A lookup by name allocates nothing: it hashes the case-folded bytes of the request, probes an open-addressing table
+ * and compares the bytes. A subcommand's hash continues from its container's hash and its slot records the container,
+ * so `client|id` as a single argument matches nothing.
  */
 export class CommandTable implements CommandDirectory {
   /** Number of rows, subcommands included. */
@@ -16,9 +18,9 @@ export class CommandTable implements CommandDirectory {
   private readonly rows: readonly Command[];
   private readonly topRows: readonly Command[];
   private readonly subRows: readonly (readonly Command[])[];
-  /** Row of the container, or -1. */
+  /** For each row, the index of its container's row, or -1. */
   private readonly parents: Int32Array;
-  /** The part of the name that one argument spells. */
+  /** For each row, the last word of its name: `setname` for `client|setname`. */
   private readonly words: readonly string[];
   private readonly rowOfId: Int32Array;
   private readonly slots: Int32Array;
@@ -40,8 +42,8 @@ export class CommandTable implements CommandDirectory {
   }
 
   /**
-   * The command that a request names: of a container the subcommand that argument 1 names, and undefined where it
-   * names none; the container's own row where argument 1 is missing.
+   * Returns the command that a request names. For a container, returns the subcommand in argument 1, undefined if that
+   * is unknown, or the container itself if there is no argument 1.
    */
   lookup(request: Request): Command | undefined {
     if (request.count === 0) return undefined;
@@ -55,7 +57,7 @@ export class CommandTable implements CommandDirectory {
     return subRow < 0 ? undefined : this.rows[subRow];
   }
 
-  /** By a name as rows have it (`client|setname`), in any case. */
+  /** Finds a command by its row name, such as `client|setname`, ignoring case. */
   byName(name: string): Command | undefined {
     const lowerCaseName = name.toLowerCase();
     return this.rows.find((row) => row.name === lowerCaseName);
@@ -65,12 +67,12 @@ export class CommandTable implements CommandDirectory {
     return id >= 0 && id <= this.maxId && this.rowOfId[id] >= 0 ? this.rows[this.rowOfId[id]] : undefined;
   }
 
-  /** Every row in the order of the ids. */
+  /** Returns all rows, ordered by id. */
   all(): readonly Command[] {
     return this.rows;
   }
 
-  /** The rows that are no subcommands, in the order of their ids. */
+  /** Returns all rows except subcommands, ordered by id. */
   topLevel(): readonly Command[] {
     return this.topRows;
   }
@@ -79,7 +81,7 @@ export class CommandTable implements CommandDirectory {
     return this.subRows[this.rowOfId[command.id]];
   }
 
-  /** True where argument 0 names a command that has subcommands. */
+  /** Whether argument 0 names a command that has subcommands. */
   namesContainer(request: Request): boolean {
     const { buffer, offsets, lengths } = request;
     const hash = foldedHash(HASH_START, buffer, offsets[0], lengths[0]);
@@ -118,7 +120,7 @@ export class CommandTable implements CommandDirectory {
   }
 }
 
-/** At most a quarter full, so that probes end at once. */
+/** Keeps the table at most a quarter full, so that probe sequences stay short. */
 function tableSize(rows: number): number {
   let size = 16;
   while (size < rows * 4) size *= 2;
@@ -127,7 +129,9 @@ function tableSize(rows: number): number {
 
 const HASH_START = 0x811c9dc5 | 0;
 
-/** FNV-1a over bytes with bit 5 set, which folds the case of letters; unequal bytes may meet, and are compared. */
+/**
+ * FNV-1a with bit 5 of each byte set, which folds letter case. Other bytes may collide too, so lookups compare them.
+ */
 function foldedHash(start: number, buffer: Uint8Array, offset: number, length: number): number {
   let hash = start;
   for (let i = offset; i < offset + length; i++) hash = Math.imul(hash ^ (buffer[i] | 0x20), 0x01000193);

@@ -2,20 +2,24 @@ import type { CommandRoute, CommandRow } from './command-row.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import type { StorageContext } from '../context/storage-context.js';
 
-/** What an execution yields: finished, or what it waits for before it runs again or answers. */
+/**
+ * The result of running a storage command: `done`, or what the operation must wait for before it runs again or replies.
+ */
 export type Outcome = 'done' | 'wait-commit' | 'wait-copy' | 'wait-disk' | 'wait-key' | 'wait-memory' | 'wait-parts';
 
+/** A command that runs on the gateway. */
 export interface GatewayCommand extends CommandRow {
   readonly route: 'gateway';
   readonly run: (context: GatewayContext) => void;
 }
 
+/** A command that the gateway routes to storage nodes. */
 export interface StorageCommand extends CommandRow {
   readonly route: Exclude<CommandRoute, 'gateway'>;
   readonly execute: (context: StorageContext) => Outcome;
 }
 
-/** A name that only holds subcommands, such as CLIENT. */
+/** A command that only has subcommands, such as CLIENT. */
 export interface ContainerCommand extends CommandRow {
   readonly route: 'gateway';
   readonly container: true;

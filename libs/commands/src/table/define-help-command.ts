@@ -3,11 +3,11 @@ import { defineGatewayCommand } from './define-command.js';
 type GatewayDefinition = Parameters<typeof defineGatewayCommand>[0];
 
 interface HelpOptions extends Pick<GatewayDefinition, 'id' | 'group' | 'since' | 'categories'> {
-  /** The command whose subcommands the text is about, in lower case. */
+  /** The name of the container command, in lower case. */
   readonly container: string;
 }
 
-/** `<container> HELP`, which answers a line each, between Redis's own first and last ones. */
+/** Defines `<container> HELP`, which replies with `lines` between Redis's standard header and footer. */
 export function defineHelpCommand({ container, ...options }: HelpOptions, lines: readonly string[]) {
   return defineGatewayCommand({
     ...options,
