@@ -1,10 +1,10 @@
 import { ElementView, EntryHeader, parseEntryBody } from '#libs/data/engine';
 import { EVENT_KINDS, type EventBatch, EventReader, readKeyedBody, REMOVAL_CAUSES } from '#libs/data/events';
-import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { assert, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
 import { ALL_COMMANDS } from '../all-commands.js';
 import type { CheckpointAnswer } from '../context/checkpoints.js';
-import { NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
+import { type Keyspace, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
 import type { StoreReport } from '../store/store-report.js';
 import { unknownCommandText, wrongArityText } from '../table/command-errors.js';
 import { arityMatches } from '../table/command-keys.js';
@@ -98,15 +98,15 @@ export class StorageBench {
   }
 
   private withBenchContext(command: StorageCommand): Command {
-    return { ...command, execute: (context) => command.execute(this.benchContext(context)) };
+    return { ...command, execute: (context) => command.execute(this.benchContext(command, context)) };
   }
 
-  private benchContext(context: StorageContext): StorageContext {
-    const { request, reply, keyspace, nowMs, aheadMs, database, history, nodeId } = context;
+  private benchContext(command: StorageCommand, context: StorageContext): StorageContext {
+    const { request, reply, nowMs, aheadMs, database, history, nodeId } = context;
     return {
       request,
       reply,
-      keyspace,
+      keyspace: checkedKeyspace(command, context),
       nowMs,
       aheadMs,
       database,
@@ -130,6 +130,24 @@ export class StorageBench {
       if (change !== undefined) this.events.push(change);
     }
   }
+}
+
+/** Forwards every call to the real keyspace, and throws if the command does something that its row does not declare. */
+function checkedKeyspace(command: StorageCommand, { keyspace, database }: StorageContext): Keyspace {
+  const { name, notifications, crossesDatabases = false } = command;
+  const checkStore = (): void =>
+    assert(typeof notifications === 'object', `${name} stores a value, so its row must name a notification`);
+  const checkDatabase = (used: unknown): void =>
+    assert(crossesDatabases || used === database, `${name} uses another database, so its row needs crossesDatabases`);
+  return new Proxy(keyspace, {
+    get:
+      (target, method: keyof Keyspace) =>
+      (...args: unknown[]): unknown => {
+        if (method === 'setString' || method === 'copy') checkStore();
+        if (method === 'lookupInDatabase' || method === 'copy') checkDatabase(args.at(-1));
+        return Reflect.apply(target[method], target, args);
+      },
+  });
 }
 
 /** Returns undefined for an event that changes no single key. */
