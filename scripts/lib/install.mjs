@@ -13,6 +13,9 @@ const LOCKFILE = inRoot('package-lock.json');
 const STAMP = inRoot('node_modules', '.hypercache-lock');
 const NPM_RECORD = inRoot('node_modules', '.package-lock.json');
 
+/** Set for the bootstrap's own `npm ci`, so that scripts/prepare.mjs leaves the build to the calling script. */
+export const SKIP_PREPARE = 'HYPERCACHE_SKIP_PREPARE';
+
 const wantedStamp = () =>
   createHash('sha256').update(readFileSync(LOCKFILE)).update(`${process.platform}-${process.arch}`).digest('hex');
 
@@ -54,7 +57,7 @@ export function isInstalled() {
 /** npm must not run on a Node binary inside the folder that it is about to replace. */
 function environmentForNpm() {
   const path = (process.env.PATH ?? '').split(delimiter).filter((folder) => !folder.startsWith(inRoot('node_modules')));
-  return { ...process.env, PATH: path.join(delimiter) };
+  return { ...process.env, PATH: path.join(delimiter), [SKIP_PREPARE]: '1' };
 }
 
 /**
@@ -70,7 +73,15 @@ export async function install() {
 }
 
 async function npmCi() {
-  const args = ['ci', '--include=dev', '--include=optional', '--no-audit', '--no-fund', '--loglevel=error'];
+  const args = [
+    'ci',
+    '--include=dev',
+    '--include=optional',
+    '--no-audit',
+    '--no-fund',
+    '--no-dry-run',
+    '--loglevel=error',
+  ];
   const result = await run('npm', args, { env: environmentForNpm() });
   if (!result.ok) throw new Error(`npm ci failed (exit code ${result.code}):\n${excerpt(result.output)}`);
   writeStamp(wantedStamp());

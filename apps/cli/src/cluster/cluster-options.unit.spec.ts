@@ -16,7 +16,9 @@ describe('parseClusterOptions', () => {
   });
 
   it('rejects ports that overlap or exceed the range', () => {
-    expect(() => parse({ gateways: '2', httpPort: '6380' })).toThrow('--http-port: port 6380 is also that of --resp-port');
+    expect(() => parse({ gateways: '2', httpPort: '6380' })).toThrow(
+      '--http-port: port 6380 is also that of --resp-port',
+    );
     expect(() => parse({ gateways: '2', respPort: '65535' })).toThrow('2 gateways would pass port 65535');
     expect(() => parse({ respPort: '4222' })).toThrow('--nats-port: port 4222');
     expect(parse({ respPort: '4222' }, 'nats://127.0.0.1:4333').respPort).toBe(4222);

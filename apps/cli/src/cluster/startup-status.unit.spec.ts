@@ -8,8 +8,7 @@ const LONG_SERVING = { waitedMs: 3_600_000, servingMs: 3_600_000 };
 /** `r`: ready, `s`: starting, `d`: down; one letter for each process. */
 function cluster(coordinators: string, storageNodes = 'rrr', gateways = 'r') {
   const states: Record<string, ProcessState> = { r: 'ready', s: 'starting', d: 'down' };
-  const some = (role: ProcessRole, letters: string) =>
-    Array.from(letters, (one) => ({ role, state: states[one] }));
+  const some = (role: ProcessRole, letters: string) => Array.from(letters, (one) => ({ role, state: states[one] }));
   return [...some('coordinator', coordinators), ...some('storage-node', storageNodes), ...some('gateway', gateways)];
 }
 

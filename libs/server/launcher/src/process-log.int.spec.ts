@@ -11,9 +11,9 @@ describe('why a process was not ready', () => {
     expect(failureText('c2.log', `{"level":"ERROR","message":"x"}\nhypercache: ${advice}\n${STACK}\n`)).toBe(
       `: ${advice}\n  (log: c2.log)`,
     );
-    expect(failureText('c2.log', 'hypercache: a: 1 is wrong\nhypercache: cluster.name is wrong\n', 'npm run cluster')).toBe(
-      ': a: 1 is wrong\n  cluster.name is wrong\n  (cluster.name is --name of npm run cluster)\n  (log: c2.log)',
-    );
+    expect(
+      failureText('c2.log', 'hypercache: a: 1 is wrong\nhypercache: cluster.name is wrong\n', 'npm run cluster'),
+    ).toBe(': a: 1 is wrong\n  cluster.name is wrong\n  (cluster.name is --name of npm run cluster)\n  (log: c2.log)');
   });
 
   it('is else what its log ends with, but for stacks', () => {

@@ -72,7 +72,7 @@ export async function startService(
   const timers = new SystemTimers();
   const telemetry = await startTelemetry(definition.role, config, nodeId);
   const buses = await definition.connectBuses({ config, nodeId, timers, logger, signal });
-  const compression = compressingBus(definition.role, buses.data, settings);
+  const compression = compressingBus(definition.role, buses.data, settings, logger);
   const ordered = config.persistence.enabled ? new LevelOrderedStores(config.persistence.dataDir) : undefined;
   const context: ServiceContext = {
     role: definition.role,

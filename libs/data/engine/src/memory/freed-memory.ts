@@ -29,8 +29,8 @@ export class FreedMemory {
       if (last === undefined) return false;
       const buffer = last.deref();
       left -= Math.max(buffer?.byteLength ?? 0, LEAST_STEP_BYTES);
-      // A buffer that is transferred to one without room loses its memory at once.
-      buffer?.transfer(0);
+      // Transferring to an empty buffer frees the memory at once. Without `transfer` (Node 20), garbage collection frees it later.
+      buffer?.transfer?.(0);
     }
     return buffers.length > 0;
   }
