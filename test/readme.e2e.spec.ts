@@ -1,8 +1,10 @@
 // Runs the README's `console` examples in order, in one shell, against a real standalone server and a real cluster.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { withRaw } from './client-cases/target.js';
 import { startCluster, startStandalone, type HyperCacheCluster, type Standalone } from './support/hypercache.js';
 import { readText } from './support/source-tree.js';
+import { eventually } from './support/until.js';
 
 interface Example {
   readonly section: string;
@@ -19,6 +21,13 @@ const PROMPT = '$ ';
 const ELLIPSIS = '...';
 const END_OF_OUTPUT = '--end-of-output--';
 const SHELL_TIMEOUT_MS = 60_000;
+const SETTLE_TIMEOUT_MS = 60_000;
+/** No example is retried, so a busy machine must not cause a timeout or a failover. */
+const LONG_DEADLINES = {
+  HC_REQUEST_TIMEOUT_MS: '20000',
+  HC_CLUSTER_SUSPECT_AFTER_MS: '20000',
+  HC_CLUSTER_DOWN_AFTER_MS: '30000',
+};
 
 /** Splits the README into the commands of its `console` blocks, each with the output shown, and all other lines. */
 function parseReadme(): { examples: Example[]; otherLines: string[] } {
@@ -83,6 +92,17 @@ async function expectOutputs(examples: readonly Example[], ports: Ports): Promis
   );
 }
 
+/** Waits until a gateway sees every partition served and every replica caught up. */
+const whenSettled = (respPort: number): Promise<void> =>
+  eventually(
+    'the cluster has settled',
+    async () => {
+      const info = await withRaw(respPort, (raw) => raw.run('CLUSTER', 'INFO'));
+      expect(info).toMatch(/cluster_state:ok.*_under_replicated:0\b.*_lagging:0\b/s);
+    },
+    SETTLE_TIMEOUT_MS,
+  );
+
 describe('the README', () => {
   const { examples, otherLines } = parseReadme();
   let standalone: Standalone | undefined;
@@ -99,16 +119,17 @@ describe('the README', () => {
   });
 
   it('shows what a standalone server replies', async () => {
-    standalone = await startStandalone();
+    standalone = await startStandalone(LONG_DEADLINES);
     const { respPort, httpPort, adminPort } = standalone.service.ports;
     const standaloneExamples = examples.filter(({ section }) => section !== CLUSTER_SECTION);
     await expectOutputs(standaloneExamples, { 6379: respPort, 8080: httpPort, 6380: adminPort });
   }, 120_000);
 
   it('shows what a cluster replies', async () => {
-    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment: { HC_REPLICATION_FACTOR: '3' } });
-    await cluster.whenReady();
+    const environment = { ...LONG_DEADLINES, HC_REPLICATION_FACTOR: '3' };
+    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment });
     const [first, second] = cluster.gateways.map(({ ports }) => ports);
+    await Promise.all([whenSettled(first.respPort), whenSettled(second.respPort)]);
     const clusterExamples = examples.filter(({ section }) => section === CLUSTER_SECTION);
     await expectOutputs(clusterExamples, { 6379: first.respPort, 6380: second.respPort, 8080: first.httpPort });
   }, 120_000);
