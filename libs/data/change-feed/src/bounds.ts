@@ -1,9 +1,9 @@
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** A longer value is left out of a change, which says so: two of them and a key fit a bus message. */
+/** Longer values are omitted from a change, which is flagged. Two values and a key must fit in one bus message. */
 export const MAX_CHANGE_VALUE_BYTES = 128 * KIB;
-/** What a node keeps of its latest changes in memory, committed ones. Earlier ones come from its log. */
+/** The memory in which a node keeps its latest committed changes. Older changes are read from its log. */
 export const TAIL_BYTES = 16 * MIB;
-/** Changes in one answer of a storage node; one always fits. */
+/** The target size of the changes in one response of a storage node. A response always has space for one change. */
 export const ANSWER_BYTES = 384 * KIB;

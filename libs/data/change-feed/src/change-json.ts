@@ -1,4 +1,4 @@
-/** A change as a line of JSON, for people and for programs that know nothing of its bytes. */
+/** The JSON form of a change, for people and for programs that do not read the binary format. */
 import { ALL_DATABASES, hexText, latin1Text, TRACE_ID_BYTES, utf8Text } from '#libs/foundation/kernel';
 import { idText } from './change-id.js';
 import { CHANGE_FLAGS, type ChangeReader } from './change-record.js';
@@ -7,25 +7,26 @@ export interface ReadableChange {
   readonly id: string;
   readonly store: string;
   readonly cause: string;
-  /** Missing where all entries went. Of bytes that are no UTF-8, `key_base64` is there instead; values alike. */
+  /** Absent if the cause is `cleared`. A key that is not valid UTF-8 is in `key_base64` instead; the same holds for values. */
   readonly key?: string;
   readonly key_base64?: string;
   readonly database?: number;
   readonly partition: number;
   readonly epoch: number;
   readonly sequence: number;
-  /** As in entity tags. */
+  /** The entry's version, as in its ETag. */
   readonly version: number;
   readonly expires_at_ms?: number;
   readonly value?: string;
   readonly value_base64?: string;
   readonly old_value?: string;
   readonly old_value_base64?: string;
-  /** True where a value is too long for the feed. */
+  /** Present if a value was omitted because it is too long or not a string. */
   readonly values_left_out?: true;
   readonly trace_id?: string;
 }
 
+/** Converts the reader's current change. `store` is the name of its store. */
 export function readableChange(change: ChangeReader, store: string): ReadableChange {
   const { buffer, flags, database, position, expiresAtMs, traceOffset } = change;
   return {

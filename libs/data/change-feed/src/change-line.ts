@@ -2,7 +2,7 @@ import { utf8Bytes } from '#libs/foundation/kernel';
 import { type ReadableChange, readableChange } from './change-json.js';
 import type { ChangeReader } from './change-record.js';
 
-/** A change as a line of JSON with its line feed; without its values where it would be longer than `maxBytes`. */
+/** Encodes a change as one line of JSON with a line feed. Omits the values if the line would exceed `maxBytes`. */
 export function changeLine(change: ChangeReader, store: string, maxBytes: number): Uint8Array {
   const readable = readableChange(change, store);
   const line = lineOf(readable);

@@ -1,45 +1,47 @@
 /**
- * A change as bytes, as storage nodes keep it for readers and send it to gateways:
+ * The binary format of a change. Storage nodes keep changes in this format and send them to gateways.
  *
  * | offset | field |
  * |---|---|
- * | 0 | length u32, this header included |
+ * | 0 | length u32, including this header |
  * | 4 | format version u8 |
  * | 5 | cause u8, see {@link CHANGE_CAUSES} |
  * | 6 | flags u8, see {@link CHANGE_FLAGS} |
- * | 7 | database u8; 255: all of them |
+ * | 7 | database u8; 255 for all databases |
  * | 8 | store id u16 |
  * | 10 | partition u16 |
  * | 12 | epoch u32 |
- * | 16 | sequence of the partition's group, 64 bits |
+ * | 16 | sequence in the partition's group, 64 bits |
  * | 24 | id: milliseconds, 64 bits |
  * | 32 | id: sequence, 64 bits |
- * | 40 | when the entry expires, in ms since 1970, 64 bits; 0 for never |
- * | 48 | bytes of the key, of the value and of the value before, u32 each |
- * | 60 | key, value, value before, and where there is one the trace id (16 bytes) |
+ * | 40 | the entry's expiry in Unix milliseconds, 64 bits; 0 for none |
+ * | 48 | lengths of the key, the value and the previous value, u32 each |
+ * | 60 | key, value, previous value, and the trace id (16 bytes) if there is one |
  */
 import { type ByteWriter, DecodeError, TRACE_ID_BYTES, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { type ChangeId, compareIds } from './change-id.js';
 
+/** What happened to the entry. */
 export const CHANGE_CAUSES = {
   set: 1,
   deleted: 2,
   expired: 3,
   evicted: 4,
-  /** The entry got another expiry, or lost it. */
+  /** The entry's expiry was set or removed. */
   expire: 5,
-  /** All entries of a database in one partition went at once. */
+  /** All entries of a database in one partition were removed. */
   cleared: 6,
 } as const;
 
 export type ChangeCause = keyof typeof CHANGE_CAUSES;
 
+/** The optional parts of a change. */
 export const CHANGE_FLAGS = {
   value: 1,
-  /** The value that the entry had before. */
+  /** The entry's previous value. */
   oldValue: 2,
   trace: 4,
-  /** A value is left out because it is too long, or no string. */
+  /** A value was omitted because it is too long or not a string. */
   leftOut: 8,
 } as const;
 
@@ -51,7 +53,7 @@ const NAMES = new Map<number, ChangeCause>(
 );
 const HIGH = 0x1_0000_0000;
 
-/** A change's fields, filled in and written; one object serves many. */
+/** The input of {@link writeChange}. Offsets refer to `buffer`. The object is reused. */
 export class ChangeFields {
   cause: number = CHANGE_CAUSES.set;
   flags = 0;
@@ -73,6 +75,7 @@ export class ChangeFields {
   traceOffset = 0;
 }
 
+/** Appends one change record. */
 export function writeChange(writer: ByteWriter, fields: ChangeFields): void {
   const { flags, buffer, keyLength, valueLength, oldLength } = fields;
   const traceBytes = (flags & CHANGE_FLAGS.trace) === 0 ? 0 : TRACE_ID_BYTES;
@@ -102,7 +105,7 @@ export function writeChange(writer: ByteWriter, fields: ChangeFields): void {
   writer.bytes(buffer, fields.traceOffset, traceBytes);
 }
 
-/** Walks changes in a buffer without allocating, with every length checked. */
+/** Iterates over the changes in a buffer, checking every length and allocating nothing per change. */
 export class ChangeReader implements ChangeId {
   buffer: Uint8Array = EMPTY;
   offset = 0;
@@ -111,6 +114,7 @@ export class ChangeReader implements ChangeId {
   private next = 0;
   private end = 0;
 
+  /** Positions the reader before the first change of the range. */
   open(buffer: Uint8Array, offset = 0, length = buffer.length - offset): void {
     this.buffer = buffer;
     this.view = new DataView(buffer.buffer, buffer.byteOffset, buffer.byteLength);
@@ -118,7 +122,7 @@ export class ChangeReader implements ChangeId {
     this.end = offset + length;
   }
 
-  /** Moves to the next change; false at the end. */
+  /** Moves to the next change. Returns false at the end. Throws DecodeError. */
   advance(): boolean {
     const { next, end, view } = this;
     if (next === end) return false;
@@ -136,7 +140,7 @@ export class ChangeReader implements ChangeId {
     return true;
   }
 
-  /** Where the next change begins. */
+  /** The offset of the next change. */
   get nextOffset(): number {
     return this.next;
   }
@@ -167,20 +171,22 @@ export class ChangeReader implements ChangeId {
     return this.view.getUint32(this.offset + 12, true);
   }
 
-  /** Of the entry, as its entity tag shows it. */
+  /** The entry's version, as in its ETag. */
   get version(): number {
     return this.position % 0x1_0000;
   }
 
-  /** Of the partition's group, which together with the epoch is the change's position. */
+  /** The sequence in the partition's group. Together with the epoch, it is the change's position in the log. */
   get position(): number {
     return readU53(this.view, this.offset + 16);
   }
 
+  /** The first part of the change's id. */
   get ms(): number {
     return readU53(this.view, this.offset + 24);
   }
 
+  /** The second part of the change's id. */
   get sequence(): number {
     return readU53(this.view, this.offset + 32);
   }
@@ -221,7 +227,7 @@ export class ChangeReader implements ChangeId {
     return this.oldOffset + this.oldLength;
   }
 
-  /** A copy of the id, which may be kept. */
+  /** A copy of the id, which stays valid after the reader moves. */
   get id(): ChangeId {
     return { ms: this.ms, sequence: this.sequence };
   }
@@ -232,7 +238,7 @@ export function writeU53(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / HIGH), true);
 }
 
-/** Of changes in the order of their ids, those behind this one. */
+/** Returns a view of the changes with an id above `after`. `changes` must be in id order. */
 export function changesBehind(changes: Uint8Array, after: ChangeId): Uint8Array {
   const reader = new ChangeReader();
   reader.open(changes);

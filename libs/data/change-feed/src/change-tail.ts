@@ -1,6 +1,6 @@
 /**
- * The latest changes of a storage node, in memory: those that are not committed yet, which nobody may see, and behind them as many
- * committed ones as the bound allows. Batches come in the order of their times.
+ * The latest changes of a storage node, in memory: all uncommitted changes, which readers must not see, and as many committed ones
+ * as fit in the limit. Batches arrive in time order.
  */
 import type { ByteWriter } from '#libs/foundation/kernel';
 import { compareIds, idAtEnd, idBefore, LAST_SEQUENCE, laterId, type ChangeId } from './change-id.js';
@@ -10,17 +10,17 @@ interface TailBatch {
   readonly wallMs: number;
   readonly logical: number;
   readonly changes: Uint8Array;
-  /** What the host calls it; these only grow. */
+  /** The host's identifier for the batch. Tokens only increase. */
   readonly token: number;
 }
 
 export class ChangeTail {
-  /** All that is committed up to here has left the tail, or never was in it. */
+  /** Committed changes up to this id are not in the tail and must be read from the log. */
   floor: ChangeId;
   private batches: TailBatch[] = [];
-  /** Those before it have left. */
+  /** Batches before this index have been trimmed. */
   private head = 0;
-  /** Those before it are committed. */
+  /** Batches before this index are committed. */
   private committed = 0;
   private bytes = 0;
   private lastCommitted: ChangeId;
@@ -34,16 +34,18 @@ export class ChangeTail {
     this.lastCommitted = start;
   }
 
+  /** The size of all changes in the tail, committed or not. */
   get heldBytes(): number {
     return this.bytes;
   }
 
+  /** Appends an uncommitted batch. `token` identifies it to {@link commit} and {@link drop}, and must not decrease. */
   add(changes: Uint8Array, wallMs: number, logical: number, token: number): void {
     this.batches.push({ wallMs, logical, changes, token });
     this.bytes += changes.length;
   }
 
-  /** All up to this token is committed; `onChange` hears of each change that was not. */
+  /** Commits all batches up to `token`, and calls `onChange` for each newly committed change. */
   commit(token: number, onChange?: (change: ChangeReader) => void): void {
     const { batches, reader } = this;
     const before = this.committed;
@@ -60,7 +62,7 @@ export class ChangeTail {
     this.trim();
   }
 
-  /** What is not committed never will be: the log has lost it, or another primary has decided otherwise. */
+  /** Discards the uncommitted batches up to `token`, because the log lost them or another primary overruled them. */
   drop(token: number): void {
     const { batches, committed } = this;
     let end = committed;
@@ -68,7 +70,7 @@ export class ChangeTail {
     batches.splice(committed, end - committed);
   }
 
-  /** Whoever has read up to here misses nothing: no change will get an earlier id. `nowMs` is the time of the host's turn. */
+  /** Returns the id up to which the feed is final: no future change gets this id or a lower one. `nowMs` is the time of the turn. */
   closed(nowMs: number): ChangeId {
     const open = this.batches[this.committed];
     if (open !== undefined) return idBefore(open.wallMs, open.logical);
@@ -76,8 +78,8 @@ export class ChangeTail {
   }
 
   /**
-   * Appends committed changes of the store behind `after`, which must not lie before the floor, until `into` holds `maxBytes`.
-   * Answers the last id that was looked at, undefined where all were.
+   * Appends the store's committed changes with an id above `after` until `into` holds `maxBytes`. `after` must not be below
+   * {@link floor}. Returns the id of the last appended change if the limit was reached, and undefined otherwise.
    */
   read(after: ChangeId, storeId: number, maxBytes: number, into: ByteWriter): ChangeId | undefined {
     const { reader, batches, committed } = this;
@@ -92,7 +94,7 @@ export class ChangeTail {
     return undefined;
   }
 
-  /** The first batch that may hold something behind `after`. */
+  /** Returns the index of the first batch that can contain an id above `after`. */
   private firstBehind(after: ChangeId): number {
     let [low, high] = [this.head, this.committed];
     while (low < high) {

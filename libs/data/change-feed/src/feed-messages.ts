@@ -1,47 +1,64 @@
 /**
- * What gateways ask storage nodes for, and what these answer, as frames. Numbers are little-endian, ids are two numbers of 64 bits.
+ * The frames with which a gateway reads changes from a storage node. Numbers are little-endian; an id is two 64-bit numbers.
  *
- * CHANGES_ASKED: 10: format version u8; 11: store id u16; 13: the id behind which changes are asked for; 29: at most so many
- * bytes of changes u32.
+ * CHANGES_ASKED:
  *
- * CHANGES: 10: format version u8; 11: the id up to which the node has no others than these; 27: the first id from which on the node has
- * all changes that it made, 0-0 for all; 43: count of the nodes whose earlier changes are needed u16, each: id of the first change that
- * does not need them, length u8 and node id; in format 2 length u16 and a bit for each partition whose changes the answer has, see
- * {@link ChangesAnswer.partitions}; then changes.
+ * | offset | field |
+ * |---|---|
+ * | 10 | format version u8 |
+ * | 11 | store id u16 |
+ * | 13 | the id after which changes are requested |
+ * | 29 | the most bytes of changes to return, u32 |
+ *
+ * CHANGES:
+ *
+ * | offset | field |
+ * |---|---|
+ * | 10 | format version u8 |
+ * | 11 | {@link ChangesAnswer.upTo} |
+ * | 27 | {@link ChangesAnswer.first} |
+ * | 43 | the number of earlier owners, u16; for each: {@link EarlierOwner.until}, length u8, node id |
+ * | then | format 2 only: length u16 and the bitmap {@link ChangesAnswer.partitions} |
+ * | then | the changes |
  */
 import { type ByteReader, DecodeError, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import { beginMessage, endMessage, expectEnd, FRAME_HEADER_BYTES, FRAME_TYPES, openMessage } from '#libs/protocol/wire';
 import { type ChangeId, readId, writeId } from './change-id.js';
 
 const VERSION = 1;
-/** Answers that say whose changes they are. */
+/** The format of responses that list the partitions they cover. */
 const VERSION_WITH_PARTITIONS = 2;
 const WHAT = 'a message of feeds';
 const ASKED_BYTES = 33;
 const ANSWER_HEADER_BYTES = 45;
 
+/** A request for a store's changes with an id above `after`. */
 export interface ChangesAsked {
   readonly storeId: number;
   readonly after: ChangeId;
   readonly maxBytes: number;
 }
 
-/** A partition of the answering node was another's until then. */
+/** A node that owned one of the responding node's partitions earlier, and whose changes the reader also needs. */
 export interface EarlierOwner {
   readonly nodeId: string;
+  /** The first id for which that node is no longer needed. */
   readonly until: ChangeId;
 }
 
+/** A storage node's response to {@link ChangesAsked}. */
 export interface ChangesAnswer {
+  /** The response is complete up to this id. */
   readonly upTo: ChangeId;
+  /** The node still has all the changes that it made from this id on; 0-0 if it has dropped none. */
   readonly first: ChangeId;
   readonly earlier: readonly EarlierOwner[];
   /**
-   * A bit for each partition, set where the node tells all that is committed of it, and beyond the last one. That is the node that leads it; of
-   * stores with one copy, the one that has it. None where all nodes together do not have to answer for all partitions.
+   * One bit per partition, set if the response covers all of the partition's committed changes. The primary sets it or, for stores
+   * without replicas, the owner. Padding bits are set. Empty if the responses together need not cover every partition.
    */
   readonly partitions: Uint8Array;
-  /** As change-record.ts has them, in the order of their ids. */
+  /** Change records (see change-record.ts) in id order. */
   readonly changes: Uint8Array;
 }
 
@@ -84,7 +101,7 @@ export function encodeChangesAnswer({ upTo, first, earlier, partitions, changes 
   return endMessage(writer, FRAME_TYPES.CHANGES);
 }
 
-/** Throws DecodeError. The changes are a view of the frame, and not looked at. */
+/** Throws DecodeError. The changes are a view of the frame and are not validated. */
 export function decodeChangesAnswer(frame: Uint8Array): ChangesAnswer {
   const reader = openMessage(frame, FRAME_TYPES.CHANGES, WHAT, VERSION_WITH_PARTITIONS);
   const [upTo, first] = [readId(reader), readId(reader)];

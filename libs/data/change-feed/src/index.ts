@@ -1,3 +1,4 @@
+/** The change feed's data: change ids, change records, the in-memory tail, and the messages that gateways use to read changes. */
 export { ANSWER_BYTES, MAX_CHANGE_VALUE_BYTES, TAIL_BYTES } from './bounds.js';
 export { ChangeExtractor, FEED_LEVELS, type IsForeign } from './change-extractor.js';
 export {

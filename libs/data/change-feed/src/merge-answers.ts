@@ -1,4 +1,4 @@
-/** Puts the changes of all storage nodes in one order, as far as nobody can have an earlier one. */
+/** Merges the changes of all storage nodes into id order, up to the id before which no node can have another change. */
 import { ByteWriter } from '#libs/foundation/kernel';
 import { type ChangeId, compareIds, earlierId, FIRST_ID, LAST_ID, laterId } from './change-id.js';
 import { ChangeReader } from './change-record.js';
@@ -6,10 +6,10 @@ import type { ChangesAnswer } from './feed-messages.js';
 
 export type MergedChanges =
   | { readonly ok: true; readonly upTo: ChangeId; readonly changes: Uint8Array; readonly count: number }
-  /** Some changes behind the asked id are no more; from `first` on all are there. */
+  /** Some changes after the requested id are no longer available. The feed is complete from `first` on. */
   | { readonly ok: false; readonly first: ChangeId };
 
-/** By node id: what each node answered that was asked for changes behind `after`. */
+/** Merges the responses, keyed by node id, to a request for the changes after `after`. */
 export function mergeAnswers(answers: ReadonlyMap<string, ChangesAnswer>, after: ChangeId): MergedChanges {
   const first = firstWhole(answers);
   if (compareIds(first, after) > 0) return { ok: false, first };
@@ -26,8 +26,8 @@ export function mergeAnswers(answers: ReadonlyMap<string, ChangesAnswer>, after:
 }
 
 /**
- * A partition that nobody answers for is changing its primary, or has gone to a node that was not asked: somebody may have changes of it that the
- * others do not tell.
+ * Whether the responses cover every partition. An uncovered partition is changing its primary or has moved to a node that was not
+ * asked, so some of its changes may be missing.
  */
 function hasAllPartitions(answers: readonly ChangesAnswer[]): boolean {
   const bytes = Math.max(...answers.map(({ partitions }) => partitions.length));
@@ -37,7 +37,7 @@ function hasAllPartitions(answers: readonly ChangesAnswer[]): boolean {
   return true;
 }
 
-/** From here on nothing is missing: neither what a node has dropped, nor what a node made that is no more. */
+/** Returns the id from which nothing is missing: neither changes that a node dropped nor those of a node that did not respond. */
 function firstWhole(answers: ReadonlyMap<string, ChangesAnswer>): ChangeId {
   let first = FIRST_ID;
   for (const answer of answers.values()) {
@@ -60,7 +60,7 @@ function mergeInto(parts: readonly Uint8Array[], upTo: ChangeId, into: ByteWrite
     let next = open[0];
     for (const reader of open) if (compareIds(reader, next) < 0) next = reader;
     if (compareIds(next, upTo) > 0) break;
-    // Of a partition that was moved meanwhile two nodes may tell the same.
+    // Two nodes can report the same change of a partition that has moved.
     if (compareIds(next, last) > 0) {
       into.bytes(next.buffer, next.offset, next.length);
       last = next.id;

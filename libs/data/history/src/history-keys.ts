@@ -1,14 +1,14 @@
 /**
- * How a history lies in an ordered store. Numbers in keys are big-endian, so that their bytes have their order.
+ * The layout of a history in an ordered store. Numbers in keys are big-endian, so that byte order matches numeric order.
  *
- * | first byte | then | value |
+ * | first byte | rest of the key | value |
  * |---|---|---|
- * | 0 mark | | how far the log was read: log id, segment, bytes |
- * | 1 store | store | the time before which versions are gone |
- * | 2 shard | store, partition | since when the history is whole, bytes that it takes |
+ * | 0 mark | | how far the log has been read: log id, segment, bytes |
+ * | 1 store | store | the time before which versions have been pruned |
+ * | 2 shard | store, partition | the time since which the history is complete, and its size in bytes |
  * | 3 cleared | store, partition, moment | database |
- * | 4 version | store, partition, database, key with its length, moment from the latest to the earliest | see key-version.ts |
- * | 5 order | store, moment, partition | the key of a version: by it the earliest are found |
+ * | 4 version | store, partition, database, key length, key, moment (newest first) | see key-version.ts |
+ * | 5 order | store, moment, partition | the key of a version; an index for finding the oldest versions |
  */
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Moment } from './moment.js';
@@ -24,25 +24,30 @@ export interface KeyRange {
 
 const HIGH = 0x1_0000_0000;
 const MOMENT_BYTES = 16;
-/** Of a version's key, before the entry's own: kind, store, partition, database, length. */
+/** The bytes of a version key before the entry's key: kind, store, partition, database and key length. */
 const HEAD_BYTES = 10;
 
+/** The key that holds how far the log has been read. */
 export const MARK_KEY = Uint8Array.of(KINDS.mark);
 
+/** Returns the key that holds the time before which a store's versions have been pruned. */
 export function storeKey(storeId: number): Uint8Array {
   return head('store', 3, storeId).bytes;
 }
 
+/** Returns the key that holds the start time and size of a shard's history. */
 export function shardKey(storeId: number, partition: number): Uint8Array {
   return shardHead('shard', 5, storeId, partition).bytes;
 }
 
+/** Returns the key that records a flush of the shard. */
 export function clearedKey(storeId: number, partition: number, moment: Moment): Uint8Array {
   const { bytes, view } = shardHead('cleared', 5 + MOMENT_BYTES, storeId, partition);
   writeMoment(view, 5, moment);
   return bytes;
 }
 
+/** Returns the key of a version in the index by time. */
 export function orderKey(storeId: number, partition: number, moment: Moment): Uint8Array {
   const { bytes, view } = head('order', 5 + MOMENT_BYTES, storeId);
   writeMoment(view, 3, moment);
@@ -50,7 +55,7 @@ export function orderKey(storeId: number, partition: number, moment: Moment): Ui
   return bytes;
 }
 
-/** An entry's place, as versions' keys begin with it. */
+/** Returns the prefix that all version keys of an entry share. */
 export function entryPrefix(
   storeId: number,
   partition: number,
@@ -66,6 +71,7 @@ export function entryPrefix(
   return bytes;
 }
 
+/** Returns the key of one version. The moment is inverted, so that newer versions sort first. */
 export function versionKey(prefix: Uint8Array, { ms, sequence }: Moment): Uint8Array {
   const bytes = new Uint8Array(prefix.length + MOMENT_BYTES);
   bytes.set(prefix);
@@ -74,27 +80,29 @@ export function versionKey(prefix: Uint8Array, { ms, sequence }: Moment): Uint8A
   return bytes;
 }
 
-/** The versions of an entry from `latest` on back to the earliest. */
+/** Returns the range of an entry's versions from `latest` back to the oldest. */
 export function versionsUpTo(prefix: Uint8Array, latest: Moment): KeyRange {
   return { from: versionKey(prefix, latest), to: behindEntry(prefix) };
 }
 
+/** A moment after every change. */
 export const LATEST: Moment = { ms: Number.MAX_SAFE_INTEGER, sequence: Number.MAX_SAFE_INTEGER };
 
-/** The first key behind all versions of the entry. */
+/** Returns a key that sorts directly after all versions of the entry. */
 export function behindEntry(prefix: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(prefix.length + MOMENT_BYTES + 1).fill(0xff);
   bytes.set(prefix);
   return bytes;
 }
 
-/** The first key behind this one. */
+/** Returns the lowest key that sorts after `key`. */
 export function behind(key: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(key.length + 1);
   bytes.set(key);
   return bytes;
 }
 
+/** Returns the range of all versions in one database of a shard. */
 export function databaseRange(storeId: number, partition: number, database: number): KeyRange {
   const from = shardHead('version', 6, storeId, partition).bytes;
   const to = from.slice();
@@ -103,7 +111,7 @@ export function databaseRange(storeId: number, partition: number, database: numb
   return { from, to };
 }
 
-/** All keys of a kind, of one store where that is given, of one shard where the partition is given too. */
+/** Returns the range of all keys of a kind, optionally limited to one store, or to one partition of that store. */
 export function rangeOf(kind: KeyKind, storeId?: number, partition?: number): KeyRange {
   const from =
     storeId === undefined
@@ -114,7 +122,7 @@ export function rangeOf(kind: KeyKind, storeId?: number, partition?: number): Ke
   return { from, to: successor(from) };
 }
 
-/** What a version's key says. */
+/** The fields of a version key. */
 export interface VersionPlace extends Moment {
   readonly prefix: Uint8Array;
   readonly database: number;
@@ -122,6 +130,7 @@ export interface VersionPlace extends Moment {
   readonly key: Uint8Array;
 }
 
+/** Parses a version key. The result holds views of `bytes`. Throws DecodeError. */
 export function readVersionKey(bytes: Uint8Array): VersionPlace {
   if (bytes.length < HEAD_BYTES + MOMENT_BYTES || bytes[0] !== KINDS.version) throw new DecodeError('no version');
   const end = bytes.length - MOMENT_BYTES;
@@ -140,16 +149,18 @@ export interface ShardPlace {
   readonly partition: number;
 }
 
-/** Of keys of shards and of what was cleared. */
+/** Returns the store and partition of a shard key or a cleared key. Throws DecodeError. */
 export function readShard(bytes: Uint8Array): ShardPlace {
   const view = viewOf(bytes, 5);
   return { storeId: view.getUint16(1), partition: view.getUint16(3) };
 }
 
+/** Returns the moment of a cleared key. Throws DecodeError. */
 export function readCleared(bytes: Uint8Array): Moment {
   return readMoment(bytes, 5);
 }
 
+/** Returns the moment and partition of an order key. Throws DecodeError. */
 export function readOrder(bytes: Uint8Array): Moment & { readonly partition: number } {
   const moment = readMoment(bytes, 3);
   return { ...moment, partition: viewOf(bytes, 5 + MOMENT_BYTES).getUint16(3 + MOMENT_BYTES) };
@@ -189,7 +200,7 @@ function viewOf(bytes: Uint8Array, needed: number): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** The first key behind all that begin with these bytes, the first of which is below 255. */
+/** Returns the lowest key after all keys with this prefix. The first byte must be below 255. */
 function successor(bytes: Uint8Array): Uint8Array {
   let length = bytes.length;
   while (bytes[length - 1] === 0xff) length--;

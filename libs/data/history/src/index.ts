@@ -1,3 +1,4 @@
+/** Key history: how versions are derived from events, stored in an ordered store and read back as of a time. */
 export { HistoryExtractor, type HistoryVisitor } from './history-extractor.js';
 export {
   behind,

@@ -1,24 +1,24 @@
-/** What a key's versions, newest first, and the times at which its shard was cleared say together. */
+/** Combines a key's versions, newest first, with the flushes of its shard. */
 import { ALL_DATABASES } from '#libs/foundation/kernel';
 import { isLive, type KeyVersion } from './key-version.js';
 import { isAfter, type Moment } from './moment.js';
 
-/** All entries of a database, or of all of them, went at once. */
+/** A flush of one database of a shard, or of all of them. */
 export interface Cleared extends Moment {
-  /** ALL_DATABASES for all. */
+  /** The database, or ALL_DATABASES. */
   readonly database: number;
 }
 
-/** What an entry was. */
+/** An entry as it was at some time. */
 export interface PastEntry {
   readonly type: number;
-  /** 0 for none. */
+  /** 0 if the entry had no expiry. */
   readonly expiresAtMs: number;
-  /** Undefined where it was not kept: large collections. */
+  /** Undefined for a large collection, whose value is not recorded. */
   readonly value: Uint8Array | undefined;
 }
 
-/** The first time that the database was cleared after a moment; `clears` in their order. */
+/** Returns the first flush of the database after `moment`. `clears` must be in time order. */
 export function clearedAfter(clears: readonly Cleared[], database: number, moment: Moment): Cleared | undefined {
   return clears.find(
     (cleared) => (cleared.database === database || cleared.database === ALL_DATABASES) && isAfter(cleared, moment),
@@ -26,8 +26,8 @@ export function clearedAfter(clears: readonly Cleared[], database: number, momen
 }
 
 /**
- * The entry as of a time, undefined where there was none. `versions`: from the last one at that time back, at least to the first
- * that tells of more than an expiry; `more` where they do not reach so far.
+ * Returns the entry as of `atMs`, or undefined if it did not exist. `versions` starts with the last version at that time and goes
+ * backwards. Returns `more` if all of them are expiry changes, so that older versions are needed to find the value.
  */
 export function entryAt(
   versions: readonly KeyVersion[],
@@ -45,21 +45,22 @@ export function entryAt(
   return source === undefined ? 'more' : { type: source.type, expiresAtMs, value: source.value };
 }
 
+/** What happened to a key. `expire` is an expiry change; `found` is the entry that existed when the history began. */
 export type HistoryCause = 'set' | 'deleted' | 'expired' | 'evicted' | 'cleared' | 'expire' | 'found';
 
-/** One line of a key's history. */
+/** One row of a key's history. */
 export interface HistoryRow extends Moment {
   readonly cause: HistoryCause;
-  /** 0 of what was cleared. */
+  /** 0 for a flush. */
   readonly epoch: number;
   readonly expiresAtMs: number;
   readonly type: number;
   readonly valueLength: number;
-  /** Undefined where it has none, or a long one that was left out. */
+  /** Undefined if the row has no value or its value was omitted. */
   readonly value: Uint8Array | undefined;
 }
 
-/** What happened to a key, newest first. */
+/** Returns a key's history, newest first, including the flushes that removed the key. */
 export function historyRows(
   versions: readonly KeyVersion[],
   clears: readonly Cleared[],

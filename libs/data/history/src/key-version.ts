@@ -1,15 +1,15 @@
 /**
- * One version of an entry: what happened to it, and what it was then.
+ * One version of an entry: what happened to it, and its contents afterwards.
  *
- * Value in the ordered store: format u8, cause u8, epoch u32; then the engine's EntrySet body where it has a value, or the expiry
- * (64 bits, 0 for none) of `expire`.
+ * Value in the ordered store: format u8, cause u8, epoch u32, then the payload. For `set` and `found` the payload is the engine's entry
+ * body; for `expire` it is the expiry (u64, 0 for none).
  */
 import { EntryHeader, parseEntryBody } from '#libs/data/engine';
 import { ByteWriter, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { readVersionKey } from './history-keys.js';
 import type { Moment } from './moment.js';
 
-/** `found`: what a history began with. `expire`: another expiry, the value stayed. `left-out`: set to what is not kept. */
+/** `found`: the entry existed when the history began. `expire`: only the expiry changed. `left-out`: set to an unrecorded value. */
 export const VERSION_CAUSES = {
   set: 1,
   deleted: 2,
@@ -27,19 +27,20 @@ const CAUSES = new Map<number, VersionCause>(
   Object.entries(VERSION_CAUSES).map(([name, code]) => [code, name as VersionCause]),
 );
 
+/** A decoded version. */
 export interface KeyVersion extends Moment {
   readonly cause: VersionCause;
   readonly epoch: number;
-  /** 0 for none. */
+  /** 0 if there is no expiry. */
   readonly expiresAtMs: number;
-  /** One of the engine's. */
+  /** One of the engine's value types. */
   readonly type: number;
   readonly valueLength: number;
-  /** Undefined where this version has none of its own. */
+  /** Undefined if this version stores no value. */
   readonly value: Uint8Array | undefined;
 }
 
-/** `payload`: what follows cause and epoch, as above. */
+/** Encodes a version. The range of `payload` is stored after the cause and the epoch. */
 export function encodeVersion(
   cause: VersionCause,
   epoch: number,
@@ -63,7 +64,7 @@ export function encodeExpiry(epoch: number, expiresAtMs: number): Uint8Array {
 
 const header = new EntryHeader();
 
-/** Throws DecodeError. */
+/** Decodes a version from its key and value in the ordered store. Throws DecodeError. */
 export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
   const { ms, sequence } = readVersionKey(key);
   if (bytes.length < HEAD_BYTES) throw new DecodeError('a version is of the wrong length');
@@ -83,7 +84,7 @@ export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
   return { ...version, expiresAtMs, type, valueLength, value: bytes.subarray(valueOffset, valueOffset + valueLength) };
 }
 
-/** Whether the entry was there after such a version. */
+/** Whether the entry exists after a version with this cause. */
 export function isLive(cause: VersionCause): boolean {
   return cause !== 'deleted' && cause !== 'expired' && cause !== 'evicted';
 }

@@ -1,12 +1,13 @@
-/** Where a change stands in the past of its shard: its batch's hybrid time, then its sequence. Both only grow. */
+/** The position of a change in its shard's history: the hybrid time of its batch, then its sequence. Neither ever decreases. */
 export interface Moment {
   readonly ms: number;
   readonly sequence: number;
 }
 
-/** Before everything that was recorded: what a history found when it began. */
+/** A moment before every change, used for the entries that existed when the history began. */
 export const BEGINNING: Moment = { ms: 0, sequence: 0 };
 
+/** Whether `a` is later than `b`. */
 export function isAfter(a: Moment, b: Moment): boolean {
   return a.ms > b.ms || (a.ms === b.ms && a.sequence > b.sequence);
 }

@@ -1,11 +1,11 @@
-/** Times as people write them, without a clock: the host's comes in. */
+/** Parses and formats times and durations. The caller supplies the current time. */
 
 const DAY_MS = 86_400_000;
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS };
 const DURATION = /^(\d{1,15})(ms|[smhdw])?$/i;
 const ISO = /^(\d{4})-(\d\d)-(\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(?:(Z)|([+-])(\d\d):?(\d\d))?)?$/i;
 
-/** Milliseconds of `90000`, `90s`, `24h` or `7d`; undefined where the text is no length of time. */
+/** Parses a duration such as `90000`, `90s`, `24h` or `7d` into milliseconds. Returns undefined for any other text. */
 export function parseDuration(text: string): number | undefined {
   const match = DURATION.exec(text);
   if (match === null) return undefined;
@@ -14,8 +14,8 @@ export function parseDuration(text: string): number | undefined {
 }
 
 /**
- * A time as Unix milliseconds: given so, in ISO 8601 (UTC where it names no zone), or as a length of time before now such as
- * `-10m`. Undefined where the text is none of them.
+ * Parses a time into Unix milliseconds. Accepts Unix milliseconds, ISO 8601 (UTC unless it names a zone), and a duration before now
+ * such as `-10m`. Returns undefined for any other text.
  */
 export function parseTime(text: string, nowMs: number): number | undefined {
   if (/^\d{1,15}$/.test(text)) return Number(text);
@@ -39,7 +39,7 @@ function parseIso(text: string): number | undefined {
   return ms < 0 ? undefined : ms;
 }
 
-/** `2026-12-18T18:10:06.123Z`. */
+/** Formats Unix milliseconds as ISO 8601 in UTC, for example `2026-12-18T18:10:06.123Z`. */
 export function isoText(ms: number): string {
   const days = Math.floor(ms / DAY_MS);
   let year = 1970 + Math.floor(days / 365.2425);
@@ -67,7 +67,7 @@ function daysIn(year: number, month: number): number {
   return [4, 6, 9, 11].includes(month) ? 30 : 31;
 }
 
-/** Days from the first of 1970 to this one. */
+/** Returns the number of days from 1970-01-01 to the date. */
 function daysBefore(year: number, month: number, day: number): number {
   const before = year - 1;
   const leaps = Math.floor(before / 4) - Math.floor(before / 100) + Math.floor(before / 400) - 477;

@@ -1,23 +1,23 @@
 const MIB = 1024 * 1024;
 
-/** What reconciling a replica that has gone its own way may cost. */
+/** Limits on the work of reconciling a replica whose log has diverged. */
 export const CONFLICT_BOUNDS = {
-  /** Replicas' groups that are looked at together. */
+  /** The most replica groups that are reconciled at the same time. */
   maxAtOnce: 8,
-  /** Of one group, what only the replica has; a longer suffix is given up as a whole. */
+  /** The largest suffix (the records of a group that only the replica has). A longer one is discarded entirely. */
   maxSuffixBytes: 4 * MIB,
-  /** What is asked of the replica, and of this node's own log, at a time; one record always fits. */
+  /** The size of one read from the replica or from this node's log. A page always has space for one record. */
   pageBytes: 256 * 1024,
-  /** Keys that are settled in one turn. */
+  /** The most keys that are settled in one turn. */
   keysPerTurn: 256,
-  /** Epochs that a question names. */
+  /** The most epochs in the version vector of a request. */
   maxEpochs: 32,
 } as const;
 
-/** In milliseconds. */
+/** Timeouts of reconciliation, in milliseconds. */
 export const CONFLICT_TIMES = {
-  /** How long one page is waited for. */
+  /** How long to wait for one page. */
   pageMs: 2_000,
-  /** How long a group's replica is kept as it is, so that its suffix can be read and settled. */
+  /** How long a diverged replica is left unchanged, so that its suffix can be read and settled. */
   patienceMs: 20_000,
 } as const;

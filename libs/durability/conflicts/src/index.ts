@@ -1,3 +1,4 @@
+/** Conflict resolution: reconciles the writes that only a former primary has with those of the current primary. */
 export { CONFLICT_BOUNDS, CONFLICT_TIMES } from './bounds.js';
 export { KeyChange, type KeyName } from './key-change.js';
 export { OurChanges, TheirChanges } from './key-changes.js';

@@ -1,7 +1,8 @@
-/** What has happened to one key in a stretch of a log, record by record. */
+/** The combined effect of a range of log records on one key. */
 import type { ChangeOrigin, Moment } from '#libs/data/events';
 import { compareMoments, type SideOfKey } from './resolve.js';
 
+/** Identifies a key across stores and databases. */
 export interface KeyName {
   readonly storeId: number;
   readonly partition: number;
@@ -9,18 +10,19 @@ export interface KeyName {
   readonly key: Uint8Array;
 }
 
-/** What has become of the entry: another value, nothing but another expiry, or there is none any more. */
+/** The net result: the entry has a new value, has only a new expiry, or was removed. */
 export type EntryState = 'set' | 'expiry' | 'removed';
 
+/** Accumulates the events of one key, in log order. */
 export class KeyChange implements SideOfKey {
   last: Moment;
   state: EntryState = 'removed';
-  /** Of the EntrySet that has brought the value. */
+  /** The entry body of the last entrySet. */
   body: Uint8Array | undefined;
-  /** Where that was changed later than the value. */
+  /** The expiry, if it was changed after the value. */
   expiresAtMs: number | undefined;
   increment: bigint | undefined = 0n;
-  /** By epoch, the last record that has changed the key: the version vector of its value. */
+  /** For each epoch, the sequence of the last record that changed the key. This is the version vector of the value. */
   readonly contains = new Map<number, number>();
 
   constructor(
@@ -30,6 +32,7 @@ export class KeyChange implements SideOfKey {
     this.last = first;
   }
 
+  /** Records a new value. */
   set(at: Moment, body: Uint8Array): void {
     this.touch(at);
     this.state = 'set';
@@ -37,19 +40,21 @@ export class KeyChange implements SideOfKey {
     this.expiresAtMs = undefined;
   }
 
-  /** The number was this before the last `set`, and is that now; undefined: one of them is no number, or not known. */
+  /** Adds the difference that the last {@link set} made to an integer. Pass undefined for a value that is unknown or not an integer. */
   count(before: bigint | undefined, now: bigint | undefined): void {
     const { increment } = this;
     const isNumber = increment !== undefined && before !== undefined && now !== undefined;
     this.increment = isNumber ? increment + now - before : undefined;
   }
 
+  /** Records a new expiry; 0 removes it. */
   setExpiry(at: Moment, expiresAtMs: number): void {
     this.touch(at);
     if (this.body === undefined) this.state = 'expiry';
     this.expiresAtMs = expiresAtMs;
   }
 
+  /** Records that a client removed the entry. */
   remove(at: Moment): void {
     this.touch(at);
     this.state = 'removed';
@@ -58,14 +63,14 @@ export class KeyChange implements SideOfKey {
     this.increment = undefined;
   }
 
-  /** The entry has gone by itself, as its time was over or memory was short. Nobody wanted that: it is no later change than the one before. */
+  /** Records expiry or eviction. No client asked for it, so it does not advance the time of the last change. */
   lapse(at: Moment): void {
     const { last } = this;
     this.remove(at);
     this.last = last;
   }
 
-  /** The last event repeats what happened elsewhere, at times that count in place of its own. */
+  /** Records that the last event was adopted from another node. The original times replace the event's own. */
   repeats({ first, last, contains }: ChangeOrigin): void {
     if (compareMoments(first, this.first) < 0) this.first = first;
     this.last = last;

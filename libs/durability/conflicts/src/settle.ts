@@ -1,4 +1,4 @@
-/** What becomes of an entry that another node has changed as well, or alone: decided by the group's primary, key by key. */
+/** Computes the entry that results from another node's change to a key. The group's primary does this for each key. */
 import type { ConflictPolicy } from '#libs/control/cluster';
 import { EntryHeader, parseEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import type { ChangeOrigin } from '#libs/data/events';
@@ -7,27 +7,28 @@ import { parseInt64 } from '#libs/protocol/resp';
 import type { KeyChange } from './key-change.js';
 import { compareMoments, resolve, type SideOfKey } from './resolve.js';
 
-/** `adopted`: only the other node had changed the key, so there was no conflict. */
+/** How a key was settled. `adopted` means that only the other node changed it, so there was no conflict. */
 export const CONFLICT_OUTCOMES = ['adopted', 'theirs', 'ours', 'merged'] as const;
 export type ConflictOutcome = (typeof CONFLICT_OUTCOMES)[number];
 
-/** An entry as it is, or as it is to be. */
+/** The type, value and expiry of an entry. */
 export interface EntryContent {
   readonly type: number;
   readonly value: Uint8Array;
-  /** 0: never. */
+  /** 0 if the entry has no expiry. */
   readonly expiresAtMs: number;
 }
 
+/** The result of {@link settle}. */
 export interface Settlement {
   readonly outcome: ConflictOutcome;
-  /** What the entry is to be; undefined: it is to go. Where `ours` wins it stays as it is. */
+  /** The resulting entry, or undefined if it is to be removed. If the outcome is `ours`, this is the current entry. */
   readonly entry: EntryContent | undefined;
-  /** What is to be noted of the event that makes it so. */
+  /** The origin to log with the event that applies the result. */
   readonly origin: ChangeOrigin;
 }
 
-/** `ours` undefined: nothing has happened to the key here; `current`: the entry as it is here now. */
+/** Settles one key. `ours` is undefined if this node has not changed the key. `current` is the entry that this node has now. */
 export function settle(
   policy: ConflictPolicy,
   ours: SideOfKey | undefined,
@@ -36,17 +37,17 @@ export function settle(
 ): Settlement {
   const origin = originOf(ours, theirs);
   const verdict = resolve(policy, ours, theirs);
-  // What has expired here, or was evicted, is no 0 that something could be added to.
+  // An entry that expired or was evicted on this node must not be treated as 0.
   const isGone = ours === undefined && current === undefined;
   const sum = verdict === 'sum' && !isGone ? sumOf(current, theirs) : undefined;
   if (sum !== undefined) return { outcome: ours === undefined ? 'adopted' : 'merged', entry: sum, origin };
-  // A sum that is no 64-bit number is none: the later one counts then.
+  // If the sum is not a valid 64-bit integer, the last writer wins.
   const winner = verdict === 'sum' ? resolve('last-writer-wins', ours, theirs) : verdict;
   if (winner === 'ours') return { outcome: 'ours', entry: current, origin };
   return { outcome: ours === undefined ? 'adopted' : 'theirs', entry: contentOf(theirs, current), origin };
 }
 
-/** The entry that the change has left at the other node. */
+/** Returns the entry that the change left on the other node. If only the expiry changed, the value is taken from `current`. */
 export function contentOf(
   { state, body, expiresAtMs }: KeyChange,
   current: EntryContent | undefined,

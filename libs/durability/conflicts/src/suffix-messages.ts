@@ -1,13 +1,27 @@
 /**
- * What the primary of a group asks a replica whose log has gone another way, or reaches further back, and the answer, as frames. Numbers are
- * little-endian; a position is an epoch u32 and a sequence of 64 bits.
+ * The frames with which a group's primary reads records from a replica whose log has diverged or starts earlier. Numbers are
+ * little-endian; a position is an epoch u32 and a sequence u64.
  *
- * SUFFIX_ASKED: 10: format version u8; 11: group u32; 15: the position behind which records are asked for, 0-0 for the last one that
- * both logs have; 27: bytes of records at most u32; 31: count u8 and so many positions, the primary's version vector; in format 2 the
- * time since which records are asked for, 64 bits: see {@link SuffixAsked.sinceMs}.
+ * SUFFIX_ASKED:
  *
- * SUFFIX: 10: format version u8; 11: outcome u8, see {@link SUFFIX_OUTCOMES}; 12: the last position that both logs have; 24: that
- * of the last record which follows; 36: count u16 of batches, each: ms 64 bits and logical u16 of its hybrid time, length u32, records.
+ * | offset | field |
+ * |---|---|
+ * | 10 | format version u8 |
+ * | 11 | group u32 |
+ * | 15 | the position after which records are requested; 0-0 for the last position that both logs have |
+ * | 27 | the most bytes of records to return, u32 |
+ * | 31 | the primary's version vector: a count u8 and that many positions |
+ * | then | format 2 only: {@link SuffixAsked.sinceMs}, u64 |
+ *
+ * SUFFIX:
+ *
+ * | offset | field |
+ * |---|---|
+ * | 10 | format version u8 |
+ * | 11 | outcome u8, see {@link SUFFIX_OUTCOMES} |
+ * | 12 | the last position that both logs have |
+ * | 24 | the position of the last record in this frame |
+ * | 36 | the number of batches, u16; for each: hybrid time (ms u64, logical u16), length u32, records |
  */
 import type { Position } from '#libs/durability/ownership';
 import { type ByteReader, type ByteWriter, DecodeError } from '#libs/foundation/kernel';
@@ -16,39 +30,47 @@ import { CONFLICT_BOUNDS } from './bounds.js';
 import type { VersionVector } from './version-vector.js';
 
 const VERSION = 1;
-/** Questions by time. */
+/** The format of requests that include a time. */
 const VERSION_WITH_TIME = 2;
 const WHAT = 'a message about a suffix';
-/** What a batch needs beside its records. */
+/** The bytes that a batch takes in addition to its records. */
 export const BATCH_HEAD_BYTES = 14;
 
-/** `more`: others follow these; `end`: none does; `gone`: the replica cannot tell what only it has; `too-long`: a record exceeds a message. */
+/**
+ * `more`: further records follow. `end`: these are the last records. `gone`: the replica cannot determine or read its suffix.
+ * `too-long`: a record does not fit in a message.
+ */
 export const SUFFIX_OUTCOMES = { more: 1, end: 2, gone: 3, 'too-long': 4 } as const;
 export type SuffixOutcome = keyof typeof SUFFIX_OUTCOMES;
 
+/** A primary's request for one page of a replica's records. */
 export interface SuffixAsked {
   readonly group: number;
   readonly after: Position;
   readonly maxBytes: number;
   readonly vector: VersionVector;
   /**
-   * Asks for what came before the vector's first record, of a log that shares that one or a later one: since this millisecond, or where
-   * it is 0 behind `after`.
+   * If present, requests the records that precede the first one in `vector`, from a log that shares that record or a later one.
+   * The page starts at this time or, if it is 0, after `after`.
    */
   readonly sinceMs?: number;
 }
 
+/** Event records with the hybrid time at which they were logged. */
 export interface SuffixBatch {
   readonly wallMs: number;
   readonly logical: number;
   readonly records: Uint8Array;
 }
 
+/** A replica's response to {@link SuffixAsked}. */
 export interface SuffixAnswer {
   readonly outcome: SuffixOutcome;
+  /** The last position that both logs have. */
   readonly common: Position;
+  /** The position of the last record in `batches`. */
   readonly upTo: Position;
-  /** Of what is gone by time, one without records may say since when all is there, behind `common`. */
+  /** If a request by time is `gone`, an empty batch may give the time since which the log is complete, starting after `common`. */
   readonly batches: readonly SuffixBatch[];
 }
 
@@ -90,7 +112,7 @@ export function encodeSuffixAnswer({ outcome, common, upTo, batches }: SuffixAns
   return endMessage(writer, FRAME_TYPES.SUFFIX);
 }
 
-/** Throws DecodeError. Records are views of the frame, and not looked at. */
+/** Throws DecodeError. The records are views of the frame and are not validated. */
 export function decodeSuffixAnswer(frame: Uint8Array): SuffixAnswer {
   const reader = openMessage(frame, FRAME_TYPES.SUFFIX, WHAT);
   const code = reader.u8();

@@ -3,14 +3,14 @@ import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
 import { PublicationBatch } from '#libs/protocol/wire';
 
-/** Storage nodes have no listeners of their own, so nobody has to tell their frames from others'. */
+/** Storage nodes have no subscribers of their own, so they never need to recognize their own frames. */
 const NO_INCARNATION = 0;
 
-/** Writes events of keys as the messages that Redis makes of them, on one or two channels, and collects those of a turn. */
+/** Encodes notifications as Redis does, on the keyspace and keyevent channels, and collects the frames of a turn. */
 export class KeyEventWriter {
   private readonly batch: PublicationBatch;
   private frames: Uint8Array[] = [];
-  /** Names of events, and what channels begin with, as bytes. */
+  /** A cache of event names and channel prefixes as bytes. */
   private readonly texts = new Map<string, Uint8Array>();
 
   constructor(
@@ -25,7 +25,7 @@ export class KeyEventWriter {
     return (this.classes & eventClass) !== 0;
   }
 
-  /** `space`: the number of the database, or the name of the store where it is another one than `default`. */
+  /** `space` is the database number in the default store, and otherwise the store's name. */
   write(name: string, space: string, key: Uint8Array, offset: number, length: number): void {
     const event = this.bytesOf(name);
     if (this.wants(EVENT_CLASSES.keyspace)) {
@@ -44,7 +44,7 @@ export class KeyEventWriter {
     }
   }
 
-  /** What has been written since the last call, as frames for the bus. */
+  /** Returns the bus frames written since the last call. */
   take(): readonly Uint8Array[] {
     this.batch.flush();
     const { frames } = this;
