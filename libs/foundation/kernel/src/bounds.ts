@@ -8,45 +8,48 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export const BOUNDS = {
-  /** A key's greatest length. */
+  /** Maximum key length. */
   maxKeyBytes: 64 * KIB,
-  /** A value's greatest length by default (`limits.max_value_bytes`). */
+  /** Default maximum value length (`limits.max_value_bytes`). */
   maxValueBytes: 64 * MIB,
-  /** The highest setting of `limits.max_value_bytes`. */
+  /** Highest allowed value of `limits.max_value_bytes`. */
   maxConfigurableValueBytes: 512 * MIB,
   /**
-   * From this length on a command, record or reply stays in the memory in which it arrived, and is handed on there: fresh memory
-   * for a copy of 512 MiB takes an event loop seconds. Buffers that are reused keep no more than this either.
+   * A command, record or reply of at least this length is passed on in the memory in which it arrived, because
+   * allocating a 512 MiB copy blocks the event loop for seconds. Reused buffers also retain at most this much.
    */
   largeBytes: 4 * MIB,
-  /** So many of the longest values may wait for each other at a storage node; large ones have the time for that while there is progress. */
+  /**
+   * Number of maximum-size values that may queue at a storage node. The deadline of a large operation allows for that
+   * many transfers as long as there is progress.
+   */
   maxWaitingValues: 4,
-  /** The slowest transfer of large values that is put up with, by default (`limits.transfer_bytes_per_second`). */
+  /** Default minimum transfer rate for large values (`limits.transfer_bytes_per_second`). */
   transferBytesPerSecond: 8 * MIB,
-  /** Arguments of one command (Redis's own limit of a multibulk count is 1,048,576). */
+  /** Maximum arguments per command (Redis limits the multibulk count to 1,048,576). */
   maxArguments: 1024 * KIB,
-  /** An inline command's line, and each `*N` and `$N` line (Redis: 64 KiB). */
+  /** Maximum length of an inline command and of each `*N` and `$N` line (Redis: 64 KiB). */
   maxInlineBytes: 64 * KIB,
-  /** One bus message; NATS's default max_payload is 1 MiB and headers need room. */
+  /** Maximum size of a bus message. The NATS default max_payload is 1 MiB, and headers count towards it. */
   maxFrameBytes: 960 * KIB,
   /** A batch of operations or replies is sent early when it reaches this size. */
   flushFrameBytes: 256 * KIB,
-  /** Payload of one PART frame. */
+  /** Payload size of one PART frame. */
   partBytes: 512 * KIB,
-  /** A message whose parts are not acknowledged for so long is given up. */
+  /** A multi-part message is abandoned if no part is acknowledged for this long. */
   partAckMs: 1_000,
-  /** The same for a large message, behind which nobody waits and for which a busy member may need a while. */
+  /** The same timeout for a large message, which blocks no other message and may take a busy member longer. */
   largePartAckMs: 5_000,
-  /** Bytes that may wait behind a message that is being sent in parts; more are refused. */
+  /** Maximum bytes queued behind a message that is being sent in parts. Further frames are rejected. */
   maxLinkQueueBytes: 256 * MIB,
-  /** On average over the nodes: unacknowledged bytes towards one storage node before the gateway stops sending to it. */
+  /** Unacknowledged bytes per storage node, averaged over the nodes, at which the gateway stops sending to a node. */
   linkCreditBytes: 16 * MIB,
-  /** Messages that are being put together from parts, per link, and their bytes in total. */
+  /** Maximum messages being reassembled from parts per link, and the maximum size of each. */
   maxAssemblies: 4,
   maxAssemblyBytes: 640 * MIB,
-  /** Operations that a gateway has in flight over all its connections. */
+  /** Maximum operations in flight at a gateway, across all its connections. */
   maxInFlightOperations: 64 * KIB,
-  /** Bytes of operations that wait at a gateway while their partition changes its owner. */
+  /** Maximum bytes of operations that a gateway holds while their partition changes owner. */
   maxHeldBytes: 64 * MIB,
   /** Reply bytes queued for one slow client before its connection is closed. */
   maxClientOutputBytes: 256 * MIB,
@@ -54,35 +57,40 @@ export const BOUNDS = {
   pauseClientOutputBytes: 4 * MIB,
   /** Unfinished pipelined commands of one client before its requests are no longer read. */
   maxPipelinedCommands: 64 * KIB,
-  /** Bytes that a client may send ahead while WAIT or a change of the cluster holds it up, before it is no longer read. */
+  /** Bytes a client may send while blocked by WAIT or a cluster change before the gateway stops reading from it. */
   maxBlockedInputBytes: MIB,
-  /** The longest WAIT, also of those without a limit. */
+  /** Maximum duration of WAIT, including a WAIT without a timeout. */
   maxReplicaWaitMs: 3_600_000,
-  /** The least time between two questions of one WAIT. */
+  /** Minimum interval between two polls of one WAIT. */
   replicaWaitPauseMs: 250,
-  /** Client connections of one gateway by default (`limits.max-clients`). */
+  /** Default maximum client connections per gateway (`limits.max-clients`). */
   maxClients: 10_000,
-  /** The largest table of a filter that gateways copy; reads of shards with a larger one all go to the storage node. */
+  /**
+   * Maximum size of a filter table that gateways copy. All reads of a shard with a larger table go to the storage node.
+   */
   maxNearFilterTableBytes: 256 * KIB,
-  /** All copies of filters that a gateway keeps, with what it has noted since they were made. */
+  /** Maximum total size of a gateway's filter copies, including the writes recorded since each copy was made. */
   maxNearFilterBytes: 64 * MIB,
-  /** Copies of filters that a gateway waits for at once. */
+  /** Maximum concurrent filter fetches per gateway. */
   maxNearFilterFetches: 128,
-  /** Keys written since a shard's copy was made that a gateway notes; beyond, the copy is of no use until the next one. */
+  /**
+   * Maximum written keys that a gateway records per shard since its filter copy was made. Above this, the copy is
+   * unusable until the next fetch.
+   */
   maxNearFilterNotes: 4 * KIB,
-  /** A channel's greatest length: that of a key's notifications holds the key. */
+  /** Maximum channel name length. A keyspace notification channel contains the key, so this exceeds the key limit. */
   maxChannelBytes: 65 * KIB,
-  /** A pattern's: each message costs a walk over it. */
+  /** Maximum pattern length. Every message is matched against each pattern. */
   maxChannelPatternBytes: KIB,
-  /** Different patterns that clients of one gateway listen to. */
+  /** Maximum distinct patterns that the clients of one gateway subscribe to. */
   maxChannelPatterns: 4 * KIB,
-  /** Channels and patterns of one client. */
+  /** Maximum channel and pattern subscriptions per client. */
   maxClientSubscriptions: 64 * KIB,
-  /** Names of all channels and patterns that clients of one gateway listen to, counted once for each client. */
+  /** Maximum total size of the channel and pattern names subscribed to at a gateway, counted once per client. */
   maxSubscriptionBytes: 256 * MIB,
-  /** Bytes queued for a client that listens to channels before its connection is closed (Redis's own default). */
+  /** Bytes queued for a Pub/Sub client before its connection is closed (the Redis default). */
   maxSubscriberOutputBytes: 32 * MIB,
-  /** Messages buffered towards NATS while it reconnects. */
+  /** Maximum bytes of outgoing messages buffered while NATS reconnects. */
   maxReconnectBufferBytes: 8 * MIB,
 } as const;
 

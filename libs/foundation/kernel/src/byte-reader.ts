@@ -1,11 +1,11 @@
-/** Bytes that do not decode: the peer's or the file's fault, so an expected failure. */
+/** Thrown for malformed bytes from a peer or a file. This is an expected failure, not a bug. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
 
 /**
- * Reads little-endian fields with every access checked against the end, so that hostile lengths give a
- * {@link DecodeError} and never a read past the message or a large allocation.
+ * Reads little-endian fields and bounds-checks every access. A hostile length causes a {@link DecodeError}, never a
+ * read beyond the message or a large allocation.
  */
 export class ByteReader {
   private readonly view: DataView;
@@ -42,7 +42,7 @@ export class ByteReader {
     return this.view.getUint32(this.advance(4), true);
   }
 
-  /** A 64-bit unsigned number that must fit 53 bits. */
+  /** Reads an unsigned 64-bit integer that must fit in 53 bits. */
   u53(): number {
     const low = this.u32();
     const high = this.u32();
@@ -50,7 +50,7 @@ export class ByteReader {
     return high * 0x100000000 + low;
   }
 
-  /** Skips `length` bytes and answers where they begin in `buffer`. */
+  /** Skips `length` bytes and returns their offset in `buffer`. */
   skip(length: number): number {
     return this.advance(length);
   }

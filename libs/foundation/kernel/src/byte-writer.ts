@@ -16,7 +16,7 @@ export class ByteWriter {
   buffer: Uint8Array;
   view: DataView;
   length = 0;
-  /** A large piece that belongs between the written bytes, at {@link lentAt}, and is sent from where it lies. */
+  /** A large zero-copy piece that is sent from its own memory. It belongs at offset {@link lentAt} of the output. */
   lent = NO_BYTES;
   lentAt = 0;
 
@@ -31,7 +31,7 @@ export class ByteWriter {
     if (this.buffer.length > MAX_KEPT_BYTES) this.replaceBuffer(MIN_CAPACITY_BYTES);
   }
 
-  /** Makes room for `extra` bytes after `length`; the buffer may be replaced, so read it afterwards. */
+  /** Ensures capacity for `extra` bytes after `length`. This may replace `buffer`, so read that field afterwards. */
   reserve(extra: number): void {
     if (this.length + extra <= this.buffer.length) return;
     const needed = this.length + extra;
@@ -55,7 +55,7 @@ export class ByteWriter {
     this.length += 4;
   }
 
-  /** A non-negative integer below 2^53 as 64 bits. */
+  /** Writes a non-negative integer below 2^53 as 64 bits. */
   u53(value: number): void {
     this.u32(value >>> 0);
     this.u32(Math.floor(value / 0x100000000));
@@ -67,23 +67,29 @@ export class ByteWriter {
     this.length += length;
   }
 
-  /** The written bytes as a view: valid until the next write or reset. */
+  /** Returns a view of the written bytes, valid until the next write or reset. */
   written(): Uint8Array {
     return this.buffer.subarray(0, this.length);
   }
 
-  /** A copy of the written bytes, for whoever keeps them. */
+  /** Returns a copy of the written bytes that the caller may keep. */
   toBytes(): Uint8Array {
     return this.buffer.slice(0, this.length);
   }
 
-  /** Puts a large piece here without copying it. One at a time, and nobody may write where it lies. */
+  /**
+   * Inserts a large piece at the current position without copying it. The writer holds one such piece at a time, and
+   * its memory must not be modified.
+   */
   lend(piece: Uint8Array): void {
     this.lent = piece;
     this.lentAt = this.length;
   }
 
-  /** Goes on in the memory of a large piece, of which `length` bytes are written. The next reset leaves it to its other readers. */
+  /**
+   * Continues writing in `memory`, the buffer of a large piece, whose first `length` bytes are already written. The
+   * next reset releases that buffer to its other readers instead of reusing it.
+   */
   moveTo(memory: Uint8Array, length: number): void {
     this.buffer = memory;
     this.view = new DataView(memory.buffer, memory.byteOffset, memory.byteLength);

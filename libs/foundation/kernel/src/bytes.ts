@@ -8,7 +8,7 @@ const LOOP_COPY_BYTES = 24;
 /** The same for a loop that writes four bytes a step. */
 const WORD_COPY_BYTES = 64;
 
-/** Copies a range; the ranges may lie in different buffers but must not overlap in one. */
+/** Copies a byte range. Source and target must not overlap. */
 export type CopyRange = (
   source: Uint8Array,
   sourceOffset: number,
@@ -21,12 +21,12 @@ export type CopyRange = (
 let copyLong: CopyRange = (source, sourceOffset, target, targetOffset, length) =>
   target.set(source.subarray(sourceOffset, sourceOffset + length), targetOffset);
 
-/** Lets the platform bring a copy that allocates nothing; it must do exactly what the plain one does. */
+/** Installs a platform copy function that does not allocate. It must behave exactly like the default one. */
 export function useCopy(copy: CopyRange): void {
   copyLong = copy;
 }
 
-/** Copies `length` bytes; the ranges may lie in different buffers but must not overlap in one. */
+/** Copies `length` bytes. Source and target must not overlap. */
 export function copyBytes(
   source: Uint8Array,
   sourceOffset: number,
@@ -39,8 +39,8 @@ export function copyBytes(
 }
 
 /**
- * As {@link copyBytes} where a view of the whole target is at hand: writes four bytes a step, which takes less than half the
- * time of single ones.
+ * Like {@link copyBytes}, for callers that have a DataView of the whole target. Writes four bytes per step, which takes
+ * less than half the time of a byte-wise copy.
  */
 export function copyWords(
   source: Uint8Array,
@@ -66,7 +66,7 @@ export function equalBytes(a: Uint8Array, aOffset: number, b: Uint8Array, bOffse
   return true;
 }
 
-/** True where the range spells `lowerCaseWord` (ASCII), whatever its case. */
+/** Returns whether the range equals `lowerCaseWord` (ASCII), ignoring case. */
 export function equalsIgnoreCase(buffer: Uint8Array, offset: number, length: number, lowerCaseWord: string): boolean {
   if (length !== lowerCaseWord.length) return false;
   for (let i = 0; i < length; i++) {
@@ -88,14 +88,14 @@ export function utf8Text(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** One char per byte: lossless for any bytes, and the text of ASCII. Meant for short ranges (names, numbers). */
+/** Decodes one character per byte, which is lossless and correct for ASCII. For short ranges (names, numbers). */
 export function latin1Text(buffer: Uint8Array, offset: number, length: number): string {
   let text = '';
   for (let i = 0; i < length; i++) text += String.fromCharCode(buffer[offset + i]);
   return text;
 }
 
-/** The inverse of {@link latin1Text}; chars above 255 are an error of the caller. */
+/** The inverse of {@link latin1Text}. The caller must not pass characters above 255. */
 export function latin1Bytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
@@ -111,7 +111,7 @@ export function hexText(bytes: Uint8Array): string {
   return text;
 }
 
-/** The inverse of {@link hexText}; other characters are an error of the caller. */
+/** The inverse of {@link hexText}. The caller must pass only hex digits. */
 export function hexBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length >>> 1);
   for (let i = 0; i < bytes.length; i++) bytes[i] = Number.parseInt(text.slice(2 * i, 2 * i + 2), 16);

@@ -1,24 +1,24 @@
 /**
- * CRC-32 (ISO-HDLC, as zlib and Ethernet): the check of files, batches and large-frame parts. Eight bytes a step by eight tables
- * (Kounavis and Berry, "Novel Table Lookup-Based Algorithms for High-Performance CRC Generation", 2008), four times as fast as
- * a byte a step; for long ranges the platform may bring its own.
+ * CRC-32 (ISO-HDLC, as in zlib and Ethernet), the checksum of files, batches and frame parts. Uses slicing-by-8
+ * (Kounavis and Berry, "Novel Table Lookup-Based Algorithms for High-Performance CRC Generation", 2008), which is four
+ * times as fast as one byte per step. The platform may install its own implementation for long ranges.
  */
 
 /** From this length on the platform's function is worth its call. */
 const LONG_BYTES = 1024;
 const [T0, T1, T2, T3, T4, T5, T6, T7] = buildTables();
 
-/** The CRC-32 of a range as an unsigned number; `previous` continues an earlier range. */
+/** Returns the unsigned CRC-32 of a range. `previous` is the checksum of the preceding bytes. */
 export type RangeChecksum = (buffer: Uint8Array, offset: number, length: number, previous: number) => number;
 
 let checksumLong: RangeChecksum = checksumByTables;
 
-/** Lets the platform bring a checksum for long ranges; it must answer exactly what the tables do. */
+/** Installs a platform checksum for long ranges. It must return the same results as the table implementation. */
 export function useCrc32(checksum: RangeChecksum): void {
   checksumLong = checksum;
 }
 
-/** Unsigned 32-bit result; `previous` continues an earlier range. */
+/** Returns the unsigned CRC-32 of a range. `previous` is the checksum of the preceding bytes. */
 export function crc32(buffer: Uint8Array, offset = 0, length = buffer.length - offset, previous = 0): number {
   if (length >= LONG_BYTES) return checksumLong(buffer, offset, length, previous);
   return checksumByTables(buffer, offset, length, previous);

@@ -1,5 +1,5 @@
 /**
- * The one table of expected failures: what a Redis client, a REST client and a retry loop see of each.
+ * A row of the table of expected failures: how the failure appears to a Redis client, a REST client and a retry loop.
  * `docs/reference/errors.md` lists the same rows; a test compares the two.
  */
 export interface ErrorRow {
@@ -8,7 +8,7 @@ export interface ErrorRow {
   /** Default text after the prefix. */
   readonly text: string;
   readonly httpStatus: number;
-  /** True where nothing was executed, so that the same request may be sent again. */
+  /** True if nothing was executed, so the same request may be sent again. */
   readonly retriable: boolean;
 }
 
@@ -156,14 +156,17 @@ export const ERRORS = {
 
 export type ErrorCode = keyof typeof ERRORS;
 
-/** NO_REPLICAS with what was reached: so many copies have it, of those that the level asks for. */
+/** Returns the NO_REPLICAS error line, stating how many of the required replicas have the write. */
 export function noReplicasText(reached: number, required: number): string {
   return `${errorText('NO_REPLICAS')}: ${reached} of ${required} copies have it; whether it stays is unknown`;
 }
 
 const CODES = Object.keys(ERRORS) as ErrorCode[];
 
-/** The code of a RESP error line without `-`: rows that share its prefix are told apart by their text, and the first is taken where that is another. */
+/**
+ * Returns the code of a RESP error line (without `-`). Rows that share a prefix are distinguished by their text. If no
+ * text matches, the first row with that prefix is used.
+ */
 export function errorCodeOf(line: string): ErrorCode | undefined {
   const [prefix] = line.split(' ', 1);
   const codes = CODES.filter((code) => ERRORS[code].prefix === prefix);

@@ -4,8 +4,9 @@ const MAX_FORMER = 16;
 const FORGOTTEN_AFTER_MS = 60_000;
 
 /**
- * Senders whose place another one has taken, by the random numbers that tell them apart: a message of theirs that comes late must not pass for
- * one of yet another sender. Not for ever, since two processes may have been started with one name by mistake, and the first one goes on.
+ * Remembers the incarnations (random ids) of senders that have been replaced, so that a late message from one is not
+ * mistaken for a new sender. Entries expire, because two processes may have been started under one name by mistake and
+ * the first may still be running.
  */
 export class FormerIncarnations {
   /** Oldest first. */

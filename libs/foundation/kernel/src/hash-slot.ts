@@ -28,7 +28,7 @@ export function crc16(buffer: Uint8Array, offset: number, length: number): numbe
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
-/** The slot of a key, 0..16383. Only a non-empty tag between the first `{` and the next `}` counts. */
+/** Returns the slot of a key, 0..16383. A hash tag is the non-empty text between the first `{` and the next `}`. */
 export function slotOfKey(buffer: Uint8Array, offset: number, length: number): number {
   const end = offset + length;
   for (let open = offset; open < end; open++) {
@@ -43,7 +43,7 @@ export function slotOfKey(buffer: Uint8Array, offset: number, length: number): n
   return crc16(buffer, offset, length) & (SLOT_COUNT - 1);
 }
 
-/** ⌊slot × P / 16384⌋ as a shift: P is a power of two from 1 to 16384. */
+/** Returns the right shift that computes ⌊slot × P / 16384⌋. The partition count P is a power of two up to 16384. */
 export function partitionShift(partitionCount: number): number {
   const shift = 14 - Math.log2(partitionCount);
   if (!Number.isInteger(shift) || shift < 0)

@@ -1,3 +1,5 @@
+// Primitives that all other libs build on: assertions, bounds, byte buffers, checksums, hash slots and the error table.
+
 export { assert, assertNever, AssertionError } from './assert.js';
 export { BOUNDS } from './bounds.js';
 export { ByteReader, DecodeError } from './byte-reader.js';

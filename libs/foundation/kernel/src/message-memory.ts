@@ -1,7 +1,8 @@
 /**
- * Memory for large messages, which stay in it: what is to be sent with one, or kept of it, is written around it, where a copy would
- * take fresh memory of the same size. The system gives memory page by page as it is written to, so the room around a message costs
- * nothing, and one that is announced and never comes hardly more.
+ * Allocates memory for large messages with spare bytes on both sides. Headers and trailers for sending or storing a
+ * message are written around it, which avoids a copy of the same size. The operating system commits pages only when
+ * they are written, so the spare bytes are free, and a message that is announced but never arrives costs almost
+ * nothing.
  */
 
 /** Holds frame headers, and the events that a turn has brought before a large one. */
@@ -11,14 +12,14 @@ const ROOM_BEHIND_BYTES = 128;
 
 const known = new WeakSet<ArrayBufferLike>();
 
-/** Zeros for a message of so many bytes. Throws RangeError where the process has no memory for it. */
+/** Allocates a zero-filled message buffer. Throws RangeError if the process is out of memory. */
 export function allocateMessage(bytes: number): Uint8Array {
   const memory = new ArrayBuffer(ROOM_BEFORE_BYTES + bytes + ROOM_BEHIND_BYTES);
   known.add(memory);
   return new Uint8Array(memory, ROOM_BEFORE_BYTES, bytes);
 }
 
-/** Whether a message lies in memory of {@link allocateMessage}, so that what is around it there is its own. */
+/** Returns whether the message was allocated by {@link allocateMessage} and therefore owns the bytes around it. */
 export function hasRoomAround(message: Uint8Array): boolean {
   return known.has(message.buffer);
 }

@@ -1,11 +1,11 @@
 import { DecodeError } from './byte-reader.js';
 
 /**
- * Bytes of a format version that this release does not read. That is no damage: nothing may be cut, replaced or healed for it,
- * and the release that wrote them reads them still.
+ * Thrown for data in a format version that this release cannot read. The data is not corrupt and must not be truncated,
+ * replaced or repaired: the release that wrote it can still read it.
  */
 export class UnsupportedVersionError extends DecodeError {
-  /** This release reads the versions from `oldest` to `newest` of `what`. */
+  /** `what` names the format. This release reads its versions `oldest` to `newest`. */
   constructor(what: string, version: number, newest: number, oldest = newest) {
     const readable = oldest === newest ? `${newest}` : `${oldest} to ${newest}`;
     const advice =
@@ -19,7 +19,10 @@ export class UnsupportedVersionError extends DecodeError {
 /** Versions grow by one now and then. */
 const LAST_PLAUSIBLE_VERSION = 0xff;
 
-/** For files whose checksum leaves their version out: one that no release will ever have is damage. */
+/**
+ * Returns the error for an unknown version in a file whose checksum does not cover the version. An implausibly high
+ * version counts as corruption.
+ */
 export function versionFault(version: number, newest: number): DecodeError {
   if (version <= LAST_PLAUSIBLE_VERSION) return new UnsupportedVersionError('it', version, newest);
   return new DecodeError(`there is no format version ${version}`);

@@ -1,22 +1,22 @@
 /**
- * The message bus: subjects with NATS's syntax (`.`-separated tokens, `*` and `>` wildcards in subscriptions).
- * Delivery is at most once and in order per publisher and subject while the connection lasts; a message may be
- * lost. No call delivers to a handler before it has returned: handlers run in a later turn or microtask.
+ * The message bus. Subjects use NATS syntax (`.`-separated tokens, `*` and `>` wildcards in subscriptions). Delivery is
+ * at most once, and ordered per publisher and subject while the connection lasts. No call invokes a handler
+ * synchronously: handlers run in a later turn or microtask.
  */
 export interface BusMessage {
   readonly subject: string;
-  /** Valid during the handler only where the adapter says so; copy what is kept. */
+  /** An adapter may limit the payload's validity to the handler call. Copy any bytes that must be kept. */
   readonly payload: Uint8Array;
   readonly replyTo: string | undefined;
   readonly headers: BusHeaders | undefined;
-  /** True for the bus's own answer that nobody subscribes to the subject published to; `payload` is empty. */
+  /** True for the bus's notice that the published subject has no subscribers. `payload` is then empty. */
   readonly noResponders: boolean;
 }
 
 export type BusHeaders = Readonly<Record<string, string>>;
 
 export interface PublishOptions {
-  /** Where answers go, and the "no responders" notice when nobody listens. */
+  /** The subject that receives replies, or the "no responders" notice if there is no subscriber. */
   readonly replyTo?: string;
   readonly headers?: BusHeaders;
 }
@@ -40,20 +40,20 @@ export type BusStatus = 'connected' | 'disconnected' | 'closed';
 
 export interface Bus {
   readonly status: BusStatus;
-  /** The largest payload that publish takes, in bytes. */
+  /** The largest payload that `publish` accepts, in bytes. */
   readonly maxPayloadBytes: number;
   /**
-   * Whether every payload that was handed over has been read, by the bus and by handlers in this process, so that its memory
-   * may be used again. A bus that cannot tell says false.
+   * Whether the bus and all handlers in this process have finished reading every published payload, so that the memory
+   * can be reused. A bus that cannot determine this reports false.
    */
   readonly isDrained: boolean;
   /**
-   * Hands the payload over: the caller does not change it until the bus {@link isDrained}. While disconnected, and for a payload that
-   * is too large, it answers false and drops the message, as it does when the send buffer's bound is reached.
+   * Publishes a message. The caller must not modify the payload until the bus {@link isDrained}. Drops the message and
+   * returns false if the bus is disconnected, the payload is too large or the send buffer is full.
    */
   publish(subject: string, payload: Uint8Array, options?: PublishOptions): boolean;
   subscribe(subject: string, handler: (message: BusMessage) => void, options?: SubscribeOptions): BusSubscription;
-  /** One answer, or the reason for none; `onOutcome` is called exactly once, never before this call returns. */
+  /** Sends a request. `onOutcome` is called exactly once, asynchronously, with the reply or the failure reason. */
   request(
     subject: string,
     payload: Uint8Array,
@@ -61,9 +61,9 @@ export interface Bus {
     onOutcome: (outcome: RequestOutcome) => void,
     headers?: BusHeaders,
   ): void;
-  /** Called at every change of status; answers a function that ends it. */
+  /** Registers a listener for status changes. Returns a function that removes it. */
   onStatus(listener: (status: BusStatus) => void): () => void;
-  /** Messages and bytes so far, for metrics. */
+  /** Cumulative message and byte counts, for metrics. */
   readonly traffic: BusTraffic;
 }
 

@@ -1,11 +1,11 @@
 /** One client connection as a host sees it: the gateway writes replies, an adapter owns the socket. */
 export interface ClientSocket {
-  /** Who is connected, as `host:port`. */
+  /** The client's address, as `host:port`. */
   readonly remoteAddress: string;
   readonly localAddress: string;
   /**
-   * Sends bytes. True: the bytes are out of this buffer and the caller may reuse it at once. False: the socket keeps
-   * the buffer, so the caller must not touch it again.
+   * Sends bytes. Returns true if the caller may reuse the buffer immediately. Returns false if the socket retains the
+   * buffer, which the caller must then never modify.
    */
   write(bytes: Uint8Array): boolean;
   /** Bytes accepted by write and not yet taken by the operating system. */
@@ -14,16 +14,16 @@ export interface ClientSocket {
   resumeReading(): void;
   /** Closes after everything written has been sent. */
   end(): void;
-  /** Closes at once. */
+  /** Closes the connection immediately. */
   destroy(): void;
 }
 
-/** What an adapter tells the host about connections. */
+/** The connection events that an adapter reports to the host. */
 export interface ClientSocketHandler<Session> {
   onConnect(socket: ClientSocket): Session;
-  /** The chunk is the host's only until it returns. */
+  /** `chunk` is valid only during the call. */
   onData(session: Session, chunk: Uint8Array): void;
-  /** All queued bytes have been taken by the operating system. */
+  /** Called when the operating system has accepted all queued bytes. */
   onDrain(session: Session): void;
   onClose(session: Session): void;
 }

@@ -1,8 +1,8 @@
 import { DiskError } from './disk.js';
 
 /**
- * The one rule about paths, for every disk: relative, `/` between plain names, nothing that leads out of the root.
- * `folder` permits the empty path, which names the root itself. Answers undefined where the path is in order.
+ * Validates a path for any disk: it must be relative, consist of plain names separated by `/`, and stay inside the
+ * root. `folder` also allows the empty path, which names the root. Returns undefined if the path is valid.
  */
 export function checkDiskPath(path: string, folder = false): DiskError | undefined {
   if (folder && path === '') return undefined;

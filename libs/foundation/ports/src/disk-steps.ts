@@ -2,7 +2,7 @@ import type { DiskCallback, DiskError } from './disk.js';
 
 export type DiskStep = (next: DiskCallback) => void;
 
-/** One step after another; the first error ends it. */
+/** Runs the steps in sequence and stops at the first error. */
 export function inTurn(steps: readonly DiskStep[], done: (error: DiskError | undefined) => void, at = 0): void {
   const step = steps[at];
   if (step === undefined) return done(undefined);

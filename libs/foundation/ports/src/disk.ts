@@ -1,6 +1,6 @@
 /**
- * Files, completion-style: every call answers later through its callback, never before it has returned, so that
- * hosts stay synchronous. Paths are relative to the disk's root, with `/`; `..` and absolute paths are refused.
+ * Callback-based file access. Every call completes asynchronously through its callback, so hosts need no promises.
+ * Paths are relative to the disk's root and use `/`. Absolute paths and `..` are rejected.
  */
 export type DiskErrorCode = 'not-found' | 'exists' | 'no-space' | 'io' | 'invalid-path' | 'closed';
 
@@ -19,18 +19,18 @@ export class DiskError extends Error {
 export type DiskCallback<T = void> = (error: DiskError | undefined, value: T) => void;
 
 /**
- * An open file. Operations on one file are carried out in the order of the calls. Only a sync does not hold back what is asked
- * for after it: it begins once all that was asked for before is done, and runs beside what comes later.
+ * An open file. Operations on one file run in call order. The exception is a sync: it starts once all earlier
+ * operations are done, but runs concurrently with later ones.
  */
 export interface DiskFile {
   readonly path: string;
-  /** Adds at the end; `bytes` must stay as they are until the answer. After an error an unknown part may have been written. */
+  /** Appends `bytes`, which must not change until the callback runs. After an error, any part may have been written. */
   append(bytes: Uint8Array, done: DiskCallback): void;
-  /** Up to `length` bytes from `offset`; fewer at the end of the file. */
+  /** Reads `length` bytes from `offset`, or fewer at the end of the file. */
   read(offset: number, length: number, done: DiskCallback<Uint8Array>): void;
   /**
-   * Makes everything appended before the call durable. After an error nothing may be assumed durable, ever. Syncs of one file
-   * answer in the order of the calls.
+   * Makes everything appended before the call durable. After an error, nothing may be assumed durable, even if a later
+   * sync succeeds. Syncs of one file complete in call order.
    */
   sync(done: DiskCallback): void;
   truncate(length: number, done: DiskCallback): void;
@@ -39,12 +39,11 @@ export interface DiskFile {
 }
 
 export interface DiskOpenOptions {
-  /** Makes the file, and its folders, when it is missing. */
+  /** Create the file and its parent folders if they are missing. */
   readonly create: boolean;
   /**
-   * How appends are carried out where the disk has a choice. `inline`: in the call, which then takes as long as the system needs
-   * for taking the bytes, and with less work in all; for files that are appended to in small pieces all the time. Default
-   * `background`.
+   * How appends run, if the disk supports both modes. `inline` writes during the call: it blocks until the operating
+   * system accepts the bytes but costs less overall, which suits frequent small appends. Default `background`.
    */
   readonly appends?: 'background' | 'inline';
 }
@@ -52,22 +51,23 @@ export interface DiskOpenOptions {
 export interface Disk {
   /** Opens for reading and appending. */
   open(path: string, options: DiskOpenOptions, done: DiskCallback<DiskFile>): void;
-  /** The whole file. */
+  /** Reads the whole file. */
   readFile(path: string, done: DiskCallback<Uint8Array>): void;
-  /** Replaces the file at once and durably: temporary file, fsync, rename, fsync of the folder. */
+  /** Replaces the file atomically and durably: temporary file, fsync, rename, fsync of the folder. */
   writeFileAtomic(path: string, bytes: Uint8Array, done: DiskCallback): void;
-  /** Names in the folder (without `/`), sorted; a missing folder is empty. */
+  /** Lists the names in the folder (without `/`), sorted. A missing folder is treated as empty. */
   list(folder: string, done: DiskCallback<readonly string[]>): void;
-  /** Removes the file and makes that durable; a missing file is no error. */
+  /** Removes the file durably. A missing file is not an error. */
   remove(path: string, done: DiskCallback): void;
   /**
-   * Gives the file another name, in place of the one that has it, and makes that durable: a crash leaves either name. What the
-   * file holds becomes no more durable by it.
+   * Renames the file durably, replacing any file at `to`. After a crash the file has either the old or the new name.
+   * The file's contents are not synced.
    */
   rename(from: string, to: string, done: DiskCallback): void;
   /**
-   * Cuts a file to `length`, which it has at least, writes what is left once more where it lies, and syncs it: then it is durable, also
-   * where a sync of it had failed. A crash meanwhile changes nothing in front of the cut. Most file systems need no space for it.
+   * Truncates a file of at least `length` bytes to `length`, rewrites the remaining bytes in place and syncs them. The
+   * file is then durable even if an earlier sync failed. A crash during the call does not change the first `length`
+   * bytes. Most file systems need no extra space for this.
    */
   rewriteInPlace(path: string, length: number, done: DiskCallback): void;
 }

@@ -1,10 +1,10 @@
-/** Compression of whole frames, as a port: synchronous, since a frame keeps its place among the others on its connection. */
+/** Compresses whole frames. The port is synchronous so that frames keep their order on a connection. */
 export interface FrameCodec {
-  /** Never fails; what does not shrink gets a little longer. */
+  /** Never fails. Incompressible input grows slightly. */
   compress(bytes: Uint8Array): Uint8Array;
   /**
-   * What was compressed, which is `length` bytes long. Throws DecodeError where it is not, or where `bytes` are damaged, and takes
-   * memory for `length` bytes and a bounded window, whatever `bytes` say.
+   * Returns the original `length` bytes. Throws DecodeError if the length differs or the input is corrupt. Memory use
+   * is limited to `length` bytes plus a bounded window, regardless of the input.
    */
   decompress(bytes: Uint8Array, length: number): Uint8Array;
 }

@@ -1,3 +1,6 @@
+// The interfaces through which the pure core reaches the outside world: bus, sockets, disk, time, randomness, logging
+// and tracing. The adapters implement them.
+
 export type {
   Bus,
   BusErrorReason,

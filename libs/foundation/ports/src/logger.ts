@@ -1,4 +1,4 @@
-/** Components as they stand in log lines and in the settings of per-component levels. */
+/** The component names used in log lines and in per-component level settings. */
 export const LOG_COMPONENTS = [
   'RESP_SERVER',
   'HTTP_API',
@@ -18,7 +18,7 @@ export type LogComponent = (typeof LOG_COMPONENTS)[number];
 export const LOG_LEVELS = ['ERROR', 'WARN', 'INFO', 'DEBUG', 'TRACE'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** The fields that lines may carry, in one place; see docs/reference/logs.md. */
+/** The fields that a log line may carry. See docs/reference/logs.md. */
 export interface LogFields {
   readonly correlationId?: string;
   readonly operation?: string;
@@ -29,12 +29,12 @@ export interface LogFields {
   readonly traceId?: string;
   readonly spanId?: string;
   readonly error?: unknown;
-  /** Anything else that helps to understand this line. */
+  /** Additional context for the line. */
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
 export interface Logger {
-  /** Cheap check before fields are built. */
+  /** A cheap check to make before building the fields of a line. */
   isEnabled(level: LogLevel, component: LogComponent): boolean;
   log(level: LogLevel, component: LogComponent, message: string, fields?: LogFields): void;
 }

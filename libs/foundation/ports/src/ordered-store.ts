@@ -1,6 +1,6 @@
 import type { DiskCallback } from './disk.js';
 
-/** A change of one key; without a value the key goes. Bytes must stay as they are until the answer. */
+/** A write to one key. An undefined value deletes the key. The bytes must not change until the callback runs. */
 export interface OrderedWrite {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
@@ -11,44 +11,44 @@ export interface OrderedEntry {
   readonly value: Uint8Array;
 }
 
-/** Keys from `from` up to, but not including, `to`, by their bytes. */
+/** The keys from `from` (inclusive) to `to` (exclusive), in byte order. */
 export interface OrderedRange {
   readonly from: Uint8Array;
   readonly to: Uint8Array;
 }
 
-/** How much of a range is read at once; more than no entry is answered where there is one, however large it is. */
+/** Limits for one range read. A read of a non-empty range returns at least one entry, however large. */
 export interface OrderedReadOptions {
-  /** Begins at the end of the range. */
+  /** Read backwards from the end of the range. */
   readonly isReverse?: boolean;
   readonly maxEntries: number;
-  /** Reading ends with the entry that reaches it. */
+  /** The read stops after the entry that reaches this size. */
   readonly maxBytes: number;
 }
 
 /**
- * Bytes by keys, in the order of the keys, on a disk: completion-style as the disk itself, so each call answers later through
- * its callback. Changes are carried out in the order of the calls. A read sees every change that was answered before it was
- * asked for, and perhaps later ones. What was answered outlives the process, but not always a loss of power.
+ * A sorted key-value store on disk. As with the disk port, every call completes asynchronously through its callback.
+ * Writes are applied in call order. A read sees every write that completed before the read was issued, and possibly
+ * later ones. A completed write survives a process crash, but not necessarily a power loss.
  */
 export interface OrderedStore {
-  /** All of it or, after an error, nothing; of several writes of one key the last counts. */
+  /** Applies the writes atomically. If a key is written more than once, the last write wins. */
   apply(writes: readonly OrderedWrite[], done: DiskCallback): void;
-  /** Undefined where there is no such key. */
+  /** Reads a value. The result is undefined if the key does not exist. */
   get(key: Uint8Array, done: DiskCallback<Uint8Array | undefined>): void;
-  /** A bounded piece; what follows begins behind its last key. Empty at the end of the range. */
+  /** Reads one bounded page. The next page starts after its last key. The page is empty at the end of the range. */
   read(range: OrderedRange, options: OrderedReadOptions, done: DiskCallback<readonly OrderedEntry[]>): void;
   deleteRange(range: OrderedRange, done: DiskCallback): void;
-  /** About what the range takes on disk; recent changes may not count yet. */
+  /** Estimates the size of the range on disk. Recent writes may not be included. */
   approximateBytes(range: OrderedRange, done: DiskCallback<number>): void;
-  /** What was asked for before is carried out; what comes later answers `closed`. */
+  /** Closes the store after earlier calls finish. Later calls fail with `closed`. */
   close(done: DiskCallback): void;
 }
 
-/** Where stores lie, each by a name as paths of the disk have it. */
+/** Opens and removes ordered stores by name. Names follow the rules for disk paths. */
 export interface OrderedStores {
-  /** Opens a store, which is made where it is missing; one that is open answers `io`. */
+  /** Opens a store, creating it if it is missing. Fails with `io` if the store is already open. */
   open(name: string, done: DiskCallback<OrderedStore>): void;
-  /** Removes a store that is not open; a missing one is no error. */
+  /** Removes a store that is not open. A missing store is not an error. */
   remove(name: string, done: DiskCallback): void;
 }

@@ -1,6 +1,6 @@
-/** What the operating system counts for this process; hosts tell of it and have no process of their own. */
+/** The resource usage of this process. Hosts report it but cannot access the process directly. */
 export interface ProcessUsage {
-  /** Memory of the process that is in RAM, in bytes. */
+  /** The resident set size, in bytes. */
   rssBytes(): number;
   /** CPU time of the process so far, user and system, in whole milliseconds. */
   cpuMs(): number;

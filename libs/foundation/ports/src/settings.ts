@@ -1,21 +1,21 @@
-/** Settings as people see and change them: what configuration, gateway and REST tell each other about them. */
+/** The types that the configuration, the gateway and REST use to show and change settings. */
 
 /** A setting with its value as text, as CONFIG GET and REST show it. */
 export interface SettingView {
-  /** As in the configuration file: `logging.level`. */
+  /** The path in the configuration file, such as `logging.level`. */
   readonly path: string;
   readonly value: string;
-  /** What it is where nobody sets it. */
+  /** The value that applies if the setting is not set. */
   readonly defaultValue: string;
-  /** May be changed while services run. */
+  /** Whether the setting can be changed at run time. */
   readonly runtime: boolean;
-  /** Where the value was set: a line of a file, a variable, a flag, `default`, or that it was changed at run time. */
+  /** Where the value was set: a file line, an environment variable, a flag, `default`, or a run-time change. */
   readonly origin: string;
 }
 
 export interface SettingChange {
   readonly path: string;
-  /** Undefined: back to what the nodes were started with. */
+  /** Undefined resets the setting to the value that the nodes were started with. */
   readonly value: string | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Tracing. Hosts ask `shouldSample` once per turn and otherwise do no tracing work at all; only sampled operations
- * carry a {@link TraceContext} and get spans.
+ * Tracing. Hosts call `shouldSample` once per turn and otherwise do no tracing work. Only sampled operations carry a
+ * {@link TraceContext} and get spans.
  */
 export interface TraceContext {
   /** 16 bytes, not all zero. */
@@ -20,14 +20,14 @@ export interface Span {
 }
 
 export interface Telemetry {
-  /** False where tracing is off: callers skip everything else. */
+  /** False if tracing is off. Callers then skip all other calls. */
   readonly enabled: boolean;
   /** Whether the next operation is traced (rate-limited in production). `nowMs` is monotonic. */
   shouldSample(nowMs: number): boolean;
   startSpan(name: string, kind: SpanKind, parent: TraceContext | undefined, attributes?: SpanAttributes): Span;
 }
 
-/** Span names stand in one place. */
+/** The names of all spans. */
 export const SPANS = {
   restRequest: 'rest.request',
   gatewayOperation: 'gateway.operation',

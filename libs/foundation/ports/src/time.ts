@@ -2,7 +2,7 @@
 export interface Clock {
   /** Milliseconds since the Unix epoch; may jump. */
   wallMs(): number;
-  /** Milliseconds since some start, with fractions; never goes back. */
+  /** Milliseconds since an arbitrary start, with fractions. Never decreases. */
   monotonicMs(): number;
 }
 
@@ -13,6 +13,6 @@ export interface TimerHandle {
 export interface Timers {
   after(delayMs: number, callback: () => void): TimerHandle;
   every(intervalMs: number, callback: () => void): TimerHandle;
-  /** Runs after all input that is ready in this event-loop turn has been handled: the point where batches are sent. */
+  /** Runs the callback after all ready input of this event-loop turn has been handled. Batches are sent then. */
   endOfTurn(callback: () => void): void;
 }

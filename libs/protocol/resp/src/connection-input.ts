@@ -9,12 +9,12 @@ const LEAST_OF_LARGE_BYTES = 1024 * 1024;
 const BEHIND_LARGE_BYTES = 64 * 1024;
 
 /**
- * The bytes of one connection that wait: an incomplete command, or whole ones that must not be executed yet.
- * Idle it holds no buffer, or a small one. Its capacity follows the bytes that have arrived (at most twice as many,
- * at least 512), not a length that a header announces; but once a good part of a large value is there, all of its memory is asked for,
- * which the system gives as it is written to.
+ * Buffers the unprocessed input of one connection: an incomplete command, or complete commands that must not run yet.
+ * An idle connection holds a small buffer or none. Capacity follows the bytes received (at most twice as many, at least
+ * 512), not the length that a header announces. Once a substantial part of a large value has arrived, its full size is
+ * allocated, and the operating system commits the pages as they are written.
  *
- * The host bounds what it appends while it executes nothing: see heldBytes.
+ * The host must bound what it appends while it executes no commands: see `heldBytes`.
  */
 export class ConnectionInput implements ScanProgress {
   resumePosition = 0;
@@ -30,7 +30,7 @@ export class ConnectionInput implements ScanProgress {
     return this.end - this.start;
   }
 
-  /** Bytes that must be appended before another scan can get further. */
+  /** The number of bytes that must be appended before another scan can make progress. */
   get missingBytes(): number {
     return Math.max(0, this.neededBytes - this.heldBytes);
   }
@@ -44,7 +44,7 @@ export class ConnectionInput implements ScanProgress {
     return this.buffer.length - this.end;
   }
 
-  /** Keeps a copy of the rest of a chunk whose scan answered 0, and where it stopped. Nothing may be held before. */
+  /** Stores the scan position and a copy of the rest of a chunk whose scan returned 0. The input must be empty. */
   hold(
     scanner: ScanProgress & { readonly neededBytes: number },
     buffer: Uint8Array,
@@ -64,7 +64,7 @@ export class ConnectionInput implements ScanProgress {
     this.end += length;
   }
 
-  /** As RequestScanner.scan, over the held bytes; a command found is no longer held, but valid until the next append. */
+  /** Like `RequestScanner.scan`, over the held bytes. A found command is consumed but valid until the next append. */
   scan(scanner: RequestScanner): number {
     if (this.heldBytes < this.neededBytes) return 0;
     const taken = scanner.resume(this.buffer, this.start, this.end, this);
@@ -76,7 +76,7 @@ export class ConnectionInput implements ScanProgress {
     return taken;
   }
 
-  /** Drops what is held. */
+  /** Discards the held bytes. */
   clear(): void {
     this.start = 0;
     this.end = 0;
@@ -138,15 +138,14 @@ export class ConnectionInput implements ScanProgress {
 }
 
 /**
- * Hands every complete command of a connection to `onCommand`, in order, and holds the rest. `onCommand` reads the
- * scanner's result and must not use the same scanner for other bytes; it answers false to stop after this command:
- * the bytes behind it stay held, and `feed` with an empty chunk goes on. Commands without arguments are skipped.
+ * Calls `onCommand` for every complete command of a connection, in order, and buffers the rest. `onCommand` reads the
+ * scanner's result and must not use that scanner for other bytes. It returns false to stop after this command. The
+ * remaining bytes then stay buffered, and `feed` with an empty chunk resumes. Empty commands are skipped.
  *
- * Commands that lie whole in a chunk are never copied: of a chunk that completes a held command, only about the
- * missing bytes are. Sets nothing on the scanner: set `authenticated` before.
+ * A command that is entirely within one chunk is never copied. If a chunk completes a buffered command, roughly only
+ * the missing bytes are copied. `feed` does not configure the scanner: set `authenticated` first.
  *
- * Answers 'error' where the client broke the protocol: the text is in `scanner.errorText`, and the connection must
- * be closed after it.
+ * Returns 'error' on a protocol error. The caller must then send `scanner.errorText` and close the connection.
  */
 export function feed(
   input: ConnectionInput,

@@ -18,7 +18,7 @@ import {
 } from './protocol-bytes.js';
 import { childrenOf, findCr, headerLength, isAggregateType, replyLength } from './reply-length.js';
 
-/** An error reply as a value: a reply may hold several among its elements, so none is thrown. */
+/** An error reply. It is returned, not thrown, because an aggregate reply may contain several errors. */
 export class RespError {
   constructor(readonly message: string) {}
 
@@ -42,8 +42,8 @@ export class RespVerbatim {
 }
 
 /**
- * A reply in JavaScript's values: simple strings are strings, bulk strings are bytes of their own, integers and doubles
- * are numbers (bigint beyond 2^53 and for big numbers), sets are arrays, maps are arrays of pairs.
+ * A reply as a JavaScript value. Simple strings are strings, bulk strings are copied bytes, integers and doubles are
+ * numbers (bigint above 2^53 and for big numbers), sets are arrays, and maps are arrays of pairs.
  */
 export type RespValue =
   null | boolean | number | bigint | string | Uint8Array | RespError | RespPush | RespVerbatim | readonly RespValue[];
@@ -52,9 +52,9 @@ export type RespValue =
 const MAX_BIG_NUMBER_DIGITS = 4096;
 
 /**
- * Decodes the one RESP2 or RESP3 reply that the range holds; attributes are skipped. Meant for REST, tools and tests;
- * the data path copies replies undecoded. Throws DecodeError where the range is not exactly one well-formed reply.
- * Depth is bounded by MAX_REPLY_DEPTH, memory by the range: it is checked before anything is made.
+ * Decodes one RESP2 or RESP3 reply, skipping attributes. For REST, tools and tests; the data path copies replies
+ * without decoding them. Throws DecodeError unless the range is exactly one well-formed reply. The range is validated
+ * before anything is allocated, so its size bounds memory use. MAX_REPLY_DEPTH bounds nesting.
  */
 export function decodeReply(buffer: Uint8Array, offset = 0, end: number = buffer.length): RespValue {
   const length = replyLength(buffer, offset, end);

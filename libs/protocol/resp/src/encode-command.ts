@@ -4,7 +4,7 @@ import { allocateMessage, BOUNDS, ByteWriter, latin1Bytes, utf8Bytes } from '#li
 const PART_HEAD_BYTES = 32;
 const CRLF = latin1Bytes('\r\n');
 
-/** A command as a multibulk; strings are encoded as UTF-8. For tools, tests and REST, not for the data path. */
+/** Encodes a command as a multibulk, with strings in UTF-8. For tools, tests and REST, not for the data path. */
 export function encodeCommand(parts: readonly (Uint8Array | string)[]): Uint8Array {
   const writer = new ByteWriter();
   const bytesAtLeast = parts.reduce((sum, { length }) => sum + length + PART_HEAD_BYTES, PART_HEAD_BYTES);

@@ -9,12 +9,13 @@ const DASH = 0x2d;
 const NO_MATCH = -1;
 
 /**
- * Glob patterns exactly as Redis's `stringmatchlen` reads them: `*`, `?`, `[abc]`, `[^a]`, `[a-z]`, `\x`; a class
- * may lack its `]`, range ends may be swapped and compare as signed bytes, and no pattern but the empty one matches an
- * empty text (KEYS and SCAN take a lone `*` for "everything" before they come here).
+ * Matches a glob pattern exactly as Redis's `stringmatchlen` does: `*`, `?`, `[abc]`, `[^a]`, `[a-z]`, `\x`. A class
+ * may lack its `]`. Range ends may be swapped and compare as signed bytes. Only the empty pattern matches an empty text
+ * (KEYS and SCAN treat a lone `*` as "everything" without calling this function).
  *
- * Iterative: after a mismatch only the last star is tried again, one byte later. No earlier star can help, since the
- * pieces between stars were found at their earliest places. Time is at most pattern × text, never exponential.
+ * The match is iterative: after a mismatch, only the last star is retried, one byte later. Retrying an earlier star
+ * cannot help, because the pieces between stars were matched at their earliest positions. The time is at most pattern ×
+ * text, never exponential.
  */
 export function globMatch(
   pattern: Uint8Array,

@@ -1,3 +1,6 @@
+// The Redis protocol (RESP2 and RESP3): request scanning, reply encoding and decoding, and Redis-compatible number and
+// glob parsing.
+
 export { ConnectionInput, feed } from './connection-input.js';
 export { decodeReply, RespError, RespPush, RespVerbatim, type RespValue } from './decode-reply.js';
 export { encodeCommand } from './encode-command.js';

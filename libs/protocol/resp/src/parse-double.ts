@@ -3,9 +3,9 @@ import { parseInteger } from './parse-integer.js';
 import { MINUS, PLUS, ZERO } from './protocol-bytes.js';
 
 /**
- * Doubles as Redis reads scores and increments (`string2d`): what C's strtod takes whole, without leading space.
- * That is decimal (`5.`, `.5`, `+1e-3`), hexadecimal (`0x1.8p3`) and `inf` or `infinity` with a sign, whatever the
- * case. NaN, overflow, and underflow to zero are refused.
+ * Parses doubles as Redis parses scores and increments (`string2d`): C's strtod must consume the whole text, and
+ * leading spaces are not allowed. Accepts decimal (`5.`, `.5`, `+1e-3`), hexadecimal (`0x1.8p3`) and optionally signed
+ * `inf` or `infinity`, ignoring case. Rejects NaN, overflow and underflow to zero.
  */
 
 /** Longer texts are refused: as Redis does for its long doubles, so that no hostile text is converted. */
@@ -18,7 +18,7 @@ const LOWER_E = 0x65;
 const LOWER_P = 0x70;
 const LOWER_X = 0x78;
 
-/** Undefined where the range is no such number. */
+/** Returns undefined if the range is not a valid double. */
 export function parseDouble(
   buffer: Uint8Array,
   offset = 0,

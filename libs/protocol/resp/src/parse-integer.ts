@@ -1,8 +1,8 @@
 import { MINUS, ZERO } from './protocol-bytes.js';
 
 /**
- * Integers as Redis reads them (`string2ll`): an optional minus, no plus, no leading zeros, no spaces, no `-0`.
- * From bytes and without a string, since every INCR and EXPIRE passes here.
+ * Parses integers as Redis does (`string2ll`): an optional minus, no plus, no leading zeros, no spaces, no `-0`. Reads
+ * bytes without creating a string, because every INCR and EXPIRE uses it.
  */
 
 /** Nine digits at a time stay below 2^32 and far below 2^53. */
@@ -13,7 +13,7 @@ const MAX_INT64_DIGITS = 19;
 const MAX_INT64 = 0x7fffffffffffffffn;
 const MIN_INT64 = -0x8000000000000000n;
 
-/** Undefined where the range is no integer or lies beyond ±(2^53 − 1). */
+/** Returns undefined if the range is not an integer or is outside ±(2^53 − 1). */
 export function parseInteger(
   buffer: Uint8Array,
   offset = 0,
@@ -28,7 +28,7 @@ export function parseInteger(
   return isNegative ? -value : value;
 }
 
-/** Undefined where the range is no integer of 64 bits. Prefer {@link parseInteger} where 53 bits are enough. */
+/** Returns undefined if the range is not a 64-bit integer. Prefer {@link parseInteger} if 53 bits are enough. */
 export function parseInt64(
   buffer: Uint8Array,
   offset = 0,

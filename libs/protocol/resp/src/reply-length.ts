@@ -20,7 +20,7 @@ import {
   ZERO,
 } from './protocol-bytes.js';
 
-/** Aggregates within aggregates; no command's reply comes near. */
+/** The maximum nesting depth of aggregates, far above what any command returns. */
 export const MAX_REPLY_DEPTH = 64;
 
 const INCOMPLETE = 0;
@@ -36,9 +36,9 @@ const LOWER_T = 0x74;
 const pending = new Float64Array(MAX_REPLY_DEPTH);
 
 /**
- * The bytes of the one complete RESP2 or RESP3 reply that begins at `offset`, attributes before it included:
- * 0 where it is incomplete, -1 where it is malformed or too deep. Streamed RESP3 types are malformed: no server sends
- * them. Iterative and without allocation.
+ * Returns the length of the RESP2 or RESP3 reply at `offset`, including any attributes before it. Returns 0 if the
+ * reply is incomplete, and -1 if it is malformed or nested too deeply. Streamed RESP3 types count as malformed, because
+ * no server sends them. Iterative and allocation-free.
  */
 export function replyLength(buffer: Uint8Array, offset: number, end: number): number {
   let depth = 0;

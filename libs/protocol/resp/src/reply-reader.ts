@@ -3,21 +3,21 @@ import { BANG, COLON, MINUS, NO_BYTES, PIPE, UNDERSCORE } from './protocol-bytes
 import { childrenOf, findCr, headerLength, isAggregateType, isBlobType, replyLength } from './reply-length.js';
 
 /**
- * Reads one finished reply as ranges of its buffer, for whoever merges replies without decoding them: the head's type,
- * its integer or its count, and then each element's bytes, to be copied or opened by another reader.
- * One reader is reused for many replies; it allocates nothing.
+ * Reads a complete reply as ranges of its buffer, so that replies can be merged without decoding. It exposes the type,
+ * the integer or element count, and then the bytes of each element, which can be copied or opened by another reader. A
+ * reader is reusable and allocates nothing.
  */
 export class ReplyReader {
   buffer = NO_BYTES;
   /** The type's byte, such as `:` or `*`; 0 before the first open. */
   type = 0;
-  /** Bytes of the whole reply, attributes before it included. */
+  /** The length of the whole reply, including any attributes before it. */
   length = 0;
   /** A `:` reply's value; NaN for other types and beyond ±(2^53 − 1). */
   integer = Number.NaN;
-  /** Elements of an aggregate: two for each pair of a map; 0 for a null array and for other types. */
+  /** The element count of an aggregate, two per map entry. 0 for a null array and for other types. */
   count = 0;
-  /** `_`, `$-1` or `*-1`. */
+  /** True for `_`, `$-1` and `*-1`. */
   isNull = false;
   /** Text of a line or content of a blob: a range of `buffer`. An aggregate's first element begins at contentOffset. */
   contentOffset = 0;
@@ -34,7 +34,7 @@ export class ReplyReader {
     return this.type === MINUS || this.type === BANG;
   }
 
-  /** False where no complete, well-formed reply begins at `offset`: nothing else is valid then. */
+  /** Returns false if no complete, well-formed reply starts at `offset`. The fields are then invalid. */
   open(buffer: Uint8Array, offset: number, end: number): boolean {
     this.elementsLeft = 0;
     const length = replyLength(buffer, offset, end);
@@ -46,7 +46,7 @@ export class ReplyReader {
     return true;
   }
 
-  /** Steps to the next element of an aggregate; false after the last. */
+  /** Moves to the next element of an aggregate. Returns false after the last one. */
   next(): boolean {
     if (this.elementsLeft === 0) return false;
     this.elementsLeft--;

@@ -84,7 +84,7 @@ export class ReplyWriter extends ByteWriter {
     this.length = at;
   }
 
-  /** As {@link bulk}, for a large value that stays where it lies: see {@link ByteWriter.lend}. */
+  /** Like {@link bulk}, but does not copy the large value. See {@link ByteWriter.lend}. */
   lentBulk(buffer: Uint8Array, offset: number, length: number): void {
     this.reserve(2 * HEADER_BYTES);
     this.header(DOLLAR, length);
@@ -93,7 +93,7 @@ export class ReplyWriter extends ByteWriter {
     this.buffer[this.length++] = LF;
   }
 
-  /** A bulk string of ASCII or Latin-1 text; `?` stands for any other char. */
+  /** Writes ASCII or Latin-1 text as a bulk string. Any other character becomes `?`. */
   bulkText(text: string): void {
     this.reserve(text.length + HEADER_BYTES);
     this.header(DOLLAR, text.length);
@@ -108,12 +108,12 @@ export class ReplyWriter extends ByteWriter {
     this.length = at;
   }
 
-  /** The nil that stands for a missing string. */
+  /** Writes the nil reply for a missing string. */
   nullBulk(): void {
     this.raw(this.version === 3 ? REPLIES.null3 : REPLIES.nullBulk);
   }
 
-  /** The nil that stands for a missing array. */
+  /** Writes the nil reply for a missing array. */
   nullArray(): void {
     this.raw(this.version === 3 ? REPLIES.null3 : REPLIES.nullArray);
   }

@@ -4,13 +4,13 @@ import { parseInt64 } from './parse-integer.js';
 import { CR, DOLLAR, LF, NO_BYTES, NUL, STAR, ZERO } from './protocol-bytes.js';
 
 export interface ScannerLimits {
-  /** The longest argument. */
+  /** The maximum length of an argument. */
   readonly maxBulkBytes: number;
-  /** The most arguments of one command, at least 16. */
+  /** The maximum number of arguments per command. Must be at least 16. */
   readonly maxArguments: number;
-  /** The longest inline command, and the longest `*N` or `$N` line. */
+  /** The maximum length of an inline command and of a `*N` or `$N` line. */
   readonly maxInlineBytes: number;
-  /** The longest command as a whole, checked while it is incomplete (Redis: client-query-buffer-limit, 1 GiB). */
+  /** The maximum length of a command, checked while it is incomplete (Redis: client-query-buffer-limit, 1 GiB). */
   readonly maxCommandBytes: number;
 }
 
@@ -39,7 +39,7 @@ export interface ScanProgress {
   readonly resumePosition: number;
   /** Arguments before that position. */
   readonly resumeIndex: number;
-  /** Arguments that the command announced; 0 where that line itself is incomplete. */
+  /** The argument count that the command announced, or 0 if that line is incomplete. */
   readonly resumeCount: number;
   /** Bytes of the line at resumePosition that are known to hold no line end. */
   readonly resumeSearched: number;
@@ -50,27 +50,33 @@ const INCOMPLETE = -2;
 const FAILED = -1;
 
 /**
- * Finds the bounds of one command at a time in a client's bytes, with Redis 7.0's rules and error texts: as there,
- * the byte after a header's CR and the two after an argument are skipped unread, and a NUL hides a line's end.
+ * Finds the boundaries of one command at a time in a client's input, with the rules and error texts of Redis 7.0. As in
+ * Redis, the byte after a header's CR and the two bytes after an argument are not checked, and a NUL hides the end of a
+ * line.
  *
- * One scanner serves every connection of a gateway: it keeps nothing between commands but its result, and after
- * warm-up it allocates nothing. The result fields are those of a `Request` of the commands lib, valid until the
- * next scan and only as long as the scanned buffer is. A caller with the whole of its bytes at hand loops
- * `while ((n = scanner.scan(chunk, at, chunk.length)) > 0) { …; at += n }`; `feed` adds what chunks cut in pieces.
+ * One scanner serves all connections of a gateway. It keeps only its last result between commands and allocates nothing
+ * after warm-up. The result fields match `Request` in the commands lib. They are valid until the next scan, and only as
+ * long as the scanned buffer is. A caller that has all its input loops with
+ * `while ((n = scanner.scan(chunk, at, chunk.length)) > 0) { …; at += n }`. `feed` handles commands that span chunks.
  */
 export class RequestScanner implements ScanProgress {
-  /** Holds the command: the scanned buffer, or an own one for inline commands. */
+  /** The buffer that holds the command: the scanned buffer, or the scanner's own for inline commands. */
   buffer = NO_BYTES;
-  /** Arguments, the command's name included; 0 for a blank line or an empty multibulk: nothing to execute. */
+  /**
+   * The argument count, including the command name. 0 for a blank line or an empty multibulk, which is not executed.
+   */
   count = 0;
   offsets: Int32Array = new Int32Array(INITIAL_ARGUMENTS);
   lengths: Int32Array = new Int32Array(INITIAL_ARGUMENTS);
   /** The command as a multibulk: a range of `buffer`. Meaningless where count is 0. */
   commandOffset = 0;
   commandLength = 0;
-  /** After 0: the least number of bytes from the command's first one with which another scan gets further. */
+  /** After a scan returns 0: the minimum bytes, from the start of the command, that the next scan needs to progress. */
   neededBytes = 0;
-  /** After -1: what Redis would say, without `ERR `; one char per byte. The connection is to be closed after it. */
+  /**
+   * After a scan returns -1: the Redis error text without `ERR `, one character per byte. The caller must close the
+   * connection after sending it.
+   */
   errorText = '';
 
   resumePosition = 0;
@@ -105,8 +111,8 @@ export class RequestScanner implements ScanProgress {
   }
 
   /**
-   * Scans the command that begins at `offset`: answers how many bytes it took, 0 where it is incomplete (see
-   * neededBytes), -1 where it breaks the protocol (see errorText).
+   * Scans the command at `offset`. Returns the number of bytes consumed, 0 if the command is incomplete (see
+   * `neededBytes`), or -1 on a protocol error (see `errorText`).
    */
   scan(buffer: Uint8Array, offset: number, end: number): number {
     if (offset + 4 <= end && buffer[offset] === STAR && buffer[offset + 2] === CR) {
@@ -117,9 +123,9 @@ export class RequestScanner implements ScanProgress {
   }
 
   /**
-   * Goes on with a command whose earlier scan answered 0 and left `progress`. `offset` is the command's first byte
-   * again, and the bytes until then are the same. Costs no more than the new bytes, until the command is complete:
-   * then its arguments are recorded in one more pass, since other connections have used the arrays.
+   * Resumes a command whose earlier scan returned 0 with `progress`. `offset` is again the command's first byte, and
+   * the bytes already scanned must be unchanged. Only the new bytes are scanned until the command is complete. One more
+   * pass then records its arguments, because other connections have reused the arrays in the meantime.
    */
   resume(buffer: Uint8Array, offset: number, end: number, progress: ScanProgress): number {
     const { resumeIndex, resumeCount, resumePosition } = progress;
@@ -134,7 +140,7 @@ export class RequestScanner implements ScanProgress {
     return taken;
   }
 
-  /** Makes a command of its own of what follows the first arguments: the same bytes, copied behind a header. */
+  /** Turns the arguments after the first `dropped` into a command of their own by copying them after a new header. */
   dropArguments(dropped: number): void {
     const { buffer, offsets, lengths } = this;
     const count = this.count - dropped;

@@ -2,10 +2,14 @@ import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
- * COMPRESSED: another frame, envelope included, that was compressed as a whole. Sent only to members whose capabilities say that
- * they read the codec.
+ * A COMPRESSED frame wraps another frame, including its envelope. It is sent only to members whose capabilities include
+ * the codec.
  *
- * Payload: codec u8, bytes of the frame before it was compressed u32, compressed bytes.
+ * | payload field | type |
+ * |---|---|
+ * | codec | u8 |
+ * | length of the uncompressed frame | u32 |
+ * | compressed frame | bytes |
  */
 export const FRAME_CODECS = { zstd: 1 } as const;
 
@@ -13,7 +17,7 @@ export const COMPRESSED_HEADER_BYTES = FRAME_HEADER_BYTES + 5;
 
 export interface CompressedFrame {
   readonly codec: number;
-  /** Of the frame within, at most {@link BOUNDS.maxFrameBytes}. */
+  /** The length of the uncompressed frame, at most {@link BOUNDS.maxFrameBytes}. */
   readonly frameBytes: number;
   readonly compressed: Uint8Array;
 }
@@ -27,7 +31,7 @@ export function encodeCompressed({ codec, frameBytes, compressed }: CompressedFr
   return message;
 }
 
-/** Reads a checked frame of type COMPRESSED; its bytes are not copied. */
+/** Decodes a COMPRESSED frame whose envelope has been validated. Does not copy the compressed bytes. */
 export function decodeCompressed(message: Uint8Array): CompressedFrame {
   if (message.length <= COMPRESSED_HEADER_BYTES) throw new DecodeError('compressed frame is truncated');
   const view = new DataView(message.buffer, message.byteOffset, message.byteLength);

@@ -12,9 +12,9 @@ interface Slab {
 }
 
 /**
- * Copies finished frames out of a reused writer. Small frames share slabs, since a typed array per frame would cost a
- * malloc, a zero-fill and a finaliser each. A slab is used again once all its frames have been given back; frames whose
- * owner cannot tell when the last reader is done are simply not given back, and their slabs are garbage in time.
+ * Copies finished frames out of a reused writer. Small frames share slabs, because a typed array per frame costs a
+ * malloc, a zero-fill and a finalizer. A slab is reused once all its frames have been given back. An owner that cannot
+ * know when the last reader is done does not give the frame back, and the slab is eventually garbage collected.
  */
 export class FrameSlab {
   private slab: Slab = { bytes: new Uint8Array(FIRST_SLAB_BYTES), live: 0 };
@@ -30,7 +30,7 @@ export class FrameSlab {
     return frame;
   }
 
-  /** Memory for a frame, which the caller fills: anything may lie in it. */
+  /** Returns uninitialized memory for a frame, which the caller fills. */
   take(length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
     if (this.used + length > this.slab.bytes.length) this.renew();
@@ -40,7 +40,7 @@ export class FrameSlab {
     return frame;
   }
 
-  /** Nobody reads this frame any more, not even the bus. */
+  /** Releases a frame that has no readers left, including the bus. */
   giveBack(frame: Uint8Array): void {
     const slab = frame.buffer === this.slab.bytes.buffer ? this.slab : this.full.get(frame.buffer);
     if (slab === undefined || --slab.live > 0 || slab === this.slab) return;

@@ -1,13 +1,31 @@
 import { DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
 
 /**
- * The envelope of every binary bus message: magic `HYPC` (4 bytes), version (1), type (1), payload length (4,
- * little-endian), payload. One bus message holds one frame.
+ * The envelope of every binary bus message. One bus message holds one frame.
+ *
+ * | offset | field |
+ * |---|---|
+ * | 0 | magic `HYPC` |
+ * | 4 | version u8 |
+ * | 5 | type u8 |
+ * | 6 | payload length u32, little-endian |
+ * | 10 | payload |
  */
 export const FRAME_HEADER_BYTES = 10;
 export const FRAME_VERSION = 1;
 
-/** Numbers are part of the protocol; 0x04 belongs to replication, 0x05–0x08 to Raft, 0x16–0x1b to ownership, 0x20 and 0x21 to feeds, 0x24–0x27 to repair, 0x2a and 0x2b to histories. */
+/**
+ * The frame types. The numbers are part of the protocol. These are used by other libs:
+ *
+ * | types | used for |
+ * |---|---|
+ * | 0x04 | replication |
+ * | 0x05–0x08 | Raft |
+ * | 0x16–0x1b | ownership |
+ * | 0x20, 0x21 | change feeds |
+ * | 0x24–0x27 | repair |
+ * | 0x2a, 0x2b | history |
+ */
 export const FRAME_TYPES = {
   REPLICATE: 0x04,
   HEARTBEAT: 0x05,
@@ -61,7 +79,7 @@ export function writeFrameHeader(buffer: Uint8Array, type: number, totalBytes: n
   buffer[9] = payloadBytes >>> 24;
 }
 
-/** The type of a well-formed frame that fills `message` exactly. */
+/** Returns the frame type. Throws DecodeError unless `message` is exactly one well-formed frame. */
 export function readFrameType(message: Uint8Array): number {
   if (message.length < FRAME_HEADER_BYTES) throw new DecodeError('frame shorter than its header');
   if (message[0] !== MAGIC_H || message[1] !== MAGIC_Y || message[2] !== MAGIC_P || message[3] !== MAGIC_C) {

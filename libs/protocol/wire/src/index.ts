@@ -1,3 +1,6 @@
+// The bus protocol between nodes: subjects, the frame envelope, frame formats and the transfer of large frames in
+// parts.
+
 export { FRAME_HEADER_BYTES, FRAME_TYPES, FRAME_VERSION, readFrameType, writeFrameHeader } from './frame.js';
 export {
   COMPRESSED_HEADER_BYTES,

@@ -1,10 +1,10 @@
-/** Frames that hold one message: behind the header the version of its format, and then what it says. */
+/** Frames that hold a single message. The payload is a format version (u8) followed by the message body. */
 import { ByteReader, ByteWriter, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, readFrameType, writeFrameHeader } from './frame.js';
 
 const OLDEST_VERSION = 1;
 
-/** `bytes`: about as long as the frame will be. */
+/** Begins a message frame. `bytes` is the estimated frame size. */
 export function beginMessage(version = OLDEST_VERSION, bytes?: number): ByteWriter {
   const writer = new ByteWriter(bytes);
   writer.length = FRAME_HEADER_BYTES;
@@ -12,13 +12,13 @@ export function beginMessage(version = OLDEST_VERSION, bytes?: number): ByteWrit
   return writer;
 }
 
-/** The frame, which is the writer's own memory. */
+/** Finishes the frame and returns it as a view of the writer's buffer. */
 export function endMessage(writer: ByteWriter, type: number): Uint8Array {
   writeFrameHeader(writer.buffer, type, writer.length);
   return writer.written();
 }
 
-/** Reads what follows the version; `what` names the message in errors. Throws DecodeError. */
+/** Returns a reader for the message body. `what` names the message in errors. Throws DecodeError. */
 export function openMessage(frame: Uint8Array, type: number, what: string, newest = OLDEST_VERSION): ByteReader {
   if (readFrameType(frame) !== type) throw new DecodeError(`not ${what}`);
   const reader = new ByteReader(frame, FRAME_HEADER_BYTES);
@@ -29,7 +29,7 @@ export function openMessage(frame: Uint8Array, type: number, what: string, newes
   return reader;
 }
 
-/** Throws DecodeError where something follows what was read. */
+/** Throws DecodeError if unread bytes remain. */
 export function expectEnd({ remaining }: ByteReader, what: string): void {
   if (remaining > 0) throw new DecodeError(`bytes behind ${what}`);
 }

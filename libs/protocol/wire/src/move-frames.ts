@@ -2,12 +2,35 @@ import { ByteReader, type ByteWriter, DecodeError } from '#libs/foundation/kerne
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
- * MOVE: a partition's entries on their way from its primary to the next one, one chunk at a time, each acknowledged.
+ * MOVE frames transfer a partition's entries from its primary to the next primary, one chunk at a time. A MOVE_ACK
+ * acknowledges each chunk.
  *
- * MOVE payload: kind u8, partition u16, epoch u32 (of the source's ownership), token u32 (the table version that began the move), index u32, then for
- * `records` event records, for `history` a piece of it (`libs/hosts/storage-host/src/subscribers/history/past-copy.ts`), and for `end` the shards' sequences: count u16, then per store id u16, sequence 64 bits.
- * MOVE_ACK payload: partition u16, epoch u32, token u32, index u32, accepted u8, incarnation 64 bits (of the process
- * that took the frame: a later process under the same node id has none of the entries).
+ * | MOVE payload field | type |
+ * |---|---|
+ * | kind | u8 |
+ * | partition | u16 |
+ * | epoch of the source's ownership | u32 |
+ * | token: the table version that started the move | u32 |
+ * | index | u32 |
+ * | body | by kind |
+ *
+ * | kind | body |
+ * |---|---|
+ * | `records` | event records |
+ * | `history` | a piece of history (`libs/hosts/storage-host/src/subscribers/history/past-copy.ts`) |
+ * | `end` | the shards' sequences: count u16, then per store: id u16, sequence u64 |
+ *
+ * | MOVE_ACK payload field | type |
+ * |---|---|
+ * | partition | u16 |
+ * | epoch | u32 |
+ * | token | u32 |
+ * | index | u32 |
+ * | accepted | u8 |
+ * | incarnation | u64 |
+ *
+ * The incarnation identifies the receiving process, because a later process with the same node id has none of the
+ * entries.
  */
 export const MOVE_KINDS = { begin: 1, records: 2, end: 3, history: 4 } as const;
 
@@ -23,7 +46,7 @@ export interface MoveHeader {
 
 export interface MoveAck extends Omit<MoveHeader, 'kind'> {
   readonly accepted: boolean;
-  /** The process that answers. */
+  /** The incarnation of the acknowledging process. */
   readonly incarnation: number;
 }
 
@@ -58,7 +81,7 @@ export function readMoveHeader(frame: Uint8Array): MoveHeader {
   return header;
 }
 
-/** The sequences at the end of a move, by store id. */
+/** Decodes the sequences in the `end` frame of a move, by store id. */
 export function readMoveEnd(frame: Uint8Array): Map<number, number> {
   const reader = new ByteReader(frame, MOVE_HEADER_BYTES);
   const sequences = new Map<number, number>();

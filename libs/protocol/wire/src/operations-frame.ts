@@ -2,42 +2,48 @@ import { allocateMessage, BOUNDS, ByteWriter, copyBytes, DecodeError, hasRoomAro
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
- * OPERATIONS: what a gateway sends to a storage node, many operations per frame. An operation is the client's own
- * RESP bytes behind a small header; nothing is translated.
+ * An OPERATIONS frame carries a batch of operations from a gateway to a storage node. Each operation is a small header
+ * followed by the client's unmodified RESP bytes.
  *
- * Payload: link incarnation u32, link sequence u32, version of the table that the operations need u32, count u32, then `count` records:
- *
- * | offset | field |
+ * | payload field | type |
  * |---|---|
- * | 0 | record length u32, this header included |
- * | 4 | operation id u32: unique among the gateway's operations in flight |
+ * | link incarnation | u32 |
+ * | link sequence | u32 |
+ * | table version that the operations need | u32 |
+ * | record count | u32 |
+ * | records | see below |
+ *
+ * | offset | record field |
+ * |---|---|
+ * | 0 | record length u32, including this header |
+ * | 4 | operation id u32, unique among the gateway's operations in flight |
  * | 8 | command id u16 |
  * | 10 | flags u8, see {@link OPERATION_FLAGS} |
  * | 11 | database u8 |
  * | 12 | store id u16 |
  * | 14 | partition u16 (of the first key) |
  * | 16 | epoch u32 of that partition |
- * | 20 | route generation u32 of that partition: the fence that keeps pipelined order over retries |
+ * | 20 | route generation u32 of that partition: the fence that preserves pipeline order across retries |
  * | 24 | remaining deadline in ms u32 |
  * | 28 | if traced: trace id (16 bytes), parent span id (8 bytes) |
- * | | if multi: count u16, then per further partition: partition u16, epoch u32, generation u32 |
+ * | | if multi: count u16, then per additional partition: partition u16, epoch u32, generation u32 |
  * | | the command as a RESP multibulk, to the end of the record |
  */
 export const OPERATION_FLAGS = {
   resp3: 1,
   traced: 2,
   multi: 4,
-  /** A read for a replica, which answers only where it knows that it is not too far behind. */
+  /** A replica read. The replica serves it only if it knows that its lag is within the limit. */
   replica: 32,
 } as const;
 
-/** The consistency level that an operation asks for, in two bits of its flags; `store`: the default of its store. */
+/** The consistency level of an operation, stored in two bits of its flags. `store` means the store's default. */
 export const CONSISTENCY = { store: 0, one: 1, quorum: 2, all: 3 } as const;
 export type Consistency = (typeof CONSISTENCY)[keyof typeof CONSISTENCY];
 
 const CONSISTENCY_SHIFT = 3;
 
-/** The bits of a level, to be or-ed into flags that have none. */
+/** Returns the flag bits of a level, to be ORed into flags that have no level yet. */
 export function consistencyFlags(level: Consistency): number {
   return level << CONSISTENCY_SHIFT;
 }
@@ -100,9 +106,9 @@ export class OperationsReader {
   epoch = 0;
   generation = 0;
   deadlineMs = 0;
-  /** Where the trace ids begin, or -1. */
+  /** The offset of the trace ids, or -1 if the operation is not traced. */
   traceOffset = -1;
-  /** Where the further partitions begin, and how many they are. */
+  /** The offset and the count of the additional partition routes. */
   routesOffset = 0;
   routeCount = 0;
   commandOffset = 0;
@@ -111,7 +117,7 @@ export class OperationsReader {
   private view: DataView = new DataView(EMPTY.buffer);
   private next = 0;
 
-  /** Takes a frame whose envelope has been checked. */
+  /** Starts reading a frame whose envelope has been validated. */
   open(frame: Uint8Array): void {
     if (frame.length < OPERATIONS_HEADER_BYTES) throw new DecodeError('operations frame is truncated');
     this.buffer = frame;
@@ -164,7 +170,7 @@ export class OperationsReader {
     return true;
   }
 
-  /** All that the operation concerns, the first one in front. */
+  /** Returns all partitions of the operation, starting with that of its first key. */
   partitions(): number[] {
     return [this.partition, ...Array.from({ length: this.routeCount }, (_, i) => this.routePartition(i))];
   }
@@ -201,20 +207,20 @@ export class OperationsReader {
 
 const EMPTY = new Uint8Array(0);
 
-/** One more partition that an operation covers. */
+/** The route of an additional partition in a multi-partition operation. */
 export interface PartitionRoute {
   readonly partition: number;
   readonly epoch: number;
   readonly generation: number;
 }
 
-/** What an operation record says besides its routing; one object is reused for many operations. */
+/** The fields of an operation record other than its route. One object is reused for many operations. */
 export interface OperationFields {
   commandId: number;
   flags: number;
   database: number;
   storeId: number;
-  /** Trace id and parent span id, where flags say `traced`. */
+  /** The trace id and parent span id, if the `traced` flag is set. */
   trace: Uint8Array | undefined;
   /** The command as a RESP multibulk. */
   buffer: Uint8Array;
@@ -222,7 +228,7 @@ export interface OperationFields {
   length: number;
 }
 
-/** To be filled in. */
+/** Returns empty fields for the caller to fill in. */
 export function noFields(): OperationFields {
   return {
     commandId: 0,
@@ -238,9 +244,7 @@ export function noFields(): OperationFields {
 
 const NO_ROUTES: readonly PartitionRoute[] = [];
 
-/**
- * Appends one operation record; answers where it begins. `routes` beyond the first partition set the `multi` flag.
- */
+/** Appends an operation record and returns its offset. Additional `routes` set the `multi` flag. */
 export function appendOperation(
   writer: ByteWriter,
   fields: OperationFields,
@@ -284,7 +288,7 @@ function appendRoutes(writer: ByteWriter, routes: readonly PartitionRoute[]): vo
   }
 }
 
-/** Copies a record to the end of `writer` under a new id and route; answers where it begins. */
+/** Appends a copy of a record with a new id and route, and returns its offset. */
 export function appendRerouted(
   writer: ByteWriter,
   record: Uint8Array,
@@ -299,7 +303,7 @@ export function appendRerouted(
   return at;
 }
 
-/** Makes a read for a replica one for the primary. */
+/** Turns a replica read into a read from the primary. */
 export function redirectToPrimary(record: Uint8Array): void {
   record[FLAGS_AT] &= ~OPERATION_FLAGS.replica;
 }
@@ -319,8 +323,8 @@ function rewriteRoute(
 }
 
 /**
- * The record of a large command of one partition, written around it where it lies; it is copied first where there is no room. Its route
- * is still to be written: see {@link frameAround}.
+ * Builds the record of a large single-partition command in place, by writing the header before the command. Copies the
+ * command first if its buffer has no headroom. {@link frameAround} writes the route later.
  */
 export function recordAround(fields: OperationFields, partition: number): Uint8Array {
   const { buffer, offset, length } = fields;
@@ -339,7 +343,7 @@ export function recordAround(fields: OperationFields, partition: number): Uint8A
   return record;
 }
 
-/** The frame of one record of {@link recordAround} under this route, written in front of it. */
+/** Writes the route and a frame header in place for a record from {@link recordAround}, and returns the frame. */
 export function frameAround(
   record: Uint8Array,
   operationId: number,

@@ -5,8 +5,8 @@ import { PART_HEADER_BYTES } from './parts.js';
 const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**
- * Puts one message at a time together, in memory of its own that grows only as bytes really arrive (message-memory.ts); a gap, a wrong CRC or a new message id
- * drops what was there, and a part that comes twice changes nothing.
+ * Reassembles one message at a time from its parts. Memory is committed only as bytes arrive (message-memory.ts). A
+ * gap, a CRC mismatch or a new message id discards the partial message. Duplicate parts are ignored.
  */
 export class PartAssembler {
   private incarnation = 0;
@@ -24,7 +24,7 @@ export class PartAssembler {
     return this.received;
   }
 
-  /** The whole message when this part was its last; the part must be a checked frame of type PART. */
+  /** Adds a PART frame whose envelope has been validated. Returns the whole message if this was its last part. */
   accept(part: Uint8Array): Uint8Array | undefined {
     if (part.length <= PART_HEADER_BYTES) throw new DecodeError('part is truncated');
     const view = new DataView(part.buffer, part.byteOffset, part.byteLength);
@@ -100,7 +100,7 @@ export class PartAssembler {
   }
 }
 
-/** Messages of several senders at a time, told apart by their incarnations; beyond the bound the oldest is given up. */
+/** Reassembles messages from several senders, keyed by incarnation. At the limit, the oldest message is discarded. */
 export class PartAssemblers {
   private readonly bySender = new Map<number, PartAssembler>();
 

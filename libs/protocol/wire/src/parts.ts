@@ -3,24 +3,32 @@ import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 import { type Frame, ownBytes } from './split-frame.js';
 
 /**
- * PART frames carry a frame that is larger than one bus message, a few at a time: the receiver acknowledges each, and
- * the sender keeps at most {@link PART_WINDOW} unacknowledged, so that a large value never floods the bus.
+ * PART frames carry a frame that is larger than one bus message. The receiver acknowledges each part, and the sender
+ * keeps at most {@link PART_WINDOW} parts unacknowledged, so a large value never floods the bus.
  *
- * PART payload: sender's incarnation u32, message id u32, index u32, part count u32, message bytes u32, CRC-32 of the
- * data u32, data (at least one byte). PART_ACK payload: incarnation u32, message id u32, index u32.
+ * | payload field | type | in PART_ACK too |
+ * |---|---|---|
+ * | sender's incarnation | u32 | yes |
+ * | message id | u32 | yes |
+ * | part index | u32 | yes |
+ * | part count | u32 | no |
+ * | message length | u32 | no |
+ * | CRC-32 of the data | u32 | no |
+ * | data | at least one byte | no |
  */
 export const PART_WINDOW = 4;
 export const PART_HEADER_BYTES = FRAME_HEADER_BYTES + 24;
 const PART_ACK_BYTES = FRAME_HEADER_BYTES + 12;
 
-/** Puts a message on the bus, which is `frame` itself or one of its parts; false where the bus refuses it. */
+/** Publishes `message`, which is `frame` itself or one of its parts. Returns false if the bus rejects it. */
 export type TransmitPart = (message: Uint8Array, frame: Frame) => boolean;
 
 /**
- * Sends frames; those above `maxFrameBytes` in parts, one after the other. Later frames wait behind unfinished parts, unless the order
- * is of no matter: then those that need no parts go at once. Nothing is sent twice: a message of which a part or an acknowledgement was lost is given up by {@link tick}, and the next one begins.
+ * Sends frames, splitting those above `maxFrameBytes` into parts, one frame at a time. Later frames queue behind an
+ * unfinished one. If the sender is unordered, frames that need no parts are sent immediately instead. Nothing is
+ * retransmitted: if a part or an acknowledgement is lost, {@link tick} abandons the message and starts the next.
  *
- * Acknowledgements must not go this way: two sides that send each other parts would wait for each other.
+ * Do not send acknowledgements through this class: two peers that send parts to each other would deadlock.
  */
 export class PartSender {
   private readonly queue: Frame[] = [];
@@ -44,12 +52,12 @@ export class PartSender {
     assert(maxFrameBytes > PART_HEADER_BYTES, 'a part must hold at least one byte');
   }
 
-  /** Bytes of the frame that is being sent in parts and of those behind it, but for large values that are sent from their store. */
+  /** The bytes of the current multi-part frame and the frames behind it, excluding large zero-copy values. */
   get queuedBytes(): number {
     return this.queued;
   }
 
-  /** False where the frame, or a part of it, was refused at once: then it has not arrived whole and never will. */
+  /** Returns false if the frame or one of its parts was rejected immediately. The frame then never arrives whole. */
   send(frame: Frame): boolean {
     const isNext = this.queue.length === 0 || !this.isOrdered;
     if (isNext && this.isWhole(frame)) return this.transmit(frame, frame);
@@ -67,7 +75,10 @@ export class PartSender {
     this.pump();
   }
 
-  /** Gives up the message under way when it has made no progress for `patienceMs`, a large one later. To be called now and then. */
+  /**
+   * Abandons the current message if it has made no progress for `patienceMs`, or for `BOUNDS.largePartAckMs` if it is
+   * large. Call this periodically.
+   */
   tick(nowMs: number, patienceMs: number): void {
     if (this.current === undefined || this.progress !== this.seenProgress) {
       this.seenProgress = this.progress;
@@ -78,12 +89,12 @@ export class PartSender {
     }
   }
 
-  /** Gives up `frame` where it is the message under way: not all of it can arrive. */
+  /** Abandons `frame` if it is the current message. For use when one of its parts cannot be delivered. */
   abandon(frame: Frame): void {
     if (this.current === frame) this.giveUp();
   }
 
-  /** Gives up everything, after the link was lost; answers the frames of which something had not been sent yet. */
+  /** Abandons all frames after the link is lost. Returns the frames that had not been sent completely. */
   reset(): readonly Frame[] {
     const isCurrentSent = this.current !== undefined && this.nextIndex === this.partCount();
     const unsent = this.queue.splice(0);
@@ -177,8 +188,8 @@ export function encodePartAck(part: Uint8Array): Uint8Array {
 }
 
 /**
- * An acknowledgement of no part, which the receiver takes for a sign that something large is on its way: what it waits for may be behind
- * that, and has more time.
+ * Encodes a PART_ACK that acknowledges no part. It signals that a large transfer is in progress, so the receiver allows
+ * more time for replies that may be queued behind it.
  */
 export function encodeProgress(): Uint8Array {
   const ack = new Uint8Array(PART_ACK_BYTES);

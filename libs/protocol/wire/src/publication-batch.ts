@@ -6,9 +6,9 @@ import {
   PUBLICATIONS_HEADER_BYTES,
 } from './publications-frame.js';
 
-/** Collects the messages of a turn for one subject, so that they leave as one frame, or as a few where they are many. */
+/** Batches the Pub/Sub messages of one turn for one subject into as few frames as the size limit allows. */
 export class PublicationBatch {
-  /** Messages that the bus did not take: nobody elsewhere gets them. */
+  /** The number of messages that the bus rejected. Other nodes never receive them. */
   dropped = 0;
   private readonly writer = new ByteWriter(4096);
   private count = 0;
@@ -19,7 +19,7 @@ export class PublicationBatch {
     private readonly transmit: (frame: Uint8Array) => boolean,
   ) {}
 
-  /** Channel and message together, of one publication. */
+  /** Returns the maximum combined size of the channel and message of one publication. */
   static maxBytes(maxFrameBytes: number): number {
     return maxFrameBytes - PUBLICATIONS_HEADER_BYTES - PUBLICATION_HEADER_BYTES;
   }
@@ -28,7 +28,10 @@ export class PublicationBatch {
     return this.count === 0;
   }
 
-  /** The caller writes exactly so many bytes of channel and message, which must be within {@link maxBytes}. */
+  /**
+   * Starts a publication. The caller must write exactly the given channel and message bytes to the returned writer.
+   * Their total must not exceed {@link maxBytes}.
+   */
   add(channelLength: number, messageLength: number): ByteWriter {
     const { writer } = this;
     const bytes = PUBLICATION_HEADER_BYTES + channelLength + messageLength;

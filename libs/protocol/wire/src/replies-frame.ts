@@ -2,10 +2,21 @@ import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
- * REPLIES: what a storage node answers, many replies per frame, as finished RESP bytes.
+ * A REPLIES frame carries a batch of encoded RESP replies from a storage node to a gateway.
  *
- * Payload: link incarnation u32 (the gateway's, echoed), sender's table version u32, count u32, then `count` records:
- * record length u32 (these 9 bytes included), operation id u32, status u8, RESP bytes.
+ * | payload field | type |
+ * |---|---|
+ * | the gateway's link incarnation, echoed | u32 |
+ * | sender's table version | u32 |
+ * | record count | u32 |
+ * | records | see below |
+ *
+ * | offset | record field |
+ * |---|---|
+ * | 0 | record length u32, including this 9-byte header |
+ * | 4 | operation id u32 |
+ * | 8 | status u8 |
+ * | 9 | RESP bytes |
  */
 export const REPLY_STATUS = {
   /** The operation was executed; the reply is its outcome. */
@@ -33,7 +44,7 @@ export function beginReply(writer: ByteWriter): number {
   return at;
 }
 
-/** A record that lends a large piece must be its frame's last one. */
+/** Finishes the record at `at`. A record with a large zero-copy piece must be the last in its frame. */
 export function endReply(writer: ByteWriter, at: number, operationId: number, status: number): void {
   writer.view.setUint32(at, writer.length + writer.lent.length - at, true);
   writer.view.setUint32(at + 4, operationId, true);

@@ -1,19 +1,19 @@
 import { concatBytes } from '#libs/foundation/kernel';
 
-/** A finished frame: its bytes, or where they are. */
+/** A finished frame, either contiguous or split across buffers. */
 export type Frame = Uint8Array | SplitFrame;
 
-/** Bytes that only this frame keeps in memory: a large value is its store's, or its client's. */
+/** Returns the bytes that only this frame keeps in memory. A large value belongs to its store or client instead. */
 export function ownBytes(frame: Frame): number {
   return frame instanceof Uint8Array ? frame.length : 0;
 }
 
-/** The frame in one piece: a copy where it lies in several. */
+/** Returns the frame as contiguous bytes. A split frame is copied. */
 export function bytesOf(frame: Frame): Uint8Array {
   return frame instanceof Uint8Array ? frame : frame.join();
 }
 
-/** A frame whose bytes lie in several places, so that a large value is sent from where it is. Nobody writes there any more. */
+/** A frame that spans several buffers, so that a large value is sent without a copy. The buffers must not change. */
 export class SplitFrame {
   readonly length: number;
 
@@ -21,7 +21,7 @@ export class SplitFrame {
     this.length = pieces.reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** Copies bytes `start` to `end` to `at`. */
+  /** Copies the frame's bytes from `start` to `end` into `target` at offset `at`. */
   copyTo(target: Uint8Array, at: number, start: number, end: number): void {
     let pieceStart = 0;
     for (const piece of this.pieces) {
@@ -32,7 +32,7 @@ export class SplitFrame {
     }
   }
 
-  /** All of it as one copy. */
+  /** Returns a contiguous copy of the frame. */
   join(): Uint8Array {
     return concatBytes(this.pieces);
   }

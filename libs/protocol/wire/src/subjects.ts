@@ -1,11 +1,11 @@
 /**
- * Every subject that HyperCache uses, in one place. All begin with `hc.<cluster>.v1`, so that clusters share one NATS
- * and a later version of the protocol can live beside this one.
+ * All subjects that HyperCache uses. Each starts with `hc.<cluster>.v1`, so that several clusters, and several protocol
+ * versions, can share one NATS.
  */
 export interface Subjects {
-  /** Members announce themselves and their state; everybody may listen. */
+  /** Members announce themselves and their state. Any process may subscribe. */
   readonly heartbeat: string;
-  /** The coordinator publishes the cluster table whenever it changes, and now and then. */
+  /** The coordinator publishes the cluster table on every change and periodically. */
   readonly table: string;
   /** Request: the current cluster table. */
   readonly tableRequest: string;
@@ -15,11 +15,11 @@ export interface Subjects {
   readonly epochReports: string;
   /** Request: a gateway asks the coordinator to change stores or settings. */
   readonly change: string;
-  /** Request: the cluster events that coordinators remember. */
+  /** Request: the cluster events that the coordinators retain. */
   readonly events: string;
-  /** A member leaves on purpose. */
+  /** A member announces that it is leaving gracefully. */
   readonly leave: string;
-  /** Raft messages for one coordinator, by its id in the group; a coordinator that is refused hears here why. */
+  /** Raft messages for one coordinator, by its Raft id. `raftRefusal` carries the reason if the group rejects it. */
   raft(raftId: number): string;
   raftRefusal(raftId: number): string;
   /** Cluster events, `<prefix>.<EventName>`; `clusterEvents` subscribes to all. */
@@ -27,51 +27,51 @@ export interface Subjects {
   clusterEvent(name: string): string;
   /** Operations for one storage node (data connection). */
   operations(nodeId: string): string;
-  /** Replies to one gateway; `link` tells which link and frame a "no responders" notice belongs to. */
+  /** Replies to one gateway. `link` identifies the link and frame that a "no responders" notice refers to. */
   replies(gatewayId: string, link: string): string;
   /** What a gateway subscribes to for its replies. */
   allReplies(gatewayId: string): string;
   /** Request: whether a member is alive. */
   ping(nodeId: string): string;
-  /** Request: a member pings another one, and tells whether it answered. */
+  /** Request: a member pings another member and reports whether it replied. */
   probe(nodeId: string): string;
-  /** A process hears here why the coordinators do not take it in. */
+  /** Notifies a process of the reason why the coordinators do not admit it. */
   refused(nodeId: string): string;
-  /** A process hears here that another one counts as its node. */
+  /** Notifies a process that another process now holds its node id. */
   idLost(nodeId: string): string;
-  /** Partition copies from other storage nodes (data connection). */
+  /** Partition transfers from other storage nodes (data connection). */
   moves(nodeId: string): string;
   /** Request: the changes of a store that a storage node has (data connection). */
   changesOf(nodeId: string): string;
   /** Request: how far a storage node has published its changes of a store in JetStream (data connection). */
   publishedBy(nodeId: string): string;
-  /** What happened to a store's entries in one partition, for everybody who wants to follow. */
+  /** The change feed of one partition of a store, for any subscriber. */
   changes(store: string, partition: number): string;
   readonly allChanges: string;
-  /** Who may decide about a partition, among its owners (control connection). */
+  /** Ownership messages between the owners of a partition (control connection). */
   ownership(nodeId: string): string;
-  /** Messages that clients publish, for gateways whose clients listen to channels or patterns (data connection). */
+  /** Pub/Sub messages, for gateways with channel or pattern subscribers (data connection). */
   readonly publications: string;
-  /** Those for one channel alone, by a part of its slot (`shardGroup`). */
+  /** Sharded Pub/Sub messages, by a group that is derived from the channel's slot (`shardGroup`). */
   shardPublications(group: number): string;
-  /** What happens to keys, as messages of Redis's keyspace channels. */
+  /** Keyspace notifications, as messages on the Redis keyspace channels. */
   readonly keyspaceEvents: string;
-  /** Records from one primary for one replica, and what the replica answers (data connection). */
+  /** Records from one primary to one replica, and the replica's responses (data connection). */
   replicate(replicaId: string, primaryId: string): string;
   replicated(primaryId: string, replicaId: string): string;
-  /** Request: what a storage node alone has of a group, asked by its primary (data connection). */
+  /** Request from the primary: the records of a group that only this storage node has (data connection). */
   suffixOf(nodeId: string): string;
-  /** Request: what a store's entries were in a partition, of an owner that had it before the asking one (data connection). */
+  /** Request to a previous owner of a partition: the entry history of a store in it (data connection). */
   pastOf(nodeId: string): string;
   /** Request: the last records of the groups that a storage node leads, for its replicas (data connection). */
   positionsOf(nodeId: string): string;
-  /** Request: what an owner has of a shard, for the primary that compares copies (data connection). */
+  /** Request: an owner's contents of a shard, for the primary that compares replicas (data connection). */
   compare(nodeId: string): string;
-  /** Request: how far a storage node has compared copies, or that it is to begin (data connection). */
+  /** Request: report the progress of a storage node's replica comparison, or start one (data connection). */
   repair(nodeId: string): string;
 }
 
-/** Who reads the frames of a subject, and whether another storage node sends them. */
+/** The receiver of a subject's frames, and whether they travel between two storage nodes. */
 export interface FrameWay {
   readonly receiver: string;
   readonly isBetweenStorageNodes: boolean;
@@ -79,7 +79,7 @@ export interface FrameWay {
 
 const TOKEN = /^[A-Za-z0-9_-]{1,64}$/;
 
-/** Names of clusters and nodes are single subject tokens. */
+/** Returns whether `name` is a single subject token, as cluster and node names must be. */
 export function isSubjectToken(name: string): boolean {
   return TOKEN.test(name);
 }
@@ -133,7 +133,10 @@ export function subjectsOf(cluster: string): Subjects {
   };
 }
 
-/** Of subjects for operations, replies, copies and records; undefined of all others, which people and other programs may read. */
+/**
+ * Returns the frame direction of an operations, replies, moves or replication subject. Returns undefined for all other
+ * subjects, which operators and other programs may read.
+ */
 export function frameWayOf(subject: string): FrameWay | undefined {
   const [, , , kind, receiver] = subject.split('.');
   if (kind === 'mv' || kind === 'rep') return { receiver, isBetweenStorageNodes: true };
