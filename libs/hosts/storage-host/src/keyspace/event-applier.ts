@@ -8,7 +8,7 @@ import {
   type KeyedBody,
   type KeyedBodyReader,
 } from '#libs/data/events';
-import { BOUNDS, DecodeError, hasRoomAround } from '#libs/foundation/kernel';
+import { assert, BOUNDS, DecodeError, hasRoomAround } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -18,13 +18,16 @@ import type { StoreShards } from '../stores/store-shards.js';
  * A record may be applied twice, provided that all later records are applied again as well; the result is the same.
  *
  * Call {@link apply}, not the visitor methods. Each returns false if the change does not fit in memory. Replay and replication run
- * this code for every event, so it allocates only under memory pressure and for large collections.
+ * this code for every event, so it creates objects only under memory pressure and for large collections.
  */
-export class EventApplier implements EventVisitor<boolean, StoreShards> {
-  private readonly decoder = new EventDecoder<boolean, StoreShards>(this);
+export class EventApplier implements EventVisitor<boolean, number> {
+  private readonly decoder = new EventDecoder<boolean, number>(this);
   private readonly collections: ArrivingCollections;
-  /** The time at which the current record happened. */
-  private timeMs = 0;
+  /**
+   * The store of the current record; unset between records, so that a dropped store can be collected. The record's time is the
+   * decoder's context instead of a field, because V8 would allocate a number each time such a field is passed to the engine.
+   */
+  private currentStore: StoreShards | undefined;
 
   constructor(private readonly pressured: PressuredWrite) {
     this.collections = new ArrivingCollections(pressured);
@@ -45,14 +48,17 @@ export class EventApplier implements EventVisitor<boolean, StoreShards> {
    * Throws DecodeError for an invalid record.
    */
   apply(store: StoreShards, record: EventRecord, timeMs: number): boolean {
-    this.timeMs = timeMs;
     // Only another unit may follow a unit that ends inside an element.
     if (record.kind !== EVENT_KINDS.collectionUnit) this.collections.expectWhole();
-    return this.decoder.decode(record, store);
+    this.currentStore = store;
+    const isApplied = this.decoder.decode(record, timeMs);
+    this.currentStore = undefined;
+    return isApplied;
   }
 
   /** Passes the body on unparsed, because the engine parses and validates it. */
-  onEntrySet(record: EventRecord, _body: EntryBodyReader, store: StoreShards): boolean {
+  onEntrySet(record: EventRecord, _body: EntryBodyReader, timeMs: number): boolean {
+    const { store } = this;
     const { partition, sequence, buffer, bodyOffset, bodyLength } = record;
     checkEntryValue(buffer, bodyOffset, bodyLength);
     if (store.engine.usedBytes < store.marks.backPressureBytes) {
@@ -63,18 +69,20 @@ export class EventApplier implements EventVisitor<boolean, StoreShards> {
         hasRoomAround(buffer) &&
         store.tier === undefined;
       const isStored = isZeroCopy
-        ? store.entries.setKept(partition, version, buffer, bodyOffset, bodyLength, this.timeMs)
-        : store.entries.set(partition, version, buffer, bodyOffset, bodyLength, this.timeMs);
+        ? store.entries.setKept(partition, version, buffer, bodyOffset, bodyLength, timeMs)
+        : store.entries.set(partition, version, buffer, bodyOffset, bodyLength, timeMs);
       if (isStored) return true;
     }
-    return this.setUnderPressure(store, record);
+    return this.setUnderPressure(store, record, timeMs);
   }
 
-  onCollectionUnit(record: EventRecord, body: EntryBodyReader, store: StoreShards): boolean {
-    return this.collections.apply(store, record, body.readEntry(), this.timeMs);
+  onCollectionUnit(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {
+    const { store } = this;
+    return this.collections.apply(store, record, body.readEntry(), timeMs);
   }
 
-  onEntryRemoved(record: EventRecord, body: KeyedBodyReader, store: StoreShards): boolean {
+  onEntryRemoved(record: EventRecord, body: KeyedBodyReader): boolean {
+    const { store } = this;
     const { partition, buffer } = record;
     const keyed = body.readKeyed();
     const { database, keyOffset, keyLength } = keyed;
@@ -84,28 +92,32 @@ export class EventApplier implements EventVisitor<boolean, StoreShards> {
     return true;
   }
 
-  onEntryExpirySet(record: EventRecord, body: KeyedBodyReader, store: StoreShards): boolean {
+  onEntryExpirySet(record: EventRecord, body: KeyedBodyReader, timeMs: number): boolean {
+    const { store } = this;
     const keyed = body.readKeyed();
-    return setExpiry(store, record, keyed) || this.setExpiryUnderPressure(store, record, keyed);
+    return setExpiry(store, record, keyed) || this.setExpiryUnderPressure(store, record, keyed, timeMs);
   }
 
-  onShardCleared({ partition }: EventRecord, database: number, store: StoreShards): boolean {
+  onShardCleared({ partition }: EventRecord, database: number): boolean {
+    const { store } = this;
     store.entries.clear(partition, database);
     return true;
   }
 
-  /** Restores the creation time, so that a transfer does not extend the entry's absolute lifetime. */
-  onEntryCreated(record: EventRecord, body: KeyedBodyReader, store: StoreShards): boolean {
+  /** Restores the creation time, so that a transfer does not extend the entry's absolute lifetime. The sender's clock may be ahead. */
+  onEntryCreated(record: EventRecord, body: KeyedBodyReader, timeMs: number): boolean {
+    const { store } = this;
     const keyed = body.readKeyed();
     const ref = find(store, record, keyed);
-    if (ref !== ABSENT) store.engine.times.setCreated(record.partition, ref, this.notInFuture(keyed.timeMs));
+    if (ref !== ABSENT) store.engine.times.setCreated(record.partition, ref, Math.min(keyed.timeMs, timeMs));
     return true;
   }
 
-  onEntryModified(record: EventRecord, body: KeyedBodyReader, store: StoreShards): boolean {
+  onEntryModified(record: EventRecord, body: KeyedBodyReader, timeMs: number): boolean {
+    const { store } = this;
     const keyed = body.readKeyed();
     const ref = find(store, record, keyed);
-    if (ref !== ABSENT) store.engine.times.setModified(record.partition, ref, this.notInFuture(keyed.timeMs));
+    if (ref !== ABSENT) store.engine.times.setModified(record.partition, ref, Math.min(keyed.timeMs, timeMs));
     return true;
   }
 
@@ -140,22 +152,21 @@ export class EventApplier implements EventVisitor<boolean, StoreShards> {
   }
 
   /** Evicts entries, if the store allows it, until the record fits. Separate, so that only this path allocates the closure. */
-  private setUnderPressure(store: StoreShards, record: EventRecord): boolean {
+  private setUnderPressure(store: StoreShards, record: EventRecord, timeMs: number): boolean {
     const { partition, sequence, buffer, bodyOffset, bodyLength } = record;
-    const { timeMs } = this;
     return this.pressured.applyDecided(store, bodyLength, timeMs, () =>
       store.entries.set(partition, sequence & 0xffff, buffer, bodyOffset, bodyLength, timeMs),
     );
   }
 
   /** Adding an expiry makes an entry longer, so it can need eviction too. */
-  private setExpiryUnderPressure(store: StoreShards, record: EventRecord, keyed: KeyedBody): boolean {
-    return this.pressured.applyDecided(store, record.bodyLength, this.timeMs, () => setExpiry(store, record, keyed));
+  private setExpiryUnderPressure(store: StoreShards, record: EventRecord, keyed: KeyedBody, timeMs: number): boolean {
+    return this.pressured.applyDecided(store, record.bodyLength, timeMs, () => setExpiry(store, record, keyed));
   }
 
-  /** The sender's clock may be ahead of this node's. */
-  private notInFuture(timeMs: number): number {
-    return Math.min(timeMs, this.timeMs);
+  private get store(): StoreShards {
+    assert(this.currentStore !== undefined, 'a visitor method was called outside apply()');
+    return this.currentStore;
   }
 }
 
