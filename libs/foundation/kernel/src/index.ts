@@ -34,5 +34,6 @@ export {
   INT64_MIN,
   MAX_EXPIRES_AT_MS,
   MAX_REPLICATION_FACTOR,
+  RESET_SETTING,
   TRACE_ID_BYTES,
 } from './shared-constants.js';

@@ -24,3 +24,6 @@ export const TRACE_ID_BYTES = 16;
 /** The range of Redis integers. */
 export const INT64_MAX = 2n ** 63n - 1n;
 export const INT64_MIN = -(2n ** 63n);
+
+/** The value that makes CONFIG SET restore a setting to what the nodes were started with. The REST API sends it for null. */
+export const RESET_SETTING = 'default';

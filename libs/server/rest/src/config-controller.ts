@@ -1,5 +1,6 @@
 import { Controller, Get, HttpCode, Inject, Patch, Req, UseGuards } from '@nestjs/common';
 import { CLUSTER_LIMITS, DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import { RESET_SETTING } from '#libs/foundation/kernel';
 import { BearerGuard } from './bearer-guard.js';
 import { CommandRunner } from './command-runner.js';
 import { type FieldFault, invalid, invalidField, problem, ProblemException, shortened } from './problem.js';
@@ -21,9 +22,6 @@ interface SettingReply {
 export interface SettingsReply {
   readonly settings: readonly SettingReply[];
 }
-
-/** What CONFIG SET takes for "back to what the nodes were started with". */
-const BACK_TO_START = 'default';
 
 /** Settings: those of the gateway that answers, and changes of every node's. */
 @Controller(`${API_PREFIX}/config`)
@@ -48,7 +46,7 @@ export class ConfigController {
     const wanted = changesOf(await this.bodies.readJson(request, REST_BOUNDS.maxConfigBodyBytes));
     const faults = settings.faultsOf(wanted.map(({ path, value }) => ({ path, value })));
     if (faults.length > 0) throw refusal(faults, wanted);
-    const words = wanted.flatMap(({ path, value }) => [path, value ?? BACK_TO_START]);
+    const words = wanted.flatMap(({ path, value }) => [path, value ?? RESET_SETTING]);
     const { trace } = contextOf(request);
     const target = { store: DEFAULT_STORE_NAME, database: 0, trace };
     if (words.length > 0) await this.commands.run(target, ['CONFIG', 'SET', ...words]);

@@ -9,7 +9,7 @@ import {
   storeFromPreset,
 } from '#libs/control/cluster';
 import { inOptionWords, type RuntimeSettings, type SettingsPlan } from '#libs/commands';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
+import { DATABASE_COUNT, RESET_SETTING } from '#libs/foundation/kernel';
 import type { SettingChange } from '#libs/foundation/ports';
 import type { GatewayOptions } from '../context/options.js';
 import { DEFAULT_STORE_SETTINGS, REDIS_ALIASES, SettingRefusal } from './redis-settings.js';
@@ -17,8 +17,6 @@ import type { SettingsSource } from '../context/settings-source.js';
 
 /** The default store that is reported until the first cluster table arrives. */
 const UNKNOWN_STORE = storeFromPreset('general', { name: DEFAULT_STORE_NAME });
-/** The value that reverts a run-time change. */
-const BACK_TO_START = 'default';
 const IMMUTABLE = "can't set immutable config";
 
 /**
@@ -112,7 +110,7 @@ function inRedisWords(fault: string): string {
 }
 
 function isTakenBack(value: string): boolean {
-  return value.toLowerCase() === BACK_TO_START;
+  return value.toLowerCase() === RESET_SETTING;
 }
 
 function changeOf(name: string, value: string): SettingChange | SettingRefusal {
