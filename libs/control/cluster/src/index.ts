@@ -1,3 +1,7 @@
+/**
+ * The cluster's metadata: the table of members, partitions and stores, the pure state machine that changes it, and the
+ * control plane's messages with their codecs.
+ */
 export { emptyFolderText, lacksFolder, sharesOf } from './state-machine/decide-parts.js';
 export { encodeClusterTable, decodeClusterTable, isPartitionCount } from './codec/cluster-table-codec.js';
 export {

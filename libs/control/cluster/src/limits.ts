@@ -2,21 +2,24 @@ import { assert, BOUNDS, MAX_REPLICATION_FACTOR, SLOT_COUNT } from '#libs/founda
 
 const KIB = 1024;
 
-/** Bounds of what the control plane's messages may hold: larger ones are refused before they are built. */
+/** Limits on the contents of control plane messages. A message that exceeds them is rejected before it is built. */
 export const CLUSTER_LIMITS = {
-  /** Members of every role; indexes of nodes fit 16 bits. */
+  /** Members of all roles together. Node indexes must fit in 16 bits. */
   maxNodes: 512,
-  /** Coordinators of one cluster: each change waits for a majority of them. */
+  /** Coordinators per cluster. Each change waits for a majority of them. */
   maxCoordinators: 15,
   maxPartitions: SLOT_COUNT,
-  /** Owners of one partition, so also the highest replication factor. */
+  /** Owners per partition, and therefore the highest replication factor. */
   maxOwners: MAX_REPLICATION_FACTOR,
-  /** Owners of all partitions together: the table is one message. Three each of 16,384, or eight each of 4,096. */
+  /**
+   * Owners of all partitions together, bounded because the table is one message. Allows three owners for each of 16,384
+   * partitions, or eight for each of 4,096.
+   */
   maxCopies: 49_152,
-  /** Partitions that move at a time. */
+  /** Concurrent partition moves. */
   maxMoves: 1024,
   maxStores: 256,
-  /** Key prefixes with a time to live of their own: of one store, and of all stores together. */
+  /** Key prefixes with their own TTL: per store, and across all stores. */
   maxTtlPrefixes: 32,
   maxTtlPrefixesInAll: 512,
   maxTtlPrefixBytes: 64,
@@ -25,56 +28,56 @@ export const CLUSTER_LIMITS = {
   maxSettingPathLength: 64,
   /** UTF-8 bytes. */
   maxSettingValueBytes: 256,
-  /** Users of gateways that are changed at run time, and passwords of one. */
+  /** Gateway users that are changed at run time, the length of a user's name, and passwords per user. */
   maxUsers: 64,
   maxUserNameLength: 128,
   maxPasswords: 4,
-  /** Store ids that there may ever be at one time; they have 16 bits on the wire. */
+  /** The highest store id. Store ids have 16 bits on the wire. */
   maxStoreId: 0xffff,
   /** Changes in one request. */
   maxChangesAtOnce: 64,
-  /** Partitions that one decision gives another primary, so that it fits an entry of the log; the rest follows at once. */
+  /** Partitions that one decision fails over, so that the decision fits one log entry. The rest follow immediately. */
   maxFailoversAtOnce: 4096,
-  /** Events that one entry of the coordinators' log may have. */
+  /** Events in one entry of the coordinators' log. */
   maxEventsAtOnce: 0x7fff,
-  /** Requests for changes that are remembered, so that one that is repeated is not carried out again. */
+  /** Change requests that are remembered, so that a retried request is not applied twice. */
   maxRememberedRequests: 256,
   /** Relative share of partitions of one storage node. */
   maxWeight: 64,
-  /** Characters of zones and versions. */
+  /** Characters in a zone name or software version. */
   maxLabelLength: 64,
   maxHostLength: 253,
   /** Characters of a reason or an event's field. */
   maxReasonLength: 1024,
   maxTableBytes: BOUNDS.maxFrameBytes,
   maxHeartbeatBytes: 64 * KIB,
-  /** Moves, leaves, table requests and cluster events. */
+  /** Size of move reports, leave messages, table requests and cluster events. */
   maxMessageBytes: 64 * KIB,
-  /** Pings, probes and their replies. */
+  /** Size of pings, probes and their replies. */
   maxProbeBytes: 256,
-  /** How long a member waits at most for the answer of one that it probes for another. */
+  /** The longest time that a member waits for the target's reply in an indirect probe. */
   maxProbeTimeoutMs: 60_000,
   /** Names of capabilities in a heartbeat. */
   maxCapabilities: 32,
-  /** Earlier processes with the same data folder that a heartbeat names. */
+  /** Earlier processes with the same data folder that a heartbeat lists. */
   maxPredecessors: 64,
   /** Databases whose keys a heartbeat counts. */
   maxDatabases: 256,
   /** Moves that a heartbeat reports. */
   maxReportedMoves: 1024,
-  /** Partitions that a heartbeat reports as lagging; more are counted and unknown. */
+  /** Lagging partitions that a heartbeat lists. Any others are counted but not identified. */
   maxReportedLagging: 1024,
   /** Members that the leader's heartbeat names as held back. */
   maxReportedHeldBack: 64,
-  /** Epochs of each kind that one report names; a node with more to say sends several. */
+  /** Epochs of each kind (served, failed) in one report. A node with more sends several reports. */
   maxEpochReports: 2048,
   maxEventFields: 32,
-  /** Remembered events in one answer, and the bytes of that answer. */
+  /** Retained events in one reply, and the size of that reply. */
   maxListedEvents: 1_000,
   maxListedEventsBytes: 512 * KIB,
-  /** Replaced processes that are remembered of one node id. */
+  /** Superseded incarnations that are remembered per node id. */
   maxSuperseded: 16,
-  /** A coordinator's state: the table and the replaced processes of each node. */
+  /** Size of a coordinator's state: the table and each node's superseded incarnations. */
   maxStateBytes: 2 * BOUNDS.maxFrameBytes,
 } as const;
 

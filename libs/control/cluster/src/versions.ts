@@ -1,58 +1,64 @@
 import type { MemberRole } from './table/member.js';
 
 /**
- * Versions of the control plane's messages. A format version says how a message is to be read: it is raised only by a change that
- * an older reader would misunderstand (protobuf's added fields are none), and this release reads its own and the one before.
+ * The format version of control plane messages. It is raised only for a change that an older reader would misinterpret;
+ * adding a protobuf field is not such a change. A release reads its own version and the previous one.
  */
 export const FORMAT_VERSION = 1;
 export const OLDEST_FORMAT_VERSION = 1;
 
 /**
- * What members write for one another only once all of them read it, each with the cluster's feature level from which on that is so.
- * Whoever adds such a thing adds a row, with the next level where the last one has been released.
+ * Features that members use with each other only once all of them can read the result, each with the cluster feature
+ * level that enables it. Add a row for each new feature, and use the next level if the last one has been released.
  */
 export const FEATURES = {
-  /** The mark of a flush whose reply waits for copies: event records of format 3. */
+  /** The mark on a flush whose reply waits for replicas: event record format 3. */
   flushMarks: 2,
-  /** LeaderElected in the coordinators' log: commands of format 2. */
+  /** LeaderElected in the coordinators' log: command format 2. */
   leaderEvents: 2,
   /** Users that are changed at run time: UserChanged and UserRemoved in the coordinators' log. */
   users: 2,
-  /** Snapshots of the coordinators that name their format. */
+  /** Coordinator snapshots with a header that names their format. */
   snapshotHeads: 2,
-  /** Compressed frames; beyond that each process says whether it reads them, see {@link ZSTD}. */
+  /** Compressed frames. In addition, each process advertises whether it can read them; see {@link ZSTD}. */
   compressedFrames: 2,
-  /** Changes of stores with copies as those who lead a partition tell them: answers of format 2. */
+  /** Changes of replicated stores as reported by a partition's primary: reply format 2. */
   committedChanges: 2,
-  /** Histories of entries that move along with their partitions: another kind of MOVE frame. */
+  /** Entry histories that move with their partitions: an additional kind of MOVE frame. */
   movedHistories: 2,
-  /** Owners ask each other for histories of entries: PAST_ASKED. */
+  /** Owners request entry histories from each other: PAST_ASKED. */
   lentHistories: 2,
-  /** Owners whose log was damaged say so when they seal. */
+  /** An owner whose log was damaged reports that when it seals. */
   forgottenLogs: 2,
 } as const;
 export type Feature = keyof typeof FEATURES;
 
 /**
- * The highest level that this release knows. The cluster's own is in its table: the highest that all members know. Coordinators agree
- * on it, and it never falls.
+ * The highest feature level that this release supports. The cluster's own level is in its table and is the highest that
+ * all members support. Coordinators agree on it, and it never decreases.
  */
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
-/** Of clusters that releases have formed which agreed on none. */
+/** The level at which a cluster starts, and that of clusters formed by releases that did not negotiate one. */
 export const FIRST_FEATURE_LEVEL = 1;
 
 export function isUsed(feature: Feature, level: number): boolean {
   return level >= FEATURES[feature];
 }
 
-/** Answers pings, and pings others for those who ask. */
+/** Capability: the member replies to pings, and pings other members on request. */
 export const PROBES = 'probes';
-/** Works with several owners of a partition. Where a member does not, every replication factor is 1 (`replication.ts`). */
+/**
+ * Capability: the member supports partitions with several owners. If any member lacks it, every replication factor is 1
+ * (see `replication.ts`).
+ */
 export const REPLICATION = 'replication';
-/** Reads frames that were compressed by zstd. Told by processes whose Node has it, beside {@link CAPABILITIES}. */
+/**
+ * Capability: the member reads zstd-compressed frames. A process whose Node.js supports zstd advertises it in addition
+ * to {@link CAPABILITIES}.
+ */
 export const ZSTD = 'zstd';
 
-/** What members of this release can do beyond their feature level, as heartbeats tell it. */
+/** The capabilities that this release's members advertise in heartbeats, in addition to their feature level. */
 export const CAPABILITIES: Readonly<Record<MemberRole, readonly string[]>> = {
   gateway: [PROBES, REPLICATION],
   coordinator: [PROBES, REPLICATION],

@@ -1,4 +1,6 @@
-/** Requests for changes, and their answers, as protobuf. All decoders throw DecodeError and keep no bytes. */
+/**
+ * Protobuf codecs of change requests and replies. All decoders throw DecodeError on invalid input and do not retain it.
+ */
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { assertNever } from '#libs/foundation/kernel';
 import { REFUSAL_CODES, type ChangeReply, type ChangeRequest, type ClusterChange } from '../messages/cluster-change.js';
@@ -32,7 +34,7 @@ const BOUNDS_OF_REQUEST = {
 };
 const BOUNDS_OF_REPLY = { maxBytes: CLUSTER_LIMITS.maxMessageBytes, maxOccurrences: {} };
 
-/** Throws RangeError where the changes together exceed one message. */
+/** Encodes a change request. Throws RangeError if the changes do not fit in one message. */
 export function encodeChangeRequest(request: ChangeRequest): Uint8Array {
   const { clusterId, requestId } = request;
   const changes = request.changes.map(fromChange);

@@ -1,4 +1,4 @@
-/** A coordinator's state as protobuf, for its file. */
+/** Protobuf codec of a coordinator's state, as stored on disk. */
 import { create, toBinary } from '@bufbuild/protobuf';
 import type { ClusterState } from '../state-machine/cluster-state.js';
 import { decodeClusterTable, encodeClusterTable } from './cluster-table-codec.js';
@@ -39,7 +39,7 @@ export function encodeClusterState(state: ClusterState): Uint8Array {
   );
 }
 
-/** Throws DecodeError; `bytes` are not kept. */
+/** Decodes a coordinator's state without retaining `bytes`. Throws DecodeError on invalid input. */
 export function decodeClusterState(bytes: Uint8Array): ClusterState {
   const message = decodeMessage(CoordinatorStateSchema, bytes, BOUNDS_OF_STATE);
   checkFormatVersion('CoordinatorState', message.formatVersion);

@@ -1,4 +1,4 @@
-/** The cluster table as protobuf. Whatever decodes is consistent: nobody checks a table again. */
+/** Protobuf codec of the cluster table. A table that decodes is consistent, so callers do not validate it again. */
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { assert, utf8Bytes } from '#libs/foundation/kernel';
 import {
@@ -62,7 +62,7 @@ export function encodeClusterTable(table: ClusterTable): Uint8Array {
   return bytes;
 }
 
-/** Throws DecodeError on anything inconsistent or oversized; `bytes` are not kept. */
+/** Decodes a table without retaining `bytes`. Throws DecodeError if the table is inconsistent or oversized. */
 export const decodeClusterTable = sharing(toClusterTable);
 
 function toClusterTable(bytes: Uint8Array): ClusterTable {

@@ -1,8 +1,15 @@
 /**
- * Cluster events as coordinators replicate them: a batch says how many events there were before it, when its leader
- * decided it, and what happened. Little-endian: index of the last event before (u64), wall clock (u64), number of
- * events (u16), then each event as its code (u8) and the fields of its row in `event-fields.ts`. The codes are part
- * of the protocol: an event that gets another field gets another code, and keeps the earlier row where that says all.
+ * Codec of the event batches that coordinators replicate. All integers are little-endian.
+ *
+ * | field          | type | meaning                                                            |
+ * | -------------- | ---- | ------------------------------------------------------------------ |
+ * | baseEventIndex | u64  | Index of the last event before the batch                           |
+ * | atMs           | u64  | The leader's wall clock when it decided the batch                  |
+ * | count          | u16  | Number of events                                                   |
+ * | events         |      | Each: its code (u8), then the fields of its `event-fields.ts` row  |
+ *
+ * The codes are part of the protocol. An event that gains a field gets a new code, and is still written with its
+ * earlier row whenever that row can represent it.
  */
 import { ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import type { ClusterEvent, ClusterEventName } from '../state-machine/cluster-event.js';
@@ -11,13 +18,13 @@ import { EARLIER_ROWS, EVENT_ROWS, type FieldCodec } from './event-fields.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 
 /**
- * The latest version of the format, which the log entry names. What is new in one are events (`since` in their rows): a release that
- * knows only the version before refuses the entry as a whole, in place of an event in it.
+ * The latest version of the batch format. Each log entry names its version. A new version adds events (`since` in their
+ * rows), so that an older release rejects the whole entry instead of one event in it.
  */
 export const EVENT_BATCH_VERSION = 2;
 
 export interface EventBatch {
-  /** The events before this batch; it counts only where it follows on them. */
+  /** The number of events before this batch. The batch applies only if it directly follows them. */
   readonly baseEventIndex: number;
   /** Wall-clock milliseconds since the Unix epoch, as the leader read it. */
   readonly atMs: number;
@@ -39,7 +46,9 @@ const BY_CODE = new Map(
   [ROWS, EARLIER].flatMap((rows) => Object.entries(rows).map(([name, row]) => [row.code, { name, row }] as const)),
 );
 
-/** The lowest version that has all these events, so that every release reads what it can. */
+/**
+ * Returns the lowest format version that has all these events, so that older releases can read the batch if possible.
+ */
 export function eventBatchVersion(events: readonly ClusterEvent[]): number {
   return events.reduce((version, { type }) => Math.max(version, ROWS[type].since ?? 1), 1);
 }
@@ -62,7 +71,7 @@ export function writeEventBatch(writer: ByteWriter, { baseEventIndex, atMs, even
   }
 }
 
-/** Throws DecodeError; `bytes` are not kept. */
+/** Decodes a batch without retaining `bytes`. Throws DecodeError on invalid input. */
 export function decodeEventBatch(bytes: Uint8Array): EventBatch {
   const reader = new ByteReader(bytes);
   const baseEventIndex = reader.u53();

@@ -1,4 +1,4 @@
-/** Notices of cluster events as protobuf. */
+/** Protobuf codec of cluster event notices. */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { check, checkFormatVersion, decodeMessage, toNumber, toReason } from './decode.js';
 import { NOTICE_FIELDS, isEventNoticeName, type AnyEventNotice } from '../messages/event-notice.js';
@@ -25,8 +25,8 @@ export function encodeEventNotice(notice: AnyEventNotice): Uint8Array {
 }
 
 /**
- * What a storage node tells by itself, as no change of the cluster: it has no index, coordinators do not remember it, and whoever
- * does not know its name passes over it.
+ * Encodes a notice that a storage node publishes itself and that does not change the cluster. It has no index,
+ * coordinators do not retain it, and subscribers that do not know its name ignore it.
  */
 export function encodeNodeNotice(name: string, atMs: number, fields: Readonly<Record<string, string>>): Uint8Array {
   return toBinary(
@@ -35,7 +35,10 @@ export function encodeNodeNotice(name: string, atMs: number, fields: Readonly<Re
   );
 }
 
-/** Undefined for an event that this release does not know. Throws DecodeError; `bytes` are not kept. */
+/**
+ * Decodes a notice without retaining `bytes`. Returns undefined for an event that this release does not know. Throws
+ * DecodeError on invalid input.
+ */
 export function decodeEventNotice(bytes: Uint8Array): AnyEventNotice | undefined {
   const message = decodeMessage(ClusterEventSchema, bytes, BOUNDS_OF_NOTICE);
   checkFormatVersion('ClusterEvent', message.formatVersion);

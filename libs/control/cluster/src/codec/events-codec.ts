@@ -1,4 +1,4 @@
-/** Requests for the events that coordinators remember, and their answers, as protobuf. */
+/** Protobuf codecs of requests for the events that coordinators retain, and of the replies. */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { check, checkFormatVersion, decodeMessage, toNumber, toToken } from './decode.js';
 import { decodeEventNotice, encodeEventNotice } from './event-notice-codec.js';
@@ -8,11 +8,11 @@ import { CLUSTER_LIMITS } from '../limits.js';
 import { FORMAT_VERSION } from '../versions.js';
 
 export interface EventsRequest {
-  /** Events from this index on; 0: the newest ones. */
+  /** The index of the first event to return; 0 requests the newest events. */
   readonly since: number;
   /** From 1 to `CLUSTER_LIMITS.maxListedEvents`. */
   readonly limit: number;
-  /** Of {@link EVENT_KINDS}; empty: events of all kinds. */
+  /** The {@link EVENT_KINDS} to return; empty requests all kinds. */
   readonly kinds: readonly string[];
 }
 
@@ -22,11 +22,11 @@ export interface SentEventsRequest extends EventsRequest {
 }
 
 export interface EventsReply {
-  /** Index of the oldest event that is remembered; 0 where there is none. */
+  /** Index of the oldest retained event; 0 if there is none. */
   readonly firstIndex: number;
-  /** Index of the newest event; 0 where there is none. */
+  /** Index of the newest event; 0 if there is none. */
   readonly lastIndex: number;
-  /** The oldest first. */
+  /** Ordered oldest first. */
   readonly notices: readonly AnyEventNotice[];
 }
 
@@ -47,7 +47,7 @@ export function encodeEventsRequest({ since, kinds, ...rest }: SentEventsRequest
   );
 }
 
-/** Throws DecodeError; `bytes` are not kept. */
+/** Decodes a request without retaining `bytes`. Throws DecodeError on invalid input. */
 export function decodeEventsRequest(bytes: Uint8Array): SentEventsRequest {
   const message = decodeMessage(EventsRequestSchema, bytes, BOUNDS_OF_REQUEST);
   checkFormatVersion('EventsRequest', message.formatVersion);
@@ -57,7 +57,7 @@ export function decodeEventsRequest(bytes: Uint8Array): SentEventsRequest {
   return { since: toNumber(message.since, 'event index'), limit, kinds, clusterId };
 }
 
-/** Leaves the last notices out where all together exceed one message: whoever asked goes on from the last it got. */
+/** Encodes a reply, omitting the last notices if they do not fit. The requester resumes after the last it received. */
 export function encodeEventsReply({ firstIndex, lastIndex, notices }: EventsReply): Uint8Array {
   const events: Uint8Array[] = [];
   let bytes = REPLY_HEAD_BYTES;
@@ -78,7 +78,10 @@ export function encodeEventsReply({ firstIndex, lastIndex, notices }: EventsRepl
   );
 }
 
-/** Leaves out events that this release does not know. Throws DecodeError; `bytes` are not kept. */
+/**
+ * Decodes a reply without retaining `bytes`, omitting events that this release does not know. Throws DecodeError on
+ * invalid input.
+ */
 export function decodeEventsReply(bytes: Uint8Array): EventsReply {
   const message = decodeMessage(EventsReplySchema, bytes, BOUNDS_OF_REPLY);
   checkFormatVersion('EventsReply', message.formatVersion);

@@ -1,4 +1,4 @@
-/** Heartbeats as protobuf; what decodes is within its limits. */
+/** Protobuf codec of heartbeats. A heartbeat that decodes is within its limits. */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { check, checkFormatVersion, decodeMessage, toName, toNumber, toToken, toVisibleText } from './decode.js';
 import { fromEndpoints } from './endpoints-codec.js';
@@ -90,7 +90,7 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
   );
 }
 
-/** Throws DecodeError; `bytes` are not kept. */
+/** Decodes a heartbeat without retaining `bytes`. Throws DecodeError on invalid input. */
 export const decodeHeartbeat = sharing(toHeartbeat);
 
 function toHeartbeat(bytes: Uint8Array): Heartbeat {

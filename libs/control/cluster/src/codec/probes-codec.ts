@@ -1,4 +1,4 @@
-/** Pings and probes as protobuf. All decoders throw DecodeError and keep no bytes. */
+/** Protobuf codecs of pings and probes. All decoders throw DecodeError on invalid input and do not retain it. */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { check, checkFormatVersion, decodeMessage, toNumber, toToken } from './decode.js';
 import {

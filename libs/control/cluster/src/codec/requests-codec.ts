@@ -1,4 +1,7 @@
-/** Table requests, move reports and leaves as protobuf. All decoders throw DecodeError and keep no bytes. */
+/**
+ * Protobuf codecs of the messages in `messages/requests.ts`. All decoders throw DecodeError on invalid input and do not
+ * retain it.
+ */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { check, checkFormatVersion, decodeMessage, toName, toNumber, toReason, toToken } from './decode.js';
 import {

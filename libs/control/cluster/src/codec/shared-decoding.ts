@@ -5,7 +5,10 @@
  */
 let isShared = false;
 
-/** From now on, for all of this thread; with `false` no longer. */
+/**
+ * Makes this thread's table and heartbeat decoders return the same object for the same byte array; `false` turns that
+ * off. For the simulator, where many processes receive one array.
+ */
 export function shareDecodedMessages(share = true): void {
   isShared = share;
 }

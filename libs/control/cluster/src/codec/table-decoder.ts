@@ -1,6 +1,7 @@
 /**
- * Decodes one cluster table after the other. While partitions move, each table differs from the last one in a few of them, and clients wait
- * until every member has it. So what has the same bytes as last time is the same object again, and costs a comparison.
+ * Decodes successive cluster tables incrementally. While partitions move, each table differs from the previous one in a
+ * few partitions, and clients wait until every member has it. Parts whose bytes are unchanged therefore reuse the
+ * previous objects and cost only a comparison.
  */
 import { equalBytes } from '#libs/foundation/kernel';
 import { decodeClusterTable, decodePartition, decodeTableVersion } from './cluster-table-codec.js';
@@ -27,7 +28,7 @@ interface DecodedTable {
 export class TableDecoder {
   private last: DecodedTable | undefined;
 
-  /** Throws DecodeError as {@link decodeClusterTable} does; `bytes` are not kept. */
+  /** Decodes a table without retaining `bytes`. Throws DecodeError as {@link decodeClusterTable} does. */
   decode(bytes: Uint8Array): ClusterTable {
     const { table, layout } = this.likeLast(bytes) ?? decodedAnew(bytes);
     this.last = layout && { bytes: bytes.slice(), layout, table };

@@ -1,4 +1,4 @@
-/** What people and their tools change while a cluster runs: stores, settings of all nodes, and who owns what. */
+/** A change that an operator or tool makes to a running cluster: to stores, settings, users or partition ownership. */
 import type { StoreChanges, StoreDefinition } from '../stores/store-definition.js';
 import type { UserEdit } from '../users/user-edits.js';
 import type { ClusterUser } from '../users/user.js';
@@ -6,40 +6,52 @@ import type { ClusterUser } from '../users/user.js';
 export type ClusterChange =
   | { readonly type: 'CreateStore'; readonly definition: StoreDefinition }
   | { readonly type: 'AlterStore'; readonly name: string; readonly changes: StoreChanges }
-  /** Its entries go with it. */
+  /** Drops the store and its entries. */
   | { readonly type: 'DropStore'; readonly name: string }
-  /** The coordinator knows no settings: whoever asks has checked path and value. */
+  /** The coordinator does not validate settings: the requester must have checked the path and value. */
   | { readonly type: 'ChangeSetting'; readonly path: string; readonly value: string }
   | { readonly type: 'ResetSetting'; readonly path: string }
-  /** Edits the cluster's user of that name, or `initial` where it has none. */
+  /** Edits the cluster's user with that name, or `initial` if the cluster has none. */
   | { readonly type: 'ChangeUser'; readonly initial: ClusterUser; readonly edits: readonly UserEdit[] }
-  /** Where a gateway's configuration has one of the name, that one counts again. */
+  /** Removes the user. A user with that name in a gateway's configuration applies again. */
   | { readonly type: 'RemoveUser'; readonly name: string }
   | NodeChange;
 
-/** Changes of who owns what. Their effects take time: an accepted one has begun. */
+/** A change to partition ownership. It takes time to complete, so acceptance means only that it has started. */
 export type NodeChange =
-  /** The storage node hands all its partitions over and gets none. */
+  /** The storage node transfers all its partitions and receives no new ones. */
   | { readonly type: 'DrainNode'; readonly nodeId: string }
   | { readonly type: 'UndrainNode'; readonly nodeId: string }
   /**
-   * Strikes a member that is gone, and will not come back, off the table; others have all that it owns. With `force` also a coordinator
-   * that is up, and a storage node that has the only copies of a store.
+   * Removes a permanently lost member from the table, provided that other nodes hold all its data. With `force`, also
+   * removes a coordinator that is up, or a storage node that holds the only replicas of a store.
    */
   | { readonly type: 'ForgetNode'; readonly nodeId: string; readonly force?: boolean }
-  /** Other owners become primaries of all that the node leads now. It keeps its copies, and may lead again. */
+  /** Promotes other owners in all partitions that the node leads. The node keeps its replicas and may lead again. */
   | { readonly type: 'FailOverNode'; readonly nodeId: string }
-  /** Gives one partition another primary, with a copy where it has none; an empty target leaves the choice to the coordinator. */
+  /**
+   * Gives one partition a new primary, transferring the data first if the target has no replica. With an empty target,
+   * the coordinator chooses.
+   */
   | { readonly type: 'MovePrimary'; readonly partition: number; readonly target: string }
-  /** Looks at once where partitions should be, and moves them there. */
+  /** Recomputes the placement immediately and moves partitions to match it. */
   | { readonly type: 'Rebalance' }
-  /** Ends moves under way, of one node or (empty) of all, and begins no others until a `Rebalance`. */
+  /** Aborts the moves of one node, or all moves if `nodeId` is empty, and starts no others until a `Rebalance`. */
   | { readonly type: 'CancelMoves'; readonly nodeId: string };
 
 /**
- * Why a change is refused: it is itself at fault, there is a store of that name already, there is none, a bound has
- * been reached, the coordinator can change nothing at present, too few coordinators are there to agree on anything, there
- * is no such node, or the cluster is not in a state for it.
+ * The reasons why a change is rejected.
+ *
+ * | code           | meaning                                           |
+ * | -------------- | ------------------------------------------------- |
+ * | `invalid`      | The change itself is invalid.                     |
+ * | `exists`       | A store with that name already exists.            |
+ * | `unknown`      | No store has that name.                           |
+ * | `full`         | A limit has been reached.                         |
+ * | `unavailable`  | The coordinator cannot make changes at present.   |
+ * | `no-quorum`    | Too few coordinators are available to agree.      |
+ * | `unknown-node` | No node has that id.                              |
+ * | `conflict`     | The cluster's current state does not allow it.    |
  */
 export const REFUSAL_CODES = [
   'invalid',
@@ -53,25 +65,25 @@ export const REFUSAL_CODES = [
 ] as const;
 export type RefusalCode = (typeof REFUSAL_CODES)[number];
 
-/** How long nobody may lead before coordinators refuse a request for it (`no-quorum`). Who asks waits for longer. */
+/** How long coordinators may have no leader before they reject requests with `no-quorum`. Requesters wait longer. */
 export const NO_QUORUM_AFTER_MS = 500;
 
-/** Asks a coordinator for changes: all of them or none. */
+/** Asks a coordinator to apply changes atomically: all of them or none. */
 export interface ChangeRequest {
   readonly clusterId: string;
-  /** Drawn at random once and kept over repetitions: a request that was carried out is not carried out again. */
+  /** Chosen at random once and reused in retries, so that a request is never applied twice. */
   readonly requestId: string;
   readonly changes: readonly ClusterChange[];
 }
 
-/** `accepted`: durable, and part of every table from `tableVersion` on. */
+/** A coordinator's reply. Accepted changes are durable and are part of every table from `tableVersion` on. */
 export type ChangeReply =
   | { readonly accepted: true; readonly tableVersion: number }
   | { readonly accepted: false; readonly code: RefusalCode; readonly reason: string };
 
 /**
- * What whoever asked for changes hears. `unavailable`: nothing was changed, and the same may be asked again. `timeout`:
- * nobody can say whether it was.
+ * The result that the requester of a change receives. After `unavailable`, nothing was changed and the request may be
+ * retried. After `timeout`, it is unknown whether the change was applied.
  */
 export type ChangeOutcome =
   | { readonly ok: true; readonly tableVersion: number }

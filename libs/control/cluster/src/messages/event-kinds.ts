@@ -1,4 +1,4 @@
-/** What cluster events are about, for those who look for some of them: one join is hundreds of events about partitions. */
+/** Categories for filtering cluster events. A single join causes hundreds of partition events. */
 import type { ClusterEventName } from '../state-machine/cluster-event.js';
 import type { EventNoticeName } from './event-notice.js';
 
@@ -37,7 +37,7 @@ const KIND_OF_EVENT: Readonly<Record<ClusterEventName, EventKind>> = {
   UserRemoved: 'user',
 };
 
-/** Undefined of what nodes tell by themselves, which nobody lists. */
+/** Returns an event's category, or undefined for notices that nodes publish themselves, which are never listed. */
 export function kindOfEvent(name: EventNoticeName): EventKind | undefined {
   return Object.hasOwn(KIND_OF_EVENT, name) ? KIND_OF_EVENT[name as ClusterEventName] : undefined;
 }

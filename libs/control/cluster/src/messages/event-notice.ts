@@ -1,4 +1,4 @@
-/** Cluster events as everybody hears them: a name and a few short fields, enough to log, count and react to. */
+/** Notices are the published form of cluster events: a name and a few short fields, enough to log, count and react. */
 import { assertNever } from '#libs/foundation/kernel';
 import type { ClusterEvent, ClusterEventName } from '../state-machine/cluster-event.js';
 import type { TableNode } from '../table/cluster-table.js';
@@ -54,7 +54,7 @@ export type EventNoticeName = keyof typeof NOTICE_FIELDS;
 export type EventFields<Name extends EventNoticeName> = Readonly<Record<(typeof NOTICE_FIELDS)[Name][number], string>>;
 
 export interface EventNotice<Name extends EventNoticeName = EventNoticeName> {
-  /** Grows by one with each event of a cluster; 0 of what nodes tell by themselves. */
+  /** Increases by one with each cluster event; 0 for notices that nodes publish themselves. */
   readonly index: number;
   /** Wall-clock milliseconds since the Unix epoch. */
   readonly atMs: number;
@@ -62,7 +62,7 @@ export interface EventNotice<Name extends EventNoticeName = EventNoticeName> {
   readonly fields: EventFields<Name>;
 }
 
-/** A notice of any event: `name` tells the fields apart. */
+/** A notice of any event. `name` determines its fields. */
 export type AnyEventNotice = { [Name in EventNoticeName]: EventNotice<Name> }[EventNoticeName];
 
 export function isEventNoticeName(name: string): name is EventNoticeName {

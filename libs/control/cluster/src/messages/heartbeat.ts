@@ -1,59 +1,60 @@
 import type { Endpoints, MemberRole, ReportedState } from '../table/member.js';
 
-/** What every member publishes each heartbeat interval; the first one announces it. */
+/** The message that every member publishes once per heartbeat interval. The first one announces the member. */
 export interface Heartbeat {
-  /** The highest feature level that the member's release can work at. */
+  /** The highest feature level that the member's release supports. */
   readonly featureLevel: number;
   /** Name of the cluster, as in the subject. */
   readonly cluster: string;
   readonly nodeId: string;
   readonly role: MemberRole;
-  /** Drawn at random by each process at its start; from 1 to 2^53 - 1. */
+  /** Chosen at random by each process at startup, from 1 to 2^53 - 1. */
   readonly incarnation: number;
   readonly softwareVersion: string;
   readonly endpoints: Endpoints;
   readonly zone: string;
-  /** Relative share of the partitions, from 1; used of storage nodes alone. */
+  /** The node's relative share of the partitions, at least 1. Used only for storage nodes. */
   readonly weight: number;
-  /** The highest table that the member has applied; 0 for none. */
+  /** The highest table version that the member has applied; 0 if none. */
   readonly tableVersion: number;
-  /** The cluster that the member belongs to; empty where it knows none. */
+  /** The id of the cluster that the member belongs to; empty if it knows none. */
   readonly clusterId: string;
   readonly state: ReportedState;
   readonly stats: MemberStats;
-  /** Copies that the member makes as their source. */
+  /** Progress of the moves of which this member is the source. */
   readonly moves: readonly MoveProgress[];
-  /** Names of what the member's release can do beyond its feature level, each a short token. */
+  /** What the member's release supports in addition to its feature level. Each name is a short token. */
   readonly capabilities: readonly string[];
-  /** Of coordinators alone. */
+  /** Sent only by coordinators. */
   readonly raft?: RaftReport;
-  /** Of storage nodes that replicate. */
+  /** Sent only by storage nodes that replicate. */
   readonly replication?: ReplicationStanding;
   /**
-   * Of storage nodes that keep their entries: the cluster whose entries were in the data folder when the process started; empty where
-   * there was nothing.
+   * Sent only by storage nodes with persistence: the id of the cluster whose entries were in the data folder when the
+   * process started. Empty if the folder held none.
    */
   readonly keptClusterId?: string;
-  /** Where that is empty: incarnations of the earlier processes that had the same data folder, and saved no table in it. */
+  /** If `keptClusterId` is empty: incarnations of earlier processes that used this data folder but saved no table. */
   readonly predecessors?: readonly number[];
 }
 
-/** What a storage node has found in its data folder. */
+/** What a storage node found in its data folder at startup. */
 export type FolderReport = Pick<Heartbeat, 'keptClusterId' | 'predecessors'>;
 
 /**
- * How the partitions stand that a storage node is primary of, or is to be, under the table that its heartbeat names. Only
- * those are listed with which something is amiss, so that a heartbeat is small where all is well, and whoever has heard one
- * knows all of them: a coordinator that begins to lead need not ask.
+ * The replication status of the partitions of which a storage node is the current or designated primary, under the
+ * table version in its heartbeat. Only partitions with a problem are listed. A healthy node's heartbeat therefore stays
+ * small, and one heartbeat describes all of its partitions, so a newly elected coordinator need not query the node.
  */
 export interface ReplicationStanding {
-  /** Partitions that the node does not serve yet, or with owners that lack what the primary has. */
+  /** Number of partitions that the node does not serve yet, or in which some owner is behind the primary. */
   readonly laggingCount: number;
-  /** Those of them for which the heartbeat has room; what is not listed of fewer than all is unknown. */
+  /** The lagging partitions that fit in the heartbeat. If the list is incomplete, unlisted partitions are unknown. */
   readonly lagging: readonly LaggingPartition[];
   /**
-   * Of a node whose time differs from that of most others by more than it may, or did lately: by how many milliseconds it is ahead. Such a
-   * node is to lead nothing that another owner can.
+   * How far the node's clock is ahead, in milliseconds. Set only if the clock differs from those of most other nodes by
+   * more than the allowed skew, or did so recently. Such a node should not lead a partition that another owner can
+   * lead.
    */
   readonly clockErrorMs?: number | undefined;
 }
@@ -61,36 +62,36 @@ export interface ReplicationStanding {
 export interface LaggingPartition {
   readonly partition: number;
   readonly epoch: number;
-  /** Bit r: the owner at place r of the partition's list lags. The primary's own: it does not serve yet. */
+  /** Bit r is set if the owner at position r lags. The primary's own bit means that it does not serve yet. */
   readonly owners: number;
 }
 
-/** How a coordinator stands among the others. */
+/** A coordinator's status in the Raft group. */
 export interface RaftReport {
-  /** Its id in the Raft group, from 1 to 2^32 - 1: drawn at random once for each disk. */
+  /** The coordinator's id in the Raft group, from 1 to 2^32 - 1. Chosen at random once per disk. */
   readonly raftId: number;
   readonly term: number;
   readonly isLeader: boolean;
-  /** Node ids of the coordinators, as this one is configured. */
+  /** Node ids of all coordinators, according to this coordinator's configuration. */
   readonly coordinators: readonly string[];
-  /** Of the leader: members that have come and gone too often. */
+  /** Sent only by the leader: members that are held back because they flapped too often. */
   readonly heldBack?: readonly HeldBack[];
 }
 
-/** A member that is not taken back yet, even if it is heard. */
+/** A flapping member that is not readmitted yet, even if its heartbeats arrive. */
 export interface HeldBack {
   readonly nodeId: string;
   readonly forMs: number;
 }
 
-/** Counters are totals since the process started. */
+/** A member's statistics. Counters are totals since the process started. */
 export interface MemberStats {
   readonly keys: number;
   readonly expiringKeys: number;
   readonly usedBytes: number;
-  /** What its stores may use together. */
+  /** The memory limit of all the node's stores together. */
   readonly limitBytes: number;
-  /** Keys of database 0, 1, and so on, of the store `default`. */
+  /** Key counts of the store `default`, indexed by database number. */
   readonly databaseKeys: readonly number[];
   readonly hits: number;
   readonly misses: number;
@@ -102,11 +103,11 @@ export interface MemberStats {
   readonly cpuMs: number;
   readonly rssBytes: number;
   readonly stores: readonly StoreStats[];
-  /** Writes are refused, since the log cannot be written. */
+  /** Whether the node rejects writes because its log cannot be written. */
   readonly logRefuses: boolean;
 }
 
-/** What a storage node holds of a store. */
+/** A storage node's statistics for one store. */
 export interface StoreStats {
   readonly storeId: number;
   readonly keys: number;
@@ -120,7 +121,7 @@ export interface MoveProgress {
   readonly bytesCopied: number;
 }
 
-/** For members that hold no data, and as a start for the others. */
+/** Zero statistics, for members that hold no data and as initial values for the others. */
 export const NO_STATS: MemberStats = {
   keys: 0,
   expiringKeys: 0,

@@ -1,26 +1,29 @@
-/** Asks a process whether it is alive; one of another incarnation does not answer. The reply names the incarnation too. */
+/** Asks a process whether it is alive. Only the process with this incarnation replies, and the reply repeats it. */
 export interface Ping {
   readonly incarnation: number;
 }
 
 export interface PingReply extends Ping {
-  /** What time it is for the process that answers, of storage nodes the one that entries expire by; 0 where its release does not say it. */
+  /**
+   * The responder's wall-clock time. For a storage node, this is the time by which entries expire. 0 if the responder's
+   * release does not report it.
+   */
   readonly wallMs: number;
-  /** Of storage nodes: the time that a change would have now; 0 of others and of earlier releases. */
+  /** The timestamp that a storage node would give a change now; 0 for other roles and earlier releases. */
   readonly turnMs: number;
 }
 
-/** Asks a member to ping another one, which is suspected to have failed. */
+/** Asks a member to ping another member that is suspected to have failed. */
 export interface ProbeRequest {
   readonly target: string;
-  /** The target's process. */
+  /** The target's incarnation. */
   readonly incarnation: number;
-  /** How long to wait for the target's answer; from 1 to `CLUSTER_LIMITS.maxProbeTimeoutMs`. */
+  /** How long to wait for the target's reply, from 1 to `CLUSTER_LIMITS.maxProbeTimeoutMs`. */
   readonly timeoutMs: number;
 }
 
 export interface ProbeReply {
   readonly heard: boolean;
-  /** From the ping to its answer, or to the end of waiting. */
+  /** Milliseconds from the ping to its reply or timeout. */
   readonly millis: number;
 }

@@ -1,51 +1,51 @@
 /** Asks a coordinator for the table. */
 export interface TableRequest {
   readonly nodeId: string;
-  /** The table that the asker has; 0 for none. */
+  /** The table version that the requester has; 0 if none. */
   readonly tableVersion: number;
-  /** Only coordinators of this cluster answer; empty: those of any of its name. */
+  /** Only coordinators of this cluster reply. If empty, those of any cluster with the same name reply. */
   readonly clusterId: string;
 }
 
-/** The source of a move tells how it ended. */
+/** The report of a move's outcome, sent by its source. */
 export interface MoveFinished {
   readonly clusterId: string;
   readonly partition: number;
   /** The partition's epoch during the move. */
   readonly epoch: number;
-  /** Node ids. */
+  /** `source` and `target` are node ids. */
   readonly source: string;
   readonly target: string;
-  /** As in the table that began the move. */
+  /** The move's id, from the table that started the move. */
   readonly moveId: number;
-  /** The source's process. */
+  /** The source's incarnation. */
   readonly incarnation: number;
-  /** The target's process that has acknowledged the whole copy; 0 where the move failed. */
+  /** The incarnation of the target that acknowledged the whole transfer; 0 if the move failed. */
   readonly targetIncarnation: number;
   readonly ok: boolean;
-  /** Why the move failed; empty where it did not. */
+  /** Why the move failed; empty on success. */
   readonly reason: string;
 }
 
 export interface MoveFinishedReply {
-  /** True: the table with the new owner is durable. False: the source keeps the partition. */
+  /** If true, the table with the new owner is durable. If false, the source keeps the partition. */
   readonly accepted: boolean;
-  /** Why it was refused; empty where it was not. */
+  /** Why the report was rejected; empty if it was accepted. */
   readonly reason: string;
-  /** The table that carries the outcome. */
+  /** The version of the table that contains the outcome. */
   readonly tableVersion: number;
 }
 
 /**
- * What a storage node has to say about the epochs that it is, or was to be, primary under. It repeats each word until a
- * table shows that it has been heard: `outgoing` is empty, or the epoch is another one.
+ * A storage node's reports on the epochs in which it is, or was to become, primary. The node repeats each report until
+ * a table shows that it was received: the partition's `outgoing` is empty or its epoch has changed.
  */
 export interface EpochReports {
   readonly clusterId: string;
   readonly nodeId: string;
-  /** The process that says so. */
+  /** The incarnation of the reporting process. */
   readonly incarnation: number;
-  /** Epochs under which it serves, with their present owners. Owes them to partitions with outgoing owners alone. */
+  /** Epochs that the node serves with their current owners. Required only for partitions with outgoing owners. */
   readonly served: readonly EpochServed[];
   readonly failed: readonly PromotionFailed[];
 }
@@ -55,7 +55,7 @@ export interface EpochServed {
   readonly epoch: number;
 }
 
-/** The reasons of libs/durability/ownership for which a candidate needs another epoch. */
+/** The reasons why a candidate for primary needs a new epoch, as defined in libs/durability/ownership. */
 export const PROMOTION_FAILURES = ['unspecified', 'no-majority', 'no-tail', 'not-started', 'spent'] as const;
 export type PromotionFailure = Exclude<(typeof PROMOTION_FAILURES)[number], 'unspecified'>;
 
@@ -66,24 +66,24 @@ export interface PromotionFailed {
 }
 
 export interface EpochReportsReply {
-  /** The table that carries what follows from what was served; what has failed is seen to later. */
+  /** The version of the table that reflects the served epochs. Failed promotions are handled later. */
   readonly tableVersion: number;
 }
 
-/** A member stops on purpose. */
+/** Announces that a member is stopping on purpose. */
 export interface Leave {
   readonly cluster: string;
   readonly nodeId: string;
   readonly incarnation: number;
 }
 
-/** The coordinators do not take the process of this incarnation in, for now or for as long as it is as it is. */
+/** Tells the process with this incarnation that the coordinators do not admit it, temporarily or until it changes. */
 export interface Refused {
   readonly incarnation: number;
   readonly reason: string;
 }
 
-/** Another process counts as the node: the one of this incarnation is to end. */
+/** Tells the process with this incarnation to stop, because another process now holds its node id. */
 export interface IdLost {
   readonly incarnation: number;
 }

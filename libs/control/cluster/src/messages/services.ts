@@ -1,32 +1,32 @@
 /**
- * The faces that the hosts show to the apps and to each other. In a cluster each is implemented by the host whose
- * matter it is; standalone implements all of them in one process.
+ * The public APIs that hosts offer to the apps and to each other. In a cluster, each is implemented by the responsible
+ * host. Standalone implements all of them in one process.
  */
 import type { ChangeReply, ChangeRequest } from './cluster-change.js';
 import type { ClusterTable, TableNode } from '../table/cluster-table.js';
 import type { AnyEventNotice, EventNotice, EventNoticeName } from './event-notice.js';
 import type { Heartbeat } from './heartbeat.js';
 
-/** Changes the cluster's metadata and says what it is. */
+/** Reads and changes the cluster's metadata. */
 export interface CoordinatorService {
-  /** The last durable table; undefined while no cluster has been formed. */
+  /** Returns the last durable table, or undefined until a cluster has been formed. */
   clusterTable(): ClusterTable | undefined;
-  /** Called with each table after it has become durable; answers a function that ends it. */
+  /** Calls `listener` with each table once it is durable. Returns a function that unsubscribes. */
   onTable(listener: (table: ClusterTable) => void): () => void;
   /**
-   * Carries out all changes or none, once for each request id. `onDone` is called once what it says is durable; never
-   * where that cannot be said, so whoever gets no answer asks again with the same id.
+   * Applies all changes or none, at most once per request id. `onDone` is called once the reply's outcome is durable.
+   * It is never called if the outcome is unknown, so a caller that gets no reply retries with the same id.
    */
   change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void;
 }
 
 export interface Member {
   readonly node: TableNode;
-  /** Undefined until it has been heard since this process started. */
+  /** The member's last heartbeat; undefined if none has arrived since this process started. */
   readonly heartbeat: Heartbeat | undefined;
-  /** How long ago that was, in milliseconds; 0 where there is none. */
+  /** Milliseconds since that heartbeat; 0 if there is none. */
   readonly silentMs: number;
-  /** How suspicious that silence is: phi of the accrual detector; 0 of a member that is not watched. */
+  /** The suspicion level (phi) of the accrual failure detector; 0 for a member that is not monitored. */
   readonly phi: number;
 }
 
@@ -35,25 +35,25 @@ export interface MembershipProvider {
   member(nodeId: string): Member | undefined;
 }
 
-/** How often each kind of thing happened on an event bus so far. */
+/** An event bus's cumulative counters. */
 export interface EventBusCounters {
   readonly published: ReadonlyMap<EventNoticeName, number>;
   readonly received: ReadonlyMap<EventNoticeName, number>;
-  /** Events that the message bus did not take. */
+  /** Events that the message bus did not accept. */
   readonly dropped: number;
-  /** Events of a name that this release does not know. */
+  /** Events whose name this release does not know. */
   readonly unknown: number;
-  /** Messages that are no events. */
+  /** Messages that are not valid events. */
   readonly malformed: number;
   /** Handlers that threw. */
   readonly failed: number;
 }
 
-/** Cluster events, typed: at most once, as the message bus delivers them. */
+/** Publishes and subscribes to typed cluster events. Delivery is at most once, as on the message bus. */
 export interface EventBus {
-  /** `encoded` are the notice's bytes, where the caller has them already. */
+  /** Publishes a notice. Pass `encoded` if the notice is already encoded. */
   publish(notice: AnyEventNotice, encoded?: Uint8Array): void;
-  /** Answers a function that ends the subscription. */
+  /** Returns a function that ends the subscription. */
   subscribe<Name extends EventNoticeName>(name: Name, handler: (notice: EventNotice<Name>) => void): () => void;
   subscribeAll(handler: (notice: AnyEventNotice) => void): () => void;
   readonly counters: EventBusCounters;

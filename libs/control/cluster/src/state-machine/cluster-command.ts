@@ -3,39 +3,39 @@ import type { ClusterChange, RefusalCode } from '../messages/cluster-change.js';
 import type { TableNode } from '../table/cluster-table.js';
 import type { EpochReports, MoveFinished } from '../messages/requests.js';
 
-/** What a coordinator is asked to do to the cluster; see `decide`. */
+/** A request to the coordinator's state machine; see `decide`. */
 export type ClusterCommand =
   | ({ readonly type: 'FormCluster' } & Omit<ClusterFormed, 'type'>)
-  /** A member that is ready has been heard; its status in `node` is `up`. */
+  /** A ready member sent a heartbeat. Its status in `node` is `up`. */
   | ({ readonly type: 'Announce'; readonly node: TableNode } & MayPromote)
   | { readonly type: 'Suspect'; readonly nodeId: string }
   | ({ readonly type: 'DeclareDown'; readonly nodeId: string } & MayPromote)
   | ({ readonly type: 'Leave'; readonly nodeId: string; readonly incarnation: number } & MayPromote)
-  /** Promotes owners whose primary is gone, where that was not permitted at the time. */
+  /** Promotes owners of partitions whose primary is gone, if promotion was not permitted when it failed. */
   | ({ readonly type: 'FailOver' } & WithoutLost)
   | { readonly type: 'Forget'; readonly nodeId: string }
-  /** The process itself asks for it, because it is about to stop. */
+  /** Requested by the process itself, because it is about to stop. */
   | { readonly type: 'Drain'; readonly nodeId: string; readonly incarnation: number }
-  /** `replaces`: the owner whose place the target is to take, empty for none; the primary's where it is left out. */
+  /** `replaces` names the owner that the target replaces: none if empty, and the primary if omitted. */
   | { readonly type: 'StartMove'; readonly partition: number; readonly target: string; readonly replaces?: string }
   | { readonly type: 'FinishMove'; readonly report: MoveFinished }
   | { readonly type: 'AbortMove'; readonly partition: number; readonly moveId: number; readonly reason: string }
   | { readonly type: 'RemoveOwner'; readonly partition: number; readonly nodeId: string }
-  /** Back to where the placement has the primary; counts only in that epoch, as long as nothing else changes. */
+  /** Returns leadership to the placement's primary. Applies only in `epoch`, and only while nothing else changes. */
   | { readonly type: 'HandBack'; readonly partition: number; readonly epoch: number; readonly primary: string }
-  /** The epoch's candidate could not begin. Another one is tried, those in `tried` last: the first of them first. */
+  /** The epoch's candidate could not begin, so another is tried. Nodes in `tried` come last, in their listed order. */
   | ({
       readonly type: 'RetryPromotion';
       readonly partition: number;
       readonly epoch: number;
       readonly tried: readonly string[];
     } & WithoutLost)
-  /** A coordinator leads from now on, and says so. */
+  /** Announces that a coordinator has become the leader. */
   | { readonly type: 'TakeLead'; readonly nodeId: string; readonly term: number }
-  /** All members know it. */
+  /** Raises the feature level to one that all members support. */
   | { readonly type: 'RaiseFeatureLevel'; readonly level: number }
   | { readonly type: 'ReportServed'; readonly reports: EpochReports }
-  /** Carries out all changes, or none. A request id that has been carried out before has nothing left to do. */
+  /** Applies all changes or none. A request id that was already applied produces no events. */
   | ({
       readonly type: 'Change';
       readonly requestId: string;
@@ -65,12 +65,12 @@ export interface MayPromote {
   readonly promotes?: boolean;
 }
 
-/** Either the events that carry the command out (none where nothing is left to do), or why it is refused. */
+/** Either the events that carry out a command (none if there is nothing to do), or the reason for its rejection. */
 export type Decision = { readonly ok: true; readonly events: readonly ClusterEvent[] } | Refusal;
 
 export interface Refusal {
   readonly ok: false;
   readonly reason: string;
-  /** Of refused changes. */
+  /** Set if the rejected command was a `Change`. */
   readonly code?: RefusalCode;
 }

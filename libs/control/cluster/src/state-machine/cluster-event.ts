@@ -1,50 +1,53 @@
 import type { TableNode, TableStore } from '../table/cluster-table.js';
 import type { ClusterUser } from '../users/user.js';
 
-/** What happened to a cluster, in the past tense. Applying an event needs nothing but the state before it. */
+/** An event in the cluster's history, named in the past tense. Applying it requires only the preceding state. */
 export type ClusterEvent =
   | ClusterFormed
   | { readonly type: 'NodeJoined'; readonly node: TableNode }
-  /** Another process has taken the node's place, and what the earlier one held in memory is lost. */
+  /** A new process took over the node id. Whatever the previous process held in memory is lost. */
   | { readonly type: 'NodeRestarted'; readonly node: TableNode }
   | { readonly type: 'NodeSuspected'; readonly nodeId: string }
   | { readonly type: 'NodeDown'; readonly nodeId: string }
   | { readonly type: 'NodeUp'; readonly nodeId: string }
   | { readonly type: 'NodeLeft'; readonly nodeId: string }
-  /** A member that was gone and owned nothing (any more) has been struck off the table, or a coordinator that never was in it. */
+  /** A member that was gone and owned nothing was removed from the table, or a coordinator that was never in it. */
   | ({ readonly type: 'NodeForgotten'; readonly nodeId: string } & Requested)
-  /** The process has another share of the partitions than it announced at first. */
+  /** The process now has a different weight than it first announced. */
   | { readonly type: 'NodeChanged'; readonly nodeId: string; readonly weight: number }
-  /** The node is to own nothing: its partitions go to others from now on. */
+  /** The node is being drained: its partitions move to other nodes from now on. */
   | ({ readonly type: 'NodeDraining'; readonly nodeId: string } & Requested)
-  /** A draining node owns nothing any more. */
+  /** A draining node no longer owns any partition. */
   | { readonly type: 'NodeDrained'; readonly nodeId: string }
   | ({ readonly type: 'NodeUndrained'; readonly nodeId: string } & Requested)
   | ({ readonly type: 'RebalanceRequested' } & Requested)
-  /** Until it is requested again, only draining nodes' partitions are moved. */
+  /** Only the partitions of draining nodes move until rebalancing is requested again. */
   | ({ readonly type: 'RebalanceStopped' } & Requested)
-  /** The target gets a copy from the source, which is the primary, to take the place of an owner (empty: to get one). */
+  /**
+   * The source, which is the primary, transfers the partition to the target. The target will replace the owner
+   * `replaces`, or be added if that is empty.
+   */
   | ({ readonly type: 'MoveStarted'; readonly replaces: string } & Move & Requested)
-  /** The target is an owner now; where it has taken the primary's place it is the primary too. */
+  /** The target is now an owner. If it replaced the primary, it is also the primary. */
   | ({ readonly type: 'PartitionMoved' } & Move)
   | ({ readonly type: 'MoveAborted'; readonly reason: string } & Move)
-  /** One owner fewer: the node's copy is not needed any more, or is given up. */
+  /** The node is no longer an owner: its replica is not needed or was abandoned. */
   | { readonly type: 'OwnerRemoved'; readonly partition: number; readonly nodeId: string }
-  /** Another owner is to decide, or the same one under a new epoch. */
+  /** Another owner is to be primary, or the same owner in a new epoch. */
   | ({ readonly type: 'PrimaryChanged'; readonly partition: number; readonly primary: string } & {
       readonly reason: PrimaryChangeReason;
     } & Requested)
-  /** Another coordinator leads, or the same one in a later term. */
+  /** Another coordinator became the leader, or the same one did in a later term. */
   | { readonly type: 'LeaderElected'; readonly nodeId: string; readonly term: number }
-  /** All members know this level, and may use what belongs to it from now on. */
+  /** All members support this level and may use its features from now on. */
   | { readonly type: 'FeatureLevelRaised'; readonly level: number }
-  /** Under this epoch the primary serves, with its present owners: those before them have no say any more. */
+  /** The primary serves this epoch with the current owners. The outgoing owners no longer take part. */
   | { readonly type: 'EpochServed'; readonly partition: number; readonly epoch: number }
   | ({ readonly type: 'StoreDefined' | 'StoreAltered'; readonly store: TableStore } & Requested)
-  /** The store's entries are gone with it. */
+  /** The store and its entries were dropped. */
   | ({ readonly type: 'StoreDropped'; readonly id: number; readonly name: string } & Requested)
   | ({ readonly type: 'SettingChanged'; readonly path: string; readonly value: string } & Requested)
-  /** Nodes go back to what they were configured with. */
+  /** Nodes revert to their configured value. */
   | ({ readonly type: 'SettingReset'; readonly path: string } & Requested)
   | ({ readonly type: 'UserChanged'; readonly user: ClusterUser } & Requested)
   | ({ readonly type: 'UserRemoved'; readonly name: string } & Requested);
@@ -68,15 +71,15 @@ export interface ClusterFormed {
 }
 
 /**
- * Why another owner is primary: the one before was gone or could not begin, somebody asked for it, or primaries go back
- * to where the placement has them.
+ * Why a partition's primary changed: the previous one was gone or could not begin (`failover`), an operator requested
+ * it (`transfer`), or leadership returned to the placement's primary (`handback`).
  */
 export const PRIMARY_CHANGE_REASONS = ['failover', 'transfer', 'handback'] as const;
 export type PrimaryChangeReason = (typeof PRIMARY_CHANGE_REASONS)[number];
 
 export interface Move {
   readonly partition: number;
-  /** Node ids. */
+  /** `source` and `target` are node ids. */
   readonly source: string;
   readonly target: string;
 }

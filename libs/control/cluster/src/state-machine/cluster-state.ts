@@ -1,19 +1,19 @@
 import type { ClusterTable } from '../table/cluster-table.js';
 import { RememberedRequests } from './remembered-requests.js';
 
-/** What a coordinator knows for good: the result of all cluster events so far. Immutable. */
+/** A coordinator's durable state: the result of all cluster events so far. Immutable. */
 export interface ClusterState {
-  /** How many events there have been. */
+  /** The number of events applied so far. */
   readonly eventIndex: number;
   /** Undefined until a cluster has been formed. */
   readonly table: ClusterTable | undefined;
-  /** By node id: processes that a later one has replaced, oldest first. They are never let back in. */
+  /** By node id: incarnations that a later process replaced, oldest first. They are never readmitted. */
   readonly superseded: ReadonlyMap<string, readonly number[]>;
-  /** The id that the last store got. The next one gets the next that is free, so that ids do not come back soon. */
+  /** The most recently assigned store id. The next store gets the next free id, so that ids are not reused soon. */
   readonly lastStoreId: number;
-  /** Nodes that are to own nothing, whatever their status is: true once they own nothing. */
+  /** Nodes that are being drained, regardless of their status. The value is true once the node owns nothing. */
   readonly draining: ReadonlyMap<string, boolean>;
-  /** By request id: the table version that holds what was asked for. */
+  /** By request id: the table version that contains the requested changes. */
   readonly requests: RememberedRequests;
 }
 

@@ -1,4 +1,4 @@
-/** What all parts of deciding share. */
+/** Helpers shared by the functions that decide cluster commands. */
 import type { RefusalCode } from '../messages/cluster-change.js';
 import type { Decision, Refusal } from './cluster-command.js';
 import type { ClusterEvent } from './cluster-event.js';
@@ -26,8 +26,8 @@ export function nodeOf(table: ClusterTable, nodeId: string): TableNode | undefin
 }
 
 /**
- * Whether a process that is not yet the node comes without what the cluster counts on. An empty folder lacks nothing where the process
- * that the table names has had it: that one ended before it stored anything.
+ * Whether a process that wants to take over a node id lacks data that the cluster relies on. An empty data folder is
+ * acceptable if the process named in the table used that same folder: that process stopped before it stored anything.
  */
 export function lacksFolder(table: ClusterTable, nodeId: string, folder: FolderReport): boolean {
   const known = nodeOf(table, nodeId);
@@ -35,7 +35,7 @@ export function lacksFolder(table: ClusterTable, nodeId: string, folder: FolderR
   return folder.predecessors?.includes(known.incarnation) !== true && sharesOf(table, nodeId) > 0;
 }
 
-/** Why a process may not take a storage node's place that comes without what the node had. */
+/** Returns the message that explains why a process with an empty data folder may not replace a storage node. */
 export function emptyFolderText(nodeId: string): string {
   return (
     `the cluster counts on what "${nodeId}" has stored, and this process has an empty data folder. ` +
@@ -51,7 +51,7 @@ export function primariesOf(table: ClusterTable, nodeId: string): number {
   return table.partitions.reduce((sum, { primary }) => sum + (primary === index ? 1 : 0), 0);
 }
 
-/** How many partitions a node owns, is about to own, or has owned and is still asked about. */
+/** Counts the partitions of which a node is an owner, a move target or an outgoing owner. */
 export function sharesOf(table: ClusterTable, nodeId: string): number {
   const index = table.nodes.findIndex((node) => node.nodeId === nodeId);
   if (index === NO_NODE) return 0;

@@ -1,6 +1,6 @@
 /**
- * What follows from a command in a state: events, or the reason of a refusal. Pure; the caller makes the events durable
- * before anybody hears of them.
+ * Decides the result of a command in a given state: a list of events or a rejection. The decision is pure. The caller
+ * must make the events durable before it publishes them.
  */
 import { assertNever } from '#libs/foundation/kernel';
 import type { ClusterCommand, Decision } from './cluster-command.js';
@@ -13,7 +13,7 @@ import { drainNode } from './decide-node-changes.js';
 import { andFailovers, failovers, handBack, removeOwner, reportServed, retryPromotion } from './decide-primaries.js';
 import { accepted, nodeOf, refused } from './decide-parts.js';
 
-/** `wrongClocks`: see {@link KnownOfNodes}. */
+/** Returns the events for a command, or its rejection. For `wrongClocks`, see {@link KnownOfNodes}. */
 export function decide(
   state: ClusterState,
   command: ClusterCommand,

@@ -1,6 +1,6 @@
 /**
- * Applies events to the cluster's state. It decides nothing and refuses nothing: an event that does not fit the state
- * is a defect, so it is asserted. Each event makes one new table version.
+ * Applies events to the cluster's state. This code makes no decisions and rejects nothing: an event that does not fit
+ * the state is a bug and fails an assertion. Each event produces one new table version.
  */
 import { assert, assertNever } from '#libs/foundation/kernel';
 import type { ClusterEvent, ClusterFormed } from './cluster-event.js';
@@ -40,7 +40,7 @@ export function evolve(state: ClusterState, event: ClusterEvent): ClusterState {
   return evolved(state, event, inCopy);
 }
 
-/** The same as {@link evolve} with one event after the other, in far less time where there are many. */
+/** Equivalent to calling {@link evolve} for each event in order, but much faster for many events. */
 export function evolveAll(state: ClusterState, events: readonly ClusterEvent[]): ClusterState {
   const replace = inOneCopy();
   return events.reduce((current, event) => evolved(current, event, replace), state);

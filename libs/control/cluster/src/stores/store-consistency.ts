@@ -1,22 +1,23 @@
-/** What a store promises of its copies where operations do not say it, and what it does when copies are lost. */
+/** A store's default consistency level, and its behaviour when replicas are lost or diverge. */
 
 /**
- * When an operation is answered: `one`: once the primary has it; `quorum`: once a majority of the configured owners has
- * it; `all`: once every owner has it.
+ * When an operation is acknowledged: at `one` once the primary has it, at `quorum` once a majority of the configured
+ * owners has it, and at `all` once every owner has it.
  */
 export const CONSISTENCY_LEVELS = ['one', 'quorum', 'all'] as const;
 export type ConsistencyLevel = (typeof CONSISTENCY_LEVELS)[number];
 
 /**
- * Who may become the primary of a partition. `safe`: an owner that knows all that a majority has, so that partitions without
- * a majority wait. `available`: any survivor, so that they are served on, and what it did not have is lost.
+ * Which owner may become a partition's primary. With `safe`, only an owner that has everything a majority has, so a
+ * partition without a majority waits. With `available`, any surviving owner, so the partition stays available and
+ * writes that this owner lacks are lost.
  */
 export const FAILOVER_MODES = ['safe', 'available'] as const;
 export type FailoverMode = (typeof FAILOVER_MODES)[number];
 
 /**
- * Which change stays where two nodes have changed a key without knowing of each other, as a primary and one that had been cut off: the
- * later one, the earlier one, or, of numbers that were added to, the sum.
+ * Which write wins if two nodes changed a key independently, such as a primary and a former primary that was cut off:
+ * the later write, the earlier write, or (`merge`) the sum of the increments to a number.
  */
 export const CONFLICT_POLICIES = ['last-writer-wins', 'first-writer-wins', 'merge'] as const;
 export type ConflictPolicy = (typeof CONFLICT_POLICIES)[number];

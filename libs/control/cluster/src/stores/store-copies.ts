@@ -1,6 +1,7 @@
 /**
- * Which of a partition's owners has which stores. A store of replication factor r has its copies at the first r places, so the
- * further back a place is, the fewer stores are there. What its primary has no copy of nobody can reach.
+ * Determines which owners of a partition hold which stores. A store with replication factor r has replicas on the first
+ * r owners, so later positions hold fewer stores. A store is unreachable in a partition whose primary has no replica of
+ * it.
  */
 import {
   canAgree,
@@ -11,12 +12,12 @@ import {
   type TableStore,
 } from '../table/cluster-table.js';
 
-/** Stores without a copy at a place in the list of owners. */
+/** Returns the stores that have no replica at the given position in the owner list. */
 export function storesMissingAt({ stores }: Pick<ClusterTable, 'stores'>, place: number): readonly TableStore[] {
   return stores.filter(({ replicas }) => replicas <= place);
 }
 
-/** A store that is reached while `from` is the primary, and would not be with `to`; undefined where there is none. */
+/** Returns a store that is reachable with `from` as primary but not with `to`, or undefined if there is none. */
 export function storeHiddenBy(
   table: Pick<ClusterTable, 'stores'>,
   { owners }: Pick<TablePartition, 'owners'>,
@@ -37,8 +38,9 @@ export function storeOnlyAt(
 }
 
 /**
- * Stores whose copies of the partition are all on nodes that are gone, of which this owner is one: the other owners have none. Whoever came
- * into one of these places now would count as a copy, and begin with nothing.
+ * Returns the stores whose replicas of the partition are all on unreachable nodes, `owner` among them, while the
+ * partition's other owners hold none. A node that took one of these positions now would count as a replica but start
+ * empty.
  */
 export function storesGoneWith(
   { stores, nodes }: Pick<ClusterTable, 'stores' | 'nodes'>,
@@ -68,19 +70,23 @@ export function settlesChange(
   });
 }
 
-/** Replication factors of stores that wait for a majority of their copies: the others begin with those that are there. */
+/**
+ * Returns the replication factors of stores with failover `safe`, which wait for a majority of their replicas. Other
+ * stores start with whichever replicas are available.
+ */
 export function safeFactors({ stores }: Pick<ClusterTable, 'stores'>): readonly number[] {
   return [...new Set(stores.filter(({ failover }) => failover === 'safe').map(({ replicas }) => replicas))];
 }
 
-/** Whether some store counts on a majority of several copies. */
+/** Whether any store has several replicas and relies on a majority of them. */
 export function hasSafeCopies(table: Pick<ClusterTable, 'stores'>): boolean {
   return safeFactors(table).some((factor) => factor > 1);
 }
 
 /**
- * Whether a node may take its place again with nothing. Not where it would count in a majority, with owners that lack what it has acknowledged: it
- * is to be forgotten then, unless it cannot be, as the only owner of something.
+ * Whether a node may rejoin with no data. It may not if it could form a majority with owners that lack writes it
+ * acknowledged. Such a node must be forgotten instead, unless that is impossible because it is the only owner of a
+ * partition.
  */
 export function mayReturnEmpty(table: ClusterTable, nodeId: string): boolean {
   const isOnlyOwner = ({ owners }: TablePartition): boolean =>
@@ -89,8 +95,8 @@ export function mayReturnEmpty(table: ClusterTable, nodeId: string): boolean {
 }
 
 /**
- * Whether enough of the nodes are there that have, or had, copies of what this owner has: a primary that cannot begin with one of its
- * stores serves none. `factors`: see {@link safeFactors}.
+ * Whether `owner` can begin an epoch as primary: enough of the current and outgoing replicas of its stores are live. A
+ * primary that cannot start one of its stores serves none of them. `factors` comes from {@link safeFactors}.
  */
 export function canBegin(
   table: Pick<ClusterTable, 'nodes'>,
@@ -105,7 +111,10 @@ export function canBegin(
   });
 }
 
-/** The owners once `target` is at the place of `replaced`; where it has a place already, both change theirs. */
+/**
+ * Returns the owner list with `target` in the position of `replaced`. If `target` is already an owner, the two swap
+ * positions. If `replaced` is {@link NO_NODE}, `target` is appended.
+ */
 export function withPlaceOf(owners: readonly number[], replaced: number, target: number): readonly number[] {
   if (replaced === NO_NODE) return [...owners, target];
   return owners.map((owner) => (owner === replaced ? target : owner === target ? replaced : owner));

@@ -1,85 +1,88 @@
-/** How a store behaves, apart from its id: the presets of its type, and what changes at run time. */
+/** Store definitions: how a store behaves, the presets of each store type, and what can be changed at run time. */
 import { failoverFor, type ConflictPolicy, type ConsistencyLevel, type FailoverMode } from './store-consistency.js';
 import { scopeFor, type EvictionScope, type PolicyName } from './store-policies.js';
 
 export const STORE_TYPES = ['general', 'session', 'ttl-only'] as const;
 export type StoreType = (typeof STORE_TYPES)[number];
 
-/** Where entries lie: in memory alone, or, once that is full, the others on disk. */
+/** Where a store keeps its entries: only in memory, or (`tiered`) also on disk once memory is full. */
 export const STORE_ENGINES = ['memory', 'tiered'] as const;
 export type StoreEngineName = (typeof STORE_ENGINES)[number];
 
-/** The store of `SELECT 0` to `SELECT 15`, whose id is 0: it is always there. */
+/** The store that `SELECT 0` to `SELECT 15` address. It always exists and has id 0. */
 export const DEFAULT_STORE_NAME = 'default';
 export const DEFAULT_STORE_ID = 0;
 
-/** A time to live of its own for keys that begin with `prefix` (UTF-8); 0 for none. */
+/** The TTL for keys that begin with `prefix` (UTF-8). A `ttlMs` of 0 means no expiry. */
 export interface TtlPrefix {
   readonly prefix: string;
   readonly ttlMs: number;
 }
 
-/** Whether look-ups of absent keys are answered by a filter, and how often it may be wrong. */
+/** Whether a filter answers lookups of absent keys, and its false positive rate. */
 export interface StoreFilter {
   readonly enabled: boolean;
   readonly falsePositiveRate: number;
   /**
-   * How late gateways may learn of a key that another gateway wrote, in milliseconds: they keep copies of the filter and
-   * answer reads of keys that these do not have. 0: no copies.
+   * How late a gateway may learn of a key written through another gateway, in milliseconds. Gateways keep copies of the
+   * filter and answer reads of keys that are not in them. 0 disables these copies.
    */
   readonly nearStalenessMs: number;
 }
 
-/** What a store's change feed says: nothing, keys and causes, or values as well. */
+/** What a store's change feed reports: nothing, keys and causes, or values as well. */
 export const CHANGE_LEVELS = ['off', 'keys', 'values'] as const;
 export type ChangeLevel = (typeof CHANGE_LEVELS)[number];
 
 export interface StoreDefinition {
   readonly name: string;
   readonly type: StoreType;
-  /** Per storage node; 0: no limit of its own, it shares the node's memory with the other stores. */
+  /** The limit per storage node. With 0, the store has no limit of its own and shares the node's memory with others. */
   readonly memoryLimitBytes: number;
-  /** Of entries that are written without one; 0 for none. */
+  /** The TTL of entries that are written without one; 0 for none. */
   readonly defaultTtlMs: number;
-  /** The longest prefix that matches counts, and goes before the default. */
+  /** The longest matching prefix applies and takes precedence over the default TTL. */
   readonly ttlPrefixes: readonly TtlPrefix[];
   readonly policy: PolicyName;
   readonly evictionScope: EvictionScope;
-  /** Whether the policy was asked for as Redis's random eviction, which there is not here: `CONFIG GET` answers what was set. */
+  /**
+   * Whether the policy was set as one of Redis's random policies, which are not implemented, so that `CONFIG GET` can
+   * return the name that was set.
+   */
   readonly standsForRandom: boolean;
-  /** Of session stores: an entry goes when it has not been used for so long; 0 for never. */
+  /** Session stores only: an entry expires after being unused for this long; 0 for never. */
   readonly idleTtlMs: number;
-  /** An entry goes so long after it was created, used and overwritten or not; 0 for never. */
+  /** An entry expires this long after its creation, even if it was read or overwritten since; 0 for never. */
   readonly maxTtlMs: number;
-  /** Whether entries keep when they were created and changed last. */
+  /** Whether entries record when they were created and last modified. */
   readonly timestamps: boolean;
-  /** Copies of each entry: the first so many owners of its partition have one. */
+  /** The replication factor r: the first r owners of a partition hold a replica of each entry. */
   readonly replicas: number;
-  /** Where neither connection nor command says it. */
+  /** The level that applies if neither the connection nor the command sets one. */
   readonly consistency: ConsistencyLevel;
   readonly failover: FailoverMode;
   readonly conflicts: ConflictPolicy;
   /**
-   * At ONE, reads of single keys may be answered by replicas that are no further behind than so many milliseconds. 0: by the
-   * primary alone.
+   * At consistency ONE, replicas that lag by at most this many milliseconds may serve single-key reads. With 0, only
+   * the primary serves them.
    */
   readonly replicaStalenessMs: number;
   readonly filter: StoreFilter;
   readonly changes: ChangeLevel;
   /** Fixed when the store is created. */
   readonly engine: StoreEngineName;
-  /** Of tiered stores: values on the disk of each storage node; 0 for no limit. */
+  /** Tiered stores only: the limit for values on each storage node's disk; 0 for no limit. */
   readonly maxDiskBytes: number;
-  /** How far back the history of entries reaches; 0 for none. */
+  /** How long the history of entries is retained; 0 disables history. */
   readonly historyMs: number;
-  /** What that may take on the disk of each storage node, the present values included. */
+  /** The disk space that the history may use on each storage node, including the current values. */
   readonly maxHistoryBytes: number;
 }
 
-/** Copies of each entry where nothing is said, as a single node can keep them. */
+/** The default replication factor. It is 1 so that a single node can satisfy it. */
 export const DEFAULT_REPLICATION_FACTOR = 1;
 
-/** What a history may take on each storage node where nothing is said. */
+/** The default disk space for a store's history on each storage node. */
 export const DEFAULT_HISTORY_BYTES = 1024 * 1024 * 1024;
 
 const MINUTE_MS = 60_000;
@@ -108,7 +111,7 @@ const COMMON = {
   maxHistoryBytes: DEFAULT_HISTORY_BYTES,
 } as const satisfies Omit<StoreDefinition, 'name' | 'type'>;
 
-/** What a store of each type is where nothing else is said. */
+/** The default definition of each store type. */
 export const STORE_PRESETS: Readonly<Record<StoreType, Omit<StoreDefinition, 'name'>>> = {
   general: { ...COMMON, type: 'general' },
   session: { ...COMMON, type: 'session', policy: 'session', idleTtlMs: 30 * MINUTE_MS, maxTtlMs: 24 * HOUR_MS },
@@ -119,14 +122,16 @@ export type StoreOverrides = { readonly name: string } & {
   readonly [Field in Exclude<keyof StoreDefinition, 'name' | 'type'>]?: StoreDefinition[Field] | undefined;
 };
 
-/** The preset of a type with what is given in place of its own; fields given as undefined count as not given. */
+/** Returns the preset of a type with the overrides applied. Fields that are undefined are ignored. */
 export function storeFromPreset(type: StoreType, overrides: StoreOverrides): StoreDefinition {
   const given = definedOf(overrides) as Omit<StoreDefinition, 'type'>;
   const implied = { ...scopeFor(overrides), ...idleFor(type, overrides), ...failoverFor(overrides) };
   return { ...STORE_PRESETS[type], ...implied, ...given };
 }
 
-/** Copies of a new store that may not say how many: `byDefault`, but a tiered one has one. */
+/**
+ * Returns a new store's replication factor: `replicas` if given, otherwise 1 if it is tiered and `byDefault` if not.
+ */
 export function replicasOfNew(
   { replicas, engine }: Pick<StoreOverrides, 'replicas' | 'engine'>,
   byDefault: number,
@@ -145,20 +150,23 @@ function idleFor(type: StoreType, { policy = 'session', maxTtlMs = 0 }: Lifetime
   return policy === 'session' && !isOver ? {} : { idleTtlMs: 0 };
 }
 
-/** A prefix's new time to live; undefined takes the prefix away. */
+/** A prefix's new TTL. An undefined `ttlMs` removes the prefix. */
 export interface TtlPrefixChange {
   readonly prefix: string;
   readonly ttlMs: number | undefined;
 }
 
-/** What ALTER changes; what is left out stays. A new type brings its preset for policy and lifetimes alone. */
+/**
+ * The fields that ALTER changes; omitted fields keep their values. A new type applies its preset only to the eviction
+ * policy and the TTLs.
+ */
 export interface StoreChanges {
   readonly type?: StoreType;
   readonly memoryLimitBytes?: number;
   readonly defaultTtlMs?: number;
-  /** In place of all that there are. */
+  /** Replaces all existing prefixes. */
   readonly ttlPrefixes?: readonly TtlPrefix[];
-  /** Applied to those that there are, after `ttlPrefixes`. */
+  /** Applied to the existing prefixes, after `ttlPrefixes`. */
   readonly ttlPrefixChanges?: readonly TtlPrefixChange[];
   readonly policy?: PolicyName;
   readonly evictionScope?: EvictionScope;
@@ -213,7 +221,7 @@ export function isSameDefinition(a: StoreDefinition, b: StoreDefinition): boolea
   return differingFields(a, b).length === 0;
 }
 
-/** The fields in which two definitions differ, for people. */
+/** Returns the names of the fields in which two definitions differ, for use in messages. */
 export function differingFields(a: StoreDefinition, b: StoreDefinition): readonly string[] {
   const fields = Object.keys(COMMON) as (keyof typeof COMMON)[];
   return [...(['name', 'type'] as const), ...fields].filter((field) => comparable(a, field) !== comparable(b, field));

@@ -1,12 +1,13 @@
-/** Faults of store definitions in the words of those who wrote them: every way in has names of its own for the fields. */
+/** Translates field names in store validation errors, because each interface has its own names for the fields. */
 
 /**
- * Names by field of a definition, such as `memoryLimitBytes` or `filter.falsePositiveRate`. A switch has its value with it, since that
- * is written differently too: `timestamps true`.
+ * Maps a definition's field, such as `memoryLimitBytes` or `filter.falsePositiveRate`, to an interface's name for it.
+ * The key of a boolean field includes its value, as in `timestamps true`, because interfaces write that differently
+ * too.
  */
 export type StoreFieldWords = Readonly<Record<string, string>>;
 
-/** The reason with the fields that its faults begin with in other words; fields without a word stay. */
+/** Translates the field name at the start of each error in `reason`. Fields that are not in `words` are unchanged. */
 export function inWordsOf(words: StoreFieldWords, reason: string): string {
   return reason.replace(/(^|; )([a-z.]+(?: true)?)(?=[ :])/gi, (whole, before: string, field: string) => {
     const word = Object.hasOwn(words, field) ? words[field] : undefined;

@@ -1,4 +1,4 @@
-/** What is wrong with a store's definition, in sentences for the people who wrote it. */
+/** Validates store definitions and describes each error in a sentence for the user. */
 import { utf8Bytes } from '#libs/foundation/kernel';
 import { CLUSTER_LIMITS } from '../limits.js';
 import {
@@ -54,7 +54,7 @@ function nameFault(name: string): string | undefined {
   return undefined;
 }
 
-/** All faults of a definition, empty where it is sound. `id`: of a store that has one already. */
+/** Returns all errors in a definition, or an empty list if it is valid. `id` is given for a store that has one. */
 export function storeFaults(definition: StoreDefinition & { readonly id?: number }): string[] {
   const { name, id, type, policy, evictionScope, consistency, failover } = definition;
   const faults: (string | undefined)[] = [
@@ -114,7 +114,7 @@ function prefixFaults({ ttlPrefixes }: StoreDefinition): (string | undefined)[] 
   });
 }
 
-/** What {@link isTtlPrefix} asks for, for people. */
+/** The requirement of {@link isTtlPrefix}, worded for error messages. */
 export const TTL_PREFIX_ADVICE = `use 1 to ${CLUSTER_LIMITS.maxTtlPrefixBytes} bytes without control characters`;
 
 export function isTtlPrefix(prefix: string): boolean {

@@ -1,12 +1,12 @@
 /**
- * Ids of stores. Operations, events and copies of partitions carry them in the place of names, so an id is the store's
- * generation too: what is still under way for a store that was dropped finds none, and no later one of the same name.
+ * Assigns store ids. Operations, events and partition transfers carry ids instead of names, so an id is also the
+ * store's generation: a message in flight for a dropped store finds no store, not even a later one with the same name.
  */
 import type { TableStore } from '../table/cluster-table.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { DEFAULT_STORE_ID, DEFAULT_STORE_NAME, type StoreDefinition } from './store-definition.js';
 
-/** The next free id after `lastId`, round and round, so that an id comes back as late as possible. */
+/** Returns the next free id after `lastId`, wrapping around, so that an id is reused as late as possible. */
 export function nextStoreId(stores: readonly TableStore[], lastId: number): number {
   const used = new Set(stores.map(({ id }) => id));
   let id = lastId;
@@ -15,7 +15,7 @@ export function nextStoreId(stores: readonly TableStore[], lastId: number): numb
   return id;
 }
 
-/** The stores of a new cluster. */
+/** Assigns ids to the stores of a new cluster. */
 export function numberedStores(definitions: readonly StoreDefinition[]): TableStore[] {
   let lastId = DEFAULT_STORE_ID;
   return definitions.map((definition) => ({

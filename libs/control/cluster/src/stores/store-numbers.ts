@@ -1,16 +1,16 @@
-/** What each number of a store's definition may be, whatever the rest of it says. */
+/** The valid range of each numeric field of a store definition, independent of the other fields. */
 import { CLUSTER_LIMITS } from '../limits.js';
 
-/** Bounds of what a definition may say. */
+/** Limits on the values in a store definition. */
 export const STORE_LIMITS = {
-  /** Less holds next to nothing once its index stands. */
+  /** A smaller store would hold almost nothing besides its index. */
   minMemoryBytes: 1024 * 1024,
   maxMemoryBytes: 2 ** 50,
   /** A hundred years. */
   maxTtlMs: 3_153_600_000_000,
   minFalsePositiveRate: 0.0001,
   maxFalsePositiveRate: 0.1,
-  /** Copies are fetched twice in this time: more often than that costs more than it is worth. */
+  /** Gateways fetch their filter copies twice per staleness period. Fetching more often costs more than it gains. */
   minNearStalenessMs: 100,
   maxNearStalenessMs: 60_000,
   minReplicaStalenessMs: 100,
@@ -32,7 +32,7 @@ const DURATION: NumberRule = {
   advice: `use 0 (none) to ${maxTtlMs} milliseconds`,
 };
 
-/** By field of a definition. */
+/** The validation rule of each numeric field of a definition. */
 export const STORE_NUMBERS = {
   memoryLimitBytes: sizeOrNone('none of its own'),
   defaultTtlMs: DURATION,

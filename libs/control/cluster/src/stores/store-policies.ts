@@ -1,4 +1,4 @@
-/** The names of what decides which entry goes when a store is full; the policies themselves live in the engine. */
+/** The names of the eviction policies. The policies themselves are implemented in the engine. */
 export const POLICY_NAMES = ['sieve', 's3-fifo', 'w-tinylfu', 'lru', 'ttl-only', 'session', 'noeviction'] as const;
 export type PolicyName = (typeof POLICY_NAMES)[number];
 
@@ -6,15 +6,15 @@ export type PolicyName = (typeof POLICY_NAMES)[number];
 export const EVICTION_SCOPES = ['all', 'volatile'] as const;
 export type EvictionScope = (typeof EVICTION_SCOPES)[number];
 
-/** What a name means: the scope is undefined where the name leaves it to the store. */
+/** The policy and scope that a name selects. The scope is undefined if the name leaves it to the store. */
 export interface PolicyChoice {
   readonly policy: PolicyName;
   readonly evictionScope: EvictionScope | undefined;
 }
 
 /**
- * Redis's names for `maxmemory-policy`, and what they mean here. Random eviction has no counterpart: sieve costs as
- * little and keeps what is used.
+ * Maps Redis's `maxmemory-policy` names to policies. Random eviction is not implemented and maps to SIEVE, which is as
+ * cheap and keeps the entries that are in use.
  */
 export const REDIS_POLICIES: ReadonlyMap<string, PolicyChoice> = new Map<string, PolicyChoice>([
   ['allkeys-lru', { policy: 'lru', evictionScope: 'all' }],
@@ -27,14 +27,14 @@ export const REDIS_POLICIES: ReadonlyMap<string, PolicyChoice> = new Map<string,
   ['noeviction', { policy: 'noeviction', evictionScope: undefined }],
 ]);
 
-/** Every name by which a policy may be asked for. */
+/** Every accepted policy name, including Redis's. */
 export const POLICY_CHOICES: readonly string[] = [...new Set([...POLICY_NAMES, ...REDIS_POLICIES.keys()])];
 
 export function isPolicyName(name: string): name is PolicyName {
   return (POLICY_NAMES as readonly string[]).includes(name);
 }
 
-/** The policy that a name of ours or of Redis stands for, whatever its case. */
+/** Returns the policy for a native or Redis name, ignoring case. */
 export function policyByName(name: string): PolicyChoice | undefined {
   const lowerCase = name.toLowerCase();
   if (lowerCase === 'ttl-only') return { policy: lowerCase, evictionScope: 'volatile' };
@@ -71,7 +71,9 @@ interface StorePolicy {
   readonly standsForRandom: boolean;
 }
 
-/** Of the names that Redis's clients and tools know, the one that was set, else the one that comes nearest. */
+/**
+ * Returns the Redis name of a store's policy, for Redis clients and tools: the name that was set, or the closest one.
+ */
 export function redisPolicyName({ policy, evictionScope, standsForRandom }: StorePolicy): string {
   return (standsForRandom ? RANDOM : REDIS_NAMES[policy])[evictionScope];
 }

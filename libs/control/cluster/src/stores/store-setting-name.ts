@@ -1,7 +1,7 @@
 /** Fields that the file of settings has under the same name without their unit, since sizes have one there. */
 const SIZE = /^(memoryLimit|maxDisk|maxHistory)Bytes$/;
 
-/** A field of store definitions as the file of settings calls it: `memory_limit` for `memoryLimitBytes`. */
+/** Returns the configuration file's name for a store field, such as `memory_limit` for `memoryLimitBytes`. */
 export function storeSettingName(field: string): string {
   return field.replace(SIZE, '$1').replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }

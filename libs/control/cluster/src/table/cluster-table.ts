@@ -3,112 +3,115 @@ import type { StoreDefinition } from '../stores/store-definition.js';
 import type { ClusterUser } from '../users/user.js';
 
 /**
- * All that gateways and storage nodes need to work without a coordinator: members, partitions and stores. Immutable;
- * of two tables of one cluster the one with the higher version counts. Indexes of nodes are valid within one table
- * only: follow a node from table to table by its id.
+ * Everything that gateways and storage nodes need to work without a coordinator: members, partitions and stores. A
+ * table is immutable. Of two tables of one cluster, the higher version wins. Node indexes are valid only within one
+ * table, so track a node across tables by its id.
  */
 export interface ClusterTable {
-  /** What every member of the cluster may use. */
+  /** The feature level that every member of the cluster may use. */
   readonly featureLevel: number;
   readonly clusterId: string;
   readonly clusterName: string;
-  /** Unsigned 32 bits: seeds the hash of keys within partitions, so that SCAN cursors survive moves. */
+  /** Unsigned 32-bit seed of the key hash within partitions. All nodes share it, so that SCAN cursors survive moves. */
   readonly hashSeed: number;
   readonly tableVersion: number;
-  /** As many as the cluster was formed with: a power of two from 1 to 16384. */
+  /** The partition count is fixed when the cluster is formed: a power of two from 1 to 16384. */
   readonly partitions: readonly TablePartition[];
   readonly nodes: readonly TableNode[];
   readonly stores: readonly TableStore[];
   /** Ordered by path. */
   readonly settings: readonly TableSetting[];
-  /** Where somebody has stopped rebalancing: only draining nodes' partitions are moved until it is asked for again. */
+  /** Set if an operator stopped rebalancing. Only the partitions of draining nodes move until it is requested again. */
   readonly rebalanceStopped?: true;
-  /** Users of gateways that were changed at run time, ordered by name; left out where there are none. */
+  /** Gateway users that were changed at run time, ordered by name. Omitted if there are none. */
   readonly users?: readonly ClusterUser[];
 }
 
 export interface TableNode {
   readonly nodeId: string;
   readonly role: MemberRole;
-  /** The process that counts as this node; a process that sees itself replaced here stops. */
+  /** Identifies the process that holds this node id. A process that finds another incarnation here stops. */
   readonly incarnation: number;
   readonly softwareVersion: string;
   readonly endpoints: Endpoints;
   readonly zone: string;
   readonly weight: number;
   readonly status: NodeStatus;
-  /** Of coordinators alone: their id in the Raft group. */
+  /** Coordinators only: the node's id in the Raft group. */
   readonly raftId?: number;
-  /** True of processes that work with several owners of a partition. */
+  /** Set if the process supports partitions with several owners. */
   readonly replicates?: true;
-  /** True of processes that read frames compressed by zstd. */
+  /** Set if the process can read zstd-compressed frames. */
   readonly readsZstd?: true;
 }
 
 export interface TablePartition {
-  /** Unsigned 32 bits; grows whenever owners or primary change, or the primary has lost the partition's data. */
+  /** Unsigned 32 bits. Increases when the owners or the primary change, or the primary loses the partition's data. */
   readonly epoch: number;
-  /** Indexes into the nodes. A store of replication factor r uses the first r, so an owner keeps its place. */
+  /** Node indexes. A store with replication factor r uses the first r owners, so each owner keeps its position. */
   readonly owners: readonly number[];
-  /** The owner that decides, or is to; {@link NO_NODE} where there are no owners, and only there. */
+  /** Node index of the current or designated primary. {@link NO_NODE} if and only if there are no owners. */
   readonly primary: number;
   /**
-   * The owners before they changed last, until the primary has reported that an epoch of the present ones is served:
-   * until then owners of both sets must agree (libs/durability/ownership), and the owners do not change again.
+   * The owners before the last change, kept until the primary reports that it serves an epoch with the current owners.
+   * Until then, both sets must agree (see libs/durability/ownership) and the owners do not change again.
    */
   readonly outgoing: readonly number[];
-  /** Index of the node that is to become an owner once it has a copy, or {@link NO_NODE}. */
+  /** Index of the node that becomes an owner once it has received the partition's data, or {@link NO_NODE}. */
   readonly movingTo: number;
-  /** The owner whose place it takes; {@link NO_NODE} where it gets a place of its own, the last, or nothing moves. */
+  /** The owner that the move's target replaces. {@link NO_NODE} if the target is appended or no move is in progress. */
   readonly movingFrom: number;
   /**
-   * The move under way: the table version that began it; 0 for none. It tells a report of an earlier, aborted move of
-   * the same partition at the same epoch from one of this move.
+   * Identifies the move in progress by the table version that started it; 0 if there is none. It distinguishes this
+   * move's report from that of an earlier, aborted move of the same partition in the same epoch.
    */
   readonly moveId: number;
 }
 
-/** A store as the cluster knows it. The id is the store's generation too: a later store of the same name has another. */
+/** A store's definition and id. The id is also its generation: a later store with the same name gets a different id. */
 export interface TableStore extends StoreDefinition {
   readonly id: number;
 }
 
-/** A setting that was changed at run time, in place of what nodes were configured with. */
+/** A setting that was changed at run time. It overrides the nodes' configured value. */
 export interface TableSetting {
-  /** As in the configuration file, such as `logging.level`. */
+  /** The setting's path in the configuration file, such as `logging.level`. */
   readonly path: string;
   readonly value: string;
 }
 
 export const NO_NODE = -1;
 
-/** A partition to which nothing happens; its first owner is the primary. */
+/** Returns a partition with no move or owner change in progress. Its first owner is the primary. */
 export function settledPartition(epoch: number, owners: readonly number[]): TablePartition {
   return { epoch, owners, primary: owners[0] ?? NO_NODE, outgoing: [], ...NO_MOVE };
 }
 
-/** The fields of a partition that does not move. */
+/** The move fields of a partition with no move in progress. */
 export const NO_MOVE = { movingTo: NO_NODE, movingFrom: NO_NODE, moveId: 0 } as const;
 
-/** Whether a member of this status has been heard lately. */
+/** Whether this status means that the member was heard from recently. */
 export function isLive(status: NodeStatus): boolean {
   return status === 'up' || status === 'draining' || status === 'joining';
 }
 
 /**
- * Whether a majority of a partition's owners is there. Without one nobody can begin an epoch (libs/durability/ownership): a change that
- * makes one would stop a partition that is served.
+ * Whether a majority of a partition's owners is live. No epoch can begin without a majority (see
+ * libs/durability/ownership), so a change that creates a new epoch would then stop a partition that is being served.
  */
 export function canAgree({ nodes }: Pick<ClusterTable, 'nodes'>, owners: readonly number[]): boolean {
   return 2 * owners.filter((owner) => isLive(nodes[owner].status)).length > owners.length;
 }
 
-/** Whether operations are sent to a node of this status. */
+/** Whether operations are sent to a node with this status. */
 export function isReachable(status: NodeStatus): boolean {
   return isLive(status) || status === 'suspect';
 }
 
-/** Whether two tables are known to differ in their versions and partitions at most, as most do that were decoded one after the other. */
+/**
+ * Whether two tables are known to differ at most in their versions and partitions, as most consecutively decoded tables
+ * do. Compares arrays by identity, so false does not prove a difference.
+ */
 export function hasSameRest(a: ClusterTable, b: ClusterTable): boolean {
   if (a.nodes !== b.nodes || a.stores !== b.stores || a.settings !== b.settings) return false;
   if (a.users !== b.users) return false;

@@ -1,19 +1,22 @@
 /**
- * What is refused now. A partition is served by one primary, and a store of few copies may have none there while its own nodes are gone:
- * the others are served all the same.
+ * Which partitions and stores are available now. Each partition has one primary. A store with a low replication factor
+ * may have no replica on that primary while its own nodes are down; the other stores are still served.
  */
 import { NO_NODE } from './cluster-table.js';
 import type { RoutingTable } from './routing-table.js';
 import { storesMissingAt } from '../stores/store-copies.js';
 
 export interface Coverage {
-  /** Partitions in which every store is served. */
+  /** Number of partitions in which every store is served. */
   readonly served: number;
-  /** Names of the stores that are refused in some partition. */
+  /** Names of the stores that are unavailable in at least one partition. */
   readonly refusedStores: readonly string[];
 }
 
-/** `isLost`: whether something is known that the table does not say yet, of a partition that a node (its index) is to serve. */
+/**
+ * Computes a table's coverage. `isLost` reports that the node with this index cannot serve a partition, although the
+ * table does not show that yet.
+ */
 export function coverageOf(
   { table, servingOf }: RoutingTable,
   isLost: (partition: number, node: number) => boolean = () => false,

@@ -1,6 +1,7 @@
 /**
- * How many owners partitions are to have, and why they have fewer. Every bound on replication factors that lies outside a
- * store's own definition is here: releases that keep one copy, the size of the table, and the number of storage nodes.
+ * Computes how many owners partitions should have, and why they have fewer. This file holds every limit on replication
+ * factors outside a store's own definition: releases that cannot replicate, the table's size and the number of storage
+ * nodes.
  */
 import { isReachable, type ClusterTable, type TableNode, type TablePartition } from './cluster-table.js';
 import { CLUSTER_LIMITS } from '../limits.js';
@@ -9,32 +10,32 @@ import { CLUSTER_LIMITS } from '../limits.js';
 const MAX_NAMED = 3;
 
 export interface ReplicationShortage {
-  /** The largest factor of the stores. */
+  /** The largest replication factor of any store. */
   readonly wanted: number;
-  /** Owners that partitions are to have at present. */
+  /** The number of owners per partition that the cluster can provide now. */
   readonly possible: number;
-  /** Why that is fewer, for people; undefined where it is not. */
+  /** A human-readable reason why `possible` is less than `wanted`; undefined if they are equal. */
   readonly shortage: string | undefined;
 }
 
 export interface ReplicationReport extends ReplicationShortage {
-  /** Partitions with fewer owners that are there than wanted. */
+  /** Number of partitions with fewer reachable owners than `wanted`. */
   readonly underReplicated: number;
-  /** Partitions whose owners have changed, and whose primary has not yet reported that it serves with them. */
+  /** Number of partitions whose owners changed and whose primary has not yet reported that it serves with them. */
   readonly changing: number;
 }
 
-/** What of a table decides how many owners its partitions are to have. */
+/** The parts of a table that determine how many owners its partitions should have. */
 export type ReplicationInput = Pick<ClusterTable, 'nodes' | 'stores'> & {
   readonly partitions: readonly Pick<TablePartition, 'owners'>[];
 };
 
-/** As many as there are storage nodes for, where those are fewer. */
+/** Returns how many owners each partition should have. With fewer storage nodes than that, it gets one on each. */
 export function wantedOwners(table: ReplicationInput): number {
   return Math.min(largestFactor(table), boundOf(table).copies);
 }
 
-/** The smallest factor: primaries are sought among so many first owners, which have a copy of every store. */
+/** Returns the smallest replication factor r. Primaries are chosen from the first r owners, which hold every store. */
 export function smallestFactor({ stores }: ClusterTable): number {
   return Math.min(CLUSTER_LIMITS.maxOwners, ...stores.map(({ replicas }) => replicas));
 }

@@ -1,6 +1,6 @@
 /**
- * The cluster table compiled for the hot path: from a key's bytes to the index of the node that serves it without an
- * object or a string. Compiled once per table and never changed.
+ * The cluster table compiled for the hot path. It maps a key's bytes to the index of the serving node without
+ * allocating an object or a string. It is built once per table and is immutable.
  */
 import { partitionShift, slotOfKey } from '#libs/foundation/kernel';
 import { isReachable, NO_NODE, type ClusterTable, type TableNode } from './cluster-table.js';
@@ -8,19 +8,19 @@ import { isReachable, NO_NODE, type ClusterTable, type TableNode } from './clust
 export class RoutingTable {
   readonly tableVersion: number;
   readonly partitionCount: number;
-  /** Shift that makes a slot its partition. */
+  /** The right shift that converts a slot to its partition. */
   readonly partitionShift: number;
-  /** As in the table: indexes of nodes are valid within this table only. */
+  /** The table's nodes. Their indexes are valid only within this table. */
   readonly nodes: readonly TableNode[];
-  /** By partition: the primary's index whatever its status, or {@link NO_NODE}. */
+  /** By partition: the primary's index regardless of its status, or {@link NO_NODE}. */
   readonly primaryOf: Int16Array;
-  /** By partition: the primary's index where it is reachable, else {@link NO_NODE}: where operations are sent to. */
+  /** By partition: the node that receives operations. This is the primary if reachable, otherwise {@link NO_NODE}. */
   readonly servingOf: Int16Array;
-  /** By partition. */
+  /** By partition: the current epoch. */
   readonly epochOf: Uint32Array;
-  /** By partition: the index of the node that is to become an owner, or {@link NO_NODE}. */
+  /** By partition: the index of the move's target, or {@link NO_NODE}. */
   readonly movingTo: Int16Array;
-  /** By node: 1 where operations are sent to it. */
+  /** By node: 1 if operations are sent to it. */
   readonly reachable: Uint8Array;
 
   private readonly indexes = new Map<string, number>();
@@ -54,27 +54,27 @@ export class RoutingTable {
     this.grouped = groupPartitions(this.primaryOf, this.starts);
   }
 
-  /** The partition of a key, by its CRC16 slot. */
+  /** Returns the partition of a key, derived from its CRC16 slot. */
   partitionOf(buffer: Uint8Array, offset: number, length: number): number {
     return slotOfKey(buffer, offset, length) >>> this.partitionShift;
   }
 
-  /** The index of a node in this table, or {@link NO_NODE}. */
+  /** Returns the index of a node in this table, or {@link NO_NODE}. */
   nodeIndexOf(nodeId: string): number {
     return this.indexes.get(nodeId) ?? NO_NODE;
   }
 
-  /** The partitions whose primary is this node, ascending; a view that must not be changed. */
+  /** Returns the partitions whose primary is this node, in ascending order. The view must not be modified. */
   partitionsOf(nodeIndex: number): Uint16Array {
     return this.grouped.subarray(this.starts[nodeIndex], this.starts[nodeIndex + 1]);
   }
 
-  /** The number of the partition's move, as reports of it carry it; 0 for none. */
+  /** Returns the id of the partition's move, which move reports carry; 0 if there is none. */
   moveIdOf(partition: number): number {
     return this.table.partitions[partition].moveId;
   }
 
-  /** All owners of a partition, each at its place: a store of replication factor r uses the first r. */
+  /** Returns a partition's owners in position order. A store with replication factor r uses the first r. */
   ownersOf(partition: number): readonly number[] {
     return this.table.partitions[partition].owners;
   }

@@ -2,8 +2,9 @@ import { isLive, type ClusterTable, type TablePartition } from './cluster-table.
 import { storeOnlyAt } from '../stores/store-copies.js';
 
 /**
- * Whether a partition does without one of its owners for a while, as for a restart: those that stay have every store, and are a majority. Who
- * leads it must have been succeeded before. The copy is out of date then, and not gone.
+ * Whether a partition can do without one of its owners temporarily, as during a restart. The remaining owners must be a
+ * majority and hold every store. If that owner is the primary, leadership must be transferred first. Its replica
+ * becomes stale but is not lost.
  */
 export function canSpare(
   table: Pick<ClusterTable, 'nodes' | 'stores'>,

@@ -1,16 +1,16 @@
-/** Steps by which a user is changed. Coordinators take them on the user as it is then, so that changes at the same time all count. */
+/** Edits to a user. Coordinators apply them to the user's current state, so that concurrent changes all take effect. */
 import { type ClusterUser, isPasswordHash } from './user.js';
 
 const WORDS = ['on', 'off', 'nopass', 'resetpass', 'reset'] as const;
 
-/** In the words of ACL SETUSER: `#` adds the hash of a password, `!` takes one away. */
+/** An edit in ACL SETUSER syntax: `#` adds a password hash and `!` removes one. */
 export type UserEdit = (typeof WORDS)[number] | `#${string}` | `!${string}`;
 
 export function isUserEdit(text: string): text is UserEdit {
   return /^[#!]/.test(text) ? isPasswordHash(text.slice(1)) : WORDS.some((word) => word === text);
 }
 
-/** A user that has no password yet, and cannot log in. */
+/** Returns a disabled user without a password. */
 export function newUser(name: string): ClusterUser {
   return { name, isEnabled: false, isOpen: false, passwordHashes: [] };
 }

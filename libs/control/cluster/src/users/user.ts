@@ -1,16 +1,19 @@
-/** Users of gateways as the cluster knows them. A gateway's configuration may name others, which count where the cluster has none of the name. */
+/**
+ * Gateway users as stored in the cluster table. A user in a gateway's configuration applies only if the cluster has no
+ * user with that name.
+ */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexText } from '#libs/foundation/kernel';
 import { CLUSTER_LIMITS } from '../limits.js';
 
-/** Who is this user may do everything: there are no permissions by command or key. */
+/** A user with full access. There are no per-command or per-key permissions. */
 export interface ClusterUser {
   readonly name: string;
-  /** Others cannot log in; who is already stays. */
+  /** A disabled user cannot authenticate. Connections that are already authenticated stay so. */
   readonly isEnabled: boolean;
-  /** Any password will do; that of `default` need not even be sent. */
+  /** Whether any password is accepted. If set for `default`, clients need not authenticate at all. */
   readonly isOpen: boolean;
-  /** SHA-256 of each password, in lower-case hexadecimal digits, as Redis has them. */
+  /** The SHA-256 of each password in lower-case hexadecimal, as in Redis. */
   readonly passwordHashes: readonly string[];
 }
 
@@ -25,7 +28,7 @@ export function isPasswordHash(text: string): boolean {
   return HASH.test(text);
 }
 
-/** What is wrong with a user, for people; undefined where nothing is. */
+/** Returns a human-readable reason why a user is invalid, or undefined if it is valid. */
 export function userFault({ name, passwordHashes }: ClusterUser): string | undefined {
   const { maxUserNameLength, maxPasswords } = CLUSTER_LIMITS;
   if (name.length > maxUserNameLength || !NAME.test(name)) {
