@@ -1,4 +1,4 @@
-/** A store engine as the source of its filter's keys. */
+/** Provides a store engine's keys to its filter. */
 import { EntryView, type StoreEngine } from '#libs/data/engine';
 import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { KeyVisitor, ShardKeys } from './shard-keys.js';

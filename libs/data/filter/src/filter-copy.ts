@@ -1,15 +1,23 @@
 /**
- * A copy of a shard's table, as bytes on the way to a gateway and as what answers there:
+ * A copy of a shard's filter table: its encoding for transfer to a gateway, and the read-only filter that the gateway
+ * queries. Integers are little-endian.
  *
- *     u8 format (1) | u8 bits per slot | u16 bytes of the version | u32 slots | version (ASCII) | words (u32 each)
+ * | field          | type     | meaning                        |
+ * | -------------- | -------- | ------------------------------ |
+ * | format         | u8       | Always 1                       |
+ * | bits           | u8       | Bits per slot                  |
+ * | version length | u16      | Length of the version in bytes |
+ * | slots          | u32      | Number of slots                |
+ * | version        | ASCII    | Identifies the copied state    |
+ * | words          | u32 each | The table's contents           |
  *
- * Numbers are little-endian. The version names the state that was copied, so that one who has it need not be sent it
- * again. A copy does not change; what becomes of the shard afterwards is the keeper's to mind.
+ * The version avoids resending a copy that the gateway already has. A copy is immutable, so its holder must account for
+ * later changes to the shard.
  */
 import { DecodeError, latin1Bytes, latin1Text, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { MAX_BITS, MAX_SLOTS, MIN_BITS, MIN_SLOTS, windowsMayContain, wordCount } from './cuckoo-table.js';
 
-/** What a copy is made of: a {@link CuckooTable} has it. */
+/** The parts of a {@link CuckooTable} that a copy contains. */
 export interface FilterTable {
   readonly slots: number;
   readonly bits: number;
@@ -23,7 +31,7 @@ const MAX_VERSION_BYTES = 64;
 /** Where words lie as they travel, which is nearly everywhere, they are copied at once. */
 const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 
-/** Length of {@link encodeFilterCopy}. */
+/** Returns the length of the result of {@link encodeFilterCopy}. */
 export function filterCopyBytes(table: FilterTable, version: string): number {
   return HEADER_BYTES + version.length + table.words.length * WORD_BYTES;
 }
@@ -50,7 +58,10 @@ export class FilterCopy {
     private readonly words: Uint32Array,
   ) {}
 
-  /** Throws DecodeError. Takes as much memory as the range that it reads, and does not keep that. */
+  /**
+   * Decodes a copy into newly allocated memory of about `length` bytes, without retaining `buffer`. Throws DecodeError
+   * on invalid input.
+   */
   static decode(buffer: Uint8Array, offset: number, length: number): FilterCopy {
     if (length < HEADER_BYTES) throw new DecodeError(`copy of a filter: ${length} bytes are too few`);
     const view = new DataView(buffer.buffer, buffer.byteOffset + offset, length);
@@ -71,7 +82,7 @@ export class FilterCopy {
     return new FilterCopy(latin1Text(buffer, offset + HEADER_BYTES, versionBytes), bits, slots - 1, words);
   }
 
-  /** False only where the shard had no key of this hash when it was copied. */
+  /** Returns false only if the shard had no key with this hash when it was copied. */
   mayContain(hash: number, low: number): boolean {
     return windowsMayContain(this.words, this.windows, this.bits, hash, low);
   }

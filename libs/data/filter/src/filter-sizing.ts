@@ -1,14 +1,14 @@
 /**
- * How large a shard's table is and how wide its slots are, so that a store as a whole has the false-positive rate that
- * is configured for it with the fewest bits.
+ * Chooses the size and slot width of each shard's table, so that the store as a whole meets its configured false
+ * positive rate with the fewest bits.
  *
- * A table's own rate grows with its load, and each bit more halves it; so one table alone meets a given rate only by
- * chance. A store has hundreds. Their sizes are staggered: at any number of items, loads are spread evenly (by their
- * logarithm) between two growth steps, and the mean rate stays the same while the store grows. And where the rate lies
- * between those of b and b + 1 bits, a part of the shards has b and the rest b + 1.
+ * A table's rate rises with its load and halves with each extra bit, so a single table meets a given rate only by
+ * chance. A store has hundreds of tables, and their sizes are staggered: at any item count, their loads are spread
+ * evenly (on a log scale) across one growth step, so the mean rate stays constant as the store grows. If the configured
+ * rate is between those of b and b + 1 bits, some shards use b bits and the rest use b + 1.
  *
- * Both depend on the partition's number alone, by two additive recurrences (the plastic number's, Roberts 2018) which
- * together fill the unit square evenly, so that sizes and widths are independent of each other.
+ * Size and width depend only on the partition number, through two additive recurrences based on the plastic number
+ * (Roberts 2018). Together these fill the unit square evenly, so sizes and widths are independent.
  */
 import { assert } from '#libs/foundation/kernel';
 import { falsePositiveRate } from './cuckoo-table.js';

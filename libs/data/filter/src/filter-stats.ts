@@ -1,37 +1,37 @@
-/** What a store's filter is and does on this node. */
+/** The state and counters of a store's filter on this node. */
 export interface FilterStats {
   readonly enabled: boolean;
-  /** Shards that the filter is to answer for. */
+  /** Shards that the filter should cover. */
   readonly shards: number;
-  /** Of these, those that it answers for. */
+  /** Covered shards that have a usable table. */
   readonly readyShards: number;
-  /** Those whose next table the limit has no room for: no table answers for them, or one that cannot grow. */
+  /** Shards whose next table exceeds the memory limit. They have no table, or one that cannot grow. */
   readonly refusedShards: number;
-  /** Share of the shards that answer, from 0 to 1, with the part that is built of the next one. */
+  /** The fraction of shards that are ready, from 0 to 1, including the built part of the next one. */
   readonly progress: number;
   readonly items: number;
-  /** What the tables take from the store's limit. */
+  /** Bytes that the tables charge to the store's memory limit. */
   readonly bytes: number;
   /** Items per slot. */
   readonly loadFactor: number;
-  /** Bits per slot, as the mean over all of them: shards differ by one. */
+  /** The mean number of bits per slot. Shards differ by one bit. */
   readonly fingerprintBits: number;
   readonly configuredRate: number;
-  /** As the present load makes one expect, the mean over the shards that answer. */
+  /** The expected false positive rate at the current load, averaged over the ready shards. */
   readonly estimatedRate: number;
-  /** Look-ups that a table answered, by "absent" or "maybe". */
+  /** Lookups that a table answered with "absent" or "maybe". */
   readonly lookups: number;
-  /** Look-ups answered by "absent": misses that did not reach the index. */
+  /** Lookups answered with "absent": misses that did not reach the index. */
   readonly negatives: number;
-  /** Look-ups that passed the filter by, because too few miss at present for it to be worth asking. */
+  /** Lookups that bypassed the filter because the current miss rate is too low for it to pay off. */
   readonly bypassed: number;
-  /** "Maybe" for a key that was not there. */
+  /** Lookups answered with "maybe" for a key that did not exist. */
   readonly falsePositives: number;
-  /** Tables completed. */
+  /** Table builds that completed. */
   readonly rebuilds: number;
-  /** Tables that filled up before their successors were ready; their shards answered "maybe" until then. */
+  /** Tables that filled up before their replacement was ready. Their shards answered "maybe" until then. */
   readonly overflows: number;
 }
 
-/** What a filter has decided: the part of {@link FilterStats} that costs nothing to read. */
+/** The lookup counters of {@link FilterStats}, which are cheap to read. */
 export type FilterDecisions = Pick<FilterStats, 'lookups' | 'negatives' | 'bypassed' | 'falsePositives'>;

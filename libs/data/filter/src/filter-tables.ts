@@ -1,9 +1,9 @@
-/** The tables that answer, one per shard at most, and the memory that they take from the store's budget. */
+/** The active filter tables, at most one per shard, and the memory that they charge to the store's budget. */
 import type { CuckooTable } from './cuckoo-table.js';
 import { tableBytes, windowsMayContain } from './cuckoo-table.js';
 import type { FilterSizing } from './filter-sizing.js';
 
-/** Takes bytes from the store's budget, or gives them back (negative); false where there are none. */
+/** Charges bytes to the store's budget, or releases them if negative. Returns false if the budget is exhausted. */
 export type Charge = (bytes: number) => boolean;
 
 const NO_WORDS = new Uint32Array(0);

@@ -8,19 +8,19 @@ const FREE = 0;
 const NO_SLOTS = new Uint32Array(0);
 
 export class HashNotes {
-  /** Whether some were lost for want of room. */
+  /** Whether some hashes could not be recorded. `has` then returns true for every hash. */
   isFull = false;
   private count = 0;
   private slots = NO_SLOTS;
 
-  /** Notes at most `maxNotes` hashes. */
+  /** Creates a set that records at most `maxNotes` hashes. */
   constructor(private readonly maxNotes: number) {}
 
   get bytes(): number {
     return this.slots.byteLength;
   }
 
-  /** Answers by how many bytes the set has grown. `mayGrow`: false where there is no memory for it. */
+  /** Records a hash and returns the bytes by which the set grew. Pass `mayGrow` false if no memory is available. */
   add(hash: number, low: number, mayGrow: boolean): number {
     if (this.isFull || this.has(hash, low)) return 0;
     const { length } = this.slots;
@@ -40,7 +40,7 @@ export class HashNotes {
     return this.slots[this.slotOf(printOf(hash, low))] !== FREE;
   }
 
-  /** Answers "has" to everything from now on. */
+  /** Marks the set as full, so that `has` returns true for every hash. */
   fill(): void {
     this.isFull = true;
   }

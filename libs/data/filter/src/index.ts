@@ -1,3 +1,7 @@
+/**
+ * Per-shard cuckoo filters that answer lookups of absent keys before they reach a store's index, and the read-only
+ * copies of them that gateways keep.
+ */
 export { EngineKeys } from './engine-keys.js';
 export { encodeFilterCopy, FilterCopy, filterCopyBytes, type FilterTable } from './filter-copy.js';
 export { MAX_RATE, MIN_RATE } from './filter-sizing.js';

@@ -1,16 +1,16 @@
-/** Where a filter takes the keys of a shard from when it builds a table for it. */
+/** The source from which a filter reads a shard's keys when it builds a table. */
 
-/** The two lanes of a key's hash, 32 bits each. */
+/** Receives the two 32-bit lanes of a key's hash. */
 export type KeyVisitor = (hash: number, low: number) => void;
 
 export interface ShardKeys {
-  /** Entries of a shard, expired ones included. */
+  /** Returns the number of entries in a shard, including expired ones. */
   count(partition: number): number;
 
   /**
-   * Visits the hashes of all entries whose hash prefix (`prefixOf` of the engine) is not below `fromPrefix`, in ascending
-   * order: at least `maxKeys` unless the shard ends, and always all that share a prefix. Answers the prefix where to go
-   * on, or -1 at the end. The visitor does not change the shard.
+   * Visits, in ascending order, the hashes of entries whose hash prefix (the engine's `prefixOf`) is at least
+   * `fromPrefix`. Visits at least `maxKeys` entries unless the shard ends, and always all entries that share a prefix.
+   * Returns the prefix at which to resume, or -1 at the end. The visitor must not modify the shard.
    */
   scan(partition: number, fromPrefix: number, maxKeys: number, visit: KeyVisitor): number;
 }

@@ -1,10 +1,10 @@
 /**
- * The filter of one store on one node: a cuckoo table per shard, which answers most look-ups of absent keys before they
- * reach the index. It answers for served shards only, those whose every change it is told of. Until a shard's table
- * is complete, and whenever it has none, the answer is "maybe"; the filter never says "absent" of a key that is there.
+ * The filter of one store on one node: one cuckoo table per shard, which answers most lookups of absent keys before
+ * they reach the index. It covers only served shards, for which it is notified of every change. A shard without a
+ * complete table answers "maybe", so there are no false negatives.
  *
- * Tables are built, and replaced by larger or smaller ones, in steps of bounded work, while the old one answers. Where
- * the old one fills up before, it is dropped. All memory is asked for from the store's budget.
+ * Tables are built, grown and shrunk in steps of bounded work while the old table keeps answering. If the old table
+ * fills up first, it is dropped. All memory is charged to the store's budget.
  */
 import { assert } from '#libs/foundation/kernel';
 import { Bypass } from './bypass.js';
@@ -17,11 +17,11 @@ import { TableBuilder } from './table-builder.js';
 
 export interface StoreFilterOptions {
   readonly partitionCount: number;
-  /** MIN_RATE to MAX_RATE: the share of look-ups of absent keys that may be answered "maybe". */
+  /** The fraction of lookups of absent keys that may be answered with "maybe", from MIN_RATE to MAX_RATE. */
   readonly falsePositiveRate: number;
   readonly keys: ShardKeys;
   readonly charge: Charge;
-  /** Whether look-ups ask the filter even while nearly all of them hit (bypass.ts); by default not. */
+  /** Whether lookups query the filter even while nearly all of them hit (see bypass.ts). Defaults to false. */
   readonly asksAlways?: boolean;
 }
 
@@ -52,7 +52,7 @@ export class StoreFilter {
     this.builder = new TableBuilder(partitionCount, this.shards, keys, this.sizing);
   }
 
-  /** False only where the shard certainly has no key of this hash (`StoreEngine.hashOf` and `hashLow`). */
+  /** Returns false only if the shard definitely has no key with this hash (`StoreEngine.hashOf` and `hashLow`). */
   mayContain(partition: number, hash: number, low: number): boolean {
     const { shards, bypass } = this;
     this.hasAsked = shards.has(partition) && !bypass.pass();
@@ -64,23 +64,23 @@ export class StoreFilter {
     return isMaybe;
   }
 
-  /** The table that answers for a partition, for a copy of it; undefined where there is none. */
+  /** Returns a partition's active table for copying, or undefined if it has none. */
   tableOf(partition: number): FilterTable | undefined {
     return this.shards.tables[partition];
   }
 
-  /** Grows with each key that {@link tableOf} has heard of; keys that go leave it as it is. */
+  /** Returns a counter that increases whenever {@link tableOf} may have gained a key. Removals do not change it. */
   versionOf(partition: number): number {
     return this.shards.changes[partition];
   }
 
-  /** To be called when the key of the last {@link mayContain} was not there although it was true. */
+  /** Call when the last {@link mayContain} returned true but the key did not exist. */
   onMissed(): void {
     if (this.hasAsked) this.falsePositives++;
     else this.bypass.onMiss();
   }
 
-  /** To be called after a key has been inserted that was not there. */
+  /** Call after inserting a key that did not exist before. */
   onInserted(partition: number, hash: number, low: number): void {
     const { shards, builder } = this;
     builder.onInserted(partition, hash, low);
@@ -94,7 +94,7 @@ export class StoreFilter {
     } else if (table.items > shards.growAbove[partition]) builder.ask(partition);
   }
 
-  /** To be called after a key has been removed, for whatever reason. It must have been there. */
+  /** Call after removing a key for any reason. The key must have existed. */
   onRemoved(partition: number, hash: number, low: number): void {
     const { shards, builder } = this;
     builder.onRemoved(partition, hash, low);
@@ -104,15 +104,15 @@ export class StoreFilter {
     if (table.items < shards.shrinkBelow[partition]) builder.askSmaller(partition);
   }
 
-  /** To be called after many entries of a shard have gone at once; its table is dropped, and built from what is left. */
+  /** Call after removing many entries of a shard at once. Its table is dropped and rebuilt from the remaining keys. */
   onCleared(partition: number): void {
     this.drop(partition);
     if (this.enabled && this.served[partition] === 1) this.builder.ask(partition);
   }
 
   /**
-   * Says whether the filter is told of all changes of a shard from now on, and so may answer for it. At first no shard
-   * is served.
+   * Sets whether the filter is notified of every change to a shard from now on, and may therefore answer for it.
+   * Initially no shard is served.
    */
   setServed(partition: number, isServed: boolean): void {
     if ((this.served[partition] === 1) === isServed) return;
@@ -124,14 +124,14 @@ export class StoreFilter {
     return this.enabled;
   }
 
-  /** Answers "maybe" until {@link step} has built the tables. */
+  /** Enables the filter. It answers "maybe" until {@link step} has built the tables. */
   enable(): void {
     if (this.enabled) return;
     this.enabled = true;
     this.askForAll();
   }
 
-  /** Frees all tables at once. */
+  /** Disables the filter and frees all tables immediately. */
   disable(): void {
     if (!this.enabled) return;
     this.enabled = false;
@@ -142,7 +142,7 @@ export class StoreFilter {
     return this.sizing.rate;
   }
 
-  /** Tables of the old rate go on answering until those of the new one are built. */
+  /** Sets a new rate. The existing tables keep answering until their replacements are built. */
   setFalsePositiveRate(rate: number): void {
     if (rate === this.sizing.rate) return;
     this.sizing = new FilterSizing(rate, this.partitionCount);
@@ -151,15 +151,15 @@ export class StoreFilter {
   }
 
   /**
-   * Builds tables by visiting about `maxKeys` keys, and answers how much has been done, in keys (a table costs as much as
-   * some keys); 0 where nothing was to be done, or memory was refused. For a sweep, or idle moments.
+   * Continues building tables by visiting about `maxKeys` keys. Returns the work done, in keys (a table counts as
+   * several keys), or 0 if there was nothing to do or memory was refused. Call it from a sweep or when idle.
    */
   step(maxKeys: number): number {
     assert(maxKeys > 0, 'a step must visit at least one key');
     return this.enabled ? this.builder.step(maxKeys) : 0;
   }
 
-  /** Counts look-ups, tables and overflows from zero again. */
+  /** Resets the counters of lookups, rebuilds and overflows. */
   resetCounters(): void {
     this.maybes = 0;
     this.negatives = 0;
