@@ -1,11 +1,11 @@
-/** Everything in the detection of failures that could grow has its bound here. */
+/** Bounds on everything in failure detection that could otherwise grow without limit. */
 export const MEMBERSHIP_BOUNDS = {
-  /** Members that are watched at a time; as many as a cluster's table may have. */
+  /** Members that are monitored at once. Equal to the limit of the cluster table. */
   maxMembers: 512,
-  /** Intervals between heartbeats that are remembered of one member. */
+  /** Heartbeat intervals that are remembered per member. */
   windowIntervals: 64,
-  /** Rounds of probes under way at a time; members that find no room are probed once one ends. */
+  /** Concurrent probe rounds. Further members are probed when a round ends. */
   maxRounds: 32,
-  /** Peers asked in one round at most. */
+  /** Peers that are asked in one round. */
   maxProbePeers: 16,
 } as const;

@@ -15,11 +15,11 @@ const PENALTIES = {
 
 export type Flap = keyof typeof PENALTIES;
 
-/** Limits as in common routers. */
+/** The penalty thresholds of flap damping (RFC 2439), with the values that common routers use. */
 export const FLAP_LIMITS = {
   suppress: 2_000,
   reuse: 750,
-  /** Penalties add up to this at most. */
+  /** The maximum accumulated penalty. */
   ceiling: 750 * 2 ** 4,
 } as const;
 

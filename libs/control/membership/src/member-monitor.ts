@@ -1,8 +1,8 @@
 /**
- * Who of a cluster's members has failed, from heartbeats, probes and time alone. It suspects a member whose silence is
- * improbable (phi accrual), has suspected ones probed through peers (SWIM), and declares down whom they cannot hear
- * either, or who has answered nobody for long. Silence that could not have been heard counts for nothing: after a pause
- * of this process, and where most members fell silent at once, everybody starts afresh.
+ * Detects failed members from heartbeats, probes and time alone. The monitor suspects a member whose silence is
+ * improbable (phi accrual) and probes it through peers (SWIM). It declares the member down if the peers cannot reach it
+ * either, or if it has replied to no one for a long time. Silence does not count if heartbeats could not have been
+ * received: after a pause of this process, or when most members go silent at once, all members start afresh.
  */
 import { assert } from '#libs/foundation/kernel';
 import { FlapDamping, type Flap } from './flap-damping.js';
@@ -12,24 +12,24 @@ import { PhiDetector } from './phi-detector.js';
 import type { ProbeOutcome, ProbeRound } from './probe-round.js';
 import { ProbeRounds, type RandomNumbers } from './probe-rounds.js';
 
-/** A member as the cluster's table has it. */
+/** A member as listed in the cluster table. */
 export interface JudgedMember {
   readonly nodeId: string;
   readonly incarnation: number;
   readonly isStorageNode: boolean;
-  /** Whether it answers probes of others; only those that are up are asked. */
+  /** Whether the member can probe others on request. Only members that are up are asked. */
   readonly canProbe: boolean;
   readonly standing: 'up' | 'suspect' | 'down' | 'left';
 }
 
-/** What follows; the caller carries it out, and what it did not is said again the next time. */
+/** An action for the caller to carry out. The next check repeats an action that was not carried out. */
 export type Judgement =
   | { readonly type: 'suspect'; readonly nodeId: string; readonly phi: number; readonly silentMs: number }
   | { readonly type: 'down'; readonly nodeId: string; readonly silentMs: number; readonly confirmedByPeers: boolean }
-  /** Ping the target and ask the peers; tell the round what they say. */
+  /** Ping the target, ask the peers to do the same, and pass the results to the round. */
   | { readonly type: 'probe'; readonly round: ProbeRound };
 
-/** Totals since the start. */
+/** Totals since the monitor was created. */
 export interface MonitorCounters {
   readonly probes: Readonly<Record<ProbeOutcome, number>>;
   readonly holds: number;
@@ -68,36 +68,36 @@ export class MemberMonitor {
     this.guard = new OutageGuard(settings.intervalMs);
   }
 
-  /** Counts from the next judgement on; the caller has checked that the settings fit together. */
+  /** Applies new options from the next check on. The caller must have validated them together. */
   tune(tuning: MembershipTuning): void {
     Object.assign(this.options, tuning);
   }
 
-  /** Watches exactly these members; those that are new count as heard now. */
+  /** Monitors exactly these members. New members count as heard at `nowMs`. */
   follow(nodeIds: ReadonlySet<string>, nowMs: number): void {
     // First, since no more can be watched than a cluster may have, and any number may have been replaced at once.
     for (const nodeId of this.detector.watched()) if (!nodeIds.has(nodeId)) this.forget(nodeId);
     for (const nodeId of nodeIds) if (!this.detector.isWatched(nodeId)) this.detector.watch(nodeId, nowMs);
   }
 
-  /** A heartbeat of a member has come. */
+  /** Records a member's heartbeat. */
   heard(nodeId: string, nowMs: number): void {
     this.detector.heard(nodeId, nowMs);
     if (!this.suspicions.delete(nodeId)) return;
     this.rounds.cancel(nodeId);
   }
 
-  /** The cluster has changed a member for the worse: it returns later the more often that happens. */
+  /** Records that a member was suspected, declared down or restarted. Frequent flaps delay its readmission. */
   flapped(nodeId: string, flap: Flap, nowMs: number): void {
     if (this.detector.isWatched(nodeId)) this.damping.flapped(nodeId, flap, nowMs);
   }
 
-  /** For how long the member must not count as up again, since it comes and goes; 0 where it may. */
+  /** Returns how long flap damping still prevents the member from being marked up; 0 if it does not. */
   heldMs(nodeId: string, nowMs: number): number {
     return this.damping.heldMs(nodeId, nowMs);
   }
 
-  /** Everybody counts as heard now: silence until then could not have been heard. */
+  /** Treats every member as heard at `nowMs`. Call it after a period in which heartbeats could not be received. */
   startAfresh(nowMs: number): void {
     this.detector.startAfresh(nowMs);
     this.rounds.cancelAll();
@@ -108,7 +108,7 @@ export class MemberMonitor {
     return this.detector.phi(nodeId, nowMs);
   }
 
-  /** Since the last heartbeat; 0 for a member that is not watched. */
+  /** Returns the time since the member's last heartbeat; 0 if the member is not monitored. */
   silentMs(nodeId: string, nowMs: number): number {
     return this.detector.silentMs(nodeId, nowMs);
   }
@@ -118,8 +118,8 @@ export class MemberMonitor {
   }
 
   /**
-   * Whether a majority of the storage nodes that have not left keeps its rhythm. Without one nothing must be promoted:
-   * this process may be the one that is cut off.
+   * Whether a majority of the storage nodes that have not left is sending heartbeats on time. Without that majority no
+   * owner may be promoted, because this process may be the one that is cut off.
    */
   hearsMajority(members: readonly JudgedMember[], nowMs: number): boolean {
     const storageNodes = members.filter(({ isStorageNode, standing }) => isStorageNode && standing !== 'left');
@@ -129,7 +129,7 @@ export class MemberMonitor {
     return heard.length * 2 > storageNodes.length;
   }
 
-  /** Looks after everybody; to be called several times per interval while the bus is there. */
+  /** Checks all members and returns the actions to take. Call it several times per interval while the bus is up. */
   judge(members: readonly JudgedMember[], nowMs: number): readonly Judgement[] {
     if (nowMs - this.judgedAtMs > LONGEST_GAP_INTERVALS * this.options.intervalMs) this.startAfresh(nowMs);
     this.judgedAtMs = nowMs;

@@ -1,29 +1,31 @@
 import { MEMBERSHIP_BOUNDS } from './bounds.js';
 
-/** How failures are noticed. All but `intervalMs` may change while members are watched. */
+/** Failure detection options. All except `intervalMs` may change while members are monitored. */
 export interface MembershipOptions {
-  /** How often a member is expected to be heard. */
+  /** The expected interval between a member's heartbeats. */
   readonly intervalMs: number;
-  /** Silence after which a member is suspected whatever phi says, and before which it is never declared down. */
+  /** After this much silence a member is suspected regardless of phi. It is never declared down sooner. */
   readonly suspectAfterMs: number;
-  /** Silence, of probes too, after which a member is declared down whatever peers say. */
+  /**
+   * After this long without a heartbeat or probe reply, a member is declared down even without its peers' confirmation.
+   */
   readonly downAfterMs: number;
-  /** A member is suspected from this phi on: at 8, about one heartbeat in 10^7 comes so late by chance. */
+  /** The phi at which a member is suspected. At 8, about one heartbeat in 10^7 is that late by chance. */
   readonly phiThreshold: number;
-  /** Intervals count as spread at least so much, however regular they were. */
+  /** The minimum standard deviation assumed for heartbeat intervals, however regular they were. */
   readonly minStdMs: number;
-  /** Peers that are asked for a suspected member; 0: it is only pinged directly. */
+  /** How many peers are asked to probe a suspected member. With 0, it is only pinged directly. */
   readonly probePeers: number;
-  /** How long a probe waits for the suspected member's answer. */
+  /** How long a probe waits for the suspected member's reply. */
   readonly probeTimeoutMs: number;
-  /** In which time half of a member's penalty for having gone and come back is forgiven; 0: there is none. */
+  /** The half-life of a member's flap penalty. 0 disables flap damping. */
   readonly flapHalfLifeMs: number;
 }
 
-/** What may change at run time. */
+/** The options that may change at run time. */
 export type MembershipTuning = Partial<Omit<MembershipOptions, 'intervalMs'>>;
 
-/** The part that says how, and not when. */
+/** The options that tune the detector, without the heartbeat interval and the silence thresholds. */
 export type DetectorOptions = Omit<MembershipOptions, 'intervalMs' | 'suspectAfterMs' | 'downAfterMs'>;
 
 export const DEFAULT_DETECTOR_OPTIONS: DetectorOptions = {
@@ -41,7 +43,7 @@ export const DEFAULT_MEMBERSHIP_OPTIONS: MembershipOptions = {
   ...DEFAULT_DETECTOR_OPTIONS,
 };
 
-/** Why options cannot work together, one line each; none where they can. */
+/** Validates options and returns one message per error; empty if they are valid. */
 export function membershipFaults(options: MembershipOptions): readonly string[] {
   const { intervalMs, suspectAfterMs, downAfterMs, phiThreshold, minStdMs, probePeers, probeTimeoutMs } = options;
   const { maxProbePeers } = MEMBERSHIP_BOUNDS;

@@ -1,10 +1,13 @@
 /**
- * One round of probes of a suspected member, as in SWIM (Das, Gupta, Motivala, 2002): the prober pings it, and asks a
- * few peers to do the same, since the silence may lie on the way between the two alone. SWIM asks peers after its own
- * ping failed; here the missing heartbeats are that failure, so all are asked at once.
+ * One round of probes of a suspected member, as in SWIM (Das, Gupta, Motivala, 2002). The prober pings the member and
+ * asks a few peers to do the same, because only the link between the two may have failed. SWIM asks peers after its own
+ * ping fails. Here the missing heartbeats are that failure, so the ping and the requests are sent together.
  */
 
-/** `alive`: somebody has heard it. `silent`: most of the peers asked have tried in vain. `unknown`: too few answered. */
+/**
+ * `alive`: the prober or a peer reached the target. `silent`: most of the peers that were asked failed to reach it.
+ * `unknown`: too few peers replied.
+ */
 export type ProbeOutcome = 'alive' | 'silent' | 'unknown';
 
 export class ProbeRound {
@@ -14,26 +17,29 @@ export class ProbeRound {
 
   constructor(
     readonly target: string,
-    /** The target's process; an answer of another one is none. */
+    /** The target's incarnation. A reply from another incarnation does not count. */
     readonly incarnation: number,
     readonly peers: readonly string[],
     readonly deadlineMs: number,
   ) {}
 
-  /** The prober's own ping has ended. */
+  /** Records the result of the prober's own ping. */
   pinged(heard: boolean): void {
     this.directEnded = true;
     this.isAlive ||= heard;
   }
 
-  /** A peer has answered; answers of others, and second ones, change nothing. */
+  /** Records a peer's result. Replies from members that were not asked, and duplicates, have no effect. */
   answered(peer: string, heard: boolean): void {
     if (!this.peers.includes(peer)) return;
     if (heard) this.isAlive = true;
     else this.unheardBy.add(peer);
   }
 
-  /** Undefined while the round goes on. One that heard the target is enough; silence takes more than half of the peers. */
+  /**
+   * Returns the outcome, or undefined while the round is in progress. One successful ping means `alive`; `silent`
+   * requires failures from more than half of the peers.
+   */
   outcome(nowMs: number): ProbeOutcome | undefined {
     if (this.isAlive) return 'alive';
     const isComplete = this.directEnded && this.unheardBy.size === this.peers.length;

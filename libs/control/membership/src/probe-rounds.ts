@@ -1,8 +1,8 @@
-/** The rounds of probes under way: at most one per member, and few in total. */
+/** The probe rounds in progress: at most one per member, and a bounded number in total. */
 import { MEMBERSHIP_BOUNDS } from './bounds.js';
 import { ProbeRound, type ProbeOutcome } from './probe-round.js';
 
-/** Where random numbers come from: uniform 32-bit unsigned integers. */
+/** A source of uniformly distributed unsigned 32-bit integers. */
 export interface RandomNumbers {
   nextU32(): number;
 }
