@@ -1,16 +1,16 @@
-/** How evenly a placement loads the nodes: what operators and the rebalancer look at. */
+/** Measures how evenly a placement loads the nodes, for operators and the rebalancer. */
 import type { Placement, PlacementNode } from './place.js';
 import { Shares } from './shares.js';
 import { zonesOf } from './zones.js';
 
 export interface NodeLoad {
   readonly id: string;
-  /** Copies, and how many of them are primaries. */
+  /** The node's replica count, and how many of those replicas are primaries. */
   readonly partitions: number;
   readonly primaries: number;
-  /** Copies that the node's weight asks for, as far as the other nodes and the zones allow; a fraction. */
+  /** The fractional number of replicas that the node's weight calls for, as far as the other nodes and zones allow. */
   readonly share: number;
-  /** The share in whole copies, as the next placement will have it. */
+  /** The share rounded to whole replicas, as the next placement will assign it. */
   readonly goal: number;
   /** (partitions - share) / share; 0 where the share is 0. */
   readonly deviation: number;
@@ -20,17 +20,18 @@ export interface LoadAnalysis {
   readonly nodes: readonly NodeLoad[];
   /** The largest absolute deviation of a node. */
   readonly maxDeviation: number;
-  /** The largest ratio of a node's copies to its share. */
+  /** The largest ratio of a node's replica count to its share. */
   readonly loadFactor: number;
-  /** Of the nodes' differences from their shares, in copies. */
+  /** The standard deviation of the nodes' differences from their shares, in replicas. */
   readonly standardDeviation: number;
   /** Partitions without any owner. */
   readonly unowned: number;
 }
 
 /**
- * Owners that are not among `nodes` count nowhere; a node of weight 0 has no share. Shares are of `wanted` copies of each partition, where
- * that is given, and else of the copies that there are: partitions without an owner are in nobody's share then.
+ * Compares each node's load with its share. Owners that are not in `nodes` are ignored, and a node of weight 0 has no
+ * share. Shares assume `wanted` replicas per partition if that is given. Otherwise they divide up the existing
+ * replicas, so partitions without an owner count toward no share.
  */
 export function analyse(placement: Placement, nodes: readonly PlacementNode[], wanted?: number): LoadAnalysis {
   const { partitions, primaries } = countCopies(placement, nodes);
@@ -50,7 +51,7 @@ export function analyse(placement: Placement, nodes: readonly PlacementNode[], w
   };
 }
 
-/** Copies that `next` has and `previous` has not: what must be transferred. */
+/** Counts the replicas that are in `next` but not in `previous`, and therefore have to be transferred. */
 export function movedCopies(previous: Placement, next: Placement): number {
   let moved = 0;
   next.forEach((owners, partition) => {

@@ -1,11 +1,11 @@
 /**
- * A consistent-hash ring: every node stands at many places (its virtual nodes), and a walk clockwise from a place meets
- * the nodes in an order that changes little when a node comes or goes. Source: Karger et al., "Consistent Hashing and
- * Random Trees" (1997).
+ * A consistent hash ring. Each node has many positions (its virtual nodes), and a clockwise walk from any position
+ * visits the nodes in an order that changes little when a node is added or removed. Source: Karger et al., "Consistent
+ * Hashing and Random Trees" (1997).
  *
- * Two sorted typed arrays, six bytes a virtual node, and each node's own sorted positions, four bytes more. A node is
- * merged into the arrays from their ends, and one that goes is sieved out: one pass over runs of entries, without a second
- * copy. Its positions are computed once and kept for as long as it stands on the ring.
+ * The ring is two sorted typed arrays (six bytes per virtual node) plus each node's own sorted positions (four more
+ * bytes). Adding a node merges its positions into the arrays from the end, and removing one filters them out. Both take
+ * one in-place pass over runs of entries. A node's positions are computed once and kept while it is on the ring.
  */
 import { assert } from '#libs/foundation/kernel';
 import { positionsOf, sha256Positions, type PositionHash } from './position-hash.js';
@@ -19,17 +19,17 @@ const LONG_RUN = 32;
 
 export interface RingNode {
   readonly id: string;
-  /** A whole number from 0; a node without weight stands nowhere on the ring. */
+  /** A non-negative integer. A node of weight 0 has no positions on the ring. */
   readonly weight: number;
 }
 
 export interface RingOptions {
   readonly hash?: PositionHash;
-  /** Places of a node of weight 1. */
+  /** The number of positions of a node of weight 1. */
   readonly virtualNodes?: number;
 }
 
-/** The sorted places of a node; the same for every ring with these options, so a caller may keep them. */
+/** Returns a node's sorted positions. They are the same on every ring with these options, so callers may cache them. */
 export function nodePositions(node: RingNode, options: RingOptions = {}): Uint32Array {
   const { hash = sha256Positions, virtualNodes = VIRTUAL_NODES_PER_WEIGHT } = options;
   return positionsOf(`node/${node.id}`, node.weight * virtualNodes, hash).sort();
@@ -67,13 +67,16 @@ export class HashRing {
     return this.count;
   }
 
-  /** Bytes of the typed arrays, room to grow included. */
+  /** The size of the typed arrays in bytes, including spare capacity. */
   get bytes(): number {
     const own = this.placesOf.reduce((sum, places) => sum + places.byteLength, 0);
     return this.positions.byteLength + this.nodeAt.byteLength + this.metIn.byteLength + own;
   }
 
-  /** Answers the node's index, which one that has gone may have had. `places`: its {@link nodePositions}, where they are known. */
+  /**
+   * Adds a node and returns its index, which may be that of a removed node. Pass the node's {@link nodePositions} as
+   * `places` if they are already known.
+   */
   add(node: RingNode, places: Uint32Array = nodePositions(node, this.options)): number {
     const index = this.free.pop() ?? this.ids.length;
     assert(index < MAX_NODES, 'a ring has at most 65,536 nodes');
@@ -85,7 +88,7 @@ export class HashRing {
     return index;
   }
 
-  /** Takes the node with this index off the ring; the index may be given to another. */
+  /** Removes the node with this index. The index may be reused. */
   remove(index: number): void {
     assert(this.ids[index] !== undefined, 'only a node of the ring is removed');
     const places = this.placesOf[index];
@@ -103,7 +106,7 @@ export class HashRing {
     this.free.push(index);
   }
 
-  /** Visits each node once, in the order in which a walk clockwise meets it, until `accept` takes one. -1: none. */
+  /** Visits each node once, clockwise from `position`, and returns the first that `accept` takes, or -1 if none. */
   walk(position: number, accept: (node: number) => boolean): number {
     const walk = ++this.walks;
     const { nodeAt, metIn, count } = this;
@@ -119,7 +122,7 @@ export class HashRing {
     return -1;
   }
 
-  /** How far clockwise of `position` the node's next virtual node stands; infinite where it has none. */
+  /** Returns the clockwise distance from `position` to the node's next virtual node, or Infinity if it has none. */
   distanceTo(position: number, node: number): number {
     const places = this.placesOf[node];
     if (places.length === 0) return Infinity;

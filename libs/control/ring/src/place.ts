@@ -1,9 +1,13 @@
 /**
- * Who owns which partition. Every node gets its share by weight, rounded down or up, the copies of a partition lie in as
- * many zones as possible, and beyond that as little as possible moves: owners stay while they have room, the partitions
- * that lie farthest from an overfull owner on the ring leave it, and a partition without an owner goes to the first node
- * of its walk that has room. Source of the walk with a bound: Mirrokni, Thorup, Zadimoghaddam, "Consistent Hashing with
- * Bounded Loads" (2016). Plain consistent hashing was rejected: at 256 partitions its shares differ by tens of per cent.
+ * Assigns partitions to nodes. Each node gets its share by weight, rounded down or up, and a partition's replicas are
+ * spread over as many zones as possible. Within those rules, as little as possible moves:
+ *
+ * - Owners keep their partitions while they have capacity.
+ * - An overloaded owner gives up the partitions that are farthest from it on the ring.
+ * - A partition without an owner goes to the first node with capacity on its walk around the ring.
+ *
+ * Source of the bounded walk: Mirrokni, Thorup, Zadimoghaddam, "Consistent Hashing with Bounded Loads" (2016). Plain
+ * consistent hashing is not enough, because at 256 partitions its shares differ by tens of per cent.
  */
 import { assert } from '#libs/foundation/kernel';
 import { CopyPlacer } from './copy-placer.js';
@@ -15,9 +19,9 @@ import { zonesOf, type Zones } from './zones.js';
 
 export interface PlacementNode {
   readonly id: string;
-  /** A whole number from 0. A node of weight 0 gives up all that it has: that is how one is drained. */
+  /** A non-negative integer. A node of weight 0 gives up all its partitions, which is how a node is drained. */
   readonly weight: number;
-  /** Copies of a partition are kept in different zones where that is possible. */
+  /** A partition's replicas are placed in different zones if possible. */
   readonly zone: string;
 }
 
@@ -27,15 +31,15 @@ export type Placement = readonly (readonly string[])[];
 export interface PlacementInput extends RingOptions {
   readonly partitionCount: number;
   readonly nodes: readonly PlacementNode[];
-  /** Owners so far; may name nodes that are no longer among `nodes`. */
+  /** The current owners. May include nodes that are no longer in `nodes`. */
   readonly previous?: Placement;
-  /** Owners of each partition; fewer where there are fewer nodes. */
+  /** Owners per partition. Partitions get fewer if there are fewer nodes. */
   readonly replicationFactor: number;
 }
 
 /**
- * The same result for the same input, whatever the order of the nodes. Where no node has any weight everything stays
- * where it is.
+ * Computes a placement. The result is deterministic and independent of the order of the nodes. If all weights are 0,
+ * nothing moves.
  */
 export function place(input: PlacementInput): Placement {
   const nodes = input.nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));

@@ -1,12 +1,14 @@
-/** What puts nodes and partitions on the ring. */
+/** The hash functions that position nodes and partitions on the ring. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import { murmur3 } from './murmur3.js';
 
-/** Gives the places of a label on the ring: one or more 32-bit numbers, the same ones everywhere and always. */
+/** Returns a label's positions on the ring: one or more 32-bit numbers, identical in every process and release. */
 export type PositionHash = (label: string) => Uint32Array;
 
-/** The eight big-endian words of SHA-256: each is as good a position as the next, so one digest serves eight. */
+/**
+ * Returns the eight big-endian words of the label's SHA-256. All are equally good, so one digest gives eight positions.
+ */
 export const sha256Positions: PositionHash = (label) => {
   const digest = sha256(utf8Bytes(label));
   const view = new DataView(digest.buffer, digest.byteOffset, digest.byteLength);
@@ -15,10 +17,10 @@ export const sha256Positions: PositionHash = (label) => {
   return positions;
 };
 
-/** One position a label, for rings that are made so often that SHA-256 is felt. */
+/** Returns one position per label. For rings that are built so often that the cost of SHA-256 matters. */
 export const murmur3Positions: PositionHash = (label) => Uint32Array.of(murmur3(utf8Bytes(label)));
 
-/** The hashes by the names under which they are configured. */
+/** The hash functions by their names in the configuration. */
 export const RING_HASHES = { sha256: sha256Positions, murmur3: murmur3Positions } as const;
 export type RingHashName = keyof typeof RING_HASHES;
 export const RING_HASH_NAMES = Object.keys(RING_HASHES) as readonly RingHashName[];

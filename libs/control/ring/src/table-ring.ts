@@ -1,6 +1,6 @@
 /**
- * A cluster table's distribution over its storage nodes, beside what the next placement will ask for. Made when somebody
- * looks: a few passes over the partitions.
+ * Reports how a cluster table distributes partitions over its storage nodes, compared with the next placement. The
+ * report is computed on demand, in a few passes over the partitions.
  */
 import {
   NO_NODE,
@@ -18,42 +18,42 @@ export interface RingNodeReport {
   readonly id: string;
   readonly zone: string;
   readonly weight: number;
-  /** As the coordinator holds it. */
+  /** The node's status in the cluster table. */
   readonly state: string;
-  /** Copies that it owns, and how many of them are primaries. */
+  /** The node's replica count, and how many of those replicas are primaries. */
   readonly partitions: number;
   readonly primaries: number;
-  /** Copies that its weight asks for, as far as the other nodes and the zones allow; a fraction. */
+  /** The fractional number of replicas that the node's weight calls for, as far as the other nodes and zones allow. */
   readonly share: number;
   /** (partitions - share) / share; 0 where the share is 0. */
   readonly deviation: number;
-  /** The same of primaries alone: work lies where they are. */
+  /** The deviation counting only primaries, which do the work. */
   readonly primaryDeviation: number;
-  /** Copies that are on their way to it or from it, or will have to be until it has its share. */
+  /** Replicas that are moving to or from the node, or must still move before it has its share. */
   readonly movesPending: number;
 }
 
 export interface RingReport {
   readonly tableVersion: number;
   readonly partitions: number;
-  /** Owners of all partitions together. */
+  /** The total number of replicas of all partitions. */
   readonly copies: number;
   /** Partitions without any owner. */
   readonly unowned: number;
-  /** The largest ratio of a node's copies to its share. */
+  /** The largest ratio of a node's replica count to its share. */
   readonly loadFactor: number;
-  /** Of the nodes' differences from their shares, in copies. */
+  /** The standard deviation of the nodes' differences from their shares, in replicas. */
   readonly standardDeviation: number;
   /** The largest absolute deviation of a node. */
   readonly maxDeviation: number;
-  /** The first and the last of these, of primaries alone. */
+  /** This field and the next are `loadFactor` and `maxDeviation`, counting only primaries. */
   readonly primaryLoadFactor: number;
   readonly maxPrimaryDeviation: number;
-  /** Copies on their way. */
+  /** Moves in progress. */
   readonly movesActive: number;
-  /** The same, and those that will have to follow until every node has its share. */
+  /** Moves in progress, plus those still needed before every node has its share. */
   readonly movesPending: number;
-  /** Storage nodes that have, or are to have, partitions; by id. */
+  /** Storage nodes that own or will own partitions, ordered by id. */
   readonly nodes: readonly RingNodeReport[];
 }
 
@@ -98,8 +98,9 @@ export function ringReport(table: ClusterTable): RingReport {
 }
 
 /**
- * By partition: the ids of its first so many owners, the primary first, once the moves under way have ended. Where the primary has no
- * copy of every store it stands in for the first owner, which comes first then.
+ * Returns the ids of each partition's first owners, up to the given count and primary first, as they will be once the
+ * moves in progress finish. A primary that lacks a replica of some store is only a substitute for the first owner, so
+ * the first owner is listed first instead.
  */
 export function plannedOwners(table: ClusterTable, copies = Infinity): Placement {
   const { nodes, partitions } = table;
