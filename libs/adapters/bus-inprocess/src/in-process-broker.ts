@@ -6,16 +6,16 @@ import { SubscriptionIndex, type QueueGroup, type Route, type Subscriber } from 
 
 export interface InProcessOptions {
   readonly timers: Timers;
-  /** Told what a handler threw; the bus goes on with the next message. */
+  /** Called with the error that a handler threw. The bus continues with the next message. */
   readonly onHandlerError: (error: unknown, subject: string) => void;
-  /** Messages published and not yet delivered, over all clients; more are refused. */
+  /** Maximum undelivered messages across all clients. Further messages are rejected. */
   readonly maxQueuedMessages?: number;
-  /** Payload bytes published and not yet delivered, over all clients; more are refused. */
+  /** Maximum undelivered payload bytes across all clients. Further messages are rejected. */
   readonly maxQueuedBytes?: number;
   readonly maxPayloadBytes?: number;
-  /** Requests without an outcome, per client; more are refused. */
+  /** Maximum pending requests per client. Further requests are rejected. */
   readonly maxPendingRequests?: number;
-  /** Messages delivered in one go before sockets and timers get their turn. */
+  /** Maximum messages delivered before yielding to sockets and timers. */
   readonly maxMessagesPerRun?: number;
 }
 
@@ -34,9 +34,9 @@ const RUN_BYTES_SHIFT = 11;
 const NO_PAYLOAD = new Uint8Array(0);
 
 /**
- * What nats-server is to the NATS bus: the one queue between all clients of a process. Messages are delivered in
- * the order of publishing, in microtasks, so that a publish never runs a handler; after a number of messages the
- * delivery goes on at the end of the event-loop turn, so that hosts answering each other cannot starve the rest.
+ * The in-process equivalent of nats-server: one queue shared by all clients of a process. Messages are delivered in
+ * publish order, in microtasks, so a publish never runs a handler. After `maxMessagesPerRun` messages, delivery resumes
+ * at the end of the event-loop turn, so hosts that keep replying to each other cannot starve other work.
  */
 export class InProcessBroker {
   readonly timers: Timers;
@@ -90,7 +90,7 @@ export class InProcessBroker {
     this.replies.delete(replySubject);
   }
 
-  /** False where the subject is not valid or the queue is full. The payload's size has been checked. */
+  /** Returns false if the subject is invalid or the queue is full. The caller has already checked the payload size. */
   publish(subject: string, payload: Uint8Array, replyTo: string | undefined, headers: BusHeaders | undefined): boolean {
     if (this.queue.length >= this.maxQueuedMessages || this.queue.bytes + payload.length > this.maxQueuedBytes) {
       return false;

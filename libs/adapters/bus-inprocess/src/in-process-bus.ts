@@ -23,9 +23,9 @@ interface PendingRequest {
 }
 
 /**
- * One client of an {@link InProcessBroker}: the bus of standalone mode. Payloads and headers reach the handlers as
- * the publisher's own objects, without a copy: valid during the handler. Replies to requests reach the
- * requester alone, no other subscription.
+ * A client of an {@link InProcessBroker}, used as the bus in standalone mode. Handlers receive the publisher's own
+ * payload and headers without a copy, valid only during the handler. A reply goes only to the requester, not to other
+ * subscriptions.
  */
 export class InProcessBus implements Bus {
   readonly traffic: BusTraffic = { messagesIn: 0, messagesOut: 0, bytesIn: 0, bytesOut: 0, dropped: 0 };
@@ -75,7 +75,7 @@ export class InProcessBus implements Bus {
     };
   }
 
-  /** A request that finds no room in a queue is answered as `disconnected`: it was not sent. */
+  /** If a queue is full, the request is not sent and fails with `disconnected`. */
   request(
     subject: string,
     payload: Uint8Array,
@@ -108,7 +108,7 @@ export class InProcessBus implements Bus {
     return () => this.listeners.delete(listener);
   }
 
-  /** Ends all subscriptions and requests; what this client has published is still delivered. */
+  /** Ends all subscriptions and requests. Messages that this client has already published are still delivered. */
   close(): void {
     if (this.currentStatus === 'closed') return;
     this.currentStatus = 'closed';

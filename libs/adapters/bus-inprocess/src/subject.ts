@@ -6,12 +6,12 @@ const SUBJECT = /^[^\s.*>]+(?:\.[^\s.*>]+)*$/;
 const PATTERN = /^(?:[^\s.>]+\.)*(?:[^\s.>]+|>)$/;
 const WILDCARD = /(?:^|\.)(?:\*|>)(?:\.|$)/;
 
-/** Whether a message may be published to it. */
+/** Returns whether `text` is a valid subject to publish to. */
 export function isSubject(text: string): boolean {
   return SUBJECT.test(text);
 }
 
-/** Whether it may be subscribed to. */
+/** Returns whether `text` is a valid subject or pattern to subscribe to. */
 export function isSubjectPattern(text: string): boolean {
   return PATTERN.test(text);
 }

@@ -7,7 +7,7 @@ export interface Subscriber {
   readonly queue: string | undefined;
   readonly handler: (message: BusMessage) => void;
   readonly traffic: BusTraffic;
-  /** False once unsubscribed: a route that was found before must not reach it any more. */
+  /** False after unsubscribing, so that routes resolved earlier no longer deliver to this subscriber. */
   active: boolean;
 }
 
@@ -18,11 +18,11 @@ export interface QueueGroup {
   next: number;
 }
 
-/** Everyone whom a subject reaches: each of `plain`, and one member of each group. */
+/** The recipients of a subject: every subscriber in `plain`, and one member of each group. */
 export interface Route {
   readonly plain: readonly Subscriber[];
   readonly groups: readonly QueueGroup[];
-  /** The index's version that it was found in. */
+  /** The index version at which the route was resolved. */
   readonly version: number;
 }
 
@@ -35,8 +35,8 @@ interface WildcardSubscriber {
 }
 
 /**
- * Finds the subscribers of a subject. Exact subjects are looked up, the patterns with wildcards (few in every
- * host) are compared one after the other, and the result is remembered until any subscription changes.
+ * Finds the subscribers of a subject. Exact subjects are looked up in a map, and wildcard patterns (few per host) are
+ * matched one by one. The result is cached until any subscription changes.
  */
 export class SubscriptionIndex {
   private readonly exact = new Map<string, Subscriber[]>();
@@ -71,12 +71,12 @@ export class SubscriptionIndex {
     this.changed();
   }
 
-  /** The route if it is remembered: one look-up, for the hot path. */
+  /** Returns the route if it is cached. A single lookup, for the hot path. */
   cachedRoute(subject: string): Route | undefined {
     return this.routes.get(subject);
   }
 
-  /** The route, found and remembered where necessary. */
+  /** Returns the route, resolving and caching it if necessary. */
   route(subject: string): Route {
     const known = this.routes.get(subject);
     if (known !== undefined) return known;

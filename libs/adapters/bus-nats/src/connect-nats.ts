@@ -7,8 +7,8 @@ import { NATS_DEFAULTS, type NatsOptions } from './nats-options.js';
 import { isAuthorizationError } from './watch-status.js';
 
 /**
- * Connects for the first time: tries all servers again and again until one answers, `connectTimeoutMs` is over, or
- * one refuses the credentials. Fails with a {@link NatsConnectError}, whose message names the servers.
+ * Opens the initial connection. Retries all servers until one responds, `connectTimeoutMs` expires, or one rejects the
+ * credentials. Fails with a {@link NatsConnectError} whose message names the servers.
  */
 export async function connectNats(options: NatsOptions): Promise<NatsBus> {
   const client = clientOptions(options);

@@ -1,3 +1,5 @@
+// The bus port over NATS connections.
+
 export { connectNats } from './connect-nats.js';
 export { NatsBus } from './nats-bus.js';
 export { NatsConnectError, type NatsConnectErrorReason } from './nats-connect-error.js';

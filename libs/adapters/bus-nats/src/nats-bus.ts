@@ -27,9 +27,9 @@ const PATTERN = /^(?:[^\s.>]+\.)*(?:[^\s.>]+|>)$/;
 const WILDCARD = /(?:^|\.)(?:\*|>)(?:\.|$)/;
 
 /**
- * The bus over a NATS connection. Nothing is kept for a server that is away: publish refuses. Subscriptions
- * survive a reconnect, and a refusal by the server. A request that was sent before the connection broke runs until its deadline, since its
- * answer may still come: the reason `disconnected` always means that the request was not sent.
+ * The bus over a NATS connection. Nothing is buffered while disconnected: `publish` returns false. Subscriptions
+ * survive a reconnect and a rejection by the server. A request sent before the connection broke stays pending until its
+ * deadline, because the reply may still arrive. `disconnected` therefore always means that the request was not sent.
  */
 export class NatsBus implements Bus {
   readonly traffic: BusTraffic = { messagesIn: 0, messagesOut: 0, bytesIn: 0, bytesOut: 0, dropped: 0 };
@@ -48,7 +48,7 @@ export class NatsBus implements Bus {
   /** One object for all publishes: the client library reads it before it returns and keeps nothing of it. */
   private readonly publishOptions: ClientPublishOptions = { reply: '' };
 
-  /** Made by `connectNats`. `connection` is public for other users of the same connection, such as Nest's transport. */
+  /** Called by `connectNats`. `connection` is public so that other code, such as Nest's transport, can share it. */
   constructor(
     readonly connection: NatsConnection,
     private readonly options: NatsOptions,
@@ -72,12 +72,12 @@ export class NatsBus implements Bus {
     return this.currentStatus;
   }
 
-  /** As the server that is connected to says; the last one's while disconnected. */
+  /** The limit announced by the current server, or by the last server while disconnected. */
   get maxPayloadBytes(): number {
     return this.currentMaxPayloadBytes;
   }
 
-  /** The client library copies what waits into one buffer before it hands it to the socket. */
+  /** The client library copies pending payloads into one buffer before it writes them to the socket. */
   get isDrained(): boolean {
     return this.internals.outbound.size() === 0;
   }
@@ -87,7 +87,7 @@ export class NatsBus implements Bus {
     return pendingBytes(this.internals);
   }
 
-  /** Everything ever reported through `onError`, for metrics. */
+  /** The number of errors reported through `onError`, for metrics. */
   get errorCount(): number {
     return this.errorsSoFar;
   }
@@ -113,7 +113,7 @@ export class NatsBus implements Bus {
     });
   }
 
-  /** A request that finds no room in a queue is answered as `disconnected`: it was not sent. */
+  /** If a queue is full, the request is not sent and fails with `disconnected`. */
   request(
     subject: string,
     payload: Uint8Array,
@@ -133,14 +133,14 @@ export class NatsBus implements Bus {
     return () => this.listeners.delete(listener);
   }
 
-  /** Answers once the server has taken everything published and subscribed before; fails when disconnected. */
+  /** Resolves once the server has processed all earlier publishes and subscriptions. Rejects when disconnected. */
   async flush(): Promise<void> {
     await this.connection.flush();
   }
 
   /**
-   * Lets handlers finish what has arrived, sends what was published, then disconnects; after `closeTimeoutMs` it
-   * disconnects anyway. Pending requests end at once. Never fails.
+   * Drains the connection: handles received messages, sends published ones, then disconnects. Disconnects after
+   * `closeTimeoutMs` regardless. Pending requests fail immediately. Never rejects.
    */
   close(): Promise<void> {
     this.closing ??= this.drainAndClose();

@@ -1,6 +1,6 @@
 export type NatsConnectErrorReason = 'unreachable' | 'unauthorized' | 'configuration' | 'aborted';
 
-/** Why the first connection did not come about. */
+/** The initial connection to NATS failed. */
 export class NatsConnectError extends Error {
   override readonly name = 'NatsConnectError';
   constructor(

@@ -13,7 +13,7 @@ export class NatsConnections {
     readonly data: NatsBus,
   ) {}
 
-  /** Opens both, or fails with a `NatsConnectError` and leaves none open. */
+  /** Opens both connections, or fails with a `NatsConnectError` and leaves neither open. */
   static async open(options: NatsOptions): Promise<NatsConnections> {
     const name = options.name ?? NATS_DEFAULTS.name;
     const control = await connectNats({ ...options, name: `${name}-control` });
@@ -25,7 +25,7 @@ export class NatsConnections {
     }
   }
 
-  /** Data first: what it still carries may need a lease. Never fails. */
+  /** Closes the data connection first, because its remaining traffic may need a lease. Never rejects. */
   async close(): Promise<void> {
     await this.data.close();
     await this.control.close();

@@ -1,6 +1,6 @@
 import { BOUNDS } from '#libs/foundation/kernel';
 
-/** How a process proves who it is. Files are read again at every reconnect, so that renewed ones are taken up. */
+/** The credentials of a process. Files are read again on every reconnect, so rotated credentials take effect. */
 export type NatsCredentials =
   | { readonly kind: 'user'; readonly user: string; readonly password: string }
   | { readonly kind: 'token'; readonly token: string }
@@ -10,7 +10,10 @@ export type NatsCredentials =
   /** A `.creds` file: JWT and seed. */
   | { readonly kind: 'creds-file'; readonly credsFile: string };
 
-/** Set, even when empty: the connection must be encrypted. Text is PEM; files are read again at every reconnect. */
+/**
+ * TLS options. If present, even when empty, TLS is required. Text values are PEM. Files are read again on every
+ * reconnect.
+ */
 export interface NatsTlsOptions {
   readonly ca?: string;
   readonly caFile?: string;
@@ -42,16 +45,16 @@ export type NatsErrorKind =
   /** Closing did not go as it should. */
   | 'close';
 
-/** Something that went wrong outside of any call. */
+/** An asynchronous error that does not belong to any call. */
 export interface NatsBusError {
   readonly kind: NatsErrorKind;
   readonly error: unknown;
-  /** The subject that it is about, where known. */
+  /** The affected subject, if known. */
   readonly subject?: string;
 }
 
 export interface NatsOptions {
-  /** `nats://host:port` or `host:port`; user and password in the first URL serve where `credentials` is missing. */
+  /** `nats://host:port` or `host:port`. Without `credentials`, the user and password of the first URL are used. */
   readonly servers: readonly string[];
   /** The connection's name in the server's monitoring. */
   readonly name?: string;
@@ -59,29 +62,29 @@ export interface NatsOptions {
   readonly tls?: NatsTlsOptions;
   /** How long the first connection may take in total, over all servers and attempts. */
   readonly connectTimeoutMs?: number;
-  /** How long one attempt may take, at a reconnect too. */
+  /** The timeout of one connection attempt, including reconnects. */
   readonly attemptTimeoutMs?: number;
-  /** Wait for the first connection without a limit; wrong credentials still end it. */
+  /** Wait for the first connection without a timeout. Invalid credentials still end the wait. */
   readonly waitOnFirstConnect?: boolean;
-  /** Ends the wait for the first connection. */
+  /** Aborts the wait for the first connection. */
   readonly signal?: AbortSignal;
-  /** Attempts per server after a loss; -1 never gives up. */
+  /** Reconnect attempts per server. -1 means unlimited. */
   readonly maxReconnectAttempts?: number;
   readonly reconnectWaitMs?: number;
-  /** Up to so much is added to each wait at random, so that the clients of a restarted server come spread out. */
+  /** Maximum random delay added to each reconnect wait, so that clients of a restarted server do not arrive at once. */
   readonly reconnectJitterMs?: number;
-  /** Pause before a subscription that the server has refused is tried again. */
+  /** Delay before retrying a subscription that the server rejected. */
   readonly refusedWaitMs?: number;
   readonly pingIntervalMs?: number;
   /** Unanswered pings after which the connection counts as lost. */
   readonly maxPingsOut?: number;
-  /** How long close may wait for what is on its way. */
+  /** How long `close` may wait for messages in flight. */
   readonly closeTimeoutMs?: number;
-  /** Bytes that wait to be written to the server; publish answers false beyond it. */
+  /** Maximum bytes waiting to be written to the server. Above this, `publish` returns false. */
   readonly maxPendingBytes?: number;
-  /** Requests without an outcome; more are refused. */
+  /** Maximum pending requests. Further requests are rejected. */
   readonly maxPendingRequests?: number;
-  /** First part of the subjects that answers to requests come to; permissions may need one per user. */
+  /** The prefix of reply subjects. NATS permissions may require a separate prefix per user. */
   readonly inboxPrefix?: string;
   readonly onError?: (error: NatsBusError) => void;
 }

@@ -1,6 +1,6 @@
 import type fs from 'node:fs';
 
-/** The calls of node:fs that this adapter makes; tests pass others to make the disk fail. */
+/** The node:fs functions that this adapter uses. Tests replace them to inject disk failures. */
 export type FileSystemCalls = Pick<
   typeof fs,
   | 'open'

@@ -19,7 +19,7 @@ import { readUpTo, writeAll } from './whole-buffers.js';
 export type { FileSystemCalls } from './file-system-calls.js';
 
 export interface FilesDiskOptions {
-  /** Operations that may wait on one file, or on one path for whole-file operations; more answer an `io` error. */
+  /** Maximum queued operations per file, or per path for whole-file operations. Further ones fail with `io`. */
   readonly maxQueuedOperations?: number;
   readonly calls?: FileSystemCalls;
 }
@@ -31,10 +31,10 @@ const TEMPORARY_SUFFIX = '.hc-tmp';
 const OPEN_FLAGS = fs.constants.O_RDWR | fs.constants.O_APPEND;
 
 /**
- * The disk port over real files below one folder. Callbacks of node:fs, not its promises: a log append is the hot
- * path of a durable store, and the promise API costs several objects per call.
+ * The disk port over real files under one folder. It uses the callback API of node:fs, because a log append is the hot
+ * path of a durable store and the promise API allocates several objects per call.
  *
- * Whole-file operations on one path (`writeFileAtomic`, `remove`, `rename` to it) are carried out one after another.
+ * Whole-file operations on one path (`writeFileAtomic`, `remove`, `rename` to it) run sequentially.
  */
 export class FilesDisk implements Disk {
   private readonly root: string;
@@ -44,7 +44,7 @@ export class FilesDisk implements Disk {
   private readonly durableFolders = new Set<string>();
   private readonly pathQueues = new Map<string, OperationQueue>();
 
-  /** The root folder is created when the first file in it is. */
+  /** The root folder is created together with its first file. */
   constructor(rootFolder: string, options: FilesDiskOptions = {}) {
     this.root = resolve(rootFolder);
     this.calls = options.calls ?? fs;

@@ -1,1 +1,3 @@
+// The disk port over the local file system.
+
 export { FilesDisk, type FileSystemCalls, type FilesDiskOptions } from './files-disk.js';

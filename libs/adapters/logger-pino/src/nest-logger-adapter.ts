@@ -2,8 +2,8 @@ import type { LoggerService } from '@nestjs/common';
 import type { LogFields, Logger, LogLevel } from '#libs/foundation/ports';
 
 /**
- * Nest's own lines in the common format: component LIFECYCLE, with Nest's context in the details. Nest passes the
- * context as the last argument, and an error's stack before it.
+ * Writes Nest's own log lines in the common format, with component LIFECYCLE and Nest's context in the details. Nest
+ * passes the context as the last argument, preceded by the stack for an error.
  */
 export class NestLoggerAdapter implements LoggerService {
   constructor(private readonly logger: Logger) {}

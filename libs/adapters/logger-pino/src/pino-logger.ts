@@ -25,8 +25,8 @@ const PINO_METHODS = { ERROR: 'error', WARN: 'warn', INFO: 'info', DEBUG: 'debug
 const RANKS = Object.fromEntries(LOG_LEVELS.map((level, rank) => [level, rank])) as Record<LogLevel, number>;
 
 /**
- * JSON lines through pino. Levels are decided here, per component, and may change while the process runs; pino only
- * writes. Field names are those of the port's {@link LogFields}, with `durationMs` as `"duration":"2.3ms"`.
+ * Writes JSON lines through pino. This class filters by per-component levels, which can change at run time; pino only
+ * writes. Field names are those of {@link LogFields}, except that `durationMs` becomes `"duration":"2.3ms"`.
  */
 export class PinoLogger implements Logger {
   private readonly componentLevels: Record<LogComponent, LogLevel>;
@@ -50,7 +50,7 @@ export class PinoLogger implements Logger {
     this.sink[PINO_METHODS[level]](this.line(component, fields), safeText(message));
   }
 
-  /** All levels at once, from the next line on: `level` where a component has none of its own. */
+  /** Replaces all levels, effective from the next line. `level` applies to components without a level of their own. */
   setLevels(level: LogLevel, componentLevels: Readonly<Partial<Record<LogComponent, LogLevel>>>): void {
     for (const component of LOG_COMPONENTS) this.componentLevels[component] = componentLevels[component] ?? level;
   }

@@ -4,13 +4,13 @@ import type { MetricText } from './metric-text.js';
 
 export interface ArrayHistogramOptions extends MetricText {
   readonly labelName: string;
-  /** Value i of the label belongs to row i of the arrays. */
+  /** Label value i corresponds to row i of the arrays. */
   readonly labelValues: readonly string[];
   /** Upper bounds, ascending, without infinity. */
   readonly bucketsSeconds: readonly number[];
   /**
-   * Rows × (buckets + 1) counts, each in its own bucket only (not cumulative); the last column is what exceeds all
-   * bounds. Read at every scrape, like `sums`.
+   * Returns rows × (buckets + 1) non-cumulative counts. The last column counts observations above all bounds. Called on
+   * every scrape, like `sums`.
    */
   readonly counts: () => Float64Array;
   /** Sum of the observed seconds per row. */

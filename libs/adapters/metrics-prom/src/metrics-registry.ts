@@ -7,21 +7,21 @@ export interface MetricsRegistryOptions {
   readonly node: string;
   /** `gateway`, `storage-node`, `coordinator` or `standalone`. */
   readonly role: string;
-  /** Metrics of the process and of Node itself; default true. */
+  /** Whether to include process and Node.js metrics. Default true. */
   readonly processMetrics?: boolean;
 }
 
 export interface ArrayCounterOptions extends MetricText {
   readonly labelName: string;
-  /** Value i of the label belongs to element i of the array. */
+  /** Label value i corresponds to element i of the array. */
   readonly labelValues: readonly string[];
   /** Totals since the start, one per label value. */
   readonly read: () => Float64Array;
 }
 
 /**
- * All metrics of one process. Hosts count in plain numbers and typed arrays; everything that costs more (labels,
- * objects, text) happens when Prometheus asks.
+ * All metrics of one process. Hosts count in plain numbers and typed arrays. The expensive work (labels, objects, text)
+ * happens only on a scrape.
  */
 export class MetricsRegistry {
   private readonly registry = new Registry();
@@ -32,24 +32,24 @@ export class MetricsRegistry {
     if (processMetrics) collectDefaultMetrics({ register: this.registry });
   }
 
-  /** The Content-Type of what {@link metrics} answers. */
+  /** The Content-Type of the text that {@link metrics} returns. */
   get contentType(): string {
     return this.registry.contentType;
   }
 
-  /** Runs at each scrape before anything is read, for values that several metrics share. */
+  /** Registers a function that runs at the start of each scrape, to compute values that several metrics share. */
   addCollector(collect: () => void): void {
     this.collectors.push(collect);
   }
 
-  /** Totals that only grow. */
+  /** Registers a counter: totals that only increase. */
   counter(options: SampledOptions): void {
     new SampledCounter(options, this.registry);
   }
 
   /**
-   * Totals in a typed array. Labels whose total is still zero are left out, since a table of 250 commands has few in
-   * use.
+   * Registers a counter backed by a typed array. Labels with a zero total are omitted, because few of the 250 commands
+   * in a table are in use.
    */
   counterFromArray({ name, help, labelName, labelValues, read }: ArrayCounterOptions): void {
     const samples = function* (): Generator<MetricSample> {
@@ -61,7 +61,7 @@ export class MetricsRegistry {
     this.counter({ name, help, labelNames: [labelName], read: samples });
   }
 
-  /** Values that go up and down; labels that `read` no longer answers disappear. */
+  /** Registers a gauge. Label sets that `read` no longer returns are removed. */
   gauge({ name, help, labelNames, read }: SampledOptions): void {
     new Gauge({
       name,
@@ -79,7 +79,7 @@ export class MetricsRegistry {
     new ArrayHistogram(options, this.registry);
   }
 
-  /** Everything in Prometheus's text format. */
+  /** Returns all metrics in the Prometheus text format. */
   async metrics(): Promise<string> {
     for (const collect of this.collectors) collect();
     return this.registry.metrics();

@@ -8,7 +8,7 @@ export interface MetricSample {
 
 export interface SampledOptions extends MetricText {
   readonly labelNames: readonly string[];
-  /** The values as they stand; called at every scrape. */
+  /** Returns the current values. Called on every scrape. */
   readonly read: () => Iterable<MetricSample>;
 }
 

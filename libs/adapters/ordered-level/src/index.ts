@@ -1,1 +1,3 @@
+// The ordered store port over LevelDB.
+
 export { LevelOrderedStores } from './level-ordered-stores.js';

@@ -16,7 +16,7 @@ const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
 const FILE_BYTES = 16 * 1024 * 1024;
 const MAX_OPEN_FILES = 512;
 
-/** Ordered stores as LevelDB databases, each in its folder below one root: log-structured merge trees with Bloom filters. */
+/** Ordered stores as LevelDB databases (LSM trees with Bloom filters), each in its own folder under one root. */
 export class LevelOrderedStores implements OrderedStores {
   private readonly root: string;
   private readonly opened = new Set<LevelOrderedStore>();
@@ -47,7 +47,7 @@ export class LevelOrderedStores implements OrderedStores {
     this.attempt(name, done, async (folder) => (await loadLevel()).ClassicLevel.destroy(folder));
   }
 
-  /** Closes what is still open. */
+  /** Closes all stores that are still open. */
   async close(): Promise<void> {
     const closed = [...this.opened].map((store) => new Promise<void>((resolve) => store.close(() => resolve())));
     this.opened.clear();

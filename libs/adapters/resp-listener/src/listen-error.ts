@@ -1,4 +1,4 @@
-/** Why the listener could not start, in one line that says what to do. */
+/** The listener could not start. The one-line message includes the remedy. */
 export class ListenError extends Error {
   override readonly name = 'ListenError';
 

@@ -1,35 +1,40 @@
 import type { ClientSocketHandler } from '#libs/foundation/ports';
 
-/** PEM text, as the files hold it. */
+/** The TLS key and certificates, as PEM text. */
 export interface RespListenerTls {
   readonly key: string | Buffer;
   readonly cert: string | Buffer;
-  /** With it, clients must present a certificate that this authority has signed. */
+  /** If set, clients must present a certificate signed by this CA. */
   readonly clientCa?: string | Buffer;
 }
 
 export interface RespListenerOptions<Session> {
   readonly host: string;
-  /** 0 picks a free one; `start` answers it. */
+  /** 0 picks a free port, which `start` returns. */
   readonly port: number;
   readonly handler: ClientSocketHandler<Session>;
   readonly maxClients: number;
-  /** Idle time before the kernel probes whether a client is still there; 0: never. */
+  /** Idle time before TCP keep-alive probes start. 0 disables them. */
   readonly keepAliveMs: number;
-  /** A connection without a byte in either direction for this long is closed unless it waits for a reply or listens; 0: never. */
+  /**
+   * A connection without traffic in either direction for this long is closed, unless it is waiting for a reply or is
+   * subscribed. 0 disables the timeout.
+   */
   readonly idleTimeoutMs: number;
   readonly tls?: RespListenerTls;
-  /** Bytes that a connection whose reading is paused may still take in. */
+  /** The number of bytes that a connection may still buffer while reading is paused. */
   readonly highWaterBytes: number;
   /**
-   * Whether the session has written all that it owes its client, who need not have read it yet: asked before a connection is ended at
-   * shutdown, for being idle, or after the client has ended its side. By default a connection is idle when something was written since its
-   * last input, twice in a row.
+   * Returns whether the session has written all its pending replies, although the client may not have read them yet.
+   * Called before closing a connection at shutdown, on idle timeout or after the client half-closes. By default, a
+   * connection is idle if two consecutive checks find that something was written since its last input.
    */
   readonly isIdle?: (session: Session) => boolean;
-  /** Whether the session waits for what others send: such a connection is never closed for being idle. */
+  /**
+   * Returns whether the session is waiting for published messages. Such a connection is exempt from the idle timeout.
+   */
   readonly isListening?: (session: Session) => boolean;
-  /** A handler threw: a defect. Its connection is closed and the others go on; without this the error is thrown. */
+  /** Called when a handler throws, which is a bug. Only that connection is closed. If unset, the error is rethrown. */
   readonly onHandlerError?: (error: unknown, remoteAddress: string) => void;
 }
 
@@ -41,12 +46,12 @@ export interface ListenerTraffic {
   bytesIn: number;
   bytesOut: number;
   accepted: number;
-  /** Connections over `maxClients`. */
+  /** Connections rejected because of `maxClients`. */
   refused: number;
   /** Closed because of `idleTimeoutMs`. */
   timedOut: number;
   /** TLS handshakes that failed. */
   failedHandshakes: number;
-  /** The system refused to accept, mostly for want of file descriptors. */
+  /** Failed accept calls, usually caused by a lack of file descriptors. */
   failedAccepts: number;
 }

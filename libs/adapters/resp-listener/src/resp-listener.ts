@@ -50,14 +50,14 @@ export class RespListener<Session> {
     this.server.maxConnections = options.maxClients + MAX_REFUSALS;
   }
 
-  /** Connections that have a session. */
+  /** The number of connections that have a session. */
   get openConnections(): number {
     return this.connections.size;
   }
 
   /**
-   * Changes limits while clients are connected. Connections above a lowered maximum stay; keep-alive is that of later
-   * connections.
+   * Changes limits while clients are connected. Lowering `maxClients` closes no existing connection. The keep-alive
+   * time applies only to new connections.
    */
   tune({ maxClients, keepAliveMs, idleTimeoutMs }: ListenerTuning): void {
     this.options = { ...this.options, maxClients, keepAliveMs };
@@ -70,7 +70,7 @@ export class RespListener<Session> {
     if (this.server.listening) this.startSweeps();
   }
 
-  /** Listens and answers the port; rejects with a {@link ListenError} that says what to do. */
+  /** Starts listening and resolves with the port. Rejects with a {@link ListenError}. */
   start(): Promise<number> {
     const { host, port } = this.options;
     return new Promise((resolve, reject) => {
@@ -86,8 +86,8 @@ export class RespListener<Session> {
   }
 
   /**
-   * Accepts nothing more and ends each connection once it is idle, so that replies under way still reach their
-   * clients; after `graceMs` the rest is cut off. Resolves when all are closed.
+   * Stops accepting and closes each connection once it is idle, so that in-flight replies still reach their clients.
+   * Destroys the remaining connections after `graceMs`. Resolves when all are closed.
    */
   async close({ graceMs }: { readonly graceMs: number }): Promise<void> {
     clearInterval(this.sweepTimer);

@@ -1,3 +1,5 @@
+// The clock, timer, random number, process usage and compression ports over Node.js, and runtime tuning at startup.
+
 export { useNativeChecksum } from './native-checksum.js';
 export { useNativeCopy } from './native-copy.js';
 export { SystemClock } from './system-clock.js';

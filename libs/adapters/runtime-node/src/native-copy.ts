@@ -1,8 +1,9 @@
 import { useCopy } from '#libs/foundation/kernel';
 
 /**
- * Node's memcpy for the kernel: about 40 ns for up to a few hundred bytes, as a sub-array and `set` cost, but without an
- * object per call, which on the hot path is most of the garbage. Called once when a process starts.
+ * Installs Node's memcpy as the kernel's copy function. It takes about 40 ns for up to a few hundred bytes, the same as
+ * `subarray` and `set`, but creates no object per call. Those objects would be most of the hot path's garbage. Call
+ * once at startup.
  */
 export function useNativeCopy(): void {
   const { copy } = Buffer.prototype;

@@ -4,7 +4,7 @@ import type { Rng } from '#libs/foundation/ports';
 /** Words drawn from the system at once: one call costs about as much as these 1,024 words are worth. */
 const BUFFERED_WORDS = 1024;
 
-/** Randomness of the operating system, cryptographic throughout. */
+/** Cryptographically secure random numbers from the operating system. */
 export class SystemRng implements Rng {
   private readonly words = new Uint32Array(BUFFERED_WORDS);
   private used = BUFFERED_WORDS;

@@ -5,13 +5,13 @@ import type { TimerHandle, Timers } from '#libs/foundation/ports';
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /**
- * Timers of the event loop.
+ * Timers on the Node.js event loop.
  *
- * Neither kind keeps a process alive: `every` is housekeeping, and `after` is mostly a deadline of something that
- * keeps the loop alive itself (a socket, a connection to NATS, a listener). So a process that has closed those ends
- * at once, instead of waiting for deadlines that nobody awaits.
+ * No timer keeps the process alive: `every` is for housekeeping, and `after` is mostly the deadline of something that
+ * keeps the loop alive itself (a socket, a NATS connection, a listener). A process that has closed those exits
+ * immediately instead of waiting for obsolete deadlines.
  *
- * An interval does not catch up: where the loop was blocked over several periods, the callback runs once.
+ * Intervals do not catch up: if the loop was blocked for several periods, the callback runs once.
  */
 export class SystemTimers implements Timers {
   private pending: (() => void)[] = [];
@@ -29,8 +29,8 @@ export class SystemTimers implements Timers {
   }
 
   /**
-   * The check phase comes after all sockets that were ready have been read, so this is setImmediate: one for all
-   * calls of a turn. What callbacks ask for here runs at the end of the next turn, so input is never starved.
+   * Uses one setImmediate for all calls of a turn, because the check phase runs after all ready sockets have been read.
+   * A callback that another callback schedules runs at the end of the next turn, so input is never starved.
    */
   endOfTurn(callback: () => void): void {
     if (this.pending.push(callback) === 1) setImmediate(this.runTurn);

@@ -6,9 +6,10 @@ import { useNativeCopy } from './native-copy.js';
 const SINCE_NODE = 24;
 
 /**
- * What a process does once at its start, before it serves. V8 otherwise collects the whole heap for every few tens of
- * megabytes of buffers that sockets have brought and that are already garbage: counting them within the heap's own limit
- * halves these collections and took a quarter off a storage node's processor time per SET.
+ * Installs the native copy and checksum, and tunes V8. Call once at startup, before serving.
+ *
+ * By default, V8 runs a full collection for every few tens of megabytes of discarded socket buffers. Counting them
+ * within the heap's own limit halves these collections and reduced a storage node's CPU time per SET by a quarter.
  */
 export function tuneRuntime(): void {
   useNativeCopy();

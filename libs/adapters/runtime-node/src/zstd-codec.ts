@@ -22,7 +22,7 @@ const CODEC: FrameCodec = {
   },
 };
 
-/** Node's own zstd; undefined in releases that have none (before 22.15). */
+/** Returns Node's built-in zstd codec, or undefined before Node 22.15. */
 export function zstdCodec(): FrameCodec | undefined {
   return typeof zlib.zstdCompressSync === 'function' ? CODEC : undefined;
 }

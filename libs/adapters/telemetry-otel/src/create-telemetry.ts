@@ -1,7 +1,7 @@
 import type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
 import { NoTelemetry } from './no-telemetry.js';
 
-/** OpenTelemetry is loaded only here and only when there is somewhere to send to: it costs 80 ms and 17 MB. */
+/** Creates the telemetry. OpenTelemetry costs 80 ms and 17 MB, so it is loaded only here and only with an endpoint. */
 export async function createTelemetry(options: TelemetryOptions): Promise<ManagedTelemetry> {
   const environment = options.environment ?? process.env;
   const endpoint = options.endpoint ?? environment['OTEL_EXPORTER_OTLP_ENDPOINT'] ?? '';

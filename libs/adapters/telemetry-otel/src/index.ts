@@ -1,3 +1,5 @@
+// The telemetry port over OpenTelemetry, with rate-limited sampling and W3C trace context.
+
 export { createTelemetry } from './create-telemetry.js';
 export type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
 export { NoTelemetry } from './no-telemetry.js';

@@ -1,7 +1,7 @@
 import type { Span, SpanKind, TraceContext } from '#libs/foundation/ports';
 import type { ManagedTelemetry } from './managed-telemetry.js';
 
-/** Tracing that is off: nothing is sampled, nothing is loaded, nothing is sent. */
+/** Disabled tracing: samples, loads and sends nothing. */
 export class NoTelemetry implements ManagedTelemetry {
   readonly enabled = false;
 
@@ -9,7 +9,7 @@ export class NoTelemetry implements ManagedTelemetry {
     return false;
   }
 
-  /** Hosts do not call it while `enabled` is false; who does gets a span that goes nowhere in its parent's place. */
+  /** Returns a no-op span with the parent's context. Hosts do not call this while `enabled` is false. */
   startSpan(_name: string, _kind: SpanKind, parent: TraceContext | undefined): Span {
     return { ...NO_SPAN, context: parent ?? NO_SPAN.context };
   }

@@ -1,6 +1,6 @@
 /**
- * Decides which operations are traced: a token bucket of `samplesPerSecond` that holds one second's worth (and at
- * least one), so that a quiet system traces everything and a busy one a bounded number. `ratio` thins out first.
+ * Decides which operations are traced. A token bucket refills at `samplesPerSecond` and holds one second of tokens (at
+ * least one), so a quiet system traces everything and a busy one a bounded number. `ratio` is applied first.
  */
 export class SampleLimiter {
   private samplesPerSecond = 0;
@@ -18,7 +18,7 @@ export class SampleLimiter {
     this.tokens = this.capacity;
   }
 
-  /** From the next operation on. */
+  /** Changes the rate, effective from the next operation. */
   setRate(samplesPerSecond: number): void {
     this.samplesPerSecond = samplesPerSecond;
     this.capacity = samplesPerSecond > 0 ? Math.max(1, samplesPerSecond) : 0;

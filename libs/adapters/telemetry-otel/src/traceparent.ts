@@ -15,7 +15,7 @@ const SAMPLED_FLAG = 1;
 /** Longer headers are not looked at: a later version may add fields, but not kilobytes. */
 const MAX_HEADER_CHARS = 256;
 
-/** Undefined for anything that is not a valid header: the specification wants such a header ignored. */
+/** Returns undefined for an invalid header, which the specification says to ignore. */
 export function parseTraceparent(header: string): Traceparent | undefined {
   const match = header.length <= MAX_HEADER_CHARS ? HEADER.exec(header) : null;
   if (!match) return undefined;

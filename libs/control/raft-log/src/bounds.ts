@@ -5,13 +5,13 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export const RAFT_LOG_BOUNDS = {
-  /** A segment that has reached this is followed by a new one. */
+  /** A new segment starts when the current one reaches this size. */
   segmentBytes: 4 * MIB,
-  /** Terms and votes that are appended one after the other; then the file begins anew. */
+  /** The hard state file is replaced after this many records (term and vote) have been appended. */
   hardStateRecords: 1_000,
-  /** The entries of one Ready, which are written as one batch. */
+  /** Maximum size of the entries of one Ready, which are written as one batch. */
   maxBatchBytes: 32 * MIB,
-  /** Writes that wait for the disk; a node has one Ready and one snapshot under way. */
+  /** Maximum writes waiting for the disk. A node has at most one Ready and one snapshot in progress. */
   maxQueuedWrites: 16,
 } as const;
 

@@ -1,7 +1,7 @@
 import type { UnsupportedVersionError } from '#libs/foundation/kernel';
 
 export type RaftLogErrorCode =
-  /** The disk failed. Nothing may be assumed durable any more: the node stops. */
+  /** The disk failed. Nothing may be assumed durable any more, so the node stops. */
   | 'io'
   /**
    * What was durable does not read any more, and nobody can replace it under this id: a term, a vote, a snapshot, or the
@@ -11,7 +11,7 @@ export type RaftLogErrorCode =
   /** A file is of a format version that this release does not read; it is left as it is. */
   | 'unsupported';
 
-/** Names the file, what is wrong with it and what to do. */
+/** A Raft log failure. The message names the file, the problem and the remedy. */
 export class RaftLogError extends Error {
   override readonly name = 'RaftLogError';
   constructor(

@@ -1,7 +1,7 @@
 /**
- * The durable half of a Raft member: hard state, snapshots and log of one node in one folder of a disk. What a Ready says is
- * durable once `write` has answered; after the first failure of the disk nothing is written any more, since an fsync that
- * failed once proves nothing when it succeeds later (Rebello et al., "Can Applications Recover from fsync Failures?", 2020).
+ * Stores the hard state, snapshots and log of one Raft member in one folder. A Ready is durable once `write` calls
+ * back. After the first disk failure nothing more is written, because an fsync that succeeds after a failed one proves
+ * nothing (Rebello et al., "Can Applications Recover from fsync Failures?", 2020).
  */
 import { assert } from '#libs/foundation/kernel';
 import {
@@ -50,7 +50,10 @@ export class RaftLogFiles {
     this.hardState = new HardStateFile(disk, this.path(HARD_STATE_NAME));
   }
 
-  /** What is stored, made durable once more; undefined in an empty folder. To be called once, before all else. */
+  /**
+   * Loads the stored log and makes it durable again. The result is undefined for an empty folder. Call this once,
+   * before any other method.
+   */
   load(done: RaftLogCallback<StoredLog | undefined>): void {
     new Recovery(this.disk, this.folder).run((error, recovered) => {
       if (error !== undefined || recovered === undefined) return refuse(done, error as RaftLogError);
@@ -67,18 +70,21 @@ export class RaftLogFiles {
     });
   }
 
-  /** What `load` found damaged in the log, and cut with all behind it; undefined where nothing was. */
+  /** Describes the corruption at which `load` truncated the log. Undefined if there was none. */
   get loss(): string | undefined {
     return this.damage;
   }
 
-  /** The first files of a member: term 0, and a snapshot of nothing with the founders, or no members where it joins later. */
+  /**
+   * Writes a member's first files: term 0 and an empty snapshot. `configuration` holds the founding members, or no
+   * members for a node that joins later.
+   */
   create(configuration: Configuration, done: RaftLogCallback): void {
     const snapshot = { index: 0, term: 0, configuration, data: new Uint8Array(0) };
     this.enqueue(() => [this.writingSnapshot(snapshot), this.hardState.replacing({ term: 0, vote: 0 })], done);
   }
 
-  /** Makes durable what a Ready says, in this order: hard state, snapshot, entries. */
+  /** Writes a Ready durably, in this order: hard state, snapshot, entries. */
   write(ready: Pick<Ready, 'hardState' | 'snapshot' | 'entries'>, done: RaftLogCallback): void {
     const { hardState, snapshot, entries } = ready;
     this.enqueue(() => {
@@ -93,13 +99,13 @@ export class RaftLogFiles {
     }, done);
   }
 
-  /** Makes this node's own snapshot durable, then removes the segments whose entries all lie up to `compactTo`. */
+  /** Writes this node's own snapshot durably, then removes the segments that have no entry after `compactTo`. */
   saveSnapshot(snapshot: Snapshot, compactTo: number, done: RaftLogCallback): void {
     assert(compactTo <= snapshot.index, `entry ${compactTo} is not covered by snapshot ${snapshot.index}`);
     this.enqueue(() => [this.writingSnapshot(snapshot), this.removingSegmentsTo(compactTo)], done);
   }
 
-  /** After everything that was asked for before, also where the disk has failed. */
+  /** Closes the files after all earlier calls finish, even if the disk has failed. */
   close(done: RaftLogCallback): void {
     this.enqueue(
       () => [],

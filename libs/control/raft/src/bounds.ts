@@ -3,39 +3,39 @@ import { assert, BOUNDS } from '#libs/foundation/kernel';
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Everything in Raft that could grow has its bound here. Those that {@link RaftOptions} names are its defaults. */
+/** The limits on everything in Raft that can grow. Those that also appear in {@link RaftOptions} are its defaults. */
 export const RAFT_BOUNDS = {
-  /** Voters and learners of one configuration; the joint ones count twice. */
+  /** Maximum voters and learners in a configuration. Members in both halves of a joint configuration count twice. */
   maxMembers: 31,
   /**
-   * Terms that a message may be ahead. Elections that all fail, without a pause, take a month for so many, so only a forged or
-   * damaged message is further ahead; were it believed, it could use up all terms that there are.
+   * Maximum number of terms that a message may be ahead. Continuously failing elections take a month to reach it, so
+   * only a forged or corrupt message exceeds it. Accepting such a message could exhaust the term space.
    */
   maxTermLead: 2 ** 24,
-  /** Payload of one entry. */
+  /** Maximum payload size of one entry. */
   maxEntryBytes: 512 * KIB,
-  /** Payload and overhead of the entries in one append; one entry always fits. */
+  /** Maximum size of the entries in one append, including overhead. One entry always fits. */
   maxAppendBytes: 512 * KIB,
   maxAppendEntries: 1_024,
-  /** Appends without an answer, per peer. */
+  /** Maximum unacknowledged appends per peer. */
   maxInflightMessages: 64,
   maxInflightBytes: 4 * MIB,
-  /** Bytes of entries that a leader has accepted and not committed; beyond, proposals are refused as `busy`. */
+  /** Maximum bytes of uncommitted entries on a leader. Above this, proposals are rejected as `busy`. */
   maxUncommittedBytes: 16 * MIB,
-  /** Bytes of entries that wait for the disk; beyond, a follower drops appends, which the leader repeats. */
+  /** Maximum bytes of entries waiting to be written. Above this, a follower drops appends and the leader resends. */
   maxUnstableBytes: 16 * MIB,
-  /** Messages that wait for the disk; beyond, new ones are dropped, as the bus may drop any. */
+  /** Maximum messages waiting for a disk write. Further ones are dropped, which is safe: the bus may drop any. */
   maxOutboxMessages: 4_096,
-  /** Bytes of committed entries that one Ready hands out; one entry always fits. */
+  /** Maximum bytes of committed entries in one Ready. One entry always fits. */
   maxCommittedBytes: 4 * MIB,
-  /** Reads that wait for a quorum. */
+  /** Maximum reads waiting for a quorum. */
   maxPendingReads: 4_096,
-  /** A state machine's snapshot. */
+  /** Maximum size of a state machine snapshot. */
   maxSnapshotBytes: 64 * MIB,
   snapshotChunkBytes: 256 * KIB,
-  /** A leader whose disk has done nothing for so many election timeouts resigns. */
+  /** A leader steps down if its disk makes no progress for this many election timeouts. */
   diskPatienceTimeouts: 3,
-  /** A snapshot whose receiver takes nothing for so many election timeouts is given up. */
+  /** A snapshot transfer is abandoned if the receiver accepts nothing for this many election timeouts. */
   snapshotPatienceTimeouts: 10,
 } as const;
 

@@ -1,8 +1,8 @@
 /** When to take snapshots and how much of the log to keep; the thesis leaves both open (§5.1.2). */
 export interface CompactionPolicy {
-  /** Entries applied since the last snapshot. */
+  /** A snapshot is due when this many entries have been applied since the last one. */
   readonly snapshotEvery: number;
-  /** Entries kept before a snapshot, so that a member that is a little behind needs no snapshot. */
+  /** Entries retained before a snapshot, so that a slightly lagging member can catch up from the log. */
   readonly keepEntries: number;
 }
 
@@ -12,7 +12,7 @@ export function isSnapshotDue(applied: number, snapshotIndex: number, policy = C
   return applied - snapshotIndex >= policy.snapshotEvery;
 }
 
-/** Up to which index the log may go; undefined where it is short enough. */
+/** Returns the index up to which the log may be compacted, or undefined if the log is short enough. */
 export function compactionIndex(firstIndex: number, snapshotIndex: number, policy = COMPACTION): number | undefined {
   return snapshotIndex - firstIndex + 1 > policy.keepEntries ? snapshotIndex - policy.keepEntries : undefined;
 }

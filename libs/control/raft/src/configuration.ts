@@ -1,19 +1,19 @@
 /**
- * Who votes and who only listens. While two configurations are joint, `outgoing` holds the voters of the old one, and
- * every decision needs a majority of both (thesis §4.3). A learner gets the log and has no vote (§4.2.1); one that is
- * in `outgoing` too votes until the joint configuration is left.
+ * A Raft configuration lists the voters and learners. In a joint configuration, `outgoing` holds the old voters, and
+ * every decision needs a majority of both sets (thesis §4.3). A learner receives the log but does not vote (§4.2.1). A
+ * learner that is also in `outgoing` votes until the joint configuration ends.
  */
 import { ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import { RAFT_BOUNDS } from './bounds.js';
 
-/** 1 to 2^32 - 1; never used again once its member has been removed. */
+/** A member id, 1 to 2^32 - 1. The id of a removed member is never reused. */
 export type NodeId = number;
-/** In the place of a leader or a vote: none. */
+/** The id that means no leader or no vote. */
 export const NOBODY: NodeId = 0;
 export const MAX_NODE_ID = 0xffffffff;
 
 export interface Configuration {
-  /** Ascending, as are the others. */
+  /** Sorted in ascending order, like the other two lists. */
   readonly voters: readonly NodeId[];
   readonly outgoing: readonly NodeId[];
   readonly learners: readonly NodeId[];
@@ -34,7 +34,7 @@ export function isVoter({ voters, outgoing }: Configuration, id: NodeId): boolea
   return voters.includes(id) || outgoing.includes(id);
 }
 
-/** Everybody who gets the log, ascending. */
+/** Returns all members that receive the log, in ascending order. */
 export function membersOf({ voters, outgoing, learners }: Configuration): readonly NodeId[] {
   return sorted(new Set([...voters, ...outgoing, ...learners]));
 }
@@ -43,7 +43,7 @@ export function sorted(ids: Iterable<NodeId>): readonly NodeId[] {
   return [...ids].sort((a, b) => a - b);
 }
 
-/** Three lists, each a count (u8) and ids (u32). */
+/** Encodes the three lists, each as a count (u8) followed by ids (u32). */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   const writer = new ByteWriter();
   writeConfiguration(writer, configuration);
@@ -57,7 +57,7 @@ export function writeConfiguration(writer: ByteWriter, { voters, outgoing, learn
   }
 }
 
-/** Throws DecodeError, also for bytes that follow. */
+/** Throws DecodeError for malformed input, including trailing bytes. */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const reader = new ByteReader(bytes);
   const configuration = readConfiguration(reader);

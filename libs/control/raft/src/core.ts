@@ -1,4 +1,4 @@
-/** What all parts of a node share: its term and vote, its role, its log, its messages on their way out. */
+/** The state that all parts of a node share: term, vote, role, log and outgoing messages. */
 import { RAFT_BOUNDS } from './bounds.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { isVoter, NOBODY, type Configuration, type NodeId } from './configuration.js';

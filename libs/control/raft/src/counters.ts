@@ -1,20 +1,22 @@
-/** What went another way than planned, as plain numbers for metrics. */
+/** Counts of elections, snapshots and abnormal events, for metrics. */
 export class RaftCounters {
-  /** Elections that this node began, and those that it won. */
+  /** Elections that this node started, and those that it won. */
   elections = 0;
   electionsWon = 0;
-  /** Requests for votes refused because a leader is alive. */
+  /** Vote requests rejected because a leader is still active. */
   stickyRefusals = 0;
-  /** Messages not for this node, or from itself. */
+  /** Messages addressed to another node, or sent by this node to itself. */
   misaddressed = 0;
-  /** Messages that no correct member sends: a second leader of a term, a match beyond the log, a conflict below the
-   * commit index, a term that nobody can have reached. They are dropped; a number above zero wants an operator. */
+  /**
+   * Dropped messages that no correct member sends: a second leader in a term, a match beyond the log, a conflict below
+   * the commit index, or an impossibly high term. A nonzero count needs an operator's attention.
+   */
   contradictions = 0;
-  /** Messages and appends dropped at a bound. */
+  /** Messages and appends dropped because a limit was reached. */
   overflows = 0;
   snapshotsSent = 0;
   snapshotsAbandoned = 0;
   snapshotsInstalled = 0;
-  /** Snapshots that came whole and did not match their checksum. */
+  /** Snapshots that arrived completely but failed their checksum. */
   snapshotsDamaged = 0;
 }

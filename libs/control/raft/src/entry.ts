@@ -1,9 +1,9 @@
 /**
- * One entry of the replicated log. Its payload is opaque to Raft, except that of configurations; `version` is the
- * format of the payload, so that a release can tell the commands of an older one.
+ * The types of replicated log entries. Payloads are opaque to Raft, except those of configuration entries. An entry's
+ * `version` is its payload format, so a release can recognize the commands of an older one.
  */
 export const ENTRY_TYPES = {
-  /** What a new leader appends, so that it can commit what its predecessors left (thesis §6.4, step 1). */
+  /** The no-op that a new leader appends so that it can commit entries of earlier terms (thesis §6.4, step 1). */
   EMPTY: 0,
   COMMAND: 1,
   CONFIGURATION: 2,
@@ -12,7 +12,7 @@ export const ENTRY_TYPES = {
 export type EntryType = (typeof ENTRY_TYPES)[keyof typeof ENTRY_TYPES];
 
 export interface Entry {
-  /** From 1. */
+  /** The position in the log, starting at 1. */
   readonly index: number;
   readonly term: number;
   readonly type: EntryType;

@@ -1,3 +1,6 @@
+// A deterministic Raft implementation without I/O, modelled on etcd's raft library: elections, log replication,
+// membership changes, snapshots and linearizable reads.
+
 export { RAFT_BOUNDS } from './bounds.js';
 export { COMPACTION, compactionIndex, isSnapshotDue, type CompactionPolicy } from './compaction.js';
 export {

@@ -1,14 +1,14 @@
 import type { Configuration } from './configuration.js';
 import type { Entry } from './entry.js';
 
-/** What must survive a restart beside the log: one record, replaced as a whole (thesis fig. 3.1). */
+/** The state that must survive a restart in addition to the log. It is replaced as one record (thesis fig. 3.1). */
 export interface HardState {
   readonly term: number;
-  /** Whom this node voted for in that term; 0: nobody. */
+  /** The member that this node voted for in `term`, or 0 if it has not voted. */
   readonly vote: number;
 }
 
-/** Where a log ends, as elections compare it: by term, then by index (thesis §3.6.1). */
+/** The end of a log. Elections compare positions by term, then by index (thesis §3.6.1). */
 export interface LogPosition {
   readonly term: number;
   readonly index: number;
@@ -16,12 +16,12 @@ export interface LogPosition {
 
 export const LOG_START: LogPosition = { term: 0, index: 0 };
 
-/** Whether a log that ends at `end` goes at least as far as one that ends at `other`. */
+/** Returns whether a log that ends at `end` is at least as up to date as one that ends at `other`. */
 export function reaches(end: LogPosition, other: LogPosition): boolean {
   return end.term > other.term || (end.term === other.term && end.index >= other.index);
 }
 
-/** What a snapshot stands for: the state after the entry `index`, and the configuration at that point. */
+/** Describes a snapshot: it holds the state after the entry `index`, and the configuration at that point. */
 export interface SnapshotMeta {
   /** 0 for the state before the first entry. */
   readonly index: number;
@@ -30,28 +30,33 @@ export interface SnapshotMeta {
 }
 
 export interface Snapshot extends SnapshotMeta {
-  /** The state machine's own bytes; never changed once they are handed over. */
+  /** The serialized state machine. The bytes must not change after they are passed in. */
   readonly data: Uint8Array;
 }
 
 /**
- * The durable part of the log as Raft reads it, from memory and at once. Whoever keeps it writes to the disk what a
- * Ready says, then into this, then calls `advance`.
+ * A synchronous in-memory view of the durable log. Its owner writes a Ready to disk, then updates this storage, then
+ * calls `advance`.
  */
 export interface LogStorage {
   readonly hardState: HardState;
-  /** The newest one; before the first, index 0 with the founders' configuration, or with none on a node that joins. */
+  /** The latest snapshot. Initially it has index 0 and the founding configuration, or no members on a joining node. */
   readonly snapshot: Snapshot;
   /**
-   * Where a part of the log was lost: a log that ends before this surely lacks something that this member has acknowledged,
-   * one that ends here or behind has it all. {@link LOG_START} where nothing was lost.
+   * The position that the log must reach again after part of it was lost. A log that ends earlier lacks an entry that
+   * this member acknowledged. A log that ends here or later has them all. {@link LOG_START} if nothing was lost.
    */
   readonly floor: LogPosition;
-  /** Of the entries kept; one more than `lastIndex` when there is none. At most `snapshot.index + 1`. */
+  /** The index of the first retained entry, or `lastIndex + 1` if there is none. At most `snapshot.index + 1`. */
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** Known from `firstIndex - 1` (the last entry that was compacted) to `lastIndex`; undefined outside. */
+  /**
+   * Returns the term of an entry from `firstIndex - 1` (the last compacted one) to `lastIndex`, otherwise undefined.
+   */
   term(index: number): number | undefined;
-  /** From `from` (at least `firstIndex`) to `to` (included, at most `lastIndex`); at least one, then up to `maxBytes`. */
+  /**
+   * Returns the entries from `from` (at least `firstIndex`) to `to` (inclusive, at most `lastIndex`), limited by
+   * `maxBytes` and `maxEntries`. Always returns at least one entry.
+   */
   entries(from: number, to: number, maxBytes: number, maxEntries: number): readonly Entry[];
 }

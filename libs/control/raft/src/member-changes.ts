@@ -1,6 +1,6 @@
 /**
- * From one configuration to the next. A change of at most one voter goes in one step (thesis §4.1); any other through a
- * joint configuration (§4.3), which the leader leaves by itself once it is committed.
+ * Membership changes. A change of at most one voter takes one step (thesis §4.1). Any other change goes through a joint
+ * configuration (§4.3), which the leader leaves automatically once it is committed.
  */
 import { RAFT_BOUNDS } from './bounds.js';
 import { isJoint, MAX_NODE_ID, NOBODY, sorted, type Configuration, type NodeId } from './configuration.js';

@@ -1,4 +1,4 @@
-/** The log in an array: what a node reads from beside its files, and all that tests need. */
+/** Log storage in an array. A node reads from it and keeps it in step with its files; tests use it without files. */
 import { assert } from '#libs/foundation/kernel';
 import { NO_MEMBERS, type Configuration } from './configuration.js';
 import { prefixWithin, type Entry } from './entry.js';
@@ -11,7 +11,7 @@ export interface StoredLog {
   readonly entries: readonly Entry[];
   /** The term of the entry before the first one. */
   readonly termBefore: number;
-  /** As in {@link LogStorage}. */
+  /** See {@link LogStorage.floor}. */
   readonly floor: LogPosition;
 }
 
@@ -23,12 +23,12 @@ export class MemoryLogStorage implements LogStorage {
   /** Index and term of the entry before the first one kept. */
   private base: { index: number; term: number } = { index: 0, term: 0 };
 
-  /** `founders` is the configuration that all first members start with; a node that joins later starts without one. */
+  /** `founders` is the initial configuration of all founding members. A node that joins later starts without one. */
   constructor(founders: Configuration = NO_MEMBERS) {
     this.newest = { index: 0, term: 0, configuration: founders, data: new Uint8Array(0) };
   }
 
-  /** What was read from files. */
+  /** Creates the storage from a log that was loaded from files. */
   static from({ hardState, snapshot, entries, termBefore, floor }: StoredLog): MemoryLogStorage {
     const storage = new MemoryLogStorage();
     storage.hardState = hardState;
@@ -62,7 +62,7 @@ export class MemoryLogStorage implements LogStorage {
     return prefixWithin(this.kept.slice(from - this.firstIndex, to + 1 - this.firstIndex), maxBytes, maxEntries);
   }
 
-  /** Puts entries in place of all from the first one's index on. */
+  /** Appends entries, replacing all existing entries from the first one's index onwards. */
   append(entries: readonly Entry[]): void {
     if (entries.length === 0) return;
     const from = entries[0].index;
@@ -71,7 +71,7 @@ export class MemoryLogStorage implements LogStorage {
     for (const entry of entries) this.kept.push(entry);
   }
 
-  /** Puts a leader's snapshot in the place of the whole log. */
+  /** Replaces the whole log with a snapshot from the leader. */
   install(snapshot: Snapshot): void {
     assert(snapshot.index > this.newest.index, `snapshot ${snapshot.index} is not newer than ${this.newest.index}`);
     this.newest = snapshot;
@@ -79,7 +79,7 @@ export class MemoryLogStorage implements LogStorage {
     this.base = { index: snapshot.index, term: snapshot.term };
   }
 
-  /** Notes a snapshot of this node's own state; the log stays until {@link compact}. */
+  /** Records a snapshot of this node's own state. The log is kept until {@link compact}. */
   save(snapshot: Snapshot): void {
     assert(snapshot.index > this.newest.index, `snapshot ${snapshot.index} is not newer than ${this.newest.index}`);
     assert(this.term(snapshot.index) === snapshot.term, `snapshot ${snapshot.index} is not of this log`);

@@ -1,4 +1,4 @@
-/** Messages from bytes that anybody may have sent: what is not well-formed in every field gives a DecodeError. */
+/** Decodes messages from untrusted bytes. Any malformed field causes a DecodeError. */
 import { ByteReader, DecodeError, latin1Text, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, isSubjectToken, readFrameType } from '#libs/protocol/wire';
 import { RAFT_BOUNDS } from './bounds.js';
@@ -14,7 +14,7 @@ export interface ReceivedMessage {
 
 export type AddressFault = 'other-cluster' | 'other-member';
 
-/** Why a message is not for this member; undefined where it is. The caller drops and counts those that are not. */
+/** Returns why a message is not for this member, or undefined if it is. The caller drops and counts such messages. */
 export function addressFault(received: ReceivedMessage, clusterId: string, id: NodeId): AddressFault | undefined {
   if (received.clusterId !== clusterId) return 'other-cluster';
   return received.message.to === id ? undefined : 'other-member';
@@ -46,7 +46,7 @@ const BODIES: Readonly<Record<MessageType, BodyReader>> = {
 
 const TYPES = Object.entries(MESSAGE_KINDS) as [MessageType, { frame: number; kind: number }][];
 
-/** Reads one frame. What the message carries is copied out of it. */
+/** Decodes one frame. The message's payloads are copied out of the frame. */
 export function decodeMessage(frame: Uint8Array): ReceivedMessage {
   const frameType = readFrameType(frame);
   const reader = new ByteReader(frame, FRAME_HEADER_BYTES);

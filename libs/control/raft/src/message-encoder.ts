@@ -8,7 +8,7 @@ import type { Append, Message, SnapshotChunk, VoteReply, VoteRequest } from './m
 /** Room for all but the payload: headers, ids, numbers, a configuration. */
 const ENVELOPE_BYTES = 512;
 
-/** The message as a frame of its own. `clusterId` is a token as in bus subjects. */
+/** Encodes the message as one frame. `clusterId` must be a valid subject token. */
 export function encodeMessage(clusterId: string, message: Message): Uint8Array {
   assert(
     isSubjectToken(clusterId),

@@ -1,4 +1,7 @@
-/** A message in a line, for logs and transcripts: `append t3 4@2 +2 commit 4` is an append of term 3 behind entry 4 of term 2. */
+/**
+ * Formats a message as one line for logs and transcripts. `append t3 4@2 +2 commit 4` is an append in term 3 of two
+ * entries that follow entry 4 of term 2.
+ */
 import { assertNever } from '#libs/foundation/kernel';
 import { ENTRY_TYPES, type Entry } from './entry.js';
 import type { Message } from './messages.js';

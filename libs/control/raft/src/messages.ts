@@ -1,4 +1,4 @@
-/** What members tell each other. `message-encoder.ts` and `message-decoder.ts` give the bytes. */
+/** The messages between Raft members. `message-encoder.ts` and `message-decoder.ts` define their encoding. */
 import type { NodeId } from './configuration.js';
 import type { Entry } from './entry.js';
 import type { SnapshotMeta } from './log-storage.js';
@@ -10,11 +10,11 @@ interface Envelope {
   readonly term: number;
 }
 
-/** RequestVote (thesis §3.4), with `pre` the question before it (§9.6). */
+/** RequestVote (thesis §3.4), or PreVote if `pre` is set (§9.6). */
 export interface VoteRequest extends Envelope {
   readonly type: 'vote-request';
   readonly pre: boolean;
-  /** The leader wants it: do not stick to the leader (§3.10). */
+  /** The leader requested this election, so the receiver ignores leader stickiness (§3.10). */
   readonly transfer: boolean;
   readonly lastIndex: number;
   readonly lastTerm: number;
@@ -43,21 +43,23 @@ export interface Append extends Envelope {
 export interface AppendReply extends Envelope {
   readonly type: 'append-reply';
   readonly rejected: boolean;
-  /** Accepted: the log equals the leader's up to here. Rejected: the append's `prevIndex`. */
+  /** If accepted, the log matches the leader's up to this index. If rejected, the append's `prevIndex`. */
   readonly index: number;
-  /** Rejected: the last entry here that could be the leader's, and its term. */
+  /** If rejected, the index and term of the sender's last entry that could match the leader's log. */
   readonly hintIndex: number;
   readonly hintTerm: number;
 }
 
-/** An append without entries, apart so that it needs no place in the log. The receiver sends `round` and `tick` back. */
+/**
+ * A heartbeat. It is separate from appends so that it needs no log position. The receiver echoes `round` and `tick`.
+ */
 export interface Heartbeat extends Envelope {
   readonly type: 'heartbeat';
-  /** Never beyond what the receiver is known to have. */
+  /** The commit index, capped at the last entry that the receiver is known to have. */
   readonly commit: number;
-  /** Grows with every round of heartbeats: confirms reads (§6.4). */
+  /** Increases with every heartbeat round. Used to confirm reads (§6.4). */
   readonly round: number;
-  /** The leader's clock at that round, in ticks: carries its lease (§6.4.1). */
+  /** The leader's clock at that round, in ticks. The leader's lease is measured from it (§6.4.1). */
   readonly tick: number;
 }
 
@@ -67,7 +69,7 @@ export interface HeartbeatReply extends Envelope {
   readonly tick: number;
 }
 
-/** What identifies a snapshot on its way: two of the same index may differ in their bytes. */
+/** Identifies a snapshot in transfer. Two snapshots with the same index may have different bytes. */
 export interface SnapshotHead extends SnapshotMeta {
   readonly totalBytes: number;
   /** CRC-32 of all its bytes. */
@@ -82,10 +84,10 @@ export interface SnapshotChunk extends Envelope {
   readonly data: Uint8Array;
 }
 
-/** Where the receiver wants to go on. That a snapshot is installed is told by an AppendReply. */
+/** Reports the offset at which a snapshot transfer should continue. An AppendReply confirms the installation. */
 export interface SnapshotReply extends Envelope {
   readonly type: 'snapshot-reply';
-  /** Of the snapshot. */
+  /** The index of the snapshot. */
   readonly index: number;
   readonly checksum: number;
   readonly nextOffset: number;
@@ -104,5 +106,5 @@ export type Message =
 
 export type MessageType = Message['type'];
 
-/** A message as a part of Raft makes it: sender and term are filled in when it is sent. */
+/** An outgoing message without its sender and term, which are filled in when it is sent. */
 export type Outgoing = Message extends infer M ? (M extends Message ? Omit<M, 'from' | 'term'> : never) : never;

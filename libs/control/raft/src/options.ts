@@ -3,7 +3,7 @@ import { RAFT_BOUNDS } from './bounds.js';
 import { MAX_NODE_ID, NOBODY, type NodeId } from './configuration.js';
 import type { LogStorage } from './log-storage.js';
 
-/** Where random numbers come from: uniform 32-bit unsigned integers. */
+/** A source of uniform 32-bit unsigned random integers. */
 export interface RandomNumbers {
   nextU32(): number;
 }
@@ -14,13 +14,13 @@ export interface RaftOptions {
   readonly rng: RandomNumbers;
   /** Shortest election timeout. Default 15 (150 to 300 ms at 10 ms a tick, with the default spread). */
   readonly electionTicks?: number;
-  /** How much longer than the shortest an election timeout may be drawn. Default as long as that. */
+  /** The most that is randomly added to the shortest election timeout. Defaults to `electionTicks`. */
   readonly electionSpreadTicks?: number;
-  /** Default 5 (50 ms). */
+  /** The heartbeat interval. Default 5 (50 ms). */
   readonly heartbeatTicks?: number;
   /**
-   * How long a follower's answer to a heartbeat keeps the lease alive, from when that was sent. Default 0.8 election
-   * timeouts less one tick, which is safe as long as no member's clock runs more than a tenth faster than another's.
+   * How long a follower's heartbeat reply extends the lease, measured from when the heartbeat was sent. The default is
+   * 0.8 election timeouts minus one tick, which is safe if no member's clock runs over 10% faster than another's.
    */
   readonly leaseTicks?: number;
   readonly maxInflightMessages?: number;

@@ -1,7 +1,7 @@
 import type { NodeId } from './configuration.js';
 
 export type RefusalReason =
-  /** `leader` says who would take it, where that is known. */
+  /** This node is not the leader. `leader` names the leader, if known. */
   | 'not-leader'
   /** Leadership is being handed over. */
   | 'transferring'
@@ -22,7 +22,7 @@ export interface Refusal {
   readonly problem?: string;
 }
 
-/** The entry will be committed at this place with this term, or never. */
+/** An accepted proposal. The entry is either committed with this index and term, or never committed. */
 export interface Accepted {
   readonly ok: true;
   readonly index: number;

@@ -1,10 +1,10 @@
 /**
- * One member of a Raft group (Ongaro, "Consensus: Bridging Theory and Practice", 2014), without disk, network or clock:
- * messages and ticks come in, and what has to be written, sent and applied comes out as a {@link Ready}. The shape is
- * that of etcd's raft library.
+ * One member of a Raft group (Ongaro, "Consensus: Bridging Theory and Practice", 2014). It has no disk, network or
+ * clock: messages and ticks go in, and everything to write, send and apply comes out as a {@link Ready}. The API
+ * follows etcd's raft library.
  *
- * Time is what `tick` says: whoever calls it delivers all ticks that have passed on a monotonic clock before a message or
- * a read, also after a pause of the process. Leases rest on that.
+ * `tick` is the only source of time. Before a message or a read, the caller must deliver all ticks that have elapsed on
+ * a monotonic clock, including after a process pause. Lease safety depends on this.
  */
 import { assert, assertNever } from '#libs/foundation/kernel';
 import { RAFT_BOUNDS } from './bounds.js';
@@ -66,7 +66,7 @@ export class RaftNode {
     return { id, role, term, vote, leader, commit, applied, firstIndex, lastIndex, configuration };
   }
 
-  /** Of the {@link status}, for those who ask often. */
+  /** The role from {@link status}, for frequent callers. */
   get role(): Role {
     return this.core.role;
   }
@@ -79,27 +79,30 @@ export class RaftNode {
     return this.core.counters;
   }
 
-  /** A part of its log was lost, and is not back yet: it cannot lead, and votes only for members that have it. */
+  /**
+   * Whether part of this node's log was lost and is not yet restored. The node then cannot lead, and votes only for
+   * members that have the lost part.
+   */
   get isIncomplete(): boolean {
     return this.core.isIncomplete;
   }
 
-  /** The term of an entry; undefined for what is compacted or not there. */
+  /** Returns the term of an entry, or undefined if the entry is compacted or absent. */
   termAt(index: number): number | undefined {
     return this.core.log.term(index);
   }
 
-  /** Up to where a peer is known to have the log; undefined where this node does not lead, or knows no such peer. */
+  /** Returns a peer's match index, or undefined if this node is not the leader or the peer is unknown. */
   matchOf(id: NodeId): number | undefined {
     return this.leadership?.matchOf(id);
   }
 
-  /** Whether a member has answered lately, where this node leads. */
+  /** Returns whether this node is the leader and the member has responded recently. */
   isHeard(id: NodeId): boolean {
     return this.leadership?.isHeard(id) === true;
   }
 
-  /** One unit of time has passed. */
+  /** Advances the logical clock by one tick. */
   tick(): void {
     const { core } = this;
     this.outstandingTicks++;
@@ -116,7 +119,7 @@ export class RaftNode {
     this.retire();
   }
 
-  /** Takes a message; what is not for this node, or contradicts what is committed, is dropped and counted. */
+  /** Processes a message. A misaddressed message, or one that contradicts committed state, is dropped and counted. */
   step(message: Message): void {
     const { core } = this;
     if (message.to !== core.id || message.from === core.id) {
@@ -136,35 +139,42 @@ export class RaftNode {
     this.retire();
   }
 
-  /** Appends a command to the log, where this node leads. `version` (0 to 255) is the format of `data`. */
+  /** Appends a command to the log if this node is the leader. `version` (0 to 255) is the format of `data`. */
   propose(data: Uint8Array, version: number): Proposal {
     return this.leadership?.propose(data, version) ?? this.notLeader();
   }
 
-  /** In one step where at most one voter changes, else (or with `alwaysJoint`) through a joint configuration. */
+  /**
+   * Changes the membership in one step if at most one voter changes. Otherwise, or with `alwaysJoint`, it uses a joint
+   * configuration.
+   */
   changeMembers(changes: readonly MemberChange[], alwaysJoint = false): Proposal {
     return this.leadership?.changeMembers(changes, alwaysJoint) ?? this.notLeader();
   }
 
-  /** Hands leadership to a voter; to the one with the furthest log where none is named. Given up after an election timeout. */
+  /**
+   * Transfers leadership to a voter, by default the one with the most up-to-date log. The transfer is abandoned after
+   * one election timeout.
+   */
   transferLeadership(to: NodeId = NOBODY): Acknowledgement {
     return this.leadership?.transfer(to) ?? this.notLeader();
   }
 
-  /** Asks for a linearizable read; its answer is a ReadState with this context, or the context among `abortedReads`. */
+  /** Requests a linearizable read. A later Ready has a ReadState with this context, or lists it in `abortedReads`. */
   read(context: number, mode: 'quorum' | 'lease' = 'quorum'): Acknowledgement {
     return this.leadership?.read(context, mode === 'lease') ?? this.notLeader();
   }
 
-  /** Does not wait for the election timeout: for a group of one, and for tests. */
+  /** Starts an election without waiting for the timeout. For single-member groups and tests. */
   campaign(): void {
     if (this.leadership === undefined) this.elections.onTimeout();
   }
 
   /**
-   * Messages that may leave at once, whatever the disk is writing: none while term or vote are not durable, and none that
-   * acknowledges what is not. So a leader's entries are on their way to all disks together (§10.2.1), and a slow disk
-   * holds back no heartbeat. Those that are not taken are in the next Ready.
+   * Returns the messages that can be sent now, even during a disk write. Returns none while the term or vote is not
+   * durable, and never one that acknowledges data that is not durable. A leader's entries are therefore written to all
+   * disks in parallel (§10.2.1), and a slow disk does not delay heartbeats. Messages that are not taken appear in the
+   * next Ready.
    */
   takeMessages(): readonly Message[] {
     const { core } = this;
@@ -178,8 +188,8 @@ export class RaftNode {
   }
 
   /**
-   * Committed entries that are durable here, to be applied now, whatever the disk is writing: they count as applied from
-   * now on. Those that are not taken are in the next Ready.
+   * Returns committed entries that are durable on this node. The caller must apply them now, even during a disk write,
+   * because they count as applied from this call on. Entries that are not taken appear in the next Ready.
    */
   takeCommitted(): readonly Entry[] {
     const { log, settings } = this.core;
@@ -189,7 +199,7 @@ export class RaftNode {
     return entries;
   }
 
-  /** Something is to be done; false while the last Ready is not done with. */
+  /** Returns whether there is work to do. Always false until `advance` is called for the previous Ready. */
   hasReady(): boolean {
     const { core } = this;
     if (this.outstanding !== undefined) return false;
@@ -206,7 +216,7 @@ export class RaftNode {
     );
   }
 
-  /** What is to be done. Messages may be taken, and ticks, before `advance` is called; they show in the next Ready. */
+  /** Returns the pending work. Messages and ticks may arrive before `advance`; their effects go into the next Ready. */
   ready(): Ready {
     assert(this.outstanding === undefined, 'advance() must be called before the next ready()');
     const { core } = this;
@@ -232,7 +242,7 @@ export class RaftNode {
     return this.outstanding;
   }
 
-  /** All of the last Ready is done: written, sent, applied. */
+  /** Reports that the last Ready has been completely written, sent and applied. */
   advance(): void {
     const done = this.outstanding;
     assert(done !== undefined, 'advance() without a ready()');
@@ -250,9 +260,12 @@ export class RaftNode {
   }
 
   /**
-   * The snapshot that `data`, the state machine's bytes after everything applied, makes; undefined where the newest one
-   * is as new, or this node does not know its configuration yet. Also where what it covers is to be written once more, since a
-   * new leader has replaced the end of it during the write: ask again later. Whoever stores it may compact the log behind it.
+   * Builds a snapshot from `data`, the serialized state machine after all applied entries. After storing the snapshot,
+   * the caller may compact the log that it covers.
+   *
+   * Returns undefined if the latest snapshot is as recent, or if this node does not know its configuration yet. Also
+   * returns undefined if covered entries must be written again because a new leader replaced the end of them during the
+   * write; try again later.
    */
   snapshotOf(data: Uint8Array): Snapshot | undefined {
     const { log, configurations } = this.core;

@@ -1,13 +1,13 @@
 /**
- * Linearizable reads without a log entry (thesis §6.4): the leader notes its commit index, makes sure that it still
- * leads, and the read is answered from the state machine once that has applied so much.
+ * Linearizable reads without a log entry (ReadIndex, thesis §6.4). The leader records its commit index and confirms
+ * that it is still the leader. The read is served once the state machine has applied that index.
  */
 import { RAFT_BOUNDS } from './bounds.js';
 import type { Core } from './core.js';
 import type { Replicator } from './replicator.js';
 
 export interface ReadState {
-  /** The caller's own number for the read. */
+  /** The caller's id for the read. */
   readonly context: number;
   /** The state machine must have applied this entry before the read is answered. */
   readonly index: number;

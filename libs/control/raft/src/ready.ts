@@ -4,23 +4,29 @@ import type { Message } from './messages.js';
 import type { ReadState } from './reads.js';
 
 /**
- * What is to be done now, in this order: write `hardState`, `snapshot` and `entries` (with an fsync where `mustSync`) and
- * put them into the log's storage; send `messages`; restore the state machine from `snapshot`; apply `committed`; answer
- * the reads whose entry is applied; call `advance`. A node that cannot write stops: nothing of this Ready was promised
- * to anyone yet.
+ * The work that the caller must do, in this order:
+ *
+ * 1. Write `hardState`, `snapshot` and `entries` (with an fsync if `mustSync`), and add them to the log storage.
+ * 2. Send `messages`.
+ * 3. Restore the state machine from `snapshot`.
+ * 4. Apply `committed`.
+ * 5. Serve the reads whose entry has been applied.
+ * 6. Call `advance`.
+ *
+ * A node that cannot write must stop. That is safe, because nothing in this Ready has been acknowledged yet.
  */
 export interface Ready {
   readonly hardState: HardState | undefined;
-  /** A leader's, in place of the whole log. */
+  /** A snapshot from the leader that replaces the whole log. */
   readonly snapshot: Snapshot | undefined;
-  /** In place of all entries from the first one's index on. */
+  /** Entries that replace all stored entries from the first one's index onwards. */
   readonly entries: readonly Entry[];
   readonly messages: readonly Message[];
-  /** In order, each once in the life of a node. Those that are not commands change nothing in the state machine. */
+  /** Entries to apply, in order, each once per node instance. Only commands change the state machine. */
   readonly committed: readonly Entry[];
   readonly readStates: readonly ReadState[];
-  /** Contexts of reads that this node cannot answer any more, since it has ceased to lead. */
+  /** The contexts of reads that this node can no longer serve because it lost leadership. */
   readonly abortedReads: readonly number[];
-  /** Something above has to be durable before the messages leave. */
+  /** Whether the hard state, snapshot or entries must be durable before the messages are sent. */
   readonly mustSync: boolean;
 }

@@ -2,26 +2,29 @@ import { reaches, type LogPosition } from './log-storage.js';
 import type { Outgoing } from './messages.js';
 
 /**
- * The conditions on which Raft's safety rests, each in one place. A node can be built with one of them changed, so that
- * simulations can show that their checkers notice; nothing else has a use for that.
+ * The conditions that Raft's safety depends on, each defined once. Simulations build a node with one rule broken to
+ * show that their checkers detect it. There is no other reason to override them.
  */
 export interface SafetyRules {
-  /** §3.8: what a message says rests on entries or a snapshot that may not be durable yet. All rest on term and vote. */
+  /**
+   * §3.8: whether a message depends on entries or a snapshot that may not be durable yet. Every message depends on the
+   * term and vote.
+   */
   restsOnLog(message: Outgoing): boolean;
-  /** §3.6.1: only a candidate with a log at least as far as the voter's gets the vote. */
+  /** §3.6.1: a voter grants its vote only to a candidate whose log is at least as up to date as its own. */
   isUpToDate(candidate: LogPosition, own: LogPosition): boolean;
   /**
-   * A member that lost a part of its log was counted for entries that it has no more. It votes only for whom it would have
-   * voted for with them, itself included (ADR 0031).
+   * A member that lost part of its log was counted towards a quorum for entries that it no longer has. It votes only
+   * for a candidate, including itself, that it would have voted for with those entries (ADR 0031).
    */
   makesUpForLoss(candidate: LogPosition, floor: LogPosition): boolean;
-  /** §3.6.2: a leader counts copies only of entries of its own term. */
+  /** §3.6.2: a leader commits by counting replicas only for entries of its own term. */
   mayCommit(entryTerm: number, term: number): boolean;
-  /** §9.6: a term is begun only after a quorum has said that it would vote. */
+  /** §9.6 (PreVote): a node starts a new term only after a quorum has indicated that it would vote for it. */
   readonly asksBeforeElections: boolean;
-  /** §5.3: a snapshot of what is committed here anyway is ignored. */
+  /** §5.3: a snapshot that covers only entries already committed on this node is ignored. */
   isSnapshotOld(snapshotIndex: number, commit: number): boolean;
-  /** §6.4.1: a follower's promise counts from when the heartbeat was sent. */
+  /** §6.4.1: a follower's lease promise is measured from when the heartbeat was sent. */
   isPromiseAlive(sentTick: number, leaseTicks: number, tick: number): boolean;
 }
 

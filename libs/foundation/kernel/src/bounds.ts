@@ -63,7 +63,7 @@ export const BOUNDS = {
   maxReplicaWaitMs: 3_600_000,
   /** Minimum interval between two polls of one WAIT. */
   replicaWaitPauseMs: 250,
-  /** Default maximum client connections per gateway (`limits.max-clients`). */
+  /** Default maximum client connections per gateway (`limits.max_clients`). */
   maxClients: 10_000,
   /**
    * Maximum size of a filter table that gateways copy. All reads of a shard with a larger table go to the storage node.
