@@ -9,7 +9,10 @@ interface Address {
   readonly internal: boolean;
 }
 
-/** Where others reach this node: as configured, else its listening address, else its first outside IPv4 address. */
+/**
+ * Returns the host at which other nodes reach this one: the configured host, else the listening address unless it is a
+ * wildcard, else the first external IPv4 address, else 127.0.0.1.
+ */
 export function resolveAdvertiseHost(
   config: HyperCacheConfig,
   interfaces: Readonly<Record<string, readonly Address[] | undefined>> = networkInterfaces(),

@@ -13,7 +13,7 @@ import {
 
 const CLUSTER_ID_OR_NONE = /^(?:[0-9a-f]{32})?$/;
 
-/** Who this node is, and how the cluster forms and notices failures. */
+/** Settings for node identity, cluster formation and failure detection. */
 export class ClusterConfig {
   @TokenSetting({
     doc: 'Cluster name. Clusters with different names can share one NATS.',

@@ -1,4 +1,4 @@
-/** Settings that cannot be used: every fault as one line that names the path, the value and what is allowed. */
+/** An invalid configuration. Each problem is one line that names the path, the value and the allowed values. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
   constructor(readonly lines: readonly string[]) {
@@ -6,7 +6,7 @@ export class ConfigError extends Error {
   }
 }
 
-/** Thrown in place of a configuration when `--help` or `--version` was asked for. */
+/** Thrown instead of returning a configuration when `--help` or `--version` is given. */
 export class HelpRequested extends Error {
   override readonly name = 'HelpRequested';
   constructor(readonly text: string) {

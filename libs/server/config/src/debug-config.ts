@@ -5,7 +5,7 @@ import { BooleanSetting, ChoiceSetting, TextListSetting } from './setting-types.
 const ALIASES: Readonly<Record<string, LogComponent>> = { RESP_PROTOCOL: 'RESP_SERVER', BUS: 'EVENT_BUS' };
 const NAMES: readonly string[] = [...LOG_COMPONENTS, ...Object.keys(ALIASES)];
 
-/** One switch for the search of a fault: more is logged while it is on, and `logging` stays as it is. */
+/** A troubleshooting switch. While it is on, more is logged, and the `logging` settings stay unchanged. */
 export class DebugConfig {
   @BooleanSetting({
     doc: 'Whether `debug.components` log at `debug.level`.',
@@ -39,7 +39,7 @@ export interface LogLevels {
   readonly components: Readonly<Partial<Record<LogComponent, LogLevel>>>;
 }
 
-/** What is logged: as `logging` says, and while debugging is on more of the components that are looked at. */
+/** Returns the log levels in effect: those of `logging`, made more verbose for the components being debugged. */
 export function effectiveLogLevels(logging: LogLevels, debug: DebugConfig): LogLevels {
   if (!debug.enabled) return logging;
   const named = debug.components.map((name) => name.toUpperCase());

@@ -1,4 +1,4 @@
-/** What `npm run config:check` says of a configuration that is in order. */
+/** The summary that `npm run config:check` prints for a valid configuration. */
 import { storeDefinition } from './stores-config.js';
 import { storeDefaults, type HyperCacheConfig } from './hypercache-config.js';
 import { formatBytes } from './values.js';

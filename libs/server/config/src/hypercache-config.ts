@@ -17,7 +17,7 @@ import type { Layer } from './layer.js';
 export const ROLES = ['gateway', 'storage-node', 'coordinator', 'standalone'] as const;
 export type Role = (typeof ROLES)[number];
 
-/** Every setting of every service. Sections that a role does not use are checked all the same. */
+/** All settings of all services. Sections that a role does not use are still validated. */
 export class HyperCacheConfig {
   @SectionOf(ClusterConfig, 'Node identity, cluster formation and membership')
   cluster = new ClusterConfig();
@@ -79,8 +79,8 @@ export function storeDefaults({ memory, cluster }: HyperCacheConfig): StoreDefau
 
 export interface ConfigOrigin {
   readonly file: string | undefined;
-  /** What was set, by path, with the place where. */
+  /** The explicitly set values by path, each with its source. */
   readonly values: Layer;
-  /** Worth a line in the log, such as a variable that looks like a setting and is none. */
+  /** Warnings to log, such as an environment variable that looks like a setting but is not one. */
   readonly warnings: readonly string[];
 }

@@ -1,3 +1,6 @@
+// The configuration schema. It loads and validates settings from defaults, YAML, the environment and flags, applies
+// run-time changes and generates the configuration reference.
+
 import 'reflect-metadata';
 
 export { resolveAdvertiseHost } from './advertise-host.js';

@@ -5,7 +5,7 @@ const KIB = 1_024;
 const MIB = 1_024 * KIB;
 const GIB = 1_024 * MIB;
 
-/** Bounds that operators may change; the others stand in libs/foundation/kernel/src/bounds.ts. */
+/** The limits that operators can change. The fixed ones are defined in libs/foundation/kernel/src/bounds.ts. */
 export class LimitsConfig {
   @MillisecondsSetting({
     doc: 'Deadline of a request. Large requests get more time; see `transfer_bytes_per_second`.',
@@ -112,7 +112,10 @@ export class LimitsConfig {
   maxHeldBytes: number = BOUNDS.maxHeldBytes;
 }
 
-/** Replies that may wait for one client: room for the longest value, behind what its requests are no longer read for. */
+/**
+ * Returns the output buffer limit of one client. It always fits the longest value on top of the threshold at which the
+ * gateway stops reading the client's requests.
+ */
 export function clientOutputBytes(limits: LimitsConfig): number {
   return Math.max(limits.maxClientOutputBytes, limits.pauseClientOutputBytes + limits.maxValueBytes + KIB);
 }

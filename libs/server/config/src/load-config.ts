@@ -1,6 +1,6 @@
 /**
- * Loads the configuration: defaults, file, environment, flags; later layers win setting by setting. Everything that is
- * wrong is collected and reported at once.
+ * Loads the configuration from defaults, file, environment and flags. Later layers override earlier ones per setting.
+ * All errors are collected and reported together.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ export interface ConfigSources {
 
 export const DEFAULT_CONFIG_FILE = 'configs/hypercache.yaml';
 
-/** Throws ConfigError with every fault, and HelpRequested for `--help`. Reads no other file than the YAML. */
+/** Throws ConfigError with all errors, or HelpRequested for `--help`. Reads only the YAML file. */
 export function loadConfig({ argv, env, role, commandName }: ConfigSources): HyperCacheConfig {
   const commandLine = readCommandLine(argv, role, commandName);
   const file = commandLine.configFile ?? (env['HC_CONFIG'] || undefined) ?? defaultFile();

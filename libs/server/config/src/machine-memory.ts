@@ -5,14 +5,14 @@ import { formatBytes } from './values.js';
 /** What is left to the process itself, to the system and to others. */
 const SHARE_OF_STORES = 0.6;
 
-/** Memory of the machine, or of the container where that has less. */
+/** Returns the machine's memory, or the container's limit if that is lower. */
 export function machineMemoryBytes(): number {
   const total = totalmem();
   const constrained = process.constrainedMemory();
   return constrained > 0 && constrained < total ? constrained : total;
 }
 
-/** Memory of all stores of a storage node together. */
+/** Returns the memory limit for all stores of a storage node combined. */
 export function nodeMemoryBytes({ memory }: HyperCacheConfig, machineBytes = machineMemoryBytes()): number {
   return memory.nodeLimit > 0 ? memory.nodeLimit : Math.floor(machineBytes * SHARE_OF_STORES);
 }

@@ -1,7 +1,7 @@
 import { STORE_LIMITS } from '#libs/control/cluster';
 import { BytesSetting, IntegerSetting, SectionOf } from './setting-types.js';
 
-/** How full a store, or a node, is before something is done about it; percentages of its limit. */
+/** The memory pressure thresholds of a store or a node, as percentages of its limit. */
 export class PressureConfig {
   @IntegerSetting({
     doc: 'Usage at which the space of removed entries is reclaimed eagerly.',

@@ -7,7 +7,7 @@ import {
   TextSetting,
 } from './setting-types.js';
 
-/** TLS towards NATS; it is on when any of these is set or a server's address begins with `tls://`. */
+/** TLS for the NATS connections. It is enabled if any of these is set or a server address starts with `tls://`. */
 export class NatsTlsConfig {
   @BooleanSetting({ doc: 'Whether TLS is required.' })
   enabled = false;

@@ -25,7 +25,7 @@ export class NetworkConfig {
   adminPort = 6_380;
 }
 
-/** Which protocols a gateway speaks, and how nodes speak with each other. */
+/** The protocols that a gateway serves, and how nodes communicate with each other. */
 export class ProtocolsConfig {
   @BooleanSetting({
     doc: 'Whether the gateway serves the Redis protocol.',

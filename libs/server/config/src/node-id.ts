@@ -1,7 +1,7 @@
 /**
- * A node's name over restarts: the configured one, else the one in its data folder, else one made of role and host
- * name, which is then written there. Hostnames of containers change with every creation while volumes stay; that is
- * why the file wins.
+ * Keeps a node's id stable across restarts. The id is the configured one, else the one in the data folder, else one
+ * built from role and host name and then saved there. The file takes precedence over the host name because a container
+ * gets a new host name each time it is created, while its volume stays.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -14,7 +14,7 @@ import { errorCode, reasonOf } from './system-error.js';
 const FILE_NAME = 'node-id';
 export const MAX_NODE_ID_LENGTH = 64;
 
-/** Throws ConfigError where the file holds no usable name, or cannot be written. */
+/** Returns the node id. Throws ConfigError if the file holds an invalid id or cannot be written. */
 export function resolveNodeId(config: HyperCacheConfig, role: Role, host: string = hostname()): string {
   if (config.cluster.nodeId !== '') return config.cluster.nodeId;
   const file = join(config.persistence.dataDir, FILE_NAME);

@@ -8,14 +8,14 @@ import {
   TextSetting,
 } from './setting-types.js';
 
-/** As Redis has them. */
+/** The same policies as Redis's `appendfsync`. */
 export const FSYNC_POLICIES = ['always', 'everysec', 'no'] as const;
 export type FsyncPolicy = (typeof FSYNC_POLICIES)[number];
 
 const DAMAGE_POLICIES = ['heal', 'refuse'] as const;
 type DamagePolicy = (typeof DAMAGE_POLICIES)[number];
 
-/** Traces by OpenTelemetry's protocol (OTLP over HTTP). */
+/** Settings for exporting traces with OpenTelemetry (OTLP over HTTP). */
 export class TracingConfig {
   @TextSetting({
     doc: 'Address of the collector, such as `http://jaeger:4318`.',

@@ -1,6 +1,6 @@
 import { BooleanSetting, BytesSetting, IntegerSetting } from './setting-types.js';
 
-/** How partitions move when storage nodes come, go or change their weight. */
+/** Settings for moving partitions when storage nodes join, leave or change weight. */
 export class RebalanceConfig {
   @BooleanSetting({
     doc: 'Whether partitions are rebalanced automatically. Draining and `CLUSTER FAILOVER` work regardless.',

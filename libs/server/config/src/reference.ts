@@ -55,7 +55,7 @@ changes the bundled \`configs/hypercache.yaml\`: it writes a copy to the gateway
 coordinators keep them.
 `;
 
-/** docs/reference/configuration.md. */
+/** Renders docs/reference/configuration.md. */
 export function renderConfigurationReference(): string {
   return [INTRODUCTION, ...SECTIONS.map(renderSection), RUN_TIME].join('\n');
 }
@@ -106,7 +106,7 @@ const FILE_HEAD = `# HyperCache's settings with their defaults, generated from t
 # Settings that are commented out have no fixed default.
 `;
 
-/** configs/hypercache.yaml. */
+/** Renders configs/hypercache.yaml. */
 export function renderDefaultFile(): string {
   const lines: string[] = [FILE_HEAD.trimEnd()];
   for (const section of SECTIONS) {

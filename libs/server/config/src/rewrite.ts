@@ -1,7 +1,7 @@
 /**
- * Changed settings in the text of a YAML file. Only the lines of settings that change are touched, so that comments and
- * layout stay byte for byte; where a layout defeats that (settings within anchors, tags, flow mappings over several lines),
- * the whole file is printed anew, with its comments.
+ * Writes changed settings into the text of a YAML file. Only their lines are edited, so comments and layout are
+ * preserved byte for byte. If the layout prevents that (settings inside anchors, tags or multi-line flow mappings), the
+ * whole file is reformatted, keeping its comments.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { TableSetting } from '#libs/control/cluster';
@@ -19,7 +19,7 @@ type Root = ReturnType<typeof parseDocument>;
 const PRINTED = { lineWidth: 0, flowCollectionPadding: false } as const;
 const INDENT = '  ';
 
-/** The change that a setting of the cluster's table makes: numbers, booleans and lists as YAML has them, not as texts. */
+/** Converts a setting from the cluster table to a file change. Numbers, booleans and lists get their YAML types. */
 export function changeOf({ path, value: text }: TableSetting): FileChange {
   const setting = SETTINGS.find((row) => row.path === path)?.setting;
   const value = setting?.parse?.(text) ?? text;
@@ -34,7 +34,7 @@ export function sourceAt(text: string, path: string): string | undefined {
   return value === undefined || value === null ? undefined : sourceOf(value);
 }
 
-/** The file's text with the changes made. Throws where the text is no YAML mapping. */
+/** Returns the text with the changes applied. Throws if the text is not a YAML mapping. */
 export function rewriteText(text: string, changes: readonly FileChange[]): string {
   parsed(text);
   return changes.reduce(withChange, text);

@@ -1,6 +1,6 @@
 /**
- * The configuration of a running service: what it was started with, and on top of that the settings that were changed for
- * the whole cluster since. What changes is said to those who asked to hear of it.
+ * The configuration of a running service: its startup configuration, overridden by the settings that have since been
+ * changed cluster-wide. Listeners are notified of each change.
  */
 import { basename, join } from 'node:path';
 import { CLUSTER_LIMITS, type TableSetting } from '#libs/control/cluster';
@@ -19,9 +19,12 @@ export const CHANGED_ORIGIN = 'changed at run time';
 const SECRET = '***';
 
 export class RuntimeConfig {
-  /** Changes of the cluster that this node cannot follow, one line each: another release, or settings that contradict. */
+  /**
+   * Cluster-wide changes that this node cannot apply, one line each. They come from another release or conflict with
+   * other settings.
+   */
   rejected: readonly string[] = [];
-  /** What was changed for the whole cluster. */
+  /** The settings that were changed cluster-wide. */
   overrides: readonly TableSetting[] = [];
   private config: HyperCacheConfig;
   private readonly file: SettingsFile | SettingsCopy | undefined;
@@ -36,7 +39,7 @@ export class RuntimeConfig {
     return this.config;
   }
 
-  /** Called with each new configuration, from the next change on. */
+  /** Registers a listener that is called with the new configuration after each later change. */
   onChange(listener: (config: HyperCacheConfig) => void): void {
     this.listeners.push(listener);
   }
@@ -45,7 +48,7 @@ export class RuntimeConfig {
     return SETTINGS.map((row) => viewOf(row, this.config));
   }
 
-  /** What is wrong with changes that are to be made together; empty where nothing is. */
+  /** Validates changes that are to be applied together. Returns an empty list if they are valid. */
   faultsOf(changes: readonly SettingChange[]): readonly SettingFault[] {
     const single = changes.flatMap((change) => faultOf(change) ?? this.faultOfReset(change) ?? []);
     if (single.length > 0) return single;
@@ -61,8 +64,9 @@ export class RuntimeConfig {
   }
 
   /**
-   * CONFIG REWRITE: the changes, into the file that the service was started with, or into a copy in its data folder where that is
-   * the release's own. Those that were written before and taken back since give way to what stood there. Answers why it could not.
+   * Implements CONFIG REWRITE. Writes the overrides to the service's configuration file, or to a copy in the data
+   * folder if that file ships with the release. Settings that were written earlier and have since been reset get their
+   * original values back. Returns an error message on failure.
    */
   rewrite(): string | undefined {
     if (this.file === undefined) return 'The server is running without a config file';
@@ -74,7 +78,7 @@ export class RuntimeConfig {
     }
   }
 
-  /** Takes over the changed settings of the cluster's table. */
+  /** Applies the changed settings from the cluster table. */
   follow(overrides: readonly TableSetting[]): void {
     if (sameSettings(overrides, this.overrides)) return;
     this.overrides = overrides;

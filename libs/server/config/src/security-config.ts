@@ -9,7 +9,7 @@ export class UserConfig {
   password = '';
 }
 
-/** Who may use the gateway. Without a password and users everybody who reaches its ports may. */
+/** Authentication for the gateway. Without a password or users, any client that can reach its ports has access. */
 export class SecurityConfig {
   @TextSetting({
     doc: 'Password of the user `default`, also used by `AUTH password`.',

@@ -1,4 +1,4 @@
-/** CONFIG REWRITE: settings that were changed at run time, into a YAML file. */
+/** Implements CONFIG REWRITE: writes settings that were changed at run time to a YAML file. */
 import {
   closeSync,
   fsyncSync,
@@ -22,8 +22,8 @@ export class SettingsFile {
   constructor(private readonly name: string) {}
 
   /**
-   * Writes the settings, and what stood there before in place of those that were written earlier and are not among them:
-   * they were taken back. Throws where the file cannot be read, is no mapping, or cannot be written.
+   * Writes the settings. A setting that an earlier call wrote and that is now absent was reset, so its original value
+   * is restored. Throws if the file cannot be read, is not a mapping or cannot be written.
    */
   rewrite(settings: readonly TableSetting[]): void {
     const file = realpathSync(this.name);

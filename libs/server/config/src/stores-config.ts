@@ -84,7 +84,7 @@ export class FilterConfig {
   nearStalenessMs = 0;
 }
 
-/** A named cache. What is left out follows from its type. */
+/** A named store. Omitted settings default to the preset of its type. */
 export class StoreConfig {
   @TextSetting({
     doc: 'Name for `SELECT <name>` and REST. The store `default` holds the numbered databases.',
@@ -236,10 +236,10 @@ export function defaultStore(): StoreConfig {
   return new StoreConfig();
 }
 
-/** What stores have that say nothing of it, whatever their type. */
+/** The defaults for settings that a store omits, regardless of its type. */
 export type StoreDefaults = Pick<StoreDefinition, 'memoryLimitBytes' | 'replicas'>;
 
-/** The store with what it leaves out taken from the preset of its type. */
+/** Returns the store's definition, with omitted settings taken from the preset of its type. */
 export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): StoreDefinition {
   const { name, type, defaultTtlMs, idleTtlMs, maxTtlMs } = store;
   const choice = store.policy === undefined ? undefined : policyByName(store.policy);

@@ -1,3 +1,5 @@
+// The REST API of the gateway, as a Nest module.
+
 export { RestModule } from './rest-module.js';
 export { REST_OPTIONS, type RestOptions } from './rest-options.js';
 export type { ExecuteOptions, RestGateway } from './rest-gateway.js';

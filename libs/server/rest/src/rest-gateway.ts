@@ -17,27 +17,27 @@ import type {
 import type { SettingChange, SettingFault, SettingView, TraceContext } from '#libs/foundation/ports';
 import type { RepairAsked } from '#libs/durability/replication';
 
-/** What REST needs of a gateway, and all that it knows of it. */
+/** The only interface through which the REST API uses a gateway. */
 export interface RestGateway {
   readonly view: ClusterView;
-  /** Undefined until the gateway has heard of a cluster. */
+  /** Undefined until the gateway has received a cluster table. */
   readonly routing: RoutingTable | undefined;
-  /** Empty until the gateway has heard of a cluster. */
+  /** Empty until the gateway has received a cluster table. */
   stores(): readonly TableStore[];
-  /** Of this gateway's copies of the filter of a store. */
+  /** Returns statistics about this gateway's copies of a store's filter. */
   nearFilter(storeId: number): NearFilterFigures;
-  /** Changes stores, all or none; calls back once, when this gateway knows them so or at its own deadline. */
+  /** Changes stores atomically. Calls back once, when this gateway sees the change or at the gateway's deadline. */
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
-  /** Asks a coordinator for the events that it remembers; calls back once. */
+  /** Fetches the cluster events that a coordinator retains. Calls back once. */
   events(request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void;
-  /** Asks storage nodes how far they have compared copies, or to begin; calls back once. */
+  /** Fetches the progress of the storage nodes' replica comparison, or starts one. Calls back once. */
   repairs(begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void;
-  /** Reads change feeds; calls back once, when there is something, when the time is over or when the gateway stops. */
+  /** Reads change feeds. Calls back once, when changes are available, the wait times out or the gateway stops. */
   readFeeds(request: FeedRequest, onOutcome: (outcome: FeedOutcome) => void): void;
   readonly settings: RestSettings;
   /**
-   * Runs one RESP command. `onReply` is called exactly once, at the latest at the gateway's own deadline, with one
-   * finished RESP3 reply; its bytes are valid during that call only.
+   * Runs one RESP command. `onReply` is called exactly once, no later than the gateway's deadline, with a complete
+   * RESP3 reply. The reply's bytes are valid only during that call.
    */
   execute(command: Uint8Array, options: ExecuteOptions, onReply: (reply: Uint8Array) => void): void;
 }
@@ -45,9 +45,9 @@ export interface RestGateway {
 export interface ExecuteOptions {
   readonly store: string;
   readonly database: number;
-  /** Undefined for the level of the store. */
+  /** Undefined uses the store's default level. */
   readonly consistency?: ConsistencyLevel | undefined;
-  /** Only of requests that are traced. */
+  /** Set only for traced requests. */
   readonly trace?: TraceContext;
 }
 

@@ -15,7 +15,7 @@ import { REST_OPTIONS, type RestOptions } from './rest-options.js';
 import { PoliciesController } from './policies-controller.js';
 import { StoresController } from './stores-controller.js';
 
-/** REST's controllers. What must happen before Nest's router is done by `setUpRest`. */
+/** The REST controllers. `setUpRest` installs the middleware that must run before Nest's router. */
 @Module({})
 export class RestModule {
   static register(options: RestOptions): DynamicModule {

@@ -2,19 +2,19 @@ import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Clock, Logger, Telemetry } from '#libs/foundation/ports';
 import type { RestGateway } from './rest-gateway.js';
 
-/** What REST is made of; the app fills it in. */
+/** The dependencies and settings of the REST API, provided by the app. */
 export interface RestOptions {
   readonly gateway: RestGateway;
-  /** Bearer tokens that are accepted; where there are none, everybody is. */
+  /** The accepted bearer tokens. If the list is empty, no authentication is required. */
   readonly tokens: readonly string[];
-  /** The longest value (`limits.max_value_bytes`). */
+  /** The maximum value length (`limits.max_value_bytes`). */
   readonly maxValueBytes: number;
   /** The version that the documentation shows. */
   readonly softwareVersion: string;
   readonly clock: Clock;
   readonly telemetry: Telemetry;
   readonly logger: Logger;
-  /** Whether requests that are not traced are logged too, at DEBUG; it changes at run time. */
+  /** Returns whether untraced requests are also logged, at DEBUG. The result can change at run time. */
   readonly logsEveryRequest: () => boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The part of REST that stands before Nest's router: security headers, the request's context, and the documentation.
- * Nest itself must not parse bodies, since a value is stored byte by byte as it came, whatever its content type says.
+ * The middleware that runs before Nest's router: security headers, the request context and the API documentation. Nest
+ * must not parse bodies, because a value is stored exactly as received, regardless of its content type.
  */
 import type { NestApplicationOptions } from '@nestjs/common';
 import type { NestExpressApplication } from '@nestjs/platform-express';
@@ -10,10 +10,10 @@ import { documentation } from './openapi/documentation.js';
 import { requestContext } from './request-context.js';
 import { REST_OPTIONS, type RestOptions } from './rest-options.js';
 
-/** What an application that imports RestModule is created with. */
+/** The options for creating an application that imports RestModule. */
 export const REST_APPLICATION_OPTIONS = { bodyParser: false } as const satisfies NestApplicationOptions;
 
-/** Call it once, before the application listens. */
+/** Installs the middleware. Call this once, before the application listens. */
 export function setUpRest(app: NestExpressApplication): void {
   const options = app.get<RestOptions>(REST_OPTIONS, { strict: false });
   app.disable('x-powered-by');

@@ -4,8 +4,8 @@ import type { ServiceContext } from './service-context.js';
 import { ServiceHealth } from './service-health.js';
 
 /**
- * The root of what a gateway serves on its HTTP port: health, and the modules that are given. It is a Nest application
- * of its own, so that guards and filters of the public API cannot reach the admin port, nor metrics the public one.
+ * The root module of a gateway's HTTP port: the health endpoints plus the given modules. It is a separate Nest
+ * application, so the public API's guards and filters do not affect the admin port, and metrics are not public.
  */
 @Module({})
 export class ApiModule {

@@ -1,4 +1,4 @@
-/** The two connections of a service: over NATS, or within the process. The libraries are loaded when they are used. */
+/** The two bus connections of a service, over NATS or in-process. Each adapter is loaded only when it is used. */
 import type { HyperCacheConfig } from '#libs/server/config';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { Bus, Logger, Timers } from '#libs/foundation/ports';
@@ -6,7 +6,7 @@ import type { Bus, Logger, Timers } from '#libs/foundation/ports';
 export interface Buses {
   readonly control: Bus;
   readonly data: Bus;
-  /** Sends what is waiting and ends both. */
+  /** Sends pending messages and closes both connections. */
   close(): Promise<void>;
 }
 
@@ -15,13 +15,13 @@ export interface BusNeeds {
   readonly nodeId: string;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Ends the attempt to connect. */
+  /** Aborts the connection attempt. */
   readonly signal: AbortSignal;
 }
 
 export type ConnectBuses = (needs: BusNeeds) => Promise<Buses>;
 
-/** Fails with a NatsConnectError, whose message names the servers. */
+/** Connects to NATS. Rejects with a NatsConnectError whose message names the servers. */
 export const natsBuses: ConnectBuses = async ({ config: { nats }, nodeId, logger, signal }) => {
   const [{ NatsConnections }, { natsOptions }] = await Promise.all([
     import('#libs/adapters/bus-nats'),

@@ -12,7 +12,7 @@ import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
 import { stopHost } from './stop-host.js';
 import { addTableVersionMetric } from './table-version-metric.js';
 
-/** The gateway host with its RESP listener. REST gets the host from here through the application of the HTTP port. */
+/** The gateway host with its RESP listener. The host is exported for the REST application on the HTTP port. */
 @Module({
   providers: [{ provide: GatewayHost, inject: [SERVICE_CONTEXT], useFactory: makeGateway }, RespServer],
   exports: [GatewayHost],

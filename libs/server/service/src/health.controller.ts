@@ -11,13 +11,15 @@ interface StatusResponse {
 export class HealthController {
   constructor(@Inject(ServiceHealth) private readonly health: ServiceHealth) {}
 
-  /** The process runs and answers. A service that is not ready is alive: restarting it would not help. */
+  /** Liveness: the process responds. A service that is not ready is still alive, because a restart would not help. */
   @Get(['healthz', 'health'])
   alive(): { readonly status: string } {
     return { status: 'ok' };
   }
 
-  /** 200 when the service can do its work, `degraded` with the reasons where something limits it; else 503 with the reasons. */
+  /**
+   * Readiness: 200 if the service can serve (`degraded`, with reasons, if it is limited), otherwise 503 with reasons.
+   */
   @Get('readyz')
   readiness(@Res({ passthrough: true }) response: StatusResponse): {
     readonly status: string;

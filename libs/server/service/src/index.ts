@@ -1,3 +1,6 @@
+// The Nest wiring shared by all services: host modules, buses, health and metrics endpoints, and the order of startup
+// and shutdown.
+
 import 'reflect-metadata';
 
 export { AdminModule } from './admin.module.js';

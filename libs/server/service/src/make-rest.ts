@@ -4,7 +4,7 @@ import { GatewayHost } from '#libs/hosts/gateway-host';
 import { RestModule, type RestGateway } from '#libs/server/rest';
 import type { ServiceContext } from './service-context.js';
 
-/** REST over the gateway host of `app`. */
+/** Creates the REST module for the gateway host of `app`. */
 export function makeRest(context: ServiceContext, app: INestApplication): DynamicModule {
   const { config, settings, clock, telemetry, logger, softwareVersion } = context;
   return RestModule.register({

@@ -1,4 +1,4 @@
-/** Ports to listen on: which, whether they are free, and what to say when they are not. */
+/** Chooses the ports to listen on, checks that they are free, and builds the error message if they are not. */
 import { randomInt } from 'node:crypto';
 import { createServer, type AddressInfo } from 'node:net';
 import type { Endpoints } from '#libs/control/cluster';
@@ -11,7 +11,7 @@ import { errorCode, reasonOf, resolveAdvertiseHost, type HyperCacheConfig, type 
 const QUIET_PORTS = { first: 20_000, end: 32_000 };
 const QUIET_TRIES = 8;
 
-/** A failure that one line explains; the service prints it and ends. */
+/** A startup failure with a one-line message. The service prints the message and exits. */
 export class StartError extends Error {
   override readonly name = 'StartError';
 }

@@ -1,4 +1,4 @@
-/** How a service says that it is ready: one log line, and a file for whoever started it. */
+/** Reports that a service is ready: one log line, and a file for the process that started it. */
 import { renameSync, writeFileSync } from 'node:fs';
 import type { ServiceContext } from './service-context.js';
 
@@ -6,7 +6,7 @@ export interface ReadyReport {
   readonly role: string;
   readonly nodeId: string;
   readonly pid: number;
-  /** Ports that are listened on; 0 where not. */
+  /** The listening ports. A port is 0 if the service does not listen on it. */
   readonly respPort: number;
   readonly httpPort: number;
   readonly adminPort: number;

@@ -1,6 +1,7 @@
 /**
- * The process around a service: arguments and environment in; one line per fault on stderr and exit code 1, or a ready
- * line; the first SIGTERM or SIGINT stops in order with exit code 0, a second one or the time limit ends at once with 1.
+ * Runs a service as a process, configured by its arguments and environment. On success it logs a ready line. On failure
+ * it prints one line per error to stderr and exits with code 1. The first SIGTERM or SIGINT starts a graceful shutdown
+ * with exit code 0. A second signal or the shutdown timeout exits immediately with code 1.
  */
 import {
   ConfigError,
@@ -18,7 +19,7 @@ import { IntendedEnd } from './intended-end.js';
 import { writeReadyFile } from './ready-report.js';
 import { startService, type RunningService, type ServiceDefinition } from './start-service.js';
 
-/** What is used of `process`; tests give their own. */
+/** The parts of `process` that a service uses. Tests pass their own. */
 export interface ServiceProcess {
   readonly argv: readonly string[];
   readonly env: Environment;
@@ -29,9 +30,9 @@ export interface ServiceProcess {
 }
 
 export interface RunOptions extends ServiceDefinition {
-  /** Lines for people, on stdout once the service is ready; `startMs` is the time since the process began. */
+  /** Returns a banner to print on stdout once the service is ready. `startMs` is the time since process start. */
   readonly greeting?: (service: RunningService, startMs: number) => string;
-  /** A second signal within this time is the first one come twice. */
+  /** A second signal within this time is treated as a duplicate of the first. */
   readonly sameSignalMs?: number;
 }
 

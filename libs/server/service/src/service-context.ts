@@ -1,4 +1,4 @@
-/** What every part of a service works with, made once per process before Nest starts; Nest only hands it out. */
+/** The dependencies shared by all parts of a service. Created once per process before Nest starts, then injected. */
 import type { CompressingBus } from '#libs/hosts/bus-compression';
 import type { Endpoints } from '#libs/control/cluster';
 import type { HyperCacheConfig, Role, RuntimeConfig } from '#libs/server/config';
@@ -19,20 +19,20 @@ import type { ServiceLifecycle } from './service-lifecycle.js';
 
 export interface ServiceContext {
   readonly role: Role;
-  /** What the service was started with. */
+  /** The configuration at startup. */
   readonly config: HyperCacheConfig;
-  /** The same with what was changed since. */
+  /** The configuration including run-time changes. */
   readonly settings: RuntimeConfig;
   readonly nodeId: string;
   readonly softwareVersion: string;
-  /** Where others reach this process; ports that were 0 are already chosen, and those not listened on are 0. */
+  /** The addresses at which other nodes reach this process. Ports configured as 0 are resolved; unused ports are 0. */
   readonly endpoints: Endpoints;
   readonly control: Bus;
   readonly data: Bus;
-  /** The same bus where it reads compressed frames, to be told of each table. */
+  /** The data bus, if it supports compressed frames. It must be notified of each cluster table. */
   readonly compression: CompressingBus | undefined;
   readonly disk: Disk;
-  /** Below the data folder; left out where the service has none. */
+  /** The ordered stores in the data folder. Absent if the service has none. */
   readonly ordered?: OrderedStores;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -45,7 +45,7 @@ export interface ServiceContext {
   readonly lifecycle: ServiceLifecycle;
 }
 
-/** Injection tokens of the context and of the parts that are asked for by themselves. */
+/** Injection tokens for the context and for the parts of it that are injected separately. */
 export const SERVICE_CONTEXT = Symbol('SERVICE_CONTEXT');
 export const CONTROL_BUS = Symbol('CONTROL_BUS');
 export const DATA_BUS = Symbol('DATA_BUS');

@@ -1,20 +1,20 @@
-/** Whether the service can do its work, and why not: what /readyz answers. */
+/** Tracks whether the service is ready, and the reasons if it is not. /readyz reports this state. */
 export class ServiceHealth {
   private readonly checks: (() => string | undefined)[] = [];
   private readonly notices: (() => readonly string[])[] = [];
   private stopping = false;
 
-  /** `check` answers the reason why its part is not ready, or undefined. */
+  /** Adds a readiness check. `check` returns the reason why its component is not ready, or undefined. */
   addCheck(check: () => string | undefined): void {
     this.checks.push(check);
   }
 
-  /** `notice` answers what limits its part although it works, such as memory that runs short. */
+  /** Adds a degradation check. `notice` returns what limits a working component, such as memory pressure. */
   addNotice(notice: () => readonly string[]): void {
     this.notices.push(notice);
   }
 
-  /** From now on the service is not ready, so that load balancers turn away before its listeners close. */
+  /** Marks the service as not ready, so that load balancers stop sending traffic before its listeners close. */
   beginShutdown(): void {
     this.stopping = true;
   }
@@ -28,7 +28,7 @@ export class ServiceHealth {
     return this.checks.map((check) => check()).filter((reason) => reason !== undefined);
   }
 
-  /** What limits a service that is ready. */
+  /** Returns the reasons why a ready service is degraded. */
   limitations(): readonly string[] {
     return this.notices.flatMap((notice) => notice());
   }

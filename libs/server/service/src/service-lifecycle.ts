@@ -1,19 +1,19 @@
 /**
- * The order of start and stop. Nest's hooks run by the distance between modules, which says nothing about what must
- * happen first; here each part names the phase that it belongs to, and phases run one after the other.
+ * Orders startup and shutdown. Nest runs its hooks by module distance, which does not reflect the required order. Here
+ * each component registers for a phase, and the phases run in sequence.
  */
 import type { Logger } from '#libs/foundation/ports';
 
 /**
- * What was kept is read before anybody expects to hear of this process; hosts subscribe before the first client can
- * connect.
+ * The startup order. Persisted state is recovered before other nodes expect to hear from this process, and hosts
+ * subscribe before the first client can connect.
  */
 export const START_PHASES = ['recover', 'start-hosts', 'open-listeners'] as const;
 export type StartPhase = (typeof START_PHASES)[number];
 
 /**
- * Listeners close, replies under way are sent, gateways finish, storage nodes leave while the coordinator still runs,
- * and the connections go last.
+ * The shutdown order. Listeners close and in-flight replies are sent, gateways finish, storage nodes leave while the
+ * coordinator still runs, and the bus connections close last.
  */
 export const STOP_PHASES = [
   'close-listeners',
@@ -41,14 +41,14 @@ export class ServiceLifecycle {
     this.stops.push({ phase, name, run });
   }
 
-  /** Fails with the first step that does. */
+  /** Runs the start steps in order. Rejects as soon as one fails. */
   async start(): Promise<void> {
     for (const phase of START_PHASES) {
       for (const step of this.starts) if (step.phase === phase) await this.run(step);
     }
   }
 
-  /** Steps of one phase run side by side. One that fails is logged, and the others go on. */
+  /** Runs the stop phases. The steps of one phase run concurrently. A failed step is logged and the others continue. */
   async stop(): Promise<void> {
     for (const phase of STOP_PHASES) {
       const steps = this.stops.filter((step) => step.phase === phase);

@@ -1,6 +1,6 @@
 /**
- * Starts a service from its configuration, and stops it in the right order. Knows nothing of signals and exit codes,
- * so that tests run it with hosts of their own; run-service.ts is the process around it.
+ * Starts a service from its configuration and stops it in the right order. Signals and exit codes are handled by
+ * run-service.ts, so tests can use this file with their own hosts.
  */
 import 'reflect-metadata';
 import { NestFactory } from '@nestjs/core';
@@ -37,28 +37,28 @@ const LAST_ANSWERS_MS = 1_000;
 export interface ServiceDefinition {
   readonly role: Role;
   readonly connectBuses: ConnectBuses;
-  /** Modules of the hosts; they tell health, lifecycle and metrics about their parts. */
+  /** The host modules. Each registers its components with health, lifecycle and metrics. */
   readonly modules: readonly Type<unknown>[];
   /** Whether there are controllers with bus patterns. */
   readonly hasBusControllers: boolean;
-  /** The application of the HTTP port, made after the hosts; `app` gives access to them. Loaded where REST is on. */
+  /** Creates the HTTP port's root module after the hosts, which `app` provides. Called only if REST is enabled. */
   readonly api?: (context: ServiceContext, app: INestApplication) => Promise<DynamicModule>;
-  /** What that application needs before it listens. */
+  /** Configures the HTTP application before it listens. */
   readonly setUpApi?: (app: NestExpressApplication) => void;
 }
 
 export interface RunningService {
   readonly context: ServiceContext;
   readonly report: ReadyReport;
-  /** Resolves once the service can do its work; never where it cannot. */
+  /** Resolves once the service is ready. Stays pending if it never becomes ready. */
   whenReady(): Promise<void>;
-  /** Not ready any more, finish what is under way, leave, disconnect. Never rejects. */
+  /** Marks the service as not ready, finishes in-flight work, leaves the cluster and disconnects. Never rejects. */
   stop(): Promise<void>;
 }
 
 /**
- * `signal` ends the wait for NATS. Rejects with ConfigError, NatsConnectError, StartError or what a host fails with; nothing stays open
- * then.
+ * Starts a service. `signal` aborts the wait for NATS. Rejects with ConfigError, NatsConnectError, StartError or a
+ * host's error, and then leaves nothing open.
  */
 export async function startService(
   definition: ServiceDefinition,

@@ -1,6 +1,6 @@
 /**
- * The parts of class-validator that are in use, each loaded from its own file. The package's index loads all of its
- * decorators, with the phone number tables of the world: 15 to 23 MB and 80 to 200 ms of each start, for nothing.
+ * The parts of class-validator that HyperCache uses, each loaded from its own file. The package's index loads all
+ * decorators, including worldwide phone number tables, which adds 15 to 23 MB and 80 to 200 ms to every start.
  */
 import 'reflect-metadata';
 import { createRequire } from 'node:module';
