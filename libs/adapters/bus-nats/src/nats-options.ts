@@ -32,7 +32,7 @@ export type NatsErrorKind =
   | 'authorization'
   /** The server ended the connection because this client read too slowly. */
   | 'slow-consumer'
-  /** The server did not answer pings any more. */
+  /** The server stopped responding to pings. */
   | 'stale-connection'
   /** Any other error that the server sent. */
   | 'server'
@@ -42,7 +42,7 @@ export type NatsErrorKind =
   | 'handler'
   /** The first attempt to connect failed; further ones follow and are not reported. */
   | 'unreachable'
-  /** Closing did not go as it should. */
+  /** The connection did not close cleanly. */
   | 'close';
 
 /** An asynchronous error that does not belong to any call. */

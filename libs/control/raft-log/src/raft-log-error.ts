@@ -4,11 +4,11 @@ export type RaftLogErrorCode =
   /** The disk failed. Nothing may be assumed durable any more, so the node stops. */
   | 'io'
   /**
-   * What was durable does not read any more, and nobody can replace it under this id: a term, a vote, a snapshot, or the
-   * log of a member that is alone.
+   * Durable data is unreadable and cannot be restored under this member id: a term, a vote, a snapshot, or the log of a
+   * single-member group.
    */
   | 'damaged'
-  /** A file is of a format version that this release does not read; it is left as it is. */
+  /** A file has a format version that this release cannot read. The file is left unchanged. */
   | 'unsupported';
 
 /** A Raft log failure. The message names the file, the problem and the remedy. */

@@ -5,7 +5,7 @@ const MIB = 1024 * KIB;
 
 /** The limits on everything in Raft that can grow. Those that also appear in {@link RaftOptions} are its defaults. */
 export const RAFT_BOUNDS = {
-  /** Maximum voters and learners in a configuration. Members in both halves of a joint configuration count twice. */
+  /** Maximum voters and learners in a configuration. The outgoing voters of a joint one are counted separately. */
   maxMembers: 31,
   /**
    * Maximum number of terms that a message may be ahead. Continuously failing elections take a month to reach it, so

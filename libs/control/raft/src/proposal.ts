@@ -3,16 +3,16 @@ import type { NodeId } from './configuration.js';
 export type RefusalReason =
   /** This node is not the leader. `leader` names the leader, if known. */
   | 'not-leader'
-  /** Leadership is being handed over. */
+  /** A leadership transfer is in progress. */
   | 'transferring'
-  /** Too much is uncommitted, or too many reads wait; try again. */
+  /** Too many uncommitted bytes or pending reads; try again. */
   | 'busy'
   | 'too-large'
   /** The leader has not committed an entry of its term yet; try again. */
   | 'not-ready'
-  /** The change of members before this one is not finished; try again. */
+  /** The previous membership change is not finished; try again. */
   | 'change-pending'
-  /** `problem` says why it can never be. */
+  /** The request can never succeed. `problem` gives the reason. */
   | 'invalid';
 
 export interface Refusal {

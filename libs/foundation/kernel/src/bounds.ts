@@ -1,8 +1,8 @@
 import { assert } from './assert.js';
 
 /**
- * Every queue, retry and buffer has its bound here, with the relations that make them fit together checked
- * when the module loads. Those that operators may change are defaults of the configuration.
+ * The bounds of every queue, retry and buffer. The relations between them are checked when the module loads. Bounds
+ * that operators can change are the defaults of the configuration.
  */
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -44,7 +44,7 @@ export const BOUNDS = {
   maxLinkQueueBytes: 256 * MIB,
   /** Unacknowledged bytes per storage node, averaged over the nodes, at which the gateway stops sending to a node. */
   linkCreditBytes: 16 * MIB,
-  /** Maximum messages being reassembled from parts per link, and the maximum size of each. */
+  /** Maximum messages that one receiver reassembles from parts at a time, and the maximum size of each. */
   maxAssemblies: 4,
   maxAssemblyBytes: 640 * MIB,
   /** Maximum operations in flight at a gateway, across all its connections. */

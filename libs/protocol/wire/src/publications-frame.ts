@@ -2,10 +2,15 @@ import { type ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
- * PUBLICATIONS: messages for clients that listen to channels, in the order in which they were published.
+ * A PUBLICATIONS frame carries Pub/Sub messages in publish order. A frame without messages only confirms that the
+ * subscription to its subject works.
  *
- * Payload: the sender's incarnation (64 bits, below 2^53), then for each message: channel length u32, message length u32,
- * channel, message. A frame without messages only shows that its subject is heard.
+ * | payload field | type |
+ * |---|---|
+ * | sender's incarnation | u64, below 2^53 |
+ * | per message: channel length | u32 |
+ * | per message: message length | u32 |
+ * | per message: channel, then message | bytes |
  */
 export const PUBLICATIONS_HEADER_BYTES = FRAME_HEADER_BYTES + 8;
 export const PUBLICATION_HEADER_BYTES = 8;
