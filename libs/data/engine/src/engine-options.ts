@@ -1,4 +1,4 @@
-/** What a store's engine is made with. */
+/** The options of a {@link StoreEngine}. */
 import { assert, SLOT_COUNT } from '#libs/foundation/kernel';
 import { MIN_SEGMENT_BYTES } from './memory/arena.js';
 import type { PolicyOptions } from './eviction/registry.js';
@@ -8,13 +8,16 @@ export interface StoreEngineOptions {
   readonly partitionCount: number;
   /** 32 bits; the same on all nodes of a cluster, because scan cursors depend on it. */
   readonly hashSeed: number;
-  /** What entries and index may use together. */
+  /** The memory limit for entries and index together. */
   readonly limitBytes: number;
   /** A power of two from 4 KiB to 256 MiB; by default 32 MiB, less for small limits. */
   readonly segmentBytes?: number;
-  /** How entries are evicted; by default 'sieve'. */
+  /** The eviction policy. Defaults to 'sieve'. */
   readonly policy?: PolicyOptions;
-  /** Whether each entry keeps when it was created and changed last, at 9 bytes (policy session: 4 more); by default not. */
+  /**
+   * Whether each entry records its creation and modification times, at a cost of 9 bytes (4 extra bytes under the
+   * session policy). Defaults to false.
+   */
   readonly keepsTimes?: boolean;
 }
 

@@ -1,3 +1,7 @@
+/**
+ * The in-memory storage engine of a store: entries, index, expiry, eviction policies and collections, kept off the
+ * JavaScript heap under a memory budget.
+ */
 export { CHANGE, type Change, type CollectionSlot } from './collections/collection-slot.js';
 export type { CollectionCursor } from './collections/collection-cursor.js';
 export type { UnitPosition } from './collections/collection-units.js';

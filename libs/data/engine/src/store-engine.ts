@@ -1,12 +1,12 @@
 /**
- * The memory of one store on one node: all its entries, divided into shards by partition. Everything lies off the
- * JavaScript heap: entries and index pages in arenas of segments under one budget, so that the store's limit
- * bounds the sum of both, and no operation makes an object.
+ * The memory of one store on one node: all its entries, in one shard per partition. Entries and index pages are stored
+ * off the JavaScript heap, in arenas of segments under one budget. The store's limit therefore bounds their sum, and no
+ * operation allocates an object.
  *
- * The engine decides nothing: whether an entry has expired, what is evicted and which version an event has is the
- * primary's decision. Here is only what events did, the same on every owner.
+ * The engine makes no decisions. The primary decides whether an entry has expired, what is evicted and which version an
+ * event has. The engine only applies events, identically on every owner.
  *
- * A reference is valid until the next mutation of the store (any shard). A partition number must be below
+ * A reference is valid until the next mutation of any shard of the store. A partition number must be below
  * partitionCount. Visitors must not mutate the store unless their method allows it.
  */
 import {
@@ -44,9 +44,9 @@ import type { StoredEntries } from './stored-entries.js';
 
 export class StoreEngine {
   readonly partitionCount: number;
-  /** When entries were used last, created and changed. */
+  /** The entries' last access, creation and modification times. */
   readonly times: EntryTimes;
-  /** Knows what is due, and in which partitions {@link collectExpired} hands it out. */
+  /** Tracks which entries are due to expire, and in which partitions {@link collectExpired} reports them. */
   readonly collector: ExpiryCollector;
 
   private readonly parts: EngineParts;
@@ -84,23 +84,25 @@ export class StoreEngine {
     this.walk = parts.walk;
   }
 
-  /** The entry of a key, expired or not, or {@link ABSENT}. */
+  /** Returns the key's entry, even if it has expired, or {@link ABSENT}. */
   find(partition: number, database: number, keyBuffer: Uint8Array, keyOffset: number, keyLength: number): EntryRef {
     const hash = this.hasher.hash(database, keyBuffer, keyOffset, keyLength);
     return this.findHashed(partition, hash, database, keyBuffer, keyOffset, keyLength);
   }
 
-  /** A key's hash, 32 bits signed, for {@link findHashed} and for filters; 32 more are then in {@link hashLow}. */
+  /**
+   * Returns a key's signed 32-bit hash, for {@link findHashed} and filters. {@link hashLow} then holds 32 more bits.
+   */
   hashOf(database: number, keyBuffer: Uint8Array, keyOffset: number, keyLength: number): number {
     return this.hasher.hash(database, keyBuffer, keyOffset, keyLength);
   }
 
-  /** The second 32 bits (signed) of the last {@link hashOf}, until the engine is called again. */
+  /** The second 32 bits (signed) of the last {@link hashOf}. Valid until the next call to the engine. */
   get hashLow(): number {
     return this.hasher.low;
   }
 
-  /** {@link find} for a caller that has the key's hash already. */
+  /** Like {@link find}, for a caller that already has the key's hash. */
   findHashed(
     partition: number,
     hash: number,
@@ -115,30 +117,30 @@ export class StoreEngine {
     return ABSENT;
   }
 
-  /** Says that a client has looked for a key of this hash, which is not there, without asking {@link find}. */
+  /** Records a client's miss on a key with this hash, if the caller determined it without {@link find}. */
   missed(hash: number): void {
     this.seat.missed(hash);
   }
 
-  /** Loads what find and applySet of these keys, which lie in the buffer, will read, all at once. Changes nothing. */
+  /** Loads the memory that `find` and `applySet` will read for these keys into the CPU cache. Changes nothing. */
   prefetch(batch: PrefetchBatch, keyBuffer: Uint8Array): void {
     this.prefetcher.prefetch(batch, keyBuffer);
   }
 
-  /** Fills a reusable view with where the entry's parts lie. */
+  /** Fills a reusable view with the locations of the entry's parts. */
   read(ref: EntryRef, view: EntryView): void {
     this.finder.read(ref, view);
   }
 
-  /** 0 = the entry does not expire. */
+  /** Returns the entry's expiry time, or 0 if it does not expire. */
   expiresAtMs(ref: EntryRef): number {
     return this.finder.expiresAtMs(ref);
   }
 
   /**
-   * Inserts or replaces the entry of the body's (database, key). False where the limit does not allow it; no entry has
-   * changed then. Throws DecodeError for a body that is not exactly one EntrySet; nothing has changed then, too.
-   * The body must not lie in this engine's own memory. `nowMs` is when a client did so, for policies that go by it.
+   * Inserts or replaces the entry for the body's database and key. Returns false if the memory limit does not allow it,
+   * and throws DecodeError if the body is not exactly one EntrySet; in both cases no entry changes. The body must not
+   * be in this engine's own memory. `nowMs` is the time of the client's write, for policies that use it.
    */
   applySet(
     partition: number,
@@ -156,8 +158,8 @@ export class StoreEngine {
   }
 
   /**
-   * As {@link applySet}, for a body in memory that nobody writes into any more: where it is large it stays there, and its memory is the
-   * entry's, with up to 66 bytes behind it.
+   * Like {@link applySet}, for a body in memory that is never written to again. A large body is not copied: the entry
+   * takes ownership of its memory, including up to 66 bytes after it.
    */
   applyKept(
     partition: number,
@@ -176,14 +178,17 @@ export class StoreEngine {
     }
   }
 
-  /** Lets others go on reading a large entry's value, whatever becomes of it here; false where it has to be copied. */
+  /**
+   * Lets the caller keep reading a large entry's value even if the entry later changes or is removed. Returns false if
+   * the value must be copied instead.
+   */
   share(ref: EntryRef): boolean {
     return this.finder.share(ref);
   }
 
   /**
-   * As {@link applySet}, for a body whose value {@link collections} has built outside any entry: its trees are the entry's
-   * from then on. Where this is refused they stay the caller's, who releases them.
+   * Like {@link applySet}, for a body whose value {@link collections} built outside any entry. On success the entry
+   * owns the trees. On failure the caller still owns them and must release them.
    */
   applyBuilt(partition: number, version: number, body: Uint8Array, bodyLength: number, nowMs: number): boolean {
     parseEntryBody(body, 0, bodyLength, this.incoming);
@@ -195,7 +200,7 @@ export class StoreEngine {
     return this.trees.collections;
   }
 
-  /** A new entry for {@link collections} to work on, of the caller's own; it serves any number of keys, one after another. */
+  /** Creates an entry slot for {@link collections}, which the caller owns and can reuse for any number of keys. */
   collectionEntry(): CollectionEntry {
     return new CollectionEntry({
       find: (...key) => this.find(...key),
@@ -208,7 +213,7 @@ export class StoreEngine {
     });
   }
 
-  /** Says that an entry was read or changed by a client: what eviction policies go by. {@link applySet} counts by itself. */
+  /** Tells the eviction policy that a client read or changed an entry. {@link applySet} does this itself. */
   touch(partition: number, ref: EntryRef, nowMs: number): void {
     const { seat, log } = this;
     seat.hear(nowMs);
@@ -218,10 +223,10 @@ export class StoreEngine {
   }
 
   /**
-   * Offers up to `maxEntries` entries that should go, in the policy's order, and answers how many. The visitor removes the
-   * entry that it is given by {@link applyRemove}; what it keeps may be offered again later. The work is bounded, so a call may
-   * offer fewer than there are; none at all means that nothing may be evicted now. Where the store is nearly full, some of what
-   * the evictions have left behind is cleaned, so that used bytes follow.
+   * Offers up to `maxEntries` victims in the policy's order and returns how many. The visitor removes each with {@link
+   * applyRemove}; an entry that it keeps may be offered again later. The work is bounded, so a call may offer fewer
+   * victims than exist, but 0 means that nothing can be evicted now. If the store is nearly full, the call also cleans
+   * some of the space that evictions left, so that the used bytes decrease.
    */
   evict(maxEntries: number, nowMs: number, visit: VictimVisitor): number {
     const { seat } = this;
@@ -232,14 +237,14 @@ export class StoreEngine {
     return victims;
   }
 
-  /** Whether this node decides about the partition's entries; by default it does. {@link evict} offers no others. */
+  /** Sets whether this node decides evictions in the partition (the default). {@link evict} skips other partitions. */
   setEvictable(partition: number, isEvictable: boolean): void {
     this.seat.setEvictable(partition, isEvictable);
   }
 
   /**
-   * Evicts by another policy from now on, and keeps entries' times or does so no more. What is stored stays; nothing is
-   * rewritten at once. An entry that had no times has those of the moment when its page has been.
+   * Switches the eviction policy, and turns the recording of entry times on or off. Stored entries stay, and nothing is
+   * rewritten immediately. An entry that had no times gets the time at which its page is rewritten.
    */
   setPolicy(options: PolicyOptions, keepsTimes = this.seat.keepsTimes): void {
     this.seat.change(options, keepsTimes);
@@ -254,7 +259,7 @@ export class StoreEngine {
     this.entries.remove(partition * SHARD_WORDS, ref, false);
   }
 
-  /** Sets or (0) removes an entry's expiry. False where the limit does not allow it; no entry has changed then. */
+  /** Sets an entry's expiry, or removes it if 0. Returns false and changes no entry if the limit does not allow it. */
   applyExpiry(partition: number, ref: EntryRef, version: number, expiresAtMs: number): boolean {
     assert(expiresAtMs >= 0 && expiresAtMs <= MAX_EXPIRES_AT_MS, 'expiry out of range');
     const { scratch } = this;
@@ -275,9 +280,10 @@ export class StoreEngine {
   }
 
   /**
-   * Visits entries of one database, or of all ({@link ALL_DATABASES}), whose 39-bit hash prefix is not below
-   * `fromPrefix`, in ascending order: at least `maxEntries` unless the shard ends, and always all that share a prefix.
-   * Answers where to go on, or {@link SCAN_END}. An entry that exists throughout is visited at least once whatever changes between the calls.
+   * Visits, in ascending order, the entries of one database or of {@link ALL_DATABASES} whose 39-bit hash prefix is at
+   * least `fromPrefix`. Visits at least `maxEntries` unless the shard ends, and always all entries that share a prefix.
+   * Returns the prefix at which to resume, or {@link SCAN_END}. An entry that exists throughout a scan is visited at
+   * least once, whatever changes between calls.
    */
   scan(
     partition: number,
@@ -296,8 +302,9 @@ export class StoreEngine {
   }
 
   /**
-   * Visits up to `maxEntries` entries whose expiry is not after `nowMs` and answers how many. The visitor may remove the entry that
-   * it is given; what it keeps is visited again when the clock has moved on. The work is bounded: later calls visit the rest.
+   * Visits up to `maxEntries` entries that expire at or before `nowMs` and returns how many. The visitor may remove the
+   * entry it receives; an entry that it keeps is visited again once the clock has advanced. The work is bounded, and
+   * later calls visit the rest.
    */
   collectExpired(nowMs: number, maxEntries: number, visit: (partition: number, ref: EntryRef) => void): number {
     this.seat.hear(nowMs);
@@ -308,57 +315,60 @@ export class StoreEngine {
   }
 
   /**
-   * Cleans up to `maxPages` log pages that give back `minGainBytes` each, a quarter of a page if left out, or frees nodes of released
-   * collections instead, and answers how much was done, in pages: for idle moments, since otherwise only changes that store
-   * something clean.
+   * Cleans up to `maxPages` log pages that each free at least `minGainBytes` (by default a quarter of a page), or frees
+   * nodes of released collections instead. Returns the work done, in pages. Call it when idle, because otherwise only
+   * writes that store data trigger cleaning.
    */
   reclaim(maxPages: number, minGainBytes?: number): number {
     return this.housekeeping.reclaim(maxPages, minGainBytes);
   }
 
   /**
-   * Gives memory back to the process that the store has taken and uses no more (segment-evacuation.ts), a step of a fraction of
-   * a millisecond; whether there is more to do. Not in the midst of an operation: collections move.
+   * Performs one step of returning the store's unused memory to the process (see segment-evacuation.ts). A step takes a
+   * fraction of a millisecond. Returns whether more work remains. Must not be called during an operation, because it
+   * moves collections.
    */
   compact(): boolean {
     return this.parts.evacuation.step();
   }
 
-  /** Whether {@link reclaim} has nodes of collections to free: memory that comes back without anything being evicted. */
+  /** Whether {@link reclaim} has collection nodes to free, which recovers memory without evicting anything. */
   get hasReleased(): boolean {
     return this.trees.hasReleased;
   }
 
-  /** An entry of the shard chosen by a random number below 2^32, nearly uniformly; {@link ABSENT} for an empty shard. */
+  /** Picks an entry of the shard almost uniformly, given a random number below 2^32. {@link ABSENT} if it is empty. */
   randomEntry(partition: number, randomU32: number): EntryRef {
     return this.count(partition) === 0 ? ABSENT : this.walk.random(partition * SHARD_WORDS, randomU32);
   }
 
-  /** Entries of a shard, expired ones included; of one database where given. */
+  /** Returns the number of entries in a shard, including expired ones, optionally for one database only. */
   count(partition: number, database: number = ALL_DATABASES): number {
     if (database === ALL_DATABASES) return this.state.words[partition * SHARD_WORDS + ENTRIES];
     return this.entries.databaseCounts[partition * DATABASE_COUNT + database];
   }
 
-  /** Whether a shard's log has all the pages that it can name, so that new entries may be refused whatever memory there is. */
+  /**
+   * Whether a shard's log has used every page it can address, so that new entries may be rejected despite free memory.
+   */
   isFull(partition: number): boolean {
     return this.log.isFull(partition * SHARD_WORDS);
   }
 
-  /** Entries of a shard that have an expiry. */
+  /** Returns the number of entries in a shard that have an expiry. */
   expiringCount(partition: number): number {
     return this.state.words[partition * SHARD_WORDS + EXPIRING];
   }
 
-  /** Takes effect for what is stored from now on; nothing is removed. */
+  /** Sets the memory limit for future writes. Nothing is removed. */
   setLimit(limitBytes: number): void {
     assert(limitBytes >= 0, 'limit must not be negative');
     this.budget.limitBytes = limitBytes;
   }
 
   /**
-   * Counts memory that the store uses outside the engine, such as its filter's (negative: given back). False where the
-   * limit does not allow it; nothing is counted then.
+   * Charges memory that the store uses outside the engine, such as its filter, or releases it if negative. Returns
+   * false and charges nothing if the limit does not allow it.
    */
   charge(bytes: number): boolean {
     if (!this.budget.charge(bytes)) return false;
@@ -374,7 +384,7 @@ export class StoreEngine {
     return this.budget.limitBytes;
   }
 
-  /** Part of the used bytes that no record needs: what cleaning can give back, and pages that are being filled. */
+  /** Used bytes that no record occupies: space that cleaning can free, and pages that are still being filled. */
   get reclaimableBytes(): number {
     return this.log.idleBytes;
   }

@@ -1,31 +1,33 @@
 import type { EngineParts } from './engine-parts.js';
 
 /**
- * What a store's memory is used for on this node. entryBytes + indexBytes = usedBytes, and
- * usedBytes + freeBytes = segmentBytes, exactly and at any time.
+ * A breakdown of a store's memory on this node. At all times, exactly: entryBytes + indexBytes = usedBytes, and
+ * usedBytes + freeBytes = segmentBytes.
  */
 export interface StoreStats {
   readonly entries: number;
   /** Entries that have an expiry, whether it has passed or not. */
   readonly expiring: number;
-  /** What the limit is compared with. */
+  /** The usage that counts against the limit. */
   readonly usedBytes: number;
-  /** Keys and values alone; of a large collection its root. */
+  /** Keys and values only. A large collection counts only its root. */
   readonly payloadBytes: number;
-  /** Log pages, blocks of long entries, trees of collections: payload, headers, versions, what is reclaimable, rounding. */
+  /**
+   * Log pages, blocks of long entries and collection trees, including headers, versions, reclaimable space and padding.
+   */
   readonly entryBytes: number;
-  /** Index pages and tables, expiry heap, the bitmaps of the segments, and what lies outside the engine. */
+  /** Index pages and tables, the expiry heap, segment bitmaps, and memory charged from outside the engine. */
   readonly indexBytes: number;
-  /** Part of entryBytes that no record uses: what cleaning can give back, and pages that are being filled. */
+  /** The part of entryBytes that no record occupies: space that cleaning can free, and pages still being filled. */
   readonly reclaimableBytes: number;
   /** Bytes of records that cleaning and policies with several queues have moved so far. */
   readonly movedBytes: number;
-  /** Memory taken from the process. */
+  /** Memory allocated from the process. */
   readonly segmentBytes: number;
-  /** Free in segments. */
+  /** Unused bytes within segments. */
   readonly freeBytes: number;
   readonly limitBytes: number;
-  /** Share of segmentBytes that is free in pieces too small for 99 % of what is stored. */
+  /** The fraction of segmentBytes that is free but in pieces too small for 99 % of the stored data. */
   readonly fragmentation: number;
 }
 

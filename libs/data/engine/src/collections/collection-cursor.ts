@@ -1,6 +1,6 @@
 /**
- * Goes through a collection element by element, forwards or backwards, from any number on: a sorted set by score, a list
- * by position, others in no particular order. Valid until the next change of the store.
+ * Iterates over a collection forwards or backwards from any index: a sorted set by score, a list by position, and other
+ * types in no particular order. Valid until the next mutation of the store.
  */
 import type { CollectionForms } from './collection-forms.js';
 import type { CollectionSlot } from './collection-slot.js';
@@ -13,7 +13,7 @@ import { VALUE_TYPE } from '../records/record.js';
 export class CollectionCursor {
   /** The current element. */
   readonly element = new ElementView();
-  /** Elements of the collection. */
+  /** The number of elements in the collection. */
   count = 0;
   isLarge = false;
 
@@ -25,7 +25,7 @@ export class CollectionCursor {
     this.path = new TreePath(forms.trees.memory);
   }
 
-  /** Opens the slot's collection and goes to its element of this number; false where there is none. */
+  /** Opens the slot's collection and moves to the element at `index`. Returns false if there is none. */
   open(slot: CollectionSlot, index = 0): boolean {
     this.count = 0;
     if (slot.valueLength === 0) return false;
@@ -42,12 +42,12 @@ export class CollectionCursor {
     return this.show(this.reader.seek(index));
   }
 
-  /** Moves to the next element; false where there is none, and the cursor is then of no use. */
+  /** Moves to the next element. Returns false if there is none, after which the cursor must be reopened. */
   forward(): boolean {
     return this.show(this.isLarge ? this.path.forward() : this.reader.forward());
   }
 
-  /** As {@link forward}, to the element before. */
+  /** Like {@link forward}, but moves to the previous element. */
   backward(): boolean {
     return this.show(this.isLarge ? this.path.backward() : this.reader.backward());
   }

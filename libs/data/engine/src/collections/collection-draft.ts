@@ -2,7 +2,9 @@ import { ByteWriter } from '#libs/foundation/kernel';
 import type { ValueType } from '../records/record.js';
 import type { CollectionSlot } from './collection-slot.js';
 
-/** A collection that is built before it has an entry: its value lies here, its trees (if it has any) in the store. */
+/**
+ * A collection that is built before it has an entry. The draft holds its value, and the store holds its trees, if any.
+ */
 export class CollectionDraft implements CollectionSlot {
   readonly valueOffset = 0;
   private readonly value = new ByteWriter();

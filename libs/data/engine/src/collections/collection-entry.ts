@@ -1,4 +1,4 @@
-/** One key's entry of a store as collections work on it. */
+/** Adapts a store's entry for use by collections. */
 import { ByteWriter } from '#libs/foundation/kernel';
 import { EntryView } from '../records/entry-view.js';
 import { encodeEntryBody, type ValueType } from '../records/record.js';
@@ -21,12 +21,12 @@ export type KeyListener = (
   keyLength: number,
 ) => void;
 
-/** Aimed at one key after another. Its fields are the entry's as it is, where there is one. */
+/** A reusable slot that is bound to one key at a time. If the key has an entry, the fields show its current state. */
 export class CollectionEntry extends EntryView implements CollectionSlot {
-  /** Called after the entry has come to be, and after it has gone. */
+  /** Called after the entry has been created and after it has been removed, respectively. */
   onCreated: KeyListener = () => undefined;
   onGone: KeyListener = () => undefined;
-  /** Whether the key has an entry; it may be a string. */
+  /** Whether the key has an entry of any type, including a string. */
   isPresent = false;
   private partition = 0;
   private keyDatabase = 0;
@@ -42,7 +42,7 @@ export class CollectionEntry extends EntryView implements CollectionSlot {
     super();
   }
 
-  /** Points at a key, whose bytes lie outside the store and stay until the entry has been used. */
+  /** Binds to a key. The key's bytes must be outside the store and stay unchanged while the entry is in use. */
   aim(partition: number, database: number, key: Uint8Array, keyOffset: number, keyLength: number): void {
     this.partition = partition;
     this.keyDatabase = database;
@@ -53,8 +53,8 @@ export class CollectionEntry extends EntryView implements CollectionSlot {
   }
 
   /**
-   * To be said before a change: the version that the entry gets by it, and when it happens; an entry that it creates
-   * expires at `newExpiresAtMs` (0 = never), one that is there keeps its expiry.
+   * Call before a change, with the version that the entry will get and the time of the change. A newly created entry
+   * expires at `newExpiresAtMs` (0 = never); an existing entry keeps its expiry.
    */
   prepare(version: number, nowMs: number, newExpiresAtMs: number): void {
     this.nextVersion = version;
@@ -62,7 +62,7 @@ export class CollectionEntry extends EntryView implements CollectionSlot {
     this.newExpiresAtMs = newExpiresAtMs;
   }
 
-  /** Appends the entry's body with another value in place of its own. */
+  /** Appends the entry's body to `writer`, with `value` in place of the entry's own value. */
   encodeWith(writer: ByteWriter, value: Uint8Array): void {
     const { database, expiresAtMs, buffer, keyOffset, keyLength } = this;
     const type = this.type as ValueType;

@@ -1,12 +1,18 @@
 /**
- * A collection as units of at most 4 KiB, for snapshots and moves. A unit is a packed value of the next elements, as many as
- * fit; an element too long for that comes in fragments:
+ * Splits a collection into units of at most 4 KiB, for snapshots and moves. A unit is a packed value that holds as many
+ * of the next elements as fit. An element that is too long for one unit is split into fragments:
  *
- *     head FRAGMENT | keyLength varint | valueLength varint | score f64 (sorted sets) | offset varint | bytes
+ * | field       | type   | meaning                                                 |
+ * | ----------- | ------ | ------------------------------------------------------- |
+ * | head        | u8     | The form FRAGMENT and the value type                    |
+ * | keyLength   | varint | Length of the whole key                                 |
+ * | valueLength | varint | Length of the whole value                               |
+ * | score       | f64    | Sorted sets only                                        |
+ * | offset      | varint | Where this fragment starts in the key followed by value |
+ * | bytes       |        | This fragment's part of the key followed by the value   |
  *
- * of key and value one behind the other. Where a unit ends depends on the elements before it alone, not on how the trees
- * lie in memory; a packed collection is one unit, its value itself. Position and elements stay valid while the
- * collection does not change.
+ * Unit boundaries depend only on the preceding elements, not on the trees' layout in memory. A packed collection is a
+ * single unit: its own value. The position and elements stay valid while the collection does not change.
  */
 import { ByteWriter } from '#libs/foundation/kernel';
 import { VALUE_TYPE, varintLength } from '../records/record.js';
@@ -22,7 +28,7 @@ const { packedBytes } = COLLECTION_BOUNDS;
 /** Room that a unit keeps for its head and count. */
 const HEAD_BYTES = 4;
 
-/** Where the next unit begins: an element's number, and the bytes of it that earlier fragments had. */
+/** Where the next unit begins: an element's index, and how many of its bytes earlier fragments contained. */
 export interface UnitPosition {
   index: number;
   offset: number;

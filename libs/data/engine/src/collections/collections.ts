@@ -1,10 +1,11 @@
 /**
- * Hashes, lists, sets and sorted sets of one store: values of entries that are more than a string. A small collection is its
- * entry's value, packed (packed-reader.ts); a large one lies in B+trees in the store's arena (node-layout.ts), and the
- * entry's value is their root record (collection-value.ts).
+ * The hashes, lists, sets and sorted sets of one store. A small collection is packed into its entry's value
+ * (packed-reader.ts). A large one is stored in B+trees in the store's arena (node-layout.ts), and the entry's value is
+ * their root record (collection-value.ts).
  *
- * Operations take the entry as a {@link CollectionSlot}, decide nothing about time, expiry or events, and answer what has
- * changed. Where an entry is removed or overwritten as a whole, the engine calls {@link release} with its value.
+ * Operations take the entry as a {@link CollectionSlot} and return what changed. They make no decisions about time,
+ * expiry or events. When an entry is removed or overwritten as a whole, the engine calls {@link release} with its
+ * value.
  */
 import type { Arena } from '../memory/arena.js';
 import { VALUE_TYPE } from '../records/record.js';
@@ -35,7 +36,7 @@ export class Collections {
   private readonly rebuilder: CollectionRebuilder;
   private readonly root = new RootRecord();
 
-  /** `hashSeed`: 32 bits, the same on all nodes of a cluster, because scan cursors depend on it. */
+  /** `hashSeed` has 32 bits and must be the same on all nodes of a cluster, because scan cursors depend on it. */
   constructor(arena: Arena, hashSeed: number) {
     this.memory = new TreeMemory(arena);
     this.relocator = new TreeRelocator(this.memory);
@@ -48,24 +49,24 @@ export class Collections {
     this.rebuilder = new CollectionRebuilder((slot, type, element) => this.add(slot, type, element));
   }
 
-  /** Bytes of the arena that large collections take, those not yet freed included. */
+  /** Arena bytes used by large collections, including released ones that have not been freed yet. */
   get usedBytes(): number {
     return this.memory.usedBytes;
   }
 
-  /** A cursor of the caller's own; it serves any number of collections, one after another. */
+  /** Creates a cursor that the caller owns and can reuse for any number of collections. */
   cursor(): CollectionCursor {
     return new CollectionCursor(this.forms);
   }
 
-  /** Whether a collection's value is the root of trees, which means something in this process alone. */
+  /** Whether a collection's value is the root record of trees, which is meaningful only within this process. */
   isLarge(value: Uint8Array, offset: number): boolean {
     return isLargeHead(value[offset]);
   }
 
   /**
-   * Gives up what a collection's value refers to; nothing for a packed one. The memory is freed by {@link reclaim}, and
-   * counts as used until then.
+   * Releases the trees that a collection's value references; does nothing for a packed value. The memory counts as used
+   * until {@link reclaim} frees it.
    */
   release(value: Uint8Array, offset: number): void {
     if (!isLargeHead(value[offset])) return;
@@ -74,12 +75,12 @@ export class Collections {
     this.memory.drop(this.root.scores);
   }
 
-  /** Frees up to `maxNodes` nodes (4 KiB and what hangs on them) of released collections, and answers how many. */
+  /** Frees up to `maxNodes` nodes of released collections, each 4 KiB plus the data it references. Returns how many. */
   reclaim(maxNodes: number): number {
     return this.memory.reclaim(maxNodes);
   }
 
-  /** Goes on with moving what a collection's value refers to out of segments that are vacated; whether that is done. */
+  /** Continues moving a collection's trees out of segments that are being vacated. Returns true when finished. */
   relocate(buffer: Uint8Array, valueOffset: number): boolean {
     return this.relocator.relocate(buffer, valueOffset);
   }
@@ -90,7 +91,7 @@ export class Collections {
   }
 
   /**
-   * Answers the unit of the slot's collection at this position and moves that on; undefined where there is no more.
+   * Returns the unit of the slot's collection at `position` and advances the position, or returns undefined at the end.
    * The bytes are valid until the next call.
    */
   nextUnit(slot: CollectionSlot, type: number, position: UnitPosition): Uint8Array | undefined {
@@ -103,14 +104,14 @@ export class Collections {
   }
 
   /**
-   * Adds a unit to a collection; false where memory does not allow it. Throws DecodeError for bytes that are no such unit.
-   * In both cases the caller gives the unfinished collection up.
+   * Adds a unit to a collection. Returns false if memory is insufficient, and throws DecodeError if the bytes are not a
+   * valid unit. In both cases the caller must release the unfinished collection.
    */
   rebuild(slot: CollectionSlot, type: number, unit: Uint8Array, offset = 0, length = unit.length - offset): boolean {
     return this.rebuilder.append(slot, type, unit, offset, length);
   }
 
-  /** Whether the units so far end a collection, and do not stop within an element. */
+  /** Whether the units added so far end on an element boundary, and so form a complete collection. */
   get isRebuilt(): boolean {
     return this.rebuilder.isWhole;
   }

@@ -1,7 +1,7 @@
 /**
- * Where an element lies; one object is reused for many. A hash has key (field) and value, a set only the key, a sorted
- * set key (member) and score, a list only the value. The bytes are the engine's own: read-only, and gone at the next
- * change of the store.
+ * The location of a collection's element. One view is reused for many elements. A hash uses the key (field) and value,
+ * a set only the key, a sorted set the key (member) and score, and a list only the value. The bytes belong to the
+ * engine: they are read-only and valid only until the next mutation of the store.
  */
 const NO_BYTES = new Uint8Array(0);
 

@@ -1,10 +1,10 @@
-/** Checks the value of an entry that came from elsewhere. */
+/** Validates the value of an entry that was received from outside the engine. */
 import { EntryHeader, parseEntryBody, TYPE_BITS, VALUE_TYPE } from '../records/record.js';
 import { checkPacked } from './packed-check.js';
 
 const header = new EntryHeader();
 
-/** Throws DecodeError for an EntrySet body of a collection's type whose value is no packed collection. */
+/** Throws DecodeError if an EntrySet body has a collection type but its value is not a valid packed collection. */
 export function checkEntryValue(body: Uint8Array, offset: number, length: number): void {
   if (length === 0 || (body[offset] & TYPE_BITS) === 0) return;
   parseEntryBody(body, offset, length, header);

@@ -1,6 +1,6 @@
 /**
- * The trees of a store's large collections, which go with the entries that hold their roots: whatever removes such an
- * entry, or writes over it, gives them up here. A store without collections has only this.
+ * The trees of a store's large collections. Trees belong to the entry that holds their root, so code that removes or
+ * overwrites such an entry releases them here. A store without collections allocates only this object for them.
  */
 import type { Arena } from '../memory/arena.js';
 import type { EntryLocator } from '../index/entry-locator.js';
@@ -63,7 +63,7 @@ export class OwnedTrees {
   }
 }
 
-/** Whether an entry's value is the root of trees, which means something in one process and one store alone. */
+/** Whether an entry's value is the root record of trees, which is meaningful only within one store in one process. */
 export function isRoot(buffer: Uint8Array, { type, valueOffset, valueLength }: EntryHeader): boolean {
   if (type < VALUE_TYPE.HASH || type > VALUE_TYPE.ZSET || valueLength === 0) return false;
   return isLargeHead(buffer[valueOffset]);

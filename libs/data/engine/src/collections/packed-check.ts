@@ -1,4 +1,4 @@
-/** Checks packed bytes that came from elsewhere, to the last bit: one collection has exactly one encoding. */
+/** Strictly validates packed collections from outside the engine: each collection has exactly one valid encoding. */
 import { DecodeError } from '#libs/foundation/kernel';
 import { VALUE_TYPE, varintLength } from '../records/record.js';
 import { checkHead, FORM } from './collection-value.js';
@@ -11,8 +11,9 @@ const reader = new PackedReader();
 const other = new PackedReader();
 
 /**
- * Throws DecodeError for a value of a collection's type that is no packed one within the bounds: cut off, of another
- * type or format, not in its shortest form, with a key twice, a sorted set out of order, or a large collection's root.
+ * Throws DecodeError unless the value is a valid packed collection within the bounds. Rejects a value that is
+ * truncated, has another type or format, is not in its shortest form, repeats a key, is a sorted set out of order, or
+ * is a large collection's root.
  */
 export function checkPacked(type: number, buffer: Uint8Array, offset: number, length: number): void {
   checkUnit(type, buffer, offset, length);

@@ -1,10 +1,11 @@
 /**
- * What an eviction policy is to the engine: it hears of every record that comes, is used, moves and goes, and says which
- * ones are to go next. It never removes anything itself: the visitor of {@link EvictionPolicy.evict} does, because a removal
- * is an event that the primary decides.
+ * The interface between the engine and an eviction policy. The policy is notified whenever a record is inserted, used,
+ * moved or removed, and chooses the next victims. It never removes a record itself: the visitor of {@link
+ * EvictionPolicy.evict} does, because a removal is an event that the primary decides.
  *
- * A record is named by its shard (see ShardState) and its address in the shard's log. `bytes` and `at` say where its first
- * byte lies, whose two highest bits are the policy's (for a long entry, those of its stub), and so are the bytes in front.
+ * A record is identified by its shard (see ShardState) and its address in the shard's log. `bytes` and `at` locate its
+ * first byte (for a long entry, that of its stub). The two highest bits of that byte, and the bytes in front of the
+ * record, belong to the policy.
  */
 
 /** Which entries may be evicted: all, or those that have an expiry. */
@@ -13,15 +14,15 @@ export type EvictionScope = 'all' | 'volatile';
 export interface PolicySettings {
   /** By default 'all'. */
   readonly scope?: EvictionScope;
-  /** session: how long an entry lives that is not used, in milliseconds; 0 or none: for ever. */
+  /** session: how long an unused entry is kept, in milliseconds; 0 or undefined for no limit. */
   readonly idleTtlMs?: number;
-  /** s3-fifo, w-tinylfu: what an entry counts for, instead of its stored bytes; must not change while it is stored. */
+  /** s3-fifo, w-tinylfu: an entry's cost, in place of its stored size. Must not change while the entry is stored. */
   readonly costOf?: (ref: number) => number;
-  /** s3-fifo, w-tinylfu: what all entries together count for in a full store; by default what is stored now counts. */
+  /** s3-fifo, w-tinylfu: the total cost of all entries in a full store. Defaults to the cost of the current entries. */
   readonly capacity?: number;
 }
 
-/** Receives what should go; may remove just that entry. */
+/** Receives an eviction victim. It may remove that entry and no other. */
 export type VictimVisitor = (partition: number, ref: number) => void;
 
 export interface EvictionPolicy {

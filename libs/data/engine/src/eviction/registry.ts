@@ -1,4 +1,7 @@
-/** All eviction policies: one row for each name that a store's definition may have. A new one is a file beside this one and a row here. */
+/**
+ * The registry of eviction policies: one row per name that a store definition may use. To add a policy, add a file in
+ * this folder and a row here.
+ */
 import type { PolicyName } from '#libs/control/cluster';
 import type { EvictionPolicy, PolicySettings } from './eviction-policy.js';
 import { LruPolicy } from './lru.js';
@@ -13,7 +16,7 @@ import { WTinyLfuPolicy } from './w-tinylfu.js';
 interface PolicyRow {
   /** One sentence for users. */
   readonly doc: string;
-  /** What it costs beside the two bits that every entry has. */
+  /** The policy's overhead per entry, in addition to the two bits that every entry has. */
   readonly bytesPerEntry: number;
   readonly create: (context: PolicyContext, settings: PolicySettings) => EvictionPolicy;
 }

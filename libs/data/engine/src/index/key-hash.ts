@@ -33,7 +33,7 @@ export class KeyHasher {
     this.secretB = finalMix(seed + B2);
   }
 
-  /** The high lane as a signed 32-bit integer (a small integer to the engine, so that no call boxes it). */
+  /** Returns the hash's high lane as a signed 32-bit integer, which V8 treats as a small integer and does not box. */
   hash(database: number, buffer: Uint8Array, offset: number, length: number): number {
     const secretA = this.secretA;
     const secretB = this.secretB;
@@ -61,14 +61,14 @@ export class KeyHasher {
     return (a + b) | 0;
   }
 
-  /** The first 39 bits of (high lane, low lane): the order in which a scan visits entries. */
+  /** Returns the first 39 bits of (high lane, low lane), which define the order in which a scan visits entries. */
   prefix(database: number, buffer: Uint8Array, offset: number, length: number): number {
     const high = this.hash(database, buffer, offset, length);
     return prefixOf(high, this.low);
   }
 }
 
-/** The prefix of a hash that is known already. */
+/** Returns the scan prefix of an already computed hash. */
 export function prefixOf(high: number, low: number): number {
   return (high >>> 0) * PREFIXES_PER_HASH + (low >>> (32 - PREFIX_LOW_BITS));
 }

@@ -1,8 +1,8 @@
-/** The keys of operations that come next, for StoreEngine.prefetch: a struct of arrays that is filled anew each time. */
+/** The keys of upcoming operations, for StoreEngine.prefetch: a struct of arrays that is refilled for each batch. */
 
 /**
- * Keys of one batch. A core follows some twenty cache misses at a time, so that more gain nothing, and what a batch loads
- * (three or four lines of 64 bytes per key) stays within the first cache until it is used.
+ * Keys per batch. A CPU core handles about twenty cache misses at a time, so larger batches gain nothing. The data that
+ * a batch loads (three or four 64-byte lines per key) stays in the L1 cache until it is used.
  */
 export const PREFETCH_KEYS = 64;
 
@@ -10,7 +10,7 @@ export class PrefetchBatch {
   count = 0;
   readonly partitions = new Uint16Array(PREFETCH_KEYS);
   readonly databases = new Uint8Array(PREFETCH_KEYS);
-  /** Where the keys lie in the one buffer that all are in. */
+  /** The keys' locations in the single buffer that holds all of them. */
   readonly keyOffsets = new Uint32Array(PREFETCH_KEYS);
   readonly keyLengths = new Uint32Array(PREFETCH_KEYS);
 

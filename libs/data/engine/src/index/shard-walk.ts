@@ -1,10 +1,10 @@
-/** Ways through the entries of a shard: in the order of their hashes, all of them, or one at random. */
+/** Traverses a shard's entries: by scanning in hash order, visiting all of them, or picking one at random. */
 import { PREFIXES_PER_HASH } from './key-hash.js';
 import type { RecordLog } from '../records/record-log.js';
 import type { ScanRun } from './scan-run.js';
 import type { SlotIndex } from './slot-index.js';
 
-/** The answer of a scan when the shard has been visited to its end. */
+/** Returned by a scan that has reached the end of the shard. */
 export const SCAN_END = -1;
 const HASHES = 2 ** 32;
 

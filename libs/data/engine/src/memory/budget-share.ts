@@ -1,36 +1,42 @@
 import type { Vessel } from './water-filling.js';
 
-/** One store's part in the node's memory. Its owner keeps the inputs current, {@link NodeBudget.balance} the outcome. */
+/**
+ * One store's share of the node's memory. The owner keeps the inputs current; {@link NodeBudget.balance} sets the
+ * outputs.
+ */
 export class BudgetShare implements Vessel {
   usedBytes = 0;
-  /** The store's own limit; 0 = none, only the node's. */
+  /** The store's own limit; 0 if only the node's limit applies. */
   ownLimitBytes = 0;
-  /** What the store needs beyond what it uses, because a write is about to be refused. */
+  /** Bytes that the store needs in addition to those it uses, because a write is about to be rejected. */
   askedBytes = 0;
   /**
-   * What is about to be stored in any case, also beyond its own limit, since another node has decided it. The node must have so much:
-   * its limit holds for all stores together.
+   * Bytes that are about to be stored unconditionally, even above the store's own limit, because another node has
+   * already decided the write. The node must have this much available, since its limit applies to all stores together.
    */
   copiedBytes = 0;
-  /** Whether evicting can shrink the store. One that cannot keeps what it uses. */
+  /** Whether eviction can shrink the store. A store that cannot shrink keeps the memory it uses. */
   canShrink = true;
 
-  /** What it uses, asks for, and some room to grow; may be more than it can have. */
+  /** Used and requested bytes plus headroom for growth. May be more than the store can get. */
   wantedBytes = 0;
-  /** What is right for the store as things are. One that uses more should shrink to it, in steps. */
+  /** The store's fair share at present. A store that uses more should shrink to it gradually. */
   targetBytes = 0;
   /**
-   * What it may use now; grows only as others have shrunk. Never below what a store uses that can shrink: its writes go on
-   * meanwhile. One that cannot and uses more than its own limit may store nothing new.
+   * What the store may use now. It grows only after other stores have shrunk. For a store that can shrink, it is never
+   * below the current usage, so writes continue meanwhile. A store that cannot shrink and exceeds its own limit may
+   * store nothing new.
    */
   limitBytes = 0;
 
   floor = 0;
   cap = 0;
-  /** The cap of the second round, while the first one has a lower one. */
+  /** The cap for the second round of balancing, saved while the first round uses a lower one. */
   most = 0;
   filled = 0;
 
-  /** `weight`: above 0; a store of weight 2 may have twice as much as one of weight 1 when both want all. */
+  /**
+   * `weight` must be positive. When both want all memory, a store of weight 2 gets twice as much as one of weight 1.
+   */
   constructor(readonly weight = 1) {}
 }

@@ -1,21 +1,23 @@
 /**
- * The memory of a storage node, shared by its stores: a store may use what the others do not, and gives it back when
- * they want it.
+ * Divides a storage node's memory among its stores. A store may use memory that the others do not, and gives it back
+ * when they need it.
  *
- * Two rounds of {@link fill}. First what the stores want: what they use and some room to grow. Then what is left over,
- * so that no store evicts while the node has room. That is each store's target. What a store that cannot shrink uses beyond its
- * own limit is nobody's to have, so it is taken off before: else the others' targets would be more than there is, and the first
- * to fill the node would never be above its own.
+ * Two rounds of {@link fill} compute each store's target. The first gives stores what they want: their usage plus
+ * headroom. The second distributes the remainder, so that no store evicts while the node has free memory. Whatever a
+ * store that cannot shrink uses above its own limit is unavailable and is subtracted first. Otherwise the other targets
+ * would add up to more than exists, and the first store to fill the node would never exceed its target.
  *
- * Two more rounds say what may hold at once: a store above its target shrinks by evicting, in steps, and keeps a limit of
- * just what it uses until then; nobody else gets those bytes before they are free. What there is without them again goes to those who want it first: a store that cannot
- * shrink may stay above its target for ever, and idle stores must not reserve meanwhile what busy ones need.
+ * Two more rounds compute the limits that apply immediately. A store above its target shrinks gradually by eviction,
+ * and until then its limit equals its usage; no other store gets those bytes before they are free. The remaining memory
+ * again goes first to the stores that want it, because a store that cannot shrink may stay above its target
+ * indefinitely, and idle stores must not reserve what busy ones need in the meantime.
  *
- * Invariant: after {@link NodeBudget.balance} the sum over the stores of max(limit, used) is at most the node's limit;
- * or, where more is used already (the node's limit was lowered), no limit is above what its store uses. So the node stays within its limit, although each store compares only with its own.
+ * Invariant: after {@link NodeBudget.balance}, the sum of max(limit, used) over all stores is at most the node's limit.
+ * If more than that is already in use because the node's limit was lowered, no store's limit exceeds its usage. The
+ * node therefore stays within its limit although each store checks only its own.
  *
- * (Memcached's slab rebalancer and Redis's single maxmemory were the alternatives: the one moves fixed pages by
- * heuristics, the other lets one store push out all others.)
+ * The alternatives were Memcached's slab rebalancer, which moves fixed pages by heuristics, and Redis's single
+ * maxmemory, which lets one store push out all others.
  */
 import { assert } from '#libs/foundation/kernel';
 import type { BudgetShare } from './budget-share.js';
@@ -45,7 +47,7 @@ export class NodeBudget {
     this.limit = limitBytes;
   }
 
-  /** What all stores use, as they said last. */
+  /** The total usage of all stores, as they last reported it. */
   get usedBytes(): number {
     let sum = 0;
     for (const share of this.shares) sum += share.usedBytes;
@@ -62,13 +64,13 @@ export class NodeBudget {
     this.shares.splice(at, 1);
   }
 
-  /** Sets every share's target and limit by its inputs. */
+  /** Computes every share's target and limit from its inputs. */
   balance(): void {
     this.setTargets();
     this.setLimits();
   }
 
-  /** What a store could have if it were alone on the node. */
+  /** Returns the memory that a store could have if it were alone on the node. */
   mostOf(share: BudgetShare): number {
     return share.ownLimitBytes === 0 ? this.limit : Math.min(share.ownLimitBytes, this.limit);
   }

@@ -1,3 +1,3 @@
-/** Where an entry lies in its store: a positive number, or {@link ABSENT}. Valid until the next mutation of the store. */
+/** An entry's location in its store: a positive number, or {@link ABSENT}. Valid until the store's next mutation. */
 export type EntryRef = number;
 export const ABSENT: EntryRef = 0;

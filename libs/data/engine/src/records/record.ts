@@ -1,14 +1,28 @@
 /**
- * The body of `EntrySet`: the same bytes in memory, in the log, in a replication frame and in a snapshot, so that an
- * entry is encoded once and copied from then on.
+ * The body of `EntrySet`. The same bytes are used in memory, in the log, in replication frames and in snapshots, so an
+ * entry is encoded once and only copied afterwards.
  *
- *     flags u8 | keyLength varint | valueLength varint | [database u8] | [expiry u40 or u48 LE] | key | value
+ * | field       | type          | present                |
+ * | ----------- | ------------- | ---------------------- |
+ * | flags       | u8            | always                 |
+ * | keyLength   | varint        | always                 |
+ * | valueLength | varint        | always                 |
+ * | database    | u8            | if flag bit 4 is set   |
+ * | expiry      | u40 or u48 LE | if flag bit 0 is set   |
+ * | key         | bytes         | always                 |
+ * | value       | bytes         | always                 |
  *
- * flags: bit 0 has an expiry, bits 1-3 value type, bit 4 is not in database 0, bit 5 the expiry is a wide one, in
- * milliseconds since 1970 (u48) instead of since the base below (u40, up to 2055), bits 6-7 belong to the eviction policy of whoever holds the entry: they are no part of its contents and ignored by readers. Varints are
- * LEB128 in their shortest form: but for the policy's bits one entry has exactly one encoding, which lets digests be
- * compared between owners. Lengths stand before the optional fields so that a key comparison needs no branch on those
- * before the key's length is known.
+ * | flag bits | meaning                                                                                           |
+ * | --------- | ------------------------------------------------------------------------------------------------- |
+ * | 0         | The entry has an expiry.                                                                          |
+ * | 1-3       | The value type.                                                                                   |
+ * | 4         | The entry is not in database 0.                                                                   |
+ * | 5         | The expiry is a u48 of milliseconds since 1970, not a u40 since EXPIRY_BASE_MS (up to 2055).      |
+ * | 6-7       | Reserved for the local eviction policy. Not part of the entry's contents; readers ignore them.    |
+ *
+ * Varints are LEB128 in their shortest form. Apart from the policy bits, an entry therefore has exactly one encoding,
+ * which lets owners compare digests. The lengths precede the optional fields, so that a key comparison learns the key's
+ * length without branching on those fields.
  */
 import {
   BOUNDS,
@@ -20,7 +34,7 @@ import {
   MAX_EXPIRES_AT_MS,
 } from '#libs/foundation/kernel';
 
-/** What a value is; every number but `STRING` is reserved for the collections. */
+/** The type of a value. Every number except `STRING` is reserved for collections. */
 export const VALUE_TYPE = { STRING: 0, HASH: 1, LIST: 2, SET: 3, ZSET: 4, STREAM: 5 } as const;
 export type ValueType = (typeof VALUE_TYPE)[keyof typeof VALUE_TYPE];
 
@@ -38,7 +52,7 @@ export const EXPIRY_BASE_MS = 1_600_000_000_000;
 const EXPIRY_SPAN_MS = 2 ** 40;
 const TWO_POW_32 = 0x100000000;
 
-/** What a body's header says; one object is reused for many bodies. Offsets are absolute in the parsed buffer. */
+/** The parsed header of a body. One object is reused for many bodies. Offsets are absolute in the parsed buffer. */
 export class EntryHeader {
   database = 0;
   type = 0;
@@ -64,7 +78,7 @@ export function entryBodyLength(database: number, keyLength: number, valueLength
   return 1 + varintLength(keyLength) + varintLength(valueLength) + optional + keyLength + valueLength;
 }
 
-/** Appends a body to `writer` and answers its length. `expiresAtMs` 0 = none. */
+/** Appends a body to `writer` and returns its length. An `expiresAtMs` of 0 means no expiry. */
 export function encodeEntryBody(
   writer: ByteWriter,
   database: number,
@@ -91,7 +105,7 @@ export function encodeEntryBody(
   return length;
 }
 
-/** Writes what comes before the key, and answers where that begins. */
+/** Writes the fields that precede the key, and returns the key's offset. */
 export function writeEntryHead(
   target: Uint8Array,
   offset: number,
@@ -111,8 +125,8 @@ export function writeEntryHead(
 }
 
 /**
- * Parses the body that begins at `offset` and lies within `available` bytes; `into.bodyLength` says how many it
- * takes. Throws {@link DecodeError} for anything that {@link encodeEntryBody} does not write.
+ * Parses the body that starts at `offset` and fits within `available` bytes, and sets `into.bodyLength` to its length.
+ * Throws {@link DecodeError} for anything that {@link encodeEntryBody} would not write.
  */
 export function parseEntryBody(buffer: Uint8Array, offset: number, available: number, into: EntryHeader): void {
   const end = offset + available;
