@@ -1,7 +1,7 @@
 /**
- * The durable half of an owner: which epochs it has sealed. One small file, replaced as a whole; what comes while it is being
- * written goes into the next write together. Each write holds
- * everything, so what has failed is made good by whichever comes next.
+ * An owner's durable state: the epoch that it has sealed in each partition. The state is one small file that is
+ * replaced atomically. Saves that arrive during a write are batched into the next one. Each write contains the whole
+ * state, so any later successful write makes up for a failed one.
  */
 import { assert, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
 import type { SealRecord } from '#libs/durability/ownership';
@@ -12,14 +12,14 @@ import { decodeSeals, encodeSeals } from './seal-format.js';
 const MAX_WAITING = 4_096;
 
 export type SealFileErrorCode =
-  /** The disk refused it: nothing may be promised before a later write has succeeded. */
+  /** The disk operation failed. The node must promise nothing until a later write succeeds. */
   | 'io'
-  /** What was durable does not read any more: the node has forgotten its promises, and joins again under a new id. */
+  /** The saved file is unreadable. The node has lost its promises and must rejoin under a new id. */
   | 'damaged'
-  /** A later release wrote it, in a format that this one does not read. */
+  /** A later release wrote the file, in a format that this release cannot read. */
   | 'unsupported';
 
-/** Names the file and what is wrong with it. */
+/** An error whose message names the file and what is wrong with it. */
 export class SealFileError extends Error {
   override readonly name = 'SealFileError';
   constructor(
@@ -48,7 +48,7 @@ export class SealFile {
     this.epochs = new Uint32Array(partitionCount);
   }
 
-  /** The sealed epochs by partition, zeros where there is no file yet. To be called once, before all else. */
+  /** Loads the sealed epoch of each partition, or zeros if there is no file yet. Call it once, before anything else. */
   load(done: (error: SealFileError | undefined, epochs: Uint32Array) => void): void {
     this.disk.readFile(this.path, (error, bytes) => {
       let failure: SealFileError | undefined;
@@ -58,7 +58,9 @@ export class SealFile {
     });
   }
 
-  /** Calls back once these are durable. Epochs never fall: what is below the present one changes nothing. */
+  /**
+   * Calls `done` once these seals are durable or the write has failed. Epochs never decrease: a lower one is ignored.
+   */
   save(seals: readonly SealRecord[], done: SealFileCallback): void {
     assert(this.waiting.length < MAX_WAITING, 'more seals wait for the disk than a node may ask for');
     for (const { partition, epoch } of seals) {

@@ -1,6 +1,13 @@
 /**
- * A node's sealed epochs as a file: magic u32, format version u32, CRC-32 u32 of all that follows, partitions u32, then the
- * epoch of each partition u32.
+ * The file format of a node's sealed epochs. Integers are little-endian.
+ *
+ * | field      | type     | meaning                           |
+ * | ---------- | -------- | --------------------------------- |
+ * | magic      | u32      | "HCSE"                            |
+ * | version    | u32      | The format version                |
+ * | checksum   | u32      | CRC-32 of everything that follows |
+ * | partitions | u32      | The number of partitions          |
+ * | epochs     | u32 each | Each partition's sealed epoch     |
  */
 import { ByteReader, ByteWriter, crc32, DecodeError, versionFault } from '#libs/foundation/kernel';
 
@@ -22,7 +29,7 @@ export function encodeSeals(epochs: Uint32Array): Uint8Array {
   return bytes;
 }
 
-/** DecodeError where the bytes are no such file, or hold another number of partitions. */
+/** Decodes a seal file. Throws DecodeError if it is invalid or has a different number of partitions. */
 export function decodeSeals(bytes: Uint8Array, partitionCount: number): Uint32Array {
   const reader = new ByteReader(bytes);
   if (reader.u32() !== MAGIC) throw new DecodeError('it does not begin as such a file does');
