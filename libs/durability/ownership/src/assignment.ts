@@ -2,24 +2,25 @@ import { assert } from '#libs/foundation/kernel';
 import { OWNERSHIP_BOUNDS } from './bounds.js';
 
 /**
- * What the coordinators have committed about one partition. They replace `owners` only while `outgoing` is empty, put
- * the old ones there, and clear it once they hear that an epoch with the new ones has started. So there are at most two
- * sets that may hold what was acknowledged, as in Raft's joint configurations, and a candidate seals a majority of each.
+ * What the coordinators have committed about one partition. They replace `owners` only while `outgoing` is empty, move
+ * the old owners there, and clear it once an epoch with the new owners has started. At most two sets can therefore hold
+ * acknowledged writes, as in Raft's joint consensus, and a candidate seals a majority of each.
  */
 export interface PartitionAssignment {
   readonly partition: number;
-  /** From 1; grows with every change of candidate or owners. */
+  /** Starts at 1 and increases with every change of candidate or owners. */
   readonly epoch: number;
-  /** One of the owners. */
+  /** The owner that is to become primary. */
   readonly candidate: string;
   readonly owners: readonly string[];
   readonly outgoing: readonly string[];
   /**
-   * Owners, old or new, that are gone and whose word is not waited for: what only they have is lost then. Given where the stores
-   * would rather be served than keep everything (`failover: available`), even if there are none; it may grow while an epoch has not begun.
+   * Old or new owners that are gone and that the candidate does not wait for. Writes that only they have are lost.
+   * Present, even if empty, when the stores prefer availability to durability (`failover: available`). The list may
+   * grow until the epoch has begun.
    */
   readonly absent?: readonly string[];
-  /** Who led until now, where that process is alive: it finishes what it has begun before others hear of the epoch. */
+  /** The previous primary, if its process is alive. It finishes its pending work before others learn of the epoch. */
   readonly predecessor?: string | undefined;
 }
 

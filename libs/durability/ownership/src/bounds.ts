@@ -1,17 +1,17 @@
 import { assert, BOUNDS, MAX_REPLICATION_FACTOR, SLOT_COUNT } from '#libs/foundation/kernel';
 
-/** Everything in ownership that could grow or repeat has its bound here. */
+/** Bounds on everything in the ownership protocol that could otherwise grow or repeat without limit. */
 export const OWNERSHIP_BOUNDS = {
   maxPartitions: SLOT_COUNT,
-  /** Of one partition, as in cluster tables. */
+  /** Owners per partition, as in the cluster table. */
   maxOwners: MAX_REPLICATION_FACTOR,
-  /** Partitions that one frame carries; more take several frames. */
+  /** Partitions per frame. More are split across several frames. */
   maxFrameRecords: 4_096,
-  /** A candidate asks so many times for seals, then gives up. */
+  /** Rounds in which a candidate requests seals before it gives up. */
   maxSealRounds: 20,
-  /** A candidate asks so many times for a tail, of one owner or another, then gives up. */
+  /** Requests for a log tail, to all owners together, that a candidate makes before it gives up. */
   maxFetches: 8,
-  /** Rounds of renewals whose answers count; older ones would have run out anyway. */
+  /** Recent renewal rounds whose replies count. Leases from older rounds would have expired anyway. */
   maxRounds: 32,
 } as const;
 
@@ -25,22 +25,22 @@ assert(
 );
 assert(OWNERSHIP_BOUNDS.maxFrameRecords < 0x1_0000, 'records are counted in 16 bits');
 
-/** How long things take, in milliseconds of the clock of the node that counts. */
+/** The protocol's durations, in milliseconds on the clock of the node that measures them. */
 export interface OwnershipTimes {
-  /** An owner that acknowledges promises for so long not to seal. The same on all nodes of a cluster. */
+  /** How long an owner promises not to seal after each acknowledgement. Must be the same on all nodes of a cluster. */
   readonly leaseMs: number;
-  /** Pause between rounds of renewals. */
+  /** The interval between rounds of lease renewals. */
   readonly renewMs: number;
-  /** Pause before owners that have not answered are asked again to seal. */
+  /** How long a candidate waits before it repeats a seal request to owners that have not replied. */
   readonly sealRetryMs: number;
   /**
-   * For so long a primary that another one is to succeed goes on with what it has begun, and its successor waits before it asks others to
-   * seal.
+   * How long a primary that is stepping down may finish its pending work, and its successor waits before it asks the
+   * other owners to seal.
    */
   readonly finishMs: number;
-  /** A tail that has not come by then is asked for again, of whoever else has it. */
+  /** The timeout of a log tail request. After it, the candidate requests the tail from any other owner that has it. */
   readonly fetchMs: number;
-  /** An `EpochStarted` that is not committed by then never will be, as far as its candidate is concerned. */
+  /** How long a candidate waits for its `EpochStarted` to commit before it gives up. */
   readonly startMs: number;
 }
 
@@ -54,7 +54,7 @@ export const OWNERSHIP_TIMES: OwnershipTimes = {
 };
 
 /**
- * The part of a promise that its holder does not use. Clocks of which one gains at most 10 % on the other
- * (1 / 0.9 = 1.11) therefore cannot make a holder believe in a promise that has run out.
+ * The fraction of a lease that its holder does not use. If one clock runs at most 10 % faster than another (1 / 0.9 =
+ * 1.11), a holder can therefore never rely on an expired lease.
  */
 export const LEASE_MARGIN = 0.1;

@@ -1,14 +1,16 @@
 import type { SealRecord } from './lease-grantor.js';
 import type { StopReason } from './promotion.js';
 
-/** What the host is to do. Frames may get lost, late, doubled or out of order; the rest may not. */
+/** An action for the host to perform. Frames may be lost, delayed, duplicated or reordered; other effects may not. */
 export type OwnershipEffect =
   | { readonly kind: 'send'; readonly to: string; readonly frame: Uint8Array }
-  /** Make these durable, then hand the same list to `onSealsSaved`. Later lists supersede earlier ones, per partition. */
+  /**
+   * Persist these seals, then pass the same list to `onSealsSaved`. Per partition, later lists supersede earlier ones.
+   */
   | { readonly kind: 'save'; readonly seals: readonly SealRecord[] }
-  /** This node is primary now: it may execute operations of the partition. */
+  /** This node is now the primary and may execute the partition's operations. */
   | { readonly kind: 'serve'; readonly partition: number; readonly epoch: number }
-  /** It is to execute nothing more of the partition, while it finishes what it has begun as the primary; `stop` follows. */
+  /** Execute no new operations of the partition, but finish those begun as primary. A `stop` effect follows. */
   | { readonly kind: 'finish'; readonly partition: number; readonly epoch: number }
-  /** It is neither primary nor candidate any more, and executes nothing of the partition from now on. */
+  /** This node is no longer primary or candidate, and must not execute the partition's operations. */
   | { readonly kind: 'stop'; readonly partition: number; readonly epoch: number; readonly reason: StopReason };

@@ -1,3 +1,7 @@
+/**
+ * The protocol that gives each partition at most one primary: owners seal epochs to fence earlier primaries and grant
+ * leases, and a candidate recovers the most advanced log before it serves.
+ */
 export { absentOf, type PartitionAssignment } from './assignment.js';
 export { LEASE_MARGIN, OWNERSHIP_BOUNDS, OWNERSHIP_TIMES, type OwnershipTimes } from './bounds.js';
 export type { OwnershipEffect } from './effects.js';

@@ -1,17 +1,20 @@
 /**
- * What an owner has promised, per partition: to acknowledge nothing below an epoch (for ever, over restarts), and not to
- * seal for a while (Gray and Cheriton, "Leases", 1989; granted by replicas as in Moraru et al., "Paxos Quorum Leases", 2014).
+ * Tracks an owner's two promises per partition: never to acknowledge anything below an epoch, even after a restart, and
+ * not to seal while a lease is valid (Gray and Cheriton, "Leases", 1989; granted by replicas as in Moraru et al.,
+ * "Paxos Quorum Leases", 2014).
  *
- * An epoch goes through three stages here: known (everything below is refused from then on), saved, and, where a
- * candidate asked for it, answered, which takes until no promise to an earlier primary is alive. An epoch becomes known by
- * a SEAL, or by what its primary sends to an owner that was not among the majority; nothing is acknowledged before it is
- * saved.
+ * An epoch passes through three stages:
+ *
+ * - Known: all lower epochs are rejected from then on. An owner learns an epoch from a SEAL or, if it was not in the
+ *   sealing majority, from a message of that epoch's primary.
+ * - Saved: the epoch is durable. Nothing is acknowledged before then.
+ * - Answered, if a candidate requested the seal: this waits until every lease to an earlier primary has expired.
  */
 import { assert } from '#libs/foundation/kernel';
 import { OWNERSHIP_BOUNDS, type OwnershipTimes } from './bounds.js';
 import type { OwnershipRules } from './rules.js';
 
-/** `unsaved`: ask again once the disk is done. */
+/** `unsaved` means that the epoch is not durable yet; ask again once it has been saved. */
 export type GrantVerdict = 'granted' | 'refused' | 'unsaved';
 
 export interface SealRecord {
@@ -19,7 +22,7 @@ export interface SealRecord {
   readonly epoch: number;
 }
 
-/** A seal that is durable, and whose candidate may hear so. */
+/** A durable seal that may now be confirmed to its candidate. */
 export interface DueSeal extends SealRecord {
   readonly to: string;
 }
@@ -37,7 +40,7 @@ export class LeaseGrantor {
   /** Who waits for the seal of the epoch that is known; one candidate per epoch. */
   private readonly askers = new Map<number, string>();
 
-  /** `stored`: the saved epoch of each partition, 0 where none was. It is copied. */
+  /** `stored` holds each partition's saved epoch, or 0 if there is none. It is copied. */
   constructor(
     stored: Uint32Array,
     nowMs: number,
@@ -56,7 +59,7 @@ export class LeaseGrantor {
     return this.known.length;
   }
 
-  /** The lowest epoch of which anything is taken. */
+  /** Returns the lowest epoch whose records this owner accepts. */
   knownEpoch(partition: number): number {
     return this.known[partition];
   }
@@ -65,14 +68,14 @@ export class LeaseGrantor {
     return this.saved[partition];
   }
 
-  /** Whether a record of this epoch may be taken now; one of a later epoch makes that epoch known. */
+  /** Checks whether a record of this epoch may be accepted now. A later epoch becomes the known epoch. */
   admits(partition: number, epoch: number): GrantVerdict {
     if (this.rules.isStale(epoch, this.known[partition])) return 'refused';
     if (epoch > this.known[partition]) this.raise(partition, epoch);
     return this.saved[partition] < epoch ? 'unsaved' : 'granted';
   }
 
-  /** For an acknowledgement that leaves now: where it answers `granted`, the promise is given. */
+  /** Call immediately before sending an acknowledgement. If it returns `granted`, a lease has been granted. */
   grant(partition: number, epoch: number, nowMs: number): GrantVerdict {
     const verdict = this.admits(partition, epoch);
     if (verdict !== 'granted') return verdict;
@@ -83,14 +86,14 @@ export class LeaseGrantor {
   }
 
   /**
-   * The primary of an epoch has stopped and relies on no promise any more, so none stands in the way of a seal. Promises to
-   * earlier primaries neither: a majority had let theirs run out before this one began.
+   * Ends the leases of an epoch's primary, which has stopped and no longer relies on them, so that they do not delay a
+   * seal. Leases to earlier primaries end too: a majority had let theirs expire before this primary began.
    */
   release(partition: number, epoch: number): void {
     if (epoch >= this.promisedTo[partition]) this.promisedUntilMs[partition] = -Infinity;
   }
 
-  /** A candidate asks; false where a later epoch is known. The answer comes by {@link takeDue}. */
+  /** Records a candidate's seal request; returns false if a later epoch is known. {@link takeDue} yields the reply. */
   seal(partition: number, epoch: number, asker: string): boolean {
     if (epoch < this.known[partition]) return false;
     if (epoch > this.known[partition]) this.raise(partition, epoch);
@@ -98,7 +101,7 @@ export class LeaseGrantor {
     return true;
   }
 
-  /** What is to be made durable now; {@link onSaved} gets the same list. */
+  /** Returns the seals that must be made durable now. Pass the same list to {@link onSaved} afterwards. */
   takeUnsaved(): readonly SealRecord[] {
     if (this.dirty.size === 0) return NOTHING;
     const records: SealRecord[] = [];
@@ -113,7 +116,7 @@ export class LeaseGrantor {
     }
   }
 
-  /** Seals that may be answered; each is handed out once per time that it is asked for. */
+  /** Returns the seals that may now be confirmed. Each is returned once per request. */
   takeDue(nowMs: number): readonly DueSeal[] {
     const due: DueSeal[] = [];
     for (const [partition, to] of this.askers) {

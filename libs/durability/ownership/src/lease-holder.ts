@@ -1,6 +1,6 @@
 /**
- * What the owners have promised to this node, per partition that it leads: until when a majority of them certainly seals
- * nothing. A promise counts from when the request that it answers was sent, by this node's own clock.
+ * Tracks the leases that owners have granted this node. For each partition that it leads, the holder knows until when a
+ * majority of owners is certain not to seal. A lease counts from the time its request was sent, on this node's clock.
  */
 import { OWNERSHIP_BOUNDS, type OwnershipTimes } from './bounds.js';
 import type { OwnershipRules } from './rules.js';
@@ -16,7 +16,10 @@ interface Led {
 }
 
 export class LeaseHolder {
-  /** Reads that must see what was committed may be answered before this time; -Infinity where this node does not lead. */
+  /**
+   * By partition: reads that must see all committed writes may be served before this time. -Infinity if this node does
+   * not lead the partition.
+   */
   readonly validUntilMs: Float64Array;
   /** Per owner of a partition, when the newest request that it has acknowledged was sent. */
   private readonly sentAtMs: Float64Array;
@@ -34,7 +37,7 @@ export class LeaseHolder {
     this.sentAtMs = new Float64Array(partitionCount * maxOwners);
   }
 
-  /** Begins without any promise. */
+  /** Starts leading a partition, without any lease yet. */
   lead(partition: number, epoch: number, owners: readonly string[]): void {
     this.led.set(partition, { epoch, owners });
     this.sentAtMs.fill(-Infinity, partition * maxOwners, (partition + 1) * maxOwners);
@@ -46,12 +49,12 @@ export class LeaseHolder {
     this.validUntilMs[partition] = -Infinity;
   }
 
-  /** Whether a majority's promises hold; one look-up. */
+  /** Whether leases from a majority of the owners are valid. Costs one array lookup. */
   holds(partition: number, nowMs: number): boolean {
     return nowMs < this.validUntilMs[partition];
   }
 
-  /** An owner has acknowledged what was sent to it at `sentAtMs`. Of other epochs, and of no owner, it means nothing. */
+  /** Records that an owner acknowledged a message sent at `sentAtMs`. Other epochs and non-owners are ignored. */
   onPromise(partition: number, epoch: number, owner: string, sentAtMs: number, nowMs: number): void {
     const led = this.led.get(partition);
     if (led === undefined || led.epoch !== epoch) return;
@@ -65,7 +68,7 @@ export class LeaseHolder {
       this.atMajority(partition, led.owners.length) + this.rules.reliesOnFor(this.times.leaseMs);
   }
 
-  /** All partitions that this node leads, for a round of renewals. */
+  /** Returns all partitions that this node leads, for a round of renewals. */
   partitions(): IterableIterator<[number, Led]> {
     return this.led.entries();
   }
@@ -82,14 +85,14 @@ export class LeaseHolder {
     return sorted[owners >>> 1];
   }
 
-  /** Answers the number that the renewals of this round carry. */
+  /** Starts a round of renewals and returns the number that its requests carry. */
   beginRound(nowMs: number): number {
     this.round = (this.round + 1) >>> 0;
     this.roundStartsMs[this.round % maxRounds] = nowMs;
     return this.round;
   }
 
-  /** When a round was sent; undefined where it is too long ago, or was none. */
+  /** Returns when a round was sent, or undefined if the round is too old or never existed. */
   roundStart(round: number): number | undefined {
     const age = this.round - round;
     return age < 0 || age >= maxRounds || round === 0 ? undefined : this.roundStartsMs[round % maxRounds];

@@ -1,4 +1,4 @@
-/** Messages from bytes that anybody may have sent: what is not well-formed in every field gives a DecodeError. */
+/** Decodes ownership messages from untrusted bytes. Any malformed field causes a DecodeError. */
 import { ByteReader, DecodeError, latin1Text, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, isSubjectToken, readFrameType } from '#libs/protocol/wire';
 import { OWNERSHIP_BOUNDS } from './bounds.js';
@@ -12,7 +12,7 @@ import {
 } from './messages.js';
 import { FORGOTTEN, NOWHERE, type Position } from './shard-log.js';
 
-/** Reads one frame whose records are of partitions below `partitionCount`, each of them once. */
+/** Decodes one frame. Each record must name a distinct partition below `partitionCount`. */
 export function decodeOwnership(frame: Uint8Array, partitionCount: number): OwnershipMessage {
   const type = readFrameType(frame);
   const reader = new ByteReader(frame, FRAME_HEADER_BYTES);

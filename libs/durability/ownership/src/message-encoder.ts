@@ -4,7 +4,7 @@ import { OWNERSHIP_BOUNDS } from './bounds.js';
 import { MESSAGE_FRAMES } from './message-format.js';
 import { OWNERSHIP_VERSION, type OwnershipMessage } from './messages.js';
 
-/** The message as a frame of its own. */
+/** Encodes a message as one frame. */
 export function encodeOwnership(message: OwnershipMessage): Uint8Array {
   const { type, from, records } = message;
   assert(isSubjectToken(from), `node id ${JSON.stringify(from)}: use 1 to 64 letters, digits, "-" and "_"`);

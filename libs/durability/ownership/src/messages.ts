@@ -1,7 +1,24 @@
 /**
- * What nodes say to each other about ownership, in batches: one frame (libs/protocol/wire) for many partitions. The payload begins
- * with format version u8 and the sender's node id (length u8, ASCII), RENEW and GRANTED go on with round u32, then come
- * count u16 and so many records. All numbers are little-endian and unsigned.
+ * The messages of the ownership protocol. They are batched: one frame (libs/protocol/wire) covers many partitions. All
+ * integers in the payload are unsigned and little-endian.
+ *
+ * | field     | type  | meaning                                   |
+ * | --------- | ----- | ----------------------------------------- |
+ * | version   | u8    | The format version                        |
+ * | id length | u8    | Length of the sender's node id            |
+ * | sender    | ASCII | The sender's node id                      |
+ * | round     | u32   | The renewal round; RENEW and GRANTED only |
+ * | count     | u16   | Number of records                         |
+ * | records   |       | See below                                 |
+ *
+ * Every record starts with partition u16 and epoch u32. These fields follow:
+ *
+ * | message               | further fields                                                |
+ * | --------------------- | ------------------------------------------------------------- |
+ * | SEAL, RENEW, RELEASED | None                                                          |
+ * | GRANTED               | Sealed epoch u32                                              |
+ * | SEALED                | Sealed epoch u32; last record's epoch u32 and sequence u64    |
+ * | FETCH                 | Last requested record's epoch u32 and sequence u64            |
  */
 import type { Position } from './shard-log.js';
 
@@ -14,13 +31,13 @@ interface Asked {
 }
 
 interface Answered extends Asked {
-  /** The epoch that the owner has sealed: the one that was asked for, or a later one, which refuses it. */
+  /** The owner's sealed epoch: the requested one, or a later one if the request is rejected. */
   readonly sealedEpoch: number;
 }
 
 /** partition u16, epoch u32 */
 export type SealRequest = Asked;
-/** partition u16, epoch u32, sealed epoch u32, last record's epoch u32 and sequence u64 (zeros in a refusal; 0 and 1: the log was damaged) */
+/** `last` is all zeros in a rejection, and epoch 0 with sequence 1 if the owner's log was damaged. */
 export interface SealAnswer extends Answered {
   readonly last: Position;
 }
@@ -28,7 +45,7 @@ export interface SealAnswer extends Answered {
 export type RenewRequest = Asked;
 /** partition u16, epoch u32, sealed epoch u32 */
 export type RenewAnswer = Answered;
-/** partition u16, epoch u32: its primary relies on no promise any more */
+/** Announces that the epoch's primary no longer relies on any lease. */
 export type Release = Asked;
 /** partition u16, epoch u32, the last record that is wanted: epoch u32 and sequence u64 */
 export interface FetchRequest extends Asked {

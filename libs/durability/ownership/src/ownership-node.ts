@@ -1,11 +1,11 @@
 /**
- * One storage node's part in ownership: as an owner it seals and grants leases, as a candidate it is promoted, as primary
- * it renews its leases. No clock, disk or network of its own; each call may leave effects, which {@link takeEffects}
- * hands out. The host owes it
+ * One storage node's part in the ownership protocol. As an owner it seals epochs and grants leases, as a candidate it
+ * runs a promotion, and as primary it renews its leases. It has no clock, disk or network of its own: any call may
+ * queue effects, which {@link takeEffects} returns. The host must provide:
  *
- * - times of one monotonic clock, read after the input that they come with has arrived;
+ * - times from one monotonic clock, each read after the accompanying input has arrived;
  * - a {@link tick} at least every 50 ms;
- * - a disk that keeps what it has acknowledged: a node that lost its disk is another node, under another id.
+ * - a disk that keeps every acknowledged write. A node that lost its disk must rejoin under a new id.
  */
 import { absentOf, checkAssignment, type PartitionAssignment } from './assignment.js';
 import { OWNERSHIP_TIMES, type OwnershipTimes } from './bounds.js';
@@ -21,9 +21,9 @@ import { OWNERSHIP_RULES, type OwnershipRules } from './rules.js';
 import { NOWHERE, type ShardLog, type TailRequest } from './shard-log.js';
 
 export interface OwnershipOptions {
-  /** This node's id, a token as in bus subjects. */
+  /** This node's id, which must be a valid bus subject token. */
   readonly self: string;
-  /** The saved epoch of each partition, as many as there are partitions; zeros at the first start. */
+  /** The saved epoch of each partition; its length is the partition count. All zeros at the first start. */
   readonly stored: Uint32Array;
   readonly nowMs: number;
   readonly log: ShardLog;
@@ -34,7 +34,7 @@ export interface OwnershipOptions {
 const NO_EFFECTS: readonly OwnershipEffect[] = [];
 
 export class OwnershipNode {
-  /** Before this time reads that must see what was committed may be answered, per partition: for the hot path. */
+  /** By partition, for the hot path: reads that must see all committed writes may be served before this time. */
   readonly validUntilMs: Float64Array;
   private readonly self: string;
   private readonly log: ShardLog;
@@ -70,7 +70,10 @@ export class OwnershipNode {
     });
   }
 
-  /** The partition as the coordinators' table has it. Of what is known already only the absent may be news, and that the outgoing are out; what is older is none. */
+  /**
+   * Applies a partition's assignment from the coordinators' table. For an epoch that is already assigned, only the
+   * absent owners and the removal of the outgoing owners can be new. Older epochs are ignored.
+   */
   assign(assignment: PartitionAssignment, nowMs: number): void {
     checkAssignment(assignment);
     const { partition, epoch } = assignment;
@@ -93,7 +96,7 @@ export class OwnershipNode {
     } else this.promote(assignment, nowMs);
   }
 
-  /** A frame from another node. DecodeError where it is not well-formed. */
+  /** Handles a frame from another node. Throws DecodeError if it is malformed. */
   receive(frame: Uint8Array, nowMs: number): void {
     const message = decodeOwnership(frame, this.grantor.partitionCount);
     this.handle(message, nowMs);
@@ -110,7 +113,7 @@ export class OwnershipNode {
     this.promotionOf(partition, epoch)?.onTail(attempt, isWhole, nowMs);
   }
 
-  /** Entries have come in place of the log that this node has asked for, and more may follow. */
+  /** Reports that snapshot entries have arrived in place of the requested log tail, and that more may follow. */
   onTailProgress(partition: number, nowMs: number): void {
     this.promotions.get(partition)?.onTailProgress(nowMs);
   }
@@ -121,8 +124,9 @@ export class OwnershipNode {
   }
 
   /**
-   * This node is the partition's sole owner, whose predecessor has handed everything over: it needs nobody's word and serves at
-   * once, until it is asked to seal a later epoch. Answers false where it knows of one already.
+   * Makes this node serve immediately as the partition's sole owner, after its predecessor has transferred everything.
+   * It needs no other node's seal, and serves until it is asked to seal a later epoch. Returns false if it already
+   * knows a later epoch.
    */
   leadAlone(partition: number, epoch: number, nowMs: number): boolean {
     const { self, times, rules, actions } = this;
@@ -137,7 +141,10 @@ export class OwnershipNode {
     return true;
   }
 
-  /** This node does not lead the partition under this epoch any more: who is no owner, but has learnt from it, is free to seal. */
+  /**
+   * Tells these nodes that this node no longer leads the partition in this epoch, so that they may seal immediately.
+   * This also frees nodes that are not owners but replicated from it as learners.
+   */
   release(partition: number, epoch: number, owners: readonly string[]): void {
     for (const owner of owners) {
       if (owner === this.self) this.grantor.release(partition, epoch);
@@ -145,60 +152,67 @@ export class OwnershipNode {
     }
   }
 
-  /** Asks another owner for its records up to `upTo`; it answers through the log, or not at all. */
+  /** Requests another owner's records up to `upTo`. The reply arrives through the log, if at all. */
   askForTail({ partition, epoch, from, upTo }: TailRequest): void {
     this.outbox.fetch(from, { partition, epoch, upTo });
   }
 
-  /** Whether a record that the primary of this epoch has sent may be taken into the log; `unsaved`: not yet. */
+  /** Checks whether a record from this epoch's primary may be appended to the log. `unsaved` means not yet. */
   admits(partition: number, epoch: number): GrantVerdict {
     const verdict = this.grantor.admits(partition, epoch);
     this.stop(partition, this.grantor.knownEpoch(partition), 'superseded');
     return verdict;
   }
 
-  /** Asked when a record is durable and its acknowledgement is about to leave; `granted` makes it a promise. */
+  /**
+   * Call when a record is durable, just before acknowledging it. With `granted`, the acknowledgement grants a lease.
+   */
   acknowledge(partition: number, epoch: number, nowMs: number): GrantVerdict {
     return this.grantor.grant(partition, epoch, nowMs);
   }
 
-  /** An owner, maybe this one, has acknowledged an append that this node, as primary, had sent at `sentAtMs`. */
+  /** Records that an owner, possibly this node, acknowledged an append that this node sent as primary at `sentAtMs`. */
   onAcknowledged(partition: number, epoch: number, owner: string, sentAtMs: number, nowMs: number): void {
     this.holder.onPromise(partition, epoch, owner, sentAtMs, nowMs);
   }
 
-  /** An owner has refused an append since it knows a later epoch. */
+  /** Records that an owner rejected an append because it knows a later epoch. */
   onRefused(partition: number, sealedEpoch: number): void {
     this.stop(partition, sealedEpoch, 'superseded');
   }
 
-  /** Whether this node is primary of the partition and a majority promises that there is no other. */
+  /** Whether this node is the partition's primary and holds leases from a majority, so that no other primary exists. */
   holds(partition: number, nowMs: number): boolean {
     return this.holder.holds(partition, nowMs) && this.isServing(partition);
   }
 
-  /** Not while it only finishes what it has begun. */
+  /** Whether this node serves the partition as primary. False while it is only finishing pending work to step down. */
   isServing(partition: number): boolean {
     return this.promotions.get(partition)?.state === 'serving' && !this.farewells.has(partition);
   }
 
-  /** Whether this node has begun an epoch of the partition and not given it up: nobody has anything to tell it then. */
+  /**
+   * Whether this node has begun an epoch of the partition and still leads it, so that it needs no records from others.
+   */
   hasBegun(partition: number): boolean {
     const state = this.promotions.get(partition)?.state;
     return state === 'starting' || state === 'serving';
   }
 
-  /** As a candidate or primary of the epoch; undefined where this node is neither. */
+  /** Returns this node's state as candidate or primary of the epoch, or undefined if it is neither. */
   stateOf(partition: number, epoch: number): PromotionState | undefined {
     return this.promotionOf(partition, epoch)?.state;
   }
 
-  /** Nothing below this epoch is taken here. */
+  /** Returns the lowest epoch whose records this node accepts. */
   sealedEpoch(partition: number): number {
     return this.grantor.knownEpoch(partition);
   }
 
-  /** To be called when records may have been committed: a primary that only finishes hears now of what was held back. */
+  /**
+   * Completes graceful step-downs whose pending work is done, and processes the assignments and seal requests that they
+   * deferred. Call it whenever records may have been committed.
+   */
   endFarewells(nowMs: number): void {
     for (const { assignment, seal } of this.farewells.takeEnded(nowMs)) {
       if (assignment !== undefined && assignment.epoch > this.assigned[assignment.partition])
@@ -217,7 +231,7 @@ export class OwnershipNode {
     this.renew(nowMs);
   }
 
-  /** What has come up since the last call, in order. */
+  /** Returns the effects queued since the last call, in order. */
   takeEffects(): readonly OwnershipEffect[] {
     const seals = this.grantor.takeUnsaved();
     if (seals.length > 0) this.effects.push({ kind: 'save', seals });

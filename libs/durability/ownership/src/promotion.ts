@@ -1,8 +1,8 @@
 /**
- * How a candidate becomes primary of one partition under one epoch: it has a majority of the owners seal, fetches the log of
- * the one that is furthest, commits `EpochStarted` in a majority, then serves. The steps are those of a view change
- * (Liskov and Cowling, "Viewstamped Replication Revisited", 2012); that owners of two sets must seal while owners are being
- * replaced follows Lamport, Malkhi and Zhou, "Vertical Paxos", 2009.
+ * Promotes a candidate to primary of one partition in one epoch. The candidate gets a majority of the owners to seal,
+ * fetches the most advanced log, commits `EpochStarted` on a majority, and then serves. These are the steps of a view
+ * change (Liskov and Cowling, "Viewstamped Replication Revisited", 2012). While owners are being replaced, both sets
+ * must seal, following Lamport, Malkhi and Zhou, "Vertical Paxos", 2009.
  */
 import { absentOf, type PartitionAssignment } from './assignment.js';
 import { OWNERSHIP_BOUNDS, type OwnershipTimes } from './bounds.js';
@@ -12,26 +12,27 @@ import { comparePositions, FORGOTTEN, type Position } from './shard-log.js';
 export type PromotionState = 'sealing' | 'fetching' | 'starting' | 'serving' | 'given-up';
 
 /**
- * Why a candidate or primary is none any more.
- * - `moved-on`: the coordinators have committed a later epoch;
- * - `superseded`: an owner knows a later epoch;
- * - `no-majority`: too few owners have sealed in {@link OWNERSHIP_BOUNDS.maxSealRounds} rounds;
- * - `no-tail`: nobody has given away the log that is furthest, or the candidate has no whole log itself;
- * - `not-started`: `EpochStarted` was not committed in time;
- * - `spent`: an earlier life of this process had begun this epoch.
+ * Why a node stopped being candidate or primary:
  *
- * All but the first two need a new epoch from the coordinators.
+ * - `moved-on`: the coordinators committed a later epoch;
+ * - `superseded`: an owner knows a later epoch;
+ * - `no-majority`: too few owners sealed within {@link OWNERSHIP_BOUNDS.maxSealRounds} rounds;
+ * - `no-tail`: no owner sent the most advanced log, or the candidate's own log is incomplete;
+ * - `not-started`: `EpochStarted` was not committed in time;
+ * - `spent`: an earlier incarnation of this node had already begun this epoch.
+ *
+ * All but the first two require a new epoch from the coordinators.
  */
 export type StopReason = 'moved-on' | 'superseded' | 'no-majority' | 'no-tail' | 'not-started' | 'spent';
 
-/** What a promotion has done. */
+/** The actions that a promotion asks its node to perform. */
 export interface PromotionActions {
   askToSeal(owner: string, promotion: Promotion): void;
   fetch(from: string, upTo: Position, attempt: number, promotion: Promotion): void;
-  /** `forgotten`: owners that have sealed and do not know what they had. */
+  /** `forgotten` lists the owners that sealed but do not know which records they had. */
   start(promotion: Promotion, forgotten: ReadonlySet<string>): void;
   serve(promotion: Promotion): void;
-  /** `hasServed`: until now it was the primary. */
+  /** `hasServed` is true if the node was the primary until now. */
   giveUp(reason: StopReason, promotion: Promotion, hasServed: boolean): void;
 }
 
@@ -54,7 +55,9 @@ export class Promotion {
   private absent: readonly string[];
   private asksOutgoing: boolean;
 
-  /** Asks all owners at once, or a predecessor first; `isAlone`: there is nobody to ask, so that it serves already. */
+  /**
+   * Asks all owners to seal, or only the predecessor at first. With `isAlone`, it asks no one and serves immediately.
+   */
   constructor(
     readonly assignment: PartitionAssignment,
     private readonly self: string,
@@ -79,7 +82,9 @@ export class Promotion {
     else for (const owner of this.asked) actions.askToSeal(owner, this);
   }
 
-  /** An owner has sealed, and its log ends there. What it says again is what counts. */
+  /**
+   * Records that an owner sealed and that its log ends at `position`. An owner's latest reply replaces earlier ones.
+   */
   onSealed(owner: string, position: Position, nowMs: number): void {
     if (this.state !== 'sealing' || !this.asked.includes(owner)) return;
     this.answers.delete(owner);
@@ -92,8 +97,9 @@ export class Promotion {
   }
 
   /**
-   * This node has sealed, and lacks some of what it has had. Another owner has to lead; where there is none, those before it have
-   * everything: until an epoch of the present owners is served, nothing is committed without a majority of them.
+   * Reports that this node sealed but lacks some records that it once had. Another owner must lead. If there is none,
+   * the outgoing owners have every record, because nothing commits without a majority of them until an epoch of the
+   * current owners is served.
    */
   onIncomplete(nowMs: number): void {
     const { owners, outgoing } = this.assignment;
@@ -104,31 +110,36 @@ export class Promotion {
     if (this.isSealed()) this.afterSealing(nowMs);
   }
 
-  /** More owners are gone by now: see {@link PartitionAssignment.absent}. */
+  /** Updates the owners that are not waited for; see {@link PartitionAssignment.absent}. */
   excuse(absent: readonly string[], nowMs: number): void {
     this.absent = absent;
     if (this.state === 'sealing' && this.isSealed()) this.afterSealing(nowMs);
   }
 
-  /** The coordinators have let the owners before go: these give up what they had, and answer no more. */
+  /** Reports that the coordinators dismissed the outgoing owners, which discard their data and no longer reply. */
   dismissOutgoing(nowMs: number): void {
     this.asksOutgoing = false;
     if (this.state === 'sealing' && this.isSealed()) this.afterSealing(nowMs);
   }
 
-  /** The answer to a request for a tail. A source that cannot give it away counts only where another log reaches as far. */
+  /**
+   * Handles the result of a tail request. A source that cannot send its tail still counts toward the majority only if
+   * another available log reaches as far.
+   */
   onTail(attempt: number, isWhole: boolean, nowMs: number): void {
     if (this.state !== 'fetching' || attempt !== this.fetches) return;
     if (isWhole) this.start(nowMs);
     else this.dropSource(nowMs);
   }
 
-  /** Whoever was asked for its log sends its entries, which may be many: others are not asked for as long as that goes on. */
+  /**
+   * Extends the fetch timeout while the source sends its entries, which may be many, so that no other owner is asked.
+   */
   onTailProgress(nowMs: number): void {
     if (this.state === 'fetching') this.dueMs = nowMs + this.times.fetchMs;
   }
 
-  /** `EpochStarted` is committed in a majority. */
+  /** Reports that `EpochStarted` is committed on a majority. */
   onStarted(): void {
     if (this.state === 'starting') this.serve();
   }

@@ -1,33 +1,33 @@
 import { LEASE_MARGIN } from './bounds.js';
 
 /**
- * The conditions on which safety rests, each in one place. A node can be built with one of them changed, so that
- * simulations can show that their checkers notice; nothing else has a use for that.
+ * The conditions on which the protocol's safety depends, each defined in one place. A node can be built with one of
+ * them changed, solely so that simulations can show that their checkers detect the violation.
  */
 export interface OwnershipRules {
-  /** Seals that a candidate needs, of so many owners. */
+  /** The number of seals that a candidate needs from this many owners. */
   sealsNeeded(owners: number): number;
-  /** A candidate needs its own seal as well: once that is saved, no later life of it begins the epoch again. */
+  /** A candidate also needs its own seal. Once that is saved, no later incarnation of it begins the same epoch. */
   readonly sealsItself: boolean;
-  /** An owner answers a seal only once what it has promised to an earlier primary has run out. */
+  /** An owner confirms a seal only after its lease to an earlier primary has expired. */
   hasRunOut(promisedUntilMs: number, nowMs: number): boolean;
-  /** What an owner that starts may have promised in an earlier life, which it does not remember. */
+  /** How long a starting owner must honour a lease that its previous incarnation may have granted. */
   forgottenPromiseMs(leaseMs: number): number;
-  /** An owner acknowledges nothing of an epoch below the one that it has sealed. */
+  /** An owner acknowledges nothing from an epoch below the one that it has sealed. */
   isStale(epoch: number, sealedEpoch: number): boolean;
-  /** From when the holder counts a promise. */
+  /** The time from which the holder counts a lease. */
   promisedFrom(sentAtMs: number, arrivedAtMs: number): number;
-  /** For how long the holder relies on it. */
+  /** How long the holder relies on a lease. */
   reliesOnFor(leaseMs: number): number;
-  /** Owners of the last epoch that has certainly started must seal too, where they are others. */
+  /** The owners of the last epoch known to have started must also seal, if they differ from the current owners. */
   readonly sealsOutgoing: boolean;
-  /** The word of an owner that has forgotten what it had does not count for what was committed. */
+  /** The seal of an owner that lost its records is no evidence of what was committed. */
   readonly doubtsForgotten: boolean;
-  /** An epoch that its candidate began in an earlier life is begun by nobody again. */
+  /** An epoch that its candidate began before a restart is never begun again. */
   readonly isSpentByRestart: boolean;
-  /** A candidate whose log is behind fetches what it lacks before it starts. */
+  /** A candidate whose log is behind fetches the missing records before it starts. */
   readonly fetchesTail: boolean;
-  /** A candidate serves once its start is committed by a majority. */
+  /** A candidate serves only once a majority has committed its `EpochStarted`. */
   readonly servesOnceStarted: boolean;
 }
 

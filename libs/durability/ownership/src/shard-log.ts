@@ -1,61 +1,67 @@
-/** Where an event stands in a partition's log: the epoch whose primary wrote it, and its number from 1. */
+/** An event's position in a partition's log: the epoch of the primary that wrote it, and its sequence number from 1. */
 export interface Position {
   readonly epoch: number;
   readonly sequence: number;
 }
 
-/** Of an empty log. */
+/** The position of an empty log. */
 export const NOWHERE: Position = { epoch: 0, sequence: 0 };
 
 /**
- * In place of a position: the log was damaged, so the owner has sealed and does not know what it had. On the wire it is what no log can
- * end with. Compared by identity.
+ * Sent in place of a position by an owner that sealed but whose log was damaged, so that it does not know which records
+ * it had. On the wire it is a position at which no log can end. Compared by identity.
  */
 export const FORGOTTEN: Position = { epoch: 0, sequence: 1 };
 
-/** Below 0 where `a` is behind `b`: a later epoch is always further, however few records it has. */
+/** Returns a negative number if `a` is behind `b`. A later epoch is always ahead, however few records it has. */
 export function comparePositions(a: Position, b: Position): number {
   return a.epoch - b.epoch || a.sequence - b.sequence;
 }
 
 /**
- * What ownership asks of the log of events behind a partition. Answers come later, as inputs of the node. The log in turn
+ * What the ownership protocol requires of a partition's event log. Results arrive later, as inputs to the node. In
+ * turn, the log must:
  *
- * - takes a record only where {@link OwnershipNode.admits} says so, and only behind the record that its sender names
- *   (what does not match is cut off, never skipped);
- * - acknowledges it once it is durable and {@link OwnershipNode.acknowledge} has said `granted`, then and not before;
- * - counts as committed what a majority of the configured owners has acknowledged, up to a record of the primary's own
- *   epoch (records of earlier ones are committed by those behind them, as in Raft, §5.4.2 of its paper);
- * - tells {@link OwnershipNode.onAcknowledged} of every acknowledgement, with the time at which what it answers was sent.
+ * - accept a record only if {@link OwnershipNode.admits} allows it, and only directly after the record that its sender
+ *   names (records that do not match are truncated, never skipped);
+ * - acknowledge a record as soon as it is durable and {@link OwnershipNode.acknowledge} has returned `granted`, and
+ *   never earlier;
+ * - treat as committed what a majority of the configured owners has acknowledged, up to a record of the primary's own
+ *   epoch (records of earlier epochs are committed by the records that follow them, as in §5.4.2 of the Raft paper);
+ * - report every acknowledgement to {@link OwnershipNode.onAcknowledged}, with the time at which the acknowledged
+ *   append was sent.
  */
 export interface ShardLog {
   /**
-   * The last durable record; never above the epoch that the owner has sealed. While a copy is under way the owner may lack what
-   * it has once acknowledged: then a position such that every log which reaches it has all of that. {@link FORGOTTEN} where no such position
-   * is known, since the log was damaged, until it has been copied anew; undefined where the candidate would not understand that.
+   * Returns the position of the last durable record, which is never above the owner's sealed epoch.
+   *
+   * During a snapshot transfer the owner may lack records that it once acknowledged. It then returns a position such
+   * that every log that reaches it contains all those records. If the log was damaged and no such position is known, it
+   * returns {@link FORGOTTEN} until a new snapshot has been received, or undefined if the candidate would not
+   * understand FORGOTTEN.
    */
   lastPosition(partition: number): Position | undefined;
-  /** Whether somebody waits until records that this node has written as the primary are committed. */
+  /** Whether anything is waiting for records that this node wrote as primary to be committed. */
   isAwaited(partition: number): boolean;
   /**
-   * Whether this node has, or is to have, the partition. Otherwise it neither seals nor promises for anybody: who asks may take it for an
-   * owner that has had records, and this process may have come in that one's place with nothing.
+   * Whether this node holds, or is about to hold, the partition. If not, it neither seals nor grants leases: the
+   * requester may take it for an owner that had records, while this process may have replaced that owner with no data.
    */
   isHeld(partition: number): boolean;
-  /** False while a copy is under way: the log can neither be led nor lent. */
+  /** False during a snapshot transfer, when this node can neither lead with the log nor send it to a candidate. */
   isWhole(partition: number): boolean;
   /**
-   * Makes this node's log equal to that of `from` up to `upTo`, and durable, then answers by `onTail`. `from` gives
-   * records away only while it has sealed exactly this epoch; else, or where it lacks `upTo`, the answer is a failure.
-   * What comes for an earlier attempt, or once this node has sealed a later epoch, changes nothing in the log.
+   * Makes this node's log equal to that of `from` up to `upTo`, makes it durable, and then calls `onTail`. `from` sends
+   * records only while its sealed epoch is exactly this one. Otherwise, or if it lacks `upTo`, the fetch fails. Data
+   * that arrives for an earlier attempt, or after this node has sealed a later epoch, does not change the log.
    */
   fetchTail(tail: TailRequest): void;
-  /** Gives this node's records up to `upTo` to the candidate of this epoch, which this node has sealed. */
+  /** Sends this node's records up to `upTo` to the candidate of this epoch, which this node has sealed. */
   lendTail(loan: TailLoan): void;
   /**
-   * Adds `EpochStarted` to this node's log and replicates it, and what is before it, to the owners; answers by
-   * `onStarted` once that is committed. Owners that have `forgotten` what they had need not have it first, where those that know are
-   * asked for every later epoch as well.
+   * Appends `EpochStarted` to this node's log and replicates it, with all preceding records, to the owners. Calls
+   * `onStarted` once it is committed. The `forgotten` owners need not receive it first, provided that the owners with
+   * intact logs are also asked to seal every later epoch.
    */
   appendEpochStarted(partition: number, epoch: number, forgotten: ReadonlySet<string>): void;
 }
@@ -72,6 +78,6 @@ export interface TailRequest {
   readonly epoch: number;
   readonly from: string;
   readonly upTo: Position;
-  /** Comes back with the answer: an answer to an earlier request is none. */
+  /** Returned with the result, so that results of earlier requests can be ignored. */
   readonly attempt: number;
 }
