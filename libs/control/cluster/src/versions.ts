@@ -22,7 +22,7 @@ export const FEATURES = {
   snapshotHeads: 2,
   /** Compressed frames. In addition, each process advertises whether it can read them; see {@link ZSTD}. */
   compressedFrames: 2,
-  /** Changes of replicated stores as reported by a partition's primary: reply format 2. */
+  /** The change feed of replicated stores, served by each partition's primary: reply format 2. */
   committedChanges: 2,
   /** Entry histories that move with their partitions: an additional kind of MOVE frame. */
   movedHistories: 2,

@@ -1,8 +1,8 @@
 /**
- * Keeps a member that comes and goes from changing the table each time, as route flap damping does with routes
- * (RFC 2439): each change for the worse adds a penalty, which halves in every half-life. A member whose penalty has
- * reached the suppress limit is held: it counts as back only once its penalty has fallen to the reuse limit. So the
- * hold grows with the number of changes, up to four half-lives, and a member that goes once returns at once.
+ * Prevents a flapping member from changing the table each time, in the manner of route flap damping (RFC 2439). Each
+ * change for the worse adds a penalty, which halves every half-life. A member whose penalty reaches the suppress limit
+ * is held back until the penalty falls to the reuse limit. The hold therefore grows with the number of flaps, up to
+ * four half-lives, while a member that fails only once is readmitted immediately.
  */
 const PENALTIES = {
   /** Heartbeats were missed, and the member still served. */

@@ -1,6 +1,7 @@
 /**
- * Hashes noted for a while: a set that may answer "has" by mistake (it keeps 32 of 64 bits) and never "has not". It grows
- * to a bound; beyond, it is full and answers "has" to everything. Open addressing, linear probing.
+ * A temporary set of hashes. It keeps 32 of each hash's 64 bits, so it has false positives but no false negatives. It
+ * grows up to a bound, after which it is full and reports every hash as present. Uses open addressing with linear
+ * probing.
  */
 const FIRST_SLOTS = 16;
 /** Stands for a free slot; a hash that comes out as it is kept as another. */

@@ -16,7 +16,9 @@ export interface EventsRequest {
   readonly kinds: readonly string[];
 }
 
-/** As it is sent: only coordinators of this cluster answer; empty: those of any of its name. */
+/**
+ * A request as sent. Only coordinators of `clusterId` reply; if it is empty, those of any cluster with this name do.
+ */
 export interface SentEventsRequest extends EventsRequest {
   readonly clusterId: string;
 }

@@ -1,7 +1,7 @@
 /**
- * Where many processes live in one thread, as in the simulator, a message to all of them is one array of bytes, and each
- * would decode it anew. They may share what comes of it, since nobody changes a decoded message. A real process sees each
- * message once and keeps nothing.
+ * When many processes run in one thread, as in the simulator, a broadcast is one byte array that each process would
+ * decode again. They can share the result, because decoded messages are never modified. A real process sees each
+ * message once and caches nothing.
  */
 let isShared = false;
 

@@ -38,8 +38,8 @@ export const EVENT_FIELDS = {
 } as const satisfies Record<ClusterEventName, readonly string[]>;
 
 /**
- * What storage nodes tell by themselves, and no coordinator keeps: their index is 0. The node named had gone another way than its
- * partition's primary, or has a clock that differs from those of most others.
+ * Notices that storage nodes publish themselves. They have index 0, and coordinators do not retain them. The named node
+ * had diverged from its partition's primary, or its clock differs from those of most other nodes.
  */
 const NODE_NOTICE_FIELDS = {
   ConflictsSettled: ['partition', 'nodeId', 'adopted', 'theirs', 'ours', 'merged', 'refused'],

@@ -42,25 +42,28 @@ export type ClusterCommand =
       readonly changes: readonly ClusterChange[];
     } & Partial<KnownOfNodes>);
 
-/** What the coordinators know beside the table. */
+/** What the coordinators know about nodes in addition to the table. */
 export interface KnownOfNodes {
-  /** Node ids that have a place among the coordinators, also those that the table never had. */
+  /** The node ids of the coordinator group, including those that were never in the table. */
   readonly coordinators: ReadonlySet<string>;
-  /** Storage nodes that have been silent for so long that nobody need wait for them. */
+  /** Storage nodes that have been silent for so long that they need not be waited for. */
   readonly lost: ReadonlySet<string>;
-  /** Storage nodes whose time differs from that of most others: they lead only what nobody else can. */
+  /** Storage nodes whose clock differs from those of most others. They lead only partitions that no other owner can. */
   readonly wrongClocks: ReadonlySet<string>;
 }
 
 interface WithoutLost {
-  /** Only where the owners that are up can begin without those that are gone: most storage nodes are, and will not be back soon. */
+  /**
+   * Promote only if the live owners can begin without those that are gone. Set when most storage nodes are gone and
+   * will not return soon.
+   */
   readonly withoutLost?: boolean;
 }
 
 export interface MayPromote {
   /**
-   * Whether partitions whose primary goes get another one at once. Not where the coordinator does not hear most of the
-   * storage nodes: it may be the one that is cut off.
+   * Whether partitions that lose their primary get a new one immediately. False if the coordinator does not hear from
+   * most storage nodes, because it may be the one that is cut off.
    */
   readonly promotes?: boolean;
 }

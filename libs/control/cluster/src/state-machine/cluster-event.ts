@@ -54,7 +54,7 @@ export type ClusterEvent =
 
 export type ClusterEventName = ClusterEvent['type'];
 
-/** Of changes that somebody asked for; empty where the coordinator made them by itself. */
+/** The id of the request that caused an event; empty if the coordinator made the change on its own. */
 export interface Requested {
   readonly requestId: string;
 }
