@@ -27,7 +27,7 @@ const MAX_SEED = 0xffff_ffff;
 const MAX_MINUTES = 24 * 60;
 const MAX_COORDINATORS = 5;
 const MAX_PROCESSES = 16;
-const MAX_COPIES = 8;
+const MAX_REPLICAS = 8;
 
 export const USAGE = `usage: npm run chaos -- [flags]
 
@@ -74,7 +74,7 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
     gateways: count('gateways', 1, MAX_PROCESSES),
     keys: count('keys', 4, 10_000),
     clients: count('clients', 1, 1_000),
-    copies: count('copies', 1, MAX_COPIES),
+    copies: count('copies', 1, MAX_REPLICAS),
     results: values.results === undefined ? defaultFolder(seed, now) : resolve(values.results),
   };
 }

@@ -9,8 +9,8 @@ import type { Resources } from '../bench/lib/resources.js';
 import { progress } from '../bench/lib/suite.js';
 import { ChaosCluster } from './cluster/chaos-cluster.js';
 import { whenWhole } from './cluster/whole.js';
-import { judge } from './judge/judge.js';
-import { reportText } from './judge/report.js';
+import { verify } from './verify/verify.js';
+import { reportText } from './verify/report.js';
 import { Load } from './load/load.js';
 import { keyNames, Workload } from './load/operation.js';
 import { Recorder } from './load/recorder.js';
@@ -53,11 +53,11 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   stalls.stop();
 
   progress('the history is judged');
-  const judgement = judge(recorder.history, journal);
-  findings.push(...judgement.findings, ...nemesis.findings, ...cluster.surprises, ...recorder.defects);
+  const verdict = verify(recorder.history, journal);
+  findings.push(...verdict.findings, ...nemesis.findings, ...cluster.surprises, ...recorder.defects);
   findings.push(...missedFaults(faults, journal));
   isClean = findings.length === 0;
-  const report = reportText(recorder, journal, { ...judgement, findings }, stalls.longestMs);
+  const report = reportText(recorder, journal, { ...verdict, findings }, stalls.longestMs);
   conclude(options, report, isClean);
   return isClean;
 }

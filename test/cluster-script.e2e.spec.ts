@@ -103,11 +103,11 @@ describe('a cluster of three storage nodes', () => {
   }, 30_000);
 
   it('starts a process again whose death it has not seen yet, and says where there is none', async () => {
-    const told = cluster.output.length;
+    const reported = cluster.output.length;
     const { pid } = row('storage-3');
     process.kill(pid as number, 'SIGKILL');
     cluster.signal('SIGUSR2');
-    await until('it is ready again', () => /^storage-3 is ready again/m.test(cluster.output.slice(told)));
+    await until('it is ready again', () => /^storage-3 is ready again/m.test(cluster.output.slice(reported)));
     expect(row('storage-3').pid).not.toBe(pid);
     expect(cluster.output).not.toContain('Nothing to start again');
     cluster.signal('SIGUSR2');

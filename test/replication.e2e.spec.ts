@@ -36,7 +36,7 @@ describe('a cluster with three copies of each entry', () => {
   };
 
   /** Storage nodes compare their copies until none has changed its part meanwhile: then all entries are the same everywhere. */
-  const expectSameCopies = (port: number): Promise<void> =>
+  const expectSameReplicas = (port: number): Promise<void> =>
     withRaw(port, async (raw) => {
       const sumOf = (nodes: readonly Record<string, unknown>[], name: string): number =>
         nodes.reduce((sum, node) => sum + Number(node[name]), 0);
@@ -81,7 +81,7 @@ describe('a cluster with three copies of each entry', () => {
     await second.start();
     expect(second.log().map(({ message }) => message)).toContainEqual(expect.stringMatching(/^the log is damaged: /));
     await Promise.all([whenInSync(first), whenInSync(third)]);
-    await expectSameCopies(port);
+    await expectSameReplicas(port);
   }, 120_000);
 
   /** Whether keys of the store with one copy are answered with their value, or by which error. */

@@ -18,7 +18,7 @@ const SLACK_BYTES = 80 * MIB;
 const WARM_UP_BYTES = 24 * MIB;
 const BATCH = 200;
 /** Memory is looked at once in so many batches. */
-const LOOK_EVERY = 4;
+const CHECK_EVERY = 4;
 /** Most entries are small, most bytes are in large ones. */
 const SIZES = [20, 60, 100, 200, 300, 700, 1_500, 4_000, 20_000, 60_000];
 const VALUE = 'x'.repeat(Math.max(...SIZES));
@@ -69,7 +69,7 @@ async function fill(standalone: Standalone, raw: RawConnection, bytes: number): 
       expect(reply).toMatch(OOM);
       refused.push(count + i);
     }
-    if (batches % LOOK_EVERY !== 0 && given < bytes) continue;
+    if (batches % CHECK_EVERY !== 0 && given < bytes) continue;
     highestUsed = Math.max(highestUsed, await used(standalone));
     residents.push(standalone.service.residentBytes());
   }

@@ -47,11 +47,11 @@ export class EngineCache implements TraceCache {
       engine.touch(0, ref, nowMs);
       return true;
     }
-    if (sizeBytes <= this.cacheBytes && this.makeRoom(sizeBytes, nowMs)) this.admit(sizeBytes, nowMs);
+    if (sizeBytes <= this.cacheBytes && this.freeMemory(sizeBytes, nowMs)) this.admit(sizeBytes, nowMs);
     return false;
   }
 
-  private makeRoom(sizeBytes: number, nowMs: number): boolean {
+  private freeMemory(sizeBytes: number, nowMs: number): boolean {
     for (let empty = 0; this.cachedBytes + sizeBytes > this.cacheBytes;) {
       if (this.engine.evict(1, nowMs, this.remove) === 0 && ++empty === MAX_EMPTY_ANSWERS) return false;
     }

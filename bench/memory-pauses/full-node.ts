@@ -15,7 +15,7 @@ import { LARGEST_VALUE_BYTES, MEAN_VALUE_BYTES, PARTITIONS, randomValueBytes } f
 const HASH_SEED = 20_260_101;
 const RANDOM_SEED = 20_260_103;
 /** Keys that are drawn, per key that has room. */
-const KEYS_PER_ROOM = 4;
+const KEYS_PER_SLOT = 4;
 /** Of entries that expire: sets in the time that the shortest expiry takes. */
 const SETS_PER_MS = 100;
 /** A storage node's slices of time in the background. */
@@ -66,9 +66,9 @@ export class FullNode {
       HASH_SEED,
       limitBytes,
     );
-    this.keys = Math.ceil((KEYS_PER_ROOM * limitBytes) / (meanValueBytes + KEY_BYTES));
+    this.keys = Math.ceil((KEYS_PER_SLOT * limitBytes) / (meanValueBytes + KEY_BYTES));
     for (let partition = 0; partition < PARTITIONS; partition++) this.store.setRole(partition, true, true);
-    this.stores.memory.awaited.onRoom = () => (this.isWaiting = false);
+    this.stores.memory.awaited.onCapacity = () => (this.isWaiting = false);
     this.stores.memory.add(this.store);
     this.stores.memory.balance();
   }
@@ -80,8 +80,8 @@ export class FullNode {
   /** At any time until about as much has been set as the store has room for: half of what is there has expired then. */
   private drawExpiry(): number {
     if (!this.expires) return 0;
-    const room = this.limitBytes / (this.meanValueBytes + KEY_BYTES);
-    return this.nowMs + 1 + this.rng.below(Math.ceil(room / SETS_PER_MS));
+    const capacity = this.limitBytes / (this.meanValueBytes + KEY_BYTES);
+    return this.nowMs + 1 + this.rng.below(Math.ceil(capacity / SETS_PER_MS));
   }
 
   /** Sets until twice the limit has been written. */
@@ -154,8 +154,8 @@ export class FullNode {
     const { events, store, stores, partition, bodyAt, bodyLength, nowMs } = this;
     const { buffer } = events.writer;
     this.sets++;
-    const isTight = store.engine.usedBytes >= store.marks.backPressureBytes;
-    if (!isTight && store.entries.set(partition, 0, buffer, bodyAt, bodyLength, nowMs)) {
+    const isUnderPressure = store.engine.usedBytes >= store.marks.backPressureBytes;
+    if (!isUnderPressure && store.entries.set(partition, 0, buffer, bodyAt, bodyLength, nowMs)) {
       events.end();
     } else {
       events.cancel();

@@ -1,5 +1,5 @@
 /** What a placement comes to, whatever the machine: how even it is, for partitions and for keys, and what changes move. */
-import { analyse, HashRing, movedCopies, type Placement } from '#libs/control/ring';
+import { analyse, HashRing, movedReplicas, type Placement } from '#libs/control/ring';
 import { KEY_BYTES, keysOf, nodesOf, placed, routingOf } from './clusters.js';
 
 const FACTORS = [1, 2, 3];
@@ -53,7 +53,7 @@ function ratioOf(previous: Placement, next: Placement): number {
   const fewest = [...new Set([...before.keys(), ...after.keys()])]
     .filter((id) => !before.has(id) || !after.has(id))
     .reduce((sum, id) => sum + (before.get(id) ?? 0) + (after.get(id) ?? 0), 0);
-  return movedCopies(previous, next) / fewest;
+  return movedReplicas(previous, next) / fewest;
 }
 
 function countsOf(placement: Placement): Map<string, number> {

@@ -66,7 +66,7 @@ function drawEpisode(
   // Drawn whether it is used or not, so that what is used changes nothing of what is drawn later.
   const kind = rng.pick(kinds);
   const delayMs = Math.round(rng.between(0, first.lastsMs));
-  const second = aimed(rng, drawFault(rng, cast, kind, delayMs), first);
+  const second = targeted(rng, drawFault(rng, cast, kind, delayMs), first);
   const isDouble = rng.chance(SECOND_FAULT_RATE) && canOverlap(first, second);
   return { calmMs, faults: isDouble ? [first, second] : [first] };
 }
@@ -117,9 +117,9 @@ function drawTargets(rng: SimRng, cast: Cast, kind: FaultKind, hitsStorage: bool
 }
 
 /** The second fault, perhaps at the node of the first. */
-function aimed(rng: SimRng, second: Fault, first: Fault): Fault {
-  const isAimed = rng.chance(SAME_NODE_RATE) && hitsProcesses(second);
-  return isAimed && isAboutItsNode(first) ? { ...second, targets: first.targets } : second;
+function targeted(rng: SimRng, second: Fault, first: Fault): Fault {
+  const isTargeted = rng.chance(SAME_NODE_RATE) && hitsProcesses(second);
+  return isTargeted && isAboutItsNode(first) ? { ...second, targets: first.targets } : second;
 }
 
 const hitsProcesses = ({ kind }: Fault): boolean => kind === 'kill' || kind === 'pause' || kind === 'partition';

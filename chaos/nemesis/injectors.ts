@@ -38,7 +38,7 @@ export const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
     const way = fault.kind === 'partition' ? fault.way : 'both';
     for (const id of fault.targets) world.cut(id, way);
     return async () => {
-      for (const id of fault.targets) world.mend(id);
+      for (const id of fault.targets) world.repair(id);
     };
   },
   disk: async ({ targets }, { cluster, world }) => {

@@ -77,7 +77,7 @@ export class NamespaceWorld implements World {
     if (way !== 'in') run('ip', '-n', id, 'neigh', 'replace', `10.213.${number}.1`, ...misled, 'dev', 'bus');
   }
 
-  mend(id: string): void {
+  repair(id: string): void {
     const number = this.numberOf(id);
     run('ip', 'neigh', 'flush', 'dev', `b${number}`, 'nud', 'permanent');
     run('ip', '-n', id, 'neigh', 'flush', 'dev', 'bus', 'nud', 'permanent');

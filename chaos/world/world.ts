@@ -15,7 +15,7 @@ export interface World {
   hostOf(id: string): string;
   placeOf(id: string, natsPort: number): Place;
   cut(id: string, way: Cut): void;
-  mend(id: string): void;
+  repair(id: string): void;
   /** Uses up what is left of the disk that a data folder is on. */
   fillDisk(folder: string): void;
   emptyDisk(folder: string): void;
@@ -39,7 +39,7 @@ export class LoopbackWorld implements World {
     throw new Error('no link of the loopback can be cut');
   }
 
-  mend(): void {}
+  repair(): void {}
 
   fillDisk(): void {
     throw new Error('the disk is that of the machine');

@@ -59,16 +59,16 @@ export class FilesDisk implements Disk {
     if (!options.create) return this.openExisting(path, OPEN_FLAGS, appendsInline, done);
     this.makeFolderOf(path, (error) => {
       if (error) return fail(done, error);
-      const past = this.failures.pastOf(parentOf(path));
+      const lastFailure = this.failures.lastFailureOf(parentOf(path));
       // After a failure only a new name can be made durable: one that is there may be what was lost.
-      const flags = OPEN_FLAGS | fs.constants.O_CREAT | (past ? fs.constants.O_EXCL : 0);
+      const flags = OPEN_FLAGS | fs.constants.O_CREAT | (lastFailure ? fs.constants.O_EXCL : 0);
       this.openExisting(path, flags, appendsInline, (openError, file) => {
-        if (openError) return fail(done, past && openError.code === 'exists' ? past : openError);
+        if (openError) return fail(done, lastFailure && openError.code === 'exists' ? lastFailure : openError);
         const finish: DiskCallback = (syncError) => {
           if (syncError) file.close(() => fail(done, syncError));
           else done(undefined, file);
         };
-        this.failures.syncFolder(this.root, parentOf(path), finish, past);
+        this.failures.syncFolder(this.root, parentOf(path), finish, lastFailure);
       });
     });
   }
@@ -107,12 +107,12 @@ export class FilesDisk implements Disk {
     const invalid = checkDiskPath(path);
     if (invalid) return answerLater(done, invalid);
     this.enqueue(path, done, (finish) => {
-      const past = this.failures.pastOf(parentOf(path));
+      const lastFailure = this.failures.lastFailureOf(parentOf(path));
       this.calls.unlink(this.absolute(path), (error) => {
         if (error?.code === 'ENOENT') return finish(undefined);
         if (error) return finish(diskErrorOf(error, path));
         this.failures.forget(path);
-        this.failures.syncFolder(this.root, parentOf(path), finish, past);
+        this.failures.syncFolder(this.root, parentOf(path), finish, lastFailure);
       });
     });
   }
@@ -123,11 +123,11 @@ export class FilesDisk implements Disk {
     this.enqueue(to, done, (finish) => {
       this.makeFolderOf(to, (error) => {
         if (error) return finish(error);
-        const past = this.failures.pastOf(parentOf(to));
+        const lastFailure = this.failures.lastFailureOf(parentOf(to));
         this.calls.rename(this.absolute(from), this.absolute(to), (renameError) => {
           if (renameError) return finish(diskErrorOf(renameError, from));
           this.failures.move(from, to);
-          this.syncFoldersOf(from, to, past, finish);
+          this.syncFoldersOf(from, to, lastFailure, finish);
         });
       });
     });
@@ -154,13 +154,13 @@ export class FilesDisk implements Disk {
   }
 
   /** The new name is durable before the old one's absence is. */
-  private syncFoldersOf(from: string, to: string, past: DiskError | undefined, done: DiskCallback): void {
+  private syncFoldersOf(from: string, to: string, lastFailure: DiskError | undefined, done: DiskCallback): void {
     const [source, target] = [parentOf(from), parentOf(to)];
     const next: DiskCallback = (error) => {
       if (error || source === target) done(error);
       else this.failures.syncFolder(this.root, source, done);
     };
-    this.failures.syncFolder(this.root, target, next, past);
+    this.failures.syncFolder(this.root, target, next, lastFailure);
   }
 
   private absolute(path: string): string {
@@ -199,11 +199,11 @@ export class FilesDisk implements Disk {
     this.failures.forget(temporary);
     this.writeSynced(temporary, bytes, (error) => {
       if (error) return this.calls.unlink(this.absolute(temporary), () => done(error));
-      const past = this.failures.pastOf(parentOf(path));
+      const lastFailure = this.failures.lastFailureOf(parentOf(path));
       this.calls.rename(this.absolute(temporary), this.absolute(path), (renameError) => {
         if (renameError) return done(diskErrorOf(renameError, path));
         this.failures.forget(path);
-        this.failures.syncFolder(this.root, parentOf(path), done, past);
+        this.failures.syncFolder(this.root, parentOf(path), done, lastFailure);
       });
     });
   }

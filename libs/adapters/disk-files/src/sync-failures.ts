@@ -28,17 +28,17 @@ export class SyncFailures {
     else this.failures.delete(to);
   }
 
-  /** The last failure of a folder. To be asked before a name in it is changed, and passed as `past` to the sync of that change. */
-  pastOf(folder: string): DiskError | undefined {
+  /** The last failure of a folder. To be asked before a name in it is changed, and passed as `lastFailure` to the sync of that change. */
+  lastFailureOf(folder: string): DiskError | undefined {
     return this.failures.get(folder);
   }
 
   /** fsync of an open file or folder; `path` is the disk's relative path, '' for the root. */
-  sync(fd: number, path: string, done: DiskCallback, past?: DiskError): void {
-    const failed = this.failureSince(path, past);
+  sync(fd: number, path: string, done: DiskCallback, lastFailure?: DiskError): void {
+    const failed = this.failureSince(path, lastFailure);
     if (failed) return queueMicrotask(() => done(failed));
     this.calls.fsync(fd, (error) => {
-      if (!error) return done(this.failureSince(path, past));
+      if (!error) return done(this.failureSince(path, lastFailure));
       const failure = diskErrorOf(error, path);
       this.failures.set(path, failure);
       done(failure);
@@ -46,10 +46,10 @@ export class SyncFailures {
   }
 
   /** fsync of a folder by its path: the step that makes a created, renamed or removed name durable. */
-  syncFolder(root: string, folder: string, done: DiskCallback, past?: DiskError): void {
+  syncFolder(root: string, folder: string, done: DiskCallback, lastFailure?: DiskError): void {
     this.calls.open(folder === '' ? root : `${root}/${folder}`, 'r', (error, fd) => {
       if (error) return done(diskErrorOf(error, folder));
-      this.sync(fd, folder, (failure) => this.calls.close(fd, () => done(failure)), past);
+      this.sync(fd, folder, (failure) => this.calls.close(fd, () => done(failure)), lastFailure);
     });
   }
 
@@ -61,9 +61,9 @@ export class SyncFailures {
     });
   }
 
-  private failureSince(path: string, past: DiskError | undefined): DiskError | undefined {
+  private failureSince(path: string, lastFailure: DiskError | undefined): DiskError | undefined {
     const failure = this.failures.get(path);
-    return failure === past ? undefined : failure;
+    return failure === lastFailure ? undefined : failure;
   }
 }
 

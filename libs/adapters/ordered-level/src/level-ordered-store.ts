@@ -39,11 +39,11 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   get(key: Uint8Array, done: DiskCallback<Uint8Array | undefined>): void {
-    this.look(done, () => this.level.get(key));
+    this.query(done, () => this.level.get(key));
   }
 
   read(range: OrderedRange, options: OrderedReadOptions, done: DiskCallback<readonly OrderedEntry[]>): void {
-    this.look(done, async () => {
+    this.query(done, async () => {
       const { isReverse, maxEntries, maxBytes } = options;
       const iterator = this.level.iterator({
         gte: range.from,
@@ -66,7 +66,7 @@ export class LevelOrderedStore implements OrderedStore {
   }
 
   approximateBytes({ from, to }: OrderedRange, done: DiskCallback<number>): void {
-    this.look(done, () => this.level.approximateSize(from, to));
+    this.query(done, () => this.level.approximateSize(from, to));
   }
 
   close(done: DiskCallback): void {
@@ -90,7 +90,7 @@ export class LevelOrderedStore implements OrderedStore {
     this.settle(outcome, done);
   }
 
-  private look<T>(done: DiskCallback<T>, run: () => Promise<T>): void {
+  private query<T>(done: DiskCallback<T>, run: () => Promise<T>): void {
     if (this.isClosed) return this.settle(Promise.reject(this.closedError()), done);
     const outcome = run();
     this.reads.add(outcome);

@@ -1,5 +1,5 @@
 /** The interface through which storage commands read and restore history. See docs/guides/history.md. */
-import type { HistoryRow, PastEntry } from '#libs/data/history';
+import type { HistoryRow, HistoricalEntry } from '#libs/data/history';
 
 /**
  * The result of a history query. `later` means that the data is being read from disk: the command returns `wait-disk`
@@ -43,7 +43,7 @@ export interface EntryHistory {
   /** Returns the versions of the request's first key, newest first. */
   versions(maxCount: number): HistoryAnswer<readonly HistoryRow[]>;
   /** Returns the entry of the request's first key as of `atMs`, or undefined if the key did not exist then. */
-  entryAt(atMs: number): HistoryAnswer<PastEntry | undefined>;
+  entryAt(atMs: number): HistoryAnswer<HistoricalEntry | undefined>;
   /** Runs one batch of a restore in the operation's partition. */
   restore(step: RestoreStep): HistoryAnswer<RestoredPiece>;
 }

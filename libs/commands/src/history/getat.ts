@@ -28,12 +28,12 @@ export const getat = defineStorageCommand({
 
 function execute(context: StorageContext): Outcome {
   const { request, reply, nowMs } = context;
-  const past = context.history;
-  if (past === undefined) return failWith(context, NO_HISTORY);
+  const entryHistory = context.history;
+  if (entryHistory === undefined) return failWith(context, NO_HISTORY);
   const atMs = parseTime(argumentText(request, 2), nowMs);
   if (atMs === undefined) return failWith(context, NO_TIME);
   if (atMs > nowMs + MAX_AHEAD_MS) return failWith(context, FUTURE);
-  const answer = past.entryAt(Math.min(atMs, nowMs));
+  const answer = entryHistory.entryAt(Math.min(atMs, nowMs));
   if (answer === 'later') return 'wait-disk';
   if (!answer.ok) return failWith(context, answer.error);
   const entry = answer.value;

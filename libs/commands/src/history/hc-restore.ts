@@ -47,9 +47,9 @@ function execute(context: StorageContext): Outcome {
   if (mode === undefined || pattern === 'malformed' || from === 'malformed') return fail(context, 'SYNTAX');
   if (atMs === undefined || atMs < 0 || database === undefined) return fail(context, 'NOT_AN_INTEGER');
   if (database < 0 || database >= DATABASE_COUNT) return fail(context, 'SYNTAX');
-  const past = context.history;
-  if (past === undefined) return failWith(context, NO_HISTORY);
-  const answer = past.restore({ mode, atMs, database, pattern, from });
+  const entryHistory = context.history;
+  if (entryHistory === undefined) return failWith(context, NO_HISTORY);
+  const answer = entryHistory.restore({ mode, atMs, database, pattern, from });
   if (answer === 'later') return 'wait-disk';
   if (!answer.ok) return failWith(context, answer.error);
   const { next, set, deleted, left, skipped } = answer.value;

@@ -40,9 +40,9 @@ function execute(context: StorageContext): Outcome {
     if (given === undefined || given < 1) return fail(context, 'NOT_AN_INTEGER');
     count = Math.min(given, MAX_COUNT);
   }
-  const past = context.history;
-  if (past === undefined) return failWith(context, NO_HISTORY);
-  const answer = past.versions(count);
+  const entryHistory = context.history;
+  if (entryHistory === undefined) return failWith(context, NO_HISTORY);
+  const answer = entryHistory.versions(count);
   if (answer === 'later') return 'wait-disk';
   if (!answer.ok) return failWith(context, answer.error);
   reply.arrayHeader(answer.value.length);

@@ -32,40 +32,39 @@ const REFUSED: Readonly<Record<string, readonly [advice: string, ...wrong: strin
 };
 
 /** What is wrong with a store that each field alone would allow, with what the client then reads. */
-const UNFIT: readonly (readonly [options: string, type: 'general' | 'session', changes: StoreChanges, told: string])[] =
+const UNFIT: readonly (readonly [
+  options: string,
+  type: 'general' | 'session',
+  changes: StoreChanges,
+  reported: string,
+])[] = [
+  ['IDLE 5', 'general', { idleTtlMs: 5 }, 'IDLE 5: is for stores of type session; use 0'],
+  ['MAXDISK 1mb', 'general', { maxDiskBytes: 1048576 }, 'MAXDISK 1048576: is for stores with the engine tiered; use 0'],
   [
-    ['IDLE 5', 'general', { idleTtlMs: 5 }, 'IDLE 5: is for stores of type session; use 0'],
-    [
-      'MAXDISK 1mb',
-      'general',
-      { maxDiskBytes: 1048576 },
-      'MAXDISK 1048576: is for stores with the engine tiered; use 0',
-    ],
-    [
-      'ENGINE tiered TIMESTAMPS yes',
-      'general',
-      { engine: 'tiered', timestamps: true },
-      'TIMESTAMPS yes: a tiered store cannot keep them; leave it out',
-    ],
-    [
-      'ENGINE tiered FILTER ON',
-      'general',
-      { engine: 'tiered', filter: { enabled: true } },
-      'FILTER ON: a tiered store answers misses from memory without one; leave it out',
-    ],
-    [
-      'ENGINE tiered HISTORY 5',
-      'general',
-      { engine: 'tiered', historyMs: 5 },
-      'HISTORY 5: a tiered store has no history; use 0',
-    ],
-    [
-      'ENGINE tiered POLICY session',
-      'session',
-      { engine: 'tiered' },
-      'ENGINE "tiered": is not for stores of type session; use memory',
-    ],
-  ];
+    'ENGINE tiered TIMESTAMPS yes',
+    'general',
+    { engine: 'tiered', timestamps: true },
+    'TIMESTAMPS yes: a tiered store cannot keep them; leave it out',
+  ],
+  [
+    'ENGINE tiered FILTER ON',
+    'general',
+    { engine: 'tiered', filter: { enabled: true } },
+    'FILTER ON: a tiered store answers misses from memory without one; leave it out',
+  ],
+  [
+    'ENGINE tiered HISTORY 5',
+    'general',
+    { engine: 'tiered', historyMs: 5 },
+    'HISTORY 5: a tiered store has no history; use 0',
+  ],
+  [
+    'ENGINE tiered POLICY session',
+    'session',
+    { engine: 'tiered' },
+    'ENGINE "tiered": is not for stores of type session; use memory',
+  ],
+];
 
 let bench: GatewayBench;
 beforeEach(() => {
@@ -93,10 +92,10 @@ describe('the options of stores', () => {
     expect(bench.run(`STORE CREATE s TTLPREFIX ${prefix} 5`)).toMatch(new RegExp(`TTLPREFIX '.*' '5': ${advice}`));
   });
 
-  it.each(UNFIT)('%s has the names of options where the coordinator refuses it', (options, type, changes, told) => {
+  it.each(UNFIT)('%s has the names of options where the coordinator refuses it', (options, type, changes, reported) => {
     const faults = storeFaults(alteredStore(storeFromPreset(type, { name: 's' }), changes));
     bench.outcome = { ok: false, code: 'invalid', reason: faults.join('; ') };
-    expect(bench.run(`STORE CREATE s ${options}`)).toContain(told);
+    expect(bench.run(`STORE CREATE s ${options}`)).toContain(reported);
   });
 
   it('are all explained by STORE HELP, and told by COMMAND DOCS', () => {

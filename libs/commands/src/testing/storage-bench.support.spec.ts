@@ -73,7 +73,7 @@ export class StorageBench {
     const { engine, entries } = this.node.store;
     const keyBytes = latin1Bytes(key);
     const entry = entries.collectionEntry();
-    entry.aim(PARTITION, this.database, keyBytes, 0, keyBytes.length);
+    entry.bind(PARTITION, this.database, keyBytes, 0, keyBytes.length);
     entry.prepare(1, this.nowMs, expiresAtMs);
     const element = new ElementView();
     element.valueBuffer = latin1Bytes('x');

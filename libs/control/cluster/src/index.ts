@@ -28,7 +28,7 @@ export {
   type MoveProgress,
   type HeldBack,
   type RaftReport,
-  type ReplicationStanding,
+  type ReplicationStatus,
   type StoreStats,
 } from './messages/heartbeat.js';
 export { CLUSTER_LIMITS } from './limits.js';
@@ -98,14 +98,14 @@ export {
 export { canSpare } from './table/spared-owner.js';
 export {
   canBegin,
-  hasSafeCopies,
+  hasQuorumStore,
   mayReturnEmpty,
   safeFactors,
   storeHiddenBy,
   storesGoneWith,
   storesMissingAt,
   withPlaceOf,
-} from './stores/store-copies.js';
+} from './stores/store-replicas.js';
 export { type ClusterUser, passwordHash, userFault } from './users/user.js';
 export { editedUser, isUserEdit, newUser, type UserEdit } from './users/user-edits.js';
 export {

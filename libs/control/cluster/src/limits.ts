@@ -15,7 +15,7 @@ export const CLUSTER_LIMITS = {
    * Owners of all partitions together, bounded because the table is one message. Allows three owners for each of 16,384
    * partitions, or eight for each of 4,096.
    */
-  maxCopies: 49_152,
+  maxReplicas: 49_152,
   /** Concurrent partition moves. */
   maxMoves: 1024,
   maxStores: 256,
@@ -96,7 +96,7 @@ const LARGEST_PARTITION_BYTES = 16;
 const LARGEST_MOVE_BYTES = 16;
 const LARGEST_COPY_BYTES = 2;
 /** While one owner more or less is taking effect, the owners before count too. */
-const LARGEST_OUTGOING = CLUSTER_LIMITS.maxCopies + CLUSTER_LIMITS.maxPartitions;
+const LARGEST_OUTGOING = CLUSTER_LIMITS.maxReplicas + CLUSTER_LIMITS.maxPartitions;
 const LARGEST_STORE_BYTES = 4 * 64 + 96;
 const LARGEST_TTL_PREFIX_BYTES = CLUSTER_LIMITS.maxTtlPrefixBytes + 24;
 const LARGEST_USER_BYTES = CLUSTER_LIMITS.maxUserNameLength + 34 * CLUSTER_LIMITS.maxPasswords + 12;
@@ -105,7 +105,7 @@ const LARGEST_SETTING_BYTES = CLUSTER_LIMITS.maxSettingPathLength + CLUSTER_LIMI
 assert(
   CLUSTER_LIMITS.maxNodes * LARGEST_NODE_BYTES +
     CLUSTER_LIMITS.maxPartitions * LARGEST_PARTITION_BYTES +
-    (CLUSTER_LIMITS.maxCopies + LARGEST_OUTGOING) * LARGEST_COPY_BYTES +
+    (CLUSTER_LIMITS.maxReplicas + LARGEST_OUTGOING) * LARGEST_COPY_BYTES +
     CLUSTER_LIMITS.maxMoves * LARGEST_MOVE_BYTES +
     CLUSTER_LIMITS.maxStores * LARGEST_STORE_BYTES +
     CLUSTER_LIMITS.maxTtlPrefixesInAll * LARGEST_TTL_PREFIX_BYTES +

@@ -26,7 +26,7 @@ export const FEATURES = {
   committedChanges: 2,
   /** Entry histories that move with their partitions: an additional kind of MOVE frame. */
   movedHistories: 2,
-  /** Owners request entry histories from each other: PAST_ASKED. */
+  /** Owners request entry histories from each other: HISTORY_REQUEST. */
   lentHistories: 2,
   /** An owner whose log was damaged reports that when it seals. */
   forgottenLogs: 2,

@@ -1,7 +1,7 @@
 /** Failure detection for cluster members: phi accrual on heartbeats, SWIM-style indirect probes and flap damping. */
 export { MEMBERSHIP_BOUNDS } from './bounds.js';
 export { FLAP_LIMITS, type Flap } from './flap-damping.js';
-export { MemberMonitor, type JudgedMember, type Judgement, type MonitorCounters } from './member-monitor.js';
+export { MemberMonitor, type MonitoredMember, type Verdict, type MonitorCounters } from './member-monitor.js';
 export {
   DEFAULT_DETECTOR_OPTIONS,
   DEFAULT_MEMBERSHIP_OPTIONS,

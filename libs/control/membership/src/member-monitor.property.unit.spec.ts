@@ -1,6 +1,6 @@
 /** The monitor in random lives of a cluster: what it must never do, and what it must do in the end. */
 import fc from 'fast-check';
-import { MemberMonitor, type JudgedMember } from './member-monitor.js';
+import { MemberMonitor, type MonitoredMember } from './member-monitor.js';
 import { DEFAULT_MEMBERSHIP_OPTIONS } from './options.js';
 import type { ProbeRound } from './probe-round.js';
 
@@ -32,7 +32,7 @@ class Life {
   /** When the last long pause was over: silence before that could not be heard. */
   private resumedMs = 0;
   private readonly monitor: MemberMonitor;
-  private readonly standings = new Map<string, JudgedMember['standing']>();
+  private readonly statuses = new Map<string, MonitoredMember['health']>();
   /** When each was last heard, by a heartbeat or through a probe. */
   private readonly signsMs = new Map<string, number>();
   private readonly heartbeatsMs = new Map<string, number>();
@@ -42,7 +42,7 @@ class Life {
     const rng = { nextU32: () => (drawn = (Math.imul(drawn, 1_664_525) + 1_013_904_223) >>> 0) };
     this.monitor = new MemberMonitor(DEFAULT_MEMBERSHIP_OPTIONS, rng);
     this.monitor.follow(new Set(NAMES), 0);
-    for (const name of NAMES) this.standings.set(name, 'up');
+    for (const name of NAMES) this.statuses.set(name, 'up');
   }
 
   run({ ticks, dead, unheard, pauseMs }: Phase): void {
@@ -53,43 +53,43 @@ class Life {
       NAMES.forEach((name, n) => {
         if ((i + n) % (intervalMs / TICK_MS) === 0 && !has(dead, name) && !has(unheard, name)) this.hear(name);
       });
-      this.judge(dead, unheard);
+      this.checkHealth(dead, unheard);
     }
   }
 
-  standing(name: string): string | undefined {
-    return this.standings.get(name);
+  health(name: string): string | undefined {
+    return this.statuses.get(name);
   }
 
   private hear(name: string): void {
     this.monitor.heard(name, this.nowMs);
     this.signsMs.set(name, this.nowMs);
     this.heartbeatsMs.set(name, this.nowMs);
-    if (this.monitor.heldMs(name, this.nowMs) === 0) this.standings.set(name, 'up');
+    if (this.monitor.heldMs(name, this.nowMs) === 0) this.statuses.set(name, 'up');
   }
 
-  private judge(dead: number, unheard: number): void {
-    const members = NAMES.map((nodeId): JudgedMember => {
+  private checkHealth(dead: number, unheard: number): void {
+    const members = NAMES.map((nodeId): MonitoredMember => {
       const isStorageNode = nodeId !== 'g1';
-      const standing = this.standings.get(nodeId) ?? 'left';
-      return { nodeId, incarnation: 1, isStorageNode, canProbe: isStorageNode, standing };
+      const health = this.statuses.get(nodeId) ?? 'left';
+      return { nodeId, incarnation: 1, isStorageNode, canProbe: isStorageNode, health };
     });
-    for (const judgement of this.monitor.judge(members, this.nowMs)) {
-      if (judgement.type === 'probe') {
-        this.probe(judgement.round, dead, unheard);
+    for (const verdict of this.monitor.checkHealth(members, this.nowMs)) {
+      if (verdict.type === 'probe') {
+        this.probe(verdict.round, dead, unheard);
         continue;
       }
-      const { nodeId, type } = judgement;
+      const { nodeId, type } = verdict;
       const silentMs = this.nowMs - Math.max(this.resumedMs, this.signsMs.get(nodeId) ?? 0);
       if (type === 'down') {
         const heardMs = Math.max(this.resumedMs, this.heartbeatsMs.get(nodeId) ?? 0);
         expect(this.nowMs - heardMs).toBeGreaterThanOrEqual(suspectAfterMs);
-        if (judgement.confirmedByPeers) expect(this.monitor.hearsMajority(members, this.nowMs)).toBe(true);
+        if (verdict.confirmedByPeers) expect(this.monitor.hearsMajority(members, this.nowMs)).toBe(true);
         else expect(silentMs).toBeGreaterThanOrEqual(downAfterMs - TICK_MS);
       } else {
         expect(silentMs).toBeGreaterThan(2 * intervalMs);
       }
-      this.standings.set(nodeId, type);
+      this.statuses.set(nodeId, type);
       this.monitor.flapped(nodeId, type === 'down' ? 'down' : 'suspected', this.nowMs);
     }
   }
@@ -114,7 +114,7 @@ describe('MemberMonitor in random lives', () => {
         const life = new Life();
         for (const each of phases) life.run(each);
         life.run({ ticks: (SETTLED_MS + RETURNED_MS) / TICK_MS, dead, unheard: 0, pauseMs: 0 });
-        for (const name of NAMES) expect([name, life.standing(name)]).toEqual([name, has(dead, name) ? 'down' : 'up']);
+        for (const name of NAMES) expect([name, life.health(name)]).toEqual([name, has(dead, name) ? 'down' : 'up']);
       }),
       { numRuns: 150 },
     );
@@ -126,7 +126,7 @@ describe('MemberMonitor in random lives', () => {
         const life = new Life();
         life.run({ ticks: 50, dead: 0, unheard: 0, pauseMs: 0 });
         life.run({ ticks, dead: 0, unheard: 1 << NAMES.indexOf(name), pauseMs: 0 });
-        expect(life.standing(name)).toBe('suspect');
+        expect(life.health(name)).toBe('suspect');
       }),
       { numRuns: 30 },
     );

@@ -13,17 +13,17 @@ import type { ProbeOutcome, ProbeRound } from './probe-round.js';
 import { ProbeRounds, type RandomNumbers } from './probe-rounds.js';
 
 /** A member as listed in the cluster table. */
-export interface JudgedMember {
+export interface MonitoredMember {
   readonly nodeId: string;
   readonly incarnation: number;
   readonly isStorageNode: boolean;
   /** Whether the member can probe others on request. Only members that are up are asked. */
   readonly canProbe: boolean;
-  readonly standing: 'up' | 'suspect' | 'down' | 'left';
+  readonly health: 'up' | 'suspect' | 'down' | 'left';
 }
 
 /** An action for the caller to carry out. The next check repeats an action that was not carried out. */
-export type Judgement =
+export type Verdict =
   | { readonly type: 'suspect'; readonly nodeId: string; readonly phi: number; readonly silentMs: number }
   | { readonly type: 'down'; readonly nodeId: string; readonly silentMs: number; readonly confirmedByPeers: boolean }
   /** Ping the target, ask the peers to do the same, and pass the results to the round. */
@@ -55,7 +55,7 @@ export class MemberMonitor {
   private readonly rounds: ProbeRounds;
   private readonly guard: OutageGuard;
   private readonly suspicions = new Map<string, Suspicion>();
-  private judgedAtMs = -Infinity;
+  private checkedAtMs = -Infinity;
 
   constructor(options: MembershipOptions, rng: RandomNumbers) {
     const settings = { ...options };
@@ -121,8 +121,8 @@ export class MemberMonitor {
    * Whether a majority of the storage nodes that have not left is sending heartbeats on time. Without that majority no
    * owner may be promoted, because this process may be the one that is cut off.
    */
-  hearsMajority(members: readonly JudgedMember[], nowMs: number): boolean {
-    const storageNodes = members.filter(({ isStorageNode, standing }) => isStorageNode && standing !== 'left');
+  hearsMajority(members: readonly MonitoredMember[], nowMs: number): boolean {
+    const storageNodes = members.filter(({ isStorageNode, health }) => isStorageNode && health !== 'left');
     const heard = storageNodes.filter(
       ({ nodeId }) => this.detector.isHeard(nodeId) && !this.isSuspicious(nodeId, nowMs),
     );
@@ -130,10 +130,10 @@ export class MemberMonitor {
   }
 
   /** Checks all members and returns the actions to take. Call it several times per interval while the bus is up. */
-  judge(members: readonly JudgedMember[], nowMs: number): readonly Judgement[] {
-    if (nowMs - this.judgedAtMs > LONGEST_GAP_INTERVALS * this.options.intervalMs) this.startAfresh(nowMs);
-    this.judgedAtMs = nowMs;
-    const inUse = members.filter(({ standing }) => standing === 'up' || standing === 'suspect');
+  checkHealth(members: readonly MonitoredMember[], nowMs: number): readonly Verdict[] {
+    if (nowMs - this.checkedAtMs > LONGEST_GAP_INTERVALS * this.options.intervalMs) this.startAfresh(nowMs);
+    this.checkedAtMs = nowMs;
+    const inUse = members.filter(({ health }) => health === 'up' || health === 'suspect');
     const silent = inUse.filter(({ nodeId }) => this.isSuspicious(nodeId, nowMs));
     if (this.isOutage(inUse, silent, nowMs)) {
       this.startAfresh(nowMs);
@@ -142,16 +142,16 @@ export class MemberMonitor {
     this.rounds.ended(nowMs, (round, outcome) => this.onRoundEnded(round.target, outcome, nowMs));
     if (silent.length === 0) return [];
     const isSafe = this.hearsMajority(members, nowMs);
-    return silent.flatMap((member) => this.judgeSilent(member, members, isSafe, nowMs));
+    return silent.flatMap((member) => this.checkSilent(member, members, isSafe, nowMs));
   }
 
-  private judgeSilent(
-    member: JudgedMember,
-    members: readonly JudgedMember[],
+  private checkSilent(
+    member: MonitoredMember,
+    members: readonly MonitoredMember[],
     hearsMajority: boolean,
     nowMs: number,
-  ): Judgement[] {
-    const { nodeId, standing } = member;
+  ): Verdict[] {
+    const { nodeId, health } = member;
     const { suspectAfterMs, downAfterMs } = this.options;
     const silentMs = this.detector.silentMs(nodeId, nowMs);
     const suspicion = this.suspicionOf(nodeId);
@@ -159,17 +159,21 @@ export class MemberMonitor {
     if (confirmedByPeers || Math.min(silentMs, nowMs - suspicion.aliveAtMs) >= downAfterMs) {
       return [{ type: 'down', nodeId, silentMs, confirmedByPeers }];
     }
-    const judgements: Judgement[] = [];
-    if (standing === 'up') judgements.push({ type: 'suspect', nodeId, phi: this.phi(nodeId, nowMs), silentMs });
+    const verdicts: Verdict[] = [];
+    if (health === 'up') verdicts.push({ type: 'suspect', nodeId, phi: this.phi(nodeId, nowMs), silentMs });
     const round = nowMs >= suspicion.nextRoundMs ? this.beginRound(member, members, nowMs) : undefined;
-    if (round !== undefined) judgements.push({ type: 'probe', round });
-    return judgements;
+    if (round !== undefined) verdicts.push({ type: 'probe', round });
+    return verdicts;
   }
 
-  private beginRound(target: JudgedMember, members: readonly JudgedMember[], nowMs: number): ProbeRound | undefined {
+  private beginRound(
+    target: MonitoredMember,
+    members: readonly MonitoredMember[],
+    nowMs: number,
+  ): ProbeRound | undefined {
     const peers = members.filter(
-      ({ nodeId, canProbe, standing }) =>
-        canProbe && standing === 'up' && nodeId !== target.nodeId && !this.isSuspicious(nodeId, nowMs),
+      ({ nodeId, canProbe, health }) =>
+        canProbe && health === 'up' && nodeId !== target.nodeId && !this.isSuspicious(nodeId, nowMs),
     );
     const ids = peers.map(({ nodeId }) => nodeId);
     return this.rounds.begin(target.nodeId, target.incarnation, ids, nowMs);
@@ -182,7 +186,7 @@ export class MemberMonitor {
     if (outcome === 'alive') suspicion.aliveAtMs = nowMs;
   }
 
-  private isOutage(inUse: readonly JudgedMember[], silent: readonly JudgedMember[], nowMs: number): boolean {
+  private isOutage(inUse: readonly MonitoredMember[], silent: readonly MonitoredMember[], nowMs: number): boolean {
     const silentIds = new Set(silent.map(({ nodeId }) => nodeId));
     const heard = inUse.filter(({ nodeId }) => this.detector.isHeard(nodeId) && !silentIds.has(nodeId));
     const silentSinceMs = silent.map(({ nodeId }) => nowMs - this.detector.silentMs(nodeId, nowMs));

@@ -1,5 +1,5 @@
 /** The monitor in small clusters whose heartbeats, probes and clock a spec moves. */
-import { MemberMonitor, type JudgedMember, type Judgement } from './member-monitor.js';
+import { MemberMonitor, type MonitoredMember, type Verdict } from './member-monitor.js';
 import { DEFAULT_MEMBERSHIP_OPTIONS, membershipFaults, type MembershipOptions } from './options.js';
 import type { ProbeRound } from './probe-round.js';
 
@@ -12,15 +12,15 @@ class Cluster {
   readonly unheard = new Set<string>();
   readonly dead = new Set<string>();
   nowMs = 0;
-  log: { readonly atMs: number; readonly judgement: Judgement }[] = [];
-  private members: readonly JudgedMember[];
+  log: { readonly atMs: number; readonly verdict: Verdict }[] = [];
+  private members: readonly MonitoredMember[];
 
   constructor(storageNodes: number, options: Partial<MembershipOptions> = {}, gateways = 1) {
     let drawn = 1;
     const rng = { nextU32: () => (drawn = (Math.imul(drawn, 1_664_525) + 1_013_904_223) >>> 0) };
     this.monitor = new MemberMonitor({ ...DEFAULT_MEMBERSHIP_OPTIONS, ...options }, rng);
-    const member = (nodeId: string, isStorageNode: boolean): JudgedMember => {
-      return { nodeId, incarnation: 1, isStorageNode, canProbe: isStorageNode, standing: 'up' };
+    const member = (nodeId: string, isStorageNode: boolean): MonitoredMember => {
+      return { nodeId, incarnation: 1, isStorageNode, canProbe: isStorageNode, health: 'up' };
     };
     this.members = [
       ...Array.from({ length: storageNodes }, (_, i) => member(`s${i + 1}`, true)),
@@ -40,19 +40,19 @@ class Cluster {
   }
 
   tick(): void {
-    for (const judgement of this.monitor.judge(this.members, this.nowMs)) {
-      this.log.push({ atMs: this.nowMs, judgement });
-      if (judgement.type === 'probe') this.probe(judgement.round);
-      else this.change(judgement.nodeId, judgement.type);
+    for (const verdict of this.monitor.checkHealth(this.members, this.nowMs)) {
+      this.log.push({ atMs: this.nowMs, verdict });
+      if (verdict.type === 'probe') this.probe(verdict.round);
+      else this.change(verdict.nodeId, verdict.type);
     }
   }
 
-  standing(nodeId: string): string | undefined {
-    return this.members.find((member) => member.nodeId === nodeId)?.standing;
+  health(nodeId: string): string | undefined {
+    return this.members.find((member) => member.nodeId === nodeId)?.health;
   }
 
-  set(nodeId: string, standing: JudgedMember['standing']): void {
-    this.members = this.members.map((member) => (member.nodeId === nodeId ? { ...member, standing } : member));
+  set(nodeId: string, health: MonitoredMember['health']): void {
+    this.members = this.members.map((member) => (member.nodeId === nodeId ? { ...member, health } : member));
   }
 
   remove(nodeId: string): void {
@@ -61,7 +61,7 @@ class Cluster {
   }
 
   types(): string[] {
-    return this.log.map(({ judgement }) => judgement.type);
+    return this.log.map(({ verdict }) => verdict.type);
   }
 
   get hearsMajority(): boolean {
@@ -74,16 +74,16 @@ class Cluster {
 
   /** Each member has its own phase. */
   private hear(): void {
-    this.members.forEach(({ nodeId, standing }, i) => {
+    this.members.forEach(({ nodeId, health }, i) => {
       if ((this.nowMs + i * TICK_MS) % INTERVAL_MS !== 0 || this.unheard.has(nodeId) || this.dead.has(nodeId)) return;
       this.monitor.heard(nodeId, this.nowMs);
-      if (standing !== 'up' && this.monitor.heldMs(nodeId, this.nowMs) === 0) this.set(nodeId, 'up');
+      if (health !== 'up' && this.monitor.heldMs(nodeId, this.nowMs) === 0) this.set(nodeId, 'up');
     });
   }
 
-  private change(nodeId: string, standing: 'suspect' | 'down'): void {
-    this.set(nodeId, standing);
-    this.monitor.flapped(nodeId, standing === 'down' ? 'down' : 'suspected', this.nowMs);
+  private change(nodeId: string, health: 'suspect' | 'down'): void {
+    this.set(nodeId, health);
+    this.monitor.flapped(nodeId, health === 'down' ? 'down' : 'suspected', this.nowMs);
   }
 
   private probe(round: ProbeRound): void {
@@ -98,10 +98,10 @@ describe('MemberMonitor', () => {
     cluster.dead.add('s2');
     cluster.run(3_000);
     expect(cluster.types()).toEqual(['suspect', 'probe', 'down']);
-    const { atMs, judgement } = cluster.log[2];
-    expect(judgement).toMatchObject({ nodeId: 's2', confirmedByPeers: true });
+    const { atMs, verdict } = cluster.log[2];
+    expect(verdict).toMatchObject({ nodeId: 's2', confirmedByPeers: true });
     expect(atMs - 10_000).toBeLessThanOrEqual(DEFAULT_MEMBERSHIP_OPTIONS.suspectAfterMs + 2 * TICK_MS);
-    expect(cluster.log[1].judgement).toMatchObject({ round: { target: 's2', incarnation: 1 } });
+    expect(cluster.log[1].verdict).toMatchObject({ round: { target: 's2', incarnation: 1 } });
     expect(cluster.monitor.counters.probes.silent).toBe(1);
   });
 
@@ -109,22 +109,22 @@ describe('MemberMonitor', () => {
     const cluster = new Cluster(4);
     cluster.unheard.add('s2');
     cluster.run(60_000);
-    expect(cluster.standing('s2')).toBe('suspect');
+    expect(cluster.health('s2')).toBe('suspect');
     expect(new Set(cluster.types())).toEqual(new Set(['suspect', 'probe']));
-    for (const { judgement } of cluster.log) {
-      if (judgement.type === 'probe') expect(judgement.round.peers.toSorted()).toEqual(['s1', 's3', 's4']);
+    for (const { verdict } of cluster.log) {
+      if (verdict.type === 'probe') expect(verdict.round.peers.toSorted()).toEqual(['s1', 's3', 's4']);
     }
     cluster.dead.add('s2');
     cluster.run(3_000);
-    expect(cluster.standing('s2')).toBe('down');
+    expect(cluster.health('s2')).toBe('down');
   });
 
   it('waits longer where nobody can confirm', () => {
     const cluster = new Cluster(1);
     cluster.dead.add('s1');
     cluster.run(4_000);
-    const down = cluster.log.find(({ judgement }) => judgement.type === 'down');
-    expect(down?.judgement).toMatchObject({ nodeId: 's1', confirmedByPeers: false });
+    const down = cluster.log.find(({ verdict }) => verdict.type === 'down');
+    expect(down?.verdict).toMatchObject({ nodeId: 's1', confirmedByPeers: false });
     expect((down?.atMs ?? 0) - 10_000).toBeGreaterThanOrEqual(DEFAULT_MEMBERSHIP_OPTIONS.downAfterMs - INTERVAL_MS);
     expect(cluster.monitor.counters.probes).toMatchObject({ silent: 0, alive: 0 });
   });
@@ -136,9 +136,9 @@ describe('MemberMonitor', () => {
     cluster.dead.add('s3').add('s2');
     cluster.run(2_500);
     expect(cluster.hearsMajority).toBe(false);
-    expect(cluster.standing('s2')).toBe('suspect');
+    expect(cluster.health('s2')).toBe('suspect');
     cluster.run(1_500);
-    expect(cluster.standing('s2')).toBe('down');
+    expect(cluster.health('s2')).toBe('down');
   });
 
   it('counts storage nodes that left as none', () => {
@@ -157,8 +157,8 @@ describe('MemberMonitor', () => {
     expect(cluster.types()).not.toContain('down');
     expect(cluster.monitor.counters.outages).toBe(1);
     cluster.run(3_000);
-    expect(['s1', 's2', 's3'].map((nodeId) => cluster.standing(nodeId))).toEqual(['down', 'down', 'down']);
-    expect(cluster.standing('g1')).toBe('up');
+    expect(['s1', 's2', 's3'].map((nodeId) => cluster.health(nodeId))).toEqual(['down', 'down', 'down']);
+    expect(cluster.health('g1')).toBe('up');
   });
 
   it('declares nobody down after an outage of the bus that ends', () => {
@@ -168,7 +168,7 @@ describe('MemberMonitor', () => {
     cluster.unheard.clear();
     cluster.run(10_000);
     expect(cluster.types()).not.toContain('down');
-    expect(cluster.standing('s1')).toBe('up');
+    expect(cluster.health('s1')).toBe('up');
   });
 
   it('counts no silence of a time in which it did not run itself', () => {
@@ -188,7 +188,7 @@ describe('MemberMonitor', () => {
     cluster.run(900);
     expect(cluster.types()).not.toContain('down');
     cluster.run(1_000);
-    expect(cluster.standing('s1')).toBe('down');
+    expect(cluster.health('s1')).toBe('down');
   });
 
   it('holds a member that comes and goes, so that it changes the table ever less often', () => {
@@ -206,7 +206,7 @@ describe('MemberMonitor', () => {
     expect(longestHoldMs).toBeGreaterThan(20_000);
     expect(cluster.monitor.counters.holds).toBeGreaterThan(1);
     cluster.run(100_000);
-    expect(cluster.standing('s2')).toBe('up');
+    expect(cluster.health('s2')).toBe('up');
   });
 
   it('follows new settings from the next look on', () => {

@@ -24,7 +24,7 @@ export class Core {
   term: number;
   vote: NodeId;
   /** A candidate of this term, and nothing else since: also while it asks about the next one, for votes may come late. */
-  isStanding = false;
+  isCampaigning = false;
   /** Of this term, as far as this node knows. */
   leader: NodeId = NOBODY;
   /** Ticks since a leader was heard, a vote given, or an election begun. */
@@ -98,7 +98,7 @@ export class Core {
 
   becomeFollower(term: number, leader: NodeId): void {
     this.enterTerm(term);
-    this.isStanding = false;
+    this.isCampaigning = false;
     this.role = 'follower';
     this.leader = leader;
     this.calmDown();

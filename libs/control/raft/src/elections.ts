@@ -34,7 +34,7 @@ export class Elections {
     core.role = 'candidate';
     core.leader = NOBODY;
     core.counters.elections++;
-    core.isStanding = true;
+    core.isCampaigning = true;
     this.isTransfer = isTransfer;
     this.collect(this.votes);
   }
@@ -61,7 +61,7 @@ export class Elections {
 
   onReply({ from, pre, granted, term }: VoteReply): void {
     const { core } = this;
-    if (pre ? core.role !== 'pre-candidate' : !core.isStanding) return;
+    if (pre ? core.role !== 'pre-candidate' : !core.isCampaigning) return;
     if (granted && term !== (pre ? core.term + 1 : core.term)) return;
     const answers = pre ? this.consents : this.votes;
     if (!answers.has(from)) answers.set(from, granted);

@@ -97,7 +97,7 @@ export class Leader {
   }
 
   read(context: number, byLease: boolean): Acknowledgement {
-    if (!this.reads.hasRoom) return this.refuse('busy');
+    if (!this.reads.hasCapacity) return this.refuse('busy');
     this.reads.request(context, byLease);
     return { ok: true };
   }

@@ -7,7 +7,7 @@ import { ENTRY_TYPES, type Entry } from './entry.js';
 import type { Message } from './messages.js';
 
 /** Up to so many entries are told one by one. */
-const TOLD_ENTRIES = 4;
+const LISTED_ENTRIES = 4;
 
 export function messageText(message: Message): string {
   const term = `t${message.term}`;
@@ -41,7 +41,7 @@ export function messageText(message: Message): string {
 
 function entriesText(entries: readonly Entry[]): string {
   if (entries.length === 0) return '';
-  if (entries.length > TOLD_ENTRIES) return ` +${entries.length} entries`;
+  if (entries.length > LISTED_ENTRIES) return ` +${entries.length} entries`;
   return ` +[${entries.map(entryText).join(' ')}]`;
 }
 

@@ -349,7 +349,7 @@ export class RaftNode {
   private lead(): void {
     const { core } = this;
     core.role = 'leader';
-    core.isStanding = false;
+    core.isCampaigning = false;
     core.leader = core.id;
     // Nobody has promised this node anything once it resigns.
     core.sinceLeader = core.settings.electionTicks;

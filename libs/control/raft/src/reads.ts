@@ -39,7 +39,7 @@ export class Reads {
     return this.pending.length + this.early.length;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.count < RAFT_BOUNDS.maxPendingReads;
   }
 

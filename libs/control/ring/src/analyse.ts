@@ -34,7 +34,7 @@ export interface LoadAnalysis {
  * replicas, so partitions without an owner count toward no share.
  */
 export function analyse(placement: Placement, nodes: readonly PlacementNode[], wanted?: number): LoadAnalysis {
-  const { partitions, primaries } = countCopies(placement, nodes);
+  const { partitions, primaries } = countReplicas(placement, nodes);
   const { exact, goals } = sharesIn(placement, nodes, partitions, wanted);
   const loads = nodes.map(({ id }, node): NodeLoad => {
     const share = exact[node];
@@ -52,7 +52,7 @@ export function analyse(placement: Placement, nodes: readonly PlacementNode[], w
 }
 
 /** Counts the replicas that are in `next` but not in `previous`, and therefore have to be transferred. */
-export function movedCopies(previous: Placement, next: Placement): number {
+export function movedReplicas(previous: Placement, next: Placement): number {
   let moved = 0;
   next.forEach((owners, partition) => {
     for (const id of owners) if (!previous[partition].includes(id)) moved++;
@@ -60,7 +60,7 @@ export function movedCopies(previous: Placement, next: Placement): number {
   return moved;
 }
 
-function countCopies(placement: Placement, nodes: readonly PlacementNode[]) {
+function countReplicas(placement: Placement, nodes: readonly PlacementNode[]) {
   const indexOf = new Map(nodes.map(({ id }, index) => [id, index]));
   const [partitions, primaries] = [new Int32Array(nodes.length), new Int32Array(nodes.length)];
   for (const owners of placement) {
@@ -77,8 +77,13 @@ function countCopies(placement: Placement, nodes: readonly PlacementNode[]) {
 function sharesIn(placement: Placement, nodes: readonly PlacementNode[], loads: Int32Array, wanted?: number) {
   const most = placement.reduce((count, owners) => Math.max(count, owners.length), 0);
   const zones = zonesOf(nodes, wanted ?? most);
-  const room = placement.length * zones.copies;
-  const copies = placement.reduce((sum, owners) => sum + owners.length, 0);
-  const shares = new Shares(nodes, zones, placement.length, wanted === undefined ? Math.min(copies, room) : room);
+  const capacity = placement.length * zones.replicas;
+  const replicas = placement.reduce((sum, owners) => sum + owners.length, 0);
+  const shares = new Shares(
+    nodes,
+    zones,
+    placement.length,
+    wanted === undefined ? Math.min(replicas, capacity) : capacity,
+  );
   return { exact: shares.exact, goals: shares.rounded(loads) };
 }

@@ -1,4 +1,4 @@
-import { analyse, movedCopies } from './analyse.js';
+import { analyse, movedReplicas } from './analyse.js';
 
 const nodes = [
   { id: 'a', weight: 1, zone: '' },
@@ -31,6 +31,6 @@ describe('analysis of a placement', () => {
   });
 
   it('counts copies that have to be transferred, not changes of the primary', () => {
-    expect(movedCopies([['a', 'b'], ['a']], [['b', 'a'], ['b']])).toBe(1);
+    expect(movedReplicas([['a', 'b'], ['a']], [['b', 'a'], ['b']])).toBe(1);
   });
 });

@@ -4,7 +4,7 @@
  * copies from where their data lies: copies that are on the move anyway are handed on for nothing.
  */
 import { insertInto, removeFrom } from './ascending.js';
-import type { Copies } from './copies.js';
+import type { Replicas } from './replicas.js';
 
 const NONE = -1;
 
@@ -18,7 +18,7 @@ export class Exchange {
   private held: number[][] | undefined;
 
   constructor(
-    private readonly copies: Copies,
+    private readonly replicas: Replicas,
     private readonly quotas: Int32Array,
   ) {
     const { length } = quotas;
@@ -44,12 +44,12 @@ export class Exchange {
 
   /** Once there has been a search, copies are given and taken by way of this class alone. */
   give(partition: number, node: number): void {
-    this.copies.give(partition, node);
+    this.replicas.give(partition, node);
     if (this.held !== undefined) insertInto(this.held[node], partition);
   }
 
   private take(partition: number, node: number): void {
-    this.copies.take(partition, node);
+    this.replicas.take(partition, node);
     if (this.held !== undefined) removeFrom(this.held[node], partition);
   }
 
@@ -58,7 +58,7 @@ export class Exchange {
     this.takes.fill(NONE);
     this.giver.fill(NONE);
     this.settled.fill(0);
-    this.held ??= this.copies.heldByNode();
+    this.held ??= this.replicas.heldByNode();
   }
 
   /** Dijkstra's algorithm over the nodes. */
@@ -67,7 +67,7 @@ export class Exchange {
       const node = this.nearest();
       if (node === NONE) return false;
       this.settled[node] = 1;
-      if (this.takes[node] !== NONE && this.copies.loads[node] < this.quotas[node]) {
+      if (this.takes[node] !== NONE && this.replicas.loads[node] < this.quotas[node]) {
         this.carryOut(node);
         return true;
       }
@@ -86,7 +86,7 @@ export class Exchange {
   }
 
   private rank(node: number): number {
-    return 2 * this.cost[node] + (this.copies.loads[node] < this.quotas[node] ? 0 : 1);
+    return 2 * this.cost[node] + (this.replicas.loads[node] < this.quotas[node] ? 0 : 1);
   }
 
   private expand(node: number): void {
@@ -96,7 +96,7 @@ export class Exchange {
     for (const partition of this.held?.[node] ?? []) {
       if (open.length === 0) return;
       if (this.isOnChain(partition, node)) continue;
-      const leaving = this.copies.wasAt(partition, node) ? 1 : 0;
+      const leaving = this.replicas.wasAt(partition, node) ? 1 : 0;
       for (const next of open) this.offer(partition, next, node, leaving);
       if (!open.every(isOpen)) open = open.filter(isOpen);
     }
@@ -104,8 +104,8 @@ export class Exchange {
 
   private offer(partition: number, node: number, giver: number, leaving: number): void {
     const base = giver === NONE ? 0 : this.cost[giver];
-    const cost = base + (this.copies.wasAt(partition, node) ? 0 : leaving);
-    if (cost >= this.cost[node] || !this.copies.mayHold(partition, node, giver)) return;
+    const cost = base + (this.replicas.wasAt(partition, node) ? 0 : leaving);
+    if (cost >= this.cost[node] || !this.replicas.mayHold(partition, node, giver)) return;
     this.cost[node] = cost;
     this.takes[node] = partition;
     this.giver[node] = giver;

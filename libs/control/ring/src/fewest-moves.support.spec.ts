@@ -12,18 +12,18 @@ const FLOOR_REWARD = 1_000_000;
 
 class Network {
   private readonly to: number[] = [];
-  private readonly room: number[] = [];
+  private readonly capacity: number[] = [];
   private readonly cost: number[] = [];
   private readonly edges: number[][] = [];
 
-  connect(from: number, to: number, room: number, cost: number): void {
+  connect(from: number, to: number, capacity: number, cost: number): void {
     for (const [start, end, some, price] of [
-      [from, to, room, cost],
+      [from, to, capacity, cost],
       [to, from, 0, -cost],
     ]) {
       (this.edges[start] ??= []).push(this.to.length);
       this.to.push(end);
-      this.room.push(some);
+      this.capacity.push(some);
       this.cost.push(price);
     }
   }
@@ -35,8 +35,8 @@ class Network {
       const { distance, via } = this.shortest(source);
       if (distance[sink] === undefined) return { amount, cost };
       for (let vertex = sink; vertex !== source; vertex = this.to[via[vertex] ^ 1]) {
-        this.room[via[vertex]]--;
-        this.room[via[vertex] ^ 1]++;
+        this.capacity[via[vertex]]--;
+        this.capacity[via[vertex] ^ 1]++;
       }
       amount++;
       cost += distance[sink];
@@ -53,7 +53,7 @@ class Network {
       for (const edge of this.edges[vertex]) {
         const end = this.to[edge];
         const length = distance[vertex] + this.cost[edge];
-        if (this.room[edge] === 0 || length >= (distance[end] ?? Infinity)) continue;
+        if (this.capacity[edge] === 0 || length >= (distance[end] ?? Infinity)) continue;
         distance[end] = length;
         via[end] = edge;
         waiting.add(end);
@@ -66,7 +66,7 @@ class Network {
 export function fewestMoves(previous: Placement, nodes: readonly PlacementNode[], replicationFactor: number): number {
   const partitionCount = previous.length;
   const zones = zonesOf(nodes, replicationFactor);
-  const total = partitionCount * zones.copies;
+  const total = partitionCount * zones.replicas;
   const shares = new Shares(nodes, zones, partitionCount, total);
   const zoneCount = zones.caps.length;
   const network = new Network();
@@ -79,7 +79,7 @@ export function fewestMoves(previous: Placement, nodes: readonly PlacementNode[]
     network.connect(nodeAt(node), sink, shares.ceiling(node) - floor, 0);
   });
   previous.forEach((owners, partition) => {
-    network.connect(source, partitionAt(partition), zones.copies, 0);
+    network.connect(source, partitionAt(partition), zones.replicas, 0);
     zones.caps.forEach((cap, zone) =>
       network.connect(partitionAt(partition), partitionAt(partition) + 1 + zone, cap, 0),
     );

@@ -202,8 +202,8 @@ export class HashRing {
 
   private reserve(count: number): void {
     if (count <= this.positions.length) return;
-    const room = Math.max(count, Math.ceil(this.positions.length * 1.25));
-    const [positions, nodeAt] = [new Uint32Array(room), new Uint16Array(room)];
+    const capacity = Math.max(count, Math.ceil(this.positions.length * 1.25));
+    const [positions, nodeAt] = [new Uint32Array(capacity), new Uint16Array(capacity)];
     positions.set(this.positions);
     nodeAt.set(this.nodeAt);
     this.positions = positions;

@@ -2,7 +2,7 @@
  * Partition placement: assigns replicas to storage nodes by weight and zone, using consistent hashing with bounded
  * loads, and reports how even the result is.
  */
-export { analyse, movedCopies, type LoadAnalysis, type NodeLoad } from './analyse.js';
+export { analyse, movedReplicas, type LoadAnalysis, type NodeLoad } from './analyse.js';
 export { HashRing, nodePositions, VIRTUAL_NODES_PER_WEIGHT, type RingNode, type RingOptions } from './hash-ring.js';
 export { place, type Placement, type PlacementInput, type PlacementNode } from './place.js';
 export {

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { movedCopies } from './analyse.js';
+import { movedReplicas } from './analyse.js';
 import { fewestMoves } from './fewest-moves.support.spec.js';
 import { place, type Placement, type PlacementNode } from './place.js';
 import { expectBalanced, expectPrimariesBalanced, expectSpread } from './placement.support.spec.js';
@@ -26,9 +26,9 @@ const placed = (nodes: readonly PlacementNode[], replicationFactor: number, prev
   place({ partitionCount: PARTITIONS, nodes, replicationFactor, ...(previous && { previous }) });
 
 /** Whether no node and no zone is too small for what its weight asks for. */
-const isByWeightAlone = (nodes: readonly PlacementNode[], copies: number): boolean => {
+const isByWeightAlone = (nodes: readonly PlacementNode[], replicas: number): boolean => {
   const weight = nodes.reduce((sum, node) => sum + node.weight, 0);
-  return nodes.every((node) => node.zone === nodes[0].zone && node.weight * copies <= weight);
+  return nodes.every((node) => node.zone === nodes[0].zone && node.weight * replicas <= weight);
 };
 
 it('a life of joins, leaves, drains and changes keeps copies spread, loads even and moves few', () => {
@@ -46,7 +46,7 @@ it('a life of joins, leaves, drains and changes keeps copies spread, loads even 
           expectBalanced(next, nodes);
           if (isByWeightAlone(nodes, next[0].length)) expectPrimariesBalanced(next, nodes);
           const fewest = fewestMoves(placement, nodes, replicationFactor);
-          expect(movedCopies(placement, next)).toBeLessThanOrEqual(Math.max(fewest * 1.25, fewest + SLACK));
+          expect(movedReplicas(placement, next)).toBeLessThanOrEqual(Math.max(fewest * 1.25, fewest + SLACK));
         }
         expect(placed(nodes.toReversed(), replicationFactor, placement)).toEqual(next);
         expect(placed(nodes, replicationFactor, next)).toEqual(next);

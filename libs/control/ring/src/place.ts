@@ -10,7 +10,7 @@
  * consistent hashing is not enough, because at 256 partitions its shares differ by tens of per cent.
  */
 import { assert } from '#libs/foundation/kernel';
-import { CopyPlacer } from './copy-placer.js';
+import { ReplicaPlacer } from './replica-placer.js';
 import { HashRing, type RingOptions } from './hash-ring.js';
 import { positionsOf, sha256Positions } from './position-hash.js';
 import { choosePrimaries } from './primaries.js';
@@ -45,7 +45,7 @@ export function place(input: PlacementInput): Placement {
   const nodes = input.nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const previous = previousIndexes(input, nodes);
   const zones = zonesOf(nodes, input.replicationFactor);
-  const owners = zones.copies === 0 ? previous : ownersOf(input, nodes, zones, previous);
+  const owners = zones.replicas === 0 ? previous : ownersOf(input, nodes, zones, previous);
   return owners.map((indexes) => indexes.map((index) => nodes[index].id));
 }
 
@@ -58,8 +58,8 @@ function ownersOf(
   const { partitionCount, hash = sha256Positions } = input;
   const ring = new HashRing(nodes, input);
   const positions = positionsOf('partition', partitionCount, hash);
-  const shares = new Shares(nodes, zones, partitionCount, partitionCount * zones.copies);
-  const owners = new CopyPlacer(ring, positions, zones, shares, previous).run();
+  const shares = new Shares(nodes, zones, partitionCount, partitionCount * zones.replicas);
+  const owners = new ReplicaPlacer(ring, positions, zones, shares, previous).run();
   choosePrimaries(new Shares(nodes, zonesOf(nodes, 1), partitionCount, partitionCount), owners, previous);
   return owners;
 }

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { analyse, movedCopies } from './analyse.js';
+import { analyse, movedReplicas } from './analyse.js';
 import { place, type Placement, type PlacementNode } from './place.js';
 import { expectBalanced, nodesOf } from './placement.support.spec.js';
 import { RING_HASH_NAMES, RING_HASHES } from './position-hash.js';
@@ -33,7 +33,7 @@ describe('placement of single copies', () => {
     const after = placed(nodes, before);
     expectBalanced(after, nodes);
     const fewest = Math.floor(P / (count + 1));
-    expect(movedCopies(before, after)).toBeLessThanOrEqual(Math.ceil(fewest * 1.25));
+    expect(movedReplicas(before, after)).toBeLessThanOrEqual(Math.ceil(fewest * 1.25));
     after.forEach(([owner], partition) => {
       if (owner !== before[partition][0]) expect(owner).toBe(`node-${count}`);
     });
@@ -47,7 +47,7 @@ describe('placement of single copies', () => {
       const after = placed(nodes, before);
       expectBalanced(after, nodes);
       const lost = before.filter(([owner]) => owner === 'node-0').length;
-      expect(movedCopies(before, after)).toBeLessThanOrEqual(Math.ceil(lost * 1.25));
+      expect(movedReplicas(before, after)).toBeLessThanOrEqual(Math.ceil(lost * 1.25));
     },
   );
 
@@ -62,8 +62,8 @@ describe('placement of single copies', () => {
     const before = placed(nodesOf(3));
     const goal = placed(nodesOf(4), before);
     const halfway = before.map((owners, partition) => (partition % 2 === 0 ? goal[partition] : owners));
-    expect(movedCopies(before, halfway) + movedCopies(halfway, placed(nodesOf(4), halfway))).toBe(
-      movedCopies(before, goal),
+    expect(movedReplicas(before, halfway) + movedReplicas(halfway, placed(nodesOf(4), halfway))).toBe(
+      movedReplicas(before, goal),
     );
   });
 
@@ -78,7 +78,7 @@ describe('placement of single copies', () => {
           const next = placed(list(), placement);
           expectBalanced(next, list());
           const orphans = placement.filter(([owner]) => !present.has(Number(owner.slice(1)))).length;
-          expect(movedCopies(placement, next)).toBeLessThanOrEqual(
+          expect(movedReplicas(placement, next)).toBeLessThanOrEqual(
             Math.max(orphans, Math.ceil(P / present.size)) * 1.25,
           );
           placement = next;
@@ -99,10 +99,10 @@ describe('placement of single copies', () => {
     const after = placed(drained, before);
     expectBalanced(after, drained);
     expect(analyse(after, drained).nodes[2]).toMatchObject({ partitions: 0, share: 0, deviation: 0 });
-    expect(movedCopies(before, after)).toBe(before.filter(([owner]) => owner === 'node-2').length);
+    expect(movedReplicas(before, after)).toBe(before.filter(([owner]) => owner === 'node-2').length);
     const again = placed(nodes, after);
     expectBalanced(again, nodes);
-    expect(movedCopies(after, again)).toBe(Math.floor(P / 5));
+    expect(movedReplicas(after, again)).toBe(Math.floor(P / 5));
   });
 
   it('leaves everything where it is when all nodes are drained', () => {
@@ -117,7 +117,7 @@ describe('placement of single copies', () => {
     const after = placed(nodes, before);
     expectBalanced(after, nodes);
     expect(analyse(after, nodes).nodes[0].partitions).toBe(P * 0.625);
-    expect(movedCopies(before, after)).toBe(P * 0.625 - P / 4);
+    expect(movedReplicas(before, after)).toBe(P * 0.625 - P / 4);
   });
 
   it.each(RING_HASH_NAMES)('is as even with the hash %s, and with few virtual nodes', (name) => {

@@ -31,12 +31,12 @@ export function expectPrimariesBalanced(placement: Placement, nodes: readonly Pl
 
 /** Every partition has as many distinct owners as there can be, in as many zones as possible, none of weight 0. */
 export function expectSpread(placement: Placement, nodes: readonly PlacementNode[], replicationFactor: number): void {
-  const { zoneOf, caps, copies } = zonesOf(nodes, replicationFactor);
+  const { zoneOf, caps, replicas } = zonesOf(nodes, replicationFactor);
   const indexOf = new Map(nodes.map(({ id, weight }, node) => [id, weight > 0 ? node : -1]));
   placement.forEach((owners, partition) => {
     const found = new Set(owners.map((id) => indexOf.get(id) ?? -1));
     const inZones = caps.map((_cap, zone) => [...found].filter((node) => zoneOf[node] === zone).length);
-    const isGood = found.size === copies && !found.has(-1) && inZones.every((count, zone) => count <= caps[zone]);
-    if (!isGood || owners.length !== copies) throw new Error(`partition ${partition}: ${owners.join(', ')}`);
+    const isGood = found.size === replicas && !found.has(-1) && inZones.every((count, zone) => count <= caps[zone]);
+    if (!isGood || owners.length !== replicas) throw new Error(`partition ${partition}: ${owners.join(', ')}`);
   });
 }

@@ -41,9 +41,12 @@ class PrimaryChooser {
   run(): void {
     const { floors } = this.shares;
     const isPoor = (node: number): boolean => this.loads[node] < floors[node];
-    const hasRoom = (node: number): boolean => this.loads[node] < this.shares.ceiling(node);
+    const hasCapacity = (node: number): boolean => this.loads[node] < this.shares.ceiling(node);
     for (let node = 0; node < floors.length; node++) {
-      while (this.loads[node] > this.shares.ceiling(node) && (this.handOn(node, isPoor) || this.handOn(node, hasRoom)));
+      while (
+        this.loads[node] > this.shares.ceiling(node) &&
+        (this.handOn(node, isPoor) || this.handOn(node, hasCapacity))
+      );
     }
     for (let node = 0; node < floors.length; node++) {
       while (this.loads[node] > floors[node] && this.handOn(node, isPoor));

@@ -46,8 +46,8 @@ export class Shares {
   rounded(loads: Int32Array): Int32Array {
     const quotas = this.floors.slice();
     const { zoneOf, caps } = this.zones;
-    const room = Int32Array.from(caps, (cap) => cap * this.partitionCount);
-    quotas.forEach((quota, node) => (room[zoneOf[node]] -= quota));
+    const capacity = Int32Array.from(caps, (cap) => cap * this.partitionCount);
+    quotas.forEach((quota, node) => (capacity[zoneOf[node]] -= quota));
     for (const { members, rest, weight } of this.pools) {
       const remainderOf = (node: number): number => (rest * this.nodes[node].weight) % weight;
       const keeps = (node: number): number => (loads[node] > this.floors[node] ? 1 : 0);
@@ -57,8 +57,8 @@ export class Shares {
       let missing = members.reduce((sum, node) => sum - this.floors[node], rest);
       for (const node of order) {
         if (missing === 0) break;
-        if (room[zoneOf[node]] === 0) continue;
-        room[zoneOf[node]]--;
+        if (capacity[zoneOf[node]] === 0) continue;
+        capacity[zoneOf[node]]--;
         quotas[node]++;
         missing--;
       }

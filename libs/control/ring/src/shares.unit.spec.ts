@@ -8,7 +8,7 @@ const anyNodes = fc.array(anyNode, { minLength: 1, maxLength: 12 });
 
 function sharesOf(nodes: readonly ZonedNode[], replicationFactor: number) {
   const zones = zonesOf(nodes, replicationFactor);
-  const total = PARTITIONS * zones.copies;
+  const total = PARTITIONS * zones.replicas;
   return { zones, total, shares: new Shares(nodes, zones, PARTITIONS, total) };
 }
 
@@ -80,10 +80,10 @@ describe('shares', () => {
 describe('zones', () => {
   it('hold as few copies of one partition as there are zones for', () => {
     const nodes = ['a', 'a', 'a', 'b', 'c'].map((zone) => ({ weight: 1, zone }));
-    expect(zonesOf(nodes, 3)).toMatchObject({ caps: Uint16Array.of(1, 1, 1), copies: 3 });
-    expect(zonesOf(nodes, 4)).toMatchObject({ caps: Uint16Array.of(2, 1, 1), copies: 4 });
-    expect(zonesOf(nodes, 9)).toMatchObject({ caps: Uint16Array.of(3, 1, 1), copies: 5 });
+    expect(zonesOf(nodes, 3)).toMatchObject({ caps: Uint16Array.of(1, 1, 1), replicas: 3 });
+    expect(zonesOf(nodes, 4)).toMatchObject({ caps: Uint16Array.of(2, 1, 1), replicas: 4 });
+    expect(zonesOf(nodes, 9)).toMatchObject({ caps: Uint16Array.of(3, 1, 1), replicas: 5 });
     expect(zonesOf([...nodes, { weight: 0, zone: 'd' }], 3)).toMatchObject({ caps: Uint16Array.of(1, 1, 1, 0) });
-    expect(zonesOf([], 3)).toMatchObject({ copies: 0 });
+    expect(zonesOf([], 3)).toMatchObject({ replicas: 0 });
   });
 });

@@ -14,7 +14,7 @@ export interface Zones {
   /** By zone: copies of one partition. */
   readonly caps: Uint16Array;
   /** Copies of a partition that there are to be: as many as asked for, or as there are nodes with weight. */
-  readonly copies: number;
+  readonly replicas: number;
 }
 
 export function zonesOf(nodes: readonly ZonedNode[], replicationFactor: number): Zones {
@@ -25,13 +25,13 @@ export function zonesOf(nodes: readonly ZonedNode[], replicationFactor: number):
   nodes.forEach(({ weight }, node) => {
     if (weight > 0) sizes[zoneOf[node]]++;
   });
-  const copies = Math.min(
+  const replicas = Math.min(
     replicationFactor,
     sizes.reduce((sum, size) => sum + size, 0),
   );
   const capsAt = (most: number): Uint16Array => sizes.map((size) => Math.min(size, most));
   for (let most = 1; ; most++) {
     const caps = capsAt(most);
-    if (caps.reduce((sum, cap) => sum + cap, 0) >= copies) return { zoneOf, caps, copies };
+    if (caps.reduce((sum, cap) => sum + cap, 0) >= replicas) return { zoneOf, caps, replicas };
   }
 }

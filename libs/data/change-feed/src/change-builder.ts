@@ -117,12 +117,12 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
   }
 
   /** A snapshot transfers changes that have already been published. */
-  onCopyBegun(): boolean {
+  onSnapshotBegun(): boolean {
     return false;
   }
 
   /** A snapshot transfers changes that have already been published. */
-  onCopyEnded(): boolean {
+  onSnapshotEnded(): boolean {
     return false;
   }
 

@@ -16,7 +16,7 @@ import { PageAdopter } from './eviction/page-adopter.js';
 import { PageCleaner } from './records/page-cleaner.js';
 import { PageTable } from './records/page-table.js';
 import { DEFAULT_POLICY } from './eviction/registry.js';
-import { PolicySeat } from './eviction/policy-seat.js';
+import { ActivePolicy } from './eviction/active-policy.js';
 import { PassedPages } from './eviction/passed-pages.js';
 import { Prefetcher } from './index/prefetcher.js';
 import { MAX_PAGES, RecordLog } from './records/record-log.js';
@@ -42,7 +42,7 @@ export class EngineParts {
   readonly entries: StoredEntries;
   readonly times: EntryTimes;
   readonly expiry: EntryExpiry;
-  readonly seat: PolicySeat;
+  readonly activePolicy: ActivePolicy;
   readonly cleaner: PageCleaner;
   readonly housekeeping: Housekeeping;
   readonly trees: OwnedTrees;
@@ -84,7 +84,7 @@ export class EngineParts {
       partitionCount,
       evictable,
     };
-    const seat = new PolicySeat(context, options.policy ?? DEFAULT_POLICY, options.keepsTimes ?? false);
+    const activePolicy = new ActivePolicy(context, options.policy ?? DEFAULT_POLICY, options.keepsTimes ?? false);
     this.partitionCount = partitionCount;
     this.budget = budget;
     this.arena = arena;
@@ -95,14 +95,26 @@ export class EngineParts {
     this.index = index;
     this.prefetcher = new Prefetcher(arena, hasher, index, log);
     this.finder = finder;
-    this.times = new EntryTimes(log, index, finder, seat);
-    this.seat = seat;
+    this.times = new EntryTimes(log, index, finder, activePolicy);
+    this.activePolicy = activePolicy;
     this.trees = new OwnedTrees(arena, locator, hashSeed);
-    this.entries = new StoredEntries(arena, state, pages, log, index, heap, locator, finder, budget, seat, this.trees);
-    this.expiry = new EntryExpiry(log, index, heap, locator, finder, seat);
-    this.cleaner = new PageCleaner(arena, log, pages, heap, locator, seat, partitionCount);
+    this.entries = new StoredEntries(
+      arena,
+      state,
+      pages,
+      log,
+      index,
+      heap,
+      locator,
+      finder,
+      budget,
+      activePolicy,
+      this.trees,
+    );
+    this.expiry = new EntryExpiry(log, index, heap, locator, finder, activePolicy);
+    this.cleaner = new PageCleaner(arena, log, pages, heap, locator, activePolicy, partitionCount);
     this.mover = mover;
-    const adopter = new PageAdopter(arena, log, pages, mover, locator, seat, partitionCount);
+    const adopter = new PageAdopter(arena, log, pages, mover, locator, activePolicy, partitionCount);
     this.housekeeping = new Housekeeping(log, this.cleaner, adopter, budget, this.trees, passed);
     this.evacuation = new SegmentEvacuation(
       arena,

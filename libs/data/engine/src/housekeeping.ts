@@ -43,7 +43,7 @@ export class Housekeeping {
   ) {}
 
   /** After memory has refused a change so many times: whether something was given back, and it may try again. */
-  makeRoom(refusals: number): boolean {
+  freeMemory(refusals: number): boolean {
     if (refusals >= MAX_CLEANINGS) return false;
     return this.trees.reclaim(NODES_PER_PAGE) > 0 || this.cleaner.step(MIN_GAIN_BYTES);
   }

@@ -32,7 +32,7 @@ import type { KeyHasher } from './index/key-hash.js';
 import type { MemoryBudget } from './memory/memory-budget.js';
 import type { VictimVisitor } from './eviction/eviction-policy.js';
 import type { PolicyOptions } from './eviction/registry.js';
-import type { PolicySeat } from './eviction/policy-seat.js';
+import type { ActivePolicy } from './eviction/active-policy.js';
 import type { PrefetchBatch } from './index/prefetch-batch.js';
 import type { Prefetcher } from './index/prefetcher.js';
 import { EntryHeader, parseEntryBody } from './records/record.js';
@@ -57,7 +57,7 @@ export class StoreEngine {
   private readonly log: RecordLog;
   private readonly housekeeping: Housekeeping;
   private readonly trees: OwnedTrees;
-  private readonly seat: PolicySeat;
+  private readonly activePolicy: ActivePolicy;
   private readonly hasher: KeyHasher;
   private readonly prefetcher: Prefetcher;
   private readonly incoming = new EntryHeader();
@@ -77,7 +77,7 @@ export class StoreEngine {
     this.prefetcher = parts.prefetcher;
     this.finder = parts.finder;
     this.entries = parts.entries;
-    this.seat = parts.seat;
+    this.activePolicy = parts.activePolicy;
     this.housekeeping = parts.housekeeping;
     this.trees = parts.trees;
     this.collector = parts.collector;
@@ -119,7 +119,7 @@ export class StoreEngine {
 
   /** Records a client's miss on a key with this hash, if the caller determined it without {@link find}. */
   missed(hash: number): void {
-    this.seat.missed(hash);
+    this.activePolicy.missed(hash);
   }
 
   /** Loads the memory that `find` and `applySet` will read for these keys into the CPU cache. Changes nothing. */
@@ -215,11 +215,11 @@ export class StoreEngine {
 
   /** Tells the eviction policy that a client read or changed an entry. {@link applySet} does this itself. */
   touch(partition: number, ref: EntryRef, nowMs: number): void {
-    const { seat, log } = this;
-    seat.hear(nowMs);
+    const { activePolicy, log } = this;
+    activePolicy.hear(nowMs);
     if (!this.times.isKnown(partition, ref)) return;
     log.open(ref);
-    seat.hit(partition * SHARD_WORDS, -1, log.bytes, log.at);
+    activePolicy.hit(partition * SHARD_WORDS, -1, log.bytes, log.at);
   }
 
   /**
@@ -229,29 +229,29 @@ export class StoreEngine {
    * some of the space that evictions left, so that the used bytes decrease.
    */
   evict(maxEntries: number, nowMs: number, visit: VictimVisitor): number {
-    const { seat } = this;
-    seat.hear(nowMs);
+    const { activePolicy } = this;
+    activePolicy.hear(nowMs);
     this.housekeeping.beforeEvictions();
-    const victims = seat.evict(maxEntries, visit);
+    const victims = activePolicy.evict(maxEntries, visit);
     this.housekeeping.afterEvictions(victims);
     return victims;
   }
 
   /** Sets whether this node decides evictions in the partition (the default). {@link evict} skips other partitions. */
   setEvictable(partition: number, isEvictable: boolean): void {
-    this.seat.setEvictable(partition, isEvictable);
+    this.activePolicy.setEvictable(partition, isEvictable);
   }
 
   /**
    * Switches the eviction policy, and turns the recording of entry times on or off. Stored entries stay, and nothing is
    * rewritten immediately. An entry that had no times gets the time at which its page is rewritten.
    */
-  setPolicy(options: PolicyOptions, keepsTimes = this.seat.keepsTimes): void {
-    this.seat.change(options, keepsTimes);
+  setPolicy(options: PolicyOptions, keepsTimes = this.activePolicy.keepsTimes): void {
+    this.activePolicy.change(options, keepsTimes);
   }
 
   get policy(): PolicyOptions {
-    return this.seat.options;
+    return this.activePolicy.options;
   }
 
   /** Removes an entry of this partition. */
@@ -307,9 +307,9 @@ export class StoreEngine {
    * later calls visit the rest.
    */
   collectExpired(nowMs: number, maxEntries: number, visit: (partition: number, ref: EntryRef) => void): number {
-    this.seat.hear(nowMs);
+    this.activePolicy.hear(nowMs);
     const expired = this.collector.collect(Math.floor(nowMs), maxEntries, visit);
-    const idle = this.seat.collectIdle(maxEntries - expired, visit);
+    const idle = this.activePolicy.collectIdle(maxEntries - expired, visit);
     this.housekeeping.afterEvictions(expired + idle);
     return expired + idle;
   }
@@ -403,11 +403,11 @@ export class StoreEngine {
     keepsTrees: boolean,
   ): boolean {
     const { entries, incoming: header, housekeeping } = this;
-    this.seat.hear(nowMs);
+    this.activePolicy.hear(nowMs);
     const shard = partition * SHARD_WORDS;
     const hash = this.hasher.hash(header.database, body, header.keyOffset, header.keyLength);
     for (let refusals = 0; !entries.set(shard, hash, version, body, bodyOffset, header, keepsTrees); refusals++) {
-      if (!housekeeping.makeRoom(refusals)) return false;
+      if (!housekeeping.freeMemory(refusals)) return false;
     }
     housekeeping.afterChange();
     return true;

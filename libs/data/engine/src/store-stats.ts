@@ -33,14 +33,14 @@ export interface StoreStats {
 
 /** `attachedBytes`: what lies outside the engine. */
 export function readStats(parts: EngineParts, attachedBytes: number): StoreStats {
-  const { budget, arena, entries, log, index, heap, seat, trees, cleaner, mover } = parts;
+  const { budget, arena, entries, log, index, heap, activePolicy, trees, cleaner, mover } = parts;
   return {
     entries: entries.count,
     expiring: entries.expiring,
     usedBytes: budget.usedBytes,
     payloadBytes: entries.payloadBytes,
     entryBytes: log.usedBytes + entries.outsideBytes + trees.usedBytes,
-    indexBytes: index.usedBytes + heap.usedBytes + seat.memoryBytes + attachedBytes,
+    indexBytes: index.usedBytes + heap.usedBytes + activePolicy.memoryBytes + attachedBytes,
     reclaimableBytes: log.idleBytes,
     movedBytes: cleaner.movedBytes + mover.movedBytes,
     segmentBytes: budget.reservedBytes,

@@ -10,7 +10,7 @@ import type { EntryLocator } from './index/entry-locator.js';
 import type { ExpiryHeap } from './expiry/expiry-heap.js';
 import type { MemoryBudget } from './memory/memory-budget.js';
 import type { PageTable } from './records/page-table.js';
-import type { PolicySeat } from './eviction/policy-seat.js';
+import type { ActivePolicy } from './eviction/active-policy.js';
 import { expiryBytes, EXPIRY_FLAG, EntryHeader, parseEntryBody, POLICY_BITS, TYPE_BITS } from './records/record.js';
 import { PAGE_SHIFT, type RecordLog } from './records/record-log.js';
 import { ENTRIES, EXPIRING, SHARD_WORDS, type ShardState } from './records/shard-state.js';
@@ -59,7 +59,7 @@ export class StoredEntries {
     private readonly locator: EntryLocator,
     private readonly finder: EntryFinder,
     private readonly budget: MemoryBudget,
-    private readonly seat: PolicySeat,
+    private readonly activePolicy: ActivePolicy,
     private readonly trees: OwnedTrees,
   ) {
     this.maxLoggedBytes = Math.min(MAX_LOGGED_BYTES, Math.floor(log.pageBytes / PAGE_SHARE));
@@ -142,7 +142,7 @@ export class StoredEntries {
       for (let at = start; at < end; at += storedLength(bytes, at)) {
         if (isHole(bytes[at])) continue;
         at += front;
-        this.seat.removing(shard, (page << PAGE_SHIFT) | (at - start), bytes, at);
+        this.activePolicy.removing(shard, (page << PAGE_SHIFT) | (at - start), bytes, at);
         this.countOut(shard, locator.parse(bytes, at));
         this.trees.release(locator.buffer, locator.header);
         if (isOutside(bytes[at])) this.freeOutside(readAddress(bytes, at), locator.header.bodyLength);
@@ -150,7 +150,7 @@ export class StoredEntries {
     }
     this.index.drop(shard);
     log.drop(shard);
-    this.seat.cleared(shard);
+    this.activePolicy.cleared(shard);
   }
 
   clearDatabase(shard: number, database: number): void {
@@ -199,7 +199,7 @@ export class StoredEntries {
     header: EntryHeader,
   ): number {
     if (this.budget.isExceeded || !this.index.reserve(shard, hash)) return -1;
-    const queue = this.seat.queueFor(hash, header.bodyLength);
+    const queue = this.activePolicy.queueFor(hash, header.bodyLength);
     const address = this.append(shard, queue, version, body, bodyOffset, header.bodyLength, 0, 0);
     if (address >= 0) this.index.insert(shard, address);
     return address;
@@ -223,11 +223,11 @@ export class StoredEntries {
     const isFree = header.bodyLength < BOUNDS.largeBytes || this.mayWriteOver(bytes, at);
     if (isFree && this.fitsInPlace(wasOutside, old.bodyLength, header.bodyLength)) {
       this.countOut(shard, old);
-      this.seat.resizing(shard, address, bytes, at, -1);
+      this.activePolicy.resizing(shard, address, bytes, at, -1);
       log.locate(shard, address);
       locator.open(bytes, at);
       this.overwrite(shard, address, version, body, bodyOffset, header);
-      this.seat.resizing(shard, address, bytes, at, 1);
+      this.activePolicy.resizing(shard, address, bytes, at, 1);
       log.locate(shard, address);
       this.hit(shard, address);
       return address;
@@ -238,9 +238,9 @@ export class StoredEntries {
     const queue = this.pages.queueOf(shard, address >>> PAGE_SHIFT);
     const moved = this.append(shard, queue, version, body, bodyOffset, header.bodyLength, creditBytes, bits);
     if (moved < 0) return -1;
-    this.seat.succeeds(shard, address, moved);
+    this.activePolicy.succeeds(shard, address, moved);
     log.locate(shard, moved);
-    this.seat.hit(shard, moved, log.bytes, log.at);
+    this.activePolicy.hit(shard, moved, log.bytes, log.at);
     this.countOut(shard, old);
     index.replace(shard, slot, moved);
     log.locate(shard, address);
@@ -298,7 +298,7 @@ export class StoredEntries {
       const address = log.append(shard, queue, length, creditBytes);
       if (address < 0) return -1;
       this.write(log.bytes, log.at, version, body, bodyOffset, bodyLength, policyBits);
-      this.seat.inserted(shard, address, log.bytes, log.at);
+      this.activePolicy.inserted(shard, address, log.bytes, log.at);
       return address;
     }
     const units = outsideUnits(bodyLength);
@@ -317,7 +317,7 @@ export class StoredEntries {
     const bytes = arena.bytes[block >>> arena.unitShift];
     if (kept === 0) this.write(bytes, (block & arena.unitMask) * UNIT_BYTES, version, body, bodyOffset, bodyLength, 0);
     else writeVersion(bytes, bodyLength, version);
-    this.seat.inserted(shard, address, log.bytes, log.at);
+    this.activePolicy.inserted(shard, address, log.bytes, log.at);
     return address;
   }
 
@@ -347,7 +347,7 @@ export class StoredEntries {
 
   /** Makes the record or stub a hole and frees what belongs to it. */
   private discard(shard: number, address: number, bytes: Uint8Array, at: number, bodyLength: number): void {
-    this.seat.removing(shard, address, bytes, at);
+    this.activePolicy.removing(shard, address, bytes, at);
     const page = address >>> PAGE_SHIFT;
     const front = this.log.frontOf(shard, page);
     const outside = isOutside(bytes[at]);
@@ -360,9 +360,9 @@ export class StoredEntries {
 
   /** The log is at a record that has been overwritten where it is. */
   private hit(shard: number, address: number): void {
-    const { seat, log } = this;
-    seat.modified(shard, address, log.bytes, log.at);
-    if (!seat.isUnknown(shard, address >>> PAGE_SHIFT)) seat.hit(shard, address, log.bytes, log.at);
+    const { activePolicy, log } = this;
+    activePolicy.modified(shard, address, log.bytes, log.at);
+    if (!activePolicy.isUnknown(shard, address >>> PAGE_SHIFT)) activePolicy.hit(shard, address, log.bytes, log.at);
   }
 
   private freeOutside(block: number, bodyLength: number): void {

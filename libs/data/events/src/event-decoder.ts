@@ -50,8 +50,8 @@ export interface EventVisitor<Result = void, Context = void> extends MethodPerKi
   onEpochStarted(record: EventRecord, context: Context): Result;
   onPartitionDropped(record: EventRecord, context: Context): Result;
   /** `factor` is the replication factor that identifies the group within the partition. */
-  onCopyBegun(record: EventRecord, factor: number, context: Context): Result;
-  onCopyEnded(record: EventRecord, factor: number, context: Context): Result;
+  onSnapshotBegun(record: EventRecord, factor: number, context: Context): Result;
+  onSnapshotEnded(record: EventRecord, factor: number, context: Context): Result;
   onChangeNoted(record: EventRecord, body: NoteBodyReader, context: Context): Result;
   /** Called for a code that is not in {@link EVENT_KINDS}: the bytes are damaged or come from a newer release. */
   onUnknownKind(record: EventRecord, context: Context): Result;
@@ -87,10 +87,10 @@ export class EventDecoder<Result = void, Context = void> {
         return visitor.onEpochStarted(record, context);
       case EVENT_KINDS.partitionDropped:
         return visitor.onPartitionDropped(record, context);
-      case EVENT_KINDS.copyBegun:
-        return visitor.onCopyBegun(record, record.detail, context);
-      case EVENT_KINDS.copyEnded:
-        return visitor.onCopyEnded(record, record.detail, context);
+      case EVENT_KINDS.snapshotBegun:
+        return visitor.onSnapshotBegun(record, record.detail, context);
+      case EVENT_KINDS.snapshotEnded:
+        return visitor.onSnapshotEnded(record, record.detail, context);
       case EVENT_KINDS.changeNoted:
         return visitor.onChangeNoted(record, body, context);
       default:

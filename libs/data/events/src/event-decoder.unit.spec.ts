@@ -108,8 +108,8 @@ describe('EventDecoder', () => {
     const batch = new EventBatch();
     batch.shardCleared(1, 2, 3, 7);
     batch.shardCleared(1, 2, 4, ALL_DATABASES);
-    batch.copyBegun(3, 2, 1, 4);
-    batch.copyEnded(2, 2, 1, 9);
+    batch.snapshotBegun(3, 2, 1, 4);
+    batch.snapshotEnded(2, 2, 1, 9);
     expect(decodeAll(batch, (_method, _record, value) => value)).toEqual([7, ALL_DATABASES, 3, 2]);
   });
 

@@ -11,11 +11,11 @@
  * | collectionUnit | {@link FIRST_UNIT} or 0 | an entry body whose value is one part of a large collection | The first unit replaces the entry; later units add to it. |
  * | epochStarted | | epoch u32 and sequence u64 of the previous record | The first record of an epoch. Belongs to a group, not to a store. |
  * | partitionDropped | | none | The node discards the partition in all stores. |
- * | copyBegun | replication factor | none | The node discards the group's data, and a snapshot follows. A log that reaches the header's position contains all discarded data. |
- * | copyEnded | replication factor | none | The snapshot is complete up to the header's position. Without this record the node has only part of the group. |
+ * | snapshotBegun | replication factor | none | The node discards the group's data, and a snapshot follows. A log that reaches the header's position contains all discarded data. |
+ * | snapshotEnded | replication factor | none | The snapshot is complete up to the header's position. Without this record the node has only part of the group. |
  * | changeNoted | | see change-note.ts and change-origin.ts | Adds information to the previous event. |
  *
- * partitionDropped, copyBegun and copyEnded are local to a node's log: their group is 0, so they are never replicated.
+ * partitionDropped, snapshotBegun and snapshotEnded are local to a node's log: their group is 0, so they are never replicated.
  * The highest bit of some details is a flag; see awaited-records.ts.
  *
  * To add a kind, add it here. The compiler then reports every table, switch and {@link EventVisitor} that must handle it.
@@ -30,8 +30,8 @@ export const EVENT_KINDS = {
   entryModified: 7,
   epochStarted: 8,
   partitionDropped: 9,
-  copyBegun: 10,
-  copyEnded: 11,
+  snapshotBegun: 10,
+  snapshotEnded: 11,
   changeNoted: 12,
 } as const;
 
@@ -78,8 +78,8 @@ const ROLES = tableByKind<EventRole>(
     entryModified: 'data',
     epochStarted: 'epoch-start',
     partitionDropped: 'partition-drop',
-    copyBegun: 'snapshot-begin',
-    copyEnded: 'snapshot-end',
+    snapshotBegun: 'snapshot-begin',
+    snapshotEnded: 'snapshot-end',
     changeNoted: 'note',
   },
   'data',

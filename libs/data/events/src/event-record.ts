@@ -2,7 +2,7 @@ import {
   ByteWriter,
   DATABASE_COUNT,
   DecodeError,
-  hasRoomAround,
+  hasHeadroom,
   SLOT_COUNT,
   UnsupportedVersionError,
 } from '#libs/foundation/kernel';
@@ -114,7 +114,7 @@ export class EventBatch {
   ): number {
     const { writer, wholeBytes } = this;
     const start = message.byteOffset + valueOffset - headBytes - EVENT_HEADER_BYTES - wholeBytes;
-    if (!hasRoomAround(message) || start < 0) return -1;
+    if (!hasHeadroom(message) || start < 0) return -1;
     const bytes = wholeBytes + EVENT_HEADER_BYTES + headBytes + valueLength;
     const memory = new Uint8Array(message.buffer, start, bytes);
     memory.set(writer.buffer.subarray(0, wholeBytes));
@@ -207,13 +207,13 @@ export class EventBatch {
   }
 
   /** Records that this node discards the group's data and a snapshot follows. A log that reaches this position has all of that data. */
-  copyBegun(group: number, partition: number, epoch: number, sequence: number): void {
-    this.ownRecord(EVENT_KINDS.copyBegun, group, partition, epoch, sequence);
+  snapshotBegun(group: number, partition: number, epoch: number, sequence: number): void {
+    this.ownRecord(EVENT_KINDS.snapshotBegun, group, partition, epoch, sequence);
   }
 
   /** Records that the snapshot is complete. The group's next record follows this position. */
-  copyEnded(group: number, partition: number, epoch: number, sequence: number): void {
-    this.ownRecord(EVENT_KINDS.copyEnded, group, partition, epoch, sequence);
+  snapshotEnded(group: number, partition: number, epoch: number, sequence: number): void {
+    this.ownRecord(EVENT_KINDS.snapshotEnded, group, partition, epoch, sequence);
   }
 
   /** Appends complete records that another node wrote. They are not included in {@link count}. */
@@ -233,8 +233,8 @@ export class EventBatch {
 
   private close(): void {
     const { writer, recordAt } = this;
-    const lentBytes = writer.lentAt >= recordAt ? writer.lent.length : 0;
-    writer.view.setUint32(recordAt, writer.length - recordAt + lentBytes, true);
+    const zeroCopyBytes = writer.zeroCopyAt >= recordAt ? writer.zeroCopyPiece.length : 0;
+    writer.view.setUint32(recordAt, writer.length - recordAt + zeroCopyBytes, true);
     this.wholeBytes = writer.length;
   }
 

@@ -48,7 +48,7 @@ const EVENT = fc.oneof(
   fc.record({
     ...PLACE,
     storeId: fc.constant<number>(0),
-    kind: fc.constantFrom('copyBegun' as const, 'copyEnded' as const),
+    kind: fc.constantFrom('snapshotBegun' as const, 'snapshotEnded' as const),
     copied: fc.integer({ min: 1, max: 8 }),
     epoch: fc.nat(0xffff_ffff),
   }),
@@ -66,7 +66,7 @@ const EVENT = fc.oneof(
 );
 
 /** They change no entries. */
-const MARKERS: readonly string[] = ['epochStarted', 'partitionDropped', 'copyBegun', 'copyEnded'];
+const MARKERS: readonly string[] = ['epochStarted', 'partitionDropped', 'snapshotBegun', 'snapshotEnded'];
 
 type Event = typeof EVENT extends fc.Arbitrary<infer T> ? T : never;
 
@@ -93,10 +93,10 @@ function append(batch: EventBatch, event: Event): void {
     }
     case 'partitionDropped':
       return batch.partitionDropped(partition);
-    case 'copyBegun':
-      return batch.copyBegun(event.copied, partition, event.epoch, sequence);
-    case 'copyEnded':
-      return batch.copyEnded(event.copied, partition, event.epoch, sequence);
+    case 'snapshotBegun':
+      return batch.snapshotBegun(event.copied, partition, event.epoch, sequence);
+    case 'snapshotEnded':
+      return batch.snapshotEnded(event.copied, partition, event.epoch, sequence);
     case 'epochStarted':
       return batch.epochStarted(3, partition, sequence, event.previous.epoch, event.previous.sequence);
     default:
@@ -116,7 +116,7 @@ function readBack(reader: EventReader): Event {
     return { ...place, kind, body: buffer.slice(bodyOffset, bodyOffset + bodyLength) };
   if (kind === 'shardCleared') return { ...place, kind, database: reader.detail };
   if (kind === 'partitionDropped') return { ...place, kind };
-  if (kind === 'copyBegun' || kind === 'copyEnded')
+  if (kind === 'snapshotBegun' || kind === 'snapshotEnded')
     return { ...place, kind, copied: reader.detail, epoch: reader.epoch };
   if (kind === 'epochStarted') return { ...place, kind, previous: readEpochStarted(reader) };
   if (kind === 'changeNoted') throw new Error('none is written here');
@@ -164,8 +164,8 @@ describe('event records', () => {
     batch.entryExpirySet(0x0102, 0x0304, 0x1f_0000_0005, 7, 0x0a0b, Uint8Array.of(0x6b), 0, 1);
     batch.entryRemoved(1, 2, 3, 'evicted', 7, Uint8Array.of(0, 0x6b, 0), 1, 1);
     batch.shardCleared(1, 2, 3, ALL_DATABASES);
-    batch.copyBegun(3, 0x0304, 7, 0x1f_0000_0006);
-    batch.copyEnded(3, 0x0304, 8, 0x1f_0000_0005);
+    batch.snapshotBegun(3, 0x0304, 7, 0x1f_0000_0006);
+    batch.snapshotEnded(3, 0x0304, 8, 0x1f_0000_0005);
     expect(Buffer.from(batch.writer.toBytes()).toString('hex')).toBe(
       [
         '22000000 02 03 00 03 0201 0403 050000001f000000 09000000 07 0b0a000000000000 6b',

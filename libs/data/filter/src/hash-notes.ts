@@ -25,12 +25,12 @@ export class HashNotes {
   add(hash: number, low: number, mayGrow: boolean): number {
     if (this.isFull || this.has(hash, low)) return 0;
     const { length } = this.slots;
-    const isTight = this.count * 2 >= length;
-    if (this.count >= this.maxNotes || (isTight && !mayGrow)) {
+    const isUnderPressure = this.count * 2 >= length;
+    if (this.count >= this.maxNotes || (isUnderPressure && !mayGrow)) {
       this.isFull = true;
       return 0;
     }
-    if (isTight) this.grow();
+    if (isUnderPressure) this.grow();
     this.insert(printOf(hash, low));
     return (this.slots.length - length) * Uint32Array.BYTES_PER_ELEMENT;
   }

@@ -90,12 +90,12 @@ class VersionBuilder implements EventVisitor<void, number> {
     this.history.onEnded(partition, 0);
   }
 
-  onCopyBegun({ partition }: EventRecord, factor: number): void {
+  onSnapshotBegun({ partition }: EventRecord, factor: number): void {
     this.history.onEnded(partition, factor);
   }
 
-  onCopyEnded(): void {
-    // The old history ended at copyBegun, and the new one starts from the entries in memory.
+  onSnapshotEnded(): void {
+    // The old history ended at snapshotBegun, and the new one starts from the entries in memory.
   }
 
   onEntryCreated(): void {

@@ -28,7 +28,7 @@ export {
   type HistoryCause,
   type HistoryRow,
   historyRows,
-  type PastEntry,
+  type HistoricalEntry,
 } from './key-history.js';
 export { encodeVersion, isLive, type KeyVersion, readVersion } from './key-version.js';
 export { BEGINNING, isAfter, type Moment } from './moment.js';

@@ -10,7 +10,7 @@ export interface Cleared extends Moment {
 }
 
 /** An entry as it was at some time. */
-export interface PastEntry {
+export interface HistoricalEntry {
   readonly type: number;
   /** 0 if the entry had no expiry. */
   readonly expiresAtMs: number;
@@ -34,7 +34,7 @@ export function entryAt(
   clears: readonly Cleared[],
   database: number,
   atMs: number,
-): PastEntry | undefined | 'more' {
+): HistoricalEntry | undefined | 'more' {
   if (versions.length === 0) return undefined;
   const [latest] = versions;
   const cleared = clearedAfter(clears, database, latest);

@@ -144,11 +144,11 @@ abstract class KeyChanges implements EventVisitor {
     // Local to one node, so it is not part of a group's log.
   }
 
-  onCopyBegun(): void {
+  onSnapshotBegun(): void {
     // Local to one node, so it is not part of a group's log.
   }
 
-  onCopyEnded(): void {
+  onSnapshotEnded(): void {
     // Local to one node, so it is not part of a group's log.
   }
 

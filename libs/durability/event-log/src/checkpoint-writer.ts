@@ -27,7 +27,7 @@ export type CheckpointCallback = (error: DiskError | EventLogError | undefined) 
 
 export interface CheckpointHooks {
   /** There is room again for {@link CheckpointWriter.records}. */
-  onRoom(): void;
+  onCapacity(): void;
   /** All that was logged so far is durable, up to this place; answers the latest time too. */
   whenLogSynced(done: (error: DiskError | EventLogError | undefined, to: LogPosition, latest: LogTime) => void): void;
   /** The file is durable, or was given up. Called once. */
@@ -76,13 +76,13 @@ export class CheckpointWriter {
       if (error !== undefined) return this.end(error);
       if (this.state === 'over') return file.close(() => undefined);
       this.file = file;
-      if (this.state === 'collecting') this.hooks.onRoom();
+      if (this.state === 'collecting') this.hooks.onCapacity();
       this.write();
     });
   }
 
   /** Whether {@link records} may be called; false also once the checkpoint was given up. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     const { file, state, filling } = this;
     const isFree = file !== undefined && state === 'collecting' && this.large === undefined;
     return isFree && filling.length < EVENT_LOG_BOUNDS.checkpointWriteBytes;
@@ -118,7 +118,7 @@ export class CheckpointWriter {
   /** Whole records of the shard, at most a chunk's bytes unless it is one record. To be called only while there is room. */
   records(buffer: Uint8Array, offset: number, length: number): void {
     if (this.state === 'over') return;
-    assert(this.isInShard && this.hasRoom, 'records come for a shard, and while there is room');
+    assert(this.isInShard && this.hasCapacity, 'records come for a shard, and while there is room');
     assert(length <= EVENT_LOG_BOUNDS.maxBatchBytes, `records of ${length} bytes`);
     // Nothing has come yet, as while values are read from disk. A chunk begun for it might be sealed empty.
     if (length === 0) return;
@@ -131,16 +131,22 @@ export class CheckpointWriter {
   }
 
   /** As {@link records}, for what a writer holds with a large piece that it lends. {@link checkLarge} is to be called until it is done. */
-  largeRecord({ buffer, length, lent, lentAt }: ByteWriter): void {
+  largeRecord({ buffer, length, zeroCopyPiece, zeroCopyAt }: ByteWriter): void {
     if (this.state === 'over') return;
-    assert(this.isInShard && this.hasRoom, 'records come for a shard, and while there is room');
+    assert(this.isInShard && this.hasCapacity, 'records come for a shard, and while there is room');
     if (this.chunkAt >= 0) this.sealChunk();
     this.beginChunk(CHUNK_KINDS.records);
-    this.filling.bytes(buffer, 0, lentAt);
-    const checksum = crc32(buffer, 0, lentAt, this.seed);
-    this.large = { bytes: lent, rest: buffer.slice(lentAt, length), checkedBytes: 0, checksum, isSealed: false };
-    this.shardBytes += length + lent.length;
-    this.recordBytes += length + lent.length;
+    this.filling.bytes(buffer, 0, zeroCopyAt);
+    const checksum = crc32(buffer, 0, zeroCopyAt, this.seed);
+    this.large = {
+      bytes: zeroCopyPiece,
+      rest: buffer.slice(zeroCopyAt, length),
+      checkedBytes: 0,
+      checksum,
+      isSealed: false,
+    };
+    this.shardBytes += length + zeroCopyPiece.length;
+    this.recordBytes += length + zeroCopyPiece.length;
   }
 
   /** Works on a large record's checksum for a slice of time; true where there is nothing more to do. */
@@ -239,10 +245,10 @@ export class CheckpointWriter {
     if (error !== undefined) return this.end(error);
     this.unsyncedBytes += this.flying.length;
     this.flying.reset();
-    const hadRoom = this.hasRoom;
+    const hadCapacity = this.hasCapacity;
     this.syncSometimes();
     this.write();
-    if (!hadRoom && this.hasRoom) this.hooks.onRoom();
+    if (!hadCapacity && this.hasCapacity) this.hooks.onCapacity();
   }
 
   private syncSometimes(): void {

@@ -54,19 +54,19 @@ describe('a checkpoint', () => {
     const rig = opened();
     const begun = begin(rig);
     const { writer } = begun;
-    expect([writer.hasRoom, begun.rooms]).toEqual([true, 1]);
+    expect([writer.hasCapacity, begun.rooms]).toEqual([true, 1]);
     writer.shard(SHARD);
     const bytes = records([1], 100 * KIB);
     let taken = 0;
-    for (; writer.hasRoom; taken++) writer.records(bytes, 0, bytes.length);
+    for (; writer.hasCapacity; taken++) writer.records(bytes, 0, bytes.length);
     // One buffer is being written, one is full.
     expect(taken * bytes.length).toBeGreaterThan(2 * EVENT_LOG_BOUNDS.checkpointWriteBytes);
     expect(taken * bytes.length).toBeLessThan(2 * EVENT_LOG_BOUNDS.checkpointWriteBytes + 2 * bytes.length);
     expect(() => writer.records(bytes, 0, bytes.length)).toThrow('while there is room');
     rig.settle();
-    expect([writer.hasRoom, begun.rooms]).toEqual([true, 2]);
+    expect([writer.hasCapacity, begun.rooms]).toEqual([true, 2]);
     for (; taken < 400; taken++) {
-      while (!writer.hasRoom) rig.queue.step();
+      while (!writer.hasCapacity) rig.queue.step();
       writer.records(bytes, 0, bytes.length);
     }
     writer.shardEnd();
@@ -237,7 +237,7 @@ describe('a checkpoint', () => {
         const { writer, ends } = begin(rig);
         writer.shard(SHARD);
         for (let i = 0; i < mebibytes[kind] && !writer.isOver; i++) {
-          while (!writer.hasRoom && rig.queue.step());
+          while (!writer.hasCapacity && rig.queue.step());
           writer.records(bytes, 0, bytes.length);
         }
         writer.shardEnd();

@@ -149,13 +149,13 @@ describe('the end of a log', () => {
   it('is set aside a few times, and then in place of what was set aside first', () => {
     const rig = new LogRig({ policy: 'everysec' });
     rig.open();
-    for (let life = 1; life <= 12; life++) {
+    for (let simulation = 1; simulation <= 12; simulation++) {
       const { segment } = rig.log.end;
       rig.appendEach(range(1, 3), 40);
       const path = segmentPath(Math.max(rig.log.end.segment, segment));
       rig.change(path, (bytes) => bytes.with(50, bytes[50] ^ 1));
       expect(rig.reopen().report.cut!.setAside).toEqual([`${path}.damaged`]);
-      rig.append([life]);
+      rig.append([simulation]);
       rig.settle();
       rig.reopen();
     }

@@ -6,7 +6,7 @@
  */
 import { assert } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
-import { CheckpointKeeper, type CheckpointInfo } from './checkpoint-keeper.js';
+import { CheckpointManager, type CheckpointInfo } from './checkpoint-manager.js';
 import type { CheckpointCallback, CheckpointWriter } from './checkpoint-writer.js';
 import { EventLogError, ioError } from './event-log-error.js';
 import { FileNames } from './file-names.js';
@@ -31,7 +31,7 @@ interface OpenLog {
   readonly logId: number;
   readonly segments: SegmentTable;
   readonly writer: LogWriter;
-  readonly keeper: CheckpointKeeper;
+  readonly checkpointManager: CheckpointManager;
 }
 
 export class EventLog {
@@ -86,8 +86,8 @@ export class EventLog {
   }
 
   /** Whether a large batch of so many bytes may follow what waits. */
-  hasRoomFor(bytes: number): boolean {
-    return this.phase !== 'open' || this.opened.writer.hasRoomFor(bytes);
+  hasCapacityFor(bytes: number): boolean {
+    return this.phase !== 'open' || this.opened.writer.hasCapacityFor(bytes);
   }
 
   /** Bytes that were appended and are not written yet. */
@@ -117,7 +117,7 @@ export class EventLog {
   /** Drives syncs, retries and what was put off; to be called some twenty times a second, with a monotonic clock's time. */
   tick(nowMs: number): void {
     if (this.log === undefined) return;
-    this.log.keeper.tick(nowMs);
+    this.log.checkpointManager.tick(nowMs);
     this.log.writer.tick(nowMs);
   }
 
@@ -132,31 +132,31 @@ export class EventLog {
 
   /** The checkpoint that counts; number 0 where there is none. */
   get checkpoint(): CheckpointInfo {
-    return this.opened.keeper.checkpoint;
+    return this.opened.checkpointManager.checkpoint;
   }
 
   /** Bytes of the log behind the last checkpoint: what a recovery would replay. */
   get logBytes(): number {
-    return this.opened.keeper.logBytes;
+    return this.opened.checkpointManager.logBytes;
   }
 
   /** Whether a checkpoint should be begun now. Always, while the log refuses because something is missing, and after a loss. */
   get checkpointIsDue(): boolean {
-    return this.phase === 'open' && this.opened.keeper.isDue;
+    return this.phase === 'open' && this.opened.checkpointManager.isDue;
   }
 
   /** Whether one is due since the log is not whole without it, and not for its length alone. */
   get checkpointIsNeeded(): boolean {
-    return this.checkpointIsDue && this.opened.keeper.isNeeded;
+    return this.checkpointIsDue && this.opened.checkpointManager.isNeeded;
   }
 
   /**
-   * Begins a checkpoint; undefined where one is under way, or where no segment can be written at the moment. `onRoom` tells that
+   * Begins a checkpoint; undefined where one is under way, or where no segment can be written at the moment. `onCapacity` tells that
    * the writer takes records again, `done` that the checkpoint counts, or that it was given up: then the last one still does.
    */
-  beginCheckpoint(onRoom: () => void, done: CheckpointCallback): CheckpointWriter | undefined {
+  beginCheckpoint(onCapacity: () => void, done: CheckpointCallback): CheckpointWriter | undefined {
     assert(this.phase === 'open', 'the log is not open');
-    return this.opened.keeper.begin(onRoom, done);
+    return this.opened.checkpointManager.begin(onCapacity, done);
   }
 
   /** Up to here the log was written. */
@@ -175,9 +175,9 @@ export class EventLog {
   }
 
   unpin(segment: number): void {
-    const { segments, keeper } = this.opened;
+    const { segments, checkpointManager } = this.opened;
     segments.unpin(segment);
-    keeper.trim();
+    checkpointManager.trim();
   }
 
   /** How far a segment counts; 0 where it is not there. */
@@ -200,9 +200,9 @@ export class EventLog {
    * closed after use. `pieceBytes`: of the log, that it reads at a time.
    */
   reader(from: number, offset = SEGMENT_HEADER_BYTES, pieceBytes?: number): LogReader | undefined {
-    const { segments, logId, keeper } = this.opened;
+    const { segments, logId, checkpointManager } = this.opened;
     if (from > segments.lastNumber + 1 || !segments.pin(from)) return undefined;
-    const onUnpinned = (): void => keeper.trim();
+    const onUnpinned = (): void => checkpointManager.trim();
     return new LogReader({ disk: this.disk, names: this.names, logId, segments, onUnpinned }, from, offset, pieceBytes);
   }
 
@@ -210,12 +210,12 @@ export class EventLog {
   close(done: CloseCallback): void {
     assert(this.phase === 'open', 'only an open log is closed');
     this.phase = 'closing';
-    const { keeper, writer } = this.opened;
-    keeper.abort(new EventLogError('closed', this.names.logFolder, 0, 'the log is being closed'));
+    const { checkpointManager, writer } = this.opened;
+    checkpointManager.abort(new EventLogError('closed', this.names.logFolder, 0, 'the log is being closed'));
     writer.close((error) => {
       this.phase = 'closed';
       if (error !== undefined || writer.isRefusing) return done(error);
-      keeper.noteClosed(done);
+      checkpointManager.noteClosed(done);
     });
   }
 
@@ -232,12 +232,12 @@ export class EventLog {
     this.latestWallMs = report.latest.wallMs;
     this.latestLogical = report.latest.logical;
     const parts = { disk, names, settings, logId, segments, statistics, listener };
-    const nextCheckpoint = (): number => keeper.nextNumber;
+    const nextCheckpoint = (): number => checkpointManager.nextNumber;
     const writer = new LogWriter({ ...parts, order, nextCheckpoint });
     const latest = (): LogTime => ({ wallMs: this.latestWallMs, logical: this.latestLogical });
     const isCut = report.lost !== undefined;
-    const keeper = new CheckpointKeeper({ ...parts, writer, latest }, checkpoint, lastCheckpoint, isCut);
-    this.log = { logId, segments, writer, keeper };
+    const checkpointManager = new CheckpointManager({ ...parts, writer, latest }, checkpoint, lastCheckpoint, isCut);
+    this.log = { logId, segments, writer, checkpointManager };
     writer.start((error) => {
       this.phase = error === undefined ? 'open' : 'closed';
       if (error === undefined) done(undefined, report);

@@ -5,7 +5,7 @@
  */
 import type { Disk, DiskCallback, DiskStep } from '#libs/foundation/ports';
 import { EVENT_LOG_BOUNDS } from './bounds.js';
-import type { CheckpointInfo } from './checkpoint-keeper.js';
+import type { CheckpointInfo } from './checkpoint-manager.js';
 import { EventLogError } from './event-log-error.js';
 import { damagedName, type FileNames } from './file-names.js';
 import type { FoundCheckpoint, FoundLog } from './log-folder.js';

@@ -104,11 +104,11 @@ export class GroupTails {
   private wake(): void {
     if (this.isAwake) return;
     this.isAwake = true;
-    this.options.timers.endOfTurn(() => this.goOn());
+    this.options.timers.endOfTurn(() => this.resume());
   }
 
   /** One step at a time; each ends here again. */
-  private goOn(): void {
+  private resume(): void {
     if (this.isClosed) return;
     if (this.asked.length + this.starts.length > 0) {
       const unread = this.index.takeUnread(this.endWhenAsked);
@@ -130,7 +130,7 @@ export class GroupTails {
     this.scan(segment, bytes, (error, spans) => {
       this.index.addNewer(spans);
       if (error !== undefined) this.giveUp(error);
-      this.goOn();
+      this.resume();
     });
   }
 
@@ -138,7 +138,7 @@ export class GroupTails {
     this.scan(segment, SEGMENT_HEADER_BYTES, (error, spans) => {
       if (error === undefined) this.index.addOlder(spans);
       else this.giveUp(error);
-      this.goOn();
+      this.resume();
     });
   }
 
@@ -287,6 +287,6 @@ export class GroupTails {
       this.options.log.unpin(request.pinned);
       request.done(request.outcome ?? outcome);
     }
-    this.goOn();
+    this.resume();
   }
 }

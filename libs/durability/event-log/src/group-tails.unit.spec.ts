@@ -98,9 +98,9 @@ class TailRig {
   }
 
   /** The group was copied, up to this record. */
-  appendCopyEnd(group: number, epoch: number, sequence: number): number {
+  appendSnapshotEnd(group: number, epoch: number, sequence: number): number {
     const marker = new EventBatch();
-    marker.copyEnded(factorOf(group), partitionOf(group), epoch, sequence);
+    marker.snapshotEnded(factorOf(group), partitionOf(group), epoch, sequence);
     const bytes = marker.writer.toBytes();
     this.rig.log.append(bytes, 0, bytes.length, ++this.wallMs, 7);
     this.rig.settle();
@@ -194,7 +194,7 @@ describe('GroupTails', () => {
   it('have nothing of it either while nothing has followed the copy', () => {
     const world = new TailRig();
     world.appendEach(run(2, 1, 1, 4));
-    world.appendCopyEnd(2, 4, 30);
+    world.appendSnapshotEnd(2, 4, 30);
     expect(world.answerTo(2, { epoch: 1, sequence: 2 }).outcome).toBe('gone');
     expect(world.answerTo(2, { epoch: 4, sequence: 30 })).toMatchObject({ outcome: 'read', records: [] });
     world.appendEach(run(2, 4, 31, 33));
@@ -296,7 +296,7 @@ describe('GroupTails', () => {
     const [oldestMs] = world.answerTo(3, world.startOf(3, 0).after as Place).times;
     expect(world.startOf(4, 0)).toEqual({ after: undefined, wholeFromMs: oldestMs });
 
-    const copiedMs = world.appendCopyEnd(2, 4, 90);
+    const copiedMs = world.appendSnapshotEnd(2, 4, 90);
     world.appendEach(run(2, 4, 91, 92));
     expect(world.startOf(2, 0)).toEqual({ after: { epoch: 4, sequence: 90 }, wholeFromMs: copiedMs });
   });

@@ -1,6 +1,6 @@
 export { EVENT_LOG_BOUNDS } from './bounds.js';
 export type { ShardStart } from './checkpoint-format.js';
-export type { CheckpointInfo } from './checkpoint-keeper.js';
+export type { CheckpointInfo } from './checkpoint-manager.js';
 export type { CheckpointCallback, CheckpointWriter } from './checkpoint-writer.js';
 export { EventLog, type CloseCallback, type LogState, type OpenCallback } from './event-log.js';
 export { EventLogError, type EventLogErrorCode } from './event-log-error.js';

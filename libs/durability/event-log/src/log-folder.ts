@@ -82,7 +82,7 @@ export class LogFolder {
     private readonly names: FileNames,
   ) {}
 
-  look(done: FoundCallback): void {
+  inspect(done: FoundCallback): void {
     const { disk, names } = this;
     let logNames: readonly string[] = [];
     let checkpointNames: readonly string[] = [];
@@ -104,11 +104,11 @@ export class LogFolder {
     };
     inTurn(listing, (error) => {
       if (error !== undefined) return finish(error);
-      const looks = [
+      const checks = [
         ...segmentsIn(logNames).map((number) => this.lookingAtSegment(number)),
         ...checkpointsIn(checkpointNames).map((number) => this.lookingAtCheckpoint(number)),
       ];
-      inTurn(looks, finish);
+      inTurn(checks, finish);
     });
   }
 

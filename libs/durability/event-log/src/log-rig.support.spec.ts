@@ -102,7 +102,7 @@ export class LogRig {
   heard = new Heard();
   disk!: SimDisk;
   log!: EventLog;
-  private life!: Life;
+  private simulation!: Life;
   private nowMs = 10_000;
 
   constructor(
@@ -116,16 +116,16 @@ export class LogRig {
 
   /** A new process over the same disk, its log not opened yet. */
   boot(): void {
-    if (this.life !== undefined) this.life.isOver = true;
-    this.life = new Life(this.queue);
-    this.disk = new SimDisk(this.life, this.storage);
+    if (this.simulation !== undefined) this.simulation.isOver = true;
+    this.simulation = new Life(this.queue);
+    this.disk = new SimDisk(this.simulation, this.storage);
     this.heard = new Heard();
     const options = { folder: FOLDER, policy: 'always' as const, newLogId: 4711, ...this.options };
     this.log = new EventLog(this.disk, options, this.heard);
   }
 
   crash(power: 'kept' | 'lost'): void {
-    this.life.isOver = true;
+    this.simulation.isOver = true;
     if (power === 'lost') this.storage.losePower();
     else this.storage.crash();
     this.boot();

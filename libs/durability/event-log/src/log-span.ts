@@ -65,7 +65,7 @@ export class SpanBuilder {
     this.latestMs = Math.max(this.latestMs, runs.wallMs[0]);
     for (let run = 0; run < runs.count; run++) {
       const group = runs.groups[run];
-      if (group === NO_GROUP) this.addCopies(runs, run);
+      if (group === NO_GROUP) this.addSnapshots(runs, run);
       else {
         const isNew = this.counts[group] === 0;
         if (isNew || !runs.follows(run, this.lasts)) this.begin(group, runs.epochBefore(run), runs.firsts[run] - 1, 0);
@@ -98,7 +98,7 @@ export class SpanBuilder {
   }
 
   /** Where a copy of a group has ended, what this node had of it before does not count, also while nothing follows. */
-  private addCopies(runs: RecordRuns, run: number): void {
+  private addSnapshots(runs: RecordRuns, run: number): void {
     const { events } = this;
     events.open(runs.buffer, runs.offsets[run], runs.ends[run] - runs.offsets[run]);
     while (events.advance()) {

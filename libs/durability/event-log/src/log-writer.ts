@@ -98,7 +98,7 @@ export class LogWriter {
   }
 
   /** Whether a batch of so many bytes, and another turn's, may follow what waits. */
-  hasRoomFor(bytes: number): boolean {
+  hasCapacityFor(bytes: number): boolean {
     const { maxPendingBytes, maxBatchBytes } = EVENT_LOG_BOUNDS;
     return this.pending.bytes + bytes <= maxPendingBytes - maxBatchBytes;
   }

@@ -28,7 +28,7 @@ export const NOTHING_BEHIND: BehindStop = { durable: undefined, hasBatches: fals
  * `end` is how far the log was replayed, `known` what was durable.
  * `isSuperseded`: a later checkpoint counted than the one with which the replay began.
  */
-export function judge(
+export function verify(
   stop: ReplayStop | undefined,
   end: LogPosition,
   known: LogPosition,

@@ -8,8 +8,8 @@ import type { LogPosition, LogTime } from './log-position.js';
  * DecodeError that it throws is reported as damage at that place, but for an UnsupportedVersionError: then nothing is changed.
  */
 export interface RecoveryVisitor {
-  /** The folder holds no log. A new one is begun once `goOn` is called; after that nothing tells that an earlier one is missing. */
-  onBlank?(goOn: () => void): void;
+  /** The folder holds no log. A new one is begun once `resume` is called; after that nothing tells that an earlier one is missing. */
+  onBlank?(resume: () => void): void;
   /** Begins with nothing; whatever was visited before is void. Comes first, and again where a checkpoint turns out to be damaged. */
   onStart(): void;
   /** A shard of the checkpoint; its records follow. */

@@ -12,7 +12,7 @@ import { LogFolder, type FoundCheckpoint, type FoundLog } from './log-folder.js'
 import { later, laterTime, LOG_START, type LogPosition, type LogTime } from './log-position.js';
 import { LogReplay } from './log-replay.js';
 import {
-  judge,
+  verify,
   needsProof,
   NOTHING_BEHIND,
   segmentsFrom,
@@ -56,7 +56,7 @@ export class Recovery {
   ) {}
 
   run(): void {
-    new LogFolder(this.disk, this.names).look((error, found) => {
+    new LogFolder(this.disk, this.names).inspect((error, found) => {
       if (error !== undefined) return this.refuse(error);
       this.found = found;
       const { manifest, segments, complete } = found;
@@ -187,16 +187,16 @@ export class Recovery {
       if (error !== undefined) return this.refuse(error);
       const known = this.knownDurable();
       const { stop } = replay;
-      const judged = (behind: BehindStop): void => {
+      const checked = (behind: BehindStop): void => {
         const end = table.lastBytes > 0 ? table.end : { segment: first, bytes: 0 };
         const isSuperseded = typeof manifest === 'object' && manifest.checkpoint > (checkpoint?.number ?? 0);
-        this.judged(judge(stop, end, known, behind, isSuperseded), table, checkpoint, replay);
+        this.checked(verify(stop, end, known, behind, isSuperseded), table, checkpoint, replay);
       };
-      if (stop === undefined || !needsProof(stop, known)) return judged(NOTHING_BEHIND);
+      if (stop === undefined || !needsProof(stop, known)) return checked(NOTHING_BEHIND);
       const scan = new DurableScan(disk, names, this.logId, stop.at);
       const behind = segments.filter(({ number }) => number >= stop.at.segment);
       scan.run(behind, (scanError) => {
-        if (scanError === undefined) judged(scan);
+        if (scanError === undefined) checked(scan);
         else this.refuse(scanError);
       });
     });
@@ -211,7 +211,7 @@ export class Recovery {
     return counting.reduce((furthest, { footer }) => later(furthest, footer.replayTo), known);
   }
 
-  private judged(
+  private checked(
     end: ReplayEnd,
     table: SegmentTable,
     checkpoint: FoundCheckpoint | undefined,

@@ -97,10 +97,10 @@ describe('recovery', () => {
       const rig = crashed();
       let left = successes;
       rig.storage.faults = (operation) => (taking.includes(operation) && left-- <= 0 ? 'no-space' : undefined);
-      for (const life of [1, 2]) {
+      for (const simulation of [1, 2]) {
         const { visited } = rig.reopen();
         expect(numbersOf(visited)).toEqual(range(1, LAST));
-        if (life === 1 && rig.log.state === 'writing') return expect(successes).toBeGreaterThan(2);
+        if (simulation === 1 && rig.log.state === 'writing') return expect(successes).toBeGreaterThan(2);
         expect([rig.log.state, rig.heard.failures.length]).toEqual(['refusing', 1]);
         expect(rig.files().filter((name) => name.endsWith('.settling'))).toEqual([]);
       }

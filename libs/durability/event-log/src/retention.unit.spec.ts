@@ -50,7 +50,7 @@ describe('a log that retains segments', () => {
     const { firstSegment, logBytes } = rig.log;
     expect(numbers).toEqual(range(41 - numbers.length, 40));
     expect(numbers.length).toBeGreaterThan(10);
-    for (let life = 0; life < 2; life++) {
+    for (let simulation = 0; simulation < 2; simulation++) {
       const { visited, report } = rig.reopen();
       expect(rig.log.firstSegment).toBe(firstSegment);
       expect(visited.log.length).toBeLessThan(10);

@@ -5,7 +5,7 @@
 import { NOWHERE, type Position } from '#libs/durability/ownership';
 import type { TailOutcome, LoggedStart } from '#libs/durability/replication';
 import type { EVENT_LOG_BOUNDS } from './bounds.js';
-import type { CheckpointInfo } from './checkpoint-keeper.js';
+import type { CheckpointInfo } from './checkpoint-manager.js';
 import { isBefore, type LogPosition } from './log-position.js';
 import { placeIn, type LogSpan } from './log-span.js';
 import { SEGMENT_HEADER_BYTES } from './segment-format.js';

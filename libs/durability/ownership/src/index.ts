@@ -19,6 +19,6 @@ export {
   NOWHERE,
   type Position,
   type ShardLog,
-  type TailLoan,
+  type TailTransfer,
   type TailRequest,
 } from './shard-log.js';

@@ -38,7 +38,7 @@ export class LeaseGrantor {
   /** Partitions whose epoch has grown since the last {@link takeUnsaved}. */
   private readonly dirty = new Set<number>();
   /** Who waits for the seal of the epoch that is known; one candidate per epoch. */
-  private readonly askers = new Map<number, string>();
+  private readonly requesters = new Map<number, string>();
 
   /** `stored` holds each partition's saved epoch, or 0 if there is none. It is copied. */
   constructor(
@@ -94,10 +94,10 @@ export class LeaseGrantor {
   }
 
   /** Records a candidate's seal request; returns false if a later epoch is known. {@link takeDue} yields the reply. */
-  seal(partition: number, epoch: number, asker: string): boolean {
+  seal(partition: number, epoch: number, requester: string): boolean {
     if (epoch < this.known[partition]) return false;
     if (epoch > this.known[partition]) this.raise(partition, epoch);
-    this.askers.set(partition, asker);
+    this.requesters.set(partition, requester);
     return true;
   }
 
@@ -119,11 +119,11 @@ export class LeaseGrantor {
   /** Returns the seals that may now be confirmed. Each is returned once per request. */
   takeDue(nowMs: number): readonly DueSeal[] {
     const due: DueSeal[] = [];
-    for (const [partition, to] of this.askers) {
+    for (const [partition, to] of this.requesters) {
       const epoch = this.known[partition];
       if (this.saved[partition] < epoch || !this.rules.hasRunOut(this.promisedUntilMs[partition], nowMs)) continue;
       due.push({ partition, epoch, to });
-      this.askers.delete(partition);
+      this.requesters.delete(partition);
     }
     return due;
   }
@@ -131,6 +131,6 @@ export class LeaseGrantor {
   private raise(partition: number, epoch: number): void {
     this.known[partition] = epoch;
     this.dirty.add(partition);
-    this.askers.delete(partition);
+    this.requesters.delete(partition);
   }
 }

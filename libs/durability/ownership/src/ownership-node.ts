@@ -10,7 +10,7 @@
 import { absentOf, checkAssignment, type PartitionAssignment } from './assignment.js';
 import { OWNERSHIP_TIMES, type OwnershipTimes } from './bounds.js';
 import type { OwnershipEffect } from './effects.js';
-import { Farewells } from './farewells.js';
+import { GracefulStepDowns } from './graceful-step-downs.js';
 import { LeaseGrantor, type GrantVerdict, type SealRecord } from './lease-grantor.js';
 import { LeaseHolder } from './lease-holder.js';
 import { decodeOwnership } from './message-decoder.js';
@@ -45,7 +45,7 @@ export class OwnershipNode {
   private readonly outbox: Outbox;
   private readonly assigned: Uint32Array;
   private readonly promotions = new Map<number, Promotion>();
-  private readonly farewells: Farewells;
+  private readonly stepDowns: GracefulStepDowns;
   private effects: OwnershipEffect[] = [];
   private renewAtMs: number;
   private readonly actions: PromotionActions;
@@ -62,7 +62,7 @@ export class OwnershipNode {
     this.assigned = new Uint32Array(stored.length);
     this.renewAtMs = nowMs;
     this.actions = this.promotionActions();
-    this.farewells = new Farewells(times.finishMs, {
+    this.stepDowns = new GracefulStepDowns(times.finishMs, {
       servedEpoch: (partition) =>
         this.isServing(partition) ? this.promotions.get(partition)?.assignment.epoch : undefined,
       isAwaited: (partition) => log.isAwaited(partition),
@@ -80,7 +80,7 @@ export class OwnershipNode {
     const promotion = this.promotionOf(partition, epoch);
     promotion?.excuse(absentOf(assignment), nowMs);
     if (assignment.outgoing.length === 0) promotion?.dismissOutgoing(nowMs);
-    if (epoch <= this.assigned[partition] || this.farewells.holdsBack(assignment, nowMs)) return;
+    if (epoch <= this.assigned[partition] || this.stepDowns.holdsBack(assignment, nowMs)) return;
     this.follow(assignment, nowMs);
   }
 
@@ -132,7 +132,7 @@ export class OwnershipNode {
     const { self, times, rules, actions } = this;
     this.promotionOf(partition, epoch)?.dismissOutgoing(nowMs);
     if (epoch <= this.assigned[partition]) return this.stateOf(partition, epoch) === 'serving';
-    this.farewells.drop(partition);
+    this.stepDowns.drop(partition);
     this.assigned[partition] = epoch;
     this.stop(partition, epoch, 'moved-on');
     if (this.grantor.knownEpoch(partition) > epoch) return false;
@@ -188,7 +188,7 @@ export class OwnershipNode {
 
   /** Whether this node serves the partition as primary. False while it is only finishing pending work to step down. */
   isServing(partition: number): boolean {
-    return this.promotions.get(partition)?.state === 'serving' && !this.farewells.has(partition);
+    return this.promotions.get(partition)?.state === 'serving' && !this.stepDowns.has(partition);
   }
 
   /**
@@ -213,8 +213,8 @@ export class OwnershipNode {
    * Completes graceful step-downs whose pending work is done, and processes the assignments and seal requests that they
    * deferred. Call it whenever records may have been committed.
    */
-  endFarewells(nowMs: number): void {
-    for (const { assignment, seal } of this.farewells.takeEnded(nowMs)) {
+  finishStepDowns(nowMs: number): void {
+    for (const { assignment, seal } of this.stepDowns.takeEnded(nowMs)) {
       if (assignment !== undefined && assignment.epoch > this.assigned[assignment.partition])
         this.follow(assignment, nowMs);
       if (seal !== undefined) this.onSeal(seal.from, seal);
@@ -223,7 +223,7 @@ export class OwnershipNode {
   }
 
   tick(nowMs: number): void {
-    this.endFarewells(nowMs);
+    this.finishStepDowns(nowMs);
     for (const promotion of this.promotions.values()) promotion.tick(nowMs);
     this.answerSeals(nowMs);
     if (nowMs < this.renewAtMs) return;
@@ -289,7 +289,7 @@ export class OwnershipNode {
     switch (message.type) {
       case 'seal':
         for (const record of message.records) {
-          if (!this.farewells.holdsBackSeal({ ...record, from: message.from }, nowMs))
+          if (!this.stepDowns.holdsBackSeal({ ...record, from: message.from }, nowMs))
             this.onSeal(message.from, record);
         }
         return;
@@ -330,7 +330,7 @@ export class OwnershipNode {
     for (const { partition, epoch, upTo } of records) {
       const { grantor, log } = this;
       if (grantor.knownEpoch(partition) !== epoch || grantor.savedEpoch(partition) !== epoch) continue;
-      log.lendTail({ partition, epoch, to: from, upTo });
+      log.sendTail({ partition, epoch, to: from, upTo });
     }
   }
 

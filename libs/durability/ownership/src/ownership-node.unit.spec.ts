@@ -17,7 +17,7 @@ const PARTITIONS = 5_000;
 class Rig {
   readonly node: OwnershipNode;
   readonly asked: string[] = [];
-  readonly told: string[] = [];
+  readonly reported: string[] = [];
   readonly sent: (OwnershipMessage & { readonly to: string })[] = [];
   last: Position = NOWHERE;
   isHeld = true;
@@ -40,7 +40,7 @@ class Rig {
         isWhole: () => this.isWhole,
         fetchTail: ({ partition, epoch, from, upTo, attempt }) =>
           this.asked.push(`fetch ${partition} in ${epoch} from ${from} to ${upTo.sequence}@${upTo.epoch} #${attempt}`),
-        lendTail: ({ partition, epoch, to, upTo }) =>
+        sendTail: ({ partition, epoch, to, upTo }) =>
           this.asked.push(`lend ${partition} in ${epoch} to ${to} up to ${upTo.sequence}@${upTo.epoch}`),
         appendEpochStarted: (partition, epoch) => this.asked.push(`start ${partition} in ${epoch}`),
       },
@@ -74,7 +74,7 @@ class Rig {
     else if (effect.kind === 'save') {
       if (this.saves) this.node.onSealsSaved(effect.seals, nowMs);
     } else
-      this.told.push(
+      this.reported.push(
         [effect.kind, effect.partition, effect.epoch, ...(effect.kind === 'stop' ? [effect.reason] : [])].join(' '),
       );
   }
@@ -92,8 +92,8 @@ function primary(epoch: number): Rig {
   rig.tick(leaseMs);
   rig.node.onStarted(0, epoch);
   rig.settle(leaseMs);
-  expect(rig.told).toEqual([`serve 0 ${epoch}`]);
-  rig.told.length = 0;
+  expect(rig.reported).toEqual([`serve 0 ${epoch}`]);
+  rig.reported.length = 0;
   rig.sent.length = 0;
   return rig;
 }
@@ -106,12 +106,12 @@ describe('a primary that another one is to succeed', () => {
     rig.isAwaited = true;
     rig.assign(4, 'b', 1_000);
     rig.receive(sealAsked, 1_001);
-    expect(rig.told).toEqual(['finish 0 3']);
+    expect(rig.reported).toEqual(['finish 0 3']);
     expect([rig.node.isServing(0), rig.node.stateOf(0, 3), rig.node.sealedEpoch(0)]).toEqual([false, 'serving', 3]);
     rig.isAwaited = false;
-    rig.node.endFarewells(1_010);
+    rig.node.finishStepDowns(1_010);
     rig.settle(1_010);
-    expect(rig.told).toEqual(['finish 0 3', 'stop 0 3 moved-on']);
+    expect(rig.reported).toEqual(['finish 0 3', 'stop 0 3 moved-on']);
     expect(rig.node.sealedEpoch(0)).toBe(4);
     rig.tick(1_020);
     expect(rig.sent.filter(({ type, to }) => type === 'sealed' && to === 'b')).toHaveLength(1);
@@ -122,15 +122,15 @@ describe('a primary that another one is to succeed', () => {
     rig.isAwaited = true;
     rig.receive(sealAsked, 1_000);
     rig.tick(1_000 + finishMs - 1);
-    expect(rig.told).toEqual(['finish 0 3']);
+    expect(rig.reported).toEqual(['finish 0 3']);
     rig.tick(1_000 + finishMs);
-    expect(rig.told).toEqual(['finish 0 3', 'stop 0 3 superseded']);
+    expect(rig.reported).toEqual(['finish 0 3', 'stop 0 3 superseded']);
   });
 
   it('goes at once where nobody waits', () => {
     const rig = primary(3);
     rig.assign(4, 'b', 1_000);
-    expect(rig.told).toEqual(['stop 0 3 moved-on']);
+    expect(rig.reported).toEqual(['stop 0 3 moved-on']);
   });
 });
 
@@ -142,11 +142,11 @@ describe('OwnershipNode as a candidate', () => {
     rig.receive(sealedBy('c', 3, { epoch: 2, sequence: 8 }), 10);
     rig.isWhole = false;
     rig.receive(sealedBy('b', 3, { epoch: 2, sequence: 5 }), 11);
-    for (let ms = 12; rig.told.length === 0; ms += OWNERSHIP_TIMES.fetchMs) {
+    for (let ms = 12; rig.reported.length === 0; ms += OWNERSHIP_TIMES.fetchMs) {
       rig.tick(ms);
       rig.receive(sealedBy('b', 3, { epoch: 2, sequence: 5 }), ms);
     }
-    expect(rig.told).toEqual(['stop 0 3 no-tail']);
+    expect(rig.reported).toEqual(['stop 0 3 no-tail']);
     expect(rig.asked.filter((asked) => asked.startsWith('start'))).toEqual([]);
   });
 
@@ -168,14 +168,14 @@ describe('OwnershipNode as a candidate', () => {
     rig.node.onStarted(0, 2);
     rig.node.onStarted(0, 3);
     rig.settle(leaseMs + 30);
-    expect(rig.told).toEqual(['serve 0 3']);
+    expect(rig.reported).toEqual(['serve 0 3']);
     expect(rig.node.isServing(0)).toBe(true);
   });
 
   it('does not begin an epoch that an earlier life of it had begun', () => {
     const rig = new Rig('a', new Uint32Array(PARTITIONS).fill(3));
     rig.assign(3, 'a', 0);
-    expect(rig.told).toEqual(['stop 0 3 spent']);
+    expect(rig.reported).toEqual(['stop 0 3 spent']);
     expect(rig.sent).toEqual([]);
     rig.assign(4, 'a', 0);
     expect(rig.node.stateOf(0, 4)).toBe('sealing');
@@ -184,7 +184,7 @@ describe('OwnershipNode as a candidate', () => {
   it('does not begin an epoch below one that it has sealed', () => {
     const rig = new Rig('a', new Uint32Array(PARTITIONS).fill(5));
     rig.assign(4, 'a', 0);
-    expect(rig.told).toEqual(['stop 0 4 superseded']);
+    expect(rig.reported).toEqual(['stop 0 4 superseded']);
   });
 
   it('gives up where the table moves on, or an owner knows a later epoch', () => {
@@ -192,10 +192,10 @@ describe('OwnershipNode as a candidate', () => {
     rig.assign(3, 'a', 0);
     rig.assign(3, 'b', 0);
     rig.assign(2, 'b', 0);
-    expect(rig.told).toEqual([]);
+    expect(rig.reported).toEqual([]);
     rig.assign(4, 'a', 0);
     rig.receive(sealedBy('b', 4, NOWHERE, 6), 5);
-    expect(rig.told).toEqual(['stop 0 3 moved-on', 'stop 0 4 superseded']);
+    expect(rig.reported).toEqual(['stop 0 3 moved-on', 'stop 0 4 superseded']);
     expect(() => rig.assign(7, 'x', 0)).toThrow('candidate x is none of its owners');
   });
 
@@ -251,7 +251,7 @@ describe('OwnershipNode as an owner', () => {
     rig.isWhole = false;
     rig.assign(3, 'a', leaseMs);
     rig.tick(leaseMs);
-    expect(rig.told).toEqual(['stop 0 3 no-tail']);
+    expect(rig.reported).toEqual(['stop 0 3 no-tail']);
   });
 
   it('gives its log away to the candidate of the epoch that it has sealed, and to no other', () => {
@@ -313,7 +313,7 @@ describe('OwnershipNode as a primary', () => {
   it('sets the owners free to seal once the table has another primary', () => {
     const rig = primary(2);
     rig.assign(3, 'b', 900);
-    expect(rig.told).toEqual(['stop 0 2 moved-on']);
+    expect(rig.reported).toEqual(['stop 0 2 moved-on']);
     const records = [{ partition: 0, epoch: 2 }];
     expect(rig.sent).toEqual(['b', 'c'].map((to) => ({ to, type: 'released', from: 'a', records })));
     rig.receive({ type: 'seal', from: 'b', records: [{ partition: 0, epoch: 3 }] }, 901);
@@ -332,14 +332,14 @@ describe('OwnershipNode as a primary', () => {
     const rig = primary(2);
     expect(rig.node.leadAlone(0, 3, 900)).toBe(true);
     rig.settle(900);
-    expect(rig.told).toEqual(['stop 0 2 moved-on']);
+    expect(rig.reported).toEqual(['stop 0 2 moved-on']);
     expect([rig.node.isServing(0), rig.node.leadAlone(0, 3, 901), rig.node.leadAlone(0, 2, 901)]).toEqual([
       true,
       true,
       false,
     ]);
     rig.receive({ type: 'seal', from: 'b', records: [{ partition: 0, epoch: 4 }] }, 902);
-    expect(rig.told.at(-1)).toBe('stop 0 3 superseded');
+    expect(rig.reported.at(-1)).toBe('stop 0 3 superseded');
     expect(rig.sent.at(-1)).toEqual({ to: 'b', ...sealedBy('a', 4) });
   });
 
@@ -367,7 +367,7 @@ describe('OwnershipNode as a primary', () => {
     expect(rig.node.holds(0, 900)).toBe(true);
     happens(rig);
     rig.settle(900);
-    expect(rig.told).toEqual(['stop 0 2 superseded']);
+    expect(rig.reported).toEqual(['stop 0 2 superseded']);
     expect([rig.node.holds(0, 900), rig.node.isServing(0)]).toEqual([false, false]);
   });
 });

@@ -57,7 +57,7 @@ export interface ShardLog {
    */
   fetchTail(tail: TailRequest): void;
   /** Sends this node's records up to `upTo` to the candidate of this epoch, which this node has sealed. */
-  lendTail(loan: TailLoan): void;
+  sendTail(transfer: TailTransfer): void;
   /**
    * Appends `EpochStarted` to this node's log and replicates it, with all preceding records, to the owners. Calls
    * `onStarted` once it is committed. The `forgotten` owners need not receive it first, provided that the owners with
@@ -66,7 +66,7 @@ export interface ShardLog {
   appendEpochStarted(partition: number, epoch: number, forgotten: ReadonlySet<string>): void;
 }
 
-export interface TailLoan {
+export interface TailTransfer {
   readonly partition: number;
   readonly epoch: number;
   readonly to: string;

@@ -16,7 +16,7 @@ import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
 import { REPLICATION_BOUNDS } from './bounds.js';
 import { factorOf, partitionOf } from './group.js';
-import { LINK_HEADER_BYTES, type LinkLife, REPLICATE_KINDS, writeLinkHeader } from './replicate-format.js';
+import { LINK_HEADER_BYTES, type LinkIncarnation, REPLICATE_KINDS, writeLinkHeader } from './replicate-format.js';
 import { openReplicate, readGroup } from './replicate-reader.js';
 
 /** Why a replica takes nothing more of a group on this link, until the primary begins it anew. */
@@ -29,7 +29,7 @@ export const REFUSAL_REASONS = {
   incomplete: 3,
   /** It is no owner as far as it knows. */
   notOwner: 4,
-  noRoom: 5,
+  outOfMemory: 5,
 } as const;
 
 export type RefusalReason = (typeof REFUSAL_REASONS)[keyof typeof REFUSAL_REASONS];
@@ -44,7 +44,7 @@ export interface Refusal {
   readonly last: Position;
 }
 
-export interface Acknowledgement extends LinkLife {
+export interface Acknowledgement extends LinkIncarnation {
   readonly durable: number;
   readonly received: number;
   readonly isResendWanted: boolean;
@@ -54,7 +54,7 @@ export interface Acknowledgement extends LinkLife {
 
 const RESEND = 1;
 const PRESSED = 2;
-const LAST_REASON = REFUSAL_REASONS.noRoom;
+const LAST_REASON = REFUSAL_REASONS.outOfMemory;
 
 export function encodeAcknowledgement(writer: ByteWriter, acknowledgement: Acknowledgement): Uint8Array {
   const { durable, received, isResendWanted, isPressed, refusals } = acknowledgement;

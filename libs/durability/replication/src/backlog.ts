@@ -95,7 +95,7 @@ export class Backlog {
   }
 
   /** A copy of the group has come: this node has not seen what led to it. */
-  noteCopy(group: number, wallMs: number): void {
+  noteSnapshot(group: number, wallMs: number): void {
     this.copiedMs[group] = wallMs;
   }
 

@@ -39,7 +39,7 @@ export const REPLICATION_BOUNDS = {
   allTailsReadBytes: 8 * MIB,
   /** Catch-ups of one link at once, from the log and by copying. */
   maxTails: 256,
-  maxCopies: 2,
+  maxSnapshots: 2,
   /** The last records of all groups, kept in memory for those that lack a little. */
   backlogBytes: 32 * MIB,
   /** Replies that wait for replicas, and their bytes. */

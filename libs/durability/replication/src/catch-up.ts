@@ -42,10 +42,10 @@ export class CatchUp {
   /** Set by what the replica says. */
   isPressed = false;
   tailsBegun = 0;
-  copiesBegun = 0;
+  snapshotsBegun = 0;
   private readonly tails = new Map<number, Tail>();
   /** Groups that are being copied. */
-  readonly copies = new Set<number>();
+  readonly snapshots = new Set<number>();
   private readonly runs: RecordRuns;
   private readonly ranges = new RecordRanges();
   private heldBytes = 0;
@@ -64,21 +64,21 @@ export class CatchUp {
   }
 
   /** Whether something could be done at once. */
-  get canGoOn(): boolean {
-    const { groups, tails, copies, bounds } = this;
-    if (!this.mayGoOn) return false;
-    if (copies.size > 0 || (groups.outdated.size > 0 && copies.size < bounds.maxCopies)) return true;
+  get canResume(): boolean {
+    const { groups, tails, snapshots, bounds } = this;
+    if (!this.mayResume) return false;
+    if (snapshots.size > 0 || (groups.outdated.size > 0 && snapshots.size < bounds.maxSnapshots)) return true;
     if (groups.behind.size > 0 && tails.size < bounds.maxTails) return true;
     for (const tail of tails.values()) if (!tail.isReading && !tail.isStarved) return true;
     return false;
   }
 
   /** Does some of what is to be done; the turn's own records have been added to the stream. */
-  goOn(wallMs: number, logical: number, nowMs: number): void {
+  advance(wallMs: number, logical: number, nowMs: number): void {
     this.beginTails();
-    for (const tail of this.tails.values()) if (!tail.isReading && this.mayGoOn) this.read(tail);
-    this.beginCopies(nowMs);
-    for (const group of this.copies) if (this.mayGoOn) this.copyChunk(group, wallMs, logical, nowMs);
+    for (const tail of this.tails.values()) if (!tail.isReading && this.mayResume) this.read(tail);
+    this.beginSnapshots(nowMs);
+    for (const group of this.snapshots) if (this.mayResume) this.sendSnapshotChunk(group, wallMs, logical, nowMs);
   }
 
   /** A run of this turn in a group whose tail is being read. */
@@ -134,12 +134,12 @@ export class CatchUp {
   cancel(group: number): void {
     const tail = this.tails.get(group);
     if (tail !== undefined) this.end(tail);
-    if (this.copies.delete(group)) this.host.endCopy(group);
+    if (this.snapshots.delete(group)) this.host.endSnapshot(group);
   }
 
   cancelAll(): void {
     for (const tail of this.tails.values()) this.end(tail);
-    for (const group of this.copies) this.cancel(group);
+    for (const group of this.snapshots) this.cancel(group);
   }
 
   /** Small runs wait for others, large ones leave without another copy. */
@@ -162,7 +162,7 @@ export class CatchUp {
     stream.addRecords(runs, 0, ranges, nowMs, true);
   }
 
-  private get mayGoOn(): boolean {
+  private get mayResume(): boolean {
     const { stream, bounds, budget } = this;
     if (this.isPressed || stream.isOverrun || stream.window.catchUpBytes >= bounds.catchUpBytes) return false;
     return budget.isOpen;
@@ -170,7 +170,7 @@ export class CatchUp {
 
   private beginTails(): void {
     for (const [group, from] of this.groups.behind) {
-      if (this.tails.size >= this.bounds.maxTails || !this.mayGoOn) return;
+      if (this.tails.size >= this.bounds.maxTails || !this.mayResume) return;
       this.groups.setTail(group);
       this.tailsBegun++;
       this.tails.set(group, {
@@ -244,36 +244,36 @@ export class CatchUp {
     this.tails.delete(tail.group);
   }
 
-  private beginCopies(nowMs: number): void {
-    const { groups, stream, positions, copies } = this;
+  private beginSnapshots(nowMs: number): void {
+    const { groups, stream, positions, snapshots } = this;
     for (const group of groups.outdated) {
-      if (copies.size >= this.bounds.maxCopies || !this.mayGoOn) return;
+      if (snapshots.size >= this.bounds.maxSnapshots || !this.mayResume) return;
       groups.setCopying(group, stream.window.next);
-      copies.add(group);
-      this.copiesBegun++;
+      snapshots.add(group);
+      this.snapshotsBegun++;
       this.host.onForgotten(group);
-      this.host.beginCopy(group);
+      this.host.beginSnapshot(group);
       stream.writer.begin();
       stream.writer.groupAt(group, groups.epochs[group], positions.epochs[group], positions.sequences[group]);
       stream.add(REPLICATE_KINDS.copyBegin, nowMs, true);
     }
   }
 
-  private copyChunk(group: number, wallMs: number, logical: number, nowMs: number): void {
+  private sendSnapshotChunk(group: number, wallMs: number, logical: number, nowMs: number): void {
     const { stream } = this;
     const records = this.host.nextChunk(group);
-    if (records === undefined) return this.endCopy(group, nowMs);
+    if (records === undefined) return this.endSnapshot(group, nowMs);
     stream.writer.begin();
     stream.writer.group(group);
     stream.writer.batch(records, 0, records.length, wallMs, logical);
     this.spendAndAdd(REPLICATE_KINDS.copyRecords, group, nowMs);
   }
 
-  private endCopy(group: number, nowMs: number): void {
+  private endSnapshot(group: number, nowMs: number): void {
     const { groups, stream, positions } = this;
-    this.copies.delete(group);
-    this.host.endCopy(group);
-    groups.endCopy(group, stream.window.next);
+    this.snapshots.delete(group);
+    this.host.endSnapshot(group);
+    groups.endSnapshot(group, stream.window.next);
     stream.writer.begin();
     stream.writer.groupAt(group, groups.epochs[group], positions.epochs[group], positions.sequences[group]);
     stream.note(group, positions.sequences[group]);

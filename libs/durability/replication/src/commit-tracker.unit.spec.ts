@@ -64,9 +64,9 @@ const OPERATION = fc.oneof(
 
 describe('CommitTracker', () => {
   it('agrees with counting, for any owners and acknowledgements', () => {
-    const life = fc.array(fc.tuple(fc.nat(GROUPS - 1), OPERATION), { maxLength: 60 });
+    const linkIncarnation = fc.array(fc.tuple(fc.nat(GROUPS - 1), OPERATION), { maxLength: 60 });
     fc.assert(
-      fc.property(life, (operations) => {
+      fc.property(linkIncarnation, (operations) => {
         const tracker = new CommitTracker(GROUPS, SELF);
         const models = Array.from({ length: GROUPS }, () => new ModelGroup());
         for (const [group, operation] of operations) {

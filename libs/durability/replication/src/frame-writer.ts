@@ -8,7 +8,7 @@ import { factorOf, partitionOf } from './group.js';
 import type { RecordRanges } from './record-ranges.js';
 import {
   BATCH_HEADER_BYTES,
-  type LinkLife,
+  type LinkIncarnation,
   REPLICATE_HEADER_BYTES,
   REPLICATE_KINDS,
   writeBatchHeader,
@@ -61,9 +61,9 @@ export class FrameWriter {
   }
 
   /** What was written since {@link begin}, as a frame. */
-  finish(kind: number, life: LinkLife, sequence: number, heard: number): Uint8Array {
+  finish(kind: number, linkIncarnation: LinkIncarnation, sequence: number, heard: number): Uint8Array {
     const { buffer, view, length } = this.writer;
-    writeReplicateHeader(buffer, view, kind, life, sequence, heard, length);
+    writeReplicateHeader(buffer, view, kind, linkIncarnation, sequence, heard, length);
     return this.slab.copy(buffer, length);
   }
 
@@ -73,7 +73,7 @@ export class FrameWriter {
     ranges: RecordRanges,
     wallMs: number,
     logical: number,
-    life: LinkLife,
+    linkIncarnation: LinkIncarnation,
     sequence: number,
     heard: number,
   ): Frame {
@@ -82,7 +82,7 @@ export class FrameWriter {
     const isLarge = bytes > BOUNDS.largeBytes && ranges.count === 1;
     const frame = this.slab.take(isLarge ? recordsAt : recordsAt + bytes);
     const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
-    writeReplicateHeader(frame, view, REPLICATE_KINDS.records, life, sequence, heard, recordsAt + bytes);
+    writeReplicateHeader(frame, view, REPLICATE_KINDS.records, linkIncarnation, sequence, heard, recordsAt + bytes);
     writeBatchHeader(view, REPLICATE_HEADER_BYTES, wallMs, logical, bytes);
     if (isLarge) {
       const from = ranges.offsetOf(0);

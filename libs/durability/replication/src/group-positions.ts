@@ -19,7 +19,7 @@ export class GroupPositions {
    */
   readonly incomplete: Uint8Array;
   /** The number of the group's last copy, which is under way or over: whoever began an earlier one has nothing to add to it. */
-  readonly copies: Uint32Array;
+  readonly snapshots: Uint32Array;
   /** How often this node has given the group up. */
   readonly timesForgotten: Uint32Array;
   /** Of incomplete groups: every log that reaches this position has all that was acknowledged here. */
@@ -32,7 +32,7 @@ export class GroupPositions {
     this.epochs = new Uint32Array(this.groupCount);
     this.sequences = new Float64Array(this.groupCount);
     this.incomplete = new Uint8Array(this.groupCount);
-    this.copies = new Uint32Array(this.groupCount);
+    this.snapshots = new Uint32Array(this.groupCount);
     this.timesForgotten = new Uint32Array(this.groupCount);
     this.floorEpochs = new Uint32Array(this.groupCount);
     this.floorSequences = new Float64Array(this.groupCount);
@@ -57,7 +57,7 @@ export class GroupPositions {
 
   /** What the group has is void; a log that reaches this position has all of it. */
   void(group: number, epoch: number, sequence: number): void {
-    this.copies[group]++;
+    this.snapshots[group]++;
     this.incomplete[group] = 1;
     this.floorEpochs[group] = epoch;
     this.floorSequences[group] = sequence;
@@ -68,7 +68,7 @@ export class GroupPositions {
    * A copy as of this position takes the place of what the group has. Nothing of it is acknowledged before it is whole, so the floor does not
    * rise: candidates would else wait for records that only the copy's source has, which may never return.
    */
-  beginCopy(group: number, at: Position): void {
+  beginSnapshot(group: number, at: Position): void {
     const before = this.floor(group);
     const { epoch, sequence } = comparePositions(before, at) < 0 ? before : at;
     this.set(group, at.epoch, at.sequence);

@@ -11,7 +11,7 @@ export class GroupSessions {
   readonly epochs: Uint32Array;
   readonly states: Uint8Array;
   /** Of sessions that copy: which one of the group's copies they have begun. */
-  readonly copies: Uint32Array;
+  readonly snapshots: Uint32Array;
   /** The frame with which the session began: what was taken before is part of an earlier one. */
   readonly begunAt: Float64Array;
   /** The first frame that was refused in the session. */
@@ -20,7 +20,7 @@ export class GroupSessions {
   constructor(groupCount: number) {
     this.epochs = new Uint32Array(groupCount);
     this.states = new Uint8Array(groupCount);
-    this.copies = new Uint32Array(groupCount);
+    this.snapshots = new Uint32Array(groupCount);
     this.begunAt = new Float64Array(groupCount);
     this.refusedFrom = new Float64Array(groupCount).fill(NEVER);
   }

@@ -28,7 +28,7 @@ export { endOfFitting } from './record-cut.js';
 export { RecordRuns } from './record-runs.js';
 export { type IntakeOptions, ReplicaIntake } from './replica-intake.js';
 export type { ReplicaHost, ReplicaOwnership } from './replica-side.js';
-export { type LinkLife, REPLICATE_KINDS, REPLICATION_VERSION } from './replicate-format.js';
+export { type LinkIncarnation, REPLICATE_KINDS, REPLICATION_VERSION } from './replicate-format.js';
 export { ReplicateReader } from './replicate-reader.js';
 export { type LinkOptions, ReplicationLink } from './replication-link.js';
 export { WAIT_LEVELS, WaitList, type WaitListener } from './wait-list.js';

@@ -117,7 +117,7 @@ export class LinkGroups {
   }
 
   /** The copy is whole with this frame. */
-  endCopy(group: number, frame: number): void {
+  endSnapshot(group: number, frame: number): void {
     this.move(group, LINK_STATES.live, frame);
   }
 

@@ -9,12 +9,17 @@ import { FrameWindow } from './frame-window.js';
 import { FrameWriter } from './frame-writer.js';
 import type { RecordRanges } from './record-ranges.js';
 import type { RecordRuns } from './record-runs.js';
-import { BATCH_HEADER_BYTES, type LinkLife, REPLICATE_HEADER_BYTES, REPLICATE_KINDS } from './replicate-format.js';
+import {
+  BATCH_HEADER_BYTES,
+  type LinkIncarnation,
+  REPLICATE_HEADER_BYTES,
+  REPLICATE_KINDS,
+} from './replicate-format.js';
 
 const UNKNOWN_SESSION = 0;
 
 export class LinkStream {
-  life: LinkLife;
+  linkIncarnation: LinkIncarnation;
   /** The replica knows that what it said up to this frame has been heard. */
   heard = 0;
   isOverrun = false;
@@ -32,17 +37,17 @@ export class LinkStream {
     private readonly bounds: ReplicationBounds,
     private readonly send: (frame: Frame) => void,
   ) {
-    this.life = { incarnation, generation: 1, session: UNKNOWN_SESSION };
+    this.linkIncarnation = { incarnation, generation: 1, session: UNKNOWN_SESSION };
     this.window = new FrameWindow(groupCount, bounds);
   }
 
   /** Whether the replica has agreed to this life, so that it takes frames. */
   get isOpen(): boolean {
-    return this.life.session !== UNKNOWN_SESSION;
+    return this.linkIncarnation.session !== UNKNOWN_SESSION;
   }
 
   open(session: number): void {
-    this.life = { ...this.life, session };
+    this.linkIncarnation = { ...this.linkIncarnation, session };
   }
 
   /** Frames that there have been, in all lives. */
@@ -56,7 +61,7 @@ export class LinkStream {
   }
 
   /** Whether the next frame may be about this group as well. */
-  hasRoomFor(group: number): boolean {
+  hasCapacityFor(group: number): boolean {
     const { groups } = this.window;
     return groups.isNoted(group) || groups.openLength < this.bounds.maxFrameGroups;
   }
@@ -69,16 +74,16 @@ export class LinkStream {
   /** Adds what the writer holds. */
   add(kind: number, nowMs: number, isCatchUp: boolean): void {
     if (!this.mayAdd(this.writer.length)) return;
-    this.window.push(this.writer.finish(kind, this.life, this.window.next, this.heard), nowMs, isCatchUp);
+    this.window.push(this.writer.finish(kind, this.linkIncarnation, this.window.next, this.heard), nowMs, isCatchUp);
   }
 
   /** Adds a frame of ranges of a batch's records, which are copied this once. */
   addRecords(runs: RecordRuns, batch: number, ranges: RecordRanges, nowMs: number, isCatchUp: boolean): void {
     if (!this.mayAdd(REPLICATE_HEADER_BYTES + BATCH_HEADER_BYTES + ranges.bytes)) return;
-    const { life, heard, window } = this;
+    const { linkIncarnation, heard, window } = this;
     const wallMs = runs.wallMs[batch];
     const logical = runs.logicals[batch];
-    const frame = this.writer.recordsFrame(runs.buffer, ranges, wallMs, logical, life, window.next, heard);
+    const frame = this.writer.recordsFrame(runs.buffer, ranges, wallMs, logical, linkIncarnation, window.next, heard);
     window.push(frame, nowMs, isCatchUp);
   }
 
@@ -94,13 +99,13 @@ export class LinkStream {
   /** Asks the replica what it has. */
   poke(): void {
     this.writer.begin();
-    this.send(this.writer.finish(REPLICATE_KINDS.poke, this.life, this.window.nextSent - 1, this.heard));
+    this.send(this.writer.finish(REPLICATE_KINDS.poke, this.linkIncarnation, this.window.nextSent - 1, this.heard));
   }
 
   /** Begins another life, in which nothing has been sent. */
   restart(): void {
-    const { incarnation, generation } = this.life;
-    this.life = { incarnation, generation: generation + 1, session: UNKNOWN_SESSION };
+    const { incarnation, generation } = this.linkIncarnation;
+    this.linkIncarnation = { incarnation, generation: generation + 1, session: UNKNOWN_SESSION };
     this.heard = 0;
     this.isOverrun = false;
     this.framesBefore = this.lastFrame;

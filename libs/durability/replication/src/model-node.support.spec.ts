@@ -111,7 +111,7 @@ export class ModelNode {
     return rebuild(this.log.slice(0, this.durableLength)).get(group) ?? emptyGroup();
   }
 
-  lead(group: number, epoch: number, isToldBefore: boolean): void {
+  lead(group: number, epoch: number, wasReportedBefore: boolean): void {
     this.grantor.admits(group, epoch);
     this.saveSeals();
     const { epoch: previousEpoch, sequence } = this.last(group);
@@ -120,12 +120,12 @@ export class ModelNode {
         if (peer !== this.id) this.links.get(peer)?.add(group, epoch, since);
     };
     this.led.set(group, epoch);
-    if (isToldBefore) start('epoch-start');
+    if (wasReportedBefore) start('epoch-start');
     this.epochs[partitionOf(group)] = epoch;
     this.useOrigin(group);
     this.batch.epochStarted(factorOf(group), partitionOf(group), sequence + 1, previousEpoch, sequence);
     this.applyLast(group);
-    if (!isToldBefore) start('now');
+    if (!wasReportedBefore) start('now');
   }
 
   /** Hears of a later primary. */
@@ -277,9 +277,9 @@ export class ModelNode {
     return {
       send: (frame) => world.send(this.id, peer, bytesOf(frame), false),
       readTail: (read) => void this.reads.push({ peer, read }),
-      beginCopy: (group) => void this.copies.set(copyOf(group), ''),
+      beginSnapshot: (group) => void this.copies.set(copyOf(group), ''),
       nextChunk: (group) => this.nextChunk(group, copyOf(group)),
-      endCopy: (group) => void this.copies.delete(copyOf(group)),
+      endSnapshot: (group) => void this.copies.delete(copyOf(group)),
       onAcknowledged: (group, sequence) => world.onAcknowledged(this, peer, group, sequence),
       onForgotten: () => undefined,
       mayReplace: () => true,
@@ -331,10 +331,10 @@ export class ModelNode {
         send: (frame) => world.send(this.id, peer, frame, true),
         refusalOf: (group) => (this.full.has(group) ? 5 : world.holdersOf(group).includes(this.id) ? undefined : 4),
         take: (records, offset, length, wallMs) => this.takeRecords(records.slice(offset, offset + length), wallMs),
-        beginCopy: (group, epoch, sequence) => this.append({ kind: 'begin', group, at: { epoch, sequence } }),
-        takeCopy: (group, records, offset, length) =>
+        beginSnapshot: (group, epoch, sequence) => this.append({ kind: 'begin', group, at: { epoch, sequence } }),
+        takeSnapshotRecords: (group, records, offset, length) =>
           this.append({ kind: 'copied', group, bytes: records.slice(offset, offset + length) }),
-        endCopy: (group, epoch, sequence) => this.append({ kind: 'end', group, at: { epoch, sequence } }),
+        endSnapshot: (group, epoch, sequence) => this.append({ kind: 'end', group, at: { epoch, sequence } }),
       },
       bounds: world.bounds,
       times: world.times,

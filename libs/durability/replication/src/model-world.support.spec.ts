@@ -28,7 +28,7 @@ export const SMALL_BOUNDS: ReplicationBounds = {
   tailReadBytes: 200,
   maxHeldBytes: 400,
   maxTails: 1,
-  maxCopies: 1,
+  maxSnapshots: 1,
 };
 
 const MAX_MESSAGES = 200;
@@ -77,13 +77,13 @@ export class ModelWorld implements NodeWorld {
   }
 
   /** A node becomes primary under the next epoch, if it has the group as a whole; others do not hear of it yet. */
-  promote(group: number, id: number, isToldBefore: boolean): void {
+  promote(group: number, id: number, wasReportedBefore: boolean): void {
     const node = this.nodes[id];
     if (!node.group(group).isWhole || node.positions.incomplete[group] !== 0) return;
     const epoch = (this.table.get(group)?.epoch ?? 0) + 1;
     this.table.set(group, { epoch, primary: id });
     node.stop(group);
-    node.lead(group, epoch, isToldBefore);
+    node.lead(group, epoch, wasReportedBefore);
   }
 
   /** A candidate for the next epoch has asked this node to seal. */

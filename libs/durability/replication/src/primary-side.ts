@@ -53,14 +53,14 @@ export interface PrimaryHost {
   /** Answered by any number of `onTailRecords` and one `onTailEnd`, never before this has returned. */
   readTail(read: TailRead): void;
   /** The group's entries are to be copied, from the first on. */
-  beginCopy(group: number): void;
+  beginSnapshot(group: number): void;
   /**
    * The next records of the copy, as the entries are now, valid until the next call; undefined when all were given. Asked
    * within `endTurn` alone, when the turn's own records have left: so that each chunk is as later than all that was sent before.
    */
   nextChunk(group: number): Uint8Array | undefined;
   /** The copy is complete, or given up. */
-  endCopy(group: number): void;
+  endSnapshot(group: number): void;
   /** All records of the group up to this one are durable at the replica. */
   onAcknowledged(group: number, sequence: number): void;
   /** The replica begins anew with a copy: what it acknowledged of the group does not count any more. */

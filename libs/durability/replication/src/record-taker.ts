@@ -54,7 +54,7 @@ export class RecordTaker {
       case REPLICATE_KINDS.records:
         return this.checkRecords(reader, message);
       case REPLICATE_KINDS.copyRecords:
-        return this.checkCopy(reader, message);
+        return this.checkSnapshot(reader, message);
       default:
         return this.checkGroups(reader);
     }
@@ -70,7 +70,7 @@ export class RecordTaker {
     reader.open(message);
     this.frame = reader.sequence;
     if (reader.kind === REPLICATE_KINDS.records) this.takeRecords(message);
-    else if (reader.kind === REPLICATE_KINDS.copyRecords) this.takeCopy(reader, message);
+    else if (reader.kind === REPLICATE_KINDS.copyRecords) this.takeSnapshotRecords(reader, message);
     else while (reader.nextGroup()) this.takeGroup(reader);
     this.groups.close();
   }
@@ -102,7 +102,7 @@ export class RecordTaker {
     return isReady;
   }
 
-  private checkCopy(reader: ReplicateReader, message: Uint8Array): boolean {
+  private checkSnapshot(reader: ReplicateReader, message: Uint8Array): boolean {
     const { events } = this;
     const { group } = reader;
     const partition = partitionOf(group);
@@ -168,7 +168,7 @@ export class RecordTaker {
     const reason = this.admission.refusalOf(group);
     const isWhole = this.positions.incomplete[group] === 0;
     if (reason !== undefined) this.refuse(group, reason);
-    else if (this.isCopying(group) ? this.isLastCopy(group) : isWhole) return true;
+    else if (this.isCopying(group) ? this.isLatestSnapshot(group) : isWhole) return true;
     else this.refuse(group, isWhole ? REFUSAL_REASONS.gap : REFUSAL_REASONS.incomplete);
     return false;
   }
@@ -176,38 +176,38 @@ export class RecordTaker {
   private takeGroup(reader: ReplicateReader): void {
     const { group, epoch, kind } = reader;
     if (epoch < this.sessions.epochs[group]) return;
-    if (kind === REPLICATE_KINDS.copyEnd) return this.endCopy(reader);
+    if (kind === REPLICATE_KINDS.copyEnd) return this.endSnapshot(reader);
     const isCopy = kind === REPLICATE_KINDS.copyBegin;
     this.sessions.begin(group, epoch, isCopy ? SESSION_STATES.copying : SESSION_STATES.open, this.frame);
     // What is here is of no interest to a copy that begins.
-    if (isCopy) this.sessions.copies[group] = this.positions.copies[group];
+    if (isCopy) this.sessions.snapshots[group] = this.positions.snapshots[group];
     if (!this.mayTake(group)) return;
-    if (isCopy) this.beginCopy(reader);
+    if (isCopy) this.beginSnapshot(reader);
     else if (this.positions.isAt(group, reader.afterEpoch, reader.afterSequence)) this.note(group);
     else this.refuse(group, REFUSAL_REASONS.gap);
   }
 
-  private beginCopy({ group, afterEpoch, afterSequence }: ReplicateReader): void {
-    this.positions.beginCopy(group, { epoch: afterEpoch, sequence: afterSequence });
-    this.sessions.copies[group] = this.positions.copies[group];
-    this.host.beginCopy(group, afterEpoch, afterSequence);
+  private beginSnapshot({ group, afterEpoch, afterSequence }: ReplicateReader): void {
+    this.positions.beginSnapshot(group, { epoch: afterEpoch, sequence: afterSequence });
+    this.sessions.snapshots[group] = this.positions.snapshots[group];
+    this.host.beginSnapshot(group, afterEpoch, afterSequence);
   }
 
-  private takeCopy(reader: ReplicateReader, message: Uint8Array): void {
+  private takeSnapshotRecords(reader: ReplicateReader, message: Uint8Array): void {
     const { group } = reader;
     if (!this.isCopying(group) || !this.mayTake(group)) return;
     while (reader.nextBatch() && this.isCopying(group)) {
       const { recordsOffset, recordsLength, wallMs, logical } = reader;
-      this.host.takeCopy(group, message, recordsOffset, recordsLength, wallMs, logical);
+      this.host.takeSnapshotRecords(group, message, recordsOffset, recordsLength, wallMs, logical);
     }
   }
 
-  private endCopy({ group, afterEpoch, afterSequence }: ReplicateReader): void {
+  private endSnapshot({ group, afterEpoch, afterSequence }: ReplicateReader): void {
     if (!this.isCopying(group) || !this.mayTake(group)) return;
     if (!this.positions.isAt(group, afterEpoch, afterSequence)) return this.refuse(group, REFUSAL_REASONS.incomplete);
     this.positions.incomplete[group] = 0;
     this.sessions.states[group] = SESSION_STATES.open;
-    this.host.endCopy(group, afterEpoch, afterSequence);
+    this.host.endSnapshot(group, afterEpoch, afterSequence);
     this.note(group);
   }
 
@@ -216,8 +216,8 @@ export class RecordTaker {
   }
 
   /** Another primary may have begun one after this one, which has voided what had come until then. */
-  private isLastCopy(group: number): boolean {
-    return this.sessions.copies[group] === this.positions.copies[group];
+  private isLatestSnapshot(group: number): boolean {
+    return this.sessions.snapshots[group] === this.positions.snapshots[group];
   }
 
   private note(group: number): void {

@@ -10,7 +10,7 @@ import { DecodeError } from '#libs/foundation/kernel';
 import { beginMessage, endMessage, expectEnd, FRAME_TYPES, openMessage } from '#libs/protocol/wire';
 
 const WHAT = 'a message about repair';
-const REPAIR_ACTIONS = { look: 0, begin: 1, beginStore: 2 } as const;
+const REPAIR_ACTIONS = { check: 0, begin: 1, beginStore: 2 } as const;
 const FLAGS = { running: 1, oneStore: 2 } as const;
 
 /** What comparing copies has come to, in entries. */
@@ -56,7 +56,7 @@ export interface RepairReport {
 export function encodeRepairAsked({ begin }: RepairAsked): Uint8Array {
   const writer = beginMessage();
   writer.u8(
-    begin === 'nothing' ? REPAIR_ACTIONS.look : begin === 'all' ? REPAIR_ACTIONS.begin : REPAIR_ACTIONS.beginStore,
+    begin === 'nothing' ? REPAIR_ACTIONS.check : begin === 'all' ? REPAIR_ACTIONS.begin : REPAIR_ACTIONS.beginStore,
   );
   writer.u16(typeof begin === 'number' ? begin : 0);
   return endMessage(writer, FRAME_TYPES.REPAIR);

@@ -82,7 +82,7 @@ export class ReplicaIntake {
     if (!this.open(message)) return;
     const { sequence, heard, kind } = this.reader;
     if (kind === REPLICATE_KINDS.poke) return this.onPoke(sequence, heard, nowMs);
-    if (!this.isOfThisLife()) return void this.framesStray++;
+    if (!this.isOfThisIncarnation()) return void this.framesStray++;
     this.hear(heard);
     if (sequence <= this.received) {
       this.framesDuplicate++;
@@ -106,7 +106,7 @@ export class ReplicaIntake {
   }
 
   /**
-   * The host cannot take more of a group, from within its `take` or `takeCopy`: what it has of the group is of no use now, and
+   * The host cannot take more of a group, from within its `take` or `takeSnapshotRecords`: what it has of the group is of no use now, and
    * will be copied again.
    */
   refuse(group: number, reason: RefusalReason): void {
@@ -135,7 +135,7 @@ export class ReplicaIntake {
     }
   }
 
-  private isOfThisLife(): boolean {
+  private isOfThisIncarnation(): boolean {
     const { incarnation, generation, session } = this.reader;
     return incarnation === this.incarnation && generation === this.generation && session === this.session;
   }
@@ -170,7 +170,7 @@ export class ReplicaIntake {
     if (this.incarnation !== undefined && incarnation !== this.incarnation) this.former.add(this.incarnation, nowMs);
     if (incarnation !== this.incarnation || generation > this.generation) this.begin(incarnation, generation);
     this.isAnswerDue = true;
-    if (!this.isOfThisLife()) return;
+    if (!this.isOfThisIncarnation()) return;
     this.hear(heard);
     if (lastSent > this.received) this.isResendWanted = true;
   }
@@ -186,7 +186,7 @@ export class ReplicaIntake {
 
   private take(message: Uint8Array): void {
     const { taker, reader } = this;
-    if (!this.hasRoom() || !taker.check(reader, message)) {
+    if (!this.hasCapacity() || !taker.check(reader, message)) {
       this.isHeldBack = true;
       this.framesHeldBack++;
       return;
@@ -199,7 +199,7 @@ export class ReplicaIntake {
   }
 
   /** The primary's own bounds keep it below these. */
-  private hasRoom(): boolean {
+  private hasCapacity(): boolean {
     const { groups, refusals } = this.taker;
     const { maxWindowFrames, maxWindowEntries, maxPendingRefusals } = this.bounds;
     return groups.lists < maxWindowFrames && groups.entries < maxWindowEntries && refusals.count < maxPendingRefusals;

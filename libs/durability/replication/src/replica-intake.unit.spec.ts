@@ -21,9 +21,9 @@ class Bench {
   readonly refusing = new Map<number, RefusalReason>();
   readonly intake: ReplicaIntake;
   isPressed = false;
-  /** Called within `take` and `takeCopy`. */
+  /** Called within `take` and `takeSnapshotRecords`. */
   onTake: () => void = () => undefined;
-  life = { incarnation: 5, generation: 1, session: 0 };
+  linkIncarnation = { incarnation: 5, generation: 1, session: 0 };
   private answers: Acknowledgement[] = [];
   private readonly writer = new FrameWriter();
   private sequence = 0;
@@ -53,12 +53,12 @@ class Bench {
           taken.push(`${wallMs} ${positionsIn(records, offset, length).join(' ')}`);
           this.onTake();
         },
-        beginCopy: (group, epoch, sequence) => void taken.push(`begin ${group} ${epoch}/${sequence}`),
-        takeCopy: (group, records, offset, length) => {
+        beginSnapshot: (group, epoch, sequence) => void taken.push(`begin ${group} ${epoch}/${sequence}`),
+        takeSnapshotRecords: (group, records, offset, length) => {
           taken.push(`copy ${group} ${positionsIn(records, offset, length).join(' ')}`);
           this.onTake();
         },
-        endCopy: (group, epoch, sequence) => void taken.push(`end ${group} ${epoch}/${sequence}`),
+        endSnapshot: (group, epoch, sequence) => void taken.push(`end ${group} ${epoch}/${sequence}`),
       },
       bounds: { ...REPLICATION_BOUNDS, ...bounds },
     });
@@ -66,11 +66,11 @@ class Bench {
 
   /** Agrees on a life of the link, in which nothing has been sent. */
   open(generation = 1): this {
-    this.life = { incarnation: 5, generation, session: 0 };
+    this.linkIncarnation = { incarnation: 5, generation, session: 0 };
     this.sequence = 0;
     this.heard = 0;
     this.poke();
-    this.life = { ...this.life, session: this.answer()[0].session };
+    this.linkIncarnation = { ...this.linkIncarnation, session: this.answer()[0].session };
     return this;
   }
 
@@ -84,7 +84,7 @@ class Bench {
   frame(kind: number, fill: (writer: FrameWriter) => void, sequence = ++this.sequence): Uint8Array {
     this.writer.begin();
     fill(this.writer);
-    return this.writer.finish(kind, this.life, sequence, this.heard);
+    return this.writer.finish(kind, this.linkIncarnation, sequence, this.heard);
   }
 
   records(...records: readonly TestRecord[]): Uint8Array {
@@ -163,7 +163,7 @@ describe('an intake', () => {
     expect(bench.answer()).toEqual([]);
     bench.sync();
     expect(bench.answer()).toMatchObject([
-      { ...bench.life, durable: 2, received: 2, isResendWanted: false, refusals: [] },
+      { ...bench.linkIncarnation, durable: 2, received: 2, isResendWanted: false, refusals: [] },
     ]);
     expect(bench.answer()).toEqual([]);
   });
@@ -245,7 +245,7 @@ describe('a life of the link', () => {
     const late = bench.records(...run(A, 1, 4));
     bench.open(2);
     bench.receive(late);
-    bench.life = { ...bench.life, session: bench.life.session + 1 };
+    bench.linkIncarnation = { ...bench.linkIncarnation, session: bench.linkIncarnation.session + 1 };
     bench.receive(
       bench.frame(
         REPLICATE_KINDS.records,
@@ -257,7 +257,7 @@ describe('a life of the link', () => {
       ),
     );
     expect([bench.took(), bench.intake.framesStray]).toEqual([[], 2]);
-    bench.life = { incarnation: 5, generation: 1, session: 0 };
+    bench.linkIncarnation = { incarnation: 5, generation: 1, session: 0 };
     bench.poke();
     expect(bench.answer()).toEqual([]);
   });
@@ -287,9 +287,9 @@ describe('a life of the link', () => {
         isPressed: false,
         refusalOf: nothing,
         take: nothing,
-        beginCopy: nothing,
-        takeCopy: nothing,
-        endCopy: nothing,
+        beginSnapshot: nothing,
+        takeSnapshotRecords: nothing,
+        endSnapshot: nothing,
       };
       const send = (frame: Uint8Array): void => void said.push(decodeAcknowledgement(frame, PARTITIONS).session);
       const intake = new ReplicaIntake({ nonce, positions, ownership, host: { ...host, send } });
@@ -347,7 +347,7 @@ describe('a record', () => {
     expect(refusalsOf(bench.answer())).toEqual([`#2 ${B} gap at 0/0`]);
   });
 
-  it.each([REFUSAL_REASONS.noRoom, REFUSAL_REASONS.notOwner])(
+  it.each([REFUSAL_REASONS.outOfMemory, REFUSAL_REASONS.notOwner])(
     'is refused where the host wants none (reason %d)',
     (reason) => {
       const bench = opened();
@@ -362,7 +362,7 @@ describe('a record', () => {
 
   it('that found no room after all makes the group incomplete', () => {
     const bench = opened();
-    bench.onTake = () => bench.intake.refuse(A, REFUSAL_REASONS.noRoom);
+    bench.onTake = () => bench.intake.refuse(A, REFUSAL_REASONS.outOfMemory);
     bench.receive(bench.records(...run(A, 1, 4))).sync();
     expect(refusalsOf(bench.answer())).toEqual([`#2 ${A} noRoom at 0/0`]);
     bench.receive(bench.group(REPLICATE_KINDS.resume, A, 1, [1, 4])).sync();
@@ -483,7 +483,7 @@ describe('ownership', () => {
         isHeld: () => true,
         isWhole: () => true,
         fetchTail: () => undefined,
-        lendTail: () => undefined,
+        sendTail: () => undefined,
         appendEpochStarted: () => undefined,
       },
     });
@@ -560,7 +560,7 @@ describe('a copy', () => {
   it('is not begun for an earlier epoch, or without room', () => {
     const bench = opened().seal(A, 2);
     bench.receive(bench.group(copyBegin, A, 1, [1, 20]));
-    bench.refusing.set(A, REFUSAL_REASONS.noRoom);
+    bench.refusing.set(A, REFUSAL_REASONS.outOfMemory);
     bench.receive(bench.group(copyBegin, A, 2, [1, 20])).sync();
     expect(refusalsOf(bench.answer())).toEqual([`#2 ${A} sealed 2 at 1/3`, `#3 ${A} noRoom at 1/3`]);
     expect(bench.took()).toEqual([]);
@@ -647,16 +647,16 @@ describe('copies of a group from two nodes', () => {
 describe('a question of an earlier link', () => {
   it('does not end the present one', () => {
     const bench = opened();
-    const { life } = bench;
+    const { linkIncarnation } = bench;
     const late = bench.frame(REPLICATE_KINDS.poke, () => undefined, 1);
-    bench.life = { incarnation: 6, generation: 1, session: 0 };
+    bench.linkIncarnation = { incarnation: 6, generation: 1, session: 0 };
     bench.receive(bench.frame(REPLICATE_KINDS.poke, () => undefined, 0));
     const [{ session }] = bench.answer();
     bench.receive(late);
     expect(bench.answer()).toEqual([]);
-    bench.life = { incarnation: 6, generation: 1, session };
+    bench.linkIncarnation = { incarnation: 6, generation: 1, session };
     bench.receive(bench.frame(REPLICATE_KINDS.poke, () => undefined, 0));
     expect(bench.answer()).toMatchObject([{ incarnation: 6, session }]);
-    expect(life.incarnation).toBe(5);
+    expect(linkIncarnation.incarnation).toBe(5);
   });
 });

@@ -27,9 +27,16 @@ export interface ReplicaHost {
    */
   take(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void;
   /** What the group has here is no more; entries are copied, and later records taken, as of this position. */
-  beginCopy(group: number, epoch: number, sequence: number): void;
+  beginSnapshot(group: number, epoch: number, sequence: number): void;
   /** Entries of the group, as records of its partition. */
-  takeCopy(group: number, records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void;
+  takeSnapshotRecords(
+    group: number,
+    records: Uint8Array,
+    offset: number,
+    length: number,
+    wallMs: number,
+    logical: number,
+  ): void;
   /** The group has all up to this position. */
-  endCopy(group: number, epoch: number, sequence: number): void;
+  endSnapshot(group: number, epoch: number, sequence: number): void;
 }

@@ -47,7 +47,7 @@ export const GROUP_BYTES = 3;
  * One life of a link: nothing of an earlier one means anything in it. Each side has put a number of its own into it before the
  * first frame is taken, so that what is late from a process that is no more is told from what is new (as TCP's handshake does).
  */
-export interface LinkLife {
+export interface LinkIncarnation {
   readonly incarnation: number;
   readonly generation: number;
   readonly session: number;
@@ -57,13 +57,19 @@ const SEQUENCE_AT = 24;
 const HEARD_AT = 32;
 const HIGH = 0x1_0000_0000;
 
-export function writeLinkHeader(buffer: Uint8Array, view: DataView, kind: number, life: LinkLife, bytes: number): void {
+export function writeLinkHeader(
+  buffer: Uint8Array,
+  view: DataView,
+  kind: number,
+  linkIncarnation: LinkIncarnation,
+  bytes: number,
+): void {
   writeFrameHeader(buffer, FRAME_TYPES.REPLICATE, bytes);
   buffer[10] = REPLICATION_VERSION;
   buffer[11] = kind;
-  view.setUint32(12, life.incarnation, true);
-  view.setUint32(16, life.generation, true);
-  view.setUint32(20, life.session, true);
+  view.setUint32(12, linkIncarnation.incarnation, true);
+  view.setUint32(16, linkIncarnation.generation, true);
+  view.setUint32(20, linkIncarnation.session, true);
 }
 
 /** Fills in the first {@link REPLICATE_HEADER_BYTES} of a frame that takes `bytes` in all. */
@@ -71,12 +77,12 @@ export function writeReplicateHeader(
   buffer: Uint8Array,
   view: DataView,
   kind: number,
-  life: LinkLife,
+  linkIncarnation: LinkIncarnation,
   sequence: number,
   heard: number,
   bytes: number,
 ): void {
-  writeLinkHeader(buffer, view, kind, life, bytes);
+  writeLinkHeader(buffer, view, kind, linkIncarnation, bytes);
   writeU53(view, SEQUENCE_AT, sequence);
   writeU53(view, HEARD_AT, heard);
 }

@@ -15,7 +15,7 @@ import { REPLICATE_KINDS } from './replicate-format.js';
 import { ReplicateReader } from './replicate-reader.js';
 
 const PARTITIONS = 256;
-const LIFE = { incarnation: 0xa1a2a3a4, generation: 5, session: 0xb1b2b3b4 };
+const LINK_INCARNATION = { incarnation: 0xa1a2a3a4, generation: 5, session: 0xb1b2b3b4 };
 const GROUP = groupOf(0x0c, 3);
 const RECORDS = latin1Bytes('abcdefgh');
 const WALL_MS = 0x0102_0304_0506;
@@ -28,13 +28,13 @@ function records(): Uint8Array {
   ranges.add(1, 2);
   ranges.add(2, 3);
   ranges.add(5, 8);
-  return bytesOf(writer.recordsFrame(RECORDS, ranges, WALL_MS, 0x0708, LIFE, 9, 7));
+  return bytesOf(writer.recordsFrame(RECORDS, ranges, WALL_MS, 0x0708, LINK_INCARNATION, 9, 7));
 }
 
 function frame(kind: number, fill: () => void): Uint8Array {
   writer.begin();
   fill();
-  return writer.finish(kind, LIFE, 0x1f_0000_0009, 7);
+  return writer.finish(kind, LINK_INCARNATION, 0x1f_0000_0009, 7);
 }
 
 const twoBatches = (): void => {
@@ -43,7 +43,7 @@ const twoBatches = (): void => {
 };
 
 const ACKNOWLEDGEMENT: Acknowledgement = {
-  ...LIFE,
+  ...LINK_INCARNATION,
   durable: 9,
   received: 11,
   isResendWanted: true,
@@ -150,7 +150,7 @@ describe('golden REPLICATE frames', () => {
   it('are read back with every field', () => {
     const reader = new ReplicateReader(PARTITIONS);
     reader.open(records());
-    expect(reader).toMatchObject({ kind: 1, ...LIFE, sequence: 9, heard: 7 });
+    expect(reader).toMatchObject({ kind: 1, ...LINK_INCARNATION, sequence: 9, heard: 7 });
     expect(reader.nextBatch()).toBe(true);
     expect(reader).toMatchObject({ wallMs: WALL_MS, logical: 0x0708, recordsLength: 5 });
     expect(reader.nextBatch()).toBe(false);

@@ -96,7 +96,7 @@ export class ReplicationLink {
 
   /** Whether another turn should follow soon, although nothing may happen in it. */
   get wantsTurn(): boolean {
-    return this.isOpen && (this.groups.resuming.size > 0 || this.catchUp.canGoOn);
+    return this.isOpen && (this.groups.resuming.size > 0 || this.catchUp.canResume);
   }
 
   /** Frames that are not acknowledged. */
@@ -150,8 +150,8 @@ export class ReplicationLink {
     return this.catchUp.tailsBegun;
   }
 
-  get copiesBegun(): number {
-    return this.catchUp.copiesBegun;
+  get snapshotsBegun(): number {
+    return this.catchUp.snapshotsBegun;
   }
 
   /** Whether the replica has said that it has what the primary had, and gets what happens. */
@@ -202,7 +202,7 @@ export class ReplicationLink {
   }
 
   /** What the replica has of the group is wrong, although it has all records: it gets the entries once more. */
-  copyAnew(group: number): void {
+  resendSnapshot(group: number): void {
     if (!this.hasCaughtUp(group)) return;
     this.catchUp.cancel(group);
     this.groups.setOutdated(group);
@@ -216,19 +216,23 @@ export class ReplicationLink {
     this.leaveSuperseded();
     this.shipper.ship(turn, nowMs);
     this.resume(nowMs);
-    this.catchUp.goOn(turn.wallMs[0], turn.logicals[0], nowMs);
+    this.catchUp.advance(turn.wallMs[0], turn.logicals[0], nowMs);
     this.finish(nowMs);
   }
 
   /** A frame from the replica. Throws DecodeError where it is not well-formed. */
   receive(message: Uint8Array, nowMs: number): void {
     const acknowledgement = decodeAcknowledgement(message, this.positions.partitionCount);
-    const { life, window } = this.stream;
-    if (acknowledgement.incarnation !== life.incarnation || acknowledgement.generation !== life.generation) return;
+    const { linkIncarnation, window } = this.stream;
+    if (
+      acknowledgement.incarnation !== linkIncarnation.incarnation ||
+      acknowledgement.generation !== linkIncarnation.generation
+    )
+      return;
     if (acknowledgement.received >= window.next) return;
     this.isAsking = false;
     if (!this.isOpen) this.stream.open(acknowledgement.session);
-    else if (acknowledgement.session !== life.session) {
+    else if (acknowledgement.session !== linkIncarnation.session) {
       this.resets++;
       return this.restart(nowMs);
     }
@@ -294,8 +298,8 @@ export class ReplicationLink {
   private leaveSuperseded(): void {
     const { groups, catchUp, positions } = this;
     const { resuming, outdated } = groups;
-    if (resuming.size + outdated.size + catchUp.copies.size === 0) return;
-    for (const waiting of [resuming, outdated, catchUp.copies]) {
+    if (resuming.size + outdated.size + catchUp.snapshots.size === 0) return;
+    for (const waiting of [resuming, outdated, catchUp.snapshots]) {
       for (const group of waiting) {
         const isOwn = this.forgottenBefore[group] === positions.timesForgotten[group];
         const isWhole = positions.incomplete[group] === 0;

@@ -17,14 +17,14 @@ class Bench {
   nowMs = 1_000;
   sent: Uint8Array[] = [];
   readonly reads: TailRead[] = [];
-  readonly told: string[] = [];
+  readonly reported: string[] = [];
   readonly promises: string[] = [];
   readonly positions = new GroupPositions(PARTITIONS);
   readonly link: ReplicationLink;
   chunks: (Uint8Array | undefined)[] = [];
 
   constructor(bounds: Partial<ReplicationBounds> = {}, budget?: CatchUpBudget) {
-    const { positions, told } = this;
+    const { positions, reported } = this;
     this.link = new ReplicationLink({
       peer: 'n2',
       incarnation: 5,
@@ -32,18 +32,18 @@ class Bench {
       host: {
         send: (frame) => void this.sent.push(bytesOf(frame)),
         readTail: (read) => void this.reads.push(read),
-        beginCopy: (group) => void told.push(`copy ${group}`),
+        beginSnapshot: (group) => void reported.push(`copy ${group}`),
         nextChunk: () => this.chunks.shift(),
-        endCopy: (group) => void told.push(`copied ${group}`),
-        onAcknowledged: (group, sequence) => void told.push(`${group} has ${sequence}`),
-        onForgotten: (group) => void told.push(`${group} forgotten`),
+        endSnapshot: (group) => void reported.push(`copied ${group}`),
+        onAcknowledged: (group, sequence) => void reported.push(`${group} has ${sequence}`),
+        onForgotten: (group) => void reported.push(`${group} forgotten`),
         mayReplace: () => true,
-        onDivergent: (group, { epoch, sequence }) => void told.push(`${group} diverges at ${epoch}/${sequence}`),
+        onDivergent: (group, { epoch, sequence }) => void reported.push(`${group} diverges at ${epoch}/${sequence}`),
       },
       ownership: {
         onAcknowledged: (group, epoch, owner, sentAtMs) =>
           void this.promises.push(`${group} epoch ${epoch} ${owner} ${sentAtMs}`),
-        onRefused: (group, sealedEpoch) => void told.push(`${group} sealed ${sealedEpoch}`),
+        onRefused: (group, sealedEpoch) => void reported.push(`${group} sealed ${sealedEpoch}`),
       },
       nowMs: this.nowMs,
       ...(budget === undefined ? {} : { budget }),
@@ -59,7 +59,7 @@ class Bench {
   }
 
   took(): string[] {
-    return this.told.splice(0);
+    return this.reported.splice(0);
   }
 
   /** A turn with these records, which are this node's last ones. */
@@ -424,7 +424,7 @@ describe('a group that is refused', () => {
     bench.turn();
     bench.link.onTailEnd(B, bench.reads[0].request, 'divergent', bench.nowMs);
     expect(bench.took()).toContain(`${B} diverges at 2/3`);
-    expect(bench.link.copiesBegun).toBe(1);
+    expect(bench.link.snapshotsBegun).toBe(1);
   });
 
   it('is copied where an earlier copy was not finished', () => {
@@ -484,7 +484,7 @@ describe('a group that is refused', () => {
     expect(bench.turn()).toEqual([]);
   });
 
-  it.each([REFUSAL_REASONS.noRoom, REFUSAL_REASONS.notOwner])(
+  it.each([REFUSAL_REASONS.outOfMemory, REFUSAL_REASONS.notOwner])(
     'is offered again after a while (reason %d)',
     (reason) => {
       const bench = opened();
@@ -521,7 +521,7 @@ describe('catching up', () => {
   }
 
   it('copies a few groups at once', () => {
-    const bench = opened({ maxCopies: 1 });
+    const bench = opened({ maxSnapshots: 1 });
     behind(bench);
     expect(bench.turn()).toHaveLength(2);
     expect([bench.link.countOf('copying'), bench.link.countOf('outdated')]).toEqual([1, 1]);
@@ -540,7 +540,7 @@ describe('catching up', () => {
   });
 
   it('waits while what was sent for it is not acknowledged, or the replica is short of memory', () => {
-    const bench = opened({ catchUpBytes: 120, maxCopies: 1 });
+    const bench = opened({ catchUpBytes: 120, maxSnapshots: 1 });
     behind(bench);
     expect([bench.turn().length, bench.turn().length, bench.link.wantsTurn]).toEqual([2, 0, false]);
     bench.answer(4, { isPressed: true });
@@ -553,7 +553,7 @@ describe('catching up', () => {
   it('goes at the pace that the budget allows', () => {
     let left = 100;
     const bench = opened(
-      { maxCopies: 1 },
+      { maxSnapshots: 1 },
       {
         get isOpen() {
           return left > 0;
@@ -571,7 +571,7 @@ describe('catching up', () => {
   });
 
   it('ends where the group does, or the link', () => {
-    const bench = opened({ maxCopies: 1 });
+    const bench = opened({ maxSnapshots: 1 });
     behind(bench);
     bench.turn();
     bench.took();

@@ -43,7 +43,7 @@ export class TurnShipper {
 
   /** Whether the frame may hold the run as well. */
   private fits(group: number, bytes: number): boolean {
-    return this.ranges.bytes + bytes <= this.bounds.frameRecordBytes && this.stream.hasRoomFor(group);
+    return this.ranges.bytes + bytes <= this.bounds.frameRecordBytes && this.stream.hasCapacityFor(group);
   }
 
   private closeFrame(turn: RecordRuns, batch: number, nowMs: number): void {

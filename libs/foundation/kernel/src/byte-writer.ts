@@ -16,9 +16,9 @@ export class ByteWriter {
   buffer: Uint8Array;
   view: DataView;
   length = 0;
-  /** A large zero-copy piece that is sent from its own memory. It belongs at offset {@link lentAt} of the output. */
-  lent = NO_BYTES;
-  lentAt = 0;
+  /** A large zero-copy piece that is sent from its own memory. It belongs at offset {@link zeroCopyAt} of the output. */
+  zeroCopyPiece = NO_BYTES;
+  zeroCopyAt = 0;
 
   constructor(capacityBytes = MIN_CAPACITY_BYTES) {
     this.buffer = new Uint8Array(Math.max(capacityBytes, MIN_CAPACITY_BYTES));
@@ -27,7 +27,7 @@ export class ByteWriter {
 
   reset(): void {
     this.length = 0;
-    this.lent = NO_BYTES;
+    this.zeroCopyPiece = NO_BYTES;
     if (this.buffer.length > MAX_KEPT_BYTES) this.replaceBuffer(MIN_CAPACITY_BYTES);
   }
 
@@ -81,9 +81,9 @@ export class ByteWriter {
    * Inserts a large piece at the current position without copying it. The writer holds one such piece at a time, and
    * its memory must not be modified.
    */
-  lend(piece: Uint8Array): void {
-    this.lent = piece;
-    this.lentAt = this.length;
+  zeroCopy(piece: Uint8Array): void {
+    this.zeroCopyPiece = piece;
+    this.zeroCopyAt = this.length;
   }
 
   /**

@@ -22,7 +22,7 @@ export {
 } from './bytes.js';
 export { crc32, type RangeChecksum, useCrc32 } from './crc32.js';
 export { errorCodeOf, ERRORS, errorText, noReplicasText, type ErrorCode, type ErrorRow } from './errors.js';
-export { allocateMessage, hasRoomAround } from './message-memory.js';
+export { allocateMessage, hasHeadroom } from './message-memory.js';
 export { crc16, partitionShift, SLOT_COUNT, slotOfKey } from './hash-slot.js';
 export { FormerIncarnations } from './former-incarnations.js';
 export { UnsupportedVersionError, versionFault } from './unsupported-version-error.js';

@@ -6,20 +6,20 @@
  */
 
 /** Holds frame headers, and the events that a turn has brought before a large one. */
-const ROOM_BEFORE_BYTES = 256 * 1024;
+const HEADROOM_BYTES = 256 * 1024;
 /** Rounds an entry up to whole units of a store's memory. */
-const ROOM_BEHIND_BYTES = 128;
+const TAILROOM_BYTES = 128;
 
 const known = new WeakSet<ArrayBufferLike>();
 
 /** Allocates a zero-filled message buffer. Throws RangeError if the process is out of memory. */
 export function allocateMessage(bytes: number): Uint8Array {
-  const memory = new ArrayBuffer(ROOM_BEFORE_BYTES + bytes + ROOM_BEHIND_BYTES);
+  const memory = new ArrayBuffer(HEADROOM_BYTES + bytes + TAILROOM_BYTES);
   known.add(memory);
-  return new Uint8Array(memory, ROOM_BEFORE_BYTES, bytes);
+  return new Uint8Array(memory, HEADROOM_BYTES, bytes);
 }
 
 /** Returns whether the message was allocated by {@link allocateMessage} and therefore owns the bytes around it. */
-export function hasRoomAround(message: Uint8Array): boolean {
+export function hasHeadroom(message: Uint8Array): boolean {
   return known.has(message.buffer);
 }

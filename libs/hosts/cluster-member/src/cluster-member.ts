@@ -14,7 +14,7 @@ import {
   type MemberRole,
   type MemberStats,
   type MoveProgress,
-  type ReplicationStanding,
+  type ReplicationStatus,
   type ReportedState,
   RoutingTable,
   TableDecoder,
@@ -56,7 +56,7 @@ export interface ClusterMemberHost {
   stats(): MemberStats;
   moves(): readonly MoveProgress[];
   /** The replication status. Only storage nodes that replicate provide it. */
-  replication?(): ReplicationStanding;
+  replication?(): ReplicationStatus;
   /** The state of the data folder. Only storage nodes with persistence provide it. */
   folder?(): FolderReport;
   /** Only storage nodes provide it. See {@link PingReply.turnMs}. */

@@ -120,15 +120,15 @@ describe('ClusterMember', () => {
 
   it('tells that it has lost its node id where coordinators say so, though no table had it', () => {
     const { publish, lost, network, coordinator } = start();
-    const tell = (payload: Uint8Array): void => {
+    const report = (payload: Uint8Array): void => {
       coordinator.publish(SUBJECTS.idLost('n1'), payload);
       network.settle();
     };
     publish(withNode(1, 76));
-    tell(encodeIdLost({ incarnation: 75 }));
-    tell(new Uint8Array([1]));
+    report(encodeIdLost({ incarnation: 75 }));
+    report(new Uint8Array([1]));
     expect(lost).toEqual([]);
-    tell(encodeIdLost({ incarnation: 77 }));
+    report(encodeIdLost({ incarnation: 77 }));
     expect(lost).toEqual(['later']);
   });
 

@@ -99,14 +99,14 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
    * a group calls back once it is the leader. Any other coordinator calls back without waiting for a group or a leader.
    */
   start(onReady: (error?: Error) => void): void {
-    const { ports, group, keeper, founding } = this.parts;
+    const { ports, group, stateManager, founding } = this.parts;
     const onLoaded = (error?: Error): void => {
       if (error !== undefined) {
         ports.logger.log('ERROR', 'COORDINATOR', error.message, { error });
         return onReady(error);
       }
       this.begin();
-      if (group.member?.isAlone !== true || keeper.isLeading) onReady();
+      if (group.member?.isAlone !== true || stateManager.isLeading) onReady();
       else this.onFirstLead = onReady;
     };
     group.load((error) => {
@@ -153,14 +153,14 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
 
   /** Applies the requested changes if this coordinator is the leader. Otherwise the request waits for a leader. */
   change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void {
-    const { group, keeper, duties, waiting, log } = this.parts;
+    const { group, stateManager, duties, waiting, log } = this.parts;
     const { groupId } = group;
     // The sender accepts the first reply, so a coordinator of another cluster must not reply.
     if (groupId !== '' && request.clusterId !== groupId) {
       const details = { clusterId: request.clusterId };
       log.log('WARN', 'COORDINATOR', 'a request for changes of another cluster was left unanswered', { details });
-    } else if (keeper.isLeading) {
-      carryOut(request, keeper, this.coordinators, duties.lostNodes(this.nowMs()), onDone);
+    } else if (stateManager.isLeading) {
+      carryOut(request, stateManager, this.coordinators, duties.lostNodes(this.nowMs()), onDone);
     } else {
       waiting.add(request, onDone);
     }
@@ -185,7 +185,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
 
   /** The committed state, as far as this coordinator has applied it. */
   get agreed(): ClusterState {
-    return this.parts.keeper.replicated.cluster;
+    return this.parts.stateManager.replicated.cluster;
   }
 
   /**
@@ -193,12 +193,12 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
    * in a leader.
    */
   get strayBatches(): number {
-    return this.parts.keeper.replicated.strayBatches;
+    return this.parts.stateManager.replicated.strayBatches;
   }
 
   /** True while this coordinator is the leader and can decide changes. */
   get isLeading(): boolean {
-    return this.parts.keeper.isLeading;
+    return this.parts.stateManager.isLeading;
   }
 
   /** True while this coordinator knows of a leader, which may be itself. */
@@ -239,10 +239,11 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   private begin(): void {
-    const { ports, group, keeper, refusals, probes } = this.parts;
+    const { ports, group, stateManager, refusals, probes } = this.parts;
     this.lastTickMs = this.nowMs();
     const onRejected = (groupId: string, reason: string): void => {
-      if (groupId === group.groupId && !keeper.isLeading) this.fail(new Error(`this coordinator ends: ${reason}`));
+      if (groupId === group.groupId && !stateManager.isLeading)
+        this.fail(new Error(`this coordinator ends: ${reason}`));
     };
     this.subscriptions.push(refusals.listen(group.raftId, onRejected));
     probes.start();
@@ -252,23 +253,23 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   private onMember(member: RaftMember): void {
-    const { group, keeper } = this.parts;
+    const { group, stateManager } = this.parts;
     const { voters } = member.status.configuration;
     this.logRaft('this coordinator has a group', { groupId: group.groupId, raftId: group.raftId, voters });
-    keeper.attach(member);
+    stateManager.attach(member);
   }
 
   private onLeading(): void {
-    const { group, keeper, duties, waiting, log } = this.parts;
+    const { group, stateManager, duties, waiting, log } = this.parts;
     const nowMs = this.nowMs();
     this.logRaft('this coordinator leads', { term: group.member?.status.term });
     this.coordinators.reconcile();
     duties.begin(nowMs);
     this.sendHeartbeat(nowMs);
-    const { table } = keeper.state;
+    const { table } = stateManager.state;
     if (table !== undefined) {
       this.recordElection(table);
-      addConfiguredStores(this.options.stores, keeper, log);
+      addConfiguredStores(this.options.stores, stateManager, log);
       warnOfPartitionCount(table, this.options.partitionCount, log);
     }
     waiting.release((request, onDone) => this.change(request, onDone));
@@ -281,37 +282,37 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
    * itself.
    */
   private recordElection({ featureLevel }: ClusterTable): void {
-    const { group, keeper } = this.parts;
+    const { group, stateManager } = this.parts;
     const term = group.member?.status.term;
     if (term === undefined || !isUsed('leaderEvents', featureLevel)) return;
-    keeper.apply({ type: 'TakeLead', nodeId: this.options.nodeId, term });
+    stateManager.apply({ type: 'TakeLead', nodeId: this.options.nodeId, term });
   }
 
   /** Followers also track the members of each committed table, so that a new leader already knows them. */
   private onAgreed(): void {
-    const { keeper, duties, registry } = this.parts;
+    const { stateManager, duties, registry } = this.parts;
     const nowMs = this.nowMs();
-    if (keeper.isLeading) return duties.goOn(nowMs);
-    const { table } = keeper.state;
+    if (stateManager.isLeading) return duties.resume(nowMs);
+    const { table } = stateManager.state;
     if (table !== undefined) registry.follow(table, nowMs);
   }
 
   /** Heartbeats that were missed while this coordinator was disconnected must not count against their senders. */
   private onBusStatus(status: Bus['status']): void {
     if (status !== 'connected') return;
-    const { registry, keeper, publisher } = this.parts;
+    const { registry, stateManager, publisher } = this.parts;
     registry.startAfresh(this.nowMs());
-    if (keeper.isLeading) publisher.publishTable();
+    if (stateManager.isLeading) publisher.publishTable();
   }
 
   private onHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
-    const { levels, leaderWatch, group, keeper, admission, registry } = this.parts;
+    const { levels, leaderWatch, group, stateManager, admission, registry } = this.parts;
     levels.heard(heartbeat, nowMs);
     leaderWatch.heard(heartbeat, nowMs);
     if (group.isBlank) this.observeFounders(heartbeat, nowMs);
     else if (group.groupId !== '' && isBlank(heartbeat) && nowMs >= this.nextAnswerMs) this.answerBlank(nowMs);
-    if (keeper.isLeading) return admission.observe(heartbeat, nowMs);
-    const known = keeper.state.table?.nodes.find(({ nodeId }) => nodeId === heartbeat.nodeId);
+    if (stateManager.isLeading) return admission.observe(heartbeat, nowMs);
+    const known = stateManager.state.table?.nodes.find(({ nodeId }) => nodeId === heartbeat.nodeId);
     if (known?.incarnation === heartbeat.incarnation) registry.heard(heartbeat, nowMs);
   }
 
@@ -334,7 +335,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   private tick(): void {
-    const { ports, registry, group, founding, leaderWatch, keeper, duties, levels, log } = this.parts;
+    const { ports, registry, group, founding, leaderWatch, stateManager, duties, levels, log } = this.parts;
     const nowMs = this.nowMs();
     // A late tick means that this process was paused. Heartbeats missed during the pause must not count against their
     // senders.
@@ -343,21 +344,21 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     const isSeekingGroup = group.isBlank && founding.onBus(ports.bus.status === 'connected', nowMs);
     if (isSeekingGroup || nowMs >= this.nextHeartbeatMs) this.sendHeartbeat(nowMs);
     if (group.isBlank && founding.isDue(nowMs)) group.found((error) => error === undefined || this.fail(error));
-    if (group.isBlank) founding.tell(nowMs, log);
+    if (group.isBlank) founding.report(nowMs, log);
     leaderWatch.tick(ports.bus.status === 'connected', this.options.downAfterMs, nowMs);
-    if (!keeper.isLeading) return;
+    if (!stateManager.isLeading) return;
     this.coordinators.reconcile();
     duties.tick(nowMs);
     levels.tick(nowMs);
   }
 
   private sendHeartbeat(nowMs: number): void {
-    const { ports, subjects, publisher, keeper, registry, group, admission } = this.parts;
+    const { ports, subjects, publisher, stateManager, registry, group, admission } = this.parts;
     this.nextHeartbeatMs = nowMs + this.options.heartbeatMs;
     const { table } = publisher;
-    const heldBack = table === undefined || !keeper.isLeading ? [] : registry.heldBack(table, nowMs);
+    const heldBack = table === undefined || !stateManager.isLeading ? [] : registry.heldBack(table, nowMs);
     const heartbeat = ownHeartbeat(this.options, this.incarnation, group, table, heldBack);
-    if (keeper.isLeading) admission.observe(heartbeat, nowMs);
+    if (stateManager.isLeading) admission.observe(heartbeat, nowMs);
     ports.bus.publish(subjects.heartbeat, encodeHeartbeat(heartbeat));
   }
 
@@ -365,7 +366,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   private fail(error: Error): void {
     if (this.failure !== undefined) return;
     this.failure = error;
-    this.parts.keeper.halt();
+    this.parts.stateManager.halt();
     this.ticker?.cancel();
     this.parts.waiting.clear();
     this.inbox.close();

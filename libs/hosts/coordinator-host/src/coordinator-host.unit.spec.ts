@@ -464,9 +464,9 @@ describe('members', () => {
     world.beat({ ...living, incarnation: 55 });
     world.run(1_000);
     expect(world.table.nodes.find(({ nodeId }) => nodeId === 's2')?.incarnation).toBe(55);
-    const told = world.bus.payloadsOf(SUBJECTS.idLost('s2')).map(decodeIdLost);
-    expect(told).toContainEqual({ incarnation: 56 });
-    expect(told).not.toContainEqual({ incarnation: 55 });
+    const reported = world.bus.payloadsOf(SUBJECTS.idLost('s2')).map(decodeIdLost);
+    expect(reported).toContainEqual({ incarnation: 56 });
+    expect(reported).not.toContainEqual({ incarnation: 55 });
   });
 
   it('keeps the process that has a node id while it lives, and takes another one in at once when it has ended', () => {
@@ -502,8 +502,8 @@ describe('members', () => {
     world.run(3000);
     expect(world.table.nodes.map(({ nodeId }) => nodeId)).toEqual(['c1', 'g1', 's1']);
     expect(world.logger.matching(/refused: "s2" is not in cluster.members/)).toBe(1);
-    const [told] = world.bus.payloadsOf(SUBJECTS.refused('s2')).map(decodeRefused);
-    expect(told.reason).toMatch(/^"s2" is not in cluster.members/);
+    const [reported] = world.bus.payloadsOf(SUBJECTS.refused('s2')).map(decodeRefused);
+    expect(reported.reason).toMatch(/^"s2" is not in cluster.members/);
   });
 
   it('refuses a node id that belongs to a member of another role', () => {

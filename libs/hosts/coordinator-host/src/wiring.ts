@@ -25,7 +25,7 @@ import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
 import { raftTiming } from './raft/raft-timing.js';
 import { BusEventBus } from './state/bus-event-bus.js';
 import { Publisher } from './state/publisher.js';
-import { StateKeeper } from './state/state-keeper.js';
+import { StateManager } from './state/state-manager.js';
 
 /** The events that the components report to the host. None fires during construction. */
 export interface CoordinatorEvents {
@@ -53,7 +53,7 @@ interface Consensus {
   readonly log: LimitedLog;
   readonly eventBus: EventBus;
   readonly publisher: Publisher;
-  readonly keeper: StateKeeper;
+  readonly stateManager: StateManager;
   readonly group: CoordinatorGroup;
   readonly founding: Founding;
   readonly coordinators: GroupMembers;
@@ -97,14 +97,14 @@ function wireConsensus(ports: RaftMemberPorts, options: CoordinatorOptions, even
   const log = new LimitedLog(logger, clock);
   const eventBus = new BusEventBus(bus, logger, cluster);
   const publisher = new Publisher(ports, eventBus, subjects.table);
-  const keeper = new StateKeeper(ports, publisher, events);
+  const stateManager = new StateManager(ports, publisher, events);
   const groupOptions = { nodeId, cluster, clusterId, timing: raftTiming(options.raft) };
-  const group = new CoordinatorGroup(ports, subjects, groupOptions, keeper.replicated, {
+  const group = new CoordinatorGroup(ports, subjects, groupOptions, stateManager.replicated, {
     onMember: events.onMember,
-    onProgress: () => keeper.onProgress(),
+    onProgress: () => stateManager.onProgress(),
     onFailed: events.onFailed,
   });
-  const coordinators = new GroupMembers(nodeId, group, keeper);
+  const coordinators = new GroupMembers(nodeId, group, stateManager);
   return {
     ports,
     options,
@@ -113,7 +113,7 @@ function wireConsensus(ports: RaftMemberPorts, options: CoordinatorOptions, even
     log,
     eventBus,
     publisher,
-    keeper,
+    stateManager,
     group,
     founding: new Founding(options),
     coordinators,
@@ -123,7 +123,7 @@ function wireConsensus(ports: RaftMemberPorts, options: CoordinatorOptions, even
 }
 
 function wireMembership(consensus: Consensus): Membership {
-  const { options, incarnation, log, publisher, keeper, group, coordinators, refusals } = consensus;
+  const { options, incarnation, log, publisher, stateManager, group, coordinators, refusals } = consensus;
   const { bus, clock, rng } = consensus.ports;
   const { cluster, nodeId } = options;
   const probes = new ProbeResponder(bus, clock, { cluster, nodeId, incarnation });
@@ -136,17 +136,17 @@ function wireMembership(consensus: Consensus): Membership {
     prober: new Prober(bus, cluster),
     log,
     nowMs: () => clock.monotonicMs(),
-    apply: keeper.apply.bind(keeper),
+    apply: stateManager.apply.bind(stateManager),
   });
-  const admission = new Admission(options, rng, keeper, group, coordinators, log, failures, {
+  const admission = new Admission(options, rng, stateManager, group, coordinators, log, failures, {
     onMemberHeard: (heartbeat, nowMs) => duties.heard(heartbeat, nowMs),
-    onRefused: (note) => refusals.tell(group.groupId, note),
+    onRefused: (note) => refusals.report(group.groupId, note),
   });
-  const levels = new FeatureLevels({ options, keeper, registry, coordinators, log });
+  const levels = new FeatureLevels({ options, stateManager, registry, coordinators, log });
   const duties: LeaderDuties = new LeaderDuties({
     bus,
     options,
-    keeper,
+    stateManager,
     publisher,
     registry,
     admission,
@@ -157,12 +157,12 @@ function wireMembership(consensus: Consensus): Membership {
 }
 
 function wireRequests(consensus: Consensus, { duties }: Membership, events: CoordinatorEvents): Requests {
-  const { log, publisher, keeper, group } = consensus;
+  const { log, publisher, stateManager, group } = consensus;
   const { clock, timers } = consensus.ports;
   const isLeaderless = (): boolean => group.isLeaderless;
-  const inbox = new ControlInbox(keeper, publisher, new LateAnswers(timers, isLeaderless), log, {
+  const inbox = new ControlInbox(stateManager, publisher, new LateAnswers(timers, isLeaderless), log, {
     onHeartbeat: events.onHeartbeat,
-    takesChanges: () => keeper.isLeading || group.isLeaderless,
+    takesChanges: () => stateManager.isLeading || group.isLeaderless,
     onLeave: (leave) => duties.left(leave, clock.monotonicMs()),
     onPromotionsFailed: (reports) => duties.promotionsFailed(reports, clock.monotonicMs()),
     change: events.onChangeRequest,

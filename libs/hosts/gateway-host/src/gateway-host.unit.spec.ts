@@ -365,8 +365,8 @@ describe('what clients are told of the cluster', () => {
       const lagging = [0, 1].slice(0, laggingCount).map((partition) => ({ partition, epoch: 1, owners }));
       const standing = { tableVersion: view.tableVersion, replication: { laggingCount, lagging } };
       for (const nodeId of ['s1', 's2']) {
-        const told = nodeId === 's1' ? standing : {};
-        bench.network.bus().publish(SUBJECTS.heartbeat, heartbeatOf(nodeId, {}, 'storage-node', told));
+        const reported = nodeId === 's1' ? standing : {};
+        bench.network.bus().publish(SUBJECTS.heartbeat, heartbeatOf(nodeId, {}, 'storage-node', reported));
       }
       bench.network.settle();
     };

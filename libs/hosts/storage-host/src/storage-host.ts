@@ -14,7 +14,7 @@ import type { NodeStores } from './node/node-stores.js';
 import type { NodePersistence } from './persistence/node-persistence.js';
 import type { NodeRepair } from './repair/node-repair.js';
 import type { NodeReplication } from './replication/node-replication.js';
-import type { ReplicaReport } from './replication/replica-standings.js';
+import type { ReplicaReport } from './replication/replica-lags.js';
 import type { StorageStatistics } from './stats/statistics.js';
 import type { StoreShards } from './stores/store-shards.js';
 import { keyspaceEventsFor } from './subscribers/notifications/keyspace-events.js';
@@ -208,7 +208,7 @@ export class StorageHost {
     // Operations that waited for this table resume here, so the roles, the feed and the history must be up to date.
     intake.onTable(state.ownership, state.isMember, routing.tableVersion);
     pipeline.endTurn();
-    drain.look(routing);
+    drain.check(routing);
   }
 
   /** Returns undefined if there are more partitions than the ownership protocol supports. Each then has one owner. */
@@ -234,7 +234,7 @@ export class StorageHost {
     this.persistence?.tick(nowMs);
     history?.tick(nowMs);
     moveSource.tick(nowMs);
-    drain.look(this.routing);
+    drain.check(this.routing);
     intake.tick(nowMs);
     if (this.replicated !== undefined) this.tickReplication(this.replicated);
   }

@@ -25,7 +25,7 @@ import { NodeRepair } from './repair/node-repair.js';
 import { ReplicaReads } from './replica-reads/replica-reads.js';
 import { NodeReplication } from './replication/node-replication.js';
 import { OperationIntake } from './requests/operation-intake.js';
-import { CopyBudget } from './snapshot/copy-budget.js';
+import { SnapshotBudget } from './snapshot/snapshot-budget.js';
 import { StorageStatistics } from './stats/statistics.js';
 import { ShardClock } from './stores/shard-clock.js';
 import { NodeChanges } from './subscribers/change-feed/node-changes.js';
@@ -65,7 +65,7 @@ interface CoreParts {
   readonly shardClock: ShardClock;
   readonly hybridClock: TurnClock;
   /** Limits the rate of snapshot transfers to replicas. */
-  readonly snapshotBudget: CopyBudget;
+  readonly snapshotBudget: SnapshotBudget;
   shardTimeMs(): number;
 }
 
@@ -170,7 +170,7 @@ function wireCore(
   const state = new NodeState(options.nodeId, drawIncarnation(ports.rng));
   const shardClock = new ShardClock(ports.clock);
   const hybridClock = new TurnClock(shardClock);
-  const snapshotBudget = new CopyBudget(options.moveBytesPerSecond, ports.clock);
+  const snapshotBudget = new SnapshotBudget(options.moveBytesPerSecond, ports.clock);
   const statistics = new StorageStatistics(commands.maxId + 1);
   const events = new EventBatch();
   const stores = new NodeStores(events, statistics, options, ports.logger);

@@ -40,7 +40,7 @@ export class ConnectionInput implements ScanProgress {
   }
 
   /** Bytes that can be appended without growing. */
-  get roomBytes(): number {
+  get freeBytes(): number {
     return this.buffer.length - this.end;
   }
 
@@ -59,7 +59,7 @@ export class ConnectionInput implements ScanProgress {
   append(bytes: Uint8Array, offset = 0, end = bytes.length): void {
     const length = end - offset;
     if (length <= 0) return;
-    if (length > this.roomBytes) this.makeRoom(length);
+    if (length > this.freeBytes) this.ensureCapacity(length);
     copyBytes(bytes, offset, this.buffer, this.end, length);
     this.end += length;
   }
@@ -101,7 +101,7 @@ export class ConnectionInput implements ScanProgress {
   }
 
   /** Moves the held bytes to the front, or to a larger buffer: each byte is moved a bounded number of times. */
-  private makeRoom(extra: number): void {
+  private ensureCapacity(extra: number): void {
     const held = this.heldBytes;
     const total = held + extra;
     const largeBytes = this.largeCapacity(total);
@@ -159,7 +159,7 @@ export function feed(
     if (taken < 0) return 'error';
     if (taken === 0) {
       if (at === chunk.length) return 'ok';
-      const wanted = Math.max(input.missingBytes, input.roomBytes, input.heldBytes);
+      const wanted = Math.max(input.missingBytes, input.freeBytes, input.heldBytes);
       const upTo = Math.min(chunk.length, at + wanted);
       input.append(chunk, at, upTo);
       at = upTo;

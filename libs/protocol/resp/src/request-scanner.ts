@@ -169,7 +169,7 @@ export class RequestScanner implements ScanProgress {
     count: number,
     end: number,
   ): number {
-    if (count > this.offsets.length) this.makeRoom(count, index, end - position);
+    if (count > this.offsets.length) this.ensureCapacity(count, index, end - position);
     const { offsets, lengths, bulkLimit } = this;
     let at = position;
     for (let i = index; i < count; i++) {
@@ -236,7 +236,7 @@ export class RequestScanner implements ScanProgress {
     if (count > this.limits.maxArguments) return this.fail('invalid multibulk length');
     this.count = count;
     if (count > 0) {
-      if (count > this.offsets.length) this.makeRoom(count, 0, lineEnd * MIN_ARGUMENT_BYTES);
+      if (count > this.offsets.length) this.ensureCapacity(count, 0, lineEnd * MIN_ARGUMENT_BYTES);
       this.inline.encode(count, this.offsets, this.lengths);
       this.buffer = this.inline.multibulk.buffer;
       this.commandOffset = 0;
@@ -317,7 +317,7 @@ export class RequestScanner implements ScanProgress {
   }
 
   /** Grows the result arrays for what may lie in `availableBytes`, never for what a header merely announces. */
-  private makeRoom(count: number, index: number, availableBytes: number): void {
+  private ensureCapacity(count: number, index: number, availableBytes: number): void {
     const needed = Math.min(count, index + Math.floor(Math.max(0, availableBytes) / MIN_ARGUMENT_BYTES) + 1);
     if (needed <= this.offsets.length) return;
     const capacity = Math.max(needed, this.offsets.length * 2);

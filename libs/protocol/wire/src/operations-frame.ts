@@ -1,4 +1,4 @@
-import { allocateMessage, BOUNDS, ByteWriter, copyBytes, DecodeError, hasRoomAround } from '#libs/foundation/kernel';
+import { allocateMessage, BOUNDS, ByteWriter, copyBytes, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
@@ -329,7 +329,7 @@ function rewriteRoute(
 export function recordAround(fields: OperationFields, partition: number): Uint8Array {
   const { buffer, offset, length } = fields;
   // What lies in front of a large command in its buffer is short, so it has been copied.
-  if (!hasRoomAround(buffer) || offset >= BOUNDS.largeBytes) {
+  if (!hasHeadroom(buffer) || offset >= BOUNDS.largeBytes) {
     const copy = allocateMessage(length);
     copyBytes(buffer, offset, copy, 0, length);
     return recordAround({ ...fields, buffer: copy, offset: 0 }, partition);

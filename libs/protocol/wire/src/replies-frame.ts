@@ -46,13 +46,13 @@ export function beginReply(writer: ByteWriter): number {
 
 /** Finishes the record at `at`. A record with a large zero-copy piece must be the last in its frame. */
 export function endReply(writer: ByteWriter, at: number, operationId: number, status: number): void {
-  writer.view.setUint32(at, writer.length + writer.lent.length - at, true);
+  writer.view.setUint32(at, writer.length + writer.zeroCopyPiece.length - at, true);
   writer.view.setUint32(at + 4, operationId, true);
   writer.buffer[at + 8] = status;
 }
 
 export function finishRepliesFrame(writer: ByteWriter, incarnation: number, tableVersion: number, count: number): void {
-  writeFrameHeader(writer.buffer, FRAME_TYPES.REPLIES, writer.length + writer.lent.length);
+  writeFrameHeader(writer.buffer, FRAME_TYPES.REPLIES, writer.length + writer.zeroCopyPiece.length);
   writer.view.setUint32(FRAME_HEADER_BYTES, incarnation, true);
   writer.view.setUint32(FRAME_HEADER_BYTES + 4, tableVersion, true);
   writer.view.setUint32(FRAME_HEADER_BYTES + 8, count, true);

@@ -62,7 +62,7 @@ export interface Subjects {
   /** Request from the primary: the records of a group that only this storage node has (data connection). */
   suffixOf(nodeId: string): string;
   /** Request to a previous owner of a partition: the entry history of a store in it (data connection). */
-  pastOf(nodeId: string): string;
+  historyOf(nodeId: string): string;
   /** Request: the last records of the groups that a storage node leads, for its replicas (data connection). */
   positionsOf(nodeId: string): string;
   /** Request: an owner's contents of a shard, for the primary that compares replicas (data connection). */
@@ -126,7 +126,7 @@ export function subjectsOf(cluster: string): Subjects {
     replicate: (replicaId, primaryId) => `${prefix}.rep.${replicaId}.${primaryId}`,
     replicated: (primaryId, replicaId) => `${prefix}.rea.${primaryId}.${replicaId}`,
     suffixOf: (nodeId) => `${prefix}.suf.${nodeId}`,
-    pastOf: (nodeId) => `${prefix}.past.${nodeId}`,
+    historyOf: (nodeId) => `${prefix}.past.${nodeId}`,
     positionsOf: (nodeId) => `${prefix}.pos.${nodeId}`,
     compare: (nodeId) => `${prefix}.cmp.${nodeId}`,
     repair: (nodeId) => `${prefix}.fix.${nodeId}`,

@@ -5,12 +5,14 @@ import type { HyperCacheConfig } from './hypercache-config.js';
 
 /** As many as the cluster table has room for. */
 export function replicationRelations({ cluster, stores }: HyperCacheConfig, fault: Fault): string[] {
-  const room = Math.floor(CLUSTER_LIMITS.maxCopies / cluster.partitions);
+  const capacity = Math.floor(CLUSTER_LIMITS.maxReplicas / cluster.partitions);
   const factors = [
     ['cluster.replication_factor', cluster.replicationFactor] as const,
     ...stores.map(({ replicas = 1 }, i) => [`stores[${i}].replicas`, replicas] as const),
   ];
   return factors.flatMap(([path, copies]) =>
-    copies > room ? [fault(path, copies, `at most ${room}, as cluster.partitions is ${cluster.partitions}`)] : [],
+    copies > capacity
+      ? [fault(path, copies, `at most ${capacity}, as cluster.partitions is ${cluster.partitions}`)]
+      : [],
   );
 }

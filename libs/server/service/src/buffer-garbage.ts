@@ -6,12 +6,12 @@
 import { performance } from 'node:perf_hooks';
 import { collectGarbage } from './collect-garbage.js';
 
-const LOOK_EVERY_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 /** Buffers beyond those that the last collection has left: fewer are not worth another one. */
 const WORTH_BYTES = 16 * 1024 * 1024;
 /** Up to this share of the time a process counts as idle. Nobody waits for its collections; a busy one is left to V8 at first. */
 const IDLE_SHARE = 0.1;
-const BUSY_LOOKS = 5;
+const BUSY_CHECKS = 5;
 
 export interface BufferRuntime {
   /** Buffers that are not known to be in use. */
@@ -25,20 +25,20 @@ export class BufferGarbage {
   /** What no collection frees, as far as is known. */
   private keptBytes = 0;
   /** How many looks in a row have found much. */
-  private looks = 0;
+  private checks = 0;
 
   constructor(private readonly runtime: BufferRuntime) {}
 
-  look(): void {
+  check(): void {
     const { runtime } = this;
     const bytes = runtime.looseBytes();
     const isIdle = runtime.busyShare() <= IDLE_SHARE;
     this.keptBytes = Math.min(this.keptBytes, bytes);
-    this.looks = bytes - this.keptBytes > WORTH_BYTES ? this.looks + 1 : 0;
-    if (this.looks === 0 || (!isIdle && this.looks < BUSY_LOOKS)) return;
+    this.checks = bytes - this.keptBytes > WORTH_BYTES ? this.checks + 1 : 0;
+    if (this.checks === 0 || (!isIdle && this.checks < BUSY_CHECKS)) return;
     runtime.collect();
     this.keptBytes = runtime.looseBytes();
-    this.looks = 0;
+    this.checks = 0;
   }
 }
 
@@ -55,6 +55,6 @@ export function watchBufferGarbage(storeBytes: () => number): () => void {
     },
     collect: () => collectGarbage(),
   });
-  const timer = setInterval(() => garbage.look(), LOOK_EVERY_MS).unref();
+  const timer = setInterval(() => garbage.check(), CHECK_INTERVAL_MS).unref();
   return () => clearInterval(timer);
 }

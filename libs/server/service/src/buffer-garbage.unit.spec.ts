@@ -24,13 +24,13 @@ class FakeRuntime {
 }
 
 describe('garbage that holds buffers', () => {
-  const setUp = (): { runtime: FakeRuntime; after: (looks: number) => number } => {
+  const setUp = (): { runtime: FakeRuntime; after: (checks: number) => number } => {
     const runtime = new FakeRuntime();
     const garbage = new BufferGarbage(runtime);
-    garbage.look();
+    garbage.check();
     runtime.collections = 0;
-    const after = (looks: number): number => {
-      for (let i = 0; i < looks; i++) garbage.look();
+    const after = (checks: number): number => {
+      for (let i = 0; i < checks; i++) garbage.check();
       return runtime.collections;
     };
     return { runtime, after };

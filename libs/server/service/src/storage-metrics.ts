@@ -59,7 +59,7 @@ function addMemoryMetrics(registry: MetricsRegistry, host: StorageHost): void {
   const ofNode = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
   registry.gauge({ ...METRICS.nodeMemoryUsage, labelNames: [], read: ofNode(() => memory.usedBytes) });
   registry.gauge({ ...METRICS.nodeMemoryLimit, labelNames: [], read: ofNode(() => memory.limitBytes) });
-  registry.counter({ ...METRICS.memoryRefusedCopies, labelNames: [], read: ofNode(() => memory.refusedCopies) });
+  registry.counter({ ...METRICS.memoryRefusedCopies, labelNames: [], read: ofNode(() => memory.refusedRecords) });
 }
 
 function addStoreCounters(registry: MetricsRegistry, host: StorageHost): void {

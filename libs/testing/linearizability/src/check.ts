@@ -5,7 +5,7 @@
 import { LINEARIZABILITY_BOUNDS } from './bounds.js';
 import type { History } from './history.js';
 import { itemsOf } from './items.js';
-import { type CheckOptions, judge } from './judge.js';
+import { type CheckOptions, verify } from './verify.js';
 import type { Verdict } from './search.js';
 import { explain, type Violation } from './violation.js';
 
@@ -25,7 +25,7 @@ export function checkHistory(history: History, options: CheckOptions = {}): Hist
   const violations: Violation[] = [];
   for (const [key, ids] of history.idsByKey()) {
     const items = itemsOf(history, ids);
-    const { verdict } = judge(items, history.values, options);
+    const { verdict } = verify(items, history.values, options);
     if (verdict === 'undecided') undecidedKeys.push(key);
     if (verdict !== 'violation') continue;
     violatedKeys.push(key);

@@ -11,9 +11,9 @@ import { isIntegerCode, NIL, UNRECORDED, type Value } from './values.js';
 
 export interface DurabilityReport {
   /** Keys with a read that was invoked after the completion of all that was acknowledged. */
-  readonly judgedKeys: number;
+  readonly verifiedKeys: number;
   /** Keys without one, keys that were lost on purpose, and those that mix increments or appends with other writes. */
-  readonly unjudgedKeys: number;
+  readonly unverifiedKeys: number;
   readonly acknowledged: Readonly<Record<Level, number>>;
   /** Of those acknowledged, how many are certainly not contained in what was read last. */
   readonly lost: Readonly<Record<Level, number>>;
@@ -33,7 +33,7 @@ export function checkDurability(history: History): DurabilityReport {
   const acknowledged = { ONE: 0, QUORUM: 0, ALL: 0 };
   const lost = { ONE: 0, QUORUM: 0, ALL: 0 };
   const losses: KeyLoss[] = [];
-  let judgedKeys = 0;
+  let verifiedKeys = 0;
   for (const [key, ids] of history.idsByKey()) {
     const writes = ids.filter((id) => mayWrite(history, id));
     const acked = writes.filter((id) => history.isOk(id));
@@ -41,13 +41,13 @@ export function checkDurability(history: History): DurabilityReport {
     const read = finalRead(history, ids, acked);
     const missing = read === undefined ? undefined : missingIn(history, writes, acked, history.resultCodes[read]);
     if (read === undefined || missing === undefined) continue;
-    judgedKeys++;
+    verifiedKeys++;
     if (missing.length === 0) continue;
     for (const id of missing) lost[levelOf(history, id)]++;
     missing.sort((a, b) => history.levels[b] - history.levels[a] || a - b);
     losses.push({ key, read, found: history.values.textOf(history.resultCodes[read]), missing });
   }
-  return { judgedKeys, unjudgedKeys: history.keyCount - judgedKeys, acknowledged, lost, losses };
+  return { verifiedKeys, unverifiedKeys: history.keyCount - verifiedKeys, acknowledged, lost, losses };
 }
 
 const levelOf = (history: History, id: number): Level => LEVELS[history.levels[id]];

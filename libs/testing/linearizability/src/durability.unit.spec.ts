@@ -17,7 +17,7 @@ import { randomNumbers } from './random-numbers.support.spec.js';
 
 const missing = (...steps: readonly Step[]): readonly number[] =>
   checkDurability(historyOf(...steps)).losses.flatMap((loss) => loss.missing);
-const unjudged = (...steps: readonly Step[]): number => checkDurability(historyOf(...steps)).unjudgedKeys;
+const unjudged = (...steps: readonly Step[]): number => checkDurability(historyOf(...steps)).unverifiedKeys;
 
 describe('acknowledged writes', () => {
   it.each<[string, readonly Step[]]>([
@@ -65,8 +65,8 @@ describe('acknowledged writes', () => {
       read('z', 2, 3, { key: 'fine' }),
     );
     expect(checkDurability(history)).toEqual({
-      judgedKeys: 2,
-      unjudgedKeys: 0,
+      verifiedKeys: 2,
+      unverifiedKeys: 0,
       acknowledged: { ONE: 3, QUORUM: 1, ALL: 1 },
       lost: { ONE: 2, QUORUM: 1, ALL: 0 },
       losses: [{ key: 'k', read: 4, found: 'a', missing: [2, 1, 3] }],
@@ -89,14 +89,14 @@ describe('acknowledged writes', () => {
       ['read', 'write', 'delete', 'set-if-absent'],
       ['read', 'increment'],
     ] as const) {
-      let judgedKeys = 0;
+      let verifiedKeys = 0;
       for (let seed = 1; seed <= 40; seed++) {
         const load = { ...SIMULATED_LOAD, kinds, clients: 1, keys: 10, unanswered: 0.1, dropped: 0.05 };
         const report = checkDurability(simulateHistory(load, randomNumbers(seed)));
         expect(report.losses).toEqual([]);
-        judgedKeys += report.judgedKeys;
+        verifiedKeys += report.verifiedKeys;
       }
-      expect(judgedKeys).toBeGreaterThan(50);
+      expect(verifiedKeys).toBeGreaterThan(50);
     }
   });
 });

@@ -28,7 +28,7 @@ export class MemoTable {
       if (this.words[at] === hash && this.covers(at, entry, keyLength, length)) return false;
       slot = (slot + 1) & (this.slots.length - 1);
     }
-    if (!this.hasRoom(length + 2)) return true;
+    if (!this.hasCapacity(length + 2)) return true;
     this.slots[slot] = this.used;
     this.words[this.used] = hash;
     this.words[this.used + 1] = length;
@@ -47,7 +47,7 @@ export class MemoTable {
     return true;
   }
 
-  private hasRoom(words: number): boolean {
+  private hasCapacity(words: number): boolean {
     const needed = this.used + words;
     if (needed <= this.words.length) return true;
     if (needed > this.maxWords) return false;

@@ -7,7 +7,7 @@ import { LINEARIZABILITY_BOUNDS } from './bounds.js';
 import { amountOf } from './counters.js';
 import { type History, KIND } from './history.js';
 import { isObserver, type Item, type Items } from './items.js';
-import { type CheckOptions, judge } from './judge.js';
+import { type CheckOptions, verify } from './verify.js';
 import type { Verdict } from './search.js';
 import { shrink } from './shrink.js';
 import { isIntegerCode, NIL, UNRECORDED, type Value, type ValueTable } from './values.js';
@@ -64,7 +64,7 @@ class Examiner {
     if (this.left <= 0) return 'undecided';
     // One hard question must not leave nothing for the others.
     const maxSteps = Math.min(this.options.maxSteps ?? maxExplainSteps, this.left >>> 2);
-    const { verdict, steps } = judge(items, this.values, { ...this.options, maxSteps });
+    const { verdict, steps } = verify(items, this.values, { ...this.options, maxSteps });
     this.left -= steps;
     return verdict;
   }

@@ -12,7 +12,7 @@ import {
 } from './histories.support.spec.js';
 import { checkHistory, formatViolation, SIMULATED_LOAD, simulateHistory, type Violation } from './index.js';
 import { itemsOf } from './items.js';
-import { judge } from './judge.js';
+import { verify } from './verify.js';
 import { randomNumbers } from './random-numbers.support.spec.js';
 
 function violationOf(...steps: readonly Step[]): Violation {
@@ -116,7 +116,7 @@ describe('an explanation', () => {
       if (violation === undefined) continue;
       expect(violation.core).toContain(violation.operation);
       const alone = itemsOf(history, violation.core);
-      expect(judge(alone, history.values, {}).verdict).toBe('violation');
+      expect(verify(alone, history.values, {}).verdict).toBe('violation');
       expect(violation.core.length).toBeLessThan(12);
     }
   });

@@ -17,7 +17,7 @@ export interface BusFixture {
 export interface BusHarness {
   readonly name: string;
   /** False for a bus that never says that it is drained. */
-  readonly tellsWhenDrained?: boolean;
+  readonly reportsDrain?: boolean;
   /** A fresh bus for each test. Errors that handlers throw are reported wherever, but do not end the test. */
   create(): Promise<BusFixture>;
 }

@@ -39,7 +39,7 @@ export function busContract(options: BusHarness): void {
         bus.a.publish('last', bytes(1));
         expect(bus.a.isDrained).toBe(false);
         await until(() => drainedAtArrival.length > 0);
-        if (options.tellsWhenDrained !== false) await until(() => bus.a.isDrained);
+        if (options.reportsDrain !== false) await until(() => bus.a.isDrained);
       });
 
       it('gives payloads whose slice is a copy', async () => {

@@ -4,7 +4,7 @@ import type { SimClient } from './sim-client.js';
 import type { Scenario, Stage } from './stage.js';
 
 const HOUR_MS = 3_600_000;
-const LIFE_MS = 6_000;
+const TTL_MS = 6_000;
 const FORMING_MS = 3_000;
 const AHEAD_MS = 3_000;
 /** Clocks are compared every ten seconds. */
@@ -30,7 +30,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
       const client = stage.client();
       for (const [i, key] of KEYS.entries()) {
         if (i === KEYS.length / 2) setClocks(0);
-        answerTo(stage, client, ['SET', key, 'v', 'PX', String(LIFE_MS)]);
+        answerTo(stage, client, ['SET', key, 'v', 'PX', String(TTL_MS)]);
       }
       const writtenMs = queue.nowMs;
       cluster.crash('st1');
@@ -38,9 +38,9 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
       cluster.machine('st1').start();
       const alive = (): number => KEYS.filter((key) => answerTo(stage, client, ['GET', key]) === 'v').length;
       const before = alive();
-      if (queue.nowMs < writtenMs + LIFE_MS - FORMING_MS) stage.demand(before === KEYS.length, `${before} were left`);
+      if (queue.nowMs < writtenMs + TTL_MS - FORMING_MS) stage.demand(before === KEYS.length, `${before} were left`);
       // A ninth more, and as long as the node was down that may lead its partition again.
-      queue.runFor(writtenMs + 1.5 * LIFE_MS - queue.nowMs);
+      queue.runFor(writtenMs + 1.5 * TTL_MS - queue.nowMs);
       const after = alive();
       stage.demand(after === 0, `${after} were left after their time`);
     },

@@ -16,7 +16,7 @@ interface Choices {
 }
 
 /** How often it is looked whether a node that hands its partitions over has ended. */
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** A storage node is told to stop, hands over what it can, and is started again some time after its end. */
 export function drainStorageNode({ rng, storageNodes, leftMs }: Choices): Wish {
@@ -31,7 +31,7 @@ export function drainStorageNode({ rng, storageNodes, leftMs }: Choices): Wish {
       cluster.drainAndStop(name);
       const revive = (): void => {
         if (machine.process !== process) cluster.queue.after(downMs, () => machine.start());
-        else cluster.queue.after(LOOK_MS, revive);
+        else cluster.queue.after(POLL_MS, revive);
       };
       revive();
     },

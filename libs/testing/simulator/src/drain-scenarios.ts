@@ -48,7 +48,7 @@ export const DRAIN_SCENARIOS: readonly Scenario[] = [
         for (let round = 0; ownedBy(stage, nodeId) > 0 && round < 2_000; round++) {
           const replies = clients.map((client, i) => {
             const key = KEYS[(round * clients.length + i) % KEYS.length];
-            return stage.tell(client, i % 2 === 0 ? set(key, `${nodeId} ${round}`) : get(key));
+            return stage.submit(client, i % 2 === 0 ? set(key, `${nodeId} ${round}`) : get(key));
           });
           for (const reply of replies) stage.demandOk(reply.wait(), `a command while ${nodeId} is drained`);
         }
@@ -155,7 +155,7 @@ export const DRAIN_SCENARIOS: readonly Scenario[] = [
       held.push(() => cluster.crash('st3'));
       cluster.machine('st3').start();
       stage.demand(
-        cluster.runUntil(() => !cluster.machine('st3').isUp && cluster.machine('st3').lives === 1),
+        cluster.runUntil(() => !cluster.machine('st3').isUp && cluster.machine('st3').incarnations === 1),
         'no copy was finished',
       );
       const isSuspect = (): boolean =>

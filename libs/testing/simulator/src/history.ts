@@ -1,4 +1,4 @@
-/** What clients did and saw, key by key: what {@link judgeHistory} judges. Times are virtual milliseconds. */
+/** What clients did and saw, key by key: what {@link verifyHistory} judges. Times are virtual milliseconds. */
 import type { Level } from '#libs/testing/linearizability';
 
 export type KeyAction =

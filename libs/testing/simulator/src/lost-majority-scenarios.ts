@@ -5,7 +5,7 @@ import type { Scenario, Stage } from './stage.js';
 
 const KEYS = Array.from({ length: 40 }, (_, i) => `k${i}`);
 const GONE = ['st1', 'st2'];
-const COPIES = { storageNodes: 3, lateStorageNodes: 0, replicas: 3, storageSync: 'always' } as const;
+const REPLICAS = { storageNodes: 3, lateStorageNodes: 0, replicas: 3, storageSync: 'always' } as const;
 /** `lost_after_ms`, and what it takes to notice and to take over. */
 const TAKEOVER_LIMIT_MS = 18_000;
 const SPREAD_MS = 1_000;
@@ -15,7 +15,7 @@ export const LOST_MAJORITY_SCENARIOS: readonly Scenario[] = [
     name: 'the-last-copy-takes-over-where-stores-are-available',
     promise: 'what is left of three storage nodes serves every key after a while, and nothing waits for the others',
     seeds: 5,
-    settings: { ...COPIES, consistency: 'ONE' },
+    settings: { ...REPLICAS, consistency: 'ONE' },
     run: (stage) => {
       loseTwo(stage);
       stage.demand(
@@ -36,7 +36,7 @@ export const LOST_MAJORITY_SCENARIOS: readonly Scenario[] = [
     promise:
       'where nothing may be lost the last of three waits, until somebody says that the others will not come back',
     seeds: 5,
-    settings: { ...COPIES, consistency: 'QUORUM' },
+    settings: { ...REPLICAS, consistency: 'QUORUM' },
     run: (stage) => {
       loseTwo(stage);
       stage.cluster.queue.runFor(3_000);

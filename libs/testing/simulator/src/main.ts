@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { runCli } from './cli.js';
 import { CLUSTER_SUITE } from './cluster/cluster-suite.js';
 import { runOwnershipCli } from './ownership/ownership-cli.js';
-import { runLivesCli } from './lives/lives-cli.js';
+import { runSuiteCli } from './runs/suite-cli.js';
 import { RAFT_SUITE } from './raft/raft-suite.js';
 
 const args = process.argv.slice(2);
@@ -21,8 +21,8 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 });
 
 const ports = { print, randomSeed, nowMs: () => performance.now() };
-if (suite === 'raft') process.exitCode = await runLivesCli(RAFT_SUITE, args, ports);
-else if (suite === 'cluster') process.exitCode = await runLivesCli(CLUSTER_SUITE, args, ports);
+if (suite === 'raft') process.exitCode = await runSuiteCli(RAFT_SUITE, args, ports);
+else if (suite === 'cluster') process.exitCode = await runSuiteCli(CLUSTER_SUITE, args, ports);
 else if (suite === 'ownership') process.exitCode = runOwnershipCli(args, print, randomSeed);
 else if (suite === undefined || suite === 'hosts') process.exitCode = runCli(withoutSuite(args), print, randomSeed);
 else {

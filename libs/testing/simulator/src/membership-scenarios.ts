@@ -142,10 +142,10 @@ function versionOf({ cluster }: Stage): number {
 /** Every status that the node has from now on. */
 function statusesOf(stage: Stage): ReadonlySet<string> {
   const seen = new Set<string>();
-  const look = (): void => {
+  const poll = (): void => {
     seen.add(statusOf(stage) ?? 'absent');
-    stage.cluster.queue.after(1, look);
+    stage.cluster.queue.after(1, poll);
   };
-  look();
+  poll();
   return seen;
 }

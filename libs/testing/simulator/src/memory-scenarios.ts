@@ -43,10 +43,10 @@ function fill(stage: Stage, from: number): void {
   const client = stage.client();
   const sent: { wait(): CommandResult }[] = [];
   for (let i = from; i < from + FILLERS; i++) {
-    sent.push(stage.tell(client, set(`filler${i}`, `${VALUE}${i}`)));
-    if (i % 5 === 0) sent.push(stage.tell(client, increment(`count${i % 3}`)));
-    if (i % 7 === 0) sent.push(stage.tell(client, append(`log${i % 2}`, `${i};`)));
-    if (i % 11 === 0) sent.push(stage.tell(client, get(`filler${i >>> 2}`)));
+    sent.push(stage.submit(client, set(`filler${i}`, `${VALUE}${i}`)));
+    if (i % 5 === 0) sent.push(stage.submit(client, increment(`count${i % 3}`)));
+    if (i % 7 === 0) sent.push(stage.submit(client, append(`log${i % 2}`, `${i};`)));
+    if (i % 11 === 0) sent.push(stage.submit(client, get(`filler${i >>> 2}`)));
     if (i % 50 === 0) for (const reply of sent.splice(0)) stage.demandOk(reply.wait(), 'a command');
   }
   for (const reply of sent) stage.demandOk(reply.wait(), 'a command');

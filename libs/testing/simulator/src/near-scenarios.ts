@@ -25,7 +25,7 @@ export const NEAR_SCENARIOS: readonly Scenario[] = [
       let hidden = 0;
       for (let round = 0; round < ROUNDS; round++) {
         if (round === JOIN_ROUND) cluster.machine(LATE).start();
-        hidden += lookUntilSeen(stage, near, far, `far${round}`, round === PAUSE_ROUND);
+        hidden += pollUntilSeen(stage, near, far, `far${round}`, round === PAUSE_ROUND);
         seeOwnWrites(stage, near, beside, `own${round}`);
         cluster.queue.runFor(cluster.rng.between(0, 40));
       }
@@ -38,18 +38,18 @@ export const NEAR_SCENARIOS: readonly Scenario[] = [
 ];
 
 /** No history has these: they may be late, which the checker of histories does not know. */
-function look(key: string): ClientCommand {
+function poll(key: string): ClientCommand {
   return { words: ['EXISTS', key], steps: [] };
 }
 
 function isSeen(stage: Stage, client: SimClient, key: string): boolean {
-  const result = stage.ask(client, look(key));
+  const result = stage.ask(client, poll(key));
   stage.demand(result.outcome === 'ok', `look at ${key}: ${result.outcome}`);
   return result.answers[0] === 1;
 }
 
 /** Writes at one gateway and looks at the other until the key is there; answers how often it was not. */
-function lookUntilSeen(stage: Stage, near: SimClient, far: SimClient, key: string, withPause: boolean): number {
+function pollUntilSeen(stage: Stage, near: SimClient, far: SimClient, key: string, withPause: boolean): number {
   const { queue, rng } = stage.cluster;
   stage.demand(!isSeen(stage, near, key), `${key} is there before it was written`);
   stage.demandOk(stage.ask(far, set(key, 'v')), `write of ${key}`);
@@ -57,10 +57,10 @@ function lookUntilSeen(stage: Stage, near: SimClient, far: SimClient, key: strin
   if (withPause) stage.cluster.machine('gw1').process?.pause(1.2 * STALENESS_MS);
   let hidden = 0;
   for (;;) {
-    const lookedMs = queue.nowMs;
+    const polledMs = queue.nowMs;
     if (isSeen(stage, near, key)) return hidden;
     hidden++;
-    const ageMs = lookedMs - writtenMs;
+    const ageMs = polledMs - writtenMs;
     stage.demand(ageMs <= STALENESS_MS, `${key} was hidden ${ageMs.toFixed(1)} ms after it was written`);
     if (ageMs > 5 * STALENESS_MS) return hidden;
     queue.runFor(rng.between(0, 50));
@@ -70,7 +70,7 @@ function lookUntilSeen(stage: Stage, near: SimClient, far: SimClient, key: strin
 /** In a pipeline, by another client of the gateway, and after any time. */
 function seeOwnWrites(stage: Stage, near: SimClient, beside: SimClient, key: string): void {
   const { queue, rng } = stage.cluster;
-  const sent = [look(key), set(key, 'v'), look(key)].map((command) => stage.tell(near, command));
+  const sent = [poll(key), set(key, 'v'), poll(key)].map((command) => stage.submit(near, command));
   const [before, written, after] = sent.map((each) => each.wait());
   stage.demandOk(written, `own write of ${key}`);
   stage.demand(before.answers[0] === 0, `${key} is there before it was written`);

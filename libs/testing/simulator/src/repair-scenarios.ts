@@ -7,14 +7,14 @@ import type { Scenario, Stage } from './stage.js';
 const NODES = ['st1', 'st2', 'st3'];
 const KEYS = Array.from({ length: 60 }, (_, i) => `k${i}`);
 const HEALING_LIMIT_MS = 10_000;
-const COPIES = { storageNodes: 3, lateStorageNodes: 0, replicas: 3, consistency: 'QUORUM' } as const;
+const REPLICAS = { storageNodes: 3, lateStorageNodes: 0, replicas: 3, consistency: 'QUORUM' } as const;
 
 export const REPAIR_SCENARIOS: readonly Scenario[] = [
   {
     name: 'altered-memory-is-healed',
     promise: 'an entry that changes in the memory of one owner, whichever, is again as the others have it',
     seeds: 6,
-    settings: COPIES,
+    settings: REPLICAS,
     run: (stage) => {
       const { cluster } = stage;
       const client = begin(stage);
@@ -34,7 +34,7 @@ export const REPAIR_SCENARIOS: readonly Scenario[] = [
     name: 'a-damaged-log-is-copied-anew',
     promise: 'a node in whose log a bit has flipped while it was down starts, and has everything again',
     seeds: 6,
-    settings: { ...COPIES, storageSync: 'always' },
+    settings: { ...REPLICAS, storageSync: 'always' },
     run: (stage) => {
       const { cluster } = stage;
       const client = begin(stage);
@@ -93,6 +93,6 @@ function placeOf({ cluster }: Stage, node: string, key: string) {
   if (engine === undefined) return undefined;
   const entry = engine.collectionEntry();
   const bytes = utf8Bytes(key);
-  entry.aim(cluster.partitionOf(key), 0, bytes, 0, bytes.length);
+  entry.bind(cluster.partitionOf(key), 0, bytes, 0, bytes.length);
   return entry.isPresent ? entry : undefined;
 }

@@ -6,7 +6,7 @@ import { CLUSTER_NAME, COORDINATOR, REQUEST_TIMEOUT_MS } from './cluster-setting
 import { CLOCK_SCENARIOS } from './clock-scenarios.js';
 import { COORDINATOR_SCENARIOS } from './coordinator-scenarios.js';
 import { DRAIN_SCENARIOS } from './drain-scenarios.js';
-import { FEWER_COPIES_SCENARIOS } from './fewer-copies-scenarios.js';
+import { FEWER_REPLICAS_SCENARIOS } from './fewer-replicas-scenarios.js';
 import { FOLDER_SCENARIOS } from './folder-scenarios.js';
 import { LOST_MAJORITY_SCENARIOS } from './lost-majority-scenarios.js';
 import { MEMBERSHIP_SCENARIOS } from './membership-scenarios.js';
@@ -35,7 +35,7 @@ export const SCENARIOS: readonly Scenario[] = [
       const log = `{${key}}log`;
       const sent = [set(key, 'a'), append(log, 'x'), set(key, 'b'), append(log, 'y')].map((command, i) => {
         if (i === 2) cluster.queue.runFor((stage.seed % 20) * 0.15);
-        return stage.tell(client, command);
+        return stage.submit(client, command);
       });
       for (const [i, reply] of sent.entries()) stage.demandOk(reply.wait(), `pipelined write ${i}`);
       cluster.runUntil(() => cluster.primaryOf(key) === LATE);
@@ -81,7 +81,7 @@ export const SCENARIOS: readonly Scenario[] = [
       const kept = stage.keyOf('st2');
       for (const key of [lost, kept]) stage.demandOk(stage.ask(client, set(key, 'before')), `write of ${key}`);
       cluster.crash('st1');
-      const [atLost, atKept] = [stage.tell(client, get(lost)), stage.tell(stage.client(), get(kept))];
+      const [atLost, atKept] = [stage.submit(client, get(lost)), stage.submit(stage.client(), get(kept))];
       stage.demandOk(atKept.wait(), 'read at the node that lives', 'before');
       stage.demand(atLost.wait().outcome !== 'ok', 'a read at the node that died succeeded');
       cluster.queue.runFor(stage.seed * 100);
@@ -154,7 +154,7 @@ export const SCENARIOS: readonly Scenario[] = [
       };
       const sent: { wait(): CommandResult }[] = [];
       for (let i = 0; i < 120; i++) {
-        sent.push(stage.tell(client, increment('c')));
+        sent.push(stage.submit(client, increment('c')));
         cluster.queue.runFor(cluster.rng.between(0, 1));
       }
       const counts = { ok: 0, failed: 0, unknown: 0 };
@@ -201,11 +201,11 @@ export const SCENARIOS: readonly Scenario[] = [
       const client = stage.client();
       const key = stage.keyOf('st1');
       cluster.machine('st1').disconnect();
-      const first = stage.tell(client, set(key, 'first'));
+      const first = stage.submit(client, set(key, 'first'));
       cluster.queue.runFor(stage.seed * 0.05);
       cluster.machine('st1').reconnect();
       cluster.queue.runFor((stage.seed % 7) * 0.1);
-      const second = stage.tell(client, set(key, 'second'));
+      const second = stage.submit(client, set(key, 'second'));
       first.wait();
       const isWritten = second.wait().outcome === 'ok';
       if (isWritten) stage.demandOk(stage.ask(client, get(key)), 'read', 'second');
@@ -259,7 +259,7 @@ export const SCENARIOS: readonly Scenario[] = [
       for (const key of keys) stage.demandOk(stage.ask(client, get(key)), `read of ${key}`, key);
     },
   },
-  ...FEWER_COPIES_SCENARIOS,
+  ...FEWER_REPLICAS_SCENARIOS,
   ...LOST_MAJORITY_SCENARIOS,
   ...MEMBERSHIP_SCENARIOS,
   ...FOLDER_SCENARIOS,

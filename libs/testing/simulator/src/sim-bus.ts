@@ -130,7 +130,7 @@ export class SimBus implements Bus, Peer {
     this.connection++;
     for (const subscription of this.subscriptions) this.network.removeInterest(subscription);
     this.currentStatus = 'disconnected';
-    this.tellListeners('disconnected');
+    this.notifyListeners('disconnected');
   }
 
   reconnect(): void {
@@ -138,7 +138,7 @@ export class SimBus implements Bus, Peer {
     this.connection++;
     this.currentStatus = 'connected';
     for (const subscription of this.subscriptions) this.atBroker(() => this.network.addInterest(subscription));
-    this.tellListeners('connected');
+    this.notifyListeners('connected');
   }
 
   /** The process has died. */
@@ -223,7 +223,7 @@ export class SimBus implements Bus, Peer {
     request.onOutcome(outcome);
   }
 
-  private tellListeners(status: BusStatus): void {
+  private notifyListeners(status: BusStatus): void {
     this.process.enter(() => {
       for (const listener of this.listeners) listener(status);
     });

@@ -21,7 +21,7 @@ import {
 import { EventQueue } from './event-queue.js';
 import { History, type SplitTime } from './history.js';
 import { Invariants } from './invariants.js';
-import { type HistoryVerdict, judgeHistory } from './judge-history.js';
+import { type HistoryVerdict, verifyHistory } from './verify-history.js';
 import { SimClient } from './sim-client.js';
 import { SimConnection } from './sim-connection.js';
 import { formatError, SimLog, type SimLogLine } from './sim-log.js';
@@ -241,10 +241,10 @@ export class SimCluster {
   }
 
   /** At ONE several copies may lawfully show what is old: then nothing is asked of histories. */
-  judge(maxSteps?: number): HistoryVerdict {
+  verify(maxSteps?: number): HistoryVerdict {
     const { consistency, replicas } = this.settings;
     if (consistency === 'ONE' && replicas > 1) return { violations: [], undecidedKeys: [] };
-    return judgeHistory(this.history, maxSteps);
+    return verifyHistory(this.history, maxSteps);
   }
 
   /** What a client finds missing may have been evicted where, and when, an event says so. */
@@ -294,13 +294,13 @@ export class SimCluster {
   /** Ends a split when the forgotten node's process has ended, or has the table that says so. */
   private endSplit(time: SplitTime, machine: SimMachine): void {
     const { process } = machine;
-    const look = (): void => {
+    const poll = (): void => {
       const known = machine.storageNode?.routing?.tableVersion ?? 0;
       if (process === undefined || machine.process !== process || known >= time.tableVersion)
         time.untilMs = this.queue.nowMs;
-      else this.queue.after(CHECK_EVERY_MS, look);
+      else this.queue.after(CHECK_EVERY_MS, poll);
     };
-    look();
+    poll();
   }
 
   private watch(): void {

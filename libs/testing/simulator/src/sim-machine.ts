@@ -30,8 +30,8 @@ export interface Sabotage {
     after: (delayMs: number, callback: () => void) => void,
   ): Bus;
   disk?(disk: Disk, role: MachineRole): Disk;
-  /** A host before its start; `life` counts the processes of its machine. */
-  coordinator?(host: CoordinatorHost, life: number): void;
+  /** A host before its start; `incarnation` counts the processes of its machine. */
+  coordinator?(host: CoordinatorHost, incarnation: number): void;
   storageNode?(host: StorageHost): void;
 }
 
@@ -66,7 +66,7 @@ export class SimMachine {
   coordinator: CoordinatorHost | undefined;
   storageNode: StorageHost | undefined;
   gateway: GatewayHost | undefined;
-  lives = 0;
+  incarnations = 0;
   /** The highest that its next process works at. */
   featureLevel = FEATURE_LEVEL;
   /** It has been asked to stop. */
@@ -95,7 +95,7 @@ export class SimMachine {
   start(): void {
     if (this.isUp) return;
     const { world, name } = this;
-    const rng = world.rng.fork(`${name} life ${++this.lives}`);
+    const rng = world.rng.fork(`${name} life ${++this.incarnations}`);
     const onTurn = (): void => world.onMachineTurn?.(this);
     const process = new SimProcess(name, { ...world, rng: rng.fork('process'), onTurn });
     this.process = process;
@@ -215,7 +215,7 @@ export class SimMachine {
     this.coordinator = host;
     host.onTable((table) => this.world.onDurableTable(table));
     host.onFailed = () => this.world.queue.after(0, restart);
-    this.world.sabotage.coordinator?.(host, this.lives);
+    this.world.sabotage.coordinator?.(host, this.incarnations);
     host.bindToBus();
     host.start((error) => {
       if (error !== undefined) restart();

@@ -49,7 +49,7 @@ export function runSeed(options: SimRunOptions): SimReport {
   run.load((options.seconds ?? DEFAULT_SECONDS) * 1000);
   run.heal();
   run.readEverything();
-  return run.judge();
+  return run.verify();
 }
 
 /** Small clusters of every shape. */
@@ -132,9 +132,9 @@ class SimRun {
     }
   }
 
-  judge(): SimReport {
+  verify(): SimReport {
     const { cluster, options } = this;
-    const { violations, undecidedKeys } = cluster.judge();
+    const { violations, undecidedKeys } = cluster.verify();
     cluster.findings.push(...violations);
     const outcomes = { ok: 0, failed: 0, unknown: 0 };
     for (const { outcome } of cluster.history.operations) outcomes[outcome]++;

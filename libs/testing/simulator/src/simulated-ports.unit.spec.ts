@@ -35,7 +35,7 @@ const LONG_MS = 1e9;
 
 busContract({
   name: 'simulated',
-  tellsWhenDrained: false,
+  reportsDrain: false,
   create: async () => {
     const { queue, trace, rng, process } = makeWorld();
     const network = new SimNetwork(queue, rng, trace);

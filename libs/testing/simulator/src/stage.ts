@@ -44,11 +44,11 @@ export class Stage {
 
   /** Sends one command and runs until its reply is there. */
   ask(client: SimClient, command: ClientCommand): CommandResult {
-    return this.tell(client, command).wait();
+    return this.submit(client, command).wait();
   }
 
   /** Sends one command; `wait` runs until its reply is there. */
-  tell(client: SimClient, command: ClientCommand): { wait(): CommandResult } {
+  submit(client: SimClient, command: ClientCommand): { wait(): CommandResult } {
     for (const { key } of command.steps) this.cluster.keys.add(key);
     let result: CommandResult | undefined;
     client.send([command], (given) => (result = given));
@@ -78,8 +78,8 @@ export class Stage {
   }
 
   /** Every key's history has an explanation. */
-  judge(): readonly string[] {
-    for (const violation of this.cluster.judge().violations) this.cluster.find(violation);
+  verify(): readonly string[] {
+    for (const violation of this.cluster.verify().violations) this.cluster.find(violation);
     return this.cluster.findings;
   }
 }
@@ -90,7 +90,7 @@ export function runScenario({ run, seeds, settings }: Scenario): readonly string
   for (let seed = 1; seed <= seeds; seed++) {
     const stage = new Stage(seed, { ...SETTINGS, ...settings });
     run(stage);
-    findings.push(...stage.judge().map((finding) => `seed ${seed}: ${finding}`));
+    findings.push(...stage.verify().map((finding) => `seed ${seed}: ${finding}`));
   }
   return findings;
 }

@@ -14,7 +14,7 @@ import {
   type Heartbeat,
   type MemberStats,
   type RaftReport,
-  type ReplicationStanding,
+  type ReplicationStatus,
   type StoreStats,
 } from '../messages/heartbeat.js';
 import { CLUSTER_LIMITS } from '../limits.js';
@@ -119,7 +119,7 @@ function toHeartbeat(bytes: Uint8Array): Heartbeat {
     }),
     capabilities: message.capabilities.map((name) => toToken(name, 'capability')),
     ...(message.raft === undefined ? {} : { raft: toRaftReport(message.raft) }),
-    ...(message.laggingCount === 0 ? {} : { replication: toStanding(message) }),
+    ...(message.laggingCount === 0 ? {} : { replication: toReplicationStatus(message) }),
     ...(message.keptClusterId === undefined
       ? {}
       : { keptClusterId: message.keptClusterId === '' ? '' : toToken(message.keptClusterId, 'kept cluster id') }),
@@ -132,7 +132,7 @@ function toPredecessors(incarnations: readonly bigint[]): number[] {
   return incarnations.map((incarnation) => toNumber(incarnation, 'predecessor'));
 }
 
-function toStanding({ laggingCount, lagging, clockErrorMs }: HeartbeatMessage): ReplicationStanding {
+function toReplicationStatus({ laggingCount, lagging, clockErrorMs }: HeartbeatMessage): ReplicationStatus {
   check(lagging.length < laggingCount, 'more partitions lag than are counted');
   return {
     ...(clockErrorMs === undefined ? {} : { clockErrorMs: Number(clockErrorMs) }),

@@ -28,7 +28,7 @@ export interface Heartbeat {
   /** Sent only by coordinators. */
   readonly raft?: RaftReport;
   /** Sent only by storage nodes that replicate. */
-  readonly replication?: ReplicationStanding;
+  readonly replication?: ReplicationStatus;
   /**
    * Sent only by storage nodes with persistence: the id of the cluster whose entries were in the data folder when the
    * process started. Empty if the folder held none.
@@ -46,7 +46,7 @@ export type FolderReport = Pick<Heartbeat, 'keptClusterId' | 'predecessors'>;
  * table version in its heartbeat. Only partitions with a problem are listed. A healthy node's heartbeat therefore stays
  * small, and one heartbeat describes all of its partitions, so a newly elected coordinator need not query the node.
  */
-export interface ReplicationStanding {
+export interface ReplicationStatus {
   /** Number of partitions that the node does not serve yet, or in which some owner is behind the primary. */
   readonly laggingCount: number;
   /** The lagging partitions that fit in the heartbeat. If the list is incomplete, unlisted partitions are unknown. */

@@ -9,7 +9,7 @@ import type { ClusterEvent } from './cluster-event.js';
 import { canAgree, isReachable, type ClusterTable } from '../table/cluster-table.js';
 import { abortOf, nodeOf, refusedAs, unknownNode } from './decide-parts.js';
 import { successors } from './decide-primaries.js';
-import { safeFactors, settlesChange, storesGoneWith } from '../stores/store-copies.js';
+import { safeFactors, settlesChange, storesGoneWith } from '../stores/store-replicas.js';
 
 export function forgetNode(
   table: ClusterTable,

@@ -13,7 +13,7 @@ import {
 import { abortOf, accepted, endsOf, nodeOf, NOTHING_TO_DO, refused, sharesOf } from './decide-parts.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import type { MoveFinished } from '../messages/requests.js';
-import { storeHiddenBy, storeNotCopied } from '../stores/store-copies.js';
+import { storeHiddenBy, storeNotCopied } from '../stores/store-replicas.js';
 
 export interface StartMove {
   readonly partition: number;

@@ -20,7 +20,7 @@ import {
   storeOnlyAt,
   storesGoneWith,
   storesMissingAt,
-} from '../stores/store-copies.js';
+} from '../stores/store-replicas.js';
 
 type RetryPromotion = Extract<ClusterCommand, { type: 'RetryPromotion' }>;
 type PrimaryChanged = Extract<ClusterEvent, { type: 'PrimaryChanged' }>;

@@ -4,7 +4,7 @@
  */
 import { assert } from '#libs/foundation/kernel';
 import { NO_MOVE, NO_NODE, type ClusterTable, type TableNode, type TablePartition } from '../table/cluster-table.js';
-import { withPlaceOf } from '../stores/store-copies.js';
+import { withPlaceOf } from '../stores/store-replicas.js';
 
 export type PartitionChange = (partition: TablePartition) => TablePartition;
 

@@ -15,5 +15,5 @@ describe('faults in other words', () => {
     ['timestamps true: leave it out', 'TIMESTAMPS yes: leave it out'],
     ['idleTtlMs 5: use 0', 'idleTtlMs 5: use 0'],
     ['constructor 5: x', 'constructor 5: x'],
-  ])('%s', (reason, told) => expect(inWordsOf(words, reason)).toBe(told));
+  ])('%s', (reason, reported) => expect(inWordsOf(words, reason)).toBe(reported));
 });

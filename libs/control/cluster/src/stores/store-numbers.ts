@@ -40,7 +40,7 @@ export const STORE_NUMBERS = {
   maxTtlMs: DURATION,
   'ttlPrefixes.ttlMs': DURATION,
   replicas: {
-    allows: (copies) => isWhole(copies, 1, CLUSTER_LIMITS.maxOwners),
+    allows: (replicaCount) => isWhole(replicaCount, 1, CLUSTER_LIMITS.maxOwners),
     advice: `use 1 to ${CLUSTER_LIMITS.maxOwners} copies`,
   },
   replicaStalenessMs: staleness(minReplicaStalenessMs, maxReplicaStalenessMs),

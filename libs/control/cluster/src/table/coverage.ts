@@ -4,7 +4,7 @@
  */
 import { NO_NODE } from './cluster-table.js';
 import type { RoutingTable } from './routing-table.js';
-import { storesMissingAt } from '../stores/store-copies.js';
+import { storesMissingAt } from '../stores/store-replicas.js';
 
 export interface Coverage {
   /** Number of partitions in which every store is served. */

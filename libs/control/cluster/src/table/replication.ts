@@ -32,7 +32,7 @@ export type ReplicationInput = Pick<ClusterTable, 'nodes' | 'stores'> & {
 
 /** Returns how many owners each partition should have. With fewer storage nodes than that, it gets one on each. */
 export function wantedOwners(table: ReplicationInput): number {
-  return Math.min(largestFactor(table), boundOf(table).copies);
+  return Math.min(largestFactor(table), boundOf(table).replicaCount);
 }
 
 /** Returns the smallest replication factor r. Primaries are chosen from the first r owners, which hold every store. */
@@ -42,10 +42,10 @@ export function smallestFactor({ stores }: ClusterTable): number {
 
 /** Why a store must not have so many copies in this cluster; undefined where it may. */
 export function replicasObstacle(table: ClusterTable, replicas: number): string | undefined {
-  const { copies, reason } = boundOf(table);
-  return replicas <= copies
+  const { replicaCount, reason } = boundOf(table);
+  return replicas <= replicaCount
     ? undefined
-    : `replicas ${replicas}: use ${copies === 1 ? '1' : `1 to ${copies}`}; ${reason}`;
+    : `replicas ${replicas}: use ${replicaCount === 1 ? '1' : `1 to ${replicaCount}`}; ${reason}`;
 }
 
 export function replicationShortage(table: ClusterTable): ReplicationShortage {
@@ -54,7 +54,7 @@ export function replicationShortage(table: ClusterTable): ReplicationShortage {
   const holders = table.nodes.filter(
     ({ role, status }) => role === 'storage-node' && status !== 'left' && status !== 'draining',
   );
-  const possible = Math.min(wanted, bound.copies, Math.max(1, holders.length));
+  const possible = Math.min(wanted, bound.replicaCount, Math.max(1, holders.length));
   return {
     wanted,
     possible,
@@ -74,7 +74,7 @@ export function replicationReport(table: ClusterTable): ReplicationReport {
 }
 
 function shortageOf(possible: number, bound: Bound, holders: number): string {
-  return possible === bound.copies ? bound.reason : `storage nodes that may hold copies: ${holders}`;
+  return possible === bound.replicaCount ? bound.reason : `storage nodes that may hold copies: ${holders}`;
 }
 
 function largestFactor({ stores }: Pick<ClusterTable, 'stores'>): number {
@@ -82,7 +82,7 @@ function largestFactor({ stores }: Pick<ClusterTable, 'stores'>): number {
 }
 
 interface Bound {
-  readonly copies: number;
+  readonly replicaCount: number;
   readonly reason: string;
 }
 
@@ -94,10 +94,10 @@ interface Bound {
 function boundOf({ nodes, partitions }: ReplicationInput): Bound {
   const unable = nodes.filter(({ replicates }) => replicates !== true);
   if (unable.length > 0 && partitions.every(({ owners }) => owners.length < 2))
-    return { copies: 1, reason: `${namesOf(unable)} cannot replicate yet` };
-  const { maxCopies, maxOwners } = CLUSTER_LIMITS;
-  const copies = Math.min(maxOwners, Math.floor(maxCopies / partitions.length));
-  return { copies, reason: `a table of ${partitions.length} partitions has no room for more` };
+    return { replicaCount: 1, reason: `${namesOf(unable)} cannot replicate yet` };
+  const { maxReplicas, maxOwners } = CLUSTER_LIMITS;
+  const replicaCount = Math.min(maxOwners, Math.floor(maxReplicas / partitions.length));
+  return { replicaCount, reason: `a table of ${partitions.length} partitions has no room for more` };
 }
 
 function namesOf(nodes: readonly TableNode[]): string {

@@ -1,5 +1,5 @@
 import { isLive, type ClusterTable, type TablePartition } from './cluster-table.js';
-import { storeOnlyAt } from '../stores/store-copies.js';
+import { storeOnlyAt } from '../stores/store-replicas.js';
 
 /**
  * Whether a partition can do without one of its owners temporarily, as during a restart. The remaining owners must be a

@@ -5,7 +5,7 @@ import { encodeEntryBody, type ValueType } from '../records/record.js';
 import type { CollectionSlot } from './collection-slot.js';
 
 /** What it needs of the store. Neither `set` nor `remove` gives up the trees of the value that was there. */
-export interface EntryKeeper {
+export interface EntryStore {
   /** 0 where there is no such entry. */
   find(partition: number, database: number, key: Uint8Array, keyOffset: number, keyLength: number): number;
   read(ref: number, view: EntryView): void;
@@ -38,12 +38,12 @@ export class CollectionEntry extends EntryView implements CollectionSlot {
   private newExpiresAtMs = 0;
   private readonly body = new ByteWriter();
 
-  constructor(private readonly keeper: EntryKeeper) {
+  constructor(private readonly entryStore: EntryStore) {
     super();
   }
 
   /** Binds to a key. The key's bytes must be outside the store and stay unchanged while the entry is in use. */
-  aim(partition: number, database: number, key: Uint8Array, keyOffset: number, keyLength: number): void {
+  bind(partition: number, database: number, key: Uint8Array, keyOffset: number, keyLength: number): void {
     this.partition = partition;
     this.keyDatabase = database;
     this.keyBuffer = key;
@@ -75,26 +75,26 @@ export class CollectionEntry extends EntryView implements CollectionSlot {
     body.reset();
     encodeEntryBody(body, keyDatabase, type, expiresAtMs, keyBuffer, keyStart, keyBytes, value, offset, length);
     const isNew = !this.isPresent;
-    const isStored = this.keeper.set(this.partition, this.nextVersion, body.buffer, body.length, this.nowMs);
+    const isStored = this.entryStore.set(this.partition, this.nextVersion, body.buffer, body.length, this.nowMs);
     if (isNew && isStored) this.onCreated(this.partition, keyDatabase, keyBuffer, keyStart, keyBytes);
     this.load();
     return isStored;
   }
 
   remove(): void {
-    this.keeper.remove(this.partition, this.find());
+    this.entryStore.remove(this.partition, this.find());
     this.onGone(this.partition, this.keyDatabase, this.keyBuffer, this.keyStart, this.keyBytes);
     this.load();
   }
 
   private find(): number {
-    return this.keeper.find(this.partition, this.keyDatabase, this.keyBuffer, this.keyStart, this.keyBytes);
+    return this.entryStore.find(this.partition, this.keyDatabase, this.keyBuffer, this.keyStart, this.keyBytes);
   }
 
   private load(): void {
     const ref = this.find();
     this.isPresent = ref !== 0;
-    if (this.isPresent) this.keeper.read(ref, this);
+    if (this.isPresent) this.entryStore.read(ref, this);
     else this.valueLength = 0;
   }
 }

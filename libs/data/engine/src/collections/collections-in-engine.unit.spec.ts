@@ -26,7 +26,7 @@ class SetsInEngine {
 
   slot(key: string): CollectionEntry {
     const bytes = latin1Bytes(key);
-    this.entry.aim(PARTITION, 0, bytes, 0, bytes.length);
+    this.entry.bind(PARTITION, 0, bytes, 0, bytes.length);
     this.entry.prepare(++this.version & 0xffff, 0, EXPIRES_AT_MS);
     return this.entry;
   }

@@ -164,7 +164,7 @@ export class TreeWriter {
     const at = this.memory.offsetOf(path.nodes[level]);
     const slot = path.slots[level];
     let needed = this.cellLength + SLOT_BYTES;
-    let room = gapBytes(bytes, at);
+    let capacity = gapBytes(bytes, at);
     if (replace) {
       readCell(bytes, at, slot, this.old);
       if (this.old.length === this.cellLength) {
@@ -172,9 +172,9 @@ export class TreeWriter {
         return true;
       }
       needed -= SLOT_BYTES;
-      room += this.old.length;
+      capacity += this.old.length;
     }
-    if (room + deadBytes(bytes, at) < needed) return false;
+    if (capacity + deadBytes(bytes, at) < needed) return false;
     if (gapBytes(bytes, at) >= this.cellLength + SLOT_BYTES) {
       this.apply(bytes, at, slot, replace);
       return true;

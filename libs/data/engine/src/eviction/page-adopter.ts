@@ -6,7 +6,7 @@
 import { type Arena, UNIT_BYTES } from '../memory/arena.js';
 import type { EntryLocator } from '../index/entry-locator.js';
 import { FRONT_BYTES, type PageTable, QUEUES } from '../records/page-table.js';
-import type { PolicySeat } from './policy-seat.js';
+import type { ActivePolicy } from './active-policy.js';
 import { PAGE_SHIFT, type RecordLog } from '../records/record-log.js';
 import type { RecordMover } from '../records/record-mover.js';
 import { carryTimes } from '../records/record-times.js';
@@ -30,7 +30,7 @@ export class PageAdopter {
     private readonly pages: PageTable,
     private readonly mover: RecordMover,
     private readonly locator: EntryLocator,
-    private readonly seat: PolicySeat,
+    private readonly activePolicy: ActivePolicy,
     partitionCount: number,
   ) {
     this.shardsEnd = partitionCount * SHARD_WORDS;
@@ -77,13 +77,13 @@ export class PageAdopter {
 
   /** Makes the page's records known, the newest first. */
   private learn(shard: number, page: number, wasKnown: boolean): void {
-    const { arena, log, seat } = this;
+    const { arena, log, activePolicy } = this;
     const count = this.listRecords(shard, page);
     const memory = log.memoryOf(shard, page);
     const bytes = arena.bytes[memory >>> arena.unitShift];
     const start = (memory & arena.unitMask) * UNIT_BYTES;
     for (let i = count - 1; i >= 0; i--) {
-      seat.learn(shard, (page << PAGE_SHIFT) | this.offsets[i], bytes, start + this.offsets[i], wasKnown);
+      activePolicy.learn(shard, (page << PAGE_SHIFT) | this.offsets[i], bytes, start + this.offsets[i], wasKnown);
     }
   }
 
@@ -95,9 +95,9 @@ export class PageAdopter {
       const old = (page << PAGE_SHIFT) | this.offsets[i];
       const address = mover.copy(shard, old, queue);
       if (address < 0) return false;
-      this.seat.learn(shard, address, mover.bytes, mover.at, false);
+      this.activePolicy.learn(shard, address, mover.bytes, mover.at, false);
       this.log.locate(shard, old);
-      this.seat.removing(shard, old, this.log.bytes, this.log.at);
+      this.activePolicy.removing(shard, old, this.log.bytes, this.log.at);
       mover.discard(shard, old);
     }
     return true;
@@ -132,7 +132,7 @@ export class PageAdopter {
     }
     log.finishRewrite(shard, page, block, live);
     pages.setLayout(shard, page, layout);
-    this.seat.pageMoved(shard, page, page, 0, movedTo);
+    this.activePolicy.pageMoved(shard, page, page, 0, movedTo);
     return true;
   }
 

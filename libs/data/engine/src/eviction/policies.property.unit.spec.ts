@@ -162,7 +162,7 @@ describe('eviction policies against a model', () => {
     const run = new PolicyRun({ partitions: PARTITIONS, limitBytes: 100_000, policy: { name } });
     let refusals = 0;
     for (let i = 0; i < 5000; i++) {
-      while (run.isTight && run.evict(4).length > 0);
+      while (run.isUnderPressure && run.evict(4).length > 0);
       if (!run.set(`k${(i * 7919) % 4000}`, 'v'.repeat(i % 200), START_MS + 5000 + i)) refusals++;
       run.checkAccounts();
     }

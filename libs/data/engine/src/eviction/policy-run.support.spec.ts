@@ -83,7 +83,7 @@ export class PolicyRun {
   }
 
   /** Whether a storage node would evict now: nine tenths are used, beside what cleaning can give back. */
-  get isTight(): boolean {
+  get isUnderPressure(): boolean {
     const { usedBytes, reclaimableBytes, limitBytes } = this.engine;
     return usedBytes - reclaimableBytes >= limitBytes * 0.9;
   }

@@ -107,7 +107,7 @@ describe('s3-fifo', () => {
       for (let uses = 0; uses < 3; uses++) run.get(`k${i}`);
     }
     for (let i = 100; i < 20_000; i++) {
-      while (run.isTight && run.evict(4).length > 0);
+      while (run.isUnderPressure && run.evict(4).length > 0);
       expect(run.set(`k${i}`, 'v'.repeat(100))).toBe(true);
       if (i % 40 === 0) for (let kept = 0; kept < 100; kept++) run.get(`k${kept}`);
     }

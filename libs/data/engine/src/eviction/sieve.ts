@@ -4,7 +4,7 @@
  * entry, in its flags; the queue is the log itself. A use sets the bit and moves nothing.
  *
  * Each shard has a queue and a hand; the hands move in turns (shard-turns.ts). With one shard this is the published
- * algorithm, entry by entry, but for {@link MAX_LOOKS}. An entry that is overwritten where it lies keeps its place; one
+ * algorithm, entry by entry, but for {@link MAX_SCANNED}. An entry that is overwritten where it lies keeps its place; one
  * that needs more room becomes the newest.
  */
 import { EXPIRY_FLAG } from '../records/record.js';
@@ -19,7 +19,7 @@ import { ShardTurns } from './shard-turns.js';
 
 const VISITED = 0x40;
 /** Records (or pages without expiring records) that a call passes; then it takes one that has been used, too. */
-const MAX_LOOKS = 32_768;
+const MAX_SCANNED = 32_768;
 const QUEUE = 0;
 
 export class SievePolicy extends QuietPolicy {
@@ -60,13 +60,13 @@ export class SievePolicy extends QuietPolicy {
   override evict(maxEntries: number, _nowMs: number, visit: VictimVisitor): number {
     const { hands } = this;
     let victims = 0;
-    for (let looks = 0; victims < maxEntries && looks < 2 * MAX_LOOKS; looks++) {
-      if (looks >= MAX_LOOKS && victims > 0) break;
+    for (let scanned = 0; victims < maxEntries && scanned < 2 * MAX_SCANNED; scanned++) {
+      if (scanned >= MAX_SCANNED && victims > 0) break;
       const partition = this.turns.current();
       if (partition < 0) break;
       const shard = partition * SHARD_WORDS;
       const address = hands.at(shard);
-      if (this.passPage(shard, address) || this.pass(shard, address, looks < MAX_LOOKS)) continue;
+      if (this.passPage(shard, address) || this.pass(shard, address, scanned < MAX_SCANNED)) continue;
       victims++;
       visit(partition, this.context.log.refOf(shard, address));
       if (hands.isAt(shard, address)) hands.pass(shard, address);

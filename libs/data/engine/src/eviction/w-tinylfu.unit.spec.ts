@@ -46,7 +46,7 @@ describe('w-tinylfu', () => {
       for (let uses = 0; uses < 4; uses++) run.get(`k${i}`);
     }
     for (let i = 300; i < 15_000; i++) {
-      while (run.isTight && run.evict(4).length > 0);
+      while (run.isUnderPressure && run.evict(4).length > 0);
       expect(run.set(`k${i}`, 'v'.repeat(100))).toBe(true);
       if (i % 200 === 0) for (let kept = 0; kept < 300; kept++) run.get(`k${kept}`);
     }

@@ -4,7 +4,7 @@ import type { EntryFinder } from '../index/entry-finder.js';
 import type { EntryLocator } from '../index/entry-locator.js';
 import type { ExpiryHeap } from './expiry-heap.js';
 import { encodeEntryBody, expiryFlags, expiryFlagsOf, type ValueType, writeExpiry } from '../records/record.js';
-import type { PolicySeat } from '../eviction/policy-seat.js';
+import type { ActivePolicy } from '../eviction/active-policy.js';
 import { PAGE_SHIFT, type RecordLog } from '../records/record-log.js';
 import type { SlotIndex } from '../index/slot-index.js';
 import { expiryOffset, writeVersion } from '../records/stored-record.js';
@@ -16,7 +16,7 @@ export class EntryExpiry {
     private readonly heap: ExpiryHeap,
     private readonly locator: EntryLocator,
     private readonly finder: EntryFinder,
-    private readonly seat: PolicySeat,
+    private readonly activePolicy: ActivePolicy,
   ) {}
 
   /** Changes version and expiry in place; false where the entry's form changes with it. */
@@ -32,7 +32,7 @@ export class EntryExpiry {
     if (expiryFlagsOf(flags) !== expiryFlags(expiresAtMs)) return false;
     if (header.bodyLength >= BOUNDS.largeBytes && locator.isShared(log.bytes, log.at)) return false;
     writeVersion(buffer, bodyOffset + header.bodyLength, version);
-    this.seat.modified(shard, address, log.bytes, log.at);
+    this.activePolicy.modified(shard, address, log.bytes, log.at);
     if (expiresAtMs === 0) return true;
     writeExpiry(buffer, expiryOffset(buffer, bodyOffset), flags, expiresAtMs);
     heap.add(shard, address >>> PAGE_SHIFT, expiresAtMs);

@@ -75,8 +75,8 @@ export class SegmentEvacuation {
 
   /** Does a part of what there is to do; whether there is more. */
   step(): boolean {
-    const goesOn = this.evacuate();
-    return this.arena.freed.step() || goesOn;
+    const continues = this.evacuate();
+    return this.arena.freed.step() || continues;
   }
 
   private evacuate(): boolean {

@@ -4,7 +4,7 @@
  * are there. All times are milliseconds since 1970, 0 where they are not known.
  */
 import type { EntryFinder } from '../index/entry-finder.js';
-import type { PolicySeat } from '../eviction/policy-seat.js';
+import type { ActivePolicy } from '../eviction/active-policy.js';
 import { PAGE_SHIFT, type RecordLog } from './record-log.js';
 import {
   modifiedAt,
@@ -25,14 +25,14 @@ export class EntryTimes {
     private readonly log: RecordLog,
     private readonly index: SlotIndex,
     private readonly finder: EntryFinder,
-    private readonly seat: PolicySeat,
+    private readonly activePolicy: ActivePolicy,
   ) {}
 
   /** Only the node that decides about a partition hears of uses. */
   idleSinceMs(partition: number, ref: number): number {
     if (!this.isKnown(partition, ref)) return 0;
     this.log.open(ref);
-    return this.seat.idleSinceMs(this.log.bytes, this.log.at);
+    return this.activePolicy.idleSinceMs(this.log.bytes, this.log.at);
   }
 
   /** The same however often the entry is overwritten. */
@@ -66,16 +66,16 @@ export class EntryTimes {
 
   /** Whether the policy has heard of the entry. */
   isKnown(partition: number, ref: number): boolean {
-    if (!this.seat.hasUnknown) return true;
+    if (!this.activePolicy.hasUnknown) return true;
     const page = this.pageOf(partition, ref);
-    return page < 0 || !this.seat.isUnknown(partition * SHARD_WORDS, page);
+    return page < 0 || !this.activePolicy.isUnknown(partition * SHARD_WORDS, page);
   }
 
   private layoutOf(partition: number, ref: number): number {
-    const { seat, log } = this;
-    if (!seat.hasStale) return log.layout;
+    const { activePolicy, log } = this;
+    if (!activePolicy.hasStale) return log.layout;
     const page = this.pageOf(partition, ref);
-    return page < 0 ? PLAIN_LAYOUT : seat.layoutOf(partition * SHARD_WORDS, page);
+    return page < 0 ? PLAIN_LAYOUT : activePolicy.layoutOf(partition * SHARD_WORDS, page);
   }
 
   private pageOf(partition: number, ref: number): number {

@@ -11,7 +11,7 @@ import { UNIT_BYTES } from '../memory/arena.js';
 import type { EntryLocator } from '../index/entry-locator.js';
 import type { ExpiryHeap } from '../expiry/expiry-heap.js';
 import type { PageTable } from './page-table.js';
-import type { PolicySeat } from '../eviction/policy-seat.js';
+import type { ActivePolicy } from '../eviction/active-policy.js';
 import { PageRecords } from './page-records.js';
 import { PAGE_SHIFT, type RecordLog } from './record-log.js';
 import { copyRecord, isHole, storedLength } from './stored-record.js';
@@ -20,7 +20,7 @@ import { SHARD_WORDS } from './shard-state.js';
 /** Pages with something to gain among which the best is chosen. */
 const SAMPLE_PAGES = 48;
 /** Pages that one choice looks at. */
-const MAX_LOOKS = 256;
+const MAX_SCANNED = 256;
 /** A page with at most this share of its size alive is joined with the page before it. */
 const JOIN_SHARE = 0.25;
 
@@ -43,7 +43,7 @@ export class PageCleaner {
     private readonly pages: PageTable,
     private readonly expiry: ExpiryHeap,
     private readonly locator: EntryLocator,
-    private readonly seat: PolicySeat,
+    private readonly activePolicy: ActivePolicy,
     partitionCount: number,
   ) {
     this.shardsEnd = partitionCount * SHARD_WORDS;
@@ -79,7 +79,7 @@ export class PageCleaner {
       this.locator.redirect(shard, bytes, at, (page << PAGE_SHIFT) | offset, (number << PAGE_SHIFT) | offset);
       offsets[offset] = offset;
     }
-    this.seat.pageMoved(shard, page, number, 0, offsets);
+    this.activePolicy.pageMoved(shard, page, number, 0, offsets);
     pages.forget(shard, page);
     return true;
   }
@@ -90,7 +90,7 @@ export class PageCleaner {
     let found = 0;
     this.bestPage = -1;
     let emptyShards = this.shardsEnd / SHARD_WORDS;
-    for (let looks = 0; looks < MAX_LOOKS && found < SAMPLE_PAGES && emptyShards >= 0;) {
+    for (let scanned = 0; scanned < MAX_SCANNED && found < SAMPLE_PAGES && emptyShards >= 0;) {
       if (this.page >= log.pageCount(this.shard)) {
         this.page = 0;
         this.shard += SHARD_WORDS;
@@ -98,7 +98,7 @@ export class PageCleaner {
         emptyShards--;
         continue;
       }
-      looks++;
+      scanned++;
       const gain = log.gainOf(this.shard, this.page);
       if (gain > 0) found++;
       if (gain > best) {
@@ -132,7 +132,7 @@ export class PageCleaner {
     if (!log.extend(shard, target, live)) return false;
     this.copyLive(shard, page, target, log.memoryOf(shard, target), offset);
     const timeMs = expiry.timeOf(shard, page);
-    this.seat.pageMoved(shard, page, target, offset, this.offsets);
+    this.activePolicy.pageMoved(shard, page, target, offset, this.offsets);
     log.release(shard, page, live);
     // Releasing the page has given its place in the heap back.
     if (timeMs !== Infinity) expiry.add(shard, target, timeMs);
@@ -147,7 +147,7 @@ export class PageCleaner {
     if (block === 0) return false;
     this.copyLive(shard, page, page, block, 0);
     log.finishRewrite(shard, page, block, live);
-    this.seat.pageMoved(shard, page, page, 0, this.offsets);
+    this.activePolicy.pageMoved(shard, page, page, 0, this.offsets);
     return true;
   }
 

@@ -71,7 +71,7 @@ export class RecordLog {
     const table = this.tableOf(shard);
     const fill = table[entry + 1] & FILL_MASK;
     if (fill + taken > this.pageBytes) return this.appendToNewPage(shard, queue, taken, creditBytes);
-    if (!this.makeRoom(table, entry, fill + taken, creditBytes)) return -1;
+    if (!this.ensureCapacity(table, entry, fill + taken, creditBytes)) return -1;
     this.use(shard, table, entry, fill, taken);
     return ((open - 1) << PAGE_SHIFT) | (fill + front);
   }
@@ -81,7 +81,7 @@ export class RecordLog {
     const table = this.tableOf(shard);
     const entry = this.entryOf(shard, page);
     const fill = table[entry + 1] & FILL_MASK;
-    if (fill + bytes > this.pageBytes || !this.makeRoom(table, entry, fill + bytes, 0)) return false;
+    if (fill + bytes > this.pageBytes || !this.ensureCapacity(table, entry, fill + bytes, 0)) return false;
     this.use(shard, table, entry, fill, bytes);
     return true;
   }
@@ -242,7 +242,7 @@ export class RecordLog {
   }
 
   /** Moves a page to a larger block where `wanted` bytes do not fit. */
-  private makeRoom(table: Uint32Array, entry: number, wanted: number, creditBytes: number): boolean {
+  private ensureCapacity(table: Uint32Array, entry: number, wanted: number, creditBytes: number): boolean {
     const { arena } = this;
     const old = table[entry];
     const meta = table[entry + 1];

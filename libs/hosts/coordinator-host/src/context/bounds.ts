@@ -18,7 +18,7 @@ export const COORDINATOR_BOUNDS = {
   /** A blank coordinator that has waited for others so long says so. */
   foundingPatienceMs: 5_000,
   /** Blank coordinators that one which is blank too answers; more are heard all the same. */
-  maxAskers: 64,
+  maxRequesters: 64,
   /** Different lines that the log's limiter tells apart. */
   maxLimitedLines: 256,
   /** Events that are kept to be asked for, and their bytes; the oldest go first. */

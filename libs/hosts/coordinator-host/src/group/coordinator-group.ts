@@ -167,7 +167,7 @@ export class CoordinatorGroup {
       if (this.isStopped) return files.close(() => done());
       this.invitation?.unsubscribe();
       this.identity = identity;
-      this.tellOfLoss(files.loss);
+      this.logLoss(files.loss);
       try {
         this.running = new RaftMember(ports, {
           id: identity.raftId,
@@ -189,7 +189,7 @@ export class CoordinatorGroup {
     });
   }
 
-  private tellOfLoss(loss: string | undefined): void {
+  private logLoss(loss: string | undefined): void {
     if (loss === undefined) return;
     const message = `${loss}. What lies before that is kept; the leader sends the rest, and until then this coordinator cannot lead`;
     this.ports.logger.log('WARN', 'RAFT', message);

@@ -24,7 +24,7 @@ export class Founding {
   /** By node id; of the list's coordinators alone. */
   private readonly heard = new Map<string, Heard>();
   /** Raft ids of the blank coordinators that were heard. */
-  private readonly askers = new Set<number>();
+  private readonly requesters = new Set<number>();
   private listensSinceMs: number | undefined;
   /** A coordinator that has a group. Once there is one, this process founds none. */
   private settled: Heartbeat | undefined;
@@ -78,8 +78,8 @@ export class Founding {
     if (clusterId !== '' || raft === undefined) return false;
     const isFounder = raft.coordinators[0] === nodeId && !isListed;
     if (isFounder && raft.raftId < ownRaftId) this.competitor = { heartbeat, atMs: nowMs };
-    if (this.askers.has(raft.raftId) || this.askers.size >= COORDINATOR_BOUNDS.maxAskers) return false;
-    this.askers.add(raft.raftId);
+    if (this.requesters.has(raft.raftId) || this.requesters.size >= COORDINATOR_BOUNDS.maxRequesters) return false;
+    this.requesters.add(raft.raftId);
     return true;
   }
 
@@ -95,7 +95,7 @@ export class Founding {
   }
 
   /** One that has waited for longer than its fellows take to start says what for. */
-  tell(nowMs: number, log: LimitedLog): void {
+  report(nowMs: number, log: LimitedLog): void {
     const { listensSinceMs = nowMs, settled } = this;
     if (settled !== undefined && !this.isExpected) return;
     if (nowMs - listensSinceMs < COORDINATOR_BOUNDS.foundingPatienceMs) return;

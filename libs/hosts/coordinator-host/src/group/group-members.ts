@@ -7,7 +7,7 @@ import { CLUSTER_LIMITS, type Heartbeat } from '#libs/control/cluster';
 import { isVoter, membersOf } from '#libs/control/raft';
 import type { RaftMember } from '../raft/raft-member.js';
 import { commandVersion, encodeCommand } from '../state/commands.js';
-import type { StateKeeper } from '../state/state-keeper.js';
+import type { StateManager } from '../state/state-manager.js';
 import type { CoordinatorGroup } from './coordinator-group.js';
 
 /** A learner becomes a voter when it lags by at most this many entries, which take only a few messages. */
@@ -17,7 +17,7 @@ export class GroupMembers {
   constructor(
     private readonly nodeId: string,
     private readonly group: CoordinatorGroup,
-    private readonly keeper: StateKeeper,
+    private readonly stateManager: StateManager,
   ) {}
 
   /**
@@ -31,10 +31,10 @@ export class GroupMembers {
     if (clusterId !== '' && clusterId !== groupId) {
       return `it belongs to the cluster with id ${clusterId}, and this is the cluster with id ${groupId}`;
     }
-    const { coordinators } = this.keeper.replicated;
+    const { coordinators } = this.stateManager.replicated;
     // A newly founded group has not enrolled any coordinator yet, not even this one.
     if (coordinators.size === 0) return undefined;
-    if (this.keeper.isBeingForgotten(nodeId)) return `"${nodeId}" is being forgotten`;
+    if (this.stateManager.isBeingForgotten(nodeId)) return `"${nodeId}" is being forgotten`;
     const enrolled = coordinators.get(nodeId);
     if (enrolled === raft.raftId) {
       this.takeIn(member, raft.raftId);
@@ -63,7 +63,7 @@ export class GroupMembers {
   hasForgotten({ nodeId, clusterId, raft }: Heartbeat): boolean {
     const { member, groupId } = this.group;
     if (member === undefined || raft === undefined || clusterId !== groupId) return false;
-    const isEnrolled = this.keeper.replicated.coordinators.get(nodeId) === raft.raftId;
+    const isEnrolled = this.stateManager.replicated.coordinators.get(nodeId) === raft.raftId;
     return !isEnrolled && !membersOf(member.status.configuration).includes(raft.raftId);
   }
 
@@ -74,23 +74,25 @@ export class GroupMembers {
 
   /** The Raft ids of the enrolled coordinators by node id, as far as this coordinator has applied its log. */
   get enrolled(): ReadonlyMap<string, number> {
-    return this.keeper.replicated.coordinators;
+    return this.stateManager.replicated.coordinators;
   }
 
   /** The node ids of the enrolled coordinators, except those that are being forgotten. */
   get names(): ReadonlySet<string> {
-    return new Set([...this.enrolled.keys()].filter((nodeId) => !this.keeper.isBeingForgotten(nodeId)));
+    return new Set([...this.enrolled.keys()].filter((nodeId) => !this.stateManager.isBeingForgotten(nodeId)));
   }
 
   /** Returns whether the sender of a heartbeat is an enrolled coordinator. */
   includes({ nodeId, raft }: Heartbeat): boolean {
-    return raft !== undefined && this.keeper.replicated.coordinators.get(nodeId) === raft.raftId;
+    return raft !== undefined && this.stateManager.replicated.coordinators.get(nodeId) === raft.raftId;
   }
 
   /** On the leader, returns whether the named coordinator has replied recently. The leader itself counts as active. */
   isActive(nodeId: string): boolean {
     const raftId = this.enrolled.get(nodeId);
-    return raftId !== undefined && !this.keeper.isBeingForgotten(nodeId) && this.group.member?.isHeard(raftId) === true;
+    return (
+      raftId !== undefined && !this.stateManager.isBeingForgotten(nodeId) && this.group.member?.isHeard(raftId) === true
+    );
   }
 
   /**
@@ -101,8 +103,8 @@ export class GroupMembers {
     const { member } = this.group;
     if (member === undefined) return undefined;
     const { configuration } = member.status;
-    const voters = [...this.keeper.replicated.coordinators].filter(
-      ([nodeId, raftId]) => isVoter(configuration, raftId) && !this.keeper.isBeingForgotten(nodeId),
+    const voters = [...this.stateManager.replicated.coordinators].filter(
+      ([nodeId, raftId]) => isVoter(configuration, raftId) && !this.stateManager.isBeingForgotten(nodeId),
     );
     const staying = voters.filter(([nodeId]) => !nodeIds.includes(nodeId));
     if (staying.length === voters.length) return undefined;
@@ -117,7 +119,7 @@ export class GroupMembers {
   reconcile(): void {
     const { member, raftId } = this.group;
     if (member === undefined) return;
-    const { coordinators } = this.keeper.replicated;
+    const { coordinators } = this.stateManager.replicated;
     if (coordinators.size === 0) return this.enrol(member, this.nodeId, raftId);
     const { configuration, commit } = member.status;
     const enrolled = new Set(coordinators.values());

@@ -32,7 +32,7 @@ export class RefusalNotes {
     private readonly log: LimitedLog,
   ) {}
 
-  tell(groupId: string, { nodeId, incarnation, raftId, reason, isToEnd }: RefusalNote): void {
+  report(groupId: string, { nodeId, incarnation, raftId, reason, isToEnd }: RefusalNote): void {
     if (raftId === undefined) {
       if (isToEnd) this.bus.publish(this.subjects.idLost(nodeId), encodeIdLost({ incarnation }));
       else this.bus.publish(this.subjects.refused(nodeId), encodeRefused({ incarnation, reason }));

@@ -22,7 +22,7 @@ import { DecodeError } from '#libs/foundation/kernel';
 import type { LateAnswers } from './late-answers.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { Publisher } from '../state/publisher.js';
-import type { StateKeeper } from '../state/state-keeper.js';
+import type { StateManager } from '../state/state-manager.js';
 
 export interface ControlInboxHandlers {
   onHeartbeat(heartbeat: Heartbeat): void;
@@ -42,7 +42,7 @@ export class ControlInbox {
   private isClosed = false;
 
   constructor(
-    private readonly keeper: StateKeeper,
+    private readonly stateManager: StateManager,
     private readonly publisher: Publisher,
     private readonly lateAnswers: LateAnswers,
     private readonly log: LimitedLog,
@@ -87,7 +87,7 @@ export class ControlInbox {
     if (request === undefined) return;
     this.lateAnswers.give(() => {
       if (this.isClosed || this.isForeign(request)) return;
-      const { history } = this.keeper.replicated;
+      const { history } = this.stateManager.replicated;
       const { firstIndex, lastIndex } = history;
       reply(encodeEventsReply({ firstIndex, lastIndex, notices: history.from(request) }));
     });
@@ -101,15 +101,15 @@ export class ControlInbox {
     if (this.isClosed) return;
     const report = this.decoded<MoveFinished>(decodeMoveFinished, bytes);
     if (report === undefined) return;
-    const outcome = this.keeper.apply({ type: 'FinishMove', report });
+    const outcome = this.stateManager.apply({ type: 'FinishMove', report });
     if (!outcome.ok && 'blocked' in outcome) return;
-    const { eventIndex, table } = this.keeper.state;
+    const { eventIndex, table } = this.stateManager.state;
     const answer = encodeMoveFinishedReply({
       accepted: outcome.ok && !(report.ok && outcome.events.some(({ type }) => type === 'MoveAborted')),
       reason: outcome.ok ? '' : outcome.reason,
       tableVersion: table?.tableVersion ?? 0,
     });
-    this.keeper.whenAgreed(eventIndex, () => reply(answer));
+    this.stateManager.whenAgreed(eventIndex, () => reply(answer));
   }
 
   /**
@@ -120,12 +120,12 @@ export class ControlInbox {
     if (this.isClosed) return;
     const reports = this.decoded<EpochReports>(decodeEpochReports, bytes);
     if (reports === undefined) return;
-    const outcome = this.keeper.apply({ type: 'ReportServed', reports });
+    const outcome = this.stateManager.apply({ type: 'ReportServed', reports });
     if (!outcome.ok) return;
     if (reports.failed.length > 0) this.handlers.onPromotionsFailed(reports);
-    const { eventIndex, table } = this.keeper.state;
+    const { eventIndex, table } = this.stateManager.state;
     const answer = encodeEpochReportsReply({ tableVersion: table?.tableVersion ?? 0 });
-    this.keeper.whenAgreed(eventIndex, () => reply(answer));
+    this.stateManager.whenAgreed(eventIndex, () => reply(answer));
   }
 
   onChange(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {

@@ -1,27 +1,27 @@
 import type { ChangeReply, ChangeRequest, ClusterChange } from '#libs/control/cluster';
 import type { GroupMembers } from '../group/group-members.js';
-import type { StateKeeper } from '../state/state-keeper.js';
+import type { StateManager } from '../state/state-manager.js';
 
 /** Carries out changes that somebody asked for, all or none, and says so once the group has agreed. */
 export function carryOut(
   { requestId, changes }: ChangeRequest,
-  keeper: StateKeeper,
+  stateManager: StateManager,
   coordinators: GroupMembers,
   lost: ReadonlySet<string>,
   onDone: (reply: ChangeReply) => void,
 ): void {
-  if (keeper.state.table === undefined) return onDone(unavailable('no cluster has been formed yet'));
+  if (stateManager.state.table === undefined) return onDone(unavailable('no cluster has been formed yet'));
   // What is repeated has been carried out: who was forgotten then may be back, and is not forgotten again.
-  const refusal = keeper.state.requests.has(requestId) ? undefined : refusalOf(changes, coordinators);
+  const refusal = stateManager.state.requests.has(requestId) ? undefined : refusalOf(changes, coordinators);
   if (refusal !== undefined) return onDone(refusal);
-  const outcome = keeper.apply({ type: 'Change', requestId, changes, coordinators: coordinators.names, lost });
-  const { eventIndex, requests, table: changed } = keeper.state;
+  const outcome = stateManager.apply({ type: 'Change', requestId, changes, coordinators: coordinators.names, lost });
+  const { eventIndex, requests, table: changed } = stateManager.state;
   if (!outcome.ok) {
     const { reason, code = 'unavailable' } = outcome;
-    return keeper.whenAgreed(eventIndex, () => onDone({ accepted: false, code, reason }));
+    return stateManager.whenAgreed(eventIndex, () => onDone({ accepted: false, code, reason }));
   }
   const tableVersion = requests.get(requestId) ?? changed?.tableVersion ?? 0;
-  keeper.whenAgreed(eventIndex, () => onDone({ accepted: true, tableVersion }));
+  stateManager.whenAgreed(eventIndex, () => onDone({ accepted: true, tableVersion }));
 }
 
 /** What only the group of coordinators can say against changes: the table does not know who votes. */

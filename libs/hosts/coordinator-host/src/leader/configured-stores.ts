@@ -10,17 +10,17 @@ import {
   type StoreDefinition,
 } from '#libs/control/cluster';
 import type { LimitedLog } from '../context/limited-log.js';
-import type { StateKeeper } from '../state/state-keeper.js';
+import type { StateManager } from '../state/state-manager.js';
 
 export function addConfiguredStores(
   definitions: readonly StoreDefinition[],
-  keeper: StateKeeper,
+  stateManager: StateManager,
   log: LimitedLog,
 ): void {
   for (const definition of definitions) {
-    const known = keeper.state.table?.stores.find(({ name }) => name === definition.name);
+    const known = stateManager.state.table?.stores.find(({ name }) => name === definition.name);
     if (known === undefined) {
-      const outcome = keeper.apply({
+      const outcome = stateManager.apply({
         type: 'Change',
         requestId: '',
         changes: [{ type: 'CreateStore', definition }],

@@ -12,14 +12,14 @@ import type { CoordinatorOptions } from '../context/options.js';
 import { PromotionRetries } from '../placement/promotion-retries.js';
 import type { Publisher } from '../state/publisher.js';
 import { Rebalancing } from '../placement/rebalancing.js';
-import { ReplicaStandings } from '../placement/replica-standings.js';
+import { ReplicaLags } from '../placement/replica-lags.js';
 import { ReplicationWarning } from '../placement/replication-warning.js';
-import type { StateKeeper } from '../state/state-keeper.js';
+import type { StateManager } from '../state/state-manager.js';
 
 export interface LeaderDutiesParts {
   readonly bus: Bus;
   readonly options: CoordinatorOptions;
-  readonly keeper: StateKeeper;
+  readonly stateManager: StateManager;
   readonly publisher: Publisher;
   readonly registry: MemberRegistry;
   readonly admission: Admission;
@@ -29,7 +29,7 @@ export interface LeaderDutiesParts {
 
 export class LeaderDuties {
   readonly count = { started: 0, finished: 0, aborted: 0, failovers: 0, handBacks: 0, failedPromotions: 0 };
-  private standings = new ReplicaStandings();
+  private replicaLags = new ReplicaLags();
   private retries = new PromotionRetries();
   private rebalancing: Rebalancing;
   private readonly warning: ReplicationWarning;
@@ -42,36 +42,36 @@ export class LeaderDuties {
 
   /** Leadership begins: nobody's silence before counts, and every move gets its time anew. */
   begin(nowMs: number): void {
-    const { keeper, registry } = this.parts;
-    this.standings = new ReplicaStandings();
+    const { stateManager, registry } = this.parts;
+    this.replicaLags = new ReplicaLags();
     this.retries = new PromotionRetries();
     this.rebalancing = this.newRebalancing(nowMs);
-    const { table } = keeper.state;
+    const { table } = stateManager.state;
     if (table !== undefined) this.follow(table, nowMs);
     registry.startAfresh(nowMs);
   }
 
   heard(heartbeat: Heartbeat, nowMs: number): void {
     this.parts.registry.heard(heartbeat, nowMs);
-    this.standings.heard(heartbeat);
+    this.replicaLags.heard(heartbeat);
     this.rebalancing.heard(heartbeat, nowMs);
   }
 
   /** A member stops on purpose. */
   left({ cluster, nodeId, incarnation }: Leave, nowMs: number): void {
-    const { options, keeper, admission, failures, log } = this.parts;
-    if (cluster !== options.cluster || !keeper.isLeading) return;
+    const { options, stateManager, admission, failures, log } = this.parts;
+    if (cluster !== options.cluster || !stateManager.isLeading) return;
     admission.withdraw(nodeId);
-    const { table } = keeper.state;
+    const { table } = stateManager.state;
     if (table === undefined) return;
     const promotes = failures.mayPromote(table, nowMs);
-    const outcome = keeper.apply({ type: 'Leave', nodeId, incarnation, promotes });
+    const outcome = stateManager.apply({ type: 'Leave', nodeId, incarnation, promotes });
     if (!outcome.ok) log.log('WARN', 'MEMBERSHIP', `a leave was refused: ${outcome.reason}`, { nodeId });
   }
 
   /** Candidates could not begin their epochs; a word about an epoch that is over changes nothing. */
   promotionsFailed({ nodeId, failed }: EpochReports, nowMs: number): void {
-    const { table } = this.parts.keeper.state;
+    const { table } = this.parts.stateManager.state;
     for (const failure of failed) {
       const { partition, epoch, reason } = failure;
       const current = table?.partitions.at(partition);
@@ -87,20 +87,20 @@ export class LeaderDuties {
 
   /** See {@link FailureWatch.lostNodes}. */
   lostNodes(nowMs: number): ReadonlySet<string> {
-    const { keeper, failures } = this.parts;
-    const { table } = keeper.state;
+    const { stateManager, failures } = this.parts;
+    const { table } = stateManager.state;
     return table === undefined ? new Set() : failures.lostNodes(table, nowMs);
   }
 
   tick(nowMs: number): void {
-    const { bus, keeper, publisher, admission, options } = this.parts;
-    keeper.wrongClocks = this.standings.wrongClocks();
+    const { bus, stateManager, publisher, admission, options } = this.parts;
+    stateManager.wrongClocks = this.replicaLags.wrongClocks();
     admission.formWhenDue(nowMs);
-    const { table } = keeper.state;
+    const { table } = stateManager.state;
     if (table === undefined) return;
-    if (bus.status === 'connected') this.judgeMembers(table, nowMs);
+    if (bus.status === 'connected') this.checkMembers(table, nowMs);
     this.rebalancing.tick(nowMs);
-    this.warning.look(table);
+    this.warning.check(table);
     if (nowMs >= this.nextBeaconMs) {
       this.nextBeaconMs = nowMs + options.tableBeaconMs;
       publisher.publishTable();
@@ -108,12 +108,12 @@ export class LeaderDuties {
   }
 
   /** The group has agreed on something: there may be room for more. */
-  goOn(nowMs: number): void {
+  resume(nowMs: number): void {
     this.rebalancing.takeSteps(nowMs);
   }
 
   onDecided(events: readonly ClusterEvent[], nowMs: number): void {
-    const { table } = this.parts.keeper.state;
+    const { table } = this.parts.stateManager.state;
     if (table !== undefined) this.follow(table, nowMs);
     for (const event of events) this.countIn(event);
     this.rebalancing.onDecided(events, nowMs);
@@ -128,35 +128,35 @@ export class LeaderDuties {
     else if (event.type === 'PrimaryChanged' && event.reason === 'handback') count.handBacks++;
   }
 
-  private judgeMembers(table: ClusterTable, nowMs: number): void {
-    const { keeper, registry, options, failures } = this.parts;
-    failures.judge(table, nowMs);
+  private checkMembers(table: ClusterTable, nowMs: number): void {
+    const { stateManager, registry, options, failures } = this.parts;
+    failures.checkHealth(table, nowMs);
     if (failures.mayPromote(table, nowMs)) this.promote(nowMs);
     else if (failures.mayDoWithoutLost(table, nowMs)) this.promote(nowMs, true);
     for (const { nodeId, role, status } of table.nodes) {
       if (status !== 'down' && status !== 'left') continue;
       // A coordinator counts for the quorum until somebody says that it will not come back.
       if (role === 'coordinator' || registry.absentMs(nodeId, nowMs) < options.forgetAfterMs) continue;
-      keeper.apply({ type: 'Forget', nodeId });
+      stateManager.apply({ type: 'Forget', nodeId });
     }
   }
 
   /** What could not be promoted when its primary went, and what could not begin. */
   private promote(nowMs: number, withoutLost = false): void {
-    const { keeper } = this.parts;
-    keeper.apply({ type: 'FailOver', withoutLost });
-    for (const retry of this.retries.due(nowMs)) keeper.apply({ type: 'RetryPromotion', withoutLost, ...retry });
+    const { stateManager } = this.parts;
+    stateManager.apply({ type: 'FailOver', withoutLost });
+    for (const retry of this.retries.due(nowMs)) stateManager.apply({ type: 'RetryPromotion', withoutLost, ...retry });
   }
 
   private follow(table: ClusterTable, nowMs: number): void {
     this.parts.registry.follow(table, nowMs);
-    this.standings.follow(table);
+    this.replicaLags.follow(table);
     this.rebalancing.follow(table, nowMs);
   }
 
   private newRebalancing(nowMs: number): Rebalancing {
-    const { options, keeper, registry } = this.parts;
+    const { options, stateManager, registry } = this.parts;
     const absentMs = registry.absentMs.bind(registry);
-    return new Rebalancing({ options, keeper, standings: this.standings, absentMs }, nowMs);
+    return new Rebalancing({ options, stateManager, replicaLags: this.replicaLags, absentMs }, nowMs);
   }
 }

@@ -21,7 +21,7 @@ import type { CoordinatorOptions } from '../context/options.js';
 import type { CoordinatorGroup } from '../group/coordinator-group.js';
 import type { GroupMembers } from '../group/group-members.js';
 import type { RefusalNote } from '../group/refusal-notes.js';
-import type { StateKeeper } from '../state/state-keeper.js';
+import type { StateManager } from '../state/state-manager.js';
 
 export interface AdmissionListener {
   /** Of each heartbeat of a member. */
@@ -30,7 +30,7 @@ export interface AdmissionListener {
 }
 
 /** What is known of members' failures. */
-export interface MemberJudge {
+export interface MemberHealth {
   /** Who may not count as up again yet, since it came and went too often. */
   isHeld(nodeId: string, nowMs: number): boolean;
   /**
@@ -53,11 +53,11 @@ export class Admission {
   constructor(
     private readonly options: CoordinatorOptions,
     private readonly rng: Rng,
-    private readonly keeper: StateKeeper,
+    private readonly stateManager: StateManager,
     private readonly group: CoordinatorGroup,
     private readonly coordinators: GroupMembers,
     private readonly log: LimitedLog,
-    private readonly judge: MemberJudge,
+    private readonly memberHealth: MemberHealth,
     private readonly listener: AdmissionListener,
   ) {
     this.formation = new Formation(options);
@@ -79,7 +79,7 @@ export class Admission {
    * earlier process came late, it may have had the id for so short a time that it never knew.
    */
   private isSuperseded({ nodeId, incarnation }: Heartbeat): boolean {
-    return this.keeper.replicated.cluster.superseded.get(nodeId)?.includes(incarnation) === true;
+    return this.stateManager.replicated.cluster.superseded.get(nodeId)?.includes(incarnation) === true;
   }
 
   /** A candidate has left before the cluster was formed. */
@@ -88,7 +88,7 @@ export class Admission {
   }
 
   formWhenDue(nowMs: number): void {
-    if (this.keeper.state.table !== undefined) return;
+    if (this.stateManager.state.table !== undefined) return;
     const members = this.formation.due(nowMs);
     if (members === undefined) return;
     const nodes = members.map(nodeOf);
@@ -101,7 +101,7 @@ export class Admission {
       nodes: storageNodes.map(({ nodeId, weight, zone }) => ({ id: nodeId, weight, zone })),
       replicationFactor: wantedOwners({ nodes, stores, partitions: unowned(this.options.partitionCount) }),
     });
-    this.keeper.apply({
+    this.stateManager.apply({
       type: 'FormCluster',
       clusterId: this.group.groupId,
       clusterName: this.options.cluster,
@@ -119,7 +119,7 @@ export class Admission {
    */
   private raiseToLevelOf(members: readonly Heartbeat[]): void {
     const level = Math.min(this.options.featureLevel, ...members.map(({ featureLevel }) => featureLevel));
-    this.keeper.apply({ type: 'RaiseFeatureLevel', level });
+    this.stateManager.apply({ type: 'RaiseFeatureLevel', level });
   }
 
   /** Coordinators have a list of their own. */
@@ -131,7 +131,7 @@ export class Admission {
 
   private whyStranger(heartbeat: Heartbeat): string | undefined {
     if (heartbeat.cluster !== this.options.cluster) return `it is for the cluster "${heartbeat.cluster}"`;
-    const { table } = this.keeper.state;
+    const { table } = this.stateManager.state;
     if (table !== undefined && heartbeat.featureLevel < table.featureLevel) {
       return `it works at feature level ${heartbeat.featureLevel} at most, and the cluster at ${table.featureLevel}: start the release that the others run, without cluster.feature_level`;
     }
@@ -161,7 +161,7 @@ export class Admission {
 
   /** Answers why the member is refused, or undefined. */
   private admit(heartbeat: Heartbeat, nowMs: number): string | undefined {
-    const { table } = this.keeper.state;
+    const { table } = this.stateManager.state;
     if (heartbeat.role === 'coordinator' && !this.coordinators.includes(heartbeat)) return undefined;
     if (table === undefined) {
       if (heartbeat.state === 'ready') this.formation.announce(heartbeat, nowMs);
@@ -171,21 +171,22 @@ export class Admission {
     const isCurrent = known?.incarnation === heartbeat.incarnation && known.role === heartbeat.role;
     if (!isCurrent && heartbeat.state !== 'ready') return undefined;
     if (known !== undefined && !isCurrent && isReachable(known.status) && known.role !== 'coordinator') {
-      const holder = this.judge.holderState(known, (atMs) => {
-        if (this.keeper.isLeading) this.observe(heartbeat, atMs);
+      const holder = this.memberHealth.holderState(known, (atMs) => {
+        if (this.stateManager.isLeading) this.observe(heartbeat, atMs);
       });
       if (holder === 'asked') return undefined;
       if (holder === 'alive') return idTakenText(known);
     }
     if (!isCurrent && lacksFolder(table, heartbeat.nodeId, heartbeat)) return emptyFolderText(heartbeat.nodeId);
-    if (known !== undefined && isReturning(known, isCurrent) && this.judge.isHeld(known.nodeId, nowMs)) {
+    if (known !== undefined && isReturning(known, isCurrent) && this.memberHealth.isHeld(known.nodeId, nowMs)) {
       if (isCurrent) this.listener.onMemberHeard(heartbeat, nowMs);
       return 'it has come and gone too often, and is held back for a while';
     }
     if (!isCurrent || !isLive(known.status) || known.weight !== heartbeat.weight) {
-      if (known !== undefined && !isCurrent && isReachable(known.status)) this.judge.replaced(known.nodeId, nowMs);
-      const promotes = this.judge.mayPromote(table, nowMs);
-      const outcome = this.keeper.apply({ type: 'Announce', node: nodeOf(heartbeat), promotes });
+      if (known !== undefined && !isCurrent && isReachable(known.status))
+        this.memberHealth.replaced(known.nodeId, nowMs);
+      const promotes = this.memberHealth.mayPromote(table, nowMs);
+      const outcome = this.stateManager.apply({ type: 'Announce', node: nodeOf(heartbeat), promotes });
       if (!outcome.ok) return outcome.reason;
     }
     this.listener.onMemberHeard(heartbeat, nowMs);
@@ -195,8 +196,8 @@ export class Admission {
 
   /** A storage node that is about to stop; where nobody can take over from it, it sees so itself. */
   private drain({ role, nodeId, incarnation }: Heartbeat): void {
-    if (role !== 'storage-node' || this.keeper.state.draining.has(nodeId)) return;
-    this.keeper.apply({ type: 'Drain', nodeId, incarnation });
+    if (role !== 'storage-node' || this.stateManager.state.draining.has(nodeId)) return;
+    this.stateManager.apply({ type: 'Drain', nodeId, incarnation });
   }
 }
 

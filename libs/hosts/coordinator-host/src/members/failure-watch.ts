@@ -11,14 +11,14 @@ import {
   type TableNode,
 } from '#libs/control/cluster';
 import type { Prober } from '#libs/hosts/cluster-member';
-import type { JudgedMember, Judgement, MemberMonitor, ProbeRound } from '#libs/control/membership';
-import type { MemberJudge } from './admission.js';
+import type { MonitoredMember, Verdict, MemberMonitor, ProbeRound } from '#libs/control/membership';
+import type { MemberHealth } from './admission.js';
 import { IdHolders, type HolderState } from './id-holders.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { MemberRegistry } from './member-registry.js';
 import type { CoordinatorOptions } from '../context/options.js';
 
-const STANDINGS: Readonly<Record<NodeStatus, JudgedMember['standing']>> = {
+const MEMBER_STATUSES: Readonly<Record<NodeStatus, MonitoredMember['health']>> = {
   up: 'up',
   draining: 'up',
   joining: 'up',
@@ -41,7 +41,7 @@ export interface FailureWatchParts {
   apply(command: ClusterCommand): { readonly ok: boolean };
 }
 
-export class FailureWatch implements MemberJudge {
+export class FailureWatch implements MemberHealth {
   /** Since when most storage nodes have been heard without a break. */
   private majoritySinceMs = Infinity;
   /** The same of those that are not lost. */
@@ -56,19 +56,19 @@ export class FailureWatch implements MemberJudge {
   }
 
   /** To be called several times per heartbeat interval, while the bus is there. */
-  judge(table: ClusterTable, nowMs: number): void {
+  checkHealth(table: ClusterTable, nowMs: number): void {
     const { monitor } = this.parts;
-    const members = this.judgedMembers(table);
+    const members = this.monitoredMembers(table);
     this.majoritySinceMs = monitor.hearsMajority(members, nowMs) ? Math.min(this.majoritySinceMs, nowMs) : Infinity;
     this.othersSinceMs = this.hearsOthers(table, nowMs) ? Math.min(this.othersSinceMs, nowMs) : Infinity;
     const promotes = this.mayPromote(table, nowMs);
-    for (const judgement of monitor.judge(members, nowMs)) this.carryOut(judgement, promotes, nowMs);
+    for (const verdict of monitor.checkHealth(members, nowMs)) this.carryOut(verdict, promotes, nowMs);
   }
 
   mayPromote(table: ClusterTable, nowMs: number): boolean {
     const { monitor, options } = this.parts;
     const isSteady = nowMs - this.majoritySinceMs >= options.suspectAfterMs;
-    return isSteady && monitor.hearsMajority(this.judgedMembers(table), nowMs);
+    return isSteady && monitor.hearsMajority(this.monitoredMembers(table), nowMs);
   }
 
   /**
@@ -103,16 +103,16 @@ export class FailureWatch implements MemberJudge {
 
   private hearsOthers(table: ClusterTable, nowMs: number): boolean {
     const lost = this.lostNodes(table, nowMs);
-    const others = this.judgedMembers(table).filter(({ nodeId }) => !lost.has(nodeId));
+    const others = this.monitoredMembers(table).filter(({ nodeId }) => !lost.has(nodeId));
     return this.parts.monitor.hearsMajority(others, nowMs);
   }
 
   /** Everybody but this coordinator, which does not judge itself. */
-  private judgedMembers(table: ClusterTable): JudgedMember[] {
-    return table.nodes.filter(({ nodeId }) => nodeId !== this.parts.options.nodeId).map((node) => this.judged(node));
+  private monitoredMembers(table: ClusterTable): MonitoredMember[] {
+    return table.nodes.filter(({ nodeId }) => nodeId !== this.parts.options.nodeId).map((node) => this.monitored(node));
   }
 
-  private judged(node: TableNode): JudgedMember {
+  private monitored(node: TableNode): MonitoredMember {
     const { nodeId, incarnation, role, status } = node;
     const capabilities = this.parts.registry.current(node)?.capabilities ?? [];
     return {
@@ -120,23 +120,23 @@ export class FailureWatch implements MemberJudge {
       incarnation,
       isStorageNode: role === 'storage-node',
       canProbe: role !== 'gateway' && capabilities.includes(PROBES),
-      standing: STANDINGS[status],
+      health: MEMBER_STATUSES[status],
     };
   }
 
-  private carryOut(judgement: Judgement, promotes: boolean, nowMs: number): void {
-    if (judgement.type === 'probe') return this.probe(judgement.round);
+  private carryOut(verdict: Verdict, promotes: boolean, nowMs: number): void {
+    if (verdict.type === 'probe') return this.probe(verdict.round);
     const { monitor, log, apply } = this.parts;
-    const { nodeId, silentMs } = judgement;
-    const isDown = judgement.type === 'down';
+    const { nodeId, silentMs } = verdict;
+    const isDown = verdict.type === 'down';
     if (!apply(isDown ? { type: 'DeclareDown', nodeId, promotes } : { type: 'Suspect', nodeId }).ok) return;
     monitor.flapped(nodeId, isDown ? 'down' : 'suspected', nowMs);
     const silence = { silentMs: Math.round(silentMs) };
-    if (judgement.type === 'down') {
-      const { confirmedByPeers } = judgement;
+    if (verdict.type === 'down') {
+      const { confirmedByPeers } = verdict;
       log.log('WARN', 'MEMBERSHIP', 'a member is down', { nodeId, details: { ...silence, confirmedByPeers } });
     } else {
-      const phi = Number(judgement.phi.toFixed(1));
+      const phi = Number(verdict.phi.toFixed(1));
       log.log('WARN', 'MEMBERSHIP', 'a member is suspected', { nodeId, details: { ...silence, phi } });
     }
   }

@@ -79,7 +79,7 @@ class World {
       this.network.time.advance(TICK_MS);
       const nowMs = this.network.time.monotonicMs();
       if (Math.round(nowMs) % 500 === 0) for (const name of NAMES) if (!this.unheard.has(name)) this.beat(name, nowMs);
-      this.watch.judge(this.table, nowMs);
+      this.watch.checkHealth(this.table, nowMs);
       this.network.settle();
     }
   }

@@ -8,11 +8,11 @@ import type { GroupMembers } from '../group/group-members.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { MemberRegistry } from './member-registry.js';
 import type { CoordinatorOptions } from '../context/options.js';
-import type { StateKeeper } from '../state/state-keeper.js';
+import type { StateManager } from '../state/state-manager.js';
 
 export interface FeatureLevelsParts {
   readonly options: CoordinatorOptions;
-  readonly keeper: StateKeeper;
+  readonly stateManager: StateManager;
   readonly registry: MemberRegistry;
   readonly coordinators: GroupMembers;
   readonly log: LimitedLog;
@@ -37,12 +37,12 @@ export class FeatureLevels {
 
   /** To be called now and then where this coordinator leads. */
   tick(nowMs: number): void {
-    const { options, keeper, log } = this.parts;
-    const { table } = keeper.state;
+    const { options, stateManager, log } = this.parts;
+    const { table } = stateManager.state;
     if (table === undefined || table.featureLevel >= options.featureLevel) return;
     const levels = [...this.levelsOfMembers(table), ...this.levelsOfNewcomers(table, nowMs)];
     const level = Math.min(options.featureLevel, ...levels.map(([, known]) => known));
-    if (level > table.featureLevel) return void keeper.apply({ type: 'RaiseFeatureLevel', level });
+    if (level > table.featureLevel) return void stateManager.apply({ type: 'RaiseFeatureLevel', level });
     const awaited = levels.flatMap(([nodeId, known]) => (known > table.featureLevel ? [] : [nodeId]));
     const message = `the cluster stays at feature level ${table.featureLevel}: not all members are known to work at a higher one`;
     log.log('INFO', 'COORDINATOR', message, { details: { awaited } });

@@ -7,7 +7,7 @@ import type { ClusterEvent } from '#libs/control/cluster';
 import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 /** `doubtful`: one move at a time, behind those to others. `waiting`: none for now. */
-export type TargetStanding = 'sound' | 'doubtful' | 'waiting';
+export type TargetStatus = 'sound' | 'doubtful' | 'waiting';
 
 interface Failures {
   readonly count: number;
@@ -31,7 +31,7 @@ export class FailedTargets {
     }
   }
 
-  standingOf(nodeId: string, nowMs: number): TargetStanding {
+  statusOf(nodeId: string, nowMs: number): TargetStatus {
     const known = this.failures.get(nodeId);
     if (known === undefined) return 'sound';
     if (nowMs < known.dueMs) return 'waiting';

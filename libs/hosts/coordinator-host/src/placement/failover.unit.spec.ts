@@ -38,9 +38,9 @@ describe('a cluster of several copies', () => {
   it('warns once where there are too few storage nodes, and gets its copies when more come', () => {
     const world = settled(['s1', 's2']);
     expect(world.logger.matching(/stores ask for 3 copies, and there can be 2: storage nodes that may hold/)).toBe(1);
-    expect(world.copies()).toEqual({ s1: 64, s2: 64 });
+    expect(world.replicaCount()).toEqual({ s1: 64, s2: 64 });
     world.add('s3');
-    world.runUntil(() => world.copies()['s3'] === 64, 60_000);
+    world.runUntil(() => world.replicaCount()['s3'] === 64, 60_000);
     world.runUntil(() => world.isSettled && Object.values(world.primaries()).every((count) => count >= 20), 60_000);
     expect(world.logger.matching(/there can be as many copies/)).toBe(1);
   });
@@ -82,18 +82,18 @@ describe('the death of a storage node', () => {
     world.runUntil(() => world.isServed && (world.primaries()['s1'] ?? 0) >= 20, 60_000);
     expect(most).toBeGreaterThan(0);
     expect(most).toBeLessThanOrEqual(8);
-    expect(world.copies()).toEqual({ s1: 64, s2: 64, s3: 64 });
+    expect(world.replicaCount()).toEqual({ s1: 64, s2: 64, s3: 64 });
   });
 
   it('lets its owners keep their places for a while, then gives them to a spare node', () => {
     const world = settled(['s1', 's2', 's3', 's4']);
-    const before = world.copies();
+    const before = world.replicaCount();
     world.node('s4').kill();
     world.run(50_000);
-    expect(world.copies()).toEqual(before);
-    world.runUntil(() => world.copies()['s4'] === undefined, 60_000);
+    expect(world.replicaCount()).toEqual(before);
+    world.runUntil(() => world.replicaCount()['s4'] === undefined, 60_000);
     world.runUntil(() => world.table.nodes.every(({ nodeId }) => nodeId !== 's4'), 20_000);
-    expect(world.copies()).toEqual({ s1: 64, s2: 64, s3: 64 });
+    expect(world.replicaCount()).toEqual({ s1: 64, s2: 64, s3: 64 });
     expect(world.isServed).toBe(true);
   });
 
@@ -106,7 +106,7 @@ describe('the death of a storage node', () => {
       world.bus.setStatus('disconnected');
       world.bus.setStatus('connected');
     }
-    world.runUntil(() => world.copies()['s1'] === undefined, 20_000);
+    world.runUntil(() => world.replicaCount()['s1'] === undefined, 20_000);
   });
 
   it('stops nobody who is left of two owners, and is over once the node is forgotten', () => {
@@ -117,14 +117,14 @@ describe('the death of a storage node', () => {
     const orphans = world.table.partitions.filter(
       ({ owners, primary }) => owners.includes(s4) && primary !== owners[0],
     );
-    expect(world.copies()['s4']).toBe(32);
+    expect(world.replicaCount()['s4']).toBe(32);
     const served = world.table.partitions.filter(({ primary }, i) =>
       world.node(world.table.nodes[primary].nodeId).serves(i),
     );
     // Of its two owners one is no majority, so nobody else becomes primary.
     expect(served.length).toBe(64 - orphans.length);
     expect(world.change({ type: 'ForgetNode', nodeId: 's4' })).toBe(true);
-    world.runUntil(() => world.isSettled && Object.values(world.copies()).every((count) => count >= 42), 120_000);
+    world.runUntil(() => world.isSettled && Object.values(world.replicaCount()).every((count) => count >= 42), 120_000);
   });
 
   it('can be forgotten also where its partitions do not fit one entry of the log', () => {
@@ -141,7 +141,7 @@ describe('the death of a storage node', () => {
     const world = settled();
     world.node('s3').kill();
     world.run(120_000);
-    expect(world.copies()).toEqual({ s1: 64, s2: 64, s3: 64 });
+    expect(world.replicaCount()).toEqual({ s1: 64, s2: 64, s3: 64 });
     expect(world.isServed).toBe(true);
   });
 
@@ -298,7 +298,7 @@ describe('a failover of a node by hand', () => {
   it('moves its primaries to other owners at once, evenly, and it stays a member with its copies', () => {
     const world = failedOver();
     expect([ledBy(world.table, 's1').length, ledBy(world.table, 's2').length]).toEqual([0, 32]);
-    expect(world.copies()).toEqual({ s1: 64, s2: 64, s3: 64 });
+    expect(world.replicaCount()).toEqual({ s1: 64, s2: 64, s3: 64 });
     expect(world.host.counters).toMatchObject({ movesStarted: 0, handBacks: 0 });
     expect([statusOf(world.table, 's1'), world.isServed]).toEqual(['up', true]);
   });
@@ -328,7 +328,7 @@ describe('draining', () => {
     const world = settled(['s1', 's2', 's3', 's4']);
     expect(world.change({ type: 'DrainNode', nodeId: 's1' })).toBe(true);
     world.runUntil(() => world.host.agreed.draining.get('s1') === true, 120_000);
-    expect(world.copies()).toEqual({ s2: 64, s3: 64, s4: 64 });
+    expect(world.replicaCount()).toEqual({ s2: 64, s3: 64, s4: 64 });
     const s1 = world.table.nodes.findIndex(({ nodeId }) => nodeId === 's1');
     expect(world.table.partitions.some(({ outgoing }) => outgoing.includes(s1))).toBe(false);
   });
@@ -338,7 +338,7 @@ describe('draining', () => {
     world.change({ type: 'DrainNode', nodeId: 's1' });
     world.runUntil(() => world.host.agreed.draining.get('s1') === true, 120_000);
     world.runUntil(() => world.isSettled, 5_000);
-    expect(world.copies()).toEqual({ s2: 64, s3: 64 });
+    expect(world.replicaCount()).toEqual({ s2: 64, s3: 64 });
   });
 });
 
@@ -351,10 +351,16 @@ describe('a store with more copies than the others', () => {
     };
     create('two', 2);
     create('three', 3);
-    world.runUntil(() => world.isSettled && Object.values(world.copies()).every((count) => count === 48), 120_000);
+    world.runUntil(
+      () => world.isSettled && Object.values(world.replicaCount()).every((count) => count === 48),
+      120_000,
+    );
     const firsts = world.table.partitions.map(({ owners }) => owners.slice(0, 2));
     expect(world.change({ type: 'DropStore', name: 'three' })).toBe(true);
-    world.runUntil(() => world.isSettled && Object.values(world.copies()).every((count) => count === 32), 120_000);
+    world.runUntil(
+      () => world.isSettled && Object.values(world.replicaCount()).every((count) => count === 32),
+      120_000,
+    );
     // Balance may move some, and the rest keep the owners of the smaller factor.
     const kept = world.table.partitions.filter(({ owners }, i) => owners.join() === firsts[i].join()).length;
     expect(kept).toBeGreaterThan(32);

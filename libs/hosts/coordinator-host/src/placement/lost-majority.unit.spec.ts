@@ -51,7 +51,7 @@ describe('the last of three storage nodes', () => {
     expect(world.isServed).toBe(false);
     expect(world.change(forget('s2'))).toBe(true);
     world.runUntil(() => world.isServed, 5_000);
-    expect(world.copies()).toEqual({ s3: 64 });
+    expect(world.replicaCount()).toEqual({ s3: 64 });
     expect(world.isSettled).toBe(true);
   });
 
@@ -62,7 +62,7 @@ describe('the last of three storage nodes', () => {
     expect(world.host.counters.failovers).toBe(0);
     world.node('s2').restart();
     world.runUntil(() => world.isServed, 20_000);
-    expect(world.copies()).toEqual({ s1: 64, s2: 64, s3: 64 });
+    expect(world.replicaCount()).toEqual({ s1: 64, s2: 64, s3: 64 });
   });
 
   it('takes over its share of two copies; the rest is lost to nobody by a word', () => {

@@ -17,7 +17,7 @@ import {
   storesMissingAt,
   type ClusterTable,
 } from '#libs/control/cluster';
-import type { TargetStanding } from './failed-targets.js';
+import type { TargetStatus } from './failed-targets.js';
 
 export type Step = { readonly partition: number; readonly urgency: number } & (
   | { readonly kind: 'move'; readonly target: string; readonly replaces: string }
@@ -25,8 +25,8 @@ export type Step = { readonly partition: number; readonly urgency: number } & (
   | { readonly kind: 'hand-back'; readonly epoch: number; readonly primary: string }
 );
 
-/** What primaries have said of their partitions' owners (`ReplicaStandings`); owners are indexes into the table's nodes. */
-export interface OwnerStandings {
+/** What primaries have said of their partitions' owners (`ReplicaLags`); owners are indexes into the table's nodes. */
+export interface OwnerLags {
   isServed(partition: number): boolean;
   isInSync(partition: number, owner: number): boolean;
   /** Node ids of those that are to lead only what nobody else can. */
@@ -55,15 +55,15 @@ export class StepFinder {
   constructor(
     private readonly table: ClusterTable,
     /** Owners that partitions are to have. */
-    private readonly copies: number,
+    private readonly replicaCount: number,
     private readonly departures: Departures,
-    private readonly standings: OwnerStandings,
-    private readonly targetStandingOf: (nodeId: string) => TargetStanding = () => 'sound',
+    private readonly replicaLags: OwnerLags,
+    private readonly targetStatusOf: (nodeId: string) => TargetStatus = () => 'sound',
   ) {
     this.indexes = new Map(table.nodes.map(({ nodeId }, index) => [nodeId, index]));
     this.leaders = smallestFactor(table);
     this.safeFactors = safeFactors(table);
-    this.wrongClocks = standings.wrongClocks();
+    this.wrongClocks = replicaLags.wrongClocks();
   }
 
   /** `goal`: the owners to be, the primary first. `blocked`: there is something to do, and now is not the time. */
@@ -115,7 +115,7 @@ export class StepFinder {
   private ifPossible(step: Step): Step | 'blocked' {
     const { owners, primary } = this.table.partitions[step.partition];
     const isServed =
-      isLive(this.table.nodes[primary].status) && (owners.length === 1 || this.standings.isServed(step.partition));
+      isLive(this.table.nodes[primary].status) && (owners.length === 1 || this.replicaLags.isServed(step.partition));
     const left = step.kind === 'remove' ? owners.filter((owner) => owner !== this.indexOf(step.nodeId)) : owners;
     return isServed && canAgree(this.table, owners) && canAgree(this.table, left) ? step : 'blocked';
   }
@@ -139,7 +139,7 @@ export class StepFinder {
 
   /** Undefined where the owners are as they should, or as near to it as they can be. */
   private ownersStep(partition: number, ids: readonly string[], goal: readonly string[]): Step | 'blocked' | undefined {
-    if (ids.length > this.copies) return this.removal(partition, ids, goal, ids[ids.length - 1], URGENCY.tooMany);
+    if (ids.length > this.replicaCount) return this.removal(partition, ids, goal, ids[ids.length - 1], URGENCY.tooMany);
     const surplus = ids.filter((id) => !goal.includes(id));
     const missing = goal.filter((id) => !ids.includes(id));
     const current = this.table.partitions[partition];
@@ -155,7 +155,7 @@ export class StepFinder {
 
   /** Whether the node's process is about to stop, or has just done so, and may be back soon. */
   private rests(nodeId: string): boolean {
-    if (this.isThere(nodeId)) return this.standings.isStopping(nodeId);
+    if (this.isThere(nodeId)) return this.replicaLags.isStopping(nodeId);
     return this.departures.isDraining(nodeId) && !this.departures.isLost(nodeId);
   }
 
@@ -166,9 +166,9 @@ export class StepFinder {
     surplus: readonly string[],
   ): Step | 'blocked' | undefined {
     const able = missing.filter((id) => this.canTake(id));
-    const target = able.find((id) => this.targetStandingOf(id) === 'sound') ?? able.at(0);
+    const target = able.find((id) => this.targetStatusOf(id) === 'sound') ?? able.at(0);
     if (target === undefined) return 'blocked';
-    if (ids.length < this.copies) {
+    if (ids.length < this.replicaCount) {
       // A draining owner goes once there are others.
       const urgency = surplus.some((id) => this.departures.isDraining(id)) ? URGENCY.offDraining : URGENCY.tooFew;
       return { kind: 'move', partition, target, replaces: '', urgency };
@@ -208,7 +208,7 @@ export class StepFinder {
     const { primary, epoch } = this.table.partitions[partition];
     if (this.isAwaited(partition, nodeId)) return 'blocked';
     if (this.indexOf(nodeId) !== primary) return { kind: 'remove', partition, nodeId, urgency };
-    const others = ids.slice(0, this.copies).filter((id) => id !== nodeId);
+    const others = ids.slice(0, this.replicaCount).filter((id) => id !== nodeId);
     const able = others.filter((id) => !this.wouldHide(partition, id) && this.canLead(partition, id));
     const right = able.filter((id) => !this.wrongClocks.has(id));
     const heirs = right.length > 0 ? right : able;
@@ -260,7 +260,8 @@ export class StepFinder {
 
   private isInSync(partition: number, nodeId: string): boolean {
     return (
-      isLive(this.table.nodes[this.indexOf(nodeId)].status) && this.standings.isInSync(partition, this.indexOf(nodeId))
+      isLive(this.table.nodes[this.indexOf(nodeId)].status) &&
+      this.replicaLags.isInSync(partition, this.indexOf(nodeId))
     );
   }
 

@@ -20,8 +20,8 @@ import {
   type PlacementNode,
   type RingOptions,
 } from '#libs/control/ring';
-import type { TargetStanding } from './failed-targets.js';
-import { StepFinder, type Departures, type OwnerStandings, type Step } from './rebalance-steps.js';
+import type { TargetStatus } from './failed-targets.js';
+import { StepFinder, type Departures, type OwnerLags, type Step } from './rebalance-steps.js';
 
 /** The goal is placed again where a node has so much more or less than its share, and more than one partition. */
 const TOLERATED_DEVIATION = 0.1;
@@ -37,7 +37,7 @@ export interface StepTerms {
   /** Whether a node that is down has been silent for so long that others are to take its places. */
   isLost(nodeId: string): boolean;
   /** How moves to a node have gone lately; well where it is left out. */
-  standingOf?(nodeId: string): TargetStanding;
+  statusOf?(nodeId: string): TargetStatus;
 }
 
 export class Rebalancer {
@@ -52,7 +52,7 @@ export class Rebalancer {
   private settled: Pick<ClusterState, 'table' | 'draining'> | undefined;
 
   constructor(
-    private readonly standings: OwnerStandings,
+    private readonly replicaLags: OwnerLags,
     private readonly ring: RingOptions = {},
   ) {}
 
@@ -72,42 +72,43 @@ export class Rebalancer {
   returns(table: ClusterTable, changes: number): readonly Step[] {
     const leaders = smallestFactor(table);
     if (table.partitions.every(({ owners, primary }) => owners.indexOf(primary) < leaders)) return [];
-    return new StepFinder(table, wantedOwners(table), NO_DEPARTURES, this.standings).returns().slice(0, changes);
+    return new StepFinder(table, wantedOwners(table), NO_DEPARTURES, this.replicaLags).returns().slice(0, changes);
   }
 
   /** Primaries that another owner is to take over from a node with the wrong time. */
   reliefs(table: ClusterTable, changes: number): readonly Step[] {
-    if (this.standings.wrongClocks().size === 0) return [];
-    return new StepFinder(table, wantedOwners(table), NO_DEPARTURES, this.standings).reliefs().slice(0, changes);
+    if (this.replicaLags.wrongClocks().size === 0) return [];
+    return new StepFinder(table, wantedOwners(table), NO_DEPARTURES, this.replicaLags).reliefs().slice(0, changes);
   }
 
   /** Steps that can begin now, the most urgent ones first, at most one per partition. */
   next(state: ClusterState, table: ClusterTable, terms: StepTerms): readonly Step[] {
     if (this.settled?.table === table && this.settled.draining === state.draining) return [];
-    const copies = wantedOwners(table);
-    const nodes = this.participants(state, table, copies, terms);
+    const replicaCount = wantedOwners(table);
+    const nodes = this.participants(state, table, replicaCount, terms);
     // Stores come and go: with the smallest factor it changes who can lead.
-    const key = JSON.stringify([copies, Math.min(copies, smallestFactor(table)), nodes]);
+    const key = JSON.stringify([replicaCount, Math.min(replicaCount, smallestFactor(table)), nodes]);
     const isReached = this.goals?.size === 0 && key === this.goalOf;
     if (isReached && !this.isLopsided(table, nodes)) {
       // Others may take the places of those that are down once these have been silent for long.
-      const mayBeLost = copies > 1 && table.nodes.some(({ status }) => status === 'down' || status === 'left');
+      const mayBeLost = replicaCount > 1 && table.nodes.some(({ status }) => status === 'down' || status === 'left');
       this.settled = mayBeLost ? undefined : { table, draining: state.draining };
       return [];
     }
-    if (isReached || this.goals === undefined || key !== this.goalOf) this.goals = this.placed(table, nodes, copies);
+    if (isReached || this.goals === undefined || key !== this.goalOf)
+      this.goals = this.placed(table, nodes, replicaCount);
     this.goalOf = key;
-    const steps = this.steps(state, table, copies, terms);
+    const steps = this.steps(state, table, replicaCount, terms);
     // Goals may wait for as long as a node is away: meanwhile others are to get their share all the same.
     if (steps.length > 0 || isReached || !this.isLopsided(table, nodes)) return steps;
-    this.goals = this.placed(table, nodes, copies);
-    return this.steps(state, table, copies, terms);
+    this.goals = this.placed(table, nodes, replicaCount);
+    return this.steps(state, table, replicaCount, terms);
   }
 
-  private steps(state: ClusterState, table: ClusterTable, copies: number, terms: StepTerms): readonly Step[] {
+  private steps(state: ClusterState, table: ClusterTable, replicaCount: number, terms: StepTerms): readonly Step[] {
     const isDraining = (nodeId: string): boolean => state.draining.has(nodeId);
-    const { isLost, standingOf = () => 'sound' } = terms;
-    const finder = new StepFinder(table, copies, { isDraining, isLost }, this.standings, standingOf);
+    const { isLost, statusOf = () => 'sound' } = terms;
+    const finder = new StepFinder(table, replicaCount, { isDraining, isLost }, this.replicaLags, statusOf);
     const left = new Map<number, readonly string[]>();
     const steps: Step[] = [];
     for (const [partition, goal] of this.goals ?? []) {
@@ -117,7 +118,7 @@ export class Rebalancer {
     }
     this.goals = left;
     const ordered = steps.toSorted((a, b) => a.urgency - b.urgency);
-    const moves = inTurn(table, ordered, standingOf).slice(0, terms.moves);
+    const moves = inTurn(table, ordered, statusOf).slice(0, terms.moves);
     const changes = ordered.filter(({ kind }) => kind !== 'move').slice(0, terms.changes);
     return [...moves, ...changes].toSorted((a, b) => a.urgency - b.urgency);
   }
@@ -126,14 +127,14 @@ export class Rebalancer {
   private participants(
     state: ClusterState,
     table: ClusterTable,
-    copies: number,
+    replicaCount: number,
     { isLost }: StepTerms,
   ): PlacementNode[] {
     const owners = new Set(table.partitions.flatMap((partition) => partition.owners));
     return table.nodes
       .filter((node, index) => node.role === 'storage-node' && (node.status !== 'left' || owners.has(index)))
       .filter(({ nodeId }) => !state.draining.has(nodeId))
-      .filter(({ nodeId, status }) => copies === 1 || (status !== 'down' && status !== 'left') || !isLost(nodeId))
+      .filter(({ nodeId, status }) => replicaCount === 1 || (status !== 'down' && status !== 'left') || !isLost(nodeId))
       .map(({ nodeId, weight, zone }) => ({ id: nodeId, weight, zone }));
   }
 
@@ -141,17 +142,17 @@ export class Rebalancer {
   private placed(
     table: ClusterTable,
     nodes: readonly PlacementNode[],
-    copies: number,
+    replicaCount: number,
   ): ReadonlyMap<number, readonly string[]> {
     if (nodes.length === 0) return new Map();
     // A partition that moves already counts as its target's, and owners beyond the factor as none.
-    const previous = plannedOwners(table, copies);
+    const previous = plannedOwners(table, replicaCount);
     const partitionCount = table.partitions.length;
     const leaders = smallestFactor(table);
-    const goal = place({ ...this.ring, partitionCount, nodes, previous, replicationFactor: copies });
+    const goal = place({ ...this.ring, partitionCount, nodes, previous, replicationFactor: replicaCount });
     return new Map(
       goal.flatMap((owners, partition) =>
-        isSame(owners, previous[partition]) && isAsWanted(table.partitions[partition], copies, leaders)
+        isSame(owners, previous[partition]) && isAsWanted(table.partitions[partition], replicaCount, leaders)
           ? []
           : [[partition, owners] as const],
       ),
@@ -184,14 +185,14 @@ export class Rebalancer {
 function inTurn(
   { nodes, partitions }: ClusterTable,
   steps: readonly Step[],
-  standingOf: (nodeId: string) => TargetStanding,
+  statusOf: (nodeId: string) => TargetStatus,
 ): readonly Step[] {
-  const to = (standing: TargetStanding): readonly Step[] =>
-    steps.filter((step) => step.kind === 'move' && standingOf(step.target) === standing);
+  const to = (targetStatus: TargetStatus): readonly Step[] =>
+    steps.filter((step) => step.kind === 'move' && statusOf(step.target) === targetStatus);
   const doubtful = to('doubtful');
   const isTried =
     doubtful.length > 0 &&
-    partitions.some(({ movingTo }) => movingTo !== NO_NODE && standingOf(nodes[movingTo].nodeId) !== 'sound');
+    partitions.some(({ movingTo }) => movingTo !== NO_NODE && statusOf(nodes[movingTo].nodeId) !== 'sound');
   return [...to('sound'), ...(isTried ? [] : doubtful.slice(0, 1))];
 }
 
@@ -200,8 +201,8 @@ function deviates(load: number, share: number): boolean {
 }
 
 /** No more owners than wanted, and led by one that has a copy of every store. */
-function isAsWanted({ owners, primary }: TablePartition, copies: number, leaders: number): boolean {
-  return owners.length <= copies && owners.indexOf(primary) < leaders;
+function isAsWanted({ owners, primary }: TablePartition, replicaCount: number, leaders: number): boolean {
+  return owners.length <= replicaCount && owners.indexOf(primary) < leaders;
 }
 
 /** The same owners and the same primary, which comes first. */

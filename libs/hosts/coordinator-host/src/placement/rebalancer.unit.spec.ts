@@ -9,7 +9,7 @@ import {
   type TableNode,
 } from '#libs/control/cluster';
 import { murmur3Positions } from '#libs/control/ring';
-import type { OwnerStandings, Step } from './rebalance-steps.js';
+import type { OwnerLags, Step } from './rebalance-steps.js';
 import { Rebalancer } from './rebalancer.js';
 
 const PARTITIONS = 64;
@@ -51,7 +51,7 @@ function loads({ nodes, partitions }: ClusterTable): Record<string, number> {
 type PlannedMove = Pick<Extract<Step, { kind: 'move' }>, 'partition' | 'target'>;
 
 /** Sole owners have nobody to be in sync with. */
-const NOBODY: OwnerStandings = {
+const NOBODY: OwnerLags = {
   isServed: () => false,
   isInSync: () => false,
   wrongClocks: () => new Set(),

@@ -112,12 +112,12 @@ describe('any life of a cluster with several copies', () => {
             world.run(each.waitMs);
           }
           heal(world);
-          const copies = (): number =>
+          const replicaCount = (): number =>
             Math.min(Math.max(...world.table.stores.map((store) => store.replicas)), world.nodes.size);
           world.runUntil(
             () =>
               world.isSettled &&
-              world.table.partitions.every(({ owners }) => owners.length === copies()) &&
+              world.table.partitions.every(({ owners }) => owners.length === replicaCount()) &&
               isEven(world.table),
             300_000,
           );

@@ -9,15 +9,15 @@ import { MoveWatch } from './move-watch.js';
 import type { CoordinatorOptions } from '../context/options.js';
 import type { Step } from './rebalance-steps.js';
 import { Rebalancer } from './rebalancer.js';
-import type { ReplicaStandings } from './replica-standings.js';
-import type { StateKeeper } from '../state/state-keeper.js';
+import type { ReplicaLags } from './replica-lags.js';
+import type { StateManager } from '../state/state-manager.js';
 
 const CAUSES_OF_STEPS: ReadonlySet<ClusterEvent['type']> = new Set(['PartitionMoved', 'StoreDefined', 'StoreAltered']);
 
 export interface RebalancingParts {
   readonly options: CoordinatorOptions;
-  readonly keeper: StateKeeper;
-  readonly standings: ReplicaStandings;
+  readonly stateManager: StateManager;
+  readonly replicaLags: ReplicaLags;
   /** For how long a member that is gone has been so. */
   absentMs(nodeId: string, nowMs: number): number;
 }
@@ -39,8 +39,8 @@ export class Rebalancing {
     private readonly parts: RebalancingParts,
     nowMs: number,
   ) {
-    const { options, standings } = parts;
-    this.rebalancer = new Rebalancer(standings, options.ring);
+    const { options, replicaLags } = parts;
+    this.rebalancer = new Rebalancer(replicaLags, options.ring);
     this.moves = new MoveWatch(options.moveTimeoutMs);
     this.failedTargets = new FailedTargets(options.moveRetryMs);
     this.startAtMs = nowMs + options.rebalanceDelayMs;
@@ -56,21 +56,21 @@ export class Rebalancing {
 
   tick(nowMs: number): void {
     for (const { partition, moveId } of this.moves.overdue(nowMs)) {
-      this.parts.keeper.apply({ type: 'AbortMove', partition, moveId, reason: 'no progress in time' });
+      this.parts.stateManager.apply({ type: 'AbortMove', partition, moveId, reason: 'no progress in time' });
     }
     this.takeSteps(nowMs);
   }
 
   takeSteps(nowMs: number): void {
-    const { keeper, options } = this.parts;
-    const { state } = keeper;
+    const { stateManager, options } = this.parts;
+    const { state } = stateManager;
     if (state.table === undefined) return;
     this.dropEnded(state.table, nowMs);
     // Until then operations of some stores are refused: that waits for no delay, and for nobody's leave.
     const returns = Math.max(0, COORDINATOR_BOUNDS.maxReturns - this.changes.size);
     for (const step of this.rebalancer.returns(state.table, returns)) this.take(step, nowMs);
     if (nowMs < this.startAtMs) return;
-    for (const step of this.rebalancer.reliefs(keeper.state.table ?? state.table, this.changesLeft)) {
+    for (const step of this.rebalancer.reliefs(stateManager.state.table ?? state.table, this.changesLeft)) {
       this.take(step, nowMs);
     }
     const moves = options.maxConcurrentMoves - this.moves.count;
@@ -81,11 +81,11 @@ export class Rebalancing {
       changes: Math.max(0, changes),
       onlyDraining: !options.rebalance || state.table.rebalanceStopped === true,
       isLost: (nodeId: string) => this.parts.absentMs(nodeId, nowMs) >= options.replaceAfterMs,
-      standingOf: (nodeId: string) => this.failedTargets.standingOf(nodeId, nowMs),
+      statusOf: (nodeId: string) => this.failedTargets.statusOf(nodeId, nowMs),
     };
-    const { table } = keeper.state;
+    const { table } = stateManager.state;
     if (table !== undefined)
-      for (const step of this.rebalancer.next(keeper.state, table, terms)) this.take(step, nowMs);
+      for (const step of this.rebalancer.next(stateManager.state, table, terms)) this.take(step, nowMs);
   }
 
   private get changesLeft(): number {
@@ -116,17 +116,17 @@ export class Rebalancing {
   }
 
   private take(step: Step, nowMs: number): void {
-    const { keeper } = this.parts;
+    const { stateManager } = this.parts;
     const { partition } = step;
     if (step.kind === 'move') {
-      keeper.apply({ type: 'StartMove', partition, target: step.target, replaces: step.replaces });
+      stateManager.apply({ type: 'StartMove', partition, target: step.target, replaces: step.replaces });
       return;
     }
     const outcome =
       step.kind === 'remove'
-        ? keeper.apply({ type: 'RemoveOwner', partition, nodeId: step.nodeId })
-        : keeper.apply({ type: 'HandBack', partition, epoch: step.epoch, primary: step.primary });
-    const epoch = keeper.state.table?.partitions[partition].epoch;
+        ? stateManager.apply({ type: 'RemoveOwner', partition, nodeId: step.nodeId })
+        : stateManager.apply({ type: 'HandBack', partition, epoch: step.epoch, primary: step.primary });
+    const epoch = stateManager.state.table?.partitions[partition].epoch;
     if (!outcome.ok || outcome.events.length === 0 || epoch === undefined) return;
     this.changes.set(partition, { epoch, untilMs: nowMs + COORDINATOR_BOUNDS.handBackMs });
   }
@@ -135,7 +135,7 @@ export class Rebalancing {
   private dropEnded({ partitions }: ClusterTable, nowMs: number): void {
     for (const [partition, { epoch, untilMs }] of this.changes) {
       const isUnderWay = partitions[partition].epoch === epoch && nowMs < untilMs;
-      if (!isUnderWay || this.parts.standings.isServed(partition)) this.changes.delete(partition);
+      if (!isUnderWay || this.parts.replicaLags.isServed(partition)) this.changes.delete(partition);
     }
   }
 

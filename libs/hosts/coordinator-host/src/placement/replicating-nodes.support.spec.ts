@@ -56,7 +56,7 @@ export class ScriptedNode {
   lagsForEver = false;
   private caughtUpMs = 0;
   private readonly candidacies = new Map<number, Candidacy>();
-  private readonly copies = new Map<number, number>();
+  private readonly replicaCount = new Map<number, number>();
 
   constructor(
     private readonly world: ReplicatingWorld,
@@ -72,7 +72,7 @@ export class ScriptedNode {
   kill(): void {
     this.isAlive = false;
     this.candidacies.clear();
-    this.copies.clear();
+    this.replicaCount.clear();
   }
 
   /** Another process, which has kept its disk and lacks what came meanwhile. */
@@ -109,7 +109,7 @@ export class ScriptedNode {
   private lead(table: ClusterTable, partition: TablePartition, number: number, nowMs: number): void {
     if (table.nodes[partition.primary].nodeId !== this.nodeId) {
       this.candidacies.delete(number);
-      this.copies.delete(number);
+      this.replicaCount.delete(number);
       return;
     }
     const { epoch } = partition;
@@ -147,9 +147,9 @@ export class ScriptedNode {
 
   private copy(table: ClusterTable, partition: TablePartition, number: number, nowMs: number): void {
     const { movingTo, moveId, epoch } = partition;
-    if (movingTo === NO_NODE) return void this.copies.delete(number);
-    const startedMs = this.copies.get(number) ?? nowMs;
-    this.copies.set(number, startedMs);
+    if (movingTo === NO_NODE) return void this.replicaCount.delete(number);
+    const startedMs = this.replicaCount.get(number) ?? nowMs;
+    this.replicaCount.set(number, startedMs);
     const target = this.world.nodes.get(table.nodes[movingTo].nodeId);
     if (nowMs - startedMs < COPY_MS || target?.isThere !== true) return;
     const report = {
@@ -313,7 +313,7 @@ export class ReplicatingWorld {
     return countBy(partitions.map(({ primary }) => nodes[primary].nodeId));
   }
 
-  copies(): Record<string, number> {
+  replicaCount(): Record<string, number> {
     const { nodes, partitions } = this.table;
     return countBy(partitions.flatMap(({ owners }) => owners.map((owner) => nodes[owner].nodeId)));
   }

@@ -7,7 +7,7 @@ export class ReplicationWarning {
 
   constructor(private readonly log: LimitedLog) {}
 
-  look(table: ClusterTable): void {
+  check(table: ClusterTable): void {
     const { wanted, possible, shortage } = replicationShortage(table);
     const warning = shortage && `stores ask for ${wanted} copies, and there can be ${possible}: ${shortage}`;
     if (warning === this.said) return;

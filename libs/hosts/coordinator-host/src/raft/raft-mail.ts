@@ -16,7 +16,7 @@ export type DropReason = 'malformed' | AddressFault | 'not-sent';
 export class RaftMail {
   readonly dropped: Record<DropReason, number> = { malformed: 0, 'other-cluster': 0, 'other-member': 0, 'not-sent': 0 };
 
-  private hasToldOfVersion = false;
+  private hasLoggedVersion = false;
 
   constructor(
     private readonly ports: { readonly bus: Bus; readonly logger: Logger },
@@ -40,15 +40,15 @@ export class RaftMail {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.dropped.malformed++;
-      if (error instanceof UnsupportedVersionError) this.tellOfVersion(error);
+      if (error instanceof UnsupportedVersionError) this.logVersion(error);
     }
     return undefined;
   }
 
   /** Once: a leader of another release goes on all the time. */
-  private tellOfVersion({ message }: UnsupportedVersionError): void {
-    if (!this.hasToldOfVersion)
+  private logVersion({ message }: UnsupportedVersionError): void {
+    if (!this.hasLoggedVersion)
       this.ports.logger.log('ERROR', 'RAFT', `messages to this coordinator are dropped: ${message}`);
-    this.hasToldOfVersion = true;
+    this.hasLoggedVersion = true;
   }
 }

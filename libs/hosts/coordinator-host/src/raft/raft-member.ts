@@ -77,7 +77,7 @@ export class RaftMember {
   private readonly reads = new Map<number, () => void>();
   private lastRead = 0;
   private timer: TimerHandle | undefined;
-  private toldRole: Role = 'follower';
+  private reportedRole: Role = 'follower';
   private isWriting = false;
   private isScheduled = false;
   private isStopped = false;
@@ -278,16 +278,16 @@ export class RaftMember {
       const ready = this.isWriting || !this.node.hasReady() ? undefined : this.node.ready();
       if (ready?.mustSync === true) this.write(ready);
       if (committed.length > 0 && this.apply(committed)) this.parts.listener.onProgress();
-      if (ready === undefined && committed.length === 0) return this.tellRole();
+      if (ready === undefined && committed.length === 0) return this.reportRole();
       if (ready?.mustSync === false) this.carryOut(ready);
     }
   }
 
   /** Reports a role change that produced no other work. */
-  private tellRole(): void {
+  private reportRole(): void {
     const { role } = this.node;
-    if (role === this.toldRole) return;
-    this.toldRole = role;
+    if (role === this.reportedRole) return;
+    this.reportedRole = role;
     this.parts.listener.onProgress();
   }
 

@@ -5,7 +5,7 @@ import type { Bus } from '#libs/foundation/ports';
 import type { RepairAsked } from '#libs/durability/replication';
 import type { Subjects } from '#libs/protocol/wire';
 import { ClusterHistory } from './cluster-history.js';
-import { RepairAsker } from './repair-asker.js';
+import { RepairClient } from './repair-client.js';
 
 export interface ClusterQuestionsParts {
   readonly control: Bus;
@@ -20,17 +20,17 @@ export interface ClusterQuestionsParts {
 
 export class ClusterQuestions {
   private readonly history: ClusterHistory;
-  private readonly repairAsker: RepairAsker;
+  private readonly repairClient: RepairClient;
 
   constructor(private readonly parts: ClusterQuestionsParts) {
     const clusterId = (): string => parts.routing()?.table.clusterId ?? parts.options.clusterId ?? '';
     this.history = new ClusterHistory(parts.control, parts.subjects.events, parts.options, clusterId);
-    this.repairAsker = new RepairAsker({ ...parts, timing: parts.options });
+    this.repairClient = new RepairClient({ ...parts, timing: parts.options });
   }
 
   /** The number of queries in flight. */
   get count(): number {
-    return this.history.count + this.repairAsker.count;
+    return this.history.count + this.repairClient.count;
   }
 
   /** Requests the retained cluster events from a coordinator. Calls back once. */
@@ -42,7 +42,7 @@ export class ClusterQuestions {
 
   /** Requests the repair progress of the storage nodes, and optionally starts a repair. Calls back once. */
   readonly repairs = (begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void =>
-    this.repairAsker.ask(begin, (nodes) => {
+    this.repairClient.ask(begin, (nodes) => {
       onNodes(nodes);
       this.parts.onAnswered();
     });

@@ -105,8 +105,8 @@ const REDIS_WORDS = {
 };
 
 function inRedisWords(fault: string): string {
-  const told = inWordsOf(REDIS_WORDS, fault);
-  return told === fault ? `${inOptionWords(fault)} (STORE ALTER ${DEFAULT_STORE_NAME})` : told;
+  const reported = inWordsOf(REDIS_WORDS, fault);
+  return reported === fault ? `${inOptionWords(fault)} (STORE ALTER ${DEFAULT_STORE_NAME})` : reported;
 }
 
 function isTakenBack(value: string): boolean {

@@ -8,7 +8,7 @@ import type { RestoreMode, RestoreOutcome, RestoreRequest } from '#libs/commands
 import { CURSOR_PREFIX_SPAN, errorText, hexText, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
 import { RespError, type RespValue } from '#libs/protocol/resp';
-import { NodeAsker, type NodeAskerParts } from '../change-feed/node-asker.js';
+import { NodeClient, type NodeClientParts } from '../change-feed/node-client.js';
 
 /** Partitions at once: most of a piece's time goes by waiting for the disk. */
 const PARALLEL = 16;
@@ -18,7 +18,7 @@ const RETRY_MS = 200;
 /** Nothing of such a piece has happened, or it does no harm to do it again. */
 const PASSING = /^(TRYAGAIN|CLUSTERDOWN|TIMEOUT|BUSY|NOREPLICAS) /;
 
-export interface RestoresParts extends NodeAskerParts {
+export interface RestoresParts extends NodeClientParts {
   readonly clock: Clock;
   readonly timers: Timers;
   routing(): RoutingTable | undefined;
@@ -29,10 +29,10 @@ export interface RestoresParts extends NodeAskerParts {
 
 export class Restores {
   private isStopping = false;
-  private readonly asker: NodeAsker;
+  private readonly nodeClient: NodeClient;
 
   constructor(private readonly parts: RestoresParts) {
-    this.asker = new NodeAsker(parts);
+    this.nodeClient = new NodeClient(parts);
   }
 
   /** Calls back once. Where the client has gone, the rest is left as it is. */
@@ -40,7 +40,7 @@ export class Restores {
     const { clock, onAnswer } = this.parts;
     const beganAtMs = clock.monotonicMs();
     const isOver = (): boolean => this.isStopping || isGone();
-    const run = new RestoreRun(this.parts, this.asker, request, isOver);
+    const run = new RestoreRun(this.parts, this.nodeClient, request, isOver);
     const finish = (): void => {
       const tookMs = Math.round(clock.monotonicMs() - beganAtMs);
       onOutcome({ ...run.counts, tookMs, error: run.error });
@@ -69,14 +69,14 @@ class RestoreRun {
 
   constructor(
     private readonly parts: RestoresParts,
-    private readonly asker: NodeAsker,
+    private readonly nodeClient: NodeClient,
     private readonly request: RestoreRequest,
     private readonly isOver: () => boolean,
   ) {}
 
   /** What the time that was asked for is for the storage nodes. */
   findTime(tries: number, done: () => void): void {
-    this.asker.timeMs((nowMs) => {
+    this.nodeClient.timeMs((nowMs) => {
       if (nowMs === undefined && tries > 0 && !this.isOver()) {
         return void this.parts.timers.after(RETRY_MS, () => this.findTime(tries - 1, done));
       }

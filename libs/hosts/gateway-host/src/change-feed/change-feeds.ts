@@ -15,7 +15,7 @@ export class ChangeFeeds {
   private isStopping = false;
 
   constructor(private readonly ports: ReadingPorts) {
-    this.tips = new FeedTips(ports.asker, ports.timers);
+    this.tips = new FeedTips(ports.nodeClient, ports.timers);
   }
 
   /** Calls back once. */
@@ -72,12 +72,12 @@ export class ChangeFeeds {
         again();
       }),
     );
-    const look = (): void => {
+    const check = (): void => {
       if (isOver) return;
       if (clock.monotonicMs() >= endsAtMs || isGone?.() === true) return end();
-      timer = timers.after(Math.min(endsAtMs - clock.monotonicMs(), GONE_CHECK_MS), look);
+      timer = timers.after(Math.min(endsAtMs - clock.monotonicMs(), GONE_CHECK_MS), check);
     };
-    let timer = timers.after(Math.min(endsAtMs - clock.monotonicMs(), GONE_CHECK_MS), look);
+    let timer = timers.after(Math.min(endsAtMs - clock.monotonicMs(), GONE_CHECK_MS), check);
     const giveUp = (): void => {
       isOver = true;
       timer.cancel();
@@ -112,7 +112,7 @@ export class ChangeFeeds {
     const resolve = (): void => {
       const range = ranges[positions.length];
       if (range === undefined) done(positions);
-      else if (range.after === undefined) this.ports.asker.closed(range.store.id, next);
+      else if (range.after === undefined) this.ports.nodeClient.closed(range.store.id, next);
       else next(range.after);
     };
     resolve();

@@ -104,12 +104,12 @@ export class ConsumerGroups {
     const again = (): void => this.readNew(key, request, endsAtMs, isGone, done, hasTime() ? MAX_TRIES : tries - 1);
     this.withGroup(key, done, (group) => {
       const { state, tag } = group;
-      const room = request.isAcknowledged ? request.count : MAX_PENDING - state.pending.length;
-      if (room <= 0) return done({ ok: false, reason: 'full' });
+      const capacity = request.isAcknowledged ? request.count : MAX_PENDING - state.pending.length;
+      if (capacity <= 0) return done({ ok: false, reason: 'full' });
       const leftMs = Math.min(PLACE_KEPT_MS, Math.max(1, endsAtMs - this.monotonicMs()));
       const asked = {
         ranges: [{ store: request.store, after: state.last }],
-        count: Math.min(request.count, room),
+        count: Math.min(request.count, capacity),
         blockMs: request.blockMs === undefined ? undefined : leftMs,
         isGone,
       };

@@ -4,7 +4,7 @@
  */
 import { type ChangeId, earlierId } from '#libs/data/change-feed';
 import type { Timers } from '#libs/foundation/ports';
-import type { NodeAsker } from './node-asker.js';
+import type { NodeClient } from './node-client.js';
 
 const POLL_MS = 20;
 
@@ -17,7 +17,7 @@ export class FeedTips {
   private readonly tips = new Map<number, Tip>();
 
   constructor(
-    private readonly asker: NodeAsker,
+    private readonly nodeClient: NodeClient,
     private readonly timers: Timers,
   ) {}
 
@@ -42,7 +42,7 @@ export class FeedTips {
   private poll(storeId: number, tip: Tip): void {
     if (tip.waiting.size === 0) return void this.tips.delete(storeId);
     const asked = tip.after;
-    this.asker.changes(storeId, asked, (merged) => {
+    this.nodeClient.changes(storeId, asked, (merged) => {
       const hasNews = merged !== undefined && (!merged.ok || merged.count > 0);
       // Somebody may have come meanwhile who waits for earlier ones.
       if (merged?.ok === true && tip.after === asked) tip.after = merged.upTo;

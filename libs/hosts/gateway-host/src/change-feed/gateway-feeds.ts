@@ -7,7 +7,7 @@ import type { Subjects } from '#libs/protocol/wire';
 import { ChangeFeeds } from './change-feeds.js';
 import { ConsumerGroups } from './consumer-groups.js';
 import { GroupEntries } from './group-entries.js';
-import { NodeAsker } from './node-asker.js';
+import { NodeClient } from './node-client.js';
 
 export interface GatewayFeedsParts {
   readonly data: Bus;
@@ -32,7 +32,7 @@ export class GatewayFeeds {
 
   constructor(private readonly parts: GatewayFeedsParts) {
     const { clock, timers } = parts;
-    this.feeds = new ChangeFeeds({ asker: new NodeAsker(parts), clock, timers });
+    this.feeds = new ChangeFeeds({ nodeClient: new NodeClient(parts), clock, timers });
     this.groups = new ConsumerGroups(new GroupEntries(parts), this.feeds, () => clock.monotonicMs());
   }
 

@@ -3,7 +3,7 @@ import { type ChangeId, ChangeReader, compareIds, FIRST_ID, type MergedChanges }
 import type { FeedPart, FeedRange } from '#libs/commands';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
-import type { NodeAsker } from './node-asker.js';
+import type { NodeClient } from './node-client.js';
 
 /** Of one answer to a client. */
 const MAX_PART_BYTES = 4 * 1024 * 1024;
@@ -25,7 +25,7 @@ const MAX_IDLE_MS = 10_000;
 const MAX_SILENT_MS = 5_000;
 
 export interface ReadingPorts {
-  readonly asker: NodeAsker;
+  readonly nodeClient: NodeClient;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -34,7 +34,7 @@ export type RangeOutcome = FeedPart | Extract<MergedChanges, { ok: false }> | un
 
 /** `undefined` where a node does not answer. */
 export function readRange(
-  { asker, clock, timers }: ReadingPorts,
+  { nodeClient, clock, timers }: ReadingPorts,
   { store, until, isSeen = false }: FeedRange,
   after: ChangeId,
   maxCount: number,
@@ -66,7 +66,7 @@ export function readRange(
   const finish = (): void => done({ upTo, changes: found.written(), count });
   const idleMs = (): number => clock.monotonicMs() - movedAtMs;
   const round = (): void =>
-    asker.changes(store.id, upTo, (merged) => {
+    nodeClient.changes(store.id, upTo, (merged) => {
       if (merged === undefined) {
         if (count > 0) return finish();
         if (idleMs() >= MAX_SILENT_MS) return done(undefined);

@@ -78,7 +78,7 @@ export interface CommandContextParts {
   readonly pubsub: PubSub;
 }
 
-/** The context of commands that the gateway answers itself; one object serves all, see {@link aim}. */
+/** The context of commands that the gateway answers itself; one object serves all, see {@link bind}. */
 export class CommandContext implements GatewayContext {
   request!: Request;
   session!: ClientSession;
@@ -120,14 +120,14 @@ export class CommandContext implements GatewayContext {
     return !this.registry.users.isOpen;
   }
 
-  aim(session: GatewaySession, request: Request, wallMs: number): void {
+  bind(session: GatewaySession, request: Request, wallMs: number): void {
     this.target = session;
     this.session = session;
     this.request = request;
     this.nowMs = Math.floor(wallMs);
     this.nowMicros = Math.floor((wallMs - this.nowMs) * 1000);
     this.deferred = undefined;
-    this.channels.aim(session, request);
+    this.channels.bind(session, request);
     this.reply.reset();
     this.reply.version = session.protocol;
   }

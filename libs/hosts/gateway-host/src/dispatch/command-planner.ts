@@ -115,7 +115,7 @@ export class CommandPlanner {
       if (elements === undefined) groups.set(group, [i]);
       else elements.push(i);
     }
-    if (!this.router.room(groups.size)) return answerError(request, 'BUSY');
+    if (!this.router.hasCapacity(groups.size)) return answerError(request, 'BUSY');
     const gather = new Gather(command, version, sink, position, count, this.rng.nextU32());
     for (const elements of groups.values()) {
       const partitions = distinctOf(this.partitions, elements.length, elements);
@@ -139,7 +139,7 @@ export class CommandPlanner {
       if (free.length > 0) groups.push(free);
       for (const partition of partitions) if (this.router.routes.isHeld(partition)) groups.push([partition]);
     }
-    if (!this.router.room(groups.length)) return answerError(request, 'BUSY');
+    if (!this.router.hasCapacity(groups.length)) return answerError(request, 'BUSY');
     if (groups.length === 1 && command.merge !== 'nodes')
       return this.router.sendMulti(sink, position, groups[0], startedMs);
     const gather = new Gather(command, version, sink, position, 0, this.rng.nextU32());

@@ -133,13 +133,13 @@ export class CommandRunner {
   private runHere(session: GatewaySession, command: Command): void {
     const { context, scanner, reply, clock, statistics } = this.parts;
     const modeBefore = session.replyMode;
-    context.aim(session, scanner, clock.wallMs());
+    context.bind(session, scanner, clock.wallMs());
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));
     scanner.authenticated = session.authenticated;
     const deferred = context.takeDeferred();
     if (deferred !== undefined) return this.answerLater(session, command, deferred);
-    if (context.channels.isTelling) return this.tellOfSubscriptions(session);
+    if (context.channels.isConfirming) return this.confirmSubscriptions(session);
     if (reply.length > 0 && reply.buffer[0] === MINUS) statistics.errors[command.id]++;
     if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
       session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
@@ -148,7 +148,7 @@ export class CommandRunner {
   }
 
   /** Messages come as if they were replies, so CLIENT REPLY does not hold back what tells of them. */
-  private tellOfSubscriptions(session: GatewaySession): void {
+  private confirmSubscriptions(session: GatewaySession): void {
     const { context, reply } = this.parts;
     if (session.replyMode === 'skip') session.replyMode = 'on';
     const position = session.takePosition();

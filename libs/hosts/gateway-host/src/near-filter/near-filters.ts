@@ -147,7 +147,7 @@ export class NearFilters {
     for (let i = 0; i < partitionCount && quota > 0; i++) {
       const partition = (cursor + i) % partitionCount;
       if (routing.servingOf[partition] === NO_NODE || !store.isDue(partition, nowMs)) continue;
-      if (!this.memory.mayFetch || this.router.isSaturated || !this.router.room(1)) return;
+      if (!this.memory.mayFetch || this.router.isSaturated || !this.router.hasCapacity(1)) return;
       quota--;
       this.cursor = (partition + 1) % partitionCount;
       this.ask(store, partition, routing.epochOf[partition], nowMs);

@@ -21,7 +21,7 @@ export class NearMemory {
   }
 
   /** Whether notes may take their next step. */
-  get hasRoomForNotes(): boolean {
+  get hasCapacityForNotes(): boolean {
     return this.usedBytes + LARGEST_NOTES_BYTES <= this.limitBytes;
   }
 

@@ -142,7 +142,7 @@ export class NearStore implements ReplySink {
   }
 
   private noteIn(notes: HashNotes | undefined, hash: number, low: number): void {
-    if (notes !== undefined) this.account(notes.add(hash, low, this.memory.hasRoomForNotes));
+    if (notes !== undefined) this.account(notes.add(hash, low, this.memory.hasCapacityForNotes));
   }
 
   private account(bytes: number): boolean {

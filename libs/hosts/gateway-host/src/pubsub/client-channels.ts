@@ -8,7 +8,7 @@ import type { PubSub } from './pubsub.js';
 /** Channels for the client whose command is under way; one object serves all. */
 export class ClientChannels implements Channels {
   /** The command's answer tells of subscriptions: it goes out whatever the client's reply mode is. */
-  isTelling = false;
+  isConfirming = false;
   private session!: GatewaySession;
   private request!: Request;
 
@@ -17,10 +17,10 @@ export class ClientChannels implements Channels {
     private readonly reply: ReplyWriter,
   ) {}
 
-  aim(session: GatewaySession, request: Request): void {
+  bind(session: GatewaySession, request: Request): void {
     this.session = session;
     this.request = request;
-    this.isTelling = false;
+    this.isConfirming = false;
   }
 
   refusal(kind: SubscriptionKind, names: readonly string[]): string | undefined {
@@ -28,12 +28,12 @@ export class ClientChannels implements Channels {
   }
 
   subscribe(kind: SubscriptionKind, name: string): void {
-    this.isTelling = true;
+    this.isConfirming = true;
     this.pubsub.subscribe(this.session, kind, name);
   }
 
   unsubscribe(kind: SubscriptionKind, name: string): void {
-    this.isTelling = true;
+    this.isConfirming = true;
     this.pubsub.unsubscribe(this.session, kind, name);
   }
 

@@ -1,5 +1,5 @@
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import { BOUNDS, ByteWriter, errorText, type ErrorCode, hasRoomAround, latin1Bytes } from '#libs/foundation/kernel';
+import { BOUNDS, ByteWriter, errorText, type ErrorCode, hasHeadroom, latin1Bytes } from '#libs/foundation/kernel';
 import type { Bus, BusMessage, Clock, Rng } from '#libs/foundation/ports';
 import {
   appendOperation,
@@ -65,7 +65,7 @@ export class OperationRouter {
     return this.operations.isFull || this.links.inFlightBytes > this.options.linkCreditBytes * this.links.count;
   }
 
-  room(operations: number): boolean {
+  hasCapacity(operations: number): boolean {
     return this.operations.count + operations <= this.operations.capacity;
   }
 
@@ -108,7 +108,7 @@ export class OperationRouter {
   /** Keeps one partition's share of a rejected operation, in the order of the original. */
   holdShare(plan: RejectedPlan, sink: ReplySink, position: number, partition: number): void {
     const { operations } = this;
-    if (!this.room(1)) return this.answerError(sink, position, 'BUSY');
+    if (!this.hasCapacity(1)) return this.answerError(sink, position, 'BUSY');
     const slot = operations.allocate(sink, position, plan.commandId, partition, plan.startedMs, plan.ordinal);
     this.routes.hold(partition, this.clock.monotonicMs() + this.options.retryMs);
     this.hold(slot, this.encodeRecord(partition));
@@ -338,7 +338,7 @@ export class OperationRouter {
     operations.records[slot] = undefined;
     this.statistics.retries++;
     // Only records of large commands of one key have it: others came the common way, and keep to it.
-    if (hasRoomAround(record)) return this.large.place(slot, record, nowMs);
+    if (hasHeadroom(record)) return this.large.place(slot, record, nowMs);
     const { epochOf } = this.routing as RoutingTable;
     const deadlineMs = Math.max(1, operations.startedMs[slot] + this.options.requestTimeoutMs - nowMs);
     const generation = this.routes.generation[partition];

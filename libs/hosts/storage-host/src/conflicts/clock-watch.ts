@@ -44,7 +44,7 @@ export class ClockWatch {
   private askedAtMs = 0;
   private wrongAtMs = 0;
   private turn = 0;
-  private isTold = false;
+  private isLogged = false;
 
   constructor(private readonly parts: ClockWatchParts) {
     this.prober = new Prober(parts.ports.control, parts.cluster);
@@ -67,7 +67,7 @@ export class ClockWatch {
       const { nodeId, incarnation } = others[(first + i) % others.length];
       this.compare(nodeId, incarnation, (comparison) => {
         if (comparison !== undefined) found.push(comparison);
-        if (--left === 0 && found.length > 0) this.judge(found);
+        if (--left === 0 && found.length > 0) this.check(found);
       });
     }
   }
@@ -85,7 +85,7 @@ export class ClockWatch {
     });
   }
 
-  private judge(found: readonly Comparison[]): void {
+  private check(found: readonly Comparison[]): void {
     const { maxSkewMs } = this.parts;
     const differences = found.map(({ aheadMs }) => aheadMs);
     this.aheadMs = median(differences);
@@ -93,9 +93,9 @@ export class ClockWatch {
     this.note(errorMs);
     this.follow(found.filter(({ aheadMs }) => Math.abs(aheadMs - errorMs) <= maxSkewMs));
     const isSkewed = Math.abs(this.aheadMs) > maxSkewMs;
-    if (isSkewed === this.isTold) return;
-    this.isTold = isSkewed;
-    this.tell(isSkewed);
+    if (isSkewed === this.isLogged) return;
+    this.isLogged = isSkewed;
+    this.report(isSkewed);
   }
 
   private note(errorMs: number): void {
@@ -114,7 +114,7 @@ export class ClockWatch {
     this.parts.turns.witness(Math.max(0, ...right.map(({ turnMs }) => turnMs)), 0);
   }
 
-  private tell(isSkewed: boolean): void {
+  private report(isSkewed: boolean): void {
     const { ports, nodeId, cluster } = this.parts;
     const { aheadMs } = this;
     const difference = `${Math.abs(aheadMs)} ms ${aheadMs > 0 ? 'ahead of' : 'behind'} most storage nodes`;

@@ -28,10 +28,10 @@ function watchBeside(...othersAheadMs: number[]) {
   });
   /** Of others' changes, beside their own times. */
   const turnsAheadMs = othersAheadMs.map(() => 0);
-  const told: string[] = [];
+  const reported: string[] = [];
   bench.coordinator.subscribe(SUBJECTS.clusterEvents, ({ payload }) => {
     const notice = decodeEventNotice(payload);
-    if (notice?.name === 'ClockSkewed') told.push(`${notice.fields.nodeId} ${notice.fields.aheadMs}`);
+    if (notice?.name === 'ClockSkewed') reported.push(`${notice.fields.nodeId} ${notice.fields.aheadMs}`);
   });
   const ports = { control: network.bus(), clock, logger } as unknown as StoragePorts;
   const turns = new TurnClock(clock);
@@ -41,84 +41,84 @@ function watchBeside(...othersAheadMs: number[]) {
     nodes: nodeIds.map((nodeId, index) => ({ ...NODE, nodeId, incarnation: index + 1 })),
   };
   const routing = new RoutingTable(table);
-  const look = (): void => {
+  const check = (): void => {
     time.advance(10_000);
     watch.tick(routing);
     network.settle();
   };
   const changesAheadMs = (): number => turns.nowMs() - time.wallMs();
-  return { watch, clock, told, look, turnsAheadMs, changesAheadMs };
+  return { watch, clock, reported, check, turnsAheadMs, changesAheadMs };
 }
 
 describe('the watch over the clock', () => {
   it('tells once that the clock differs from those of most others, and again after it was right', () => {
-    const { watch, clock, told, look } = watchBeside(0, 10, 20, 90_000);
-    look();
-    expect([watch.aheadMs, told]).toEqual([-10, []]);
+    const { watch, clock, reported, check } = watchBeside(0, 10, 20, 90_000);
+    check();
+    expect([watch.aheadMs, reported]).toEqual([-10, []]);
     clock.aheadMs = 2_000;
-    look();
-    look();
-    expect([watch.aheadMs, told]).toEqual([1_980, ['s1 1980']]);
+    check();
+    check();
+    expect([watch.aheadMs, reported]).toEqual([1_980, ['s1 1980']]);
     clock.aheadMs = 0;
-    look();
+    check();
     clock.aheadMs = -700;
-    look();
-    expect(told).toEqual(['s1 1980', 's1 -710']);
+    check();
+    expect(reported).toEqual(['s1 1980', 's1 -710']);
   });
 
   it('calls the time wrong where it differs from that of most nodes, until it has been right for a minute', () => {
-    const { watch, clock, look } = watchBeside(0, 10);
-    look();
+    const { watch, clock, check } = watchBeside(0, 10);
+    check();
     expect(watch.errorMs).toBeUndefined();
     clock.aheadMs = 3_600_000;
-    look();
+    check();
     expect(watch.errorMs).toBe(3_599_990);
     clock.aheadMs = 0;
-    for (let seconds = 10; seconds < 60; seconds += 10) look();
+    for (let seconds = 10; seconds < 60; seconds += 10) check();
     expect([watch.aheadMs, watch.errorMs]).toEqual([0, 3_599_990]);
-    look();
+    check();
     expect(watch.errorMs).toBeUndefined();
   });
 
   it.each([-3_600_000, 3_600_000])('is right beside one node whose clock is off by %d ms', (aheadMs) => {
-    const { watch, told, look } = watchBeside(0, aheadMs);
-    look();
-    expect([watch.aheadMs, watch.errorMs, told]).toEqual([0, undefined, []]);
+    const { watch, reported, check } = watchBeside(0, aheadMs);
+    check();
+    expect([watch.aheadMs, watch.errorMs, reported]).toEqual([0, undefined, []]);
   });
 
   it('tells that two clocks differ, and calls none of them wrong', () => {
-    const { watch, told, look } = watchBeside(-2_000);
-    look();
-    expect([watch.errorMs, told]).toEqual([undefined, ['s1 2000']]);
+    const { watch, reported, check } = watchBeside(-2_000);
+    check();
+    expect([watch.errorMs, reported]).toEqual([undefined, ['s1 2000']]);
   });
 
   it('gives changes as late times as nodes do whose time is right, and follows no other', () => {
-    const { look, turnsAheadMs, changesAheadMs } = watchBeside(0, 0, 90_000);
-    look();
+    const { check, turnsAheadMs, changesAheadMs } = watchBeside(0, 0, 90_000);
+    check();
     expect(changesAheadMs()).toBe(0);
     turnsAheadMs[1] = 60_000;
-    look();
+    check();
     expect(changesAheadMs()).toBe(60_000);
   });
 
   it('is not compared with nodes of an earlier release, which tell no times of changes', () => {
-    const { watch, told, look, turnsAheadMs } = watchBeside(90_000, 90_000);
+    const { watch, reported, check, turnsAheadMs } = watchBeside(90_000, 90_000);
     turnsAheadMs.fill(-Infinity);
-    look();
-    expect([watch.aheadMs, watch.errorMs, told]).toEqual([0, undefined, []]);
+    check();
+    expect([watch.aheadMs, watch.errorMs, reported]).toEqual([0, undefined, []]);
   });
 
   it('gives changes the times of others while its own is behind', () => {
-    const { clock, look, changesAheadMs } = watchBeside(0, 0);
+    const { clock, check, changesAheadMs } = watchBeside(0, 0);
     clock.aheadMs = -3_600_000;
-    look();
+    check();
     expect(changesAheadMs()).toBe(0);
   });
 
   it('says nothing where there is nobody to compare with', () => {
-    const { watch, clock, told, look } = watchBeside();
+    const { watch, clock, reported, check } = watchBeside();
     clock.aheadMs = 2_000;
-    look();
-    expect([watch.aheadMs, told]).toEqual([0, []]);
+    check();
+    expect([watch.aheadMs, reported]).toEqual([0, []]);
   });
 });

@@ -153,8 +153,8 @@ describe('a primary that was cut off while it took writes at ONE', () => {
     split.run('s2', [['set', 'early', 'late']]);
     const changes = split.changesAt('s2');
     split.comeBack('s1');
-    const told = changes.map(({ cause, key, value, old_value }) => [cause, key, value, old_value]);
-    expect(told.sort()).toEqual([
+    const reported = changes.map(({ cause, key, value, old_value }) => [cause, key, value, old_value]);
+    expect(reported.sort()).toEqual([
       ['set', 'alone', 'kept', undefined],
       ['set', 'early', 'late', 'lost'],
     ]);

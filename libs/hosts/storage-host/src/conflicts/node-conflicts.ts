@@ -15,7 +15,7 @@ import type { StoragePorts } from '../context/storage-ports.js';
 import { ClockWatch } from './clock-watch.js';
 import { ConflictWriter } from './conflict-writer.js';
 import { Reconciler } from './reconciler.js';
-import { SuffixLender } from './suffix-lender.js';
+import { SuffixSender } from './suffix-sender.js';
 
 export interface NodeConflictsParts {
   readonly ports: StoragePorts;
@@ -70,10 +70,10 @@ export class NodeConflicts implements DivergenceResolver {
     const { ports, options, subjects, stores, replication } = this.parts;
     const { records } = replication;
     const { data } = ports;
-    const lender = new SuffixLender({ positions: stores.positions, maxPayloadBytes: data.maxPayloadBytes, records });
+    const sender = new SuffixSender({ positions: stores.positions, maxPayloadBytes: data.maxPayloadBytes, records });
     return data.subscribe(subjects.suffixOf(options.nodeId), ({ payload, replyTo }) => {
       if (replyTo === undefined) return;
-      replication.handleMessage(() => lender.answer(payload, (frame) => data.publish(replyTo, frame)));
+      replication.handleMessage(() => sender.answer(payload, (frame) => data.publish(replyTo, frame)));
     });
   }
 

@@ -66,7 +66,7 @@ export class Reconciler {
     const { positions } = parts.stores;
     if (last.epoch === 0 || contains(positions.vector(group), last)) return true;
     if (!parts.leads(group)) {
-      this.tellLoss(group, peer, 'no-primary');
+      this.logLoss(group, peer, 'no-primary');
       return true;
     }
     const known = settled.get(nameOf(group, peer));
@@ -145,14 +145,14 @@ export class Reconciler {
     const { group, peer, last, loss, counts, unacknowledged } = reconciliation;
     this.active.delete(group);
     this.settled.set(nameOf(group, peer), { last, untilMs: this.nowMs + REMEMBERED_MS });
-    if (loss !== undefined) this.tellLoss(group, peer, loss);
+    if (loss !== undefined) this.logLoss(group, peer, loss);
     else if (Object.values(counts).some((count) => count > 0) || unacknowledged > 0) {
-      this.tellSettled(group, peer, counts, unacknowledged);
+      this.logSettled(group, peer, counts, unacknowledged);
     }
     this.parts.resume(group, peer);
   }
 
-  private tellSettled(group: number, peer: string, counts: Reconciliation['counts'], unacknowledged: number): void {
+  private logSettled(group: number, peer: string, counts: Reconciliation['counts'], unacknowledged: number): void {
     const partition = partitionOf(group);
     const { ports, nodeId } = this.parts;
     const details = { partition, from: peer, ...counts, unacknowledged };
@@ -171,7 +171,7 @@ export class Reconciler {
     });
   }
 
-  private tellLoss(group: number, peer: string, reason: LossReason | 'no-primary'): void {
+  private logLoss(group: number, peer: string, reason: LossReason | 'no-primary'): void {
     const partition = partitionOf(group);
     const { ports, nodeId } = this.parts;
     this.losses.set(reason, (this.losses.get(reason) ?? 0) + 1);

@@ -56,7 +56,7 @@ export class PartitionOwnership {
   }
 
   /** Whether an operation that was routed under `epoch` may run here. */
-  judge(partition: number, epoch: number): RouteVerdict {
+  check(partition: number, epoch: number): RouteVerdict {
     if (partition >= this.partitionCount) return 'stale';
     const own = this.epochs[partition];
     const state = this.states[partition];

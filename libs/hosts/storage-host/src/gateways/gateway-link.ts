@@ -68,12 +68,12 @@ export class GatewayLink {
   }
 
   /** Whether the reader's operation may run, by the epochs of all its partitions and the fences. */
-  judge(reader: OperationsReader, ownership: PartitionOwnership): RouteVerdict {
-    let verdict = ownership.judge(reader.partition, reader.epoch);
+  check(reader: OperationsReader, ownership: PartitionOwnership): RouteVerdict {
+    let verdict = ownership.check(reader.partition, reader.epoch);
     if (verdict === 'serve' && this.isFenced(reader.partition, reader.generation)) verdict = 'stale';
     for (let i = 0; i < reader.routeCount && verdict === 'serve'; i++) {
       const partition = reader.routePartition(i);
-      verdict = ownership.judge(partition, reader.routeEpoch(i));
+      verdict = ownership.check(partition, reader.routeEpoch(i));
       if (verdict === 'serve' && this.isFenced(partition, reader.routeGeneration(i))) verdict = 'stale';
     }
     return verdict;

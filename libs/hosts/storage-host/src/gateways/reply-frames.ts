@@ -18,8 +18,9 @@ export class ReplyFrames {
   constructor(private readonly bus: Bus) {}
 
   /** The written frame; a large one keeps the writer's buffer, which the writer leaves at its next reset. */
-  copy({ buffer, length, lent, lentAt }: ReplyWriter): Frame {
-    if (lent.length > 0) return new SplitFrame([buffer.slice(0, lentAt), lent, buffer.slice(lentAt, length)]);
+  copy({ buffer, length, zeroCopyPiece, zeroCopyAt }: ReplyWriter): Frame {
+    if (zeroCopyPiece.length > 0)
+      return new SplitFrame([buffer.slice(0, zeroCopyAt), zeroCopyPiece, buffer.slice(zeroCopyAt, length)]);
     if (length > BOUNDS.largeBytes) return buffer.subarray(0, length);
     if (this.unreadBytes > 0 && this.bus.isDrained) this.takeBack();
     return this.slab.copy(buffer, length);

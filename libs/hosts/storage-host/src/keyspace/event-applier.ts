@@ -8,7 +8,7 @@ import {
   type KeyedBody,
   type KeyedBodyReader,
 } from '#libs/data/events';
-import { assert, BOUNDS, DecodeError, hasRoomAround } from '#libs/foundation/kernel';
+import { assert, BOUNDS, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -66,7 +66,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
       const isZeroCopy =
         bodyLength >= BOUNDS.largeBytes &&
         bodyOffset + bodyLength === buffer.length &&
-        hasRoomAround(buffer) &&
+        hasHeadroom(buffer) &&
         store.tier === undefined;
       const isStored = isZeroCopy
         ? store.entries.setKept(partition, version, buffer, bodyOffset, bodyLength, timeMs)
@@ -137,12 +137,12 @@ export class EventApplier implements EventVisitor<boolean, number> {
   }
 
   /** Valid only in a node's own log, where replay handles it. */
-  onCopyBegun(record: EventRecord): never {
+  onSnapshotBegun(record: EventRecord): never {
     return reject(record);
   }
 
   /** Valid only in a node's own log, where replay handles it. */
-  onCopyEnded(record: EventRecord): never {
+  onSnapshotEnded(record: EventRecord): never {
     return reject(record);
   }
 

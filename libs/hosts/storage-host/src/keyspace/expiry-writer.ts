@@ -5,7 +5,7 @@ import type { StoreShards } from '../stores/store-shards.js';
 import { ENTRY_OVERHEAD_BYTES } from './write-admission.js';
 
 /** The most memory that a new expiry needs. A longer entry has its own block, which is reused. */
-const MAX_ROOM_BYTES = 4 * 1024;
+const MAX_EXTRA_BYTES = 4 * 1024;
 
 /** Changes the expiry of an entry and records the event. A full store has a memory reserve for this. */
 export class ExpiryWriter {
@@ -35,7 +35,7 @@ export class ExpiryWriter {
     // The failed attempt may have cleaned pages and moved the entry.
     const moved = store.engine.find(partition, database, key, keyOffset, keyLength);
     store.read(moved, this.entry);
-    const bytes = Math.min(keyLength + this.entry.valueLength + ENTRY_OVERHEAD_BYTES, MAX_ROOM_BYTES);
+    const bytes = Math.min(keyLength + this.entry.valueLength + ENTRY_OVERHEAD_BYTES, MAX_EXTRA_BYTES);
     return this.pressured.applyExpiry(store, bytes, nowMs, () => {
       // Freeing memory may have moved or evicted the entry.
       const found = store.engine.find(partition, database, key, keyOffset, keyLength);

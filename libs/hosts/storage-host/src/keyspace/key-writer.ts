@@ -190,7 +190,7 @@ export class KeyWriter {
       length,
     );
     const { engine, entries, marks } = store;
-    const isUnderPressure = engine.usedBytes >= marks.tightBytes || bodyLength > marks.largestEntryBytes;
+    const isUnderPressure = engine.usedBytes >= marks.pressureBytes || bodyLength > marks.largestEntryBytes;
     const { buffer: records } = batch.writer;
     if (!isUnderPressure && entries.set(partition, sequence & 0xffff, records, bodyAt, bodyLength, nowMs)) {
       batch.end();

@@ -29,7 +29,7 @@ export interface StorageKeyspaceParts {
 
 /**
  * The keyspace that commands use on a storage node. It delegates to {@link KeyLookup}, {@link KeyExpiry},
- * {@link KeyScanner} and {@link KeyWriter}. One instance serves all operations: call {@link aim} before each.
+ * {@link KeyScanner} and {@link KeyWriter}. One instance serves all operations: call {@link bind} before each.
  */
 export class StorageKeyspace implements Keyspace {
   readonly scope: OperationScope;
@@ -53,7 +53,7 @@ export class StorageKeyspace implements Keyspace {
   }
 
   /** Binds the keyspace to an operation on one partition. {@link addPartition} adds more. */
-  aim(store: StoreShards, request: Request, database: number, partition: number, nowMs: number): void {
+  bind(store: StoreShards, request: Request, database: number, partition: number, nowMs: number): void {
     this.scope.bind(store, request, database, partition, nowMs);
     this.admission.reset();
   }
@@ -63,8 +63,8 @@ export class StorageKeyspace implements Keyspace {
   }
 
   /** Whether the operation must run again once memory is free. If so, it changed nothing and its reply is void. */
-  get awaitsRoom(): boolean {
-    return this.admission.awaitsRoom;
+  get awaitsMemory(): boolean {
+    return this.admission.awaitsMemory;
   }
 
   lookup(keyIndex: number): EntryRef {

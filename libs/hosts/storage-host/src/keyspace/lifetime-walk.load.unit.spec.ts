@@ -138,7 +138,7 @@ describe('where there are copies', () => {
     return cluster;
   }
 
-  function limitLives({ bench }: ReplicatedBench, maxTtlMs: number): void {
+  function limitTtls({ bench }: ReplicatedBench, maxTtlMs: number): void {
     bench.stores = [{ ...DEFAULT_STORE, replicas: 3, timestamps: true, maxTtlMs }];
     bench.publishTable();
   }
@@ -146,14 +146,14 @@ describe('where there are copies', () => {
   it('a lowered longest lifetime removes them too', () => {
     const cluster = filled();
     expect(cluster.entries('s3')).toBe(2_000);
-    limitLives(cluster, 500);
+    limitTtls(cluster, 500);
     cluster.wait(1_000);
     expect(['s1', 's2', 's3'].map((node) => cluster.entries(node))).toEqual([0, 0, 0]);
   });
 
   it('a new primary goes on where the old one ended in the middle', () => {
     const cluster = filled();
-    limitLives(cluster, 500);
+    limitTtls(cluster, 500);
     cluster.bench.kill('s1');
     expect(cluster.entries('s2')).toBe(2_000);
     cluster.lead('s2');

@@ -54,7 +54,7 @@ export class TierGate {
     /** Executes what waits for a key. */
     private readonly wake: (name: string) => void,
   ) {
-    disk.onRoom = () => this.goOn();
+    disk.onCapacity = () => this.resume();
   }
 
   /** `done`: the operation may be executed. Otherwise it has to wait, or is answered with an error. */
@@ -164,20 +164,20 @@ export class TierGate {
   private bringBack(lookup: Lookup): 'done' | 'wait-disk' | ErrorCode {
     let wanted = this.keysOnDisk(lookup);
     // A single key makes its room as it comes.
-    let goesOn = wanted.length > 0 && lookup.keys.length > 1;
-    while (goesOn) {
+    let continues = wanted.length > 0 && lookup.keys.length > 1;
+    while (continues) {
       const before = wanted.length;
-      const hasRoom = this.makeRoom(lookup, wanted);
+      const hasCapacity = this.freeMemory(lookup, wanted);
       // Also where there is too little room for all together, some may have made way.
       wanted = this.keysOnDisk(lookup);
-      goesOn = hasRoom && wanted.length > before;
+      continues = hasCapacity && wanted.length > before;
     }
     return wanted.length === 0 ? 'done' : this.putAllBack(lookup, wanted);
   }
 
-  private makeRoom({ store, nowMs }: Lookup, wanted: readonly KeyOnDisk[]): boolean {
+  private freeMemory({ store, nowMs }: Lookup, wanted: readonly KeyOnDisk[]): boolean {
     const bytes = wanted.reduce((sum, { length, diskKey: key }) => sum + length + key.length + ENTRY_BYTES, 0);
-    return this.pressured.makeRoom(store, bytes, nowMs);
+    return this.pressured.freeMemory(store, bytes, nowMs);
   }
 
   private putAllBack(lookup: Lookup, wanted: readonly KeyOnDisk[]): 'done' | 'wait-disk' | ErrorCode {
@@ -239,11 +239,13 @@ export class TierGate {
     const apply = (): boolean =>
       tier.find(partition, database, buffer, offset, length) === ABSENT ||
       store.entries.set(partition, version, writer.buffer, 0, writer.length, nowMs);
-    const isTight = store.engine.usedBytes >= store.marks.backPressureBytes;
-    return (!isTight && apply()) || this.pressured.makeRoomAndApply(store, writer.length, nowMs, apply) === 'made';
+    const isUnderPressure = store.engine.usedBytes >= store.marks.backPressureBytes;
+    return (
+      (!isUnderPressure && apply()) || this.pressured.freeMemoryAndApply(store, writer.length, nowMs, apply) === 'made'
+    );
   }
 
-  private goOn(): void {
+  private resume(): void {
     if (this.stalled.size === 0) return;
     const names = this.stalled;
     this.stalled = new Set();

@@ -2,7 +2,7 @@ import { ABSENT } from '#libs/commands';
 import { EntryView } from '#libs/data/engine';
 import { BOUNDS, errorText, type ErrorCode } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { AwaitableRoom } from '../memory/awaited-room.js';
+import type { AwaitableMemory } from '../memory/memory-waiters.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import { keyName } from '../stores/key-name.js';
 import type { OperationScope } from './operation-scope.js';
@@ -21,7 +21,7 @@ export class WriteAdmission {
   /** Whether the operation has changed anything. Once it has, it can no longer wait and be retried. */
   hasChanged = false;
   /** Whether the operation must run again once memory is free. */
-  awaitsRoom = false;
+  awaitsMemory = false;
   private readonly entry = new EntryView();
 
   constructor(
@@ -33,7 +33,7 @@ export class WriteAdmission {
   /** Prepares for the next operation. */
   reset(): void {
     this.hasChanged = false;
-    this.awaitsRoom = false;
+    this.awaitsMemory = false;
   }
 
   /** Also writes the error reply if the key is too long. */
@@ -51,7 +51,7 @@ export class WriteAdmission {
     const bytes = payloadBytes + ENTRY_OVERHEAD_BYTES;
     // Check the whole entry first, so that nothing is evicted for an entry that can never fit.
     if (bytes > store.marks.largestEntryBytes) return this.refuse('too large', payloadBytes, keyIndex);
-    if (store.hasRoomFor(bytes)) return true;
+    if (store.hasCapacityFor(bytes)) return true;
     const growth = this.growthOf(keyIndex, valueLength);
     const outcome = growth === 0 ? 'made' : this.pressured.awaited.make(store, growth, nowMs);
     // The entry may fit even if nothing can be evicted.
@@ -71,7 +71,7 @@ export class WriteAdmission {
       if (entryBytes > store.marks.largestEntryBytes) return this.refuse('too large', payloadBytes, i);
       bytes += entryBytes;
     }
-    if (store.hasRoomFor(bytes)) return true;
+    if (store.hasCapacityFor(bytes)) return true;
 
     let totalGrowth = 0;
     let growingEntries = 0;
@@ -82,12 +82,12 @@ export class WriteAdmission {
     }
     if (totalGrowth === 0) return true;
     const grainBytes = Math.min(growingEntries, ownership.partitionCount) * PARTITION_GRAIN_BYTES;
-    const outcome = this.pressured.makeRoomForAll(store, totalGrowth, grainBytes, nowMs, !this.hasChanged);
+    const outcome = this.pressured.freeMemoryForAll(store, totalGrowth, grainBytes, nowMs, !this.hasChanged);
     return outcome === 'made' || this.refuse(outcome, totalGrowth, 1, 'ENTRIES_TOO_LARGE');
   }
 
   /** Handles a write of `bytes` that does not fit: makes the operation wait, or writes the error reply. */
-  refuse(outcome: AwaitableRoom, bytes: number, keyIndex: number, tooLarge: ErrorCode = 'ENTRY_TOO_LARGE'): false {
+  refuse(outcome: AwaitableMemory, bytes: number, keyIndex: number, tooLarge: ErrorCode = 'ENTRY_TOO_LARGE'): false {
     const { scope, reply } = this;
     const { store, request, database } = scope;
     const { definition, statistics } = store;
@@ -95,7 +95,7 @@ export class WriteAdmission {
       const { buffer, offsets, lengths } = request;
       const name = keyName(definition.id, database, buffer, offsets[keyIndex], lengths[keyIndex]);
       this.pressured.awaited.add(name, store, bytes);
-      this.awaitsRoom = true;
+      this.awaitsMemory = true;
     } else if (outcome === 'busy') {
       reply.error(errorText('NODE_BUSY'));
     } else {

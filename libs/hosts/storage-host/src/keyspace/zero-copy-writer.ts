@@ -1,6 +1,6 @@
 import { entryBodyLength, VALUE_TYPE, writeEntryHead } from '#libs/data/engine';
 import { EVENT_KINDS, type EventBatch } from '#libs/data/events';
-import { BOUNDS, hasRoomAround } from '#libs/foundation/kernel';
+import { BOUNDS, hasHeadroom } from '#libs/foundation/kernel';
 import type { OperationScope } from './operation-scope.js';
 import type { WriteAdmission } from './write-admission.js';
 
@@ -25,13 +25,13 @@ export class ZeroCopyWriter {
     const { batch } = this;
     const { store, request, partition, nowMs } = this.scope;
     const { buffer, offsets, lengths } = request;
-    if (!hasRoomAround(buffer) || store.tier !== undefined) return false;
+    if (!hasHeadroom(buffer) || store.tier !== undefined) return false;
     // The bytes before the value get overwritten. A short prefix has been copied already, but a long one may contain
     // an earlier value that was stored in place.
     if (offset >= BOUNDS.largeBytes) return false;
     const keyLength = lengths[keyIndex];
     const bodyLength = entryBodyLength(database, keyLength, length, expiresAtMs);
-    if (store.engine.usedBytes >= store.marks.tightBytes || bodyLength > store.marks.largestEntryBytes) return false;
+    if (store.engine.usedBytes >= store.marks.pressureBytes || bodyLength > store.marks.largestEntryBytes) return false;
 
     this.admission.hasChanged = true;
     buffer.copyWithin(offset - keyLength, offsets[keyIndex], offsets[keyIndex] + keyLength);

@@ -42,10 +42,10 @@ export class MemorySlices {
   private slice(): void {
     const { awaited } = this.memory;
     const endMs = this.clock.monotonicMs() + SLICE_MS;
-    const goesOn = this.memory.shrinkSlice(this.shardTimeMs(), () => this.clock.monotonicMs() >= endMs);
+    const continues = this.memory.shrinkSlice(this.shardTimeMs(), () => this.clock.monotonicMs() >= endMs);
     this.next = undefined;
     this.afterSlice();
-    awaited.retry(goesOn);
-    if (goesOn || !awaited.isEmpty) this.soon();
+    awaited.retry(continues);
+    if (continues || !awaited.isEmpty) this.soon();
   }
 }

@@ -6,7 +6,7 @@ import { MemoryRig, OK, OOM, storeOf } from './memory-rig.support.spec.js';
 import { MIB } from '../storage-bench.support.spec.js';
 
 /** A node whose first store holds nearly all of its memory in short entries. */
-function lentNode(overrides: Partial<StoreOverrides> = {}): MemoryRig {
+function overcommittedNode(overrides: Partial<StoreOverrides> = {}): MemoryRig {
   const rig = new MemoryRig([storeOf('general'), storeOf('general', overrides, 1)], { nodeMemoryBytes: 2 * MIB });
   expect(rig.fill(37_000, 40, 'a', 0)).toEqual([]);
   return rig;
@@ -14,28 +14,28 @@ function lentNode(overrides: Partial<StoreOverrides> = {}): MemoryRig {
 
 describe('a store that shares a full node with one of smaller entries', () => {
   it.each([200, 1_000, 8_000, 60_000])('may write values of %i bytes, for which the lender pays', (bytes) => {
-    const rig = lentNode();
+    const rig = overcommittedNode();
     expect(rig.store(0).engine.usedBytes).toBeGreaterThan(1.75 * MIB);
-    const evictedOfLender = rig.store(0).statistics.evicted.node;
+    const evictedFromDonor = rig.store(0).statistics.evicted.node;
     expect(rig.fill(Math.ceil((0.6 * MIB) / bytes), bytes, 'b', 1)).toEqual([]);
     expect(rig.store(1).engine.stats().entries).toBe(Math.ceil((0.6 * MIB) / bytes));
-    expect(rig.store(0).statistics.evicted.node).toBeGreaterThan(evictedOfLender + 4_000);
+    expect(rig.store(0).statistics.evicted.node).toBeGreaterThan(evictedFromDonor + 4_000);
   });
 
   it('may write also where it may evict nothing itself', () => {
-    const rig = lentNode({ policy: 'noeviction' });
+    const rig = overcommittedNode({ policy: 'noeviction' });
     expect(rig.fill(600, 1_000, 'b', 1)).toEqual([]);
   });
 
   it('pays itself beyond its fair share', () => {
-    const rig = lentNode();
+    const rig = overcommittedNode();
     expect(rig.fill(2_500, 1_000, 'b', 1)).toEqual([]);
     expect(rig.store(0).engine.usedBytes).toBeGreaterThan(0.75 * MIB);
     expect(rig.store(1).engine.usedBytes).toBeGreaterThan(0.75 * MIB);
   });
 
   it('may begin to write although the node uses more than it may', () => {
-    const rig = lentNode();
+    const rig = overcommittedNode();
     rig.host.nodeStores.memory.configure(MIB, {
       cleanPercent: 85,
       evictPercent: 90,

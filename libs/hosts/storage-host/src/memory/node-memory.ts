@@ -1,10 +1,10 @@
 import { NodeBudget } from '#libs/data/engine';
-import { AwaitedRoom, type Room } from './awaited-room.js';
+import { MemoryWaiters, type MemoryGrant } from './memory-waiters.js';
 import { DroppedStores } from '../stores/dropped-stores.js';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import { Evictor } from './evictor.js';
 import { checkLevels, type PressureLevels } from '../context/pressure-levels.js';
-import { largestNow, planRoom } from './shared-room.js';
+import { largestNow, planEviction } from './eviction-plan.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
 
@@ -51,7 +51,7 @@ const SWEEPS_UNTIL_BELIEVED = 800;
  * not grow. An engine stores nothing beyond its limit.
  *
  * A store's own limit bounds only the writes that this node accepts as a primary. Replicated records may overcommit it
- * ({@link lend}), up to what their primaries may hold together and never beyond the node's limit.
+ * ({@link overcommit}), up to what their primaries may hold together and never beyond the node's limit.
  *
  * While a store is below its target, its writes evict from the stores that are above theirs, largest excess first. The
  * freed memory passes to the writing store at once. Beyond its target, a store evicts its own entries. A store above
@@ -61,9 +61,9 @@ const SWEEPS_UNTIL_BELIEVED = 800;
 export class NodeMemory {
   readonly budget: NodeBudget;
   /** The writes that wait for background eviction. */
-  readonly awaited = new AwaitedRoom(this);
+  readonly awaited = new MemoryWaiters(this);
   /** The number of replicated records that were refused for lack of memory. */
-  refusedCopies = 0;
+  refusedRecords = 0;
   private sweepsSinceRefusal = Infinity;
   private readonly stores = new Set<StoreShards>();
   /** Stores that exceeded their target and are still above the eviction level. */
@@ -104,7 +104,7 @@ export class NodeMemory {
   }
 
   /** Whether replicas on this node may be incomplete for lack of memory. */
-  get lacksCopies(): boolean {
+  get lacksReplicas(): boolean {
     return this.sweepsSinceRefusal < SWEEPS_UNTIL_BELIEVED;
   }
 
@@ -221,18 +221,18 @@ export class NodeMemory {
    * bounded in proportion to `bytes`, so the result may be partial. A write that can wait for the rest passes its own
    * bound as `turnWork`.
    */
-  makeRoom(store: StoreShards, bytes: number, nowMs: number, turnWork?: number): Room {
+  freeMemory(store: StoreShards, bytes: number, nowMs: number, turnWork?: number): MemoryGrant {
     const { engine, share, marks } = store;
     if (bytes > marks.largestEntryBytes) return 'too large';
     this.balance(store, bytes);
     if (bytes * 100 > share.targetBytes * this.levels.backPressurePercent) return 'none';
     const work = turnWork ?? LEAST_WRITE_WORK + Math.ceil(bytes / BYTES_PER_WORK);
-    const borrowed = Math.min(engine.usedBytes + bytes, share.targetBytes) - engine.limitBytes;
-    const isLent = !this.callIn(store, borrowed, work, nowMs);
-    if (isLent && turnWork !== undefined) return 'some';
+    const overcommitted = Math.min(engine.usedBytes + bytes, share.targetBytes) - engine.limitBytes;
+    const isOvercommitted = !this.callIn(store, overcommitted, work, nowMs);
+    if (isOvercommitted && turnWork !== undefined) return 'some';
     const goalBytes = Math.max(0, Math.min(marks.backPressureBytes, engine.limitBytes) - bytes);
     if (engine.usedBytes <= goalBytes) return 'made';
-    const plan = planRoom(store, bytes, this.limitBytes - this.usedBytes);
+    const plan = planEviction(store, bytes, this.limitBytes - this.usedBytes);
     if (plan === 'shared') return this.grant(store, bytes, nowMs) ? 'made' : 'none';
     if (plan === 'later') return turnWork === undefined ? 'none' : 'some';
     if (plan === 'too large') return plan;
@@ -251,15 +251,15 @@ export class NodeMemory {
    * Grants a store `bytes` for replicated records, even beyond its own limit. Any store may have to evict for it.
    * Returns false if the node still lacks the memory.
    */
-  lend(store: StoreShards, bytes: number, nowMs: number): boolean {
+  overcommit(store: StoreShards, bytes: number, nowMs: number): boolean {
     if (this.grant(store, bytes, nowMs)) return true;
-    this.refusedCopies++;
+    this.refusedRecords++;
     this.sweepsSinceRefusal = 0;
     return false;
   }
 
-  /** Like {@link lend}, for adding an expiry to an entry. It draws on a small reserve. */
-  lendForExpiry(store: StoreShards, bytes: number, nowMs: number): boolean {
+  /** Like {@link overcommit}, for adding an expiry to an entry. It draws on a small reserve. */
+  overcommitForExpiry(store: StoreShards, bytes: number, nowMs: number): boolean {
     const mostBytes = this.budget.mostOf(store.share) * (1 + EXPIRY_RESERVE_SHARE);
     return store.engine.usedBytes + bytes <= mostBytes && this.grant(store, bytes, nowMs);
   }
@@ -295,22 +295,22 @@ export class NodeMemory {
   private callIn(store: StoreShards, bytes: number, work: number, nowMs: number): boolean {
     let missing = bytes;
     for (let tries = this.stores.size; tries > 0 && missing > 0; tries--) {
-      const lender = this.largestLender();
-      if (lender === undefined) return true;
-      const before = lender.engine.usedBytes;
+      const donor = this.largestDonor();
+      if (donor === undefined) return true;
+      const before = donor.engine.usedBytes;
       const goalBytes = before - FREED_PER_BYTE * missing - DEBT_STEP_BYTES;
-      this.evictTo(lender, Math.max(lender.share.targetBytes, goalBytes), work, nowMs);
-      if (this.evictor.isStuck) lender.share.canShrink = false;
-      const freed = before - lender.engine.usedBytes;
+      this.evictTo(donor, Math.max(donor.share.targetBytes, goalBytes), work, nowMs);
+      if (this.evictor.isStuck) donor.share.canShrink = false;
+      const freed = before - donor.engine.usedBytes;
       missing -= freed;
-      this.limit(lender, lender.engine.usedBytes);
+      this.limit(donor, donor.engine.usedBytes);
       this.limit(store, Math.min(store.share.limitBytes + freed, store.share.targetBytes));
     }
-    return missing <= 0 || this.largestLender() === undefined;
+    return missing <= 0 || this.largestDonor() === undefined;
   }
 
   /** Returns the store that is furthest above its target and can shrink. */
-  private largestLender(): StoreShards | undefined {
+  private largestDonor(): StoreShards | undefined {
     let found: StoreShards | undefined;
     let most = 0;
     for (const store of this.stores) {

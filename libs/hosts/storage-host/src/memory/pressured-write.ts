@@ -1,6 +1,6 @@
 import { EVENT_KINDS, type EventBatch } from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
-import type { AwaitableRoom, AwaitedRoom, RoomOutcome } from './awaited-room.js';
+import type { AwaitableMemory, MemoryWaiters, MemoryOutcome } from './memory-waiters.js';
 import type { NodeMemory } from './node-memory.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -19,7 +19,7 @@ const KEPT_BYTES = 1024 * 1024;
 export class PressuredWrite {
   private body = new ByteWriter();
   /** Writes for which room is made while others have their turn. */
-  readonly awaited: AwaitedRoom;
+  readonly awaited: MemoryWaiters;
 
   constructor(
     private readonly batch: EventBatch,
@@ -40,24 +40,30 @@ export class PressuredWrite {
     bodyLength: number,
     nowMs: number,
     mayWait = false,
-  ): AwaitableRoom {
+  ): AwaitableMemory {
     this.body.reset();
     this.body.bytes(body, bodyOffset, bodyLength);
     const awaited = mayWait ? this.awaited.make(store, bodyLength, nowMs) : 'made';
     const outcome = isPostponed(awaited)
       ? awaited
-      : this.makeRoomAndApply(store, bodyLength, nowMs, () => this.apply(store, partition, nowMs), mayWait);
+      : this.freeMemoryAndApply(store, bodyLength, nowMs, () => this.apply(store, partition, nowMs), mayWait);
     if (bodyLength > KEPT_BYTES) this.body = new ByteWriter();
     return outcome;
   }
 
   /** Makes room for `bytes` until `apply` succeeds, a bounded number of times. `isNew`: see {@link applyNew}. */
-  makeRoomAndApply(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean, isNew = false): RoomOutcome {
+  freeMemoryAndApply(
+    store: StoreShards,
+    bytes: number,
+    nowMs: number,
+    apply: () => boolean,
+    isNew = false,
+  ): MemoryOutcome {
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      const room = this.memory.makeRoom(store, bytes + round * GRAIN_BYTES, nowMs);
-      if (room === 'too large') return round === 0 ? room : 'none';
+      const grant = this.memory.freeMemory(store, bytes + round * GRAIN_BYTES, nowMs);
+      if (grant === 'too large') return round === 0 ? grant : 'none';
       if (isNew ? applyNew(store, apply) : apply()) return 'made';
-      if (room === 'none' || (isNew && store.engine.usedBytes >= store.acceptedBytes)) break;
+      if (grant === 'none' || (isNew && store.engine.usedBytes >= store.acceptedBytes)) break;
     }
     return 'none';
   }
@@ -68,20 +74,25 @@ export class PressuredWrite {
    */
   applyDecided(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {
     const mayEvict = store.share.canShrink && store.ownPart.hasExcess(store.marks.evictBytes);
-    const isApplied = mayEvict ? this.makeRoomAndApply(store, bytes, nowMs, apply) === 'made' : apply();
-    return isApplied || lendAndApply(bytes, GRAIN_BYTES, apply, (lent) => this.memory.lend(store, lent, nowMs));
+    const isApplied = mayEvict ? this.freeMemoryAndApply(store, bytes, nowMs, apply) === 'made' : apply();
+    return (
+      isApplied ||
+      overcommitAndApply(bytes, GRAIN_BYTES, apply, (overcommitted) =>
+        this.memory.overcommit(store, overcommitted, nowMs),
+      )
+    );
   }
 
   /** The same for an expiry, which makes an entry a little longer: it says when there will be room, so a full store takes it. */
   applyExpiry(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {
-    const isApplied = this.makeRoomAndApply(store, bytes, nowMs, apply) === 'made';
-    const lend = (lent: number): boolean => this.memory.lendForExpiry(store, lent, nowMs);
-    return isApplied || lendAndApply(bytes, EXPIRY_GRAIN_BYTES, apply, lend);
+    const isApplied = this.freeMemoryAndApply(store, bytes, nowMs, apply) === 'made';
+    const overcommit = (overcommitted: number): boolean => this.memory.overcommitForExpiry(store, overcommitted, nowMs);
+    return isApplied || overcommitAndApply(bytes, EXPIRY_GRAIN_BYTES, apply, overcommit);
   }
 
-  /** As {@link makeRoom}, for what {@link applyDecided} is for. */
-  makeRoomForDecided(store: StoreShards, bytes: number, nowMs: number): boolean {
-    return this.makeRoom(store, bytes, nowMs) || this.memory.lend(store, bytes, nowMs);
+  /** As {@link freeMemory}, for what {@link applyDecided} is for. */
+  freeMemoryForDecided(store: StoreShards, bytes: number, nowMs: number): boolean {
+    return this.freeMemory(store, bytes, nowMs) || this.memory.overcommit(store, bytes, nowMs);
   }
 
   /** The largest entry that a store takes as things are. */
@@ -90,12 +101,12 @@ export class PressuredWrite {
   }
 
   /** Makes room for `bytes` where there is too little; false where there can be none. */
-  makeRoom(store: StoreShards, bytes: number, nowMs: number): boolean {
-    if (store.hasRoomFor(bytes)) return true;
+  freeMemory(store: StoreShards, bytes: number, nowMs: number): boolean {
+    if (store.hasCapacityFor(bytes)) return true;
     const { engine } = store;
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      const room = this.memory.makeRoom(store, bytes, nowMs);
-      if (room === 'none' || room === 'too large') return false;
+      const grant = this.memory.freeMemory(store, bytes, nowMs);
+      if (grant === 'none' || grant === 'too large') return false;
       if (engine.usedBytes + bytes <= engine.limitBytes) return true;
     }
     return false;
@@ -105,16 +116,16 @@ export class PressuredWrite {
    * Makes room for several entries together, before the first of them is stored. `grainBytes`: what they may take beyond their
    * bytes, in pages and index; where entries can be evicted, each makes room for that itself.
    */
-  makeRoomForAll(
+  freeMemoryForAll(
     store: StoreShards,
     bytes: number,
     grainBytes: number,
     nowMs: number,
     mayWait: boolean,
-  ): AwaitableRoom {
-    const room = mayWait ? this.awaited.make(store, bytes, nowMs) : 'made';
-    if (isPostponed(room) || room === 'too large') return room;
-    const neededBytes = this.makeRoom(store, bytes, nowMs) ? bytes : bytes + grainBytes;
+  ): AwaitableMemory {
+    const grant = mayWait ? this.awaited.make(store, bytes, nowMs) : 'made';
+    if (isPostponed(grant) || grant === 'too large') return grant;
+    const neededBytes = this.freeMemory(store, bytes, nowMs) ? bytes : bytes + grainBytes;
     return store.engine.usedBytes + neededBytes <= store.acceptedBytes ? 'made' : 'none';
   }
 
@@ -144,19 +155,19 @@ function applyNew(store: StoreShards, apply: () => boolean): boolean {
 }
 
 /** Lends more each time until `apply` succeeds; false where there is no more. */
-function lendAndApply(
+function overcommitAndApply(
   bytes: number,
   grainBytes: number,
   apply: () => boolean,
-  lend: (bytes: number) => boolean,
+  overcommit: (bytes: number) => boolean,
 ): boolean {
   for (let round = 1; round <= MAX_ROUNDS; round++) {
-    if (!lend(bytes + round * grainBytes)) return false;
+    if (!overcommit(bytes + round * grainBytes)) return false;
     if (apply()) return true;
   }
   return false;
 }
 
-function isPostponed(room: AwaitableRoom): room is 'later' | 'busy' {
-  return room === 'later' || room === 'busy';
+function isPostponed(grant: AwaitableMemory): grant is 'later' | 'busy' {
+  return grant === 'later' || grant === 'busy';
 }

@@ -14,9 +14,9 @@ import type { NodeState } from '../context/node-state.js';
 import { PARTITION_STATES } from '../context/partition-ownership.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
-import { CopyBudget } from '../snapshot/copy-budget.js';
-import type { LentPasts } from '../node/moved-pasts.js';
-import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
+import { SnapshotBudget } from '../snapshot/snapshot-budget.js';
+import type { OutgoingHistories } from '../node/moved-histories.js';
+import { SnapshotPosition, ShardCopier } from '../snapshot/shard-copier.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 /** One copy under way; its outcome is reported until the coordinator's table ends it. */
@@ -29,11 +29,11 @@ interface OutgoingMove {
   readonly sender: PartSender;
   /** Those that there were when the copy began. Later ones need none: all their writes are changes. */
   readonly stores: readonly StoreShards[];
-  readonly position: CopyPosition;
+  readonly position: SnapshotPosition;
   /** What has changed in the partition since the copy began and has not been sent, as records. */
   readonly changes: ByteWriter;
   /** What is still to be sent of its history, which goes first. */
-  past: LentPasts | undefined;
+  entryHistory: OutgoingHistories | undefined;
   /** All entries have been copied, as they were when it was their turn. */
   isScanned: boolean;
   /** Nothing changes in the partition any more. */
@@ -95,7 +95,7 @@ export class MoveSource {
   private readonly writer = new ByteWriter(64 * 1024);
   private readonly records = new EventBatch();
   private readonly copier: ShardCopier;
-  private readonly budget: CopyBudget;
+  private readonly budget: SnapshotBudget;
   private readonly maxFrameBytes: number;
   private readonly reader = new EventReader();
   /** By partition: the moves whose partition still changes. */
@@ -105,7 +105,7 @@ export class MoveSource {
     const { ports, options } = parts;
     this.maxFrameBytes = ports.data.maxPayloadBytes;
     this.copier = new ShardCopier(this.records, options.moveChunkBytes);
-    this.budget = new CopyBudget(options.moveBytesPerSecond, ports.clock);
+    this.budget = new SnapshotBudget(options.moveBytesPerSecond, ports.clock);
   }
 
   /** Whether that very move is under way: an aborted one may be followed by another to the same node. */
@@ -132,10 +132,10 @@ export class MoveSource {
     for (const move of this.followed.values()) {
       if (move.changes.length <= MAX_CHANGES_BYTES) continue;
       this.sealFor(move);
-      if (move.past?.isReading !== true) continue;
+      if (move.entryHistory?.isReading !== true) continue;
       // Its answer would be sent beside the changes with the same index, of which the target takes one frame alone.
-      move.past = undefined;
-      move.rest = this.parts.ports.timers.after(0, () => this.goOn(move));
+      move.entryHistory = undefined;
+      move.rest = this.parts.ports.timers.after(0, () => this.resume(move));
     }
   }
 
@@ -153,9 +153,9 @@ export class MoveSource {
         this.parts.ports.data.publish(subject, frame, { replyTo }),
       ),
       stores: this.currentStores(),
-      position: new CopyPosition(partition),
+      position: new SnapshotPosition(partition),
       changes: new ByteWriter(),
-      past: this.parts.stores.past?.lend(partition),
+      entryHistory: this.parts.stores.entryHistory?.startTransfer(partition),
       isScanned: false,
       isSealed: false,
       index: 0,
@@ -192,8 +192,8 @@ export class MoveSource {
     move.index++;
     const tookMs = this.parts.ports.clock.monotonicMs() - move.sentAtMs;
     const restMs = Math.min(REST_SHARE * tookMs, MAX_REST_MS);
-    if (move.isSealed || restMs < 1) this.goOn(move);
-    else move.rest = this.parts.ports.timers.after(restMs, () => this.goOn(move));
+    if (move.isSealed || restMs < 1) this.resume(move);
+    else move.rest = this.parts.ports.timers.after(restMs, () => this.resume(move));
   }
 
   /** Nothing is sent any more. */
@@ -208,7 +208,7 @@ export class MoveSource {
   /** Looks for acknowledgements that are overdue, and repeats reports that the coordinator has not answered. */
   tick(nowMs: number): void {
     for (const move of this.moves.values()) {
-      if (move.isHeldBack) this.goOn(move);
+      if (move.isHeldBack) this.resume(move);
       if (move.isHeldBack || move.rest !== undefined) continue;
       if (nowMs - move.sentAtMs < this.parts.options.moveAckMs) continue;
       if (move.outcome === 'copying') this.fail(move, `no acknowledgement within ${this.parts.options.moveAckMs} ms`);
@@ -217,7 +217,7 @@ export class MoveSource {
   }
 
   /** The target has acknowledged everything so far. Operations wait for a sealed partition, so it waits for nothing. */
-  private goOn(move: OutgoingMove): void {
+  private resume(move: OutgoingMove): void {
     move.rest = undefined;
     move.isHeldBack = !move.isSealed && !this.budget.isOpen;
     if (!move.isHeldBack) this.sendNext(move);
@@ -228,8 +228,9 @@ export class MoveSource {
     if (this.sendHistory(move)) return;
     this.records.reset();
     if (!move.isScanned) move.isScanned = !this.collect(move);
-    if (this.records.count === 0 && move.position.onDisk.awaits(() => this.goOnCopying(move))) return;
-    if (move.isScanned && move.past === undefined && move.changes.length <= SEAL_BELOW_BYTES) this.sealFor(move);
+    if (this.records.count === 0 && move.position.onDisk.awaits(() => this.resumeTransfer(move))) return;
+    if (move.isScanned && move.entryHistory === undefined && move.changes.length <= SEAL_BELOW_BYTES)
+      this.sealFor(move);
     const isLast = move.isScanned && move.isSealed && move.changes.length === 0;
     move.kind = isLast ? MOVE_KINDS.end : MOVE_KINDS.records;
     this.send(move);
@@ -243,13 +244,14 @@ export class MoveSource {
 
   /** False where there is none left, or something else is more urgent: operations never wait for it. */
   private sendHistory(move: OutgoingMove): boolean {
-    if (move.isSealed) move.past = undefined;
-    const { past } = move;
-    if (past === undefined || (past.hasBegun && move.changes.length > SEAL_BELOW_BYTES)) return false;
-    past.next((piece) => {
-      if (this.moves.get(move.partition) !== move || move.outcome !== 'copying' || move.past !== past) return;
+    if (move.isSealed) move.entryHistory = undefined;
+    const { entryHistory } = move;
+    if (entryHistory === undefined || (entryHistory.hasBegun && move.changes.length > SEAL_BELOW_BYTES)) return false;
+    entryHistory.next((piece) => {
+      if (this.moves.get(move.partition) !== move || move.outcome !== 'copying' || move.entryHistory !== entryHistory)
+        return;
       if (piece === undefined) {
-        move.past = undefined;
+        move.entryHistory = undefined;
         return this.sendNext(move);
       }
       move.kind = MOVE_KINDS.history;
@@ -259,7 +261,7 @@ export class MoveSource {
   }
 
   /** Values that the copy waited for have come from disk. */
-  private goOnCopying(move: OutgoingMove): void {
+  private resumeTransfer(move: OutgoingMove): void {
     if (this.moves.get(move.partition) === move && move.outcome === 'copying') this.sendNext(move);
   }
 

@@ -85,7 +85,7 @@ export class MoveTarget {
       store.entries.clear(partition);
     }
     this.parts.stores.positions.forget(partition);
-    this.parts.stores.past?.forget(partition);
+    this.parts.stores.entryHistory?.forget(partition);
     if (!isEmpty) this.parts.events.partitionDropped(partition);
   }
 
@@ -104,7 +104,7 @@ export class MoveTarget {
     const { kind, partition } = header;
     if (kind === MOVE_KINDS.records) return this.applyRecords(partition, frame);
     if (kind === MOVE_KINDS.end) return this.complete(move, header, frame);
-    this.parts.stores.past?.take(partition, frame, MOVE_HEADER_BYTES);
+    this.parts.stores.entryHistory?.take(partition, frame, MOVE_HEADER_BYTES);
     return true;
   }
 

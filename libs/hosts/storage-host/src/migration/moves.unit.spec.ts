@@ -266,10 +266,15 @@ describe('a move', () => {
 
   it('sends no history that is read only once the partition has been sealed', () => {
     const { bench, source, target, beginMove, finishMove, network, time } = twoNodes({}, 16 * MIB);
-    const past = { hasBegun: false, isReading: false, answer: (_piece: Uint8Array | undefined): void => undefined };
-    const next = (answer: typeof past.answer): void => void Object.assign(past, { isReading: true, answer });
-    source.nodeStores.past = {
-      lend: () => Object.assign(past, { next }),
+    const entryHistory = {
+      hasBegun: false,
+      isReading: false,
+      answer: (_piece: Uint8Array | undefined): void => undefined,
+    };
+    const next = (answer: typeof entryHistory.answer): void =>
+      void Object.assign(entryHistory, { isReading: true, answer });
+    source.nodeStores.entryHistory = {
+      startTransfer: () => Object.assign(entryHistory, { next }),
       take: () => undefined,
       forget: () => undefined,
       isArriving: () => false,
@@ -284,8 +289,8 @@ describe('a move', () => {
     for (let i = 0; i < 10; i++) gateway.call(['set', key, 'x'.repeat(512 * 1024)]);
     expect(gateway.call(['get', key])).toEqual(['moving']);
     network.rule = ({ subject }) => (subject === SUBJECTS.moves('s2') ? 'keep' : 'deliver');
-    past.isReading = false;
-    past.answer(new Uint8Array(100));
+    entryHistory.isReading = false;
+    entryHistory.answer(new Uint8Array(100));
     time.advance(1);
     network.release();
     finishMove(2);

@@ -1,6 +1,6 @@
 import type { EntryHistory, Request } from '#libs/commands';
 import type { StoreShards } from '../stores/store-shards.js';
-import type { MovedPasts } from './moved-pasts.js';
+import type { MovedHistories } from './moved-histories.js';
 
 /** The operation on whose behalf history is read. */
 export interface AskedOperation {
@@ -12,7 +12,7 @@ export interface AskedOperation {
 }
 
 /** The node's entry history, as the request path and replication use it. */
-export interface EntryPasts extends MovedPasts {
+export interface EntryHistories extends MovedHistories {
   /** Returns the history as this operation sees it. The returned object is reused. */
   of(asked: AskedOperation): EntryHistory;
   /** Whether this node may still have to fetch history of the partition from other owners. */

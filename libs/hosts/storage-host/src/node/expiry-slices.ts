@@ -48,10 +48,10 @@ export class ExpirySlices {
     const { ports, durability, shardTimeMs, afterSlice } = this.parts;
     const { clock, timers } = ports;
     const endMs = clock.monotonicMs() + durationMs;
-    const goesOn = !durability.isFull && this.collect(shardTimeMs(), () => clock.monotonicMs() >= endMs);
+    const continues = !durability.isFull && this.collect(shardTimeMs(), () => clock.monotonicMs() >= endMs);
     this.next = undefined;
     afterSlice();
-    if (!goesOn || this.isStopped) return;
+    if (!continues || this.isStopped) return;
     const endedAtMs = clock.monotonicMs();
     this.next = timers.after(SLICE_MS * REST_PER_SLICE, () => {
       const restedMs = clock.monotonicMs() - endedAtMs;

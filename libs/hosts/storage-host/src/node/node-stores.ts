@@ -5,7 +5,7 @@ import { factorOf, groupOf, GroupPositions, partitionOf } from '#libs/durability
 import { EntryRemover } from '../stores/entry-remover.js';
 import type { KeyspaceNotifier } from './keyspace-notifier.js';
 import { ExpiryWriter } from '../keyspace/expiry-writer.js';
-import type { EntryPasts } from './asked-operation.js';
+import type { EntryHistories } from './asked-operation.js';
 import { LifetimeWalk } from '../keyspace/lifetime-walk.js';
 import { NodeMemory } from '../memory/node-memory.js';
 import type { StorageOptions } from '../context/options.js';
@@ -32,7 +32,7 @@ export class NodeStores {
   /** Undefined while keyspace notifications are off. */
   keyspaceEvents: KeyspaceNotifier | undefined;
   /** Entry history. Undefined if the node has no persistence. */
-  past: EntryPasts | undefined;
+  entryHistory: EntryHistories | undefined;
   /** The epoch and sequence of each replication group. Replaced once the partition count is known. */
   positions = new GroupPositions(1);
   /** The replication factor by store id. Events carry it. */
@@ -40,7 +40,7 @@ export class NodeStores {
   /** Rotates which store builds its filter first. */
   private filterTurn = 0;
   /** Whether the warning about insufficient memory for replicas has been logged. */
-  private isToldOfCopies = false;
+  private hasLoggedLackingReplicas = false;
 
   constructor(
     readonly events: EventBatch,
@@ -175,10 +175,10 @@ export class NodeStores {
     const stores = [...this.byId.values()];
     const fault = this.tier?.disk.fault;
     return [
-      ...(this.memory.lacksCopies ? [NO_ROOM_FOR_COPIES] : []),
+      ...(this.memory.lacksReplicas ? [NO_MEMORY_FOR_REPLICAS] : []),
       ...stores.filter((store) => store.pressure === 3).map(usageOf),
       ...stores.filter(isWithoutDisk).map(({ definition }) => textWithoutDisk(definition.name)),
-      ...(this.past?.notices() ?? []),
+      ...(this.entryHistory?.notices() ?? []),
       ...(fault === undefined ? [] : [`tiered stores cannot write to disk: ${fault.message}`]),
     ];
   }
@@ -190,7 +190,7 @@ export class NodeStores {
     this.buildFilters();
     this.memory.sweep();
     for (const store of this.byId.values()) this.reportPressure(store);
-    this.reportLackingCopies();
+    this.reportLackingReplicas();
   }
 
   /** Advances the filter builds within one shared budget. The stores take turns at going first. */
@@ -213,17 +213,17 @@ export class NodeStores {
   }
 
   /** Logs once when the node lacks memory for replicated records, and once when it has recovered. */
-  private reportLackingCopies(): void {
-    const { lacksCopies, usedBytes, limitBytes } = this.memory;
-    if (lacksCopies === this.isToldOfCopies) return;
-    this.isToldOfCopies = lacksCopies;
+  private reportLackingReplicas(): void {
+    const { lacksReplicas, usedBytes, limitBytes } = this.memory;
+    if (lacksReplicas === this.hasLoggedLackingReplicas) return;
+    this.hasLoggedLackingReplicas = lacksReplicas;
     const details = { usedBytes, limitBytes };
-    if (lacksCopies) this.logger.log('WARN', 'STORAGE_ENGINE', NO_ROOM_FOR_COPIES, { details });
+    if (lacksReplicas) this.logger.log('WARN', 'STORAGE_ENGINE', NO_MEMORY_FOR_REPLICAS, { details });
     else this.logger.log('INFO', 'STORAGE_ENGINE', 'there is room for copies again', { details });
   }
 }
 
-const NO_ROOM_FOR_COPIES =
+const NO_MEMORY_FOR_REPLICAS =
   'there is no room for copies of what other nodes store: raise memory.node_limit, add storage nodes, or remove entries';
 
 function isWithoutDisk({ definition, tier }: StoreShards): boolean {

@@ -6,9 +6,9 @@ import type { CheckpointWriter } from '#libs/durability/event-log';
 import { EventBatch } from '#libs/data/events';
 import type { DiskError, TimerHandle, Timers } from '#libs/foundation/ports';
 import type { NodeStores } from '../node/node-stores.js';
-import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
+import { SnapshotPosition, ShardCopier } from '../snapshot/shard-copier.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import type { TierCopy } from '../tier/tier-copy.js';
+import type { TierSnapshot } from '../tier/tier-snapshot.js';
 
 /** Collected in one step, give or take some entries. */
 const STEP_BYTES = 32 * 1024;
@@ -21,7 +21,7 @@ const MAX_FAILURES = 3;
 /** What the walk needs of a checkpoint's writer. */
 type CheckpointSink = Pick<
   CheckpointWriter,
-  'abort' | 'hasRoom' | 'isChecking' | 'checkLarge' | 'largeRecord' | 'shard' | 'records' | 'shardEnd' | 'finish'
+  'abort' | 'hasCapacity' | 'isChecking' | 'checkLarge' | 'largeRecord' | 'shard' | 'records' | 'shardEnd' | 'finish'
 >;
 
 interface WalkedStores extends Pick<NodeStores, 'positions'> {
@@ -31,7 +31,7 @@ interface WalkedStores extends Pick<NodeStores, 'positions'> {
 interface Shard {
   readonly store: StoreShards;
   readonly partition: number;
-  readonly position: CopyPosition;
+  readonly position: SnapshotPosition;
 }
 
 export class CheckpointWalk {
@@ -53,7 +53,7 @@ export class CheckpointWalk {
   }
 
   /** To be called when the writer has room. */
-  goOn(): void {
+  resume(): void {
     this.next ??= this.timers.after(0, () => {
       this.next = undefined;
       this.step();
@@ -66,24 +66,24 @@ export class CheckpointWalk {
 
   private step(): void {
     const { writer } = this;
-    if (!writer.checkLarge()) return this.goOn();
+    if (!writer.checkLarge()) return this.resume();
     let bytes = 0;
-    for (let shards = 0; shards < STEP_SHARDS && bytes < STEP_BYTES && writer.hasRoom; shards++) {
+    for (let shards = 0; shards < STEP_SHARDS && bytes < STEP_BYTES && writer.hasCapacity; shards++) {
       this.current ??= this.begin();
       if (this.current === undefined) return writer.finish();
       // A shard's begin may take the last room.
-      if (!writer.hasRoom) break;
+      if (!writer.hasCapacity) break;
       const { onDisk } = this.current.position;
       const collected = this.collect(this.current);
-      if (collected === 0 && onDisk.awaits(() => this.goOnWith(onDisk))) return;
+      if (collected === 0 && onDisk.awaits(() => this.resumeWith(onDisk))) return;
       bytes += collected;
     }
-    if (writer.hasRoom || writer.isChecking) this.goOn();
+    if (writer.hasCapacity || writer.isChecking) this.resume();
   }
 
   /** Values have come from disk, or cannot be read. */
-  private goOnWith({ failures, error }: TierCopy): void {
-    if (error === undefined || failures < MAX_FAILURES) return this.goOn();
+  private resumeWith({ failures, error }: TierSnapshot): void {
+    if (error === undefined || failures < MAX_FAILURES) return this.resume();
     this.unreadable = error;
     this.writer.abort(error);
   }
@@ -105,13 +105,13 @@ export class CheckpointWalk {
   private collect({ store, position }: Shard): number {
     const { records, writer } = this;
     const isMore = this.copier.collect(position, [store]);
-    if (isMore && records.writer.lent.length > 0) writer.largeRecord(records.writer);
+    if (isMore && records.writer.zeroCopyPiece.length > 0) writer.largeRecord(records.writer);
     else if (isMore) writer.records(records.writer.buffer, 0, records.length);
     else {
       writer.shardEnd();
       this.current = undefined;
     }
-    return records.length + records.writer.lent.length;
+    return records.length + records.writer.zeroCopyPiece.length;
   }
 }
 
@@ -121,7 +121,7 @@ function* shardsOf({ byId, positions }: WalkedStores): Generator<Shard> {
     for (let partition = 0; partition < positions.partitionCount; partition++) {
       const isPart = positions.incomplete[store.groupIn(partition)] === 1;
       const hasAny = isPart || store.sequenceIn(partition) > 0 || store.count(partition) > 0;
-      if (hasAny) yield { store, partition, position: new CopyPosition(partition) };
+      if (hasAny) yield { store, partition, position: new SnapshotPosition(partition) };
     }
   }
 }

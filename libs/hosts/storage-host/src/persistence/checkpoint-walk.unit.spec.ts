@@ -4,7 +4,7 @@ import { CheckpointWalk } from './checkpoint-walk.js';
 
 /** A checkpoint whose room is taken by every shard's begin, as it is when a buffer is all but full. */
 class NarrowSink {
-  hasRoom = true;
+  hasCapacity = true;
   readonly isChecking = false;
   readonly calls: string[] = [];
 
@@ -22,11 +22,11 @@ class NarrowSink {
 
   shard(): void {
     this.calls.push('shard');
-    this.hasRoom = false;
+    this.hasCapacity = false;
   }
 
   records(): void {
-    if (!this.hasRoom) throw new Error('records without room');
+    if (!this.hasCapacity) throw new Error('records without room');
     this.calls.push('records');
   }
 
@@ -49,8 +49,8 @@ describe('CheckpointWalk', () => {
     const sink = new NarrowSink();
     const walk = new CheckpointWalk(sink, { byId: host.stores, positions: new GroupPositions(2) }, bench.time);
     for (let rooms = 0; rooms < 20 && !sink.calls.includes('finish'); rooms++) {
-      sink.hasRoom = true;
-      walk.goOn();
+      sink.hasCapacity = true;
+      walk.resume();
       bench.time.advance(10);
     }
     walk.stop();

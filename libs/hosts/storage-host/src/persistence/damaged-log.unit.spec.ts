@@ -354,12 +354,12 @@ describe('a node without fellow owners whose log was damaged while it was down',
   ])('tells readers of changes that some are gone, %s, also after further restarts', (_, place) => {
     const { bench, disk } = written();
     damage(bench, disk, place);
-    const isTold = (acceptsLoss: boolean): boolean => {
+    const isLogged = (acceptsLoss: boolean): boolean => {
       const host = bench.node('s1', { persistence: { ...persistence, acceptsLoss } }, disk);
       bench.kill('s1');
       return host.persistence?.foreign.spans.earlierOwners(FIRST_ID).some(({ nodeId }) => nodeId === '') ?? false;
     };
-    expect([isTold(true), isTold(false), isTold(false)]).toEqual([true, true, true]);
+    expect([isLogged(true), isLogged(false), isLogged(false)]).toEqual([true, true, true]);
   });
 
   it('starts where the damage lies behind the last sync, and warns of what it lacks', () => {

@@ -22,7 +22,7 @@ export interface Durability {
   readonly isFull: boolean;
   readonly checkpoints: Checkpoints;
   /** Whether it takes a large value of so many bytes just now. */
-  hasRoomFor(bytes: number): boolean;
+  hasCapacityFor(bytes: number): boolean;
   /** A frame of replies to a gateway, whose operations are told where the log fails. */
   reply(target: FrameTarget, frame: Frame): void;
   /** Another frame that promises something; it stays away where the log fails. */
@@ -45,7 +45,7 @@ export const NO_LOG: Durability = {
   lacksChanges: false,
   isFull: false,
   checkpoints: { savedAtMs: 0, request: () => 'off' },
-  hasRoomFor: () => true,
+  hasCapacityFor: () => true,
   reply: (target, frame) => target.send(frame),
   acknowledge: (target, frame) => target.send(frame),
   record: () => undefined,

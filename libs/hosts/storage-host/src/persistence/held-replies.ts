@@ -52,7 +52,7 @@ export class HeldReplies {
   }
 
   /** Tells gateways that what they wait for takes longer, since the log is taking a large value. */
-  tellProgress(): void {
+  sendProgress(): void {
     const targets = new Set(this.held.filter(({ isReplies }) => isReplies).map(({ target }) => target));
     for (const target of targets) target.send(encodeProgress());
   }

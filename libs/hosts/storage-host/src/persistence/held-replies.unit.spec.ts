@@ -110,14 +110,14 @@ describe('held replies', () => {
 
   it('have their gateways told that they take longer', () => {
     const { held, source } = rig();
-    const told: number[] = [];
-    const gateway = { send: (frame: Uint8Array) => told.push(readFrameType(frame)) };
+    const reported: number[] = [];
+    const gateway = { send: (frame: Uint8Array) => reported.push(readFrameType(frame)) };
     held.add(gateway, frameOf([1, executed]), true);
     held.add(gateway, frameOf([2, executed]), true);
     held.add(source, new Uint8Array(1), false);
     held.stamp(1);
-    held.tellProgress();
-    expect(told).toEqual([FRAME_TYPES.PART_ACK]);
+    held.sendProgress();
+    expect(reported).toEqual([FRAME_TYPES.PART_ACK]);
   });
 
   it('say when there are too many', () => {

@@ -36,7 +36,7 @@ export class KeptTime {
    * Readers of changes may have been told that there are none up to then; so those of the next process have to be later, where its
    * clock does not see to that.
    */
-  get toldMs(): number {
+  get reportedMs(): number {
     return this.savedMs + SAVE_EVERY_MS + SAVED_WITHIN_MS;
   }
 

@@ -27,7 +27,7 @@ describe('the time that a node keeps over restarts', () => {
     const disk = diskOf();
     const time = loaded(disk);
     for (let ms = NOW_MS; ms < NOW_MS + 9_999; ms += 50) time.tick(ms, ms);
-    expect(loaded(disk).toldMs).toBeGreaterThan(NOW_MS + 9_999);
+    expect(loaded(disk).reportedMs).toBeGreaterThan(NOW_MS + 9_999);
   });
 
   it('does not follow another node whose clock is ahead, though its log has records of that time', () => {

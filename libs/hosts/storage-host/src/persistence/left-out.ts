@@ -25,6 +25,6 @@ export class LeftOutGroups {
   }
 
   private changesOf(group: number): number {
-    return this.positions.copies[group] + this.positions.timesForgotten[group];
+    return this.positions.snapshots[group] + this.positions.timesForgotten[group];
   }
 }

@@ -10,7 +10,7 @@ import {
   type OnDamage,
   type RecoveryReport,
 } from '#libs/durability/event-log';
-import { type ClusterTable, hasSafeCopies } from '#libs/control/cluster';
+import { type ClusterTable, hasQuorumStore } from '#libs/control/cluster';
 import type { Clock, Disk, Logger } from '#libs/foundation/ports';
 import { factorOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
 import type { NodeStores } from '../node/node-stores.js';
@@ -76,9 +76,9 @@ export class LogOpening {
   private open(table: ClusterTable | undefined, onDamage: OnDamage, done: (error: Error | undefined) => void): void {
     const { disk, logOptions, nodeLog, mark, savedTable, stores } = this.parts;
     const ownership = table === undefined ? undefined : this.parts.prepare(table);
-    const restorer = this.restorerFor(ownership, (goOn) => {
-      if (table === undefined) goOn();
-      else this.noteGone(table, (error) => (error === undefined ? goOn() : done(error)));
+    const restorer = this.restorerFor(ownership, (resume) => {
+      if (table === undefined) resume();
+      else this.noteGone(table, (error) => (error === undefined ? resume() : done(error)));
     });
     // Histories may not have read all of it yet.
     const retainsAtStart = table?.stores.some(({ historyMs }) => historyMs > 0) ?? false;
@@ -94,7 +94,7 @@ export class LogOpening {
       // A checkpoint may know a later time than what is left of the log.
       this.parts.hybridClock.witness(report.latest.wallMs, report.latest.logical);
       nodeLog.use(log);
-      this.tell(restorer, report);
+      this.logLine(restorer, report);
       this.lacksChanges ||= report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
       if (restorer.short.size > 0) this.spareShort(restorer);
       // What has made way would come back with the next start.
@@ -131,7 +131,7 @@ export class LogOpening {
     this.lacksChanges = true;
     logger.log('WARN', 'PERSISTENCE', 'the log is gone: this node begins empty', { nodeId });
     // Whether it has had fellow owners its seals cannot tell: they may have gone with the log.
-    if (hasSafeCopies(table)) mark.set('its files are gone', done);
+    if (hasQuorumStore(table)) mark.set('its files are gone', done);
     else done(undefined);
   }
 
@@ -190,19 +190,19 @@ export class LogOpening {
     logger.log('INFO', 'PERSISTENCE', this.progress, { nodeId, details: { doneBytes, totalBytes } });
   }
 
-  private tell({ records, orphans }: Restorer, report: RecoveryReport): void {
+  private logLine({ records, orphans }: Restorer, report: RecoveryReport): void {
     const { isNew, checkpointBytes, logBytes, cut, lost } = report;
     if (isNew) return;
     const { logger, nodeId, clock } = this.parts;
     const durationMs = clock.monotonicMs() - this.beganAtMs;
     const details = { records, ofDroppedStores: orphans, checkpointBytes, logBytes };
     logger.log('INFO', 'PERSISTENCE', 'the log was read', { nodeId, durationMs, details });
-    this.tellOfCheckpoints(report);
-    if (cut !== undefined) this.tellOfCut(cut, cut.setAside.length === 0);
-    if (lost !== undefined) this.tellOfCut(lost, false);
+    this.logCheckpoints(report);
+    if (cut !== undefined) this.logTruncation(cut, cut.setAside.length === 0);
+    if (lost !== undefined) this.logTruncation(lost, false);
   }
 
-  private tellOfCheckpoints(report: RecoveryReport): void {
+  private logCheckpoints(report: RecoveryReport): void {
     const { logger, nodeId, mark } = this.parts;
     const consequence = readInstead(report, mark.problem !== undefined);
     for (const { problem, setAside } of report.passedOver) {
@@ -212,7 +212,7 @@ export class LogOpening {
   }
 
   /** Where nothing behind the place reads, it is what every crash may leave. */
-  private tellOfCut({ path, offset, problem, bytes, setAside }: LogCut, isTorn: boolean): void {
+  private logTruncation({ path, offset, problem, bytes, setAside }: LogCut, isTorn: boolean): void {
     const { logger, nodeId } = this.parts;
     const place = `${path} from byte ${offset} on`;
     if (isTorn) {

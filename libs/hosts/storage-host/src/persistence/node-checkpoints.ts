@@ -13,7 +13,7 @@ import type { LeftOutGroups } from './left-out.js';
 const FIRST_PAUSE_MS = 5_000;
 const LAST_PAUSE_MS = 60_000;
 
-const NO_ROOM_AT_START =
+const NO_MEMORY_AT_START =
   'entries that found no room in memory are only in the log, which grows: raise memory.node_limit, and restart this node';
 const LOST_BY_CHECKPOINT =
   'the log had failed, and a checkpoint made it whole: entries that had found no room in memory at the start are lost here';
@@ -50,7 +50,7 @@ export class NodeCheckpoints implements Checkpoints {
   /** What people should know of. */
   get notice(): string | undefined {
     const { unreadable } = this;
-    if (this.leftOut?.isAny === true) return NO_ROOM_AT_START;
+    if (this.leftOut?.isAny === true) return NO_MEMORY_AT_START;
     return unreadable === undefined
       ? undefined
       : `no checkpoint can be written, and the log grows: values of tiered stores cannot be read from disk (${unreadable.message}). See to the disk, then restart this node: its log has them all`;
@@ -87,7 +87,7 @@ export class NodeCheckpoints implements Checkpoints {
   private begin(log: EventLog): void {
     const { stores, timers, wallClock } = this.parts;
     const writer = log.beginCheckpoint(
-      () => this.walk?.goOn(),
+      () => this.walk?.resume(),
       (error) => {
         const unreadable = this.walk?.unreadable;
         this.walk?.stop();
@@ -95,12 +95,12 @@ export class NodeCheckpoints implements Checkpoints {
         // Where the node stops, what was under way is given up.
         if (this.log === undefined) return;
         if (unreadable !== undefined) this.waitFor(unreadable);
-        if (error !== undefined) return this.tell('WARN', 'a checkpoint could not be written', { error });
+        if (error !== undefined) return this.logLine('WARN', 'a checkpoint could not be written', { error });
         this.unreadable = undefined;
         this.pauseMs = 0;
         this.savedAtMs = wallClock.wallMs();
         this.endLeftOut();
-        this.tell('INFO', 'a checkpoint is complete', { details: { ...log.checkpoint } });
+        this.logLine('INFO', 'a checkpoint is complete', { details: { ...log.checkpoint } });
       },
     );
     if (writer === undefined) return;
@@ -110,7 +110,7 @@ export class NodeCheckpoints implements Checkpoints {
 
   /** The log could not go on without a checkpoint, which takes the place of what only the log had. */
   private endLeftOut(): void {
-    if (this.leftOut?.isAny === true) this.tell('ERROR', LOST_BY_CHECKPOINT, {});
+    if (this.leftOut?.isAny === true) this.logLine('ERROR', LOST_BY_CHECKPOINT, {});
     this.leftOut = undefined;
   }
 
@@ -121,7 +121,7 @@ export class NodeCheckpoints implements Checkpoints {
     this.pause = this.parts.timers.after(this.pauseMs, () => (this.pause = undefined));
   }
 
-  private tell(level: 'INFO' | 'WARN' | 'ERROR', message: string, fields: Record<string, unknown>): void {
+  private logLine(level: 'INFO' | 'WARN' | 'ERROR', message: string, fields: Record<string, unknown>): void {
     const { logger, nodeId } = this.parts;
     logger.log(level, 'PERSISTENCE', message, { nodeId, ...fields });
   }

@@ -103,8 +103,8 @@ export class NodeLog implements Durability, LogListener {
     return held.isFull || (log !== undefined && !log.isAccepting && log.state !== 'refusing');
   }
 
-  hasRoomFor(bytes: number): boolean {
-    return this.log?.hasRoomFor(bytes) ?? true;
+  hasCapacityFor(bytes: number): boolean {
+    return this.log?.hasCapacityFor(bytes) ?? true;
   }
 
   reply(target: FrameTarget, frame: Frame): void {
@@ -170,7 +170,7 @@ export class NodeLog implements Durability, LogListener {
     if (log === undefined) return;
     log.tick(nowMs);
     this.checkpoints.tick();
-    if (log.hasLargeBatch) this.held.tellProgress();
+    if (log.hasLargeBatch) this.held.sendProgress();
   }
 
   /** Writes and syncs what there is. */
@@ -182,7 +182,7 @@ export class NodeLog implements Durability, LogListener {
     if (log === undefined) return onClosed();
     this.tails?.close();
     log.close((error) => {
-      if (error !== undefined) this.tell('ERROR', 'the log could not be closed in order', { error });
+      if (error !== undefined) this.logLine('ERROR', 'the log could not be closed in order', { error });
       onClosed();
     });
   }
@@ -213,16 +213,16 @@ export class NodeLog implements Durability, LogListener {
     this.follower?.onLost(to);
     this.waiting = this.waiting.filter(({ ticket }) => ticket > to);
     const what = needsCheckpoint ? ', and waits for a checkpoint once the disk takes it' : '';
-    this.tell('ERROR', `the log cannot be written: writes are refused until it can${what}`, { error });
+    this.logLine('ERROR', `the log cannot be written: writes are refused until it can${what}`, { error });
   }
 
   onWriting(): void {
     this.lacksChanges = false;
-    this.tell('INFO', 'the log is written again: writes are taken');
+    this.logLine('INFO', 'the log is written again: writes are taken');
   }
 
   onRemovalFailed(error: DiskError): void {
-    this.tell('WARN', 'a file of the log that nobody needs could not be removed', { error });
+    this.logLine('WARN', 'a file of the log that nobody needs could not be removed', { error });
   }
 
   /** `ticket`: undefined where the log has not taken it. */
@@ -255,12 +255,12 @@ export class NodeLog implements Durability, LogListener {
     if (this.tails !== undefined) return this.tails;
     const { stores, timers } = this.parts;
     const onDamage = (error: Error): void =>
-      this.tell('ERROR', 'a part of the log does not read: replicas that need it are sent a copy', { error });
+      this.logLine('ERROR', 'a part of the log does not read: replicas that need it are sent a copy', { error });
     this.tails = new GroupTails({ log, partitionCount: stores.positions.partitionCount, timers, onDamage });
     return this.tails;
   }
 
-  private tell(level: 'INFO' | 'WARN' | 'ERROR', message: string, fields: Record<string, unknown> = {}): void {
+  private logLine(level: 'INFO' | 'WARN' | 'ERROR', message: string, fields: Record<string, unknown> = {}): void {
     const { logger, nodeId } = this.parts;
     logger.log(level, 'PERSISTENCE', message, { nodeId, ...fields });
   }

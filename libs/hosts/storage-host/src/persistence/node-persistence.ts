@@ -119,8 +119,8 @@ export class NodePersistence {
       if (error !== undefined) return done(error);
       this.time.load(() => {
         const latestMs = this.time.latestMs(hybridClock.wallMs);
-        if (clock.wallMs() < latestMs - FAR_BACK_MS) hybridClock.witness(this.time.toldMs, 0);
-        shardClock.goOnFrom(latestMs);
+        if (clock.wallMs() < latestMs - FAR_BACK_MS) hybridClock.witness(this.time.reportedMs, 0);
+        shardClock.resumeFrom(latestMs);
         this.opening = undefined;
         this.recoveryMs = clock.monotonicMs() - beganAtMs;
         this.foreign.load(() => {

@@ -19,7 +19,7 @@ export interface RestorerParts {
   readonly clock: HybridClock;
   readonly nowMs: number;
   /** See {@link RecoveryVisitor.onBlank}. */
-  onBlank(goOn: () => void): void;
+  onBlank(resume: () => void): void;
   /** Bytes read so far, and of all that is to be read. */
   onProgress(doneBytes: number, totalBytes: number): void;
 }
@@ -43,8 +43,8 @@ export class Restorer implements RecoveryVisitor {
     this.applier = new EventApplier(parts.stores.pressured);
   }
 
-  onBlank(goOn: () => void): void {
-    this.parts.onBlank(goOn);
+  onBlank(resume: () => void): void {
+    this.parts.onBlank(resume);
   }
 
   onStart(): void {
@@ -101,9 +101,9 @@ export class Restorer implements RecoveryVisitor {
       case 'partition-drop':
         return this.drop(partition);
       case 'snapshot-begin':
-        return this.beginCopy(detail, partition, epoch, sequence);
+        return this.beginSnapshot(detail, partition, epoch, sequence);
       case 'snapshot-end':
-        return this.endCopy(detail, partition, epoch, sequence);
+        return this.endSnapshot(detail, partition, epoch, sequence);
       default:
         return assertNever(role);
     }
@@ -147,7 +147,7 @@ export class Restorer implements RecoveryVisitor {
   }
 
   /** As {@link drop}, for the stores of one replication factor. */
-  private beginCopy(factor: number, partition: number, epoch: number, sequence: number): void {
+  private beginSnapshot(factor: number, partition: number, epoch: number, sequence: number): void {
     for (const { entries, factor: own, definition } of this.parts.stores.byId.values()) {
       if (own !== factor) continue;
       entries.clear(partition);
@@ -156,7 +156,7 @@ export class Restorer implements RecoveryVisitor {
     this.void(factor, partition, epoch, sequence);
   }
 
-  private endCopy(factor: number, partition: number, epoch: number, sequence: number): void {
+  private endSnapshot(factor: number, partition: number, epoch: number, sequence: number): void {
     this.note(factor, partition, epoch, sequence);
     this.parts.stores.positions.incomplete[groupOf(partition, factor)] = 0;
   }

@@ -17,7 +17,7 @@ export class TurnClock extends HybridClock {
 
   /** Of a turn that ends now. */
   nowMs(): number {
-    this.time.goOnFrom(this.wallMs);
+    this.time.resumeFrom(this.wallMs);
     return this.time.nowMs();
   }
 }

@@ -21,11 +21,11 @@ export class EntryHealer {
   retell(store: StoreShards, partition: number, database: number, key: Uint8Array): boolean {
     const ref = store.engine.find(partition, database, key, 0, key.length);
     if (ref === ABSENT) {
-      this.tellRemoved(store, partition, database, key);
+      this.recordRemoval(store, partition, database, key);
       return true;
     }
     const entry = store.engine.collectionEntry();
-    entry.aim(partition, database, key, 0, key.length);
+    entry.bind(partition, database, key, 0, key.length);
     const { buffer, bodyOffset, bodyLength } = entry;
     if (!isCollectionRoot(buffer, entry)) {
       return this.put(store, partition, buffer.slice(bodyOffset, bodyOffset + bodyLength));
@@ -54,7 +54,7 @@ export class EntryHealer {
     }
   }
 
-  private tellRemoved(store: StoreShards, partition: number, database: number, key: Uint8Array): void {
+  private recordRemoval(store: StoreShards, partition: number, database: number, key: Uint8Array): void {
     const sequence = store.nextSequence(partition);
     this.events.entryRemoved(store.definition.id, partition, sequence, 'deleted', database, key, 0, key.length);
   }

@@ -18,7 +18,7 @@ import type { Subjects } from '#libs/protocol/wire';
 import type { NodeReplication } from '../replication/node-replication.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { HybridClock } from '../persistence/hybrid-clock.js';
-import { ledPartitions } from '../replication/replica-standings.js';
+import { ledPartitions } from '../replication/replica-lags.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import {
@@ -30,7 +30,7 @@ import {
   type Question,
 } from './compare-messages.js';
 import { EntryHealer } from './entry-healer.js';
-import { OwnCopies } from './own-copies.js';
+import { LocalReplicas } from './local-replicas.js';
 import type { RepairOptions } from '../context/repair-options.js';
 import { ShardComparison } from './shard-comparison.js';
 import { ShardFindings } from './shard-findings.js';
@@ -67,7 +67,7 @@ interface Pass {
 }
 
 export class NodeRepair {
-  private readonly own: OwnCopies;
+  private readonly own: LocalReplicas;
   private readonly healer: EntryHealer;
   private readonly earlier = noFigures();
   /** The last one that somebody asked for, or the interval. */
@@ -81,7 +81,7 @@ export class NodeRepair {
 
   constructor(private readonly parts: NodeRepairParts) {
     const { ports, stores, options, hybridClock } = parts;
-    this.own = new OwnCopies(stores, ports.data.maxPayloadBytes - ENVELOPE_BYTES);
+    this.own = new LocalReplicas(stores, ports.data.maxPayloadBytes - ENVELOPE_BYTES);
     this.healer = new EntryHealer(stores, () => hybridClock.wallMs);
     this.nextAtMs = ports.clock.monotonicMs() + options.intervalMs;
     this.nextUsedAtMs = ports.clock.monotonicMs() + USED_EVERY_MS;
@@ -181,18 +181,18 @@ export class NodeRepair {
     if (shard === undefined) return this.end(pass);
     const findings = new ShardFindings(this.parts, shard.store, shard.partition);
     const comparison = this.comparisonOf(shard, pass, findings);
-    const goOn = (): void => {
+    const resume = (): void => {
       // What others ask meanwhile counts too: the rate is that of the node.
       const bytesBefore = this.own.bytes;
-      const next = (): void => this.later(pass, this.own.bytes - bytesBefore, goOn);
+      const next = (): void => this.later(pass, this.own.bytes - bytesBefore, resume);
       comparison.step(next, (isWhole) => {
         if (!isWhole) pass.figures.skippedShards++;
-        findings.tell();
+        findings.logFindings();
         pass.done++;
         this.later(pass, this.own.bytes - bytesBefore, () => this.nextShard(pass));
       });
     };
-    this.later(pass, 0, goOn);
+    this.later(pass, 0, resume);
   }
 
   /** Rests as long as the bytes that were read take at the rate that is allowed. */
@@ -235,17 +235,17 @@ export class NodeRepair {
         return { epoch: epochs[group], sequence: sequences[group] };
       },
       ask: (question, done) => this.ask(owners, question, done),
-      copyAnew: (owner) => this.copyAnew(group, owners[owner - 1]),
+      resendSnapshot: (owner) => this.resendSnapshot(group, owners[owner - 1]),
       isSettled: () => this.isSettled(group, owners),
     });
   }
 
-  private copyAnew(group: number, owner: string): void {
+  private resendSnapshot(group: number, owner: string): void {
     const { ports, nodeId, replication } = this.parts;
     const details = { partition: partitionOf(group), owner };
     const message = 'copies of a partition differ still: this owner gets all of it anew';
     ports.logger.log('WARN', 'REPLICATION', message, { nodeId, details });
-    replication.links.links.get(owner)?.link.copyAnew(group);
+    replication.links.links.get(owner)?.link.resendSnapshot(group);
   }
 
   /** Nothing is decided without an owner who might know better. */

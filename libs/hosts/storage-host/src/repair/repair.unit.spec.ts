@@ -148,8 +148,8 @@ describe('a pass over copies', () => {
       ...NODES.map(() => 'value of key7'),
       ...NODES.map(() => 'value of key8'),
     ]);
-    const told = rig.bench.logger.lines.filter(({ message }) => message.includes('differed'));
-    expect(told.map(({ fields }) => fields?.details)).toContainEqual(
+    const reported = rig.bench.logger.lines.filter(({ message }) => message.includes('differed'));
+    expect(reported.map(({ fields }) => fields?.details)).toContainEqual(
       expect.objectContaining({ store: 'default', nodes: 's1' }),
     );
   });

@@ -11,8 +11,8 @@ import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { Answer, DigestAnswer, EntriesAnswer, OwnersEntry, Question } from './compare-messages.js';
 import type { EntryHealer } from './entry-healer.js';
-import { isSame, judgeCopies, type Verdict } from './judge-copies.js';
-import { MAX_RANGE_ENTRIES, type OwnCopies } from './own-copies.js';
+import { isSame, compareReplicas, type Verdict } from './compare-replicas.js';
+import { MAX_RANGE_ENTRIES, type LocalReplicas } from './local-replicas.js';
 import type { ShardFindings } from './shard-findings.js';
 
 /** Entries are listed one by one in ranges of so many, and ranges that differ shrink to an eighth each time. */
@@ -30,7 +30,7 @@ export interface ShardComparisonParts {
   readonly store: StoreShards;
   readonly partition: number;
   readonly round: number;
-  readonly own: OwnCopies;
+  readonly own: LocalReplicas;
   readonly healer: EntryHealer;
   readonly figures: RepairFigures;
   readonly findings: ShardFindings;
@@ -39,7 +39,7 @@ export interface ShardComparisonParts {
   /** Asks the other owners, always in the same order. */
   readonly ask: AskOwners;
   /** The other owner at this place in answers, from 1 on, is to get a copy of the whole group. */
-  copyAnew(owner: number): void;
+  resendSnapshot(owner: number): void;
   /** Whether this node still leads the group, and its other owners are the same and in step. */
   isSettled(): boolean;
 }
@@ -79,7 +79,7 @@ export class ShardComparison {
       if (others.every((answer) => isSameDigest(answer, own))) {
         parts.figures.compared += own.count;
         if (own.next === SCAN_END) this.compareTotals(own, others);
-        return this.goOn(own.next, next);
+        return this.resume(own.next, next);
       }
       this.differsBefore = Math.max(this.differsBefore, endOf(own.next));
       if (this.size <= LISTED_ENTRIES) return this.list(endOf(own.next), next);
@@ -99,7 +99,7 @@ export class ShardComparison {
       return parts.findings.addSelf();
     }
     parts.figures.healed++;
-    for (const owner of wrong) parts.copyAnew(owner);
+    for (const owner of wrong) parts.resendSnapshot(owner);
   }
 
   private place(): { storeId: number; partition: number; round: number; epoch: number; sequence: number } {
@@ -112,7 +112,7 @@ export class ShardComparison {
     else next();
   }
 
-  private goOn(to: number, next: () => void): void {
+  private resume(to: number, next: () => void): void {
     this.isHealed = false;
     if (to === SCAN_END) return this.done(true);
     this.from = to;
@@ -133,23 +133,23 @@ export class ShardComparison {
       // Whoever has more than an answer names has said up to where it goes.
       const until = Math.min(...lists.map((list) => list.before));
       const compared = lists.map(({ entries }) => entries.filter(({ prefix }) => prefix < until));
-      const verdicts = judgeCopies(compared);
-      if (verdicts.length === 0) return this.goOn(until, next);
-      if (this.isHealed) return this.copyAnew(verdicts, until, next);
+      const verdicts = compareReplicas(compared);
+      if (verdicts.length === 0) return this.resume(until, next);
+      if (this.isHealed) return this.resendSnapshot(verdicts, until, next);
       this.isHealed = true;
       this.heal(verdicts, next);
     });
   }
 
   /** What events do not heal is wrong in more than its entries, such as the index of an owner: that gets all of the group anew. */
-  private copyAnew(verdicts: readonly Verdict[], until: number, next: () => void): void {
+  private resendSnapshot(verdicts: readonly Verdict[], until: number, next: () => void): void {
     const wrong = new Set<number>();
-    for (const { copies, winner } of verdicts) {
-      copies.forEach((copy, owner) => isSame(copy, copies[winner]) || wrong.add(owner));
+    for (const { replicas, winner } of verdicts) {
+      replicas.forEach((copy, owner) => isSame(copy, replicas[winner]) || wrong.add(owner));
     }
     // The primary cannot be given a copy: people have been told.
-    if (wrong.has(0)) return this.goOn(until, next);
-    for (const owner of wrong) this.parts.copyAnew(owner);
+    if (wrong.has(0)) return this.resume(until, next);
+    for (const owner of wrong) this.parts.resendSnapshot(owner);
     this.done(true);
   }
 
@@ -169,24 +169,24 @@ export class ShardComparison {
 
   private healOne(verdict: Verdict, done: (isHealed: boolean) => void): void {
     const { store, partition, healer } = this.parts;
-    const { database, key, copies, winner } = verdict;
-    if (isSame(copies[winner], copies[0])) return done(healer.retell(store, partition, database, key));
-    const right = copies[winner];
+    const { database, key, replicas, winner } = verdict;
+    if (isSame(replicas[winner], replicas[0])) return done(healer.retell(store, partition, database, key));
+    const right = replicas[winner];
     if (right !== undefined) return this.adopt(verdict, right, done);
     healer.remove(store, partition, database, key);
     done(true);
   }
 
   /** Takes an entry from the owners that have the copy that counts, unless somebody has written it meanwhile. */
-  private adopt({ database, key, copies }: Verdict, right: OwnersEntry, done: (isHealed: boolean) => void): void {
+  private adopt({ database, key, replicas }: Verdict, right: OwnersEntry, done: (isHealed: boolean) => void): void {
     const { parts } = this;
     const { store, partition, round, own, healer } = parts;
     const question = { kind: 'body', storeId: store.definition.id, partition, round, database, key } as const;
-    const winner = copies.findIndex((copy) => copy !== undefined && isSame(copy, right));
+    const winner = replicas.findIndex((copy) => copy !== undefined && isSame(copy, right));
     parts.ask(question, (answers) => {
       const answer = answers === false ? undefined : answers[winner - 1];
       if (answer?.kind !== 'body' || answer.body.length === 0 || !parts.isSettled()) return done(false);
-      if (!isSame(own.entry(store, partition, database, key, round), copies[0])) return done(true);
+      if (!isSame(own.entry(store, partition, database, key, round), replicas[0])) return done(true);
       done(healer.put(store, partition, answer.body));
     });
   }

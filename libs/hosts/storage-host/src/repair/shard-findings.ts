@@ -4,7 +4,7 @@ import type { Logger } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { isSame, type Reason, type Verdict } from './judge-copies.js';
+import { isSame, type Reason, type Verdict } from './compare-replicas.js';
 
 export interface FindingsParts {
   readonly ports: StoragePorts;
@@ -36,12 +36,12 @@ export class ShardFindings {
     private readonly partition: number,
   ) {}
 
-  add({ copies, winner, reason }: Verdict, isHealed: boolean): void {
+  add({ replicas, winner, reason }: Verdict, isHealed: boolean): void {
     if (isHealed) this.healed++;
     else this.unhealed++;
     this.reasons.add(reason);
-    copies.forEach((copy, owner) => {
-      if (!isSame(copy, copies[winner])) this.wrong.add(this.owners[owner]);
+    replicas.forEach((copy, owner) => {
+      if (!isSame(copy, replicas[winner])) this.wrong.add(this.owners[owner]);
     });
   }
 
@@ -52,7 +52,7 @@ export class ShardFindings {
     this.wrong.add(this.owners[0]);
   }
 
-  tell(): void {
+  logFindings(): void {
     const { healed, unhealed, partition } = this;
     if (healed + unhealed === 0) return;
     const nodes = [...this.wrong].join(' ');

@@ -18,7 +18,7 @@ import type { NodeStores } from '../node/node-stores.js';
 
 const REPEAT_MS = 500;
 /** Histories have so much time to arrive. */
-const MAX_PAST_MS = 10_000;
+const MAX_HISTORY_WAIT_MS = 10_000;
 
 interface Word {
   readonly epoch: number;
@@ -33,7 +33,7 @@ export interface EpochReporterParts {
   readonly subject: string;
   readonly nodeId: string;
   readonly incarnation: number;
-  readonly stores: Pick<NodeStores, 'past'>;
+  readonly stores: Pick<NodeStores, 'entryHistory'>;
 }
 
 export class EpochReporter {
@@ -80,11 +80,11 @@ export class EpochReporter {
   }
 
   private isEarly(partition: number, { failure, sinceMs }: Word, nowMs: number): boolean {
-    if (failure !== undefined || nowMs - sinceMs >= MAX_PAST_MS) return false;
+    if (failure !== undefined || nowMs - sinceMs >= MAX_HISTORY_WAIT_MS) return false;
     const { routing } = this;
     const outgoing = routing?.table.partitions[partition].outgoing ?? [];
     const areThere = outgoing.every((node) => routing?.reachable[node] === 1);
-    return areThere && this.parts.stores.past?.isArriving(partition) === true;
+    return areThere && this.parts.stores.entryHistory?.isArriving(partition) === true;
   }
 
   private say(partition: number, word: Word): void {

@@ -43,7 +43,7 @@ function burst(
 }
 
 const lagging = ({ bench }: ReplicatedBench): readonly (number | undefined)[] =>
-  NODES.map((node) => bench.hosts.get(node)?.replication?.standing().laggingCount);
+  NODES.map((node) => bench.hosts.get(node)?.replication?.replicationStatus().laggingCount);
 
 const entriesOf = ({ bench }: ReplicatedBench, store: number): readonly (number | undefined)[] =>
   NODES.map((node) => bench.hosts.get(node)?.stores.get(store)?.engine.stats().entries);
@@ -175,7 +175,7 @@ describe('a node whose memory is used up', () => {
     expect([first, second]).toEqual([6_000, 6_000]);
     expect(last).toBeLessThan(4_000);
     expect(third?.nodeStores.memory.usedBytes).toBeLessThanOrEqual(MIB);
-    expect(third?.nodeStores.memory.refusedCopies).toBeGreaterThan(0);
+    expect(third?.nodeStores.memory.refusedRecords).toBeGreaterThan(0);
     expect(third?.notices()).toContainEqual(expect.stringContaining('memory.node_limit'));
     expect(bench.logger.matching(/no room for copies/)).toHaveLength(1);
     expect(lagging(rig)[0]).toBeGreaterThan(0);

@@ -14,7 +14,7 @@ import {
   type SealRecord,
   type ShardLog,
   type StopReason,
-  type TailLoan,
+  type TailTransfer,
   type TailRequest,
 } from '#libs/durability/ownership';
 import { CommitTracker, type GroupPositions, partitionOf } from '#libs/durability/replication';
@@ -44,7 +44,7 @@ export interface GroupLeadershipParts {
   /** Whether clients wait for records of the group to be committed. */
   isAwaited(group: number): boolean;
   onStop(group: number, epoch: number, reason: StopReason): void;
-  lend(loan: TailLoan): void;
+  startTransfer(transfer: TailTransfer): void;
   fetch(request: TailRequest): void;
 }
 
@@ -68,7 +68,7 @@ export class GroupLeadership implements ShardLog {
   private readonly assignments = new Map<number, PartitionAssignment>();
   private readonly starting = new Map<number, Start>();
   /** Whether the other owners understand {@link FORGOTTEN}. */
-  private tellsForgotten = false;
+  private sendsForgotten = false;
   /** Seals that the disk has not taken. */
   private refused: SealRecord[] = [];
 
@@ -88,7 +88,7 @@ export class GroupLeadership implements ShardLog {
   /** A partition whose owners have to agree, as the table has it now; `before`: the last one. */
   assign(routing: RoutingTable, partition: number, before: RoutingTable | undefined): void {
     const { stores } = this.parts;
-    this.tellsForgotten = isUsed('forgottenLogs', routing.table.featureLevel);
+    this.sendsForgotten = isUsed('forgottenLogs', routing.table.featureLevel);
     for (const factor of stores.factorsInUse()) {
       const assignment = assignmentOf(routing, partition, factor, stores.isSafe(factor));
       const { partition: group, epoch, owners, outgoing } = assignment;
@@ -167,7 +167,7 @@ export class GroupLeadership implements ShardLog {
 
   /** Carries out what has come up; answers the groups whose commit, or a member, has got further. */
   advance(): readonly number[] {
-    this.node.endFarewells(this.parts.nowMs());
+    this.node.finishStepDowns(this.parts.nowMs());
     for (let effects = this.node.takeEffects(); effects.length > 0; effects = this.node.takeEffects()) {
       for (const effect of effects) this.carryOut(effect);
     }
@@ -180,7 +180,7 @@ export class GroupLeadership implements ShardLog {
     const { positions } = this;
     if (!positions.isLost(group)) return positions.floor(group);
     if (this.isSoleOwner(group)) return NOWHERE;
-    if (this.tellsForgotten) return FORGOTTEN;
+    if (this.sendsForgotten) return FORGOTTEN;
     // Of two owners each has all that is committed: the other one can go on without the word of this one.
     const assignment = this.assignments.get(group);
     if (assignment === undefined) return undefined;
@@ -207,8 +207,8 @@ export class GroupLeadership implements ShardLog {
     this.node.askForTail(request);
   }
 
-  lendTail(loan: TailLoan): void {
-    this.parts.lend(loan);
+  sendTail(transfer: TailTransfer): void {
+    this.parts.startTransfer(transfer);
   }
 
   appendEpochStarted(group: number, epoch: number, forgotten: ReadonlySet<string>): void {

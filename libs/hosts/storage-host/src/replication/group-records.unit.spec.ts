@@ -34,7 +34,7 @@ describe('where the records of a group begin', () => {
   it('is not known where a copy has come since that the log does not have yet', () => {
     const { backlog, find } = recordsWith({ after: undefined, wholeFromMs: 300 });
     backlog.begin(GROUP, LAST.epoch, LAST.sequence, 900);
-    backlog.noteCopy(GROUP, 900);
+    backlog.noteSnapshot(GROUP, 900);
     expect(find(500)).toEqual({ after: LAST, wholeFromMs: 900 });
     expect(find(901)).toEqual({ after: LAST, wholeFromMs: 0 });
   });

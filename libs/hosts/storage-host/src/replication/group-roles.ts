@@ -79,7 +79,7 @@ export function holdsGroup(routing: RoutingTable, partition: number, factor: num
 }
 
 /** The other nodes that have copies of the group, or have had them until now, as indexes. */
-export function fellowsOf(routing: RoutingTable, partition: number, factor: number, nodeId: string): readonly number[] {
+export function peersOf(routing: RoutingTable, partition: number, factor: number, nodeId: string): readonly number[] {
   const { owners, outgoing } = routing.table.partitions[partition];
   const holders = new Set([...owners.slice(0, factor), ...outgoing.slice(0, factor)]);
   holders.delete(routing.nodeIndexOf(nodeId));

@@ -79,7 +79,7 @@ export class Learners {
       if (nowMs - learner.reportedAtMs < REPEAT_MS || link === undefined) continue;
       if (!learner.groups.every((group) => link.hasCaughtUp(group))) continue;
       learner.reportedAtMs = nowMs;
-      this.tell(learner);
+      this.sendReport(learner);
     }
   }
 
@@ -88,7 +88,7 @@ export class Learners {
     for (const group of groups) this.parts.links.links.get(nodeId)?.link.remove(group);
   }
 
-  private tell({ partition, epoch, moveId, nodeId: target }: Learner): void {
+  private sendReport({ partition, epoch, moveId, nodeId: target }: Learner): void {
     const { routing } = this;
     const { control, subject, nodeId: source, incarnation } = this.parts;
     const index = routing?.nodeIndexOf(target) ?? NO_NODE;

@@ -105,7 +105,7 @@ describe('a replica that is slow', () => {
     const { network, hosts } = rig.bench;
     write(rig, 'first');
     const link = hosts.get('s1')!.replication!.links.to('s3').link;
-    const { copiesBegun } = link;
+    const { snapshotsBegun } = link;
     network.rule = ({ subject }) => (subject === SUBJECTS.replicate('s3', 's1') ? 'keep' : 'deliver');
     const value = 'x'.repeat(64 * KIB);
     for (let bytes = 0; bytes <= REPLICATION_BOUNDS.windowBytes; bytes += KEYS.length * value.length) {
@@ -117,7 +117,7 @@ describe('a replica that is slow', () => {
     network.rule = () => 'deliver';
     network.release();
     rig.wait(5_000);
-    expect([link.lackingGroups, link.lagFrames, link.copiesBegun]).toEqual([0, 0, copiesBegun]);
+    expect([link.lackingGroups, link.lagFrames, link.snapshotsBegun]).toEqual([0, 0, snapshotsBegun]);
     expect(valuesAt(rig, 's3')).toEqual(all('last'));
   });
 });

@@ -5,9 +5,9 @@
  * A group is the unit of replication: the stores of one partition that have the same replication factor. Conflict
  * resolution, repair, replica reads and the change feed are built on this class, which imports none of them.
  */
-import type { ReplicationStanding, RoutingTable } from '#libs/control/cluster';
+import type { ReplicationStatus, RoutingTable } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
-import type { Position, StopReason, TailLoan } from '#libs/durability/ownership';
+import type { Position, StopReason, TailTransfer } from '#libs/durability/ownership';
 import { Backlog, type CatchUpBudget, partitionOf, RecordRuns } from '#libs/durability/replication';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
@@ -20,7 +20,7 @@ import type { TurnClock } from '../persistence/turn-clock.js';
 import type { ReplyFrames } from '../gateways/reply-frames.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import { CommittedReplies } from './committed-replies.js';
-import { dropCopies } from './dropped-copies.js';
+import { dropReplicas } from './dropped-replicas.js';
 import { EpochReporter } from './epoch-reporter.js';
 import { GroupLeadership } from './group-leadership.js';
 import { GroupRecords } from './group-records.js';
@@ -29,11 +29,11 @@ import { GrowthRounds } from './growth-rounds.js';
 import { Learners } from './learners.js';
 import { NodeLinks, type NodeLinksParts } from './node-links.js';
 import { OwnProgress } from './own-progress.js';
-import { ledPartitions, type ReplicaReport, replicaReports, ReplicaStandings } from './replica-standings.js';
+import { ledPartitions, type ReplicaReport, replicaReports, ReplicaLags } from './replica-lags.js';
 import { ReplicatedLog } from './replicated-log.js';
 import { ReplyGate } from './reply-gate.js';
 import type { Seals } from '../persistence/seals.js';
-import { TailLoans } from './tail-loans.js';
+import { TailTransfers } from './tail-transfers.js';
 import { TurnCommits } from './turn-commits.js';
 
 /** A failed write of the seals is retried continuously, so the error is logged at most once in this interval. */
@@ -85,12 +85,12 @@ export class NodeReplication {
   routing: RoutingTable | undefined;
   private readonly learners: Learners;
   private readonly reporter: EpochReporter;
-  private readonly loans: TailLoans;
+  private readonly transfers: TailTransfers;
   private readonly log: ReplicatedLog;
   private readonly runs: RecordRuns;
   private readonly own: OwnProgress;
   private readonly growth: GrowthRounds;
-  private readonly standings: ReplicaStandings;
+  private readonly replicaLags: ReplicaLags;
   private resolver: DivergenceResolver | undefined;
   private isTurnDue = false;
   /** Whether a store with a replication factor above one has a change feed. */
@@ -105,7 +105,7 @@ export class NodeReplication {
     const { nodeId, incarnation } = state;
     const { positions } = stores;
     const nowMs = (): number => this.nowMs;
-    this.loans = new TailLoans(positions);
+    this.transfers = new TailTransfers(positions);
     const backlog = new Backlog(positions.partitionCount, options.backlogBytes);
     this.log = new ReplicatedLog(durability, backlog, hybridClock, () => hybridClock.nowMs() + options.maxClockSkewMs);
     this.records = new GroupRecords(backlog, durability, () => this.scheduleTurn());
@@ -128,7 +128,7 @@ export class NodeReplication {
     });
     this.own = new OwnProgress(positions.groupCount, nodeId, this.leadership, this.log);
     this.growth = new GrowthRounds(nodeId, stores, this.links);
-    this.standings = new ReplicaStandings(nodeId, stores, this.leadership, this.links);
+    this.replicaLags = new ReplicaLags(nodeId, stores, this.leadership, this.links);
     const identity = { control: ports.control, nodeId, incarnation };
     const factors = (): Iterable<number> => stores.factorsInUse();
     this.learners = new Learners({ ...identity, subject: subjects.moveFinished, links: this.links, factors });
@@ -173,7 +173,7 @@ export class NodeReplication {
       if (!isShared(routing, partition)) continue;
       this.leadership.assign(routing, partition, before);
       this.trimLinks(partition);
-      dropCopies(routing, partition, before, { nodeId, stores }, this.log);
+      dropReplicas(routing, partition, before, { nodeId, stores }, this.log);
     }
     this.advance();
     for (const partition of ledPartitions(routing, nodeId)) this.lead(partition);
@@ -261,8 +261,8 @@ export class NodeReplication {
   }
 
   /** Reports the partitions assigned to this primary that are not served or have a lagging replica. */
-  standing(): ReplicationStanding {
-    return this.standings.of(this.routing);
+  replicationStatus(): ReplicationStatus {
+    return this.replicaLags.of(this.routing);
   }
 
   /**
@@ -279,20 +279,20 @@ export class NodeReplication {
 
   /** Applies pending leadership changes, releases committed replies and completes log transfers to candidates. */
   private advance(): void {
-    const { leadership, replies, loans } = this;
+    const { leadership, replies, transfers } = this;
     for (let round = 0; round < 2; round++) {
       for (const group of leadership.advance()) {
         replies.release(group);
         this.parts.onCommitted(group);
       }
     }
-    for (const { partition: group, epoch, attempt } of loans.takeMet()) {
+    for (const { partition: group, epoch, attempt } of transfers.takeMet()) {
       this.log.whenDurable(() => {
         leadership.node.onTail(group, epoch, attempt, true, this.nowMs);
         this.scheduleTurn();
       });
     }
-    const ended = loans.takeEnded((group) => leadership.node.sealedEpoch(group));
+    const ended = transfers.takeEnded((group) => leadership.node.sealedEpoch(group));
     for (const { partition: group, to } of ended) this.links.links.get(to)?.link.remove(group);
     replies.settle(this.nowMs);
     this.turns.settle();
@@ -327,7 +327,7 @@ export class NodeReplication {
   }
 
   private onStart(group: number, epoch: number, members: ReadonlySet<string>): void {
-    this.loans.end(group);
+    this.transfers.end(group);
     this.log.lead();
     this.links.leave(group);
     for (const member of members) this.links.to(member).link.add(group, epoch, 'epoch-start');
@@ -345,20 +345,20 @@ export class NodeReplication {
     const learner = this.learners.of(partition);
     if (learner !== undefined) this.leadership.node.release(group, epoch, [learner]);
     this.learners.end(partition);
-    this.loans.forget(group);
+    this.transfers.forget(group);
     this.links.leave(group);
     this.replies.abandon(group, this.parts.stores.positions.sequences[group]);
     this.reporter.stopped(partition, epoch, reason);
     this.parts.onRole(partition);
   }
 
-  private sendTail(loan: TailLoan): void {
-    if (this.loans.lend(loan)) this.links.bring(loan.partition, loan.epoch, loan.to);
+  private sendTail(transfer: TailTransfer): void {
+    if (this.transfers.startTransfer(transfer)) this.links.bring(transfer.partition, transfer.epoch, transfer.to);
   }
 
   private onAcknowledged(group: number, peer: string, sequence: number): void {
     this.leadership.acknowledged(group, peer, sequence);
-    this.loans.onAcknowledged(group, peer, sequence);
+    this.transfers.onAcknowledged(group, peer, sequence);
   }
 
   private makeLeadership(): GroupLeadership {
@@ -381,8 +381,8 @@ export class NodeReplication {
       onFinish: (group) => parts.onRole(partitionOf(group)),
       isAwaited: (group) => this.replies.isAwaited(group),
       onStop: (group, epoch, reason) => this.onStop(group, epoch, reason),
-      lend: (loan) => this.sendTail(loan),
-      fetch: (request) => this.loans.want(request),
+      startTransfer: (transfer) => this.sendTail(transfer),
+      fetch: (request) => this.transfers.want(request),
     });
   }
 
@@ -398,8 +398,8 @@ export class NodeReplication {
       applier: new EventApplier(stores.pressured),
       holds: (partition) => state.ownership.isOwner(partition),
       leads: (group) => node.hasBegun(group),
-      mayBring: (group, peer) => this.loans.mayBring(group, peer, node.sealedEpoch(group)),
-      onCopied: (group, isTaken) => this.loans.onCopied(group, isTaken, node, this.nowMs),
+      mayBring: (group, peer) => this.transfers.mayBring(group, peer, node.sealedEpoch(group)),
+      onCopied: (group, isTaken) => this.transfers.onCopied(group, isTaken, node, this.nowMs),
     };
   }
 

@@ -69,19 +69,26 @@ export class PrimaryIntake implements ReplicaHost {
     this.apply(records, offset, length, wallMs);
   }
 
-  beginCopy(group: number): void {
+  beginSnapshot(group: number): void {
     this.clear(group);
     this.logVoid(group);
   }
 
-  takeCopy(group: number, records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
+  takeSnapshotRecords(
+    group: number,
+    records: Uint8Array,
+    offset: number,
+    length: number,
+    wallMs: number,
+    logical: number,
+  ): void {
     this.parts.log.add(records, offset, length, wallMs, logical);
     this.apply(records, offset, length, wallMs, group);
     this.parts.onCopied(group, !this.refused.has(group));
   }
 
-  endCopy(group: number, epoch: number, sequence: number): void {
-    this.parts.log.copyEnded(group, epoch, sequence);
+  endSnapshot(group: number, epoch: number, sequence: number): void {
+    this.parts.log.snapshotEnded(group, epoch, sequence);
   }
 
   /** Answers where there is something to say, and once more when the log has what was taken. */
@@ -137,7 +144,7 @@ export class PrimaryIntake implements ReplicaHost {
     const store = parts.stores.byId.get(reader.storeId);
     if (store === undefined) return REFUSAL_REASONS.notOwner;
     try {
-      return parts.applier.apply(store, reader, wallMs) ? undefined : REFUSAL_REASONS.noRoom;
+      return parts.applier.apply(store, reader, wallMs) ? undefined : REFUSAL_REASONS.outOfMemory;
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       return REFUSAL_REASONS.incomplete;
@@ -151,12 +158,12 @@ export class PrimaryIntake implements ReplicaHost {
   private refuse(group: number, reason: RefusalReason): void {
     this.refused.add(group);
     this.intake.refuse(group, reason);
-    if (reason === REFUSAL_REASONS.noRoom) this.clear(group);
+    if (reason === REFUSAL_REASONS.outOfMemory) this.clear(group);
     this.logVoid(group);
   }
 
   private logVoid(group: number): void {
     const { epoch, sequence } = this.parts.positions.floor(group);
-    this.parts.log.copyBegun(group, epoch, sequence);
+    this.parts.log.snapshotBegun(group, epoch, sequence);
   }
 }

@@ -14,7 +14,7 @@ import {
 } from '#libs/durability/replication';
 import type { Frame, PartSender } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
-import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
+import { SnapshotPosition, ShardCopier } from '../snapshot/shard-copier.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 /** What the links of a node share. */
@@ -34,15 +34,15 @@ export interface ReplicaLinkParts {
   nowMs(): number;
 }
 
-interface Copy {
-  readonly position: CopyPosition;
+interface Snapshot {
+  readonly position: SnapshotPosition;
   /** As they were when the copy began; those that came since are in the records of the turns. */
   readonly stores: readonly StoreShards[];
 }
 
 export class ReplicaLink implements PrimaryHost {
   readonly link: ReplicationLink;
-  private readonly copies = new Map<number, Copy>();
+  private readonly snapshots = new Map<number, Snapshot>();
   private readonly records = new EventBatch();
   private readonly copier: ShardCopier;
   private reads: TailRead[] = [];
@@ -99,19 +99,19 @@ export class ReplicaLink implements PrimaryHost {
     this.isOver = true;
   }
 
-  beginCopy(group: number): void {
-    const position = new CopyPosition(partitionOf(group));
-    this.copies.set(group, { position, stores: this.parts.stores.ofGroup(group) });
+  beginSnapshot(group: number): void {
+    const position = new SnapshotPosition(partitionOf(group));
+    this.snapshots.set(group, { position, stores: this.parts.stores.ofGroup(group) });
   }
 
   nextChunk(group: number): Uint8Array | undefined {
-    const copy = this.copies.get(group);
+    const copy = this.snapshots.get(group);
     if (copy === undefined || !this.copier.collect(copy.position, copy.stores)) return undefined;
     return this.records.writer.buffer.subarray(0, this.records.length);
   }
 
-  endCopy(group: number): void {
-    this.copies.delete(group);
+  endSnapshot(group: number): void {
+    this.snapshots.delete(group);
   }
 
   onAcknowledged(group: number, sequence: number): void {

@@ -34,17 +34,17 @@ export class ReplicatedLog {
   }
 
   /** What the node has of the group is void until a copy has ended; a log that reaches this position has all of it. */
-  copyBegun(group: number, epoch: number, sequence: number): void {
+  snapshotBegun(group: number, epoch: number, sequence: number): void {
     this.backlog.forget(group);
-    this.marker.copyBegun(factorOf(group), partitionOf(group), epoch, sequence);
+    this.marker.snapshotBegun(factorOf(group), partitionOf(group), epoch, sequence);
     this.mark();
   }
 
-  copyEnded(group: number, epoch: number, sequence: number): void {
+  snapshotEnded(group: number, epoch: number, sequence: number): void {
     // What came while entries were being copied is there already.
     if (this.backlog.lastOf(group) !== sequence) this.backlog.begin(group, epoch, sequence, this.clock.wallMs);
-    this.backlog.noteCopy(group, this.clock.wallMs);
-    this.marker.copyEnded(factorOf(group), partitionOf(group), epoch, sequence);
+    this.backlog.noteSnapshot(group, this.clock.wallMs);
+    this.marker.snapshotEnded(factorOf(group), partitionOf(group), epoch, sequence);
     this.mark();
   }
 

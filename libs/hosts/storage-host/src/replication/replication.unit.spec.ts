@@ -167,7 +167,7 @@ describe('a node that is to become an owner', () => {
   it('is asked what it lacks as soon as a table says that it is back, however long it was away', () => {
     const rig = new ReplicatedBench();
     const { bench } = rig;
-    const lagging = (): number | undefined => bench.hosts.get('s1')?.replication?.standing().laggingCount;
+    const lagging = (): number | undefined => bench.hosts.get('s1')?.replication?.replicationStatus().laggingCount;
     for (let absenceMs = 10_000; absenceMs < 11_600; absenceMs += 200) {
       bench.down.add('s3');
       bench.kill('s3');

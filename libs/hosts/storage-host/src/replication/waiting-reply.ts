@@ -29,8 +29,8 @@ export class WaitingReply {
   /** As a frame carries it. */
   private record = NO_BYTES;
   /** A large value that belongs into the record at a place, and is sent from where it lies; empty for none, at its end. */
-  private lent = NO_BYTES;
-  private lentAt = 0;
+  private zeroCopyPiece = NO_BYTES;
+  private zeroCopyAt = 0;
 
   constructor(
     readonly token: number,
@@ -43,24 +43,24 @@ export class WaitingReply {
     this.record = bytes <= SHORT_RECORD_BYTES ? this.short : new Uint8Array(bytes);
     copyBytes(from.buffer, at, this.record, 0, bytes);
     this.recordBytes = bytes;
-    this.lent = from.lent;
-    this.lentAt = from.lent.length > 0 ? from.lentAt - at : bytes;
+    this.zeroCopyPiece = from.zeroCopyPiece;
+    this.zeroCopyAt = from.zeroCopyPiece.length > 0 ? from.zeroCopyAt - at : bytes;
     from.length = at;
-    from.lend(NO_BYTES);
+    from.zeroCopy(NO_BYTES);
   }
 
   writeRecord(into: ReplyWriter): void {
-    const { record, lent, lentAt } = this;
-    into.bytes(record, 0, lentAt);
-    if (lent.length === 0) return;
-    into.lend(lent);
-    into.bytes(record, lentAt, this.recordBytes - lentAt);
+    const { record, zeroCopyPiece, zeroCopyAt } = this;
+    into.bytes(record, 0, zeroCopyAt);
+    if (zeroCopyPiece.length === 0) return;
+    into.zeroCopy(zeroCopyPiece);
+    into.bytes(record, zeroCopyAt, this.recordBytes - zeroCopyAt);
   }
 
   /** Nothing more is to be said to its client. */
   finish(): void {
     this.isAnswered = true;
-    this.record = this.lent = NO_BYTES;
+    this.record = this.zeroCopyPiece = NO_BYTES;
   }
 }
 

@@ -53,11 +53,11 @@ export class LookAhead {
   /** To be called before each operation of the frame. */
   step(): void {
     if (!this.isActive) return;
-    if (this.pending === 0) this.look();
+    if (this.pending === 0) this.prefetchNext();
     this.pending--;
   }
 
-  private look(): void {
+  private prefetchNext(): void {
     const { reader, batch, window } = this;
     batch.clear();
     let storeId = -1;

@@ -12,7 +12,7 @@ import type { OperationExecutor } from './operation-executor.js';
 import type { TableView } from './table-view.js';
 
 /** Details of NO_REPLICAS for a read that could return changes which a crash of the only owner would lose. */
-const ONLY_COPY_LACKS_CHANGES = '0 of 1 copies have every change on disk; what this would show may be lost';
+const ONLY_REPLICA_LACKS_CHANGES = '0 of 1 copies have every change on disk; what this would show may be lost';
 
 export interface OperationAdmissionParts {
   readonly table: TableView;
@@ -36,13 +36,13 @@ export class OperationAdmission {
   /** Whether the log's backlog is too large to accept a frame or an operation of this size. */
   isLogFull(bytes: number): boolean {
     const { durability } = this.parts;
-    return durability.isFull || (bytes >= BOUNDS.largeBytes && !durability.hasRoomFor(bytes));
+    return durability.isFull || (bytes >= BOUNDS.largeBytes && !durability.hasCapacityFor(bytes));
   }
 
   /** Checks the operation's route, then the log's backpressure. */
   admit(link: GatewayLink, reader: OperationsReader, isLogFull: boolean): boolean {
     const { table } = this.parts;
-    const verdict = table.allows(reader) ? link.judge(reader, table.ownership) : 'stale';
+    const verdict = table.allows(reader) ? link.check(reader, table.ownership) : 'stale';
     if (verdict !== 'serve') {
       this.rejectRoute(link, reader, verdict);
       return false;
@@ -57,7 +57,7 @@ export class OperationAdmission {
    */
   admitConsistency(reader: OperationsReader, store: StoreShards | undefined): boolean {
     if (!this.parts.durability.lacksChanges || !this.readReliesOnLog(reader, store)) return true;
-    this.parts.executor.refuse(reader, 'NO_REPLICAS', ONLY_COPY_LACKS_CHANGES);
+    this.parts.executor.refuse(reader, 'NO_REPLICAS', ONLY_REPLICA_LACKS_CHANGES);
     return false;
   }
 

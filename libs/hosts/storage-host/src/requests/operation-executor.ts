@@ -99,7 +99,7 @@ export class OperationExecutor implements StorageContext {
   get history(): EntryHistory | undefined {
     const { nodeStores, keyspace, scanner: request, database, nowMs } = this;
     const { store, partitions } = keyspace.scope;
-    return nodeStores.past?.of({ store, partition: partitions[0], request, database, nowMs });
+    return nodeStores.entryHistory?.of({ store, partition: partitions[0], request, database, nowMs });
   }
 
   get checkpoints(): Checkpoints {
@@ -195,11 +195,11 @@ export class OperationExecutor implements StorageContext {
     }
     this.statistics.operations[reader.commandId]++;
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, reader.partition);
-    this.keyspace.aim(store, this.scanner, reader.database, reader.partition, this.nowMs);
+    this.keyspace.bind(store, this.scanner, reader.database, reader.partition, this.nowMs);
     for (let i = 0; i < reader.routeCount; i++) this.keyspace.addPartition(reader.routePartition(i));
     const { keyspaceEvents } = this.nodeStores;
     const outcome = keyspaceEvents === undefined ? command.execute(this) : keyspaceEvents.execute(command, this, store);
-    if (!this.keyspace.awaitsRoom) return outcome;
+    if (!this.keyspace.awaitsMemory) return outcome;
     this.statistics.operations[reader.commandId]--;
     return 'wait-memory';
   }

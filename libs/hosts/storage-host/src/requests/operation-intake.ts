@@ -108,7 +108,7 @@ export class OperationIntake {
       malformed: this.malformed,
       requestTable: () => parts.requestTable(),
     });
-    memory.awaited.onRoom = (name) => this.wake(name);
+    memory.awaited.onCapacity = (name) => this.wake(name);
   }
 
   /** Connects the request path to replication. A node that does not replicate never calls this. */

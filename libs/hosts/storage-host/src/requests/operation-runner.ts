@@ -69,7 +69,7 @@ export class OperationRunner {
       while (reader.advance()) {
         lookAhead.step();
         if (this.run(link, reader, nowMs, undefined)) count++;
-        if (reply.length + reply.lent.length < BOUNDS.flushFrameBytes) continue;
+        if (reply.length + reply.zeroCopyPiece.length < BOUNDS.flushFrameBytes) continue;
         this.sendReplies(link, incarnation, count);
         beginRepliesFrame(reply);
         count = 0;

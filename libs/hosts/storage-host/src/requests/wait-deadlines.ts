@@ -3,7 +3,7 @@ import type { Clock } from '#libs/foundation/ports';
 import { encodeProgress, type OperationsReader } from '#libs/protocol/wire';
 import type { StorageOptions } from '../context/options.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
-import type { AwaitedRoom } from '../memory/awaited-room.js';
+import type { MemoryWaiters } from '../memory/memory-waiters.js';
 import type { TableView } from './table-view.js';
 import type { WaitingOperation, WaitingOperations, WaitingTerm } from './waiting-operations.js';
 
@@ -20,7 +20,7 @@ export interface WaitDeadlinesParts {
   readonly options: Pick<StorageOptions, 'maxValueBytes' | 'parkMs'>;
   readonly table: TableView;
   readonly waiting: WaitingOperations;
-  readonly memoryWaits: AwaitedRoom;
+  readonly memoryWaits: MemoryWaiters;
 }
 
 /** Decides how long operations may stay in the wait queues. */

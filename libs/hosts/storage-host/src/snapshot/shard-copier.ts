@@ -10,7 +10,7 @@ import {
 import { EVENT_KINDS, type EventBatch, FIRST_UNIT } from '#libs/data/events';
 import { BOUNDS, DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
-import { TierCopy } from '../tier/tier-copy.js';
+import { TierSnapshot } from '../tier/tier-snapshot.js';
 
 /** Entries looked at per call of the engine's scan: so many may come beyond the bytes of a chunk. */
 const SCAN_ENTRIES = 32;
@@ -27,14 +27,14 @@ interface LargeCopy {
 }
 
 /** Where the copy of a partition stands: store, database, hash prefix (-1 at the end), large collections before that. */
-export class CopyPosition {
+export class SnapshotPosition {
   storeIndex = 0;
   database = 0;
   prefix = 0;
   /** At most as many as one call of the scan visits. */
   readonly large: LargeCopy[] = [];
   /** Values that come from disk. */
-  readonly onDisk = new TierCopy();
+  readonly onDisk = new TierSnapshot();
 
   constructor(readonly partition: number) {}
 }
@@ -53,7 +53,7 @@ export class ShardCopier {
     private readonly records: EventBatch,
     private readonly chunkBytes: number,
     /** Large values are not copied: the records' writer lends them, one in a chunk. */
-    private readonly lendsValues = false,
+    private readonly usesZeroCopy = false,
   ) {}
 
   /**
@@ -61,7 +61,7 @@ export class ShardCopier {
    * their way from disk. `stores` are the same in every call; those that `isLeftOut` tells of are not copied, or not any further.
    */
   collect(
-    position: CopyPosition,
+    position: SnapshotPosition,
     stores: readonly StoreShards[],
     isLeftOut: (store: StoreShards) => boolean = () => false,
   ): boolean {
@@ -81,7 +81,7 @@ export class ShardCopier {
   }
 
   /** True when the chunk is full; the place to go on from is kept in the position. */
-  private collectDatabase(position: CopyPosition, store: StoreShards): boolean {
+  private collectDatabase(position: SnapshotPosition, store: StoreShards): boolean {
     const { engine } = store;
     const { partition, database, large } = position;
     if (store.count(partition, database) === 0) return false;
@@ -89,8 +89,8 @@ export class ShardCopier {
       engine.read(ref, this.entry);
       const createdAtMs = engine.times.createdAtMs(partition, ref);
       const modifiedAtMs = engine.times.modifiedAtMs(partition, ref);
-      const isLent = this.lendsValues && this.entry.valueLength >= BOUNDS.largeBytes;
-      if (isLent || isCollectionRoot(this.entry.buffer, this.entry))
+      const isZeroCopy = this.usesZeroCopy && this.entry.valueLength >= BOUNDS.largeBytes;
+      if (isZeroCopy || isCollectionRoot(this.entry.buffer, this.entry))
         large.push(this.largeCopy(createdAtMs, modifiedAtMs));
       else this.copyEntry(store, partition, createdAtMs, modifiedAtMs);
     };
@@ -105,7 +105,7 @@ export class ShardCopier {
   }
 
   /** Undefined where values are on their way from disk. */
-  private scan(position: CopyPosition, store: StoreShards, visit: (ref: number) => void): number | undefined {
+  private scan(position: SnapshotPosition, store: StoreShards, visit: (ref: number) => void): number | undefined {
     const { partition, database, prefix, onDisk } = position;
     const { tier, engine } = store;
     if (tier === undefined) return engine.scan(partition, database, prefix, SCAN_ENTRIES, visit);
@@ -147,13 +147,13 @@ export class ShardCopier {
   }
 
   /** False when the chunk is full before all are through. */
-  private copyLarge({ partition, database, large }: CopyPosition, store: StoreShards): boolean {
+  private copyLarge({ partition, database, large }: SnapshotPosition, store: StoreShards): boolean {
     for (; large.length > 0; large.shift()) {
       const [copy] = large;
-      if (this.records.writer.lent.length > 0 || (this.isFull && this.records.count > 0)) return false;
-      if (this.lendsValues && this.copyValue(store, partition, database, copy)) continue;
+      if (this.records.writer.zeroCopyPiece.length > 0 || (this.isFull && this.records.count > 0)) return false;
+      if (this.usesZeroCopy && this.copyValue(store, partition, database, copy)) continue;
       const entry = this.entryOf(store);
-      entry.aim(partition, database, copy.key, 0, copy.key.length);
+      entry.bind(partition, database, copy.key, 0, copy.key.length);
       // What took its place meanwhile is a change, which those who copy a shard in use hear of by itself.
       if (!entry.isPresent || !isCollectionRoot(entry.buffer, entry)) continue;
       if (entry.version !== copy.version) {
@@ -180,7 +180,7 @@ export class ShardCopier {
     }
     const { version, buffer, bodyOffset, bodyLength } = entry;
     records.begin(EVENT_KINDS.entrySet, 0, store.definition.id, partition, version);
-    records.writer.lend(buffer.subarray(bodyOffset, bodyOffset + bodyLength));
+    records.writer.zeroCopy(buffer.subarray(bodyOffset, bodyOffset + bodyLength));
     records.end();
     this.copyTimes(store, partition, entry, copy.createdAtMs, copy.modifiedAtMs);
     return true;
@@ -225,7 +225,7 @@ export class ShardCopier {
   }
 
   private get isFull(): boolean {
-    const { length, lent } = this.records.writer;
-    return length + lent.length >= this.chunkBytes;
+    const { length, zeroCopyPiece } = this.records.writer;
+    return length + zeroCopyPiece.length >= this.chunkBytes;
   }
 }

@@ -1,13 +1,13 @@
 import { storeFromPreset } from '#libs/control/cluster';
 import { EventBatch, EventReader } from '#libs/data/events';
-import { CopyPosition, ShardCopier } from './shard-copier.js';
+import { SnapshotPosition, ShardCopier } from './shard-copier.js';
 import { StorageBench } from '../storage-bench.support.spec.js';
 
 const MIB = 1024 * 1024;
 const STEP_BYTES = 32 * 1024;
 
 /** What copies of a shard hold in all, by key. */
-function copied(lendsValues: boolean, values: ReadonlyMap<string, number>): Map<string, number> {
+function copied(usesZeroCopy: boolean, values: ReadonlyMap<string, number>): Map<string, number> {
   const bench = new StorageBench(1);
   // Segments are 32 MiB then, which values of up to half of that share.
   bench.stores = [{ id: 0, ...storeFromPreset('general', { name: 'default', memoryLimitBytes: 1024 * MIB }) }];
@@ -20,13 +20,13 @@ function copied(lendsValues: boolean, values: ReadonlyMap<string, number>): Map<
     gateway.call(['append', key, 'y']);
   }
   const records = new EventBatch();
-  const copier = new ShardCopier(records, STEP_BYTES, lendsValues);
-  const position = new CopyPosition(0);
+  const copier = new ShardCopier(records, STEP_BYTES, usesZeroCopy);
+  const position = new SnapshotPosition(0);
   const found = new Map<string, number>();
   const reader = new EventReader();
   while (copier.collect(position, [...host.stores.values()])) {
     const { writer } = records;
-    const bytes = Buffer.concat([writer.buffer.subarray(0, writer.length), writer.lent]);
+    const bytes = Buffer.concat([writer.buffer.subarray(0, writer.length), writer.zeroCopyPiece]);
     reader.open(bytes, 0, bytes.length);
     while (reader.advance()) {
       const text = Buffer.from(bytes.subarray(reader.bodyOffset, reader.bodyOffset + 64)).toString('latin1');
@@ -38,14 +38,14 @@ function copied(lendsValues: boolean, values: ReadonlyMap<string, number>): Map<
 }
 
 describe('ShardCopier', () => {
-  it.each([true, false])('copies values of all lengths, whosever memory they lie in (lends: %s)', (lendsValues) => {
+  it.each([true, false])('copies values of all lengths, whosever memory they lie in (lends: %s)', (usesZeroCopy) => {
     const values = new Map([
       ['short-', 100],
       ['in-a-shared-segment-', 5 * MIB],
       ['another-one-', 15 * MIB],
       ['in-a-segment-of-its-own-', 20 * MIB],
     ]);
-    const found = copied(lendsValues, values);
+    const found = copied(usesZeroCopy, values);
     for (const [key, length] of values) expect(found.get(key)).toBeGreaterThanOrEqual(length);
   });
 });

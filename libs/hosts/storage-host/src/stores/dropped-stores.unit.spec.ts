@@ -1,6 +1,6 @@
 import { EventBatch } from '#libs/data/events';
 import { MemoryRig, storeOf } from '../memory/memory-rig.support.spec.js';
-import { CopyPosition, ShardCopier } from '../snapshot/shard-copier.js';
+import { SnapshotPosition, ShardCopier } from '../snapshot/shard-copier.js';
 
 const SHORT_VALUES = 4_000;
 /** Of a segment of its own each. */
@@ -34,7 +34,7 @@ describe('a dropped store', () => {
     const store = rig.store(1);
     const records = new EventBatch();
     const copier = new ShardCopier(records, 1_000, true);
-    const position = new CopyPosition(0);
+    const position = new SnapshotPosition(0);
     expect(copier.collect(position, [store])).toBe(true);
     rig.define(storeOf('general'));
     rig.wait(WAIT_MS);

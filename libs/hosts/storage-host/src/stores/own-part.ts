@@ -11,7 +11,7 @@ const FEW_ENTRIES = 64;
 /** Entries that were stored at the same time but for this go by the number of their partition: nodes note it a little differently. */
 const AGE_STEP_MS = 128;
 /** For records of other primaries it is looked at again after so many. */
-const LOOK_EVERY = 32;
+const CHECK_EVERY = 32;
 
 /** What it needs to know of a store. */
 type HeldEntries = Pick<StoreEngine, 'partitionCount' | 'usedBytes' | 'policy' | 'count' | 'expiringCount'> & {
@@ -55,7 +55,7 @@ export class OwnPart {
 
   /** The same for a record of another primary, in short. */
   hasExcess(goalBytes: number): boolean {
-    if (this.asked++ % LOOK_EVERY === 0) this.hadExcess = this.excess(goalBytes) > 0;
+    if (this.asked++ % CHECK_EVERY === 0) this.hadExcess = this.excess(goalBytes) > 0;
     return this.hadExcess;
   }
 

@@ -12,7 +12,7 @@ export class PressureMarks {
    * Usage from which a write must free memory first. It is the backpressure level, or less if other primaries may have
    * used the remainder (see own-growth.ts).
    */
-  tightBytes = Infinity;
+  pressureBytes = Infinity;
   /** Usage from which the node rebalances its stores, because others may hold memory that this store will need. */
   relieveBytes = Infinity;
   /** A larger entry would be evicted as soon as it is stored. */
@@ -27,7 +27,7 @@ export class PressureMarks {
   set(memoryBytes: number, limitBytes: number, levels: PressureLevels): void {
     this.cleanBytes = shareOf(memoryBytes, levels.cleanPercent);
     this.backPressureBytes = shareOf(memoryBytes, levels.backPressurePercent);
-    this.tightBytes = Math.min(this.backPressureBytes, this.fullBytes);
+    this.pressureBytes = Math.min(this.backPressureBytes, this.fullBytes);
     this.evictBytes = shareOf(memoryBytes, levels.evictPercent);
     if (this.reservedBytes > 0) {
       this.evictBytes = Math.max(0, Math.min(this.evictBytes, this.backPressureBytes - this.reservedBytes));
@@ -38,7 +38,7 @@ export class PressureMarks {
   /** Sets the usage from which the store accepts no new entries, regardless of the levels. */
   setFull(bytes: number): void {
     this.fullBytes = bytes;
-    this.tightBytes = Math.min(this.backPressureBytes, bytes);
+    this.pressureBytes = Math.min(this.backPressureBytes, bytes);
   }
 
   pressureAt(usedBytes: number): Pressure {

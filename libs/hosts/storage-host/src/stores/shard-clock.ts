@@ -41,7 +41,7 @@ export class ShardClock implements Clock {
   }
 
   /** An earlier process of this node has been there already. */
-  goOnFrom(ms: number): void {
+  resumeFrom(ms: number): void {
     if (ms <= this.nowMs()) return;
     this.lastMs = ms;
     this.slew = this.slewFrom(ms);

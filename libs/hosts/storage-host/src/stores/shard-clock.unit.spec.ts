@@ -31,9 +31,9 @@ describe('a node’s time', () => {
     const time = new ManualTime();
     const clock = new ShardClock(time);
     const beganMs = clock.nowMs();
-    clock.goOnFrom(beganMs - 1);
+    clock.resumeFrom(beganMs - 1);
     expect(clock.nowMs()).toBe(beganMs);
-    clock.goOnFrom(beganMs + HOUR_MS);
+    clock.resumeFrom(beganMs + HOUR_MS);
     time.advance(1_000);
     expect(clock.nowMs()).toBe(beganMs + HOUR_MS + 900);
   });

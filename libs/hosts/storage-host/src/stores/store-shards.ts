@@ -212,9 +212,9 @@ export class StoreShards {
   }
 
   /** Whether this many additional bytes fit without eviction. */
-  hasRoomFor(bytes: number): boolean {
+  hasCapacityFor(bytes: number): boolean {
     const { engine, marks } = this;
-    return engine.usedBytes + bytes <= Math.min(marks.tightBytes, engine.limitBytes);
+    return engine.usedBytes + bytes <= Math.min(marks.pressureBytes, engine.limitBytes);
   }
 
   /** Returns the earliest of an entry's expiry, idle timeout and maximum TTL, or 0 if it has none of them. */

@@ -80,7 +80,7 @@ export class StoreTier {
     memory.read(ref, entry);
     if (this.isHeld(partition)) return 'kept';
     // Large collections mean something in this process's memory alone.
-    if (isCollectionRoot(entry.buffer, entry) || !this.makeRoom(entry.valueLength)) return 'refused';
+    if (isCollectionRoot(entry.buffer, entry) || !this.freeMemory(entry.valueLength)) return 'refused';
     memory.read(ref, entry);
     const { buffer, database, keyOffset, keyLength, valueOffset, valueLength, expiresAtMs, version } = entry;
     this.stub[0] = entry.type;
@@ -211,12 +211,12 @@ export class StoreTier {
   }
 
   /** Evicts the oldest where the disk's limit or that of the keys would be exceeded. */
-  private makeRoom(valueLength: number): boolean {
+  private freeMemory(valueLength: number): boolean {
     const { maxDiskBytes } = this.definition();
-    const isTight = (): boolean =>
+    const isUnderPressure = (): boolean =>
       (maxDiskBytes > 0 && this.usedBytes + valueLength > maxDiskBytes) ||
       this.keys.usedBytes > this.memory.limitBytes * MAX_KEYS_SHARE;
-    for (let tries = 0; isTight(); tries++) {
+    for (let tries = 0; isUnderPressure(); tries++) {
       if (tries === MAX_EVICTIONS || this.keys.evict(EVICTED_AT_ONCE, 0, this.onEvict) === 0) return false;
     }
     return true;

@@ -39,7 +39,7 @@ interface Step {
  */
 export class ValueDisk {
   /** Called when operations that wait for {@link isBusy} may go on. */
-  onRoom: () => void = () => undefined;
+  onCapacity: () => void = () => undefined;
   /** Why the last change was not written; undefined while it is tried again. */
   error: DiskError | undefined;
   /** The same, until a change is written. */
@@ -164,7 +164,7 @@ export class ValueDisk {
     for (const [name, write] of step.writes) if (this.unwritten.get(name) === write) this.unwritten.delete(name);
     if (this.steps.length > 1 || this.unwrittenBytes >= FLUSH_BYTES) this.write();
     if (this.unwrittenBytes >= BUSY_BYTES) return;
-    this.onRoom();
+    this.onCapacity();
     for (const callback of this.waiting.splice(0)) callback();
   }
 
@@ -189,7 +189,7 @@ export class ValueDisk {
     if (error !== undefined) this.timers.after(RETRY_MS, () => this.tryAgain());
     if (error !== undefined && before === undefined) {
       this.logger.log('ERROR', 'STORAGE_ENGINE', 'values of tiered stores cannot be written to disk', { error });
-      this.onRoom();
+      this.onCapacity();
     } else if (error === undefined && before !== undefined) {
       this.logger.log('INFO', 'STORAGE_ENGINE', 'values of tiered stores are written to disk again');
     }

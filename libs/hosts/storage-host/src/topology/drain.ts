@@ -42,11 +42,11 @@ export class Drain {
   begin(routing: RoutingTable | undefined, onDone: () => void): void {
     this.startedAtMs = this.parts.clock.monotonicMs();
     this.onDone = onDone;
-    this.look(routing);
+    this.check(routing);
   }
 
   /** Ends the wait where it is time; called with each table and now and then. */
-  look(routing: RoutingTable | undefined): void {
+  check(routing: RoutingTable | undefined): void {
     const { onDone } = this;
     const self = this.indexIn(routing);
     if (onDone === undefined) return;

@@ -1,4 +1,4 @@
-import type { FolderReport, MemberStats, MoveProgress, ReplicationStanding } from '#libs/control/cluster';
+import type { FolderReport, MemberStats, MoveProgress, ReplicationStatus } from '#libs/control/cluster';
 import type { NodeConflicts } from '../conflicts/node-conflicts.js';
 import type { NodeState } from '../context/node-state.js';
 import type { StoragePorts } from '../context/storage-ports.js';
@@ -54,9 +54,9 @@ export class HeartbeatReport {
     return [...this.parts.moveSource.progress(), ...(this.replication?.progress() ?? [])];
   }
 
-  replicationStatus(): ReplicationStanding {
+  replicationStatus(): ReplicationStatus {
     if (this.replication === undefined) return { laggingCount: 0, lagging: [] };
-    return { ...this.replication.standing(), clockErrorMs: this.conflicts?.clockErrorMs };
+    return { ...this.replication.replicationStatus(), clockErrorMs: this.conflicts?.clockErrorMs };
   }
 
   /** Describes what the data folder held at startup. */

@@ -78,8 +78,8 @@ export function settleRole(routing: RoutingTable, self: number, partition: numbe
 function applyRole(routing: RoutingTable, self: number, partition: number, { ownership, stores }: NodeParts): void {
   const isPrimary = self !== NO_NODE && routing.primaryOf[partition] === self;
   for (const store of stores.byId.values()) {
-    const hasCopy = ownership.places[partition] < store.factor;
-    store.setRole(partition, ownership.decides(partition, store.factor), isPrimary && hasCopy);
+    const hasReplica = ownership.places[partition] < store.factor;
+    store.setRole(partition, ownership.decides(partition, store.factor), isPrimary && hasReplica);
   }
 }
 
@@ -119,8 +119,8 @@ function decideAlone(
   const epoch = routing.epochOf[partition];
   const state = states[partition];
   const { serving, sealed, receiving, restored, none } = PARTITION_STATES;
-  const hasCopy = state === receiving ? target.isComplete(partition) : state !== none;
-  if (!hasCopy) target.clearShard(partition);
+  const hasReplica = state === receiving ? target.isComplete(partition) : state !== none;
+  if (!hasReplica) target.clearShard(partition);
   target.forget(partition);
   if (state !== sealed) states[partition] = serving;
   // Another node may have been asked to lead it by a later table, which is on its way.
@@ -144,10 +144,10 @@ function follow(partition: number, { ownership, source, target }: NodeParts): vo
   if (states[partition] !== PARTITION_STATES.serving) states[partition] = PARTITION_STATES.replica;
 }
 
-function release(partition: number, keepsCopy: boolean, { ownership, source, target }: NodeParts): void {
+function release(partition: number, keepsReplica: boolean, { ownership, source, target }: NodeParts): void {
   const { states } = ownership;
   const state = states[partition];
-  if (state === PARTITION_STATES.none || (state === PARTITION_STATES.receiving && keepsCopy)) return;
+  if (state === PARTITION_STATES.none || (state === PARTITION_STATES.receiving && keepsReplica)) return;
   target.clearShard(partition);
   target.forget(partition);
   source.end(partition);

@@ -5,7 +5,7 @@ import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 /** Room that is made for a unit: it is written once, and the trees around it grow. */
-const ROOM_PER_BYTE = 2;
+const MEMORY_PER_BYTE = 2;
 const GRAIN_BYTES = 16 * 1024;
 
 /**
@@ -46,14 +46,14 @@ export class ArrivingCollections {
       if (detail === FIRST_UNIT) this.remove(store, partition, buffer, header);
     }
     const openBytes = this.open?.bytes ?? 0;
-    const isRoomy = this.pressured.makeRoomForDecided(
+    const hasFreeMemory = this.pressured.freeMemoryForDecided(
       store,
-      ROOM_PER_BYTE * (openBytes + bodyLength) + GRAIN_BYTES,
+      MEMORY_PER_BYTE * (openBytes + bodyLength) + GRAIN_BYTES,
       nowMs,
     );
-    if (!isRoomy) return false;
+    if (!hasFreeMemory) return false;
     const entry = this.entryOf(store);
-    entry.aim(partition, database, buffer, keyOffset, keyLength);
+    entry.bind(partition, database, buffer, keyOffset, keyLength);
     if (entry.isPresent && entry.type !== type) throw new DecodeError('unit of another type than its collection');
     entry.prepare(sequence & 0xffff, nowMs, expiresAtMs);
     if (!collections.rebuild(entry, type as ValueType, buffer, valueOffset, valueLength)) return false;

@@ -102,7 +102,7 @@ describe('units that are not what they should be', () => {
     const { source } = rig();
     add(source.engine, source, 'h', HASH, fields);
     const slot = source.entries.collectionEntry();
-    slot.aim(PARTITION, 0, latin1Bytes('h'), 0, 1);
+    slot.bind(PARTITION, 0, latin1Bytes('h'), 0, 1);
     const position = { index: 0, offset: 0 };
     const units: Uint8Array[] = [];
     for (;;) {

@@ -36,7 +36,7 @@ export function add(
   const slot = store.entries.collectionEntry();
   const bytes = latin1Bytes(key);
   for (let i = 0; i < count; i++) {
-    slot.aim(PARTITION, 0, bytes, 0, bytes.length);
+    slot.bind(PARTITION, 0, bytes, 0, bytes.length);
     slot.prepare(i & 0xffff, nowMs, EXPIRES_AT_MS);
     const element = elementOf(
       `field ${i}${i % 500 === 7 ? LONG : ''}`,
@@ -53,7 +53,7 @@ export function add(
 export function contents(store: StoreShards, key: string): unknown {
   const slot = store.entries.collectionEntry();
   const bytes = latin1Bytes(key);
-  slot.aim(PARTITION, 0, bytes, 0, bytes.length);
+  slot.bind(PARTITION, 0, bytes, 0, bytes.length);
   const { type, expiresAtMs, version } = slot;
   const cursor = store.engine.collections.cursor();
   const elements: unknown[] = [];

@@ -2,12 +2,12 @@ import type { Request } from '#libs/commands';
 import { CollectionDraft, type CollectionEntry, encodeEntryBody, type ValueType } from '#libs/data/engine';
 import { EVENT_KINDS, type EventBatch, FIRST_UNIT } from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
-import type { RoomOutcome } from '../memory/awaited-room.js';
+import type { MemoryOutcome } from '../memory/memory-waiters.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 /** Room that is made for the bytes of the units: trees take a little more than what they hold. */
-const ROOM_PER_BYTE = 1.5;
+const MEMORY_PER_BYTE = 1.5;
 const GRAIN_BYTES = 16 * 1024;
 
 /** A key of a database, as a range of bytes outside the store. */
@@ -43,15 +43,15 @@ export class LargeCopier {
     source: KeyPlace,
     target: KeyPlace,
     nowMs: number,
-  ): [RoomOutcome, number] {
+  ): [MemoryOutcome, number] {
     const entry = store.engine.collectionEntry();
-    aim(entry, partition, source);
+    bind(entry, partition, source);
     const type = entry.type as ValueType;
     const { expiresAtMs } = entry;
     const { count, bytes } = this.measure(store, entry);
-    const neededBytes = Math.ceil(bytes * ROOM_PER_BYTE) + GRAIN_BYTES;
-    if (!this.pressured.makeRoom(store, neededBytes, nowMs)) return ['none', neededBytes];
-    aim(entry, partition, source);
+    const neededBytes = Math.ceil(bytes * MEMORY_PER_BYTE) + GRAIN_BYTES;
+    if (!this.pressured.freeMemory(store, neededBytes, nowMs)) return ['none', neededBytes];
+    bind(entry, partition, source);
     // What makes room may evict the collection itself.
     if (!entry.isPresent) return ['none', neededBytes];
     const draft = this.build(store, entry, type);
@@ -120,7 +120,7 @@ export class LargeCopier {
       batch.entryRemoved(id, partition, store.nextSequence(partition), 'deleted', database, buffer, offset, length);
     }
     const entry = store.engine.collectionEntry();
-    aim(entry, partition, target);
+    bind(entry, partition, target);
     const position = { index: 0, offset: 0 };
     for (let detail: number = FIRST_UNIT; ; detail = 0) {
       const unit = store.engine.collections.nextUnit(entry, entry.type, position);
@@ -132,6 +132,6 @@ export class LargeCopier {
   }
 }
 
-function aim(entry: CollectionEntry, partition: number, { database, buffer, offset, length }: KeyPlace): void {
-  entry.aim(partition, database, buffer, offset, length);
+function bind(entry: CollectionEntry, partition: number, { database, buffer, offset, length }: KeyPlace): void {
+  entry.bind(partition, database, buffer, offset, length);
 }

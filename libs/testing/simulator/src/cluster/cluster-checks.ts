@@ -67,7 +67,7 @@ export class ClusterChecks {
   }
 
   /** Owners that have applied the same records have the same entries. */
-  checkCopies(machines: Iterable<SimMachine>): void {
+  checkReplicas(machines: Iterable<SimMachine>): void {
     for (const { name, storageNode } of machines) {
       const { different = 0 } = storageNode?.repair?.totals ?? {};
       must(different === 0, `${name}: ${different} entries differ from other owners' at the same position`);

@@ -67,14 +67,14 @@ export class ClusterLoad {
     const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(number, rng, work));
     const client = cluster.connect(this.gatewayFor(number, rng), retry);
     if (client === undefined) return retry();
-    const goOn = (): void => {
+    const resume = (): void => {
       if (!client.isOpen) return;
       if (!this.isOn) return this.awaitReplies(client);
       if (client.pending < MAX_UNANSWERED) client.send(this.pipeline(number, rng, work));
-      cluster.queue.after(rng.chance(0.2) ? rng.between(0, 2) : rng.between(10, 80), goOn);
+      cluster.queue.after(rng.chance(0.2) ? rng.between(0, 2) : rng.between(10, 80), resume);
     };
-    if (this.store === undefined) return goOn();
-    client.send([select(this.store)], ({ outcome }) => (outcome === 'ok' ? goOn() : client.close()));
+    if (this.store === undefined) return resume();
+    client.send([select(this.store)], ({ outcome }) => (outcome === 'ok' ? resume() : client.close()));
   }
 
   /** Of the second store, or of the only one. */

@@ -26,7 +26,7 @@ export interface ClusterMutation {
 
 export interface ClusterMutant extends ClusterMutation {
   readonly name: string;
-  readonly tells: string;
+  readonly description: string;
   /** Of each entry, where one copy does not show the bug. */
   readonly copies?: number;
   /** One that shows the bug, where the first does not. */
@@ -38,44 +38,44 @@ export const HEALTHY: ClusterMutation = { make: () => HEALTHY_SABOTAGE };
 export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
   {
     name: 'acknowledges-before-commit',
-    tells: 'answers a request for changes before the group has agreed',
+    description: 'answers a request for changes before the group has agreed',
     make: () => ({ coordinator: acknowledgesBeforeCommit }),
   },
   {
     name: 'decides-as-follower',
-    tells: 'decides and publishes though another coordinator leads',
+    description: 'decides and publishes though another coordinator leads',
     make: () => ({ coordinator: decidesAsFollower }),
   },
   {
     name: 'commits-moves-unasked',
-    tells: 'ends a move without the report of its source',
+    description: 'ends a move without the report of its source',
     make: () => ({ coordinator: commitsMovesUnasked }),
   },
   {
     name: 'publishes-uncommitted',
-    tells: 'publishes a table before the group has agreed on it',
+    description: 'publishes a table before the group has agreed on it',
     make: () => ({ coordinator: publishesUncommitted }),
   },
   {
     name: 'applies-twice-after-restart',
-    tells: 'applies the first batch after its start twice',
+    description: 'applies the first batch after its start twice',
     make: () => ({ coordinator: appliesTwiceAfterRestart }),
   },
   {
     name: 'forgets-requests',
-    tells: 'does not know which requests have been carried out',
+    description: 'does not know which requests have been carried out',
     seed: 5,
     make: () => ({ coordinator: forgetsRequests }),
   },
   {
     name: 'serves-while-sealed',
-    tells: 'goes on serving a partition while it copies it to another node',
+    description: 'goes on serving a partition while it copies it to another node',
     seed: 2,
     make: () => ({ storageNode: servesWhileSealed }),
   },
   {
     name: 'sync-ignored',
-    tells: 'has a disk that says it has synced and has not',
+    description: 'has a disk that says it has synced and has not',
     make: () => ({
       disk: (disk) => {
         if (disk instanceof SimDisk) disk.storage.ignoresSyncs = true;
@@ -85,44 +85,44 @@ export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
   },
   {
     name: 'replies-before-commit',
-    tells: 'answers at QUORUM before other copies have the change',
+    description: 'answers at QUORUM before other copies have the change',
     copies: 3,
     seed: 7,
     make: () => ({ storageNode: repliesBeforeCommit }),
   },
   {
     name: 'reads-without-lease',
-    tells: 'reads at QUORUM though another node may be the primary by now',
+    description: 'reads at QUORUM though another node may be the primary by now',
     copies: 3,
     seed: 7,
     make: () => ({ storageNode: readsWithoutLease }),
   },
   {
     name: 'seal-skipped',
-    tells: 'begins an epoch once it has sealed itself, without a majority',
+    description: 'begins an epoch once it has sealed itself, without a majority',
     copies: 3,
     make: () => ({ storageNode: skipsSeals }),
   },
   {
     name: 'divergent-suffix-kept',
-    tells: 'goes on behind a record that its new primary has, and keeps others that this one has not',
+    description: 'goes on behind a record that its new primary has, and keeps others that this one has not',
     copies: 3,
     make: () => ({ storageNode: keepsDivergentSuffix }),
   },
   {
     name: 'replica-forgets',
-    tells: 'leaves out some of the entries that it takes as a replica',
+    description: 'leaves out some of the entries that it takes as a replica',
     copies: 3,
     make: () => ({ storageNode: forgetsEntries }),
   },
   {
     name: 'duplicates-applied',
-    tells: 'executes operations again that the network brings twice',
+    description: 'executes operations again that the network brings twice',
     make: () => ({ storageNode: appliesDuplicates }),
   },
   {
     name: 'sync-errors-ignored',
-    tells: 'has storage nodes that go on when a sync has failed',
+    description: 'has storage nodes that go on when a sync has failed',
     copies: 3,
     seed: 12,
     make: () => ({ disk: (disk, role) => (role === 'storage-node' ? ignoresSyncErrors(disk) : disk) }),

@@ -11,7 +11,7 @@ import type { SimCluster } from '../sim-cluster.js';
 import type { SimMachine } from '../sim-machine.js';
 import type { StoreWish } from './cluster-plan.js';
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const ASK_AGAIN_MS = 700;
 /** A coordinator that has a group and no place in it for so long is not going to get one. */
 const STUCK_MS = 1_500;
@@ -39,7 +39,7 @@ export class ClusterOperator {
   private readonly strangersSince = new Map<string, number>();
 
   constructor(private readonly cluster: SimCluster) {
-    this.look();
+    this.poll();
   }
 
   /** A coordinator is being replaced, or taken out. */
@@ -73,7 +73,7 @@ export class ClusterOperator {
   /** The disk of a coordinator is replaced by an empty one. */
   wipe(name: string): void {
     const machine = this.cluster.machines.get(name);
-    if (machine === undefined || machine.lives === 0 || !this.canLose(machine)) return;
+    if (machine === undefined || machine.incarnations === 0 || !this.canLose(machine)) return;
     this.replace(machine);
   }
 
@@ -85,11 +85,11 @@ export class ClusterOperator {
     const where = machine.storage.rot(at);
     machine.start();
     if (where === undefined) return;
-    const { lives } = machine;
+    const { incarnations } = machine;
     this.replacement = { name, purpose: 'watch', id: undefined, askedMs: 0 };
     this.cluster.queue.after(ROTTEN_START_MS, () => {
       if (this.replacement?.purpose !== 'watch') return;
-      const member = machine.lives >= lives ? machine.coordinator?.raft : undefined;
+      const member = machine.incarnations >= incarnations ? machine.coordinator?.raft : undefined;
       this.replacement = undefined;
       if (member === undefined) return this.replace(machine);
       must(member.log.floor.term > 0, `${name}: starts from a disk with a bit that has flipped: ${where}`);
@@ -134,8 +134,8 @@ export class ClusterOperator {
     machine.start();
   }
 
-  private look(): void {
-    this.cluster.queue.after(LOOK_MS, () => this.look());
+  private poll(): void {
+    this.cluster.queue.after(POLL_MS, () => this.poll());
     const { leader } = this.cluster;
     const configuration = leader?.coordinator?.raft?.status.configuration;
     if (configuration === undefined) return;

@@ -10,7 +10,7 @@ import type { ClusterOperator } from './cluster-operator.js';
 const LATE_MS = 150;
 const FASTEST_DISK_MS = 0.05;
 /** How often it is looked whether a process has ended. */
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 export class ClusterSteps {
   private weather: ClusterWeather = CALM;
@@ -59,7 +59,7 @@ export class ClusterSteps {
     cluster.network.healAll();
     for (const machine of cluster.machines.values()) {
       machine.storage.faults = () => undefined;
-      this.mendDisk(machine);
+      this.repairDisk(machine);
       machine.reconnect();
       machine.start();
     }
@@ -133,7 +133,7 @@ export class ClusterSteps {
 
   /** A machine that has never run, or that an operator has taken out, stays where it is. */
   private reviveAfter(machine: SimMachine, delayMs: number): void {
-    if (machine.lives > 0) this.after(delayMs, () => machine.start());
+    if (machine.incarnations > 0) this.after(delayMs, () => machine.start());
   }
 
   private drain(machine: SimMachine, downMs: number): void {
@@ -142,7 +142,7 @@ export class ClusterSteps {
     this.cluster.drainAndStop(machine.name);
     const revive = (): void => {
       if (machine.process !== process) this.reviveAfter(machine, downMs);
-      else this.after(LOOK_MS, revive);
+      else this.after(POLL_MS, revive);
     };
     revive();
   }
@@ -186,10 +186,10 @@ export class ClusterSteps {
       reorderRate: late,
       reorderMs: LATE_MS,
     });
-    for (const machine of this.disks) this.mendDisk(machine);
+    for (const machine of this.disks) this.repairDisk(machine);
   }
 
-  private mendDisk({ storage }: SimMachine): void {
+  private repairDisk({ storage }: SimMachine): void {
     storage.delayMs = () => storage.rng.between(FASTEST_DISK_MS, this.weather.diskMs);
   }
 
@@ -205,6 +205,6 @@ export class ClusterSteps {
     const { queue } = this.cluster;
     const untilMs = queue.nowMs + forMs;
     machine.storage.delayMs = () => Math.max(FASTEST_DISK_MS, untilMs - queue.nowMs);
-    this.after(forMs, () => this.mendDisk(machine));
+    this.after(forMs, () => this.repairDisk(machine));
   }
 }

@@ -1,7 +1,7 @@
 /** Lives of whole clusters, as threads, results and the search for short histories want them. */
 import { DEFAULT_TUNING } from '../cluster-settings.js';
-import type { LifeSuite } from '../lives/life-suite.js';
-import { runClusterLife } from './cluster-life.js';
+import type { RunSuite } from '../runs/run-suite.js';
+import { simulateCluster } from './cluster-run.js';
 import { CLUSTER_MUTANTS, HEALTHY, type ClusterMutation } from './cluster-mutants.js';
 import { CALM, type ClusterPlan, type ClusterStep } from './cluster-plan.js';
 import { DEFAULT_SECONDS, drawClusterPlan, LEAST_SECONDS } from './draw-cluster-plan.js';
@@ -9,7 +9,7 @@ import { DEFAULT_SECONDS, drawClusterPlan, LEAST_SECONDS } from './draw-cluster-
 type Size = 'clients' | 'gateways' | 'spareCoordinators' | 'lateStorageNodes' | 'storageNodes' | 'coordinators';
 
 /** Of each entry: a life begins with three storage nodes. */
-const MAX_COPIES = 3;
+const MAX_REPLICAS = 3;
 
 /** The least that a life may have of each. */
 const LEAST: Readonly<Record<Size, number>> = {
@@ -21,14 +21,14 @@ const LEAST: Readonly<Record<Size, number>> = {
   coordinators: 3,
 };
 
-export const CLUSTER_SUITE: LifeSuite<ClusterPlan> = {
+export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
   name: 'cluster',
-  tells: 'whole clusters of production hosts, with clients and operators, in virtual time',
+  description: 'whole clusters of production hosts, with clients and operators, in virtual time',
   version: 9,
   defaultSeconds: DEFAULT_SECONDS,
   leastSeconds: LEAST_SECONDS,
   mutants: CLUSTER_MUTANTS.map((mutant) => ({ copies: 1, ...mutant })),
-  mostShrinkLives: 150,
+  maxShrinkRuns: 150,
   counts: {
     operations: 'operations',
     entries: 'entries committed',
@@ -42,10 +42,10 @@ export const CLUSTER_SUITE: LifeSuite<ClusterPlan> = {
     followed: 'changes followed',
     gaps: 'gaps told',
   },
-  mostCopies: MAX_COPIES,
+  maxReplicas: MAX_REPLICAS,
   draw: (seed, { seconds, copies }) => drawClusterPlan(seed, seconds, copies),
-  live: (plan, mutant, tell) =>
-    runClusterLife(plan, { mutation: mutationOf(mutant), ...(tell !== undefined && { tell }) }),
+  live: (plan, mutant, logLine) =>
+    simulateCluster(plan, { mutation: mutationOf(mutant), ...(logLine !== undefined && { logLine }) }),
   sizeOf: ({
     coordinators,
     spareCoordinators,

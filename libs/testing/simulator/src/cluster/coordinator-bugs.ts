@@ -18,7 +18,7 @@ import { CLUSTER_NAME } from '../cluster-settings.js';
 
 /** What the bugs reach of a coordinator's parts, which are private. */
 interface Insides {
-  readonly keeper: {
+  readonly stateManager: {
     readonly state: ClusterState;
     speculative: ClusterState | undefined;
     readonly replicated: { cluster: ClusterState; applyBatch(batch: EventBatch): void };
@@ -33,17 +33,17 @@ interface Insides {
 const insidesOf = (host: CoordinatorHost): Insides => host as unknown as Insides;
 
 export function acknowledgesBeforeCommit(host: CoordinatorHost): void {
-  insidesOf(host).keeper.whenAgreed = (_, send) => send();
+  insidesOf(host).stateManager.whenAgreed = (_, send) => send();
 }
 
 export function decidesAsFollower(host: CoordinatorHost): void {
   const insides = insidesOf(host);
-  const { keeper, publisher } = insides;
-  const { replicated } = keeper;
-  const apply = keeper.apply.bind(keeper);
+  const { stateManager, publisher } = insides;
+  const { replicated } = stateManager;
+  const apply = stateManager.apply.bind(stateManager);
   const change = insides.change.bind(host);
-  keeper.apply = (command) => {
-    if (keeper.speculative !== undefined) return apply(command);
+  stateManager.apply = (command) => {
+    if (stateManager.speculative !== undefined) return apply(command);
     const decision = decide(replicated.cluster, command);
     if (!decision.ok || decision.events.length === 0) return decision;
     for (const event of decision.events) replicated.cluster = evolve(replicated.cluster, event);
@@ -51,19 +51,20 @@ export function decidesAsFollower(host: CoordinatorHost): void {
     return decision;
   };
   insides.change = (request, onDone) => {
-    if (keeper.speculative !== undefined || replicated.cluster.table === undefined) return change(request, onDone);
+    if (stateManager.speculative !== undefined || replicated.cluster.table === undefined)
+      return change(request, onDone);
     const { requestId, changes } = request;
-    const outcome = keeper.apply({ type: 'Change', requestId, changes });
+    const outcome = stateManager.apply({ type: 'Change', requestId, changes });
     if (outcome.ok) onDone({ accepted: true, tableVersion: replicated.cluster.table.tableVersion });
   };
 }
 
 export function commitsMovesUnasked(host: CoordinatorHost): void {
-  const { keeper } = insidesOf(host);
-  const apply = keeper.apply.bind(keeper);
-  keeper.apply = (command) => {
+  const { stateManager } = insidesOf(host);
+  const apply = stateManager.apply.bind(stateManager);
+  stateManager.apply = (command) => {
     const decision = apply(command);
-    const { table } = keeper.state;
+    const { table } = stateManager.state;
     if (command.type !== 'StartMove' || !decision.ok || table === undefined) return decision;
     const { partition } = command;
     const { epoch, moveId, primary, movingTo } = table.partitions[partition];
@@ -86,22 +87,22 @@ export function commitsMovesUnasked(host: CoordinatorHost): void {
 }
 
 export function publishesUncommitted(host: CoordinatorHost): void {
-  const { keeper, deps } = insidesOf(host);
-  const apply = keeper.apply.bind(keeper);
+  const { stateManager, deps } = insidesOf(host);
+  const apply = stateManager.apply.bind(stateManager);
   const subject = subjectsOf(CLUSTER_NAME).table;
-  keeper.apply = (command) => {
+  stateManager.apply = (command) => {
     const decision = apply(command);
-    const { table } = keeper.state;
+    const { table } = stateManager.state;
     const isChanged = decision.ok && decision.events.length > 0 && table !== undefined;
     if (isChanged) deps.bus.publish(subject, encodeClusterTable(table));
     return decision;
   };
 }
 
-export function appliesTwiceAfterRestart(host: CoordinatorHost, life: number): void {
-  const { replicated } = insidesOf(host).keeper;
+export function appliesTwiceAfterRestart(host: CoordinatorHost, simulation: number): void {
+  const { replicated } = insidesOf(host).stateManager;
   const applyBatch = replicated.applyBatch.bind(replicated);
-  let isFirst = life > 1;
+  let isFirst = simulation > 1;
   replicated.applyBatch = (batch) => {
     applyBatch(batch);
     // A cluster that is formed twice would stop at once.
@@ -112,11 +113,11 @@ export function appliesTwiceAfterRestart(host: CoordinatorHost, life: number): v
 }
 
 export function forgetsRequests(host: CoordinatorHost): void {
-  const { keeper } = insidesOf(host);
-  const apply = keeper.apply.bind(keeper);
-  keeper.apply = (command) => {
-    if (keeper.speculative !== undefined)
-      keeper.speculative = { ...keeper.speculative, requests: EMPTY_CLUSTER_STATE.requests };
+  const { stateManager } = insidesOf(host);
+  const apply = stateManager.apply.bind(stateManager);
+  stateManager.apply = (command) => {
+    if (stateManager.speculative !== undefined)
+      stateManager.speculative = { ...stateManager.speculative, requests: EMPTY_CLUSTER_STATE.requests };
     return apply(command);
   };
 }

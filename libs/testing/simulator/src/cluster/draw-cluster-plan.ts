@@ -10,7 +10,7 @@ import {
   type StoreWish,
   WHOEVER_LEADS,
 } from './cluster-plan.js';
-import { drawProfile, SIDES } from './copied-profiles.js';
+import { drawProfile, SIDES } from './replicated-profiles.js';
 
 export const DEFAULT_SECONDS = 20;
 /** Shorter lives have no room for trouble. */
@@ -18,12 +18,12 @@ export const LEAST_SECONDS = 8;
 /** About so long take the beginning, and the end in which everything has to work again. */
 const FRAME_MS = 1_500;
 /** Lives in which entries have several copies, where nobody says how many. */
-const COPIED_LIVES = 0.25;
-const COPIES = 3;
+const REPLICATED_RUNS = 0.25;
+const REPLICAS = 3;
 /** Of those. */
-const MIXED_LIVES = 0.5;
+const MIXED_RUNS = 0.5;
 /** Lives in which storage nodes keep their logs, of those with one copy. */
-const KEPT_LIVES = 0.5;
+const PERSISTENT_RUNS = 0.5;
 /** The weather changes so often, and with it how often something goes wrong. */
 const SEASON_MS = 3_000;
 
@@ -96,7 +96,7 @@ const ALL_WEIGHTS = MISFORTUNES.reduce((sum, [weight]) => sum + weight, 0);
 /** `copies`: 0 leaves them to the seed. */
 export function drawClusterPlan(seed: number, seconds = DEFAULT_SECONDS, copies = 0): ClusterPlan {
   const rng = new SimRng(seed).fork('cluster plan');
-  const isCopied = rng.chance(COPIED_LIVES);
+  const isCopied = rng.chance(REPLICATED_RUNS);
   const size = {
     coordinators: rng.chance(0.8) ? 3 : 5,
     spareCoordinators: rng.below(3),
@@ -118,13 +118,13 @@ export function drawClusterPlan(seed: number, seconds = DEFAULT_SECONDS, copies 
     drawSeason(rng, cast, fromMs, Math.min(endMs, fromMs + SEASON_MS), steps);
   }
   const sync = rng.pick(['always', 'everysec'] as const);
-  const drawnCopies = isCopied ? COPIES : 1;
-  const owners = copies === 0 ? drawnCopies : copies;
-  const hasSingleStore = owners > 1 && rng.fork('stores').chance(MIXED_LIVES);
-  const isKept = owners > 1 || rng.fork('kept').chance(KEPT_LIVES);
+  const drawnReplicas = isCopied ? REPLICAS : 1;
+  const owners = copies === 0 ? drawnReplicas : copies;
+  const hasSingleStore = owners > 1 && rng.fork('stores').chance(MIXED_RUNS);
+  const isKept = owners > 1 || rng.fork('kept').chance(PERSISTENT_RUNS);
   const tuning = drawTuning(rng.fork('tuning'));
   const plan = { seed, copies: owners, isKept, hasSingleStore, hasReaders: false, sync, tuning, ...size, steps, endMs };
-  return sorted(owners > 1 ? withCopiesTroubled(plan, cast) : plan);
+  return sorted(owners > 1 ? withReplicaFaults(plan, cast) : plan);
 }
 
 function sorted(plan: ClusterPlan): ClusterPlan {
@@ -132,7 +132,7 @@ function sorted(plan: ClusterPlan): ClusterPlan {
 }
 
 /** Copies have troubles of their own, and a gateway on each side of a split. */
-function withCopiesTroubled(plan: ClusterPlan, { storageNodes }: Cast): ClusterPlan {
+function withReplicaFaults(plan: ClusterPlan, { storageNodes }: Cast): ClusterPlan {
   const { endMs } = plan;
   const seed = new SimRng(plan.seed).fork('cluster plan');
   const { others, hasReaders, sync = plan.sync, draw } = drawProfile(seed.fork('profile'));

@@ -27,10 +27,10 @@ export function servesWhileSealed(host: StorageHost): void {
 
 function withoutSeals(ownership: Ownership): Ownership {
   const { states, epochs } = ownership;
-  const judge = ownership.judge.bind(ownership);
+  const check = ownership.check.bind(ownership);
   ownership.isServing = (partition) => states[partition] === SERVING || states[partition] === SEALED;
-  ownership.judge = (partition, epoch) =>
-    ownership.isServing(partition) && epochs[partition] === epoch ? 'serve' : judge(partition, epoch);
+  ownership.check = (partition, epoch) =>
+    ownership.isServing(partition) && epochs[partition] === epoch ? 'serve' : check(partition, epoch);
   return ownership;
 }
 

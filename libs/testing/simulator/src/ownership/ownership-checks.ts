@@ -19,7 +19,7 @@ interface Promised {
 export interface Subject {
   readonly number: number;
   /** Of its processes, one after the other. */
-  readonly life: number;
+  readonly incarnation: number;
   /** Of its own clock, which no restart sets back. */
   readonly hardwareMs: number;
 }
@@ -78,8 +78,8 @@ export class OwnershipChecks {
   }
 
   /** Whoever was primary of the epoch, and no other, is none any more, and has said so. */
-  onStopped({ number, life }: Subject, partition: number, epoch: number): void {
-    if (this.primaries.get(`${partition} ${epoch}`) !== `${number}, life ${life}`) return;
+  onStopped({ number, incarnation }: Subject, partition: number, epoch: number): void {
+    if (this.primaries.get(`${partition} ${epoch}`) !== `${number}, life ${incarnation}`) return;
     this.ended.set(partition, Math.max(this.ended.get(partition) ?? 0, epoch));
   }
 
@@ -93,9 +93,9 @@ export class OwnershipChecks {
    * A primary begins to serve: the only one of its epoch, with everything that was committed up to that. One whose disk was slow may get
    * there when a later one serves already: it can neither read nor commit then, which the other checks watch.
    */
-  onServing({ number, life }: Subject, partition: number, epoch: number, log: readonly ModelRecord[]): void {
+  onServing({ number, incarnation }: Subject, partition: number, epoch: number, log: readonly ModelRecord[]): void {
     this.serving++;
-    const who = `${number}, life ${life}`;
+    const who = `${number}, life ${incarnation}`;
     const key = `${partition} ${epoch}`;
     const other = this.primaries.get(key) ?? who;
     must(other === who, `epoch ${epoch} of ${partition} has two primaries: ${other} and ${who}`);

@@ -1,6 +1,6 @@
 /** `npm run sim -- --suite ownership`: lives of partitions among their owners, by seed. */
 import { parseArgs } from 'node:util';
-import { DEFAULT_OWNERSHIP_SECONDS, runOwnershipLife, type OwnershipLifeResult } from './ownership-life.js';
+import { DEFAULT_OWNERSHIP_SECONDS, simulateOwnership, type OwnershipRunResult } from './ownership-run.js';
 import { OWNERSHIP_MUTANTS, SOUND, type OwnershipMutation } from './ownership-mutants.js';
 
 const DEFAULT_SEEDS = 100;
@@ -47,20 +47,20 @@ export function runOwnershipCli(
   if (seconds === undefined) return refuse(print, `--seconds ${values.seconds}: use a number from 10 to 3600`);
   if (mutation === undefined) return refuse(print, `--mutant ${values.mutant}: there is none of this name`);
   const seeds = values.seed === undefined ? Array.from({ length: count }, randomSeed) : [seed];
-  const isTold = values.trace === true && values.seed !== undefined;
-  return runLives(seeds, print, { seconds, mutation, ...(isTold && { tell: print }) });
+  const isLogged = values.trace === true && values.seed !== undefined;
+  return executeRuns(seeds, print, { seconds, mutation, ...(isLogged && { logLine: print }) });
 }
 
-interface LivesOptions {
+interface OwnershipCliOptions {
   readonly seconds: number;
   readonly mutation: OwnershipMutation;
-  readonly tell?: (line: string) => void;
+  readonly logLine?: (line: string) => void;
 }
 
-function runLives(seeds: readonly number[], print: (text: string) => void, options: LivesOptions): number {
-  const results: OwnershipLifeResult[] = [];
+function executeRuns(seeds: readonly number[], print: (text: string) => void, options: OwnershipCliOptions): number {
+  const results: OwnershipRunResult[] = [];
   for (const seed of seeds) {
-    const result = runOwnershipLife(seed, options);
+    const result = simulateOwnership(seed, options);
     results.push(result);
     if (result.problem !== undefined) print(`FAILED seed ${seed} at ${result.atMs.toFixed(1)} ms: ${result.problem}`);
   }

@@ -42,7 +42,7 @@ export interface MachineWorld {
 }
 
 export class OwnershipMachine implements Subject, ShardSurroundings {
-  life = 0;
+  incarnation = 0;
   pausedUntilMs = 0;
   private current: OwnershipNode | undefined;
   private readonly shards: readonly ModelShard[];
@@ -86,7 +86,7 @@ export class OwnershipMachine implements Subject, ShardSurroundings {
   start(): void {
     if (this.seals !== undefined) return;
     const { world } = this;
-    this.life++;
+    this.incarnation++;
     this.clockMs = this.rng.between(-1e6, 1e6);
     world.note(`${this.number} starts`);
     const disk = new SimDisk({ after: (delayMs, turn) => this.afterDelay(delayMs, turn) }, this.platter);
@@ -110,7 +110,7 @@ export class OwnershipMachine implements Subject, ShardSurroundings {
         isWhole: (partition) => !this.shards[partition].hasForgotten,
         fetchTail: (tail) => this.shards[tail.partition].fetch(tail),
         // The model's machines ask each other by messages of their own.
-        lendTail: () => undefined,
+        sendTail: () => undefined,
         appendEpochStarted: (partition, epoch) => {
           this.world.note(`${this.number} starts epoch ${epoch} of ${partition}`);
           this.shards[partition].lead(epoch, this.world.ownersOf(partition, epoch));
@@ -129,7 +129,7 @@ export class OwnershipMachine implements Subject, ShardSurroundings {
     this.world.note(`${this.number} crashes`);
     this.seals = undefined;
     this.current = undefined;
-    this.life++;
+    this.incarnation++;
     this.freeAtMs = { seals: 0, log: 0 };
     this.pausedUntilMs = 0;
     if (this.world.mutation.forgetsSeals === true) this.platter = this.emptyPlatter();
@@ -230,8 +230,8 @@ export class OwnershipMachine implements Subject, ShardSurroundings {
     if (this.current === undefined) return;
     const { queue } = this.world;
     if (this.pausedUntilMs > queue.nowMs) {
-      const { life } = this;
-      queue.at(this.pausedUntilMs, () => life === this.life && this.run(step));
+      const { incarnation } = this;
+      queue.at(this.pausedUntilMs, () => incarnation === this.incarnation && this.run(step));
       return;
     }
     step();
@@ -249,7 +249,7 @@ export class OwnershipMachine implements Subject, ShardSurroundings {
   private carryOut(effect: OwnershipEffect): void {
     switch (effect.kind) {
       case 'send':
-        this.tellChecks(effect.frame);
+        this.reportToChecks(effect.frame);
         return this.send(Number(effect.to), { kind: 'frame', frame: effect.frame });
       case 'save':
         return this.save(effect.seals);
@@ -279,7 +279,7 @@ export class OwnershipMachine implements Subject, ShardSurroundings {
   }
 
   /** What leaves this machine binds it. */
-  private tellChecks(frame: Uint8Array): void {
+  private reportToChecks(frame: Uint8Array): void {
     const { checks, partitions } = this.world;
     const message = decodeOwnership(frame, partitions);
     if (message.type !== 'granted' && message.type !== 'sealed') return;
@@ -310,16 +310,16 @@ export class OwnershipMachine implements Subject, ShardSurroundings {
 
   /** Not at all where the process has ended by then. */
   private afterDelay(delayMs: number, done: () => void): void {
-    const { life } = this;
+    const { incarnation } = this;
     this.world.queue.after(delayMs, () => {
-      if (life === this.life) done();
+      if (incarnation === this.incarnation) done();
     });
   }
 
   private every(intervalMs: number, action: () => void): void {
-    const { life } = this;
+    const { incarnation } = this;
     const again = (): void => {
-      if (life !== this.life) return;
+      if (incarnation !== this.incarnation) return;
       this.run(action);
       this.world.queue.after(intervalMs / this.speed, again);
     };

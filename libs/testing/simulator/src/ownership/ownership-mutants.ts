@@ -9,7 +9,7 @@ export interface OwnershipMutation {
 
 export interface OwnershipMutant extends OwnershipMutation {
   readonly name: string;
-  readonly tells: string;
+  readonly description: string;
 }
 
 export const SOUND: OwnershipMutation = {};
@@ -17,72 +17,72 @@ export const SOUND: OwnershipMutation = {};
 export const OWNERSHIP_MUTANTS: readonly OwnershipMutant[] = [
   {
     name: 'seal-skipped',
-    tells: 'starts an epoch once it has sealed itself, without a majority',
+    description: 'starts an epoch once it has sealed itself, without a majority',
     rules: { sealsNeeded: () => 1 },
   },
   {
     name: 'sealed-owner-goes-on',
-    tells: 'acknowledges what comes from primaries of epochs below the one that it has sealed',
+    description: 'acknowledges what comes from primaries of epochs below the one that it has sealed',
     rules: { isStale: () => false },
   },
   {
     name: 'seals-under-its-promise',
-    tells: 'answers a seal while its promise to an earlier primary is alive',
+    description: 'answers a seal while its promise to an earlier primary is alive',
     rules: { hasRunOut: () => true },
   },
   {
     name: 'lease-too-long',
-    tells: 'relies on promises for half as long again as they were given',
+    description: 'relies on promises for half as long again as they were given',
     rules: { reliesOnFor: (leaseMs) => leaseMs * 1.5 },
   },
   {
     name: 'lease-without-margin',
-    tells: 'relies on promises for as long as they were given, by a clock that may be slower',
+    description: 'relies on promises for as long as they were given, by a clock that may be slower',
     rules: { reliesOnFor: (leaseMs) => leaseMs },
   },
   {
     name: 'lease-from-arrival',
-    tells: 'counts promises from when they arrive',
+    description: 'counts promises from when they arrive',
     rules: { promisedFrom: (_, arrivedAtMs) => arrivedAtMs },
   },
   {
     name: 'seal-not-persisted',
-    tells: 'forgets over a restart what it has sealed',
+    description: 'forgets over a restart what it has sealed',
     forgetsSeals: true,
   },
   {
     name: 'restart-seals-at-once',
-    tells: 'seals after a restart as if it had promised nothing before',
+    description: 'seals after a restart as if it had promised nothing before',
     rules: { forgottenPromiseMs: () => 0 },
   },
   {
     name: 'epoch-begun-twice',
-    tells: 'begins the epoch again that it had begun before its restart',
+    description: 'begins the epoch again that it had begun before its restart',
     rules: { isSpentByRestart: false },
   },
   {
     name: 'own-seal-not-awaited',
-    tells: 'starts an epoch before it has saved its own seal',
+    description: 'starts an epoch before it has saved its own seal',
     rules: { sealsItself: false },
   },
   {
     name: 'tail-not-fetched',
-    tells: 'starts with its own log where another owner is further',
+    description: 'starts with its own log where another owner is further',
     rules: { fetchesTail: false },
   },
   {
     name: 'serves-before-started',
-    tells: 'serves before its start is committed',
+    description: 'serves before its start is committed',
     rules: { servesOnceStarted: false },
   },
   {
     name: 'forgotten-log-counts',
-    tells: 'takes the word of an owner whose log was damaged for what was committed',
+    description: 'takes the word of an owner whose log was damaged for what was committed',
     rules: { doubtsForgotten: false },
   },
   {
     name: 'outgoing-not-sealed',
-    tells: 'asks the new owners alone while owners are being replaced',
+    description: 'asks the new owners alone while owners are being replaced',
     rules: { sealsOutgoing: false },
   },
 ];

@@ -46,7 +46,7 @@ export class OwnershipWorld implements MachineWorld {
     readonly machineCount: number,
     readonly partitions: number,
     readonly mutation: OwnershipMutation,
-    private readonly tell: ((line: string) => void) | undefined,
+    private readonly logLine: ((line: string) => void) | undefined,
   ) {
     this.rng = new SimRng(seed).fork('ownership');
     this.checks = new OwnershipChecks(partitions);
@@ -148,7 +148,7 @@ export class OwnershipWorld implements MachineWorld {
   }
 
   note(text: string): void {
-    this.tell?.(`${this.queue.nowMs.toFixed(2).padStart(9)}  ${text}`);
+    this.logLine?.(`${this.queue.nowMs.toFixed(2).padStart(9)}  ${text}`);
   }
 
   private firstAssignment(partition: number): PartitionAssignment {

@@ -1,7 +1,7 @@
 import type { MemoryLogStorage, Message } from '#libs/control/raft';
 import type { EventQueue } from '../event-queue.js';
 import type { SimRng } from '../sim-rng.js';
-import type { LifePlan, Weather } from './life-plan.js';
+import type { RaftPlan, Weather } from './raft-plan.js';
 import type { Mutation } from './mutants.js';
 import type { SafetyChecks } from './safety-checks.js';
 
@@ -14,14 +14,14 @@ export interface LostMember {
 
 /** What a machine needs of the world around it. */
 export interface MachineSurroundings {
-  readonly plan: LifePlan;
+  readonly plan: RaftPlan;
   readonly mutation: Mutation;
   readonly queue: EventQueue;
   readonly checks: SafetyChecks;
   readonly rng: SimRng;
   readonly weather: Weather;
   /** Somebody listens to what is noted. */
-  readonly isTold: boolean;
+  readonly isLogged: boolean;
   /** Logs that were found damaged, and went on with what was left. */
   damaged: number;
   note(text: string): void;

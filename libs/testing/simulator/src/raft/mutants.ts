@@ -11,7 +11,7 @@ export interface Mutation {
 
 export interface RaftMutant extends Mutation {
   readonly name: string;
-  readonly tells: string;
+  readonly description: string;
 }
 
 export const HEALTHY: Mutation = {};
@@ -19,52 +19,52 @@ export const HEALTHY: Mutation = {};
 export const RAFT_MUTANTS: readonly RaftMutant[] = [
   {
     name: 'vote-not-persisted',
-    tells: 'writes its term and not whom it voted for',
+    description: 'writes its term and not whom it voted for',
     keep: ({ term }) => ({ term, vote: 0 }),
   },
   {
     name: 'term-not-persisted',
-    tells: 'writes neither term nor vote',
+    description: 'writes neither term nor vote',
     keep: () => ({ term: 0, vote: 0 }),
   },
   {
     name: 'sync-ignored',
-    tells: 'has a disk that says it has synced and has not',
+    description: 'has a disk that says it has synced and has not',
     ignoresSyncs: true,
   },
   {
     name: 'acknowledges-before-sync',
-    tells: 'says that it has an entry while the disk is still writing it',
+    description: 'says that it has an entry while the disk is still writing it',
     rules: { restsOnLog: () => false },
   },
   {
     name: 'commits-old-term',
-    tells: 'commits an entry of an earlier term because a majority has it',
+    description: 'commits an entry of an earlier term because a majority has it',
     rules: { mayCommit: () => true },
   },
   {
     name: 'votes-for-shorter-log',
-    tells: 'votes for candidates whose log is behind its own',
+    description: 'votes for candidates whose log is behind its own',
     rules: { isUpToDate: () => true },
   },
   {
     name: 'forgets-its-loss',
-    tells: 'votes and stands as if what damage has left were all that it ever had',
+    description: 'votes and stands as if what damage has left were all that it ever had',
     rules: { makesUpForLoss: () => true },
   },
   {
     name: 'pre-vote-ignored',
-    tells: 'begins an election without asking first whether it would be won',
+    description: 'begins an election without asking first whether it would be won',
     rules: { asksBeforeElections: false },
   },
   {
     name: 'snapshot-over-newer-log',
-    tells: 'installs a snapshot of what it has committed long since',
+    description: 'installs a snapshot of what it has committed long since',
     rules: { isSnapshotOld: () => false },
   },
   {
     name: 'lease-too-long',
-    tells: 'reads by a lease for three times as long as was promised',
+    description: 'reads by a lease for three times as long as was promised',
     rules: { isPromiseAlive: (sentTick, leaseTicks, tick) => tick < sentTick + 3 * leaseTicks },
   },
 ];

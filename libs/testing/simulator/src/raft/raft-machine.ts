@@ -55,7 +55,7 @@ export class RaftMachine implements LostMember {
   private readonly rng: SimRng;
   private readonly drift: number;
   /** Moves on with every start and end: what was under way for an earlier life is dropped. */
-  private life = 0;
+  private incarnation = 0;
   private isStarting = false;
   private files: RaftLogFiles | undefined;
   private underWay: Ready | undefined;
@@ -112,7 +112,7 @@ export class RaftMachine implements LostMember {
   /** Nothing where it runs already, or its disk is lost. */
   start(): void {
     if (this.node !== undefined || this.isStarting || this.id === 0) return;
-    this.life++;
+    this.incarnation++;
     this.isStarting = true;
     this.world.note(`${this.id} starts`);
     const disk = new SimDisk({ after: (delayMs, turn) => this.after(delayMs, turn) }, this.platter);
@@ -192,14 +192,14 @@ export class RaftMachine implements LostMember {
   private act(action: (node: RaftNode) => void): void {
     const { node, world } = this;
     if (node === undefined) return;
-    const before = world.isTold ? node.status : undefined;
+    const before = world.isLogged ? node.status : undefined;
     action(node);
-    if (before !== undefined) this.tellChange(before, node.status);
+    if (before !== undefined) this.logChange(before, node.status);
     world.checks.check(node);
     this.work();
   }
 
-  private tellChange(before: RaftStatus, { role, term, vote, commit }: RaftStatus): void {
+  private logChange(before: RaftStatus, { role, term, vote, commit }: RaftStatus): void {
     const { world, id } = this;
     if (vote !== before.vote && vote !== 0) world.note(`${id} votes for ${vote} in term ${term}`);
     if (role !== before.role) world.note(`${id} is ${role} in term ${term}`);
@@ -208,14 +208,14 @@ export class RaftMachine implements LostMember {
 
   receive(message: Message): void {
     if (this.node === undefined) return;
-    this.whenAwake(this.life, () => {
+    this.whenAwake(this.incarnation, () => {
       this.world.checks.onDelivery(message);
       this.touch((node) => node.step(message));
     });
   }
 
   private end(): void {
-    this.life++;
+    this.incarnation++;
     this.lastConfiguration = this.configuration;
     this.node = undefined;
     this.files = undefined;
@@ -236,7 +236,7 @@ export class RaftMachine implements LostMember {
   }
 
   private run(files: RaftLogFiles, storage: MemoryLogStorage): void {
-    const { world, id, life, rng } = this;
+    const { world, id, incarnation, rng } = this;
     const before = this.noteLoss(storage);
     this.isStarting = false;
     this.files = files;
@@ -248,7 +248,7 @@ export class RaftMachine implements LostMember {
     });
     world.checks.onStart(this.node, before, storage);
     this.lastTickMs = world.queue.nowMs;
-    world.queue.after(rng.between(0, this.tickMs), () => this.tick(life));
+    world.queue.after(rng.between(0, this.tickMs), () => this.tick(incarnation));
   }
 
   /** What must still be there of what the disk had: nothing where the member has noticed that it is damaged. */
@@ -268,15 +268,15 @@ export class RaftMachine implements LostMember {
     return (TICK_MS * this.drift) / this.speed;
   }
 
-  private tick(life: number): void {
-    if (this.life !== life) return;
+  private tick(incarnation: number): void {
+    if (this.incarnation !== incarnation) return;
     const { queue } = this.world;
     if (!this.isAwake) {
-      queue.at(this.pausedUntilMs, () => this.tick(life));
+      queue.at(this.pausedUntilMs, () => this.tick(incarnation));
       return;
     }
     this.passTicks();
-    queue.at(this.lastTickMs + this.tickMs, () => this.tick(life));
+    queue.at(this.lastTickMs + this.tickMs, () => this.tick(incarnation));
   }
 
   private passTicks(): void {
@@ -364,9 +364,9 @@ export class RaftMachine implements LostMember {
     this.world.note(`${this.id} stops: ${error.message}`);
     this.end();
     this.platter.crash();
-    const { life } = this;
+    const { incarnation } = this;
     this.world.queue.after(RETRY_MS, () => {
-      if (this.life === life) this.start();
+      if (this.incarnation === incarnation) this.start();
     });
   }
 
@@ -383,14 +383,14 @@ export class RaftMachine implements LostMember {
   }
 
   private after(delayMs: number, turn: () => void): void {
-    const { life } = this;
-    this.world.queue.after(delayMs, () => this.whenAwake(life, turn));
+    const { incarnation } = this;
+    this.world.queue.after(delayMs, () => this.whenAwake(incarnation, turn));
   }
 
-  private whenAwake(life: number, action: () => void): void {
-    if (this.life !== life) return;
+  private whenAwake(incarnation: number, action: () => void): void {
+    if (this.incarnation !== incarnation) return;
     if (this.isAwake) return action();
     // A little later than the ticks that were missed.
-    this.world.queue.at(this.pausedUntilMs + 0.01, () => this.whenAwake(life, action));
+    this.world.queue.at(this.pausedUntilMs + 0.01, () => this.whenAwake(incarnation, action));
   }
 }

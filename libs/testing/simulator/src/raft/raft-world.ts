@@ -2,7 +2,7 @@
 import { decodeMessage, encodeMessage, messageText, type Message } from '#libs/control/raft';
 import { EventQueue } from '../event-queue.js';
 import { SimRng } from '../sim-rng.js';
-import type { LifePlan, Weather } from './life-plan.js';
+import type { RaftPlan, Weather } from './raft-plan.js';
 import type { LostMember, MachineSurroundings } from './machine-surroundings.js';
 import type { Mutation } from './mutants.js';
 import { RaftMachine } from './raft-machine.js';
@@ -33,9 +33,9 @@ export class RaftWorld implements MachineSurroundings {
   private readonly gone = new Map<number, DurableLog>();
 
   constructor(
-    readonly plan: LifePlan,
+    readonly plan: RaftPlan,
     readonly mutation: Mutation,
-    private readonly tell: ((line: string) => void) | undefined,
+    private readonly logLine: ((line: string) => void) | undefined,
   ) {
     this.rng = new SimRng(plan.seed).fork('world');
     this.cuts = new Uint16Array((plan.machines + 1) ** 2);
@@ -44,8 +44,8 @@ export class RaftWorld implements MachineSurroundings {
     this.machines = Array.from({ length: plan.machines }, (_, i) => new RaftMachine(this, i + 1));
   }
 
-  get isTold(): boolean {
-    return this.tell !== undefined;
+  get isLogged(): boolean {
+    return this.logLine !== undefined;
   }
 
   get running(): RaftMachine[] {
@@ -98,24 +98,24 @@ export class RaftWorld implements MachineSurroundings {
     const { rng, weather, queue } = this;
     const from = this.holderOf(message.from) as RaftMachine;
     const to = this.holderOf(message.to);
-    if (to === undefined) return this.tellMessage(message, 'nobody there');
-    if (this.cuts[from.number * (this.plan.machines + 1) + to.number] > 0) return this.tellMessage(message, 'cut');
+    if (to === undefined) return this.logMessage(message, 'nobody there');
+    if (this.cuts[from.number * (this.plan.machines + 1) + to.number] > 0) return this.logMessage(message, 'cut');
     const copies = rng.chance(weather.double) ? 2 : 1;
     for (let i = 0; i < copies; i++) {
       if (rng.chance(weather.drop)) {
-        this.tellMessage(message, 'dropped');
+        this.logMessage(message, 'dropped');
         continue;
       }
       const delayMs = rng.between(FASTEST_MS, rng.chance(weather.late) ? LATE_MS : SLOWEST_MS);
-      if (this.tell !== undefined)
-        this.tellMessage(message, delayMs > SLOWEST_MS ? `late, ${delayMs.toFixed(0)} ms` : '');
+      if (this.logLine !== undefined)
+        this.logMessage(message, delayMs > SLOWEST_MS ? `late, ${delayMs.toFixed(0)} ms` : '');
       queue.after(delayMs, () => this.deliver(message));
     }
   }
 
   /** Tells of what happened, with the time. */
   note(text: string): void {
-    this.tell?.(`${this.queue.nowMs.toFixed(2).padStart(9)}  ${text}`);
+    this.logLine?.(`${this.queue.nowMs.toFixed(2).padStart(9)}  ${text}`);
   }
 
   private deliver(message: Message): void {
@@ -123,8 +123,8 @@ export class RaftWorld implements MachineSurroundings {
     this.holderOf(message.to)?.receive(isCoded ? decodeMessage(encodeMessage(CLUSTER, message)).message : message);
   }
 
-  private tellMessage(message: Message, fate: string): void {
-    if (this.tell === undefined) return;
+  private logMessage(message: Message, fate: string): void {
+    if (this.logLine === undefined) return;
     const { from, to } = message;
     this.note(`${from} -> ${to}  ${messageText(message)}${fate === '' ? '' : `  [${fate}]`}`);
   }

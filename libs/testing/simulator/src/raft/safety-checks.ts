@@ -18,7 +18,7 @@ export function must(condition: boolean, what: string): asserts condition {
 }
 
 /** What was seen of one life of a node. */
-interface Life {
+interface Incarnation {
   readonly node: ObservedNode;
   status: RaftStatus;
   elections: number;
@@ -52,7 +52,7 @@ const INDEX_RANGE = 2 ** 26;
 export class SafetyChecks {
   /** Reads that were answered. */
   reads = 0;
-  private readonly lives = new Map<number, Life>();
+  private readonly incarnations = new Map<number, Incarnation>();
   private readonly leaders = new Map<number, number>();
   private readonly entries = new Map<number, KnownEntry>();
   private readonly committed: CommittedEntry[] = [{ term: 0, commitTerm: 0 }];
@@ -82,7 +82,7 @@ export class SafetyChecks {
       const isKept = status.term > promise.term || promise.vote === 0 || status.vote === promise.vote;
       must(isKept, `${status.id}: vote for ${promise.vote} in term ${promise.term} is lost over a restart`);
     }
-    this.lives.set(status.id, { node, status, elections: 0, consents: new Map(), asked: false });
+    this.incarnations.set(status.id, { node, status, elections: 0, consents: new Map(), asked: false });
   }
 
   private checkRecovered(id: number, before: DurableLog, after: DurableLog): void {
@@ -98,7 +98,7 @@ export class SafetyChecks {
 
   /** A member's disk is gone for good, and so is its id. */
   forget(id: number): void {
-    this.lives.delete(id);
+    this.incarnations.delete(id);
     this.promises.delete(id);
   }
 
@@ -109,22 +109,22 @@ export class SafetyChecks {
 
   /** Before a message is given to a node. */
   onDelivery(message: Message): void {
-    const life = this.lives.get(message.to);
-    if (life === undefined) return;
-    life.asked = message.type === 'timeout-now';
+    const incarnation = this.incarnations.get(message.to);
+    if (incarnation === undefined) return;
+    incarnation.asked = message.type === 'timeout-now';
     if (message.type !== 'vote-reply' || !message.pre || !message.granted) return;
-    const consents = life.consents.get(message.term) ?? new Set();
-    life.consents.set(message.term, consents.add(message.from));
+    const consents = incarnation.consents.get(message.term) ?? new Set();
+    incarnation.consents.set(message.term, consents.add(message.from));
   }
 
   /** After each step of a node. */
   check(node: ObservedNode): void {
     const now = node.status;
-    const life = this.lives.get(now.id) as Life;
-    const before = life.status;
-    life.status = now;
+    const incarnation = this.incarnations.get(now.id) as Incarnation;
+    const before = incarnation.status;
+    incarnation.status = now;
     this.checkTermAndVote(before, now);
-    this.checkConsent(life, now);
+    this.checkConsent(incarnation, now);
     must(now.commit >= before.commit, `${now.id}: commit index falls from ${before.commit} to ${now.commit}`);
     must(now.applied >= before.applied, `${now.id}: applied index falls from ${before.applied} to ${now.applied}`);
     must(now.applied <= now.commit && now.commit <= now.lastIndex, `${now.id}: indexes out of order`);
@@ -177,15 +177,18 @@ export class SafetyChecks {
   }
 
   /** No term is begun without the consent of a quorum, or the leader's wish. */
-  private checkConsent(life: Life, now: RaftStatus): void {
-    const { elections } = life.node.counters;
-    if (elections === life.elections) return;
-    must(elections === life.elections + 1, `${now.id}: two elections in one step`);
-    life.elections = elections;
-    const consents = life.consents.get(now.term) ?? new Set();
+  private checkConsent(incarnation: Incarnation, now: RaftStatus): void {
+    const { elections } = incarnation.node.counters;
+    if (elections === incarnation.elections) return;
+    must(elections === incarnation.elections + 1, `${now.id}: two elections in one step`);
+    incarnation.elections = elections;
+    const consents = incarnation.consents.get(now.term) ?? new Set();
     consents.add(now.id);
     const agrees = (id: number): boolean => consents.has(id);
-    must(life.asked || isQuorum(now.configuration, agrees), `${now.id}: begins term ${now.term} without a pre-vote`);
+    must(
+      incarnation.asked || isQuorum(now.configuration, agrees),
+      `${now.id}: begins term ${now.term} without a pre-vote`,
+    );
   }
 
   private checkCommitted(node: ObservedNode, from: number, now: RaftStatus): void {
@@ -200,7 +203,7 @@ export class SafetyChecks {
       must(index === this.committed.length, `${now.id}: entry ${index} is committed before those before it`);
       this.committed.push({ term, commitTerm: now.term });
       this.checkDurable(now, index, term);
-      for (const { node: other, status } of this.lives.values()) {
+      for (const { node: other, status } of this.incarnations.values()) {
         if (status.role === 'leader' && status.term > now.term) this.checkHas(other, status, index, term);
       }
     }

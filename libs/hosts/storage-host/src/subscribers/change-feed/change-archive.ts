@@ -56,7 +56,7 @@ export class ChangeArchive {
 
   read(asked: ArchiveRead, nowMs: number, done: ArchiveCallback): void {
     const at = this.cursors.findIndex((cursor) => cursor.storeId === asked.storeId && cursor.moveTo(asked.after));
-    if (at >= 0) return this.goOn(this.cursors.splice(at, 1)[0], asked, nowMs, done);
+    if (at >= 0) return this.resume(this.cursors.splice(at, 1)[0], asked, nowMs, done);
     if (this.busy >= MAX_CURSORS) return done(undefined);
     this.busy++;
     this.locate(asked, this.log.end.segment, asked.limit, (segment, first) => {
@@ -68,7 +68,7 @@ export class ChangeArchive {
       levels[asked.storeId] = asked.level;
       const extractor = new ChangeExtractor(this.partitionCount, levels, this.isForeign);
       const own = new OwnRecords(asked.factor, this.isForeign);
-      this.goOn(new ArchiveCursor(asked.storeId, asked.after, first, reader, extractor, own), asked, nowMs, done);
+      this.resume(new ArchiveCursor(asked.storeId, asked.after, first, reader, extractor, own), asked, nowMs, done);
     });
   }
 
@@ -88,7 +88,7 @@ export class ChangeArchive {
     this.cursors = [];
   }
 
-  private goOn(cursor: ArchiveCursor, asked: ArchiveRead, nowMs: number, done: ArchiveCallback): void {
+  private resume(cursor: ArchiveCursor, asked: ArchiveRead, nowMs: number, done: ArchiveCallback): void {
     this.busy++;
     cursor.lastUsedMs = nowMs;
     cursor.read(asked.limit, asked.maxBytes, (piece) => {

@@ -72,14 +72,14 @@ export class CommittedChanges {
   read(asked: CommittedAsked, done: OnAnswer): void {
     const { storeId, factor, level, after, maxBytes } = asked;
     const question = [storeId, factor, level, idText(after), maxBytes].join(' ');
-    const asker = { done, sinceMs: this.parts.nowMs() };
+    const requester = { done, sinceMs: this.parts.nowMs() };
     const underWay = this.searches.get(question);
     if (underWay !== undefined) {
-      if (underWay.waiting.length < MAX_WAITING) underWay.waiting.push(asker);
+      if (underWay.waiting.length < MAX_WAITING) underWay.waiting.push(requester);
       else done(this.nothing(asked));
       return;
     }
-    const search: Search = { asked, waiting: [asker] };
+    const search: Search = { asked, waiting: [requester] };
     this.searches.set(question, search);
     this.find(asked, (answer) => {
       this.searches.delete(question);
@@ -104,10 +104,10 @@ export class CommittedChanges {
     const at = this.cursors.findIndex(
       ({ storeId, level, cursor }) => storeId === asked.storeId && level === asked.level && cursor.covers(asked.after),
     );
-    if (at >= 0) return this.goOn(this.cursors.splice(at, 1)[0], asked, done);
+    if (at >= 0) return this.resume(this.cursors.splice(at, 1)[0], asked, done);
     this.open(asked, (opened, wholeFromMs, isSure) => {
       const first = wholeFromMs === 0 ? FIRST_ID : { ms: wholeFromMs, sequence: LAST_SEQUENCE };
-      if (compareIds(first, asked.after) <= 0) this.goOn(opened, asked, done);
+      if (compareIds(first, asked.after) <= 0) this.resume(opened, asked, done);
       // Nobody is told that changes are gone while an owner that is away may have them; from the start on, what is there will do.
       else
         done(
@@ -141,7 +141,7 @@ export class CommittedChanges {
     for (const group of groups) led.find(group, after.ms, (start, isSure) => add(group, start, isSure));
   }
 
-  private goOn(opened: OpenCursor, asked: CommittedAsked, done: OnAnswer): void {
+  private resume(opened: OpenCursor, asked: CommittedAsked, done: OnAnswer): void {
     const { parts } = this;
     opened.cursor.read(asked.after, asked.maxBytes, (piece) => {
       // Another one may lead by now, and nobody knows what became of what was read.

@@ -3,7 +3,7 @@ import { type ChangeId, type ChangesAnswer, type ChangesAsked, FEED_LEVELS } fro
 import type { TableStore } from '#libs/control/cluster';
 import type { Bus, Clock, Timers } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
-import { FellowRecords } from '../../replication/fellow-records.js';
+import { PeerRecords } from '../../replication/peer-records.js';
 import type { NodeReplication } from '../../replication/node-replication.js';
 import { CommittedChanges } from './committed-changes.js';
 import { CommittedOutlets } from './committed-outlets.js';
@@ -35,13 +35,13 @@ export class CommittedFeeds {
     const { unkept } = this;
     const { replication, partitionCount, data, subjects, clock, timers, closed, sinkOf } = parts;
     const { leadership, records } = replication;
-    const fellows = new FellowRecords({
+    const peers = new PeerRecords({
       data,
       subjects,
-      fellowsOf: (group) => leadership.othersOf(group),
+      peersOf: (group) => leadership.othersOf(group),
       vectorOf: (group) => leadership.positions.vector(group),
     });
-    const groups = new LedGroups({ leadership, records, fellows, unkept, partitionCount });
+    const groups = new LedGroups({ leadership, records, peers, unkept, partitionCount });
     this.changes = new CommittedChanges({ groups, partitionCount, closed, nowMs: () => clock.monotonicMs() });
     if (sinkOf !== undefined) this.outlets = new CommittedOutlets({ groups, partitionCount, timers, sinkOf });
   }

@@ -71,6 +71,6 @@ export class DecidedPartitions {
 }
 
 function deciderOf(routing: RoutingTable, partition: number): number {
-  const isOfOneCopy = isUsed('committedChanges', routing.table.featureLevel);
-  return isOfOneCopy ? (routing.ownersOf(partition)[0] ?? NO_NODE) : routing.primaryOf[partition];
+  const isUnreplicated = isUsed('committedChanges', routing.table.featureLevel);
+  return isUnreplicated ? (routing.ownersOf(partition)[0] ?? NO_NODE) : routing.primaryOf[partition];
 }

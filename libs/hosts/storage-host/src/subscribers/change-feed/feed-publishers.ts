@@ -34,7 +34,7 @@ export class FeedPublishers {
   private readonly positions: PublishedPositions;
   private stores: readonly TableStore[] = [];
   private state: 'closed' | 'opening' | 'open' | 'stopped' = 'closed';
-  private isFaultTold = false;
+  private isFaultLogged = false;
 
   constructor(private readonly parts: FeedPublishersParts) {
     this.api = new JetStreamApi(parts.data, `HC_${parts.cluster}_changes`, () => {
@@ -68,7 +68,7 @@ export class FeedPublishers {
         const lines = linesByPartition(changes, name, this.maxLineBytes).get(partition) ?? [];
         publisher.publish(lines, done);
       },
-      onLost: (first) => this.tellLost(name, first),
+      onLost: (first) => this.logLost(name, first),
     };
   }
 
@@ -87,8 +87,8 @@ export class FeedPublishers {
         this.state = 'open';
         return this.adjust();
       }
-      if (!this.isFaultTold) this.warn(`changes wait for JetStream: ${fault}`);
-      this.isFaultTold = true;
+      if (!this.isFaultLogged) this.warn(`changes wait for JetStream: ${fault}`);
+      this.isFaultLogged = true;
       timers.after(REOPEN_MS, () => {
         if (this.state !== 'stopped') this.open();
       });
@@ -123,7 +123,7 @@ export class FeedPublishers {
       since: closed(),
       maxLineBytes: this.maxLineBytes,
       subjectOf: (partition) => subjects.changes(name, partition),
-      onLost: (first) => this.tellLost(name, first),
+      onLost: (first) => this.logLost(name, first),
     });
   }
 
@@ -136,7 +136,7 @@ export class FeedPublishers {
     return Math.floor(this.parts.data.maxPayloadBytes / 2);
   }
 
-  private tellLost(store: string, first: ChangeId): void {
+  private logLost(store: string, first: ChangeId): void {
     this.warn(`changes of store '${store}' before ${idText(first)} were gone before JetStream took them`);
   }
 

@@ -63,11 +63,11 @@ export class GroupOutlet {
     sink.begin((after) => {
       if (this.isStopped) return;
       if (after === undefined) return this.later(() => this.begin());
-      groups.find(group, after.ms, (start) => this.goOn(after, start));
+      groups.find(group, after.ms, (start) => this.resume(after, start));
     });
   }
 
-  private goOn(after: ChangeId, start: TailStart): void {
+  private resume(after: ChangeId, start: TailStart): void {
     const { sink, groups, group, extractor } = this.parts;
     const { wholeFromMs } = start;
     if (wholeFromMs > after.ms && after.ms > 0) sink.onLost({ ms: wholeFromMs, sequence: LAST_SEQUENCE });

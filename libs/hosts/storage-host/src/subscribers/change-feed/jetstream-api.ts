@@ -67,7 +67,7 @@ export class JetStreamApi {
 
   /** `undefined`: no answer, or no stream yet. */
   last(subject: string, done: (last: LastMessage | undefined) => void): void {
-    this.look((isStored, state) => {
+    this.inspect((isStored, state) => {
       if (isStored) this.lastStored(subject, state, done);
       else done(undefined);
     });
@@ -88,7 +88,7 @@ export class JetStreamApi {
    * nats-server 2.9 may show a stream that another node's request still makes, and panics when it is asked for a message of one
    * that has no storage yet.
    */
-  private look(done: (isStored: boolean, state: StreamState | undefined) => void): void {
+  private inspect(done: (isStored: boolean, state: StreamState | undefined) => void): void {
     this.call(`STREAM.INFO.${this.stream}`, {}, (info) => {
       if (info?.error?.err_code === NO_STREAM) this.onMissing();
       done((info?.created ?? NOT_YET) !== NOT_YET, info?.state);

@@ -7,7 +7,7 @@ import {
   type TailVisitor,
 } from '#libs/durability/replication';
 import type { GroupLeadership } from '../../replication/group-leadership.js';
-import type { FellowRecords } from '../../replication/fellow-records.js';
+import type { PeerRecords } from '../../replication/peer-records.js';
 import type { GroupRecords } from '../../replication/group-records.js';
 import type { UnkeptTurns } from './unkept-turns.js';
 
@@ -15,7 +15,7 @@ export interface LedGroupsParts {
   readonly leadership: GroupLeadership;
   readonly records: GroupRecords;
   /** What they have that is no more here. */
-  readonly fellows: FellowRecords;
+  readonly peers: PeerRecords;
   /** What a node that has no fellow owner yet has written, and may still lose. */
   readonly unkept: UnkeptTurns;
   readonly partitionCount: number;
@@ -60,18 +60,18 @@ export class LedGroups {
 
   /** Where the group's records begin that happened since that millisecond. `isSure`: no owner who is away may have earlier ones. */
   find(group: number, wallMs: number, done: (start: TailStart, isSure: boolean) => void): void {
-    const { records, fellows } = this.parts;
+    const { records, peers } = this.parts;
     records.find(group, wallMs, (start) => {
       const isWhole = start.wholeFromMs === 0 || start.wholeFromMs < wallMs;
       if (isWhole || start.after.epoch === 0) return done(start, true);
-      fellows.find(group, wallMs, start.after, (found, isSure) =>
+      peers.find(group, wallMs, start.after, (found, isSure) =>
         done(found !== undefined && found.wholeFromMs < start.wholeFromMs ? found : start, isSure),
       );
     });
   }
 
   read(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void {
-    const { records, fellows } = this.parts;
+    const { records, peers } = this.parts;
     let hasGiven = false;
     const give: TailVisitor = (...batch) => {
       hasGiven = true;
@@ -79,7 +79,7 @@ export class LedGroups {
     };
     records.read(read, give, (outcome) => {
       if (outcome === 'read' || hasGiven) done('read');
-      else fellows.read(read, visit, done);
+      else peers.read(read, visit, done);
     });
   }
 }

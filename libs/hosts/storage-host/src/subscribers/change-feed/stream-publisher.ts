@@ -50,7 +50,7 @@ export class StreamPublisher {
   /** Publishes what is behind `after`; what the stream has already is passed over. */
   start(after: ChangeId): void {
     this.position = after;
-    this.goOn();
+    this.resume();
   }
 
   stop(): void {
@@ -62,7 +62,7 @@ export class StreamPublisher {
     for (const partition of this.partitions.values()) partition.forget();
   }
 
-  private goOn(): void {
+  private resume(): void {
     if (this.isStopped) return;
     const { storeId, read, timers, onLost, nextArrival, whenOthersHave } = this.parts;
     read({ storeId, after: this.position, maxBytes: ANSWER_BYTES }, ({ first, upTo, changes }) => {
@@ -72,15 +72,15 @@ export class StreamPublisher {
       const end = isIdle ? laterId(upTo, first) : upTo;
       const arrival = nextArrival(this.awaited);
       if (arrival !== undefined && compareIds(arrival.until, end) <= 0)
-        this.publish(changes, arrival.until, () => whenOthersHave(arrival, () => this.goOnAfter(arrival)));
-      else this.publish(changes, end, () => (isIdle ? void timers.after(IDLE_MS, () => this.goOn()) : this.goOn()));
+        this.publish(changes, arrival.until, () => whenOthersHave(arrival, () => this.resumeAfter(arrival)));
+      else this.publish(changes, end, () => (isIdle ? void timers.after(IDLE_MS, () => this.resume()) : this.resume()));
     });
   }
 
-  private goOnAfter({ until, nodeIds }: Arrival): void {
+  private resumeAfter({ until, nodeIds }: Arrival): void {
     const earlier = compareIds(until, this.awaited.until) === 0 ? this.awaited.nodeIds : [];
     this.awaited = { until, nodeIds: new Set([...earlier, ...nodeIds]) };
-    this.goOn();
+    this.resume();
   }
 
   /** Publishes those of the changes that are not later than `end`. */
@@ -90,7 +90,7 @@ export class StreamPublisher {
     let left = byPartition.size;
     let isDone = true;
     const finish = (): void => {
-      if (!isDone) return void timers.after(RETRY_MS, () => this.goOn());
+      if (!isDone) return void timers.after(RETRY_MS, () => this.resume());
       this.position = laterId(this.position, end);
       done();
     };

@@ -9,7 +9,7 @@ import type { Timers } from '#libs/foundation/ports';
 import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
-import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
+import { type HistoryIndex, HistoryWrites, type StoreHistory } from './history-index.js';
 import type { HistoryDisk } from './history-disk.js';
 
 /** Written in one step, give or take some entries. */
@@ -28,7 +28,7 @@ interface Walk {
 
 export interface FoundEntriesParts {
   readonly disk: HistoryDisk;
-  readonly book: HistoryBook;
+  readonly historyIndex: HistoryIndex;
   readonly stores: NodeStores;
   readonly timers: Timers;
   readonly state: NodeState;
@@ -49,7 +49,7 @@ export class FoundEntries {
     if (this.isBusy) return;
     const writes = new HistoryWrites();
     while (writes.bytes < STEP_BYTES) {
-      this.walk = this.goOn(this.walk) ?? this.next();
+      this.walk = this.resume(this.walk) ?? this.next();
       if (this.walk === undefined) break;
       this.collect(this.walk, writes);
     }
@@ -64,25 +64,25 @@ export class FoundEntries {
   }
 
   /** Undefined where the walk is over, or of no use any more. */
-  private goOn(walk: Walk | undefined): Walk | undefined {
+  private resume(walk: Walk | undefined): Walk | undefined {
     if (walk === undefined || walk.database === DATABASE_COUNT) return undefined;
     const { history, store, partition, endings } = walk;
-    const { book, stores } = this.parts;
-    const isSame = book.stores.get(history.storeId) === history && stores.byId.get(history.storeId) === store;
+    const { historyIndex, stores } = this.parts;
+    const isSame = historyIndex.stores.get(history.storeId) === history && stores.byId.get(history.storeId) === store;
     return isSame && history.shards[partition].endings === endings ? walk : undefined;
   }
 
   /** A shard that this node has as a whole, and whose history has not begun. */
   private next(): Walk | undefined {
-    const { book, stores } = this.parts;
+    const { historyIndex, stores } = this.parts;
     const { ownership } = this.parts.state;
-    for (const history of book.stores.values()) {
+    for (const history of historyIndex.stores.values()) {
       const store = stores.byId.get(history.storeId);
       if (store === undefined) continue;
       const partition = history.shards.findIndex(
-        ({ sinceMs, awaitsPast }, each) =>
+        ({ sinceMs, awaitsHistory }, each) =>
           sinceMs === 0 &&
-          !awaitsPast &&
+          !awaitsHistory &&
           ownership.isOwner(each) &&
           !this.parts.isInherited(each) &&
           stores.positions.incomplete[store.groupIn(each)] === 0,

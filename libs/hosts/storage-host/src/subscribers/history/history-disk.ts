@@ -32,7 +32,7 @@ export class HistoryDisk {
   private isClearing = false;
   private onCleared: () => void = () => undefined;
   private isClosed = false;
-  private hasToldOfContent = false;
+  private hasLoggedContent = false;
 
   constructor(
     private readonly stores: OrderedStores,
@@ -84,7 +84,7 @@ export class HistoryDisk {
         done(undefined, entries);
       } catch (fault) {
         if (!(fault instanceof DecodeError)) throw fault;
-        this.tellOfContent(fault);
+        this.logContent(fault);
         done(new DiskError('io', NAME, fault.message), []);
       }
     });
@@ -123,10 +123,10 @@ export class HistoryDisk {
   }
 
   /** Once: clients may ask for it again and again. */
-  private tellOfContent(error: DecodeError): void {
-    if (!this.hasToldOfContent)
+  private logContent(error: DecodeError): void {
+    if (!this.hasLoggedContent)
       this.logger.log('ERROR', 'STORAGE_ENGINE', 'the history of entries does not read', { error });
-    this.hasToldOfContent = true;
+    this.hasLoggedContent = true;
   }
 
   private later(action: () => void): void {

@@ -16,7 +16,7 @@ import {
 import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
 import type { Logger, OrderedEntry } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
-import { type HistoryBook, HistoryWrites, type StoreHistory } from './history-book.js';
+import { type HistoryIndex, HistoryWrites, type StoreHistory } from './history-index.js';
 import type { HistoryDisk } from './history-disk.js';
 
 /** Versions in one step, and what is read of each entry's at once. */
@@ -27,7 +27,7 @@ const MAX_CLEARS = 256;
 
 export interface HistoryPrunerParts {
   readonly disk: HistoryDisk;
-  readonly book: HistoryBook;
+  readonly historyIndex: HistoryIndex;
   readonly stores: NodeStores;
   readonly logger: Logger;
   nowMs(): number;
@@ -54,7 +54,7 @@ export class HistoryPruner {
   step(): void {
     if (this.isBusy) return;
     this.isBusy = true;
-    this.stepOver([...this.parts.book.stores.values()]);
+    this.stepOver([...this.parts.historyIndex.stores.values()]);
   }
 
   private stepOver([store, ...others]: readonly StoreHistory[]): void {
@@ -66,10 +66,10 @@ export class HistoryPruner {
   }
 
   private prune(store: StoreHistory, done: (isMore: boolean) => void): void {
-    const { stores, disk, book, nowMs } = this.parts;
+    const { stores, disk, historyIndex, nowMs } = this.parts;
     const definition = stores.byId.get(store.storeId)?.definition;
-    if (definition === undefined || book.stores.get(store.storeId) !== store) return done(false);
-    if (this.sweep !== undefined) return this.goOn(this.sweep, done);
+    if (definition === undefined || historyIndex.stores.get(store.storeId) !== store) return done(false);
+    if (this.sweep !== undefined) return this.resume(this.sweep, done);
     const isOver = store.bytes > definition.maxHistoryBytes;
     const horizonMs = isOver ? Number.MAX_SAFE_INTEGER : nowMs() - definition.historyMs;
     disk.read(rangeOf('order', store.storeId), STEP, (error, entries) => {
@@ -77,7 +77,7 @@ export class HistoryPruner {
       const due = entries.filter(({ key }) => readOrder(key).ms <= horizonMs);
       const firstMs = due.length === 0 ? horizonMs : readOrder(due[0].key).ms;
       this.sweep = sweepOf(store, firstMs);
-      if (this.sweep !== undefined) return this.goOn(this.sweep, done);
+      if (this.sweep !== undefined) return this.resume(this.sweep, done);
       if (due.length > 0) return this.drop(store, due, () => done(true));
       if (isOver) this.giveUp(store);
       done(false);
@@ -86,7 +86,7 @@ export class HistoryPruner {
 
   /** `due`: in the order of their times. */
   private drop(store: StoreHistory, due: readonly OrderedEntry[], done: () => void): void {
-    const { disk, book } = this.parts;
+    const { disk, historyIndex } = this.parts;
     const writes = new HistoryWrites();
     for (const { key } of due) writes.putOther({ key, value: undefined });
     // Of several versions of an entry the last one leads to all.
@@ -94,7 +94,7 @@ export class HistoryPruner {
     let left = last.size;
     const finish = (): void => {
       if (--left > 0) return;
-      if (book.stores.get(store.storeId) !== store) return done();
+      if (historyIndex.stores.get(store.storeId) !== store) return done();
       store.floorMs = Math.max(store.floorMs, readOrder(due[due.length - 1].key).ms);
       writes.putFloor(store);
       disk.apply(writes.finish(), done);
@@ -105,11 +105,11 @@ export class HistoryPruner {
     }
   }
 
-  private goOn(sweep: Sweep, done: (isMore: boolean) => void): void {
-    const { disk, book } = this.parts;
+  private resume(sweep: Sweep, done: (isMore: boolean) => void): void {
+    const { disk, historyIndex } = this.parts;
     const { store, partition, cleared, endings, from } = sweep;
     const isVoid = (): boolean =>
-      store.shards[partition].endings !== endings || book.stores.get(store.storeId) !== store;
+      store.shards[partition].endings !== endings || historyIndex.stores.get(store.storeId) !== store;
     const { to } = rangeOf('version', store.storeId, partition);
     disk.read({ from, to }, STEP, (error, entries) => {
       if (error !== undefined) return done(false);
@@ -136,12 +136,12 @@ export class HistoryPruner {
   }
 
   private giveUp({ storeId }: StoreHistory): void {
-    const { book, logger, stores } = this.parts;
+    const { historyIndex, logger, stores } = this.parts;
     const store = stores.byId.get(storeId);
     if (store === undefined) return;
     const { name, maxHistoryBytes } = store.definition;
     this.tooLarge.set(storeId, { usedBytes: store.engine.usedBytes, maxHistoryBytes });
-    book.drop(storeId);
+    historyIndex.drop(storeId);
     const why = 'its present values alone exceed its limit';
     logger.log('WARN', 'STORAGE_ENGINE', `the history of store '${name}' is given up: ${why}`);
   }

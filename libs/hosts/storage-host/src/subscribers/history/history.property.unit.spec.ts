@@ -33,12 +33,12 @@ interface Entry {
 type State = ReadonlyMap<string, Entry>;
 
 class Model {
-  readonly past: { readonly atMs: number; readonly state: State }[] = [];
+  readonly entryHistory: { readonly atMs: number; readonly state: State }[] = [];
   now = new Map<string, Entry>();
 
   note(atMs: number): void {
     for (const [name, { expiresAtMs }] of this.now) if (expiresAtMs <= atMs) this.now.delete(name);
-    this.past.push({ atMs, state: new Map(this.now) });
+    this.entryHistory.push({ atMs, state: new Map(this.now) });
   }
 
   clear(prefix: string): void {
@@ -92,7 +92,7 @@ it('tells what was, and goes back to it', () => {
           rig.run([['del', each.key]], each.database);
           model.now.delete(name);
         } else if (each.type === 'restore') {
-          const { atMs, state } = model.past[Math.max(0, model.past.length - 1 - each.back)];
+          const { atMs, state } = model.entryHistory[Math.max(0, model.entryHistory.length - 1 - each.back)];
           expect(rig.restore(atMs, { database: each.database })).toEqual(expect.any(Array));
           model.clear(`${each.database}/`);
           for (const [other, was] of state) {
@@ -107,7 +107,7 @@ it('tells what was, and goes back to it', () => {
         pass();
       }
       const names = Array.from({ length: KEYS }, (_, i) => `key${i}`);
-      for (const { atMs, state } of model.past) {
+      for (const { atMs, state } of model.entryHistory) {
         for (const inDatabase of DATABASES) {
           const answers = rig.run(
             names.map((each) => ['getat', each, String(atMs)]),

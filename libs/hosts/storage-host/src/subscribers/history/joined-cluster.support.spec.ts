@@ -81,7 +81,7 @@ export class JoinedCluster extends ReplicatedBench {
   answer(fate: Fate, from = 1): void {
     let asked = 0;
     this.bench.network.rule = ({ subject }) =>
-      subject.startsWith(SUBJECTS.pastOf('')) && ++asked >= from ? fate : 'deliver';
+      subject.startsWith(SUBJECTS.historyOf('')) && ++asked >= from ? fate : 'deliver';
   }
 
   /** For how long the history reaches back. */

@@ -8,7 +8,7 @@ import { ByteReader, DecodeError } from '#libs/foundation/kernel';
 import type { Logger, OrderedWrite } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { NodeLog } from '../../persistence/node-log.js';
-import { type HistoryBook, HistoryWrites, numbers, type StoreHistory } from './history-book.js';
+import { type HistoryIndex, HistoryWrites, numbers, type StoreHistory } from './history-index.js';
 import type { HistoryDisk } from './history-disk.js';
 
 /** Segments of the log that may wait to be read; they stay on the disk meanwhile. Beyond, histories begin anew. */
@@ -20,7 +20,7 @@ const PIECE_BYTES = 128 * 1024;
 export interface LogRecorderParts {
   readonly log: NodeLog;
   readonly disk: HistoryDisk;
-  readonly book: HistoryBook;
+  readonly historyIndex: HistoryIndex;
   readonly stores: NodeStores;
   readonly logger: Logger;
 }
@@ -127,31 +127,31 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   }
 
   keeps(storeId: number): boolean {
-    return this.parts.book.stores.has(storeId);
+    return this.parts.historyIndex.stores.has(storeId);
   }
 
   onVersion(storeId: number, partition: number, moment: Moment, key: Uint8Array, value: Uint8Array): void {
     const store = this.storeIn(storeId, partition);
-    if (moment.sequence > store.shards[partition].pastUpTo) {
+    if (moment.sequence > store.shards[partition].inheritedUpTo) {
       this.writes.putVersion(store, partition, moment, { key, value });
     }
   }
 
   onCleared(storeId: number, partition: number, cleared: Cleared): void {
     const store = this.storeIn(storeId, partition);
-    if (cleared.sequence > store.shards[partition].pastUpTo) this.writes.putCleared(store, partition, cleared);
+    if (cleared.sequence > store.shards[partition].inheritedUpTo) this.writes.putCleared(store, partition, cleared);
   }
 
   onEnded(partition: number, factor: number): void {
-    const { book, stores } = this.parts;
-    for (const store of book.stores.values()) {
+    const { historyIndex, stores } = this.parts;
+    for (const store of historyIndex.stores.values()) {
       const isMeant = factor === 0 || stores.byId.get(store.storeId)?.factor === factor;
       if (isMeant && partition < store.shards.length) this.end(store, partition);
     }
   }
 
   private storeIn(storeId: number, partition: number): StoreHistory {
-    const store = this.parts.book.stores.get(storeId);
+    const store = this.parts.historyIndex.stores.get(storeId);
     if (store === undefined || partition >= store.shards.length) throw new DecodeError(`partition ${partition}`);
     return store;
   }
@@ -159,17 +159,17 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   /** What there is of the shard is void. */
   end(store: StoreHistory, partition: number): void {
     this.writes.forget(store.shards[partition]);
-    this.parts.book.endShard(store, partition);
+    this.parts.historyIndex.endShard(store, partition);
   }
 
   private endAll(why: string): void {
-    const { book, logger } = this.parts;
-    const stores = [...book.stores.values()];
+    const { historyIndex, logger } = this.parts;
+    const stores = [...historyIndex.stores.values()];
     if (stores.some(({ shards }) => shards.some(({ sinceMs }) => sinceMs > 0))) {
       logger.log('WARN', 'STORAGE_ENGINE', `histories of entries begin anew: ${why}`);
     }
     this.writes = new HistoryWrites();
-    for (const store of stores) book.endStore(store);
+    for (const store of stores) historyIndex.endStore(store);
   }
 
   private beginAnew(why: string): void {

@@ -11,23 +11,23 @@ import type { HybridClock } from '../../persistence/hybrid-clock.js';
 import type { NodeLog } from '../../persistence/node-log.js';
 import type { StoragePorts } from '../../context/storage-ports.js';
 import type { StoreShards } from '../../stores/store-shards.js';
-import type { AskedOperation, EntryPasts } from '../../node/asked-operation.js';
-import { EntryPast } from './entry-past.js';
+import type { AskedOperation, EntryHistories } from '../../node/asked-operation.js';
+import { HistoryLookup } from './history-lookup.js';
 import { FoundEntries } from './found-entries.js';
-import { HistoryBook } from './history-book.js';
+import { HistoryIndex } from './history-index.js';
 import { HistoryDisk } from './history-disk.js';
 import { HistoryPruner } from './history-pruner.js';
-import { InheritedPasts } from './inherited-pasts.js';
+import { InheritedHistories } from './inherited-histories.js';
 import { LogRecorder } from './log-recorder.js';
-import { PastBorrower } from './past-borrower.js';
-import type { PastCopy } from './past-copy.js';
-import { PastLender } from './past-lender.js';
-import { PastReader } from './past-reader.js';
+import { HistoryReceiver } from './history-receiver.js';
+import type { HistoryTransfer } from './history-transfer.js';
+import { HistorySender } from './history-sender.js';
+import { HistoryReader } from './history-reader.js';
 import { Restoration } from './restoration.js';
 
 /** How often old versions are looked for. */
 const PRUNE_MS = 1_000;
-const BOOK_PIECE = { maxEntries: 1_024, maxBytes: 256 * 1024 };
+const INDEX_PIECE = { maxEntries: 1_024, maxBytes: 256 * 1024 };
 
 export interface NodeHistoryParts {
   readonly ports: StoragePorts;
@@ -50,20 +50,20 @@ export function historyOf(parts: NodeHistoryParts): NodeHistory | undefined {
   const { ports, persistence, stores } = parts;
   if (persistence === undefined || ports.ordered === undefined) return undefined;
   const history = new NodeHistory(parts, persistence.log, ports.ordered);
-  stores.past = history;
+  stores.entryHistory = history;
   return history;
 }
 
-export class NodeHistory implements EntryPasts {
-  private readonly past: EntryPast;
+export class NodeHistory implements EntryHistories {
+  private readonly entryHistory: HistoryLookup;
   private readonly disk: HistoryDisk;
-  private readonly book: HistoryBook;
+  private readonly historyIndex: HistoryIndex;
   private readonly recorder: LogRecorder;
   private readonly found: FoundEntries;
   private readonly pruner: HistoryPruner;
-  private readonly inherited: InheritedPasts;
-  private readonly lender: PastLender;
-  private readonly borrower: PastBorrower;
+  private readonly inherited: InheritedHistories;
+  private readonly sender: HistorySender;
+  private readonly receiver: HistoryReceiver;
   private state: 'new' | 'unused' | 'opening' | 'open' | 'closed' = 'new';
   /** Operations that came before it was open; each is one of those that a node lets wait. */
   private waiting: (() => void)[] = [];
@@ -78,23 +78,23 @@ export class NodeHistory implements EntryPasts {
     const { ports, stores, hybridClock, state, shardTimeMs, wake } = parts;
     const { timers, logger } = ports;
     const disk = new HistoryDisk(ordered, timers, logger);
-    const book = new HistoryBook(disk);
+    const historyIndex = new HistoryIndex(disk);
     this.disk = disk;
-    this.book = book;
-    this.recorder = new LogRecorder({ log, disk, book, stores, logger });
+    this.historyIndex = historyIndex;
+    this.recorder = new LogRecorder({ log, disk, historyIndex, stores, logger });
     const { recorder } = this;
-    this.inherited = new InheritedPasts({ disk, book, recorder, hybridClock, state });
+    this.inherited = new InheritedHistories({ disk, historyIndex, recorder, hybridClock, state });
     const latestMs = (): number => this.latestMs();
     const isInherited = (partition: number): boolean => this.inherited.isAwaited(partition);
-    const shared = { ...parts, ...ports, disk, book, recorder, latestMs, isInherited };
-    this.lender = new PastLender(shared);
-    this.borrower = new PastBorrower(shared);
+    const shared = { ...parts, ...ports, disk, historyIndex, recorder, latestMs, isInherited };
+    this.sender = new HistorySender(shared);
+    this.receiver = new HistoryReceiver(shared);
     this.found = new FoundEntries(shared);
-    this.pruner = new HistoryPruner({ disk, book, stores, logger, nowMs: shardTimeMs });
-    this.past = new EntryPast({
-      book,
+    this.pruner = new HistoryPruner({ disk, historyIndex, stores, logger, nowMs: shardTimeMs });
+    this.entryHistory = new HistoryLookup({
+      historyIndex,
       recorder: this.recorder,
-      reader: new PastReader(disk),
+      reader: new HistoryReader(disk),
       restoration: new Restoration(stores.remover, stores.pressured),
       wake,
       whenOpen: (done) => this.whenOpen(done),
@@ -103,7 +103,7 @@ export class NodeHistory implements EntryPasts {
   }
 
   of(asked: AskedOperation): EntryHistory {
-    return this.past.of(asked);
+    return this.entryHistory.of(asked);
   }
 
   notices(): readonly string[] {
@@ -115,9 +115,9 @@ export class NodeHistory implements EntryPasts {
     ];
   }
 
-  lend(partition: number): PastCopy | undefined {
+  startTransfer(partition: number): HistoryTransfer | undefined {
     const mayMove = isUsed('movedHistories', this.routing.table.featureLevel);
-    return this.state === 'open' && mayMove ? this.lender.all(partition) : undefined;
+    return this.state === 'open' && mayMove ? this.sender.all(partition) : undefined;
   }
 
   take(partition: number, frame: Uint8Array, offset: number): void {
@@ -129,7 +129,7 @@ export class NodeHistory implements EntryPasts {
   }
 
   isArriving(partition: number): boolean {
-    return this.state === 'open' && this.borrower.isWanted(partition);
+    return this.state === 'open' && this.receiver.isWanted(partition);
   }
 
   /** To be called with each table, once its stores are there. */
@@ -155,7 +155,7 @@ export class NodeHistory implements EntryPasts {
     this.recorder.step();
     if (this.recorder.isCaughtUp) {
       this.inherited.settle();
-      this.borrower.step(this.routing);
+      this.receiver.step(this.routing);
       this.found.step();
     }
     if (nowMs - this.prunedAtMs < PRUNE_MS) return;
@@ -167,7 +167,7 @@ export class NodeHistory implements EntryPasts {
 
   stop(): void {
     this.state = 'closed';
-    this.lender.stop();
+    this.sender.stop();
     this.recorder.close();
     this.disk.close();
   }
@@ -182,9 +182,9 @@ export class NodeHistory implements EntryPasts {
     return [...this.parts.stores.byId.values()].filter(({ definition, engine }) => {
       const { id, historyMs, maxHistoryBytes } = definition;
       const before = tooLarge.get(id);
-      const hasRoom =
+      const hasCapacity =
         before !== undefined && (engine.usedBytes < before.usedBytes / 2 || maxHistoryBytes > before.maxHistoryBytes);
-      if (hasRoom) tooLarge.delete(id);
+      if (hasCapacity) tooLarge.delete(id);
       return historyMs > 0 && !tooLarge.has(id);
     });
   }
@@ -196,15 +196,15 @@ export class NodeHistory implements EntryPasts {
   private load(isFirst: boolean): void {
     if (this.state === 'closed') return;
     const kept = isFirst ? [] : this.wanted();
-    for (const { definition } of kept) this.book.add(definition.id, this.routing.partitionCount);
+    for (const { definition } of kept) this.historyIndex.add(definition.id, this.routing.partitionCount);
     this.readAll([rangeOf('store'), rangeOf('shard'), rangeOf('cleared')], () => {
       const to = Uint8Array.of(MARK_KEY[0] + 1);
-      this.disk.read({ from: MARK_KEY, to }, BOOK_PIECE, (_error, marks) => {
+      this.disk.read({ from: MARK_KEY, to }, INDEX_PIECE, (_error, marks) => {
         if (this.state === 'closed') return;
         this.state = 'open';
-        this.lender.start();
-        for (const id of this.book.orphans) this.book.drop(id);
-        this.book.endUnfinished();
+        this.sender.start();
+        for (const id of this.historyIndex.orphans) this.historyIndex.drop(id);
+        this.historyIndex.endUnfinished();
         this.recorder.begin(marks?.[0]?.value);
         this.followStores();
         for (const done of this.waiting.splice(0)) done();
@@ -214,8 +214,8 @@ export class NodeHistory implements EntryPasts {
 
   private readAll([range, ...others]: readonly OrderedRange[], done: () => void): void {
     if (range === undefined) return done();
-    this.disk.read(range, BOOK_PIECE, (_error, entries) => {
-      for (const entry of entries ?? []) this.book.restore(entry);
+    this.disk.read(range, INDEX_PIECE, (_error, entries) => {
+      for (const entry of entries ?? []) this.historyIndex.restore(entry);
       const last = entries?.at(-1);
       if (last === undefined) this.readAll(others, done);
       else this.readAll([{ from: Uint8Array.of(...last.key, 0), to: range.to }, ...others], done);
@@ -228,14 +228,15 @@ export class NodeHistory implements EntryPasts {
   }
 
   private followStores(): void {
-    const { book, recorder } = this;
+    const { historyIndex, recorder } = this;
     const wanted = new Set(this.wanted().map(({ definition }) => definition.id));
-    for (const id of book.stores.keys()) if (!wanted.has(id)) book.drop(id);
+    for (const id of historyIndex.stores.keys()) if (!wanted.has(id)) historyIndex.drop(id);
     // First: a reader that begins anew ends the histories that there are.
     if (wanted.size === 0) recorder.close();
     else if (!recorder.isReading) recorder.begin(undefined);
     const isOwner = (partition: number): boolean => this.parts.state.ownership.isOwner(partition);
-    for (const id of wanted) if (!book.stores.has(id)) book.begin(id, this.routing.partitionCount, isOwner);
+    for (const id of wanted)
+      if (!historyIndex.stores.has(id)) historyIndex.begin(id, this.routing.partitionCount, isOwner);
   }
 
   private whyNone({ definition: { id, name, engine, historyMs } }: StoreShards): string {

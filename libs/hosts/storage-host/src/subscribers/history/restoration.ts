@@ -1,12 +1,12 @@
 import type { HistoryAnswer, RestoredPiece, RestoreMode } from '#libs/commands';
 import { ABSENT, encodeEntryBody, type EntryRef, EntryView, type ValueType } from '#libs/data/engine';
-import type { PastEntry } from '#libs/data/history';
+import type { HistoricalEntry } from '#libs/data/history';
 import { ByteWriter, equalBytes, errorText } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import type { EntryRemover } from '../../stores/entry-remover.js';
 import type { PressuredWrite } from '../../memory/pressured-write.js';
 import type { StoreShards } from '../../stores/store-shards.js';
-import type { PastPiece } from './past-reader.js';
+import type { HistoryPiece } from './history-reader.js';
 
 export interface RestorationTarget {
   readonly store: StoreShards;
@@ -33,7 +33,7 @@ export class Restoration {
     private readonly pressured: PressuredWrite,
   ) {}
 
-  apply({ entries, next }: PastPiece, target: RestorationTarget): HistoryAnswer<RestoredPiece> {
+  apply({ entries, next }: HistoryPiece, target: RestorationTarget): HistoryAnswer<RestoredPiece> {
     const counts = { set: 0, deleted: 0, left: 0, absent: 0, skipped: 0, refused: 0 };
     for (const { key, entry } of entries) {
       if (target.pattern !== undefined && !globMatch(target.pattern, key, 0, key.length)) continue;
@@ -44,7 +44,7 @@ export class Restoration {
     return { ok: true, value: { set, deleted, left, skipped, next } };
   }
 
-  private restore(target: RestorationTarget, key: Uint8Array, entry: PastEntry | undefined): Effect {
+  private restore(target: RestorationTarget, key: Uint8Array, entry: HistoricalEntry | undefined): Effect {
     const { store, partition, database, nowMs, mode } = target;
     const found = store.entries.find(partition, database, key, 0, key.length);
     const ref = found === ABSENT || store.isExpired(partition, found, nowMs) ? ABSENT : found;
@@ -60,7 +60,12 @@ export class Restoration {
     return mode !== 'apply' || this.set(target, key, entry, value, ref) ? 'set' : 'refused';
   }
 
-  private isSame(store: StoreShards, ref: EntryRef, { type, expiresAtMs }: PastEntry, value: Uint8Array): boolean {
+  private isSame(
+    store: StoreShards,
+    ref: EntryRef,
+    { type, expiresAtMs }: HistoricalEntry,
+    value: Uint8Array,
+  ): boolean {
     const { view } = this;
     store.engine.read(ref, view);
     return (
@@ -74,7 +79,7 @@ export class Restoration {
   private set(
     { store, partition, database, nowMs }: RestorationTarget,
     key: Uint8Array,
-    { type, expiresAtMs }: PastEntry,
+    { type, expiresAtMs }: HistoricalEntry,
     value: Uint8Array,
     ref: EntryRef,
   ): boolean {

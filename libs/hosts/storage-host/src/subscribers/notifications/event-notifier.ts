@@ -110,11 +110,11 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     // Only this node drops the partition; its keys still exist in the cluster.
   }
 
-  onCopyBegun(): void {
+  onSnapshotBegun(): void {
     // A snapshot transfers changes that have already been reported.
   }
 
-  onCopyEnded(): void {
+  onSnapshotEnded(): void {
     // A snapshot transfers changes that have already been reported.
   }
 

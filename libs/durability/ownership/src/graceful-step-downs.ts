@@ -1,0 +1,82 @@
+/**
+ * A primary that hears of a later epoch while somebody waits for records of its own finishes those first: nobody would know whether they stay.
+ * Until then it is as if it had not heard, which may happen at any time; only that it begins nothing more.
+ */
+import type { PartitionAssignment } from './assignment.js';
+import type { SealRecord } from './lease-grantor.js';
+
+export interface HeldSeal extends SealRecord {
+  readonly from: string;
+}
+
+/** What was held back. */
+export interface StepDown {
+  readonly untilMs: number;
+  assignment?: PartitionAssignment;
+  seal?: HeldSeal;
+}
+
+export interface GracefulStepDownsParts {
+  /** Undefined where this node does not serve the partition. */
+  servedEpoch(partition: number): number | undefined;
+  isAwaited(partition: number): boolean;
+  onBegin(partition: number, epoch: number): void;
+}
+
+const NONE: readonly StepDown[] = [];
+
+export class GracefulStepDowns {
+  /** By partition. */
+  private readonly stepDowns = new Map<number, StepDown>();
+
+  constructor(
+    private readonly finishMs: number,
+    private readonly parts: GracefulStepDownsParts,
+  ) {}
+
+  has(partition: number): boolean {
+    return this.stepDowns.has(partition);
+  }
+
+  holdsBack(assignment: PartitionAssignment, nowMs: number): boolean {
+    const stepDown = this.of(assignment, nowMs);
+    if (stepDown === undefined) return false;
+    stepDown.assignment = assignment;
+    return true;
+  }
+
+  holdsBackSeal(seal: HeldSeal, nowMs: number): boolean {
+    const stepDown = this.of(seal, nowMs);
+    if (stepDown === undefined) return false;
+    if (stepDown.seal === undefined || stepDown.seal.epoch <= seal.epoch) stepDown.seal = seal;
+    return true;
+  }
+
+  /** What was held back is out of date. */
+  drop(partition: number): void {
+    this.stepDowns.delete(partition);
+  }
+
+  /** Nobody waits any more, or the time is over. */
+  takeEnded(nowMs: number): readonly StepDown[] {
+    if (this.stepDowns.size === 0) return NONE;
+    const ended: StepDown[] = [];
+    for (const [partition, stepDown] of this.stepDowns) {
+      if (nowMs < stepDown.untilMs && this.parts.isAwaited(partition)) continue;
+      this.stepDowns.delete(partition);
+      ended.push(stepDown);
+    }
+    return ended;
+  }
+
+  private of({ partition, epoch }: SealRecord, nowMs: number): StepDown | undefined {
+    const known = this.stepDowns.get(partition);
+    if (known !== undefined) return known;
+    const served = this.parts.servedEpoch(partition);
+    if (served === undefined || served >= epoch || !this.parts.isAwaited(partition)) return undefined;
+    const stepDown = { untilMs: nowMs + this.finishMs };
+    this.stepDowns.set(partition, stepDown);
+    this.parts.onBegin(partition, served);
+    return stepDown;
+  }
+}

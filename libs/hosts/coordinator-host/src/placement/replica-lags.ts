@@ -1,0 +1,106 @@
+/**
+ * Which partitions are served and which of their owners are in sync, as the primaries' heartbeats say, and which nodes have the wrong time: what is not listed there
+ * is well (`Heartbeat.replication`). A word counts only if whoever gave it had a table with the partition's present epoch.
+ * Kept in memory alone: all primaries repeat all of it with each heartbeat, so whoever begins to lead knows it soon.
+ */
+import { isLive, NO_NODE, type ClusterTable, type Heartbeat } from '#libs/control/cluster';
+
+interface Word {
+  readonly incarnation: number;
+  readonly tableVersion: number;
+  /** Everything that is amiss is listed. */
+  readonly isComplete: boolean;
+  readonly lagging: ReadonlyMap<number, { readonly epoch: number; readonly owners: number }>;
+  readonly hasWrongTime: boolean;
+}
+
+export class ReplicaLags {
+  /** By partition: its epoch, and the first table that this leader has seen it in. */
+  private epochs = new Uint32Array(0);
+  private since = new Float64Array(0);
+  private table: ClusterTable | undefined;
+  /** By node id. */
+  private readonly words = new Map<string, Word>();
+  /** By node id, the incarnation that has said that it is about to stop. */
+  private readonly stopping = new Map<string, number>();
+
+  /** Tables come in order; words about partitions whose epoch is another one now do not count any more. */
+  follow(table: ClusterTable): void {
+    if (table.partitions === this.table?.partitions) return this.keep(table);
+    if (this.epochs.length !== table.partitions.length) {
+      this.epochs = new Uint32Array(table.partitions.length);
+      this.since = new Float64Array(table.partitions.length);
+    }
+    table.partitions.forEach(({ epoch }, partition) => {
+      if (this.epochs[partition] === epoch) return;
+      this.epochs[partition] = epoch;
+      this.since[partition] = table.tableVersion;
+    });
+    this.keep(table);
+  }
+
+  heard({ nodeId, incarnation, state, tableVersion, replication }: Heartbeat): void {
+    if (state === 'draining') this.stopping.set(nodeId, incarnation);
+    if (replication === undefined) return;
+    const { lagging, laggingCount, clockErrorMs } = replication;
+    this.words.set(nodeId, {
+      incarnation,
+      tableVersion,
+      isComplete: lagging.length === laggingCount,
+      lagging: new Map(lagging.map(({ partition, ...rest }) => [partition, rest])),
+      hasWrongTime: clockErrorMs !== undefined,
+    });
+  }
+
+  /** Whether the primary serves under the present epoch. */
+  isServed(partition: number): boolean {
+    const primary = this.table?.partitions[partition].primary ?? NO_NODE;
+    return primary !== NO_NODE && this.isInSync(partition, primary);
+  }
+
+  /** Whether the owner has what the primary has; of the primary itself, whether it serves. */
+  isInSync(partition: number, owner: number): boolean {
+    const lagging = this.laggingIn(partition);
+    const current = this.table?.partitions[partition];
+    if (lagging === undefined || current?.owners.includes(owner) !== true) return false;
+    const { owners, primary } = current;
+    return [primary, owner].every((each) => (lagging & (1 << owners.indexOf(each))) === 0);
+  }
+
+  /** Nodes whose time differs from that of most others; nobody where that is so of half of them: there is no majority to go by then. */
+  wrongClocks(): ReadonlySet<string> {
+    const present = this.table?.nodes.filter(({ role, status }) => role === 'storage-node' && isLive(status)) ?? [];
+    const wrong = present.filter(({ nodeId, incarnation }) => {
+      const word = this.words.get(nodeId);
+      return word?.incarnation === incarnation && word.hasWrongTime;
+    });
+    return new Set(2 * wrong.length < present.length ? wrong.map(({ nodeId }) => nodeId) : []);
+  }
+
+  /** Whether the node's process stops by its own wish, as for a restart; not so where somebody wants the node to own nothing. */
+  isStopping(nodeId: string): boolean {
+    const node = this.table?.nodes.find((each) => each.nodeId === nodeId);
+    return node !== undefined && this.stopping.get(nodeId) === node.incarnation;
+  }
+
+  /** Bits of the owners that lag; undefined where the primary has not said. */
+  private laggingIn(partition: number): number | undefined {
+    const current = this.table?.partitions[partition];
+    if (this.table === undefined || current === undefined || current.primary === NO_NODE) return undefined;
+    const { nodeId, incarnation } = this.table.nodes[current.primary];
+    const word = this.words.get(nodeId);
+    if (word?.incarnation !== incarnation || word.tableVersion < this.since[partition]) return undefined;
+    const listed = word.lagging.get(partition);
+    if (listed === undefined) return word.isComplete ? 0 : undefined;
+    return listed.epoch === current.epoch ? listed.owners : undefined;
+  }
+
+  private keep(table: ClusterTable): void {
+    if (table.nodes !== this.table?.nodes) {
+      const present = new Set(table.nodes.map(({ nodeId }) => nodeId));
+      for (const known of [this.words, this.stopping])
+        for (const nodeId of known.keys()) if (!present.has(nodeId)) known.delete(nodeId);
+    }
+    this.table = table;
+  }
+}

@@ -1,0 +1,56 @@
+/** Asks all storage nodes how far they have compared copies, and has them begin where somebody wants that. */
+import { isReachable, type RoutingTable } from '#libs/control/cluster';
+import type { RepairView } from '#libs/commands';
+import { DecodeError } from '#libs/foundation/kernel';
+import type { Bus, RequestOutcome } from '#libs/foundation/ports';
+import {
+  decodeRepairReport,
+  encodeRepairAsked,
+  type RepairAsked,
+  type RepairReport,
+} from '#libs/durability/replication';
+import type { Subjects } from '#libs/protocol/wire';
+
+export interface RepairClientParts {
+  readonly data: Bus;
+  readonly subjects: Subjects;
+  /** Changes at run time. */
+  readonly timing: { readonly requestTimeoutMs: number };
+  routing(): RoutingTable | undefined;
+}
+
+export class RepairClient {
+  /** Requests under way. */
+  count = 0;
+
+  constructor(private readonly parts: RepairClientParts) {}
+
+  /** Calls back once, at the latest at the request deadline; without nodes where there is no table yet. */
+  ask(begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void {
+    const { data, subjects, timing, routing } = this.parts;
+    const nodes = (routing()?.nodes ?? []).filter(({ role, status }) => role === 'storage-node' && isReachable(status));
+    if (nodes.length === 0) return onNodes([]);
+    const question = encodeRepairAsked({ begin });
+    const reports: (RepairReport | undefined)[] = nodes.map(() => undefined);
+    let left = nodes.length;
+    this.count++;
+    nodes.forEach(({ nodeId }, at) => {
+      data.request(subjects.repair(nodeId), question, timing.requestTimeoutMs, (outcome) => {
+        reports[at] = reportOf(outcome);
+        if (--left > 0) return;
+        this.count--;
+        onNodes(nodes.map((node, index) => ({ nodeId: node.nodeId, report: reports[index] })));
+      });
+    });
+  }
+}
+
+function reportOf(outcome: RequestOutcome): RepairReport | undefined {
+  if (!outcome.ok) return undefined;
+  try {
+    return decodeRepairReport(outcome.message.payload);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

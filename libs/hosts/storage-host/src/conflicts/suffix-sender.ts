@@ -1,0 +1,93 @@
+/**
+ * Gives the present primary of a group what only this node has of it: records that it wrote, or took, before it lost touch; and those from
+ * before the primary had a copy. It is asked before anything here is replaced, page by page, and keeps nothing between two questions.
+ */
+import {
+  BATCH_HEAD_BYTES,
+  CONFLICT_BOUNDS,
+  decodeSuffixAsked,
+  encodeSuffixAnswer,
+  lastCommon,
+  type SuffixAnswer,
+  type SuffixAsked,
+  type SuffixBatch,
+  type SuffixOutcome,
+} from '#libs/durability/conflicts';
+import { EventReader } from '#libs/data/events';
+import { DecodeError } from '#libs/foundation/kernel';
+import { comparePositions, type Position } from '#libs/durability/ownership';
+import type { GroupPositions, TailStart, TailVisitor } from '#libs/durability/replication';
+import type { GroupRecords } from '../replication/group-records.js';
+
+const NOWHERE: Position = { epoch: 0, sequence: 0 };
+const GONE: SuffixAnswer = { outcome: 'gone', common: NOWHERE, upTo: NOWHERE, batches: [] };
+/** Of an answer without batches. */
+const HEAD_BYTES = 64;
+
+export interface SuffixSenderParts {
+  readonly positions: GroupPositions;
+  readonly maxPayloadBytes: number;
+  readonly records: Pick<GroupRecords, 'find' | 'read'>;
+}
+
+export class SuffixSender {
+  constructor(private readonly parts: SuffixSenderParts) {}
+
+  /** Throws DecodeError where the question is not well-formed; else answers once, perhaps later. */
+  answer(question: Uint8Array, reply: (frame: Uint8Array) => void): void {
+    const asked = decodeSuffixAsked(question);
+    const { positions } = this.parts;
+    if (asked.group >= positions.groupCount) throw new DecodeError(`group ${asked.group}, which there is not`);
+    if (asked.sinceMs !== undefined) return this.answerBefore(asked, asked.sinceMs, reply);
+    const common = asked.after.epoch > 0 ? asked.after : lastCommon(positions.vector(asked.group), asked.vector);
+    if (common === undefined) reply(encodeSuffixAnswer(GONE));
+    else this.read(asked, common, reply);
+  }
+
+  /** Logs that have a record in common have the same before it. */
+  private answerBefore(asked: SuffixAsked, sinceMs: number, reply: (frame: Uint8Array) => void): void {
+    const { group, vector, after } = asked;
+    const { positions, records } = this.parts;
+    const shared = lastCommon(positions.vector(group), vector);
+    if (shared === undefined || comparePositions(shared, vector[0]) < 0) return reply(encodeSuffixAnswer(GONE));
+    if (sinceMs === 0) return this.read(asked, after, reply);
+    records.find(group, sinceMs, (start) => {
+      if (start.wholeFromMs >= sinceMs) reply(encodeSuffixAnswer(goneBefore(start)));
+      else this.read(asked, start.after, reply);
+    });
+  }
+
+  private read({ group, maxBytes }: SuffixAsked, common: Position, reply: (frame: Uint8Array) => void): void {
+    const { positions, maxPayloadBytes } = this.parts;
+    const batches: SuffixBatch[] = [];
+    let bytes = HEAD_BYTES;
+    const visit: TailVisitor = (records, offset, length, wallMs, logical) => {
+      bytes += BATCH_HEAD_BYTES + length;
+      if (bytes <= maxPayloadBytes) batches.push({ wallMs, logical, records: records.slice(offset, offset + length) });
+    };
+    const pageBytes = Math.min(maxBytes, CONFLICT_BOUNDS.pageBytes);
+    this.parts.records.read({ group, after: common, maxBytes: pageBytes, request: 0 }, visit, (found) => {
+      const upTo = endOf(batches) ?? common;
+      const isEnd = comparePositions(upTo, positions.last(group)) >= 0;
+      const outcome: SuffixOutcome =
+        found !== 'read' ? 'gone' : bytes > maxPayloadBytes ? 'too-long' : isEnd ? 'end' : 'more';
+      reply(encodeSuffixAnswer({ outcome, common, upTo, batches: outcome === 'too-long' ? [] : batches }));
+    });
+  }
+}
+
+/** Not all that was asked for is there, and what is. */
+function goneBefore({ after, wholeFromMs }: TailStart): SuffixAnswer {
+  if (wholeFromMs === Infinity) return GONE;
+  const since = { wallMs: wholeFromMs, logical: 0, records: new Uint8Array(0) };
+  return { outcome: 'gone', common: after, upTo: after, batches: [since] };
+}
+
+function endOf(batches: readonly SuffixBatch[]): Position | undefined {
+  const last = batches.at(-1);
+  if (last === undefined) return undefined;
+  const reader = new EventReader();
+  reader.open(last.records);
+  while (reader.advance());
+  return { epoch: reader.epoch, sequence: reader.sequence };
+}

@@ -1,0 +1,63 @@
+/** Whose copy of an entry counts where owners differ. */
+import type { OwnersEntry } from './compare-messages.js';
+
+/**
+ * Why a copy counts: more owners have it than any other; there is no such one, and it is the
+ * primary's, which clients have read; it is one that reads at all.
+ */
+export type Reason = 'majority' | 'primary' | 'readable';
+
+/** An entry that not all owners have alike. */
+export interface Verdict {
+  readonly database: number;
+  readonly key: Uint8Array;
+  /** By owner as in the lists, the primary first; undefined where it does not have the key. */
+  readonly replicas: readonly (OwnersEntry | undefined)[];
+  /** The owner whose copy, or lack of one, counts. */
+  readonly winner: number;
+  readonly reason: Reason;
+}
+
+/** Compares what the owners have of a range, the primary's entries first, at one position. */
+export function compareReplicas(owners: readonly (readonly OwnersEntry[])[]): readonly Verdict[] {
+  const byKey = new Map<string, (OwnersEntry | undefined)[]>();
+  owners.forEach((entries, owner) => {
+    for (const entry of entries) {
+      const name = nameOf(entry);
+      let replicas = byKey.get(name);
+      if (replicas === undefined) byKey.set(name, (replicas = owners.map(() => undefined)));
+      replicas[owner] = entry;
+    }
+  });
+  const verdicts: Verdict[] = [];
+  for (const replicas of byKey.values()) {
+    if (replicas.every((copy) => isSame(copy, replicas[0]))) continue;
+    const { database, key } = replicas.find((copy) => copy !== undefined) as OwnersEntry;
+    verdicts.push({ database, key, replicas, ...check(replicas) });
+  }
+  return verdicts;
+}
+
+/** Whether two owners have the same of a key. */
+export function isSame(a: OwnersEntry | undefined, b: OwnersEntry | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return a.high === b.high && a.low === b.low;
+}
+
+/** What does not read counts for nothing. Where as many owners have one copy as another, the primary's is taken. */
+function check(replicas: readonly (OwnersEntry | undefined)[]): { readonly winner: number; readonly reason: Reason } {
+  const votes = replicas.map((copy) =>
+    copy?.isDamaged === true ? 0 : replicas.filter((other) => isSame(copy, other)).length,
+  );
+  const most = Math.max(...votes);
+  const winner = votes.indexOf(most);
+  const isTied = votes.some((count, owner) => count === most && !isSame(replicas[owner], replicas[winner]));
+  if (isTied && votes[0] > 0) return { winner: 0, reason: 'primary' };
+  return { winner, reason: most > 1 ? 'majority' : 'readable' };
+}
+
+function nameOf({ database, key }: OwnersEntry): string {
+  let name = String.fromCharCode(database);
+  for (const byte of key) name += String.fromCharCode(byte);
+  return name;
+}

@@ -1,0 +1,119 @@
+/**
+ * What this node has of a group, as answers to the questions of whoever compares copies: another node, or this one where it leads the
+ * group. Answers about digests and entries hold for one position, at which all owners have applied the same records.
+ */
+import { ABSENT, isCollectionRoot, prefixOf, SCAN_END } from '#libs/data/engine';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
+import type { NodeStores } from '../node/node-stores.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type {
+  Answer,
+  BodyQuestion,
+  DigestQuestion,
+  EntriesQuestion,
+  OwnersEntry,
+  Question,
+} from './compare-messages.js';
+import { EntryDigester } from './entry-digester.js';
+
+/** Entries that one digest is about, at most. */
+export const MAX_RANGE_ENTRIES = 1024;
+/** Entries that one answer names, and from how many bytes on it ends. */
+export const MAX_LISTED_ENTRIES = 64;
+const MAX_LISTED_BYTES = 256 * 1024;
+
+const ELSEWHERE = { kind: 'elsewhere' } as const;
+const NO_BODY = { kind: 'body', body: new Uint8Array(0) } as const;
+
+export class LocalReplicas {
+  /** Bytes of entries that were read for answers so far. */
+  bytes = 0;
+  private readonly digester = new EntryDigester();
+
+  constructor(
+    private readonly stores: Pick<NodeStores, 'byId' | 'positions'>,
+    /** Of a message. */
+    private readonly maxBytes: number,
+  ) {}
+
+  answer(question: Question): Answer {
+    const { storeId, partition } = question;
+    const { byId, positions } = this.stores;
+    const store = byId.get(storeId);
+    if (store === undefined || partition >= positions.partitionCount) return ELSEWHERE;
+    if (question.kind === 'body') return this.bodyOf(store, question);
+    const group = store.groupIn(partition);
+    const isThere = positions.incomplete[group] === 0 && positions.isAt(group, question.epoch, question.sequence);
+    if (!isThere) return ELSEWHERE;
+    return question.kind === 'digest' ? this.digest(store, question) : this.list(store, question);
+  }
+
+  /** The entry of a key as it is now; undefined where there is none. */
+  entry(
+    store: StoreShards,
+    partition: number,
+    database: number,
+    key: Uint8Array,
+    round: number,
+  ): OwnersEntry | undefined {
+    const ref = store.engine.find(partition, database, key, 0, key.length);
+    return ref === ABSENT ? undefined : this.entryOf(store, ref, round);
+  }
+
+  private digest(store: StoreShards, { partition, from, maxEntries, round }: DigestQuestion): Answer {
+    const { digester } = this;
+    let [count, high, low] = [0, 0, 0];
+    const visit = (ref: number): void => {
+      digester.digest(store, ref, round);
+      this.bytes += digester.bytes;
+      // A sum, since entries that share a prefix come in any order.
+      high = (high + digester.high) | 0;
+      low = (low + digester.low) | 0;
+      count++;
+    };
+    const entries = Math.min(maxEntries, MAX_RANGE_ENTRIES);
+    const next = store.engine.scan(partition, ALL_DATABASES, from, entries, visit);
+    return { kind: 'digest', next, count, high, low, total: store.engine.count(partition) };
+  }
+
+  private list(store: StoreShards, { partition, from, before, round }: EntriesQuestion): Answer {
+    const entries: OwnersEntry[] = [];
+    let bytes = 0;
+    let at = from;
+    const visit = (ref: number): void => {
+      const entry = this.entryOf(store, ref, round);
+      if (entry.prefix >= before) return;
+      entries.push(entry);
+      bytes += entry.key.length;
+    };
+    while (at !== SCAN_END && at < before) {
+      if (entries.length >= MAX_LISTED_ENTRIES || bytes >= MAX_LISTED_BYTES)
+        return { kind: 'entries', before: at, entries };
+      at = store.engine.scan(partition, ALL_DATABASES, at, 1, visit);
+    }
+    return { kind: 'entries', before, entries };
+  }
+
+  private entryOf(store: StoreShards, ref: number, round: number): OwnersEntry {
+    const { digester } = this;
+    digester.digest(store, ref, round);
+    this.bytes += digester.bytes;
+    const { high, low, isDamaged } = digester;
+    const { database, buffer, keyOffset, keyLength } = digester.entry;
+    const key = buffer.slice(keyOffset, keyOffset + keyLength);
+    const prefix = prefixOf(store.engine.hashOf(database, key, 0, keyLength), store.engine.hashLow);
+    return { prefix, high, low, isDamaged, database, key };
+  }
+
+  /** A large collection has no body that means anything elsewhere. */
+  private bodyOf(store: StoreShards, { partition, database, key }: BodyQuestion): Answer {
+    const ref = store.engine.find(partition, database, key, 0, key.length);
+    if (ref === ABSENT) return NO_BODY;
+    const { digester } = this;
+    digester.digest(store, ref, 0);
+    const { entry } = digester;
+    const { buffer, bodyOffset, bodyLength } = entry;
+    if (isCollectionRoot(buffer, entry) || bodyLength > this.maxBytes) return NO_BODY;
+    return { kind: 'body', body: buffer.slice(bodyOffset, bodyOffset + bodyLength) };
+  }
+}

@@ -1,0 +1,148 @@
+import type { EntryHistory, HistoryAnswer, RestoredPiece, RestoreStep } from '#libs/commands';
+import { type HistoryRow, isoText, type HistoricalEntry } from '#libs/data/history';
+import { ERRORS, errorText, latin1Text } from '#libs/foundation/kernel';
+import type { DiskError } from '#libs/foundation/ports';
+import type { StoreShards } from '../../stores/store-shards.js';
+import { keyName } from '../../stores/key-name.js';
+import type { AskedOperation } from '../../node/asked-operation.js';
+import type { HistoryIndex, StoreHistory } from './history-index.js';
+import type { LogRecorder } from './log-recorder.js';
+import type { HistoryPiece, HistoryReader } from './history-reader.js';
+import type { Restoration } from './restoration.js';
+
+/** Reads under way at once; each holds a piece of a history in memory. */
+const MAX_READS = 256;
+
+export interface HistoryLookupParts {
+  readonly historyIndex: HistoryIndex;
+  readonly recorder: LogRecorder;
+  readonly reader: HistoryReader;
+  readonly restoration: Restoration;
+  /** Calls back once what an earlier process has left is known, at once where it is. */
+  whenOpen(done: () => void): void;
+  /** Executes what waits for a key. */
+  wake(name: string): void;
+  /** Why a store that should have a history has none. */
+  whyNone(store: StoreShards): string;
+}
+
+type Answer<T> = Exclude<HistoryAnswer<T>, 'later'>;
+type Done<T> = (error: DiskError | undefined, value: T) => void;
+
+/**
+ * Answers storage commands from the past. What they ask for has to be read: the operation waits, and is executed again when the answer
+ * is there, which only counts for that one time.
+ */
+export class HistoryLookup implements EntryHistory {
+  private asked!: AskedOperation;
+  private ready: { readonly id: string; readonly answer: Answer<unknown> } | undefined;
+  private underWay = 0;
+
+  constructor(private readonly parts: HistoryLookupParts) {}
+
+  of(asked: AskedOperation): this {
+    this.asked = asked;
+    return this;
+  }
+
+  versions(maxCount: number): HistoryAnswer<readonly HistoryRow[]> {
+    const { partition, database } = this.asked;
+    const key = this.firstKey();
+    return this.ask(undefined, (store, done) =>
+      this.parts.reader.versions({ store, partition, database }, key, maxCount, done),
+    );
+  }
+
+  entryAt(atMs: number): HistoryAnswer<HistoricalEntry | undefined> {
+    const { partition, database } = this.asked;
+    const key = this.firstKey();
+    return this.ask(atMs, (store, done) => this.parts.reader.entry({ store, partition, database }, key, atMs, done));
+  }
+
+  restore({ mode, database, atMs, pattern, from }: RestoreStep): HistoryAnswer<RestoredPiece> {
+    const { reader, restoration } = this.parts;
+    const { store: entries, partition, nowMs } = this.asked;
+    const found = this.ask<HistoryPiece>(atMs, (store, done) => {
+      if (mode === 'check') done(undefined, { entries: [], next: undefined });
+      else reader.piece({ store, partition, database }, from, atMs, done);
+    });
+    if (found === 'later' || !found.ok) return found;
+    return restoration.apply(found.value, { store: entries, partition, database, nowMs, pattern, mode });
+  }
+
+  /** `atMs`: the history has to reach back so far, also when all is read; undefined where what there is will do. */
+  private ask<T>(atMs: number | undefined, read: (store: StoreHistory, done: Done<T>) => void): HistoryAnswer<T> {
+    const { store, partition, database, request } = this.asked;
+    const id = idOf(this.asked);
+    if (this.ready?.id === id) return this.ready.answer as Answer<T>;
+    if (this.underWay >= MAX_READS) return { ok: false, error: errorText('BUSY') };
+    const name = keyName(store.definition.id, database, request.buffer, request.offsets[1], request.lengths[1]);
+    // Before this has returned nothing can be woken.
+    const soon: { answer?: Answer<T> } = {};
+    let isLater = false;
+    this.underWay++;
+    this.begin(store, partition, atMs, read, (answer) => {
+      this.underWay--;
+      if (isLater) this.use(id, answer, name);
+      else soon.answer = answer;
+    });
+    isLater = true;
+    return soon.answer ?? 'later';
+  }
+
+  private begin<T>(
+    store: StoreShards,
+    partition: number,
+    atMs: number | undefined,
+    read: (store: StoreHistory, done: Done<T>) => void,
+    done: (answer: Answer<T>) => void,
+  ): void {
+    const { historyIndex, recorder } = this.parts;
+    const refuse = (error: string): void => done({ ok: false, error });
+    const isKept = (): boolean => historyIndex.stores.has(store.definition.id);
+    const catchUp = (then: () => void): void => (isKept() ? recorder.whenCaughtUp(then) : then());
+    this.parts.whenOpen(() =>
+      catchUp(() => {
+        const history = historyIndex.stores.get(store.definition.id);
+        if (history === undefined) return refuse(this.parts.whyNone(store));
+        const fault = reachFault(history, partition, atMs);
+        if (fault !== undefined) return refuse(fault);
+        read(history, (error, value) => {
+          const lateFault = error === undefined ? reachFault(history, partition, atMs) : errorText('VALUE_UNREADABLE');
+          if (lateFault === undefined) done({ ok: true, value });
+          else refuse(lateFault);
+        });
+      }),
+    );
+  }
+
+  private use(id: string, answer: Answer<unknown>, name: string): void {
+    this.ready = { id, answer };
+    try {
+      this.parts.wake(name);
+    } finally {
+      this.ready = undefined;
+    }
+  }
+
+  private firstKey(): Uint8Array {
+    const { buffer, offsets, lengths } = this.asked.request;
+    return buffer.slice(offsets[1], offsets[1] + lengths[1]);
+  }
+}
+
+/** What an operation asks for, all of it. */
+function idOf({ store, partition, database, request }: AskedOperation): string {
+  const words = Array.from({ length: request.count }, (_, i) =>
+    latin1Text(request.buffer, request.offsets[i], request.lengths[i]),
+  );
+  return [store.definition.id, partition, database, ...words].join(' ');
+}
+
+function reachFault(history: StoreHistory, partition: number, atMs: number | undefined): string | undefined {
+  const reachMs = history.reachMs(partition);
+  if (reachMs === undefined) return 'TRYAGAIN the history of the store is being begun';
+  if (atMs === undefined || atMs >= reachMs) return undefined;
+  const { prefix, text } = ERRORS.HISTORY_TRIMMED;
+  return `${prefix} first=${reachMs} ${text}: it begins at ${isoText(reachMs)}`;
+}

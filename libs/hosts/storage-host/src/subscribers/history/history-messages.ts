@@ -1,0 +1,69 @@
+/**
+ * What an owner asks another one for a store's history in a partition, and what that answers, as frames. Numbers are little-endian.
+ *
+ * HISTORY_REQUEST: 10: format version u8; 11: loan u32, drawn by who asks; 15: page u32, from 0 on; 19: store id u16; 21: partition u16; 23: the
+ * last record that is asked about: epoch u32, sequence 64 bits
+ *
+ * HISTORY_REPLY: 10: format version u8; 11: outcome u8, see {@link HISTORY_OUTCOMES}; 12: of a piece as {@link HistoryTransfer} makes them so much as fits
+ */
+import { DecodeError } from '#libs/foundation/kernel';
+import type { Position } from '#libs/durability/ownership';
+import { beginMessage, endMessage, expectEnd, FRAME_HEADER_BYTES, FRAME_TYPES, openMessage } from '#libs/protocol/wire';
+
+const WHAT = 'a message about a history';
+export const HISTORY_HEAD_BYTES = FRAME_HEADER_BYTES + 2;
+
+/** `none`: there is no such history; `later`: not now; `part`: the next page goes on with this piece; `piece`: it ends here. */
+const HISTORY_OUTCOMES = { none: 0, later: 1, part: 2, piece: 3 } as const;
+type HistoryOutcome = keyof typeof HISTORY_OUTCOMES;
+
+export interface HistoryRequest {
+  readonly transfer: number;
+  readonly page: number;
+  readonly storeId: number;
+  readonly partition: number;
+  readonly upTo: Position;
+}
+
+export interface HistoryReply {
+  readonly outcome: HistoryOutcome;
+  readonly bytes: Uint8Array;
+}
+
+export function encodeHistoryRequest({ transfer, page, storeId, partition, upTo }: HistoryRequest): Uint8Array {
+  const writer = beginMessage();
+  writer.u32(transfer);
+  writer.u32(page);
+  writer.u16(storeId);
+  writer.u16(partition);
+  writer.u32(upTo.epoch);
+  writer.u53(upTo.sequence);
+  return endMessage(writer, FRAME_TYPES.HISTORY_REQUEST);
+}
+
+/** Throws DecodeError. */
+export function decodeHistoryRequest(frame: Uint8Array): HistoryRequest {
+  const reader = openMessage(frame, FRAME_TYPES.HISTORY_REQUEST, WHAT);
+  const head = { transfer: reader.u32(), page: reader.u32(), storeId: reader.u16(), partition: reader.u16() };
+  const upTo = { epoch: reader.u32(), sequence: reader.u53() };
+  expectEnd(reader, WHAT);
+  return { ...head, upTo };
+}
+
+export function encodeHistoryReply({ outcome, bytes }: HistoryReply): Uint8Array {
+  const writer = beginMessage();
+  writer.u8(HISTORY_OUTCOMES[outcome]);
+  writer.bytes(bytes);
+  return endMessage(writer, FRAME_TYPES.HISTORY_REPLY);
+}
+
+/** Throws DecodeError. The bytes are a view of the frame. */
+export function decodeHistoryReply(frame: Uint8Array): HistoryReply {
+  const reader = openMessage(frame, FRAME_TYPES.HISTORY_REPLY, WHAT);
+  const code = reader.u8();
+  const outcome = (Object.keys(HISTORY_OUTCOMES) as HistoryOutcome[]).find((name) => HISTORY_OUTCOMES[name] === code);
+  if (outcome === undefined) throw new DecodeError(`unknown outcome ${code} of a question for a history`);
+  const bytes = frame.subarray(HISTORY_HEAD_BYTES);
+  if (outcome === 'part' && bytes.length === 0) throw new DecodeError('a part of a history is empty');
+  return { outcome, bytes };
+}

@@ -1,0 +1,225 @@
+/**
+ * Fetches what a store's entries were before this node had a copy of them, from owners that had one then. Records have the same times in the
+ * logs of all owners, so their history up to the last record here and what this node's own log tells from there on are one.
+ *
+ * The shard's history is only beginning meanwhile. Where nobody has an earlier one, it begins with what is in memory.
+ */
+import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import { BOUNDS, ByteReader, concatBytes, DecodeError } from '#libs/foundation/kernel';
+import type { Position } from '#libs/durability/ownership';
+import type { Bus, Clock, RequestOutcome, Rng, Timers } from '#libs/foundation/ports';
+import { groupOf } from '#libs/durability/replication';
+import type { Subjects } from '#libs/protocol/wire';
+import type { NodeState } from '../../context/node-state.js';
+import type { NodeStores } from '../../node/node-stores.js';
+import { peersOf } from '../../replication/group-roles.js';
+import { type HistoryIndex, HistoryWrites, type ShardHistory, type StoreHistory } from './history-index.js';
+import type { HistoryDisk } from './history-disk.js';
+import { readChanges } from './inherited-histories.js';
+import type { LogRecorder } from './log-recorder.js';
+import { readPieceHead } from './history-transfer.js';
+import { decodeHistoryReply, encodeHistoryRequest } from './history-messages.js';
+
+/** Shards whose histories arrive at once. */
+const MAX_TRANSFERS = 4;
+/** Where an owner may have it, and cannot tell or is away, all are asked again so many times, and after so long. */
+const MAX_TRIES = 30;
+const RETRY_MS = 1_000;
+const PAGE_MS = 5_000;
+/** Between two pages this node rests so many times as long as the last one took, and no longer than that: operations go first. */
+const REST_SHARE = 2;
+const MAX_REST_MS = 50;
+
+/** What came of a question: the owner has nothing, or cannot tell now, or its answer was taken. */
+type Reaction = 'none' | 'later' | 'taken';
+
+interface Transfer {
+  readonly id: number;
+  readonly store: StoreHistory;
+  readonly partition: number;
+  readonly upTo: Position;
+  /** Of the shard when this began: what ends meanwhile is of no use. */
+  readonly endings: number;
+  /** The first one is asked, and the others where it cannot help. */
+  readonly peers: readonly string[];
+  /** Whether one of those before may have it, and could not tell. */
+  readonly isUnsure: boolean;
+  page: number;
+  askedAtMs: number;
+  /** Of the piece that is arriving. */
+  parts: Uint8Array[];
+}
+
+export interface HistoryReceiverParts {
+  readonly data: Bus;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly rng: Rng;
+  readonly subjects: Subjects;
+  readonly options: { readonly nodeId: string };
+  readonly disk: HistoryDisk;
+  readonly historyIndex: HistoryIndex;
+  readonly recorder: LogRecorder;
+  readonly stores: NodeStores;
+  readonly state: NodeState;
+  /** Whether the partition's history may have come with it. */
+  isInherited(partition: number): boolean;
+  /** Runs what reads what others have sent. */
+  guard(action: () => void): void;
+}
+
+export class HistoryReceiver {
+  private readonly transfers = new Set<Transfer>();
+  private readonly tries = new WeakMap<ShardHistory, { readonly count: number; readonly notBeforeMs: number }>();
+
+  constructor(private readonly parts: HistoryReceiverParts) {}
+
+  /** To be called several times a second. */
+  step(routing: RoutingTable): void {
+    for (const transfer of this.transfers) if (!this.isCurrent(transfer)) this.transfers.delete(transfer);
+    for (const store of this.parts.historyIndex.stores.values()) {
+      for (let partition = 0; partition < store.shards.length; partition++) {
+        if (this.transfers.size >= MAX_TRANSFERS) return;
+        if (this.isDue(store, partition)) this.begin(store, partition, routing);
+      }
+    }
+  }
+
+  /** Whether others know more, or may, of what this node has copies of in the partition. */
+  isWanted(partition: number): boolean {
+    return [...this.parts.historyIndex.stores.values()].some((store) => this.lacksHistory(store, partition));
+  }
+
+  private isCurrent(transfer: Transfer): boolean {
+    const { store, partition, endings } = transfer;
+    const isKept = this.parts.historyIndex.stores.get(store.storeId) === store;
+    return this.transfers.has(transfer) && isKept && store.shards[partition].endings === endings;
+  }
+
+  private isDue(store: StoreHistory, partition: number): boolean {
+    const shard = store.shards[partition];
+    if (!this.lacksHistory(store, partition) || shard.inheritedUpTo > 0) return false;
+    return this.parts.clock.monotonicMs() >= (this.tries.get(shard)?.notBeforeMs ?? 0);
+  }
+
+  /** A shard that this node has as a whole, and of which others may know more. */
+  private lacksHistory(store: StoreHistory, partition: number): boolean {
+    const { isInherited, state } = this.parts;
+    const { awaitsHistory, sinceMs } = store.shards[partition];
+    if (!awaitsHistory || sinceMs > 0 || !state.ownership.isOwner(partition) || isInherited(partition)) return false;
+    return this.lastIn(store, partition).epoch > 0;
+  }
+
+  private lastIn({ storeId }: StoreHistory, partition: number): Position {
+    const { positions, factors } = this.parts.stores;
+    return positions.last(groupOf(partition, factors[storeId]));
+  }
+
+  private begin(store: StoreHistory, partition: number, routing: RoutingTable): void {
+    const { options, stores } = this.parts;
+    const mayAsk = isUsed('lentHistories', routing.table.featureLevel);
+    const peers = mayAsk ? peersOf(routing, partition, stores.factors[store.storeId], options.nodeId) : [];
+    const reachable = peers.filter((node) => routing.reachable[node] === 1);
+    const ids = reachable.map((node) => routing.nodes[node].nodeId);
+    this.ask(store, partition, ids, reachable.length < peers.length);
+  }
+
+  /** `isUnsure`: one of those before may have it, and could not tell. */
+  private ask(store: StoreHistory, partition: number, peers: readonly string[], isUnsure: boolean): void {
+    const { recorder, rng } = this.parts;
+    const shard = store.shards[partition];
+    // What came from one before, and what the log has told since, are of no use without the rest.
+    if (shard.bytes > 0) recorder.end(store, partition);
+    if (peers.length === 0) return this.giveUp(shard, isUnsure);
+    const upTo = this.lastIn(store, partition);
+    shard.inheritedUpTo = upTo.sequence;
+    const asked = { id: rng.nextU32(), store, partition, upTo, endings: shard.endings, peers, isUnsure };
+    const transfer = { ...asked, page: 0, askedAtMs: 0, parts: [] };
+    this.transfers.add(transfer);
+    this.askPage(transfer);
+  }
+
+  /** For now, where somebody may have it. */
+  private giveUp(shard: ShardHistory, isUnsure: boolean): void {
+    const count = 1 + (this.tries.get(shard)?.count ?? 0);
+    shard.inheritedUpTo = 0;
+    shard.awaitsHistory = isUnsure && count < MAX_TRIES;
+    if (!shard.awaitsHistory) this.tries.delete(shard);
+    else this.tries.set(shard, { count, notBeforeMs: this.parts.clock.monotonicMs() + RETRY_MS });
+  }
+
+  private askPage(transfer: Transfer): void {
+    const { clock, data, subjects } = this.parts;
+    const { id, page, store, partition, upTo, peers } = transfer;
+    const question = encodeHistoryRequest({ transfer: id, page, storeId: store.storeId, partition, upTo });
+    transfer.page++;
+    transfer.askedAtMs = clock.monotonicMs();
+    data.request(subjects.historyOf(peers[0]), question, PAGE_MS, (outcome) => this.onAnswer(transfer, outcome));
+  }
+
+  private onAnswer(transfer: Transfer, outcome: RequestOutcome): void {
+    if (!this.isCurrent(transfer)) return;
+    // One that does not read is as good as none.
+    let answer = (outcome.ok ? 'none' : 'later') as Reaction;
+    this.parts.guard(() => {
+      if (outcome.ok) answer = this.take(transfer, outcome.message.payload);
+    });
+    if (answer === 'taken') return;
+    this.transfers.delete(transfer);
+    this.ask(transfer.store, transfer.partition, transfer.peers.slice(1), transfer.isUnsure || answer === 'later');
+  }
+
+  /** Throws DecodeError. */
+  private take(transfer: Transfer, payload: Uint8Array): Reaction {
+    const { outcome, bytes } = decodeHistoryReply(payload);
+    if (outcome === 'none' || outcome === 'later') return outcome;
+    transfer.parts.push(bytes.slice());
+    if (transfer.parts.reduce((sum, part) => sum + part.length, 0) > BOUNDS.maxAssemblyBytes) {
+      throw new DecodeError('a piece of a history is too large');
+    }
+    if (outcome === 'part') this.rest(transfer);
+    else this.takePiece(transfer);
+    return 'taken';
+  }
+
+  private takePiece(transfer: Transfer): void {
+    const { store, partition } = transfer;
+    const reader = new ByteReader(concatBytes(transfer.parts));
+    const { storeId, reachMs } = readPieceHead(reader);
+    if (storeId !== store.storeId) throw new DecodeError('a history is of another store');
+    transfer.parts = [];
+    this.parts.disk.apply(readChanges(reader, store, partition).finish(), () => {
+      if (reachMs === 0) this.rest(transfer);
+      else this.settle(transfer, reachMs);
+    });
+  }
+
+  private rest(transfer: Transfer): void {
+    const { clock, timers } = this.parts;
+    const tookMs = clock.monotonicMs() - transfer.askedAtMs;
+    timers.after(Math.min(REST_SHARE * tookMs, MAX_REST_MS), () => {
+      if (this.isCurrent(transfer)) this.askPage(transfer);
+    });
+  }
+
+  /** All of it is here. What it tells of is not to be read in the log again after a restart, so the log's reader has to be further. */
+  private settle(transfer: Transfer, reachMs: number): void {
+    const { disk, recorder, timers } = this.parts;
+    const { store, partition } = transfer;
+    if (!this.isCurrent(transfer)) return;
+    // A log that fails forgets who waits.
+    const late = timers.after(PAGE_MS, () => this.settle(transfer, reachMs));
+    recorder.whenCaughtUp(() => {
+      late.cancel();
+      if (!this.isCurrent(transfer)) return;
+      this.transfers.delete(transfer);
+      const shard = store.shards[partition];
+      this.tries.delete(shard);
+      shard.inheritedUpTo = 0;
+      shard.sinceMs = reachMs;
+      const writes = new HistoryWrites();
+      writes.touch(store, partition);
+      disk.apply(writes.finish(), () => undefined);
+    });
+  }
+}

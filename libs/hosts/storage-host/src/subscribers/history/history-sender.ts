@@ -1,0 +1,137 @@
+/**
+ * Gives others what this node has of a partition's histories: its next primary gets them along with the partition; another owner, who has a
+ * copy of the partition and not of what was before, asks for one store's after the other, page by page.
+ */
+import { contains } from '#libs/durability/conflicts';
+import { DecodeError } from '#libs/foundation/kernel';
+import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+import type { NodeStores } from '../../node/node-stores.js';
+import { HistoryTransfer, type HistoryTransferParts } from './history-transfer.js';
+import {
+  decodeHistoryRequest,
+  encodeHistoryReply,
+  HISTORY_HEAD_BYTES,
+  type HistoryReply,
+  type HistoryRequest,
+} from './history-messages.js';
+
+/** Loans at once; each holds a piece in memory. */
+const MAX_TRANSFERS = 16;
+/** Nobody has asked for the next page for so long: it is not wanted any more. */
+const KEPT_MS = 10_000;
+
+const NONE: HistoryReply = { outcome: 'none', bytes: new Uint8Array(0) };
+const LATER: HistoryReply = { ...NONE, outcome: 'later' };
+
+type Reply = (answer: HistoryReply) => void;
+
+interface Transfer {
+  readonly copy: HistoryTransfer;
+  /** That is to be asked for next. */
+  page: number;
+  /** What is still to be sent of the piece that was read last. */
+  rest: Uint8Array;
+  expiry: TimerHandle;
+}
+
+export interface HistorySenderParts extends HistoryTransferParts {
+  readonly data: Bus;
+  readonly subjects: Subjects;
+  readonly options: { readonly nodeId: string };
+  readonly stores: NodeStores;
+  /** Runs what reads what others have sent. */
+  guard(action: () => void): void;
+}
+
+export class HistorySender {
+  private readonly transfers = new Map<number, Transfer>();
+  private subscription: BusSubscription | undefined;
+
+  constructor(private readonly parts: HistorySenderParts) {}
+
+  /** Answers other owners from now on: what an earlier process has left is known. */
+  start(): void {
+    const { data, subjects, options, guard } = this.parts;
+    this.subscription = data.subscribe(subjects.historyOf(options.nodeId), ({ payload, replyTo }) => {
+      if (replyTo !== undefined)
+        guard(() => this.answer(payload, (answer) => data.publish(replyTo, encodeHistoryReply(answer))));
+    });
+  }
+
+  stop(): void {
+    this.subscription?.unsubscribe();
+    for (const { expiry } of this.transfers.values()) expiry.cancel();
+  }
+
+  /** All histories of a partition, as they are now. */
+  all(partition: number): HistoryTransfer | undefined {
+    const { historyIndex, stores } = this.parts;
+    const histories = [...historyIndex.stores.values()].flatMap((store) => {
+      const entries = stores.byId.get(store.storeId);
+      const { sinceMs, endings } = store.shards[partition];
+      return entries === undefined || sinceMs === 0 ? [] : { store, endings, sequence: entries.sequenceIn(partition) };
+    });
+    return histories.length === 0 ? undefined : new HistoryTransfer(this.parts, partition, histories);
+  }
+
+  /** Throws DecodeError where the question is not well-formed; else answers once, perhaps later. */
+  private answer(question: Uint8Array, reply: Reply): void {
+    const asked = decodeHistoryRequest(question);
+    if (asked.partition >= this.parts.stores.positions.partitionCount) {
+      throw new DecodeError(`partition ${asked.partition}, which there is not`);
+    }
+    if (asked.page === 0) return this.begin(asked, reply);
+    const transfer = this.transfers.get(asked.transfer);
+    if (transfer === undefined || transfer.page !== asked.page || transfer.copy.isReading) reply(LATER);
+    else this.resume(asked.transfer, transfer, reply);
+  }
+
+  private begin({ transfer: id, storeId, partition, upTo }: HistoryRequest, reply: Reply): void {
+    const { historyIndex, stores } = this.parts;
+    const store = historyIndex.stores.get(storeId);
+    const entries = stores.byId.get(storeId);
+    if (store === undefined || entries === undefined) return reply(NONE);
+    const { sinceMs, inheritedUpTo, endings } = store.shards[partition];
+    // Another owner's may be arriving here.
+    if (sinceMs === 0) return reply(inheritedUpTo > 0 ? LATER : NONE);
+    const hasAll = contains(stores.positions.vector(entries.groupIn(partition)), upTo);
+    if (!hasAll || this.transfers.size >= MAX_TRANSFERS) return reply(LATER);
+    const copy = new HistoryTransfer(this.parts, partition, [{ store, endings, sequence: upTo.sequence }]);
+    const transfer = { copy, page: 0, rest: NONE.bytes, expiry: this.expiryOf(id) };
+    this.transfers.set(id, transfer);
+    this.resume(id, transfer, reply);
+  }
+
+  private resume(id: number, transfer: Transfer, reply: Reply): void {
+    transfer.expiry.cancel();
+    transfer.expiry = this.expiryOf(id);
+    if (transfer.rest.length > 0) return reply(this.nextPage(transfer));
+    transfer.copy.next((piece) => {
+      if (piece === undefined) {
+        this.end(id);
+        return reply(LATER);
+      }
+      transfer.rest = piece;
+      reply(this.nextPage(transfer));
+      if (transfer.copy.isOver && transfer.rest.length === 0) this.end(id);
+    });
+  }
+
+  private nextPage(transfer: Transfer): HistoryReply {
+    const { rest } = transfer;
+    const length = this.parts.data.maxPayloadBytes - HISTORY_HEAD_BYTES;
+    transfer.page++;
+    transfer.rest = rest.subarray(length);
+    return { outcome: transfer.rest.length > 0 ? 'part' : 'piece', bytes: rest.subarray(0, length) };
+  }
+
+  private expiryOf(id: number): TimerHandle {
+    return this.parts.timers.after(KEPT_MS, () => this.end(id));
+  }
+
+  private end(id: number): void {
+    this.transfers.get(id)?.expiry.cancel();
+    this.transfers.delete(id);
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * The history of a partition on its way to the partition's next primary: read piece by piece as it lies on disk. It tells all that had
+ * happened when the move began; what has happened since comes with the entries' own changes.
+ *
+ * A piece: the latest time of this node 64 bits, store u16, index u32 among the store's pieces, how far back its history reaches 64 bits
+ * (0 where more of it follows); then keys and values, each with its length u32 in front.
+ */
+import { behind, type KeyRange, rangeOf, readCleared, readVersionKey } from '#libs/data/history';
+import { type ByteReader, ByteWriter } from '#libs/foundation/kernel';
+import type { OrderedEntry, Timers } from '#libs/foundation/ports';
+import type { HistoryIndex, StoreHistory } from './history-index.js';
+import type { HistoryDisk } from './history-disk.js';
+import type { LogRecorder } from './log-recorder.js';
+import type { OutgoingHistories } from '../../node/moved-histories.js';
+
+const PIECE = { maxEntries: 512, maxBytes: 128 * 1024 };
+/** A move waits for a piece no longer than this: without the rest the next history begins with the move. */
+const MAX_WAIT_MS = 1_000;
+
+/** A store's history in the partition. */
+export interface OutgoingHistory {
+  readonly store: StoreHistory;
+  /** Of the shard when the move began. */
+  readonly endings: number;
+  /** The last record before the move began. */
+  readonly sequence: number;
+}
+
+export interface HistoryTransferParts {
+  readonly disk: HistoryDisk;
+  readonly historyIndex: HistoryIndex;
+  readonly recorder: LogRecorder;
+  readonly timers: Timers;
+  /** The latest time of any event so far. */
+  latestMs(): number;
+}
+
+type Answer = (piece: Uint8Array | undefined) => void;
+
+export class HistoryTransfer implements OutgoingHistories {
+  hasBegun = false;
+  isReading = false;
+  /** Pieces of the store whose turn it is. */
+  private pieces = 0;
+  private ranges: { readonly outgoing: OutgoingHistory; readonly range: KeyRange }[];
+
+  constructor(
+    private readonly parts: HistoryTransferParts,
+    private readonly partition: number,
+    histories: readonly OutgoingHistory[],
+  ) {
+    this.ranges = histories.flatMap((outgoing) =>
+      (['cleared', 'version'] as const).map((kind) => ({
+        outgoing,
+        range: rangeOf(kind, outgoing.store.storeId, partition),
+      })),
+    );
+  }
+
+  /** Whether the last piece has been read. */
+  get isOver(): boolean {
+    return this.ranges.length === 0;
+  }
+
+  next(done: Answer): void {
+    let isAnswered = false;
+    this.isReading = true;
+    const answer: Answer = (piece) => {
+      if (isAnswered) return;
+      isAnswered = true;
+      this.isReading = false;
+      late.cancel();
+      done(piece);
+    };
+    const late = this.parts.timers.after(MAX_WAIT_MS, () => answer(undefined));
+    if (this.hasBegun) return this.read(answer);
+    this.parts.recorder.whenCaughtUp(() => {
+      this.hasBegun = true;
+      this.read(answer);
+    });
+  }
+
+  private read(answer: Answer): void {
+    const { disk, historyIndex } = this.parts;
+    if (this.ranges.length === 0) return answer(undefined);
+    const [{ outgoing, range }, ...others] = this.ranges;
+    const { store, endings, sequence } = outgoing;
+    disk.read(range, PIECE, (error, entries) => {
+      const isVoid =
+        historyIndex.stores.get(store.storeId) !== store || store.shards[this.partition].endings !== endings;
+      if (error !== undefined || isVoid) {
+        this.ranges = others.filter((other) => other.outgoing !== outgoing);
+        this.pieces = 0;
+        return this.read(answer);
+      }
+      const latest = entries.at(-1);
+      if (latest !== undefined) {
+        this.ranges = [{ outgoing, range: { from: behind(latest.key), to: range.to } }, ...others];
+        return answer(
+          this.encode(
+            store,
+            0,
+            entries.filter(({ key }) => sequenceOf(key) <= sequence),
+          ),
+        );
+      }
+      this.ranges = others;
+      if (others[0]?.outgoing === outgoing) return this.read(answer);
+      const last = this.encode(store, store.reachMs(this.partition) ?? 0, []);
+      this.pieces = 0;
+      answer(last);
+    });
+  }
+
+  private encode({ storeId }: StoreHistory, reachMs: number, entries: readonly OrderedEntry[]): Uint8Array {
+    const writer = new ByteWriter();
+    writer.u53(this.parts.latestMs());
+    writer.u16(storeId);
+    writer.u32(this.pieces++);
+    writer.u53(reachMs);
+    for (const { key, value } of entries) {
+      for (const bytes of [key, value]) {
+        writer.u32(bytes.length);
+        writer.bytes(bytes, 0, bytes.length);
+      }
+    }
+    return writer.toBytes();
+  }
+}
+
+export interface PieceHead {
+  readonly latestMs: number;
+  readonly storeId: number;
+  readonly index: number;
+  readonly reachMs: number;
+}
+
+/** Throws DecodeError. */
+export function readPieceHead(reader: ByteReader): PieceHead {
+  return { latestMs: reader.u53(), storeId: reader.u16(), index: reader.u32(), reachMs: reader.u53() };
+}
+
+const [CLEARED] = rangeOf('cleared').from;
+
+function sequenceOf(key: Uint8Array): number {
+  return (key[0] === CLEARED ? readCleared(key) : readVersionKey(key)).sequence;
+}

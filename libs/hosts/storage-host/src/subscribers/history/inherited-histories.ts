@@ -1,0 +1,135 @@
+/**
+ * Histories that come with partitions. They count once the partition is this node's and all of them is here; else the history of the
+ * partition begins anew, with what is in memory.
+ */
+import { readCleared, readShard, readVersionKey, rangeOf } from '#libs/data/history';
+import { ByteReader, DecodeError } from '#libs/foundation/kernel';
+import type { OrderedEntry } from '#libs/foundation/ports';
+import type { NodeState } from '../../context/node-state.js';
+import type { HybridClock } from '../../persistence/hybrid-clock.js';
+import { type HistoryIndex, HistoryWrites, type StoreHistory } from './history-index.js';
+import type { HistoryDisk } from './history-disk.js';
+import type { LogRecorder } from './log-recorder.js';
+import { readPieceHead } from './history-transfer.js';
+
+/** What may wait for the disk; a history that comes faster is given up. */
+const MAX_UNWRITTEN_BYTES = 32 * 1024 * 1024;
+
+interface Inheritance {
+  readonly store: StoreHistory;
+  /** Of the shard when the first piece came. */
+  readonly endings: number;
+  pieces: number;
+  /** 0 until all of it is here. */
+  reachMs: number;
+  hasGap: boolean;
+}
+
+export interface InheritedHistoriesParts {
+  readonly disk: HistoryDisk;
+  readonly historyIndex: HistoryIndex;
+  readonly recorder: LogRecorder;
+  readonly hybridClock: HybridClock;
+  readonly state: NodeState;
+}
+
+export class InheritedHistories {
+  /** By partition and store. */
+  private readonly arriving = new Map<number, Map<number, Inheritance>>();
+  private unwrittenBytes = 0;
+
+  constructor(private readonly parts: InheritedHistoriesParts) {}
+
+  /** Whether it is still to be decided with what the partition's histories begin. */
+  isAwaited(partition: number): boolean {
+    return this.arriving.has(partition);
+  }
+
+  /** A piece as {@link HistoryTransfer} makes them. Throws DecodeError. */
+  take(partition: number, frame: Uint8Array, offset: number): void {
+    const reader = new ByteReader(frame, offset);
+    const { latestMs, storeId, index, reachMs } = readPieceHead(reader);
+    // What is written here from now on is later than all that the history tells.
+    this.parts.hybridClock.witness(latestMs, 0);
+    const store = this.parts.historyIndex.stores.get(storeId);
+    if (store === undefined || partition >= store.shards.length) return;
+    const inheritance = this.inheritanceOf(store, partition);
+    inheritance.reachMs = reachMs;
+    inheritance.hasGap ||= index !== inheritance.pieces++ || this.unwrittenBytes > MAX_UNWRITTEN_BYTES;
+    if (inheritance.hasGap) return;
+    const writes = readChanges(reader, store, partition);
+    const { bytes } = writes;
+    this.unwrittenBytes += bytes;
+    this.parts.disk.apply(writes.finish(), () => {
+      this.unwrittenBytes -= bytes;
+    });
+  }
+
+  /** The copy of the partition that was arriving is void. */
+  forget(partition: number): void {
+    const { historyIndex, recorder } = this.parts;
+    for (const { store } of this.arriving.get(partition)?.values() ?? []) {
+      if (historyIndex.stores.get(store.storeId) === store) recorder.end(store, partition);
+    }
+    this.arriving.delete(partition);
+  }
+
+  /** Partitions that are this node's by now go on with their histories. */
+  settle(): void {
+    const { historyIndex, disk, recorder } = this.parts;
+    const { ownership } = this.parts.state;
+    const writes = new HistoryWrites();
+    for (const [partition, inheritances] of this.arriving) {
+      if (!ownership.isServing(partition)) continue;
+      this.arriving.delete(partition);
+      for (const { store, endings, reachMs, hasGap } of inheritances.values()) {
+        if (historyIndex.stores.get(store.storeId) !== store) continue;
+        const shard = store.shards[partition];
+        if (reachMs === 0 || hasGap || shard.endings !== endings) recorder.end(store, partition);
+        else {
+          shard.sinceMs = reachMs;
+          writes.touch(store, partition);
+        }
+      }
+    }
+    const changes = writes.finish();
+    if (changes.length > 0) disk.apply(changes, () => undefined);
+  }
+
+  private inheritanceOf(store: StoreHistory, partition: number): Inheritance {
+    const stores = this.arriving.get(partition) ?? new Map<number, Inheritance>();
+    this.arriving.set(partition, stores);
+    const known = stores.get(store.storeId);
+    if (known?.store === store) return known;
+    const made = { store, endings: store.shards[partition].endings, pieces: 0, reachMs: 0, hasGap: false };
+    stores.set(store.storeId, made);
+    return made;
+  }
+}
+
+const [CLEARED] = rangeOf('cleared').from;
+
+/** What a piece has behind its head. Throws DecodeError. */
+export function readChanges(reader: ByteReader, store: StoreHistory, partition: number): HistoryWrites {
+  const writes = new HistoryWrites();
+  while (reader.remaining > 0) add(writes, store, partition, { key: readBytes(reader), value: readBytes(reader) });
+  return writes;
+}
+
+function add(writes: HistoryWrites, store: StoreHistory, partition: number, entry: OrderedEntry): void {
+  const { key, value } = entry;
+  const place = readShard(key);
+  if (place.storeId !== store.storeId || place.partition !== partition) {
+    throw new DecodeError('a moved history is of another partition');
+  }
+  if (key[0] !== CLEARED) writes.putVersion(store, partition, readVersionKey(key), entry);
+  else if (value.length !== 1) throw new DecodeError('a moved history has a clearing of the wrong length');
+  else writes.putCleared(store, partition, { ...readCleared(key), database: value[0] });
+}
+
+/** A copy: the frame's bytes are not this node's to keep. */
+function readBytes(reader: ByteReader): Uint8Array {
+  const length = reader.u32();
+  const at = reader.skip(length);
+  return reader.buffer.slice(at, at + length);
+}

@@ -1,0 +1,359 @@
+/**
+ * One life of a cluster: it forms, clients and operators use it while a plan's steps trouble it, then everything is healed
+ * and has to work again. The first broken promise ends it.
+ */
+import { smallestFactor, type ClusterTable, type TablePartition } from '#libs/control/cluster';
+import { get, select } from '../client-command.js';
+import { type ClusterSettings, DEFAULT_CLUSTER, gatewayName, SINGLE_STORE } from '../cluster-settings.js';
+import type { Answer } from '../history.js';
+import { must } from '../raft/safety-checks.js';
+import { SimCluster } from '../sim-cluster.js';
+import { formatLogLine } from '../sim-log.js';
+import { ClusterChecks } from './cluster-checks.js';
+import { ClusterLoad } from './cluster-load.js';
+import { HEALTHY, type ClusterMutation } from './cluster-mutants.js';
+import { ClusterOperator } from './cluster-operator.js';
+import type { ClusterPlan } from './cluster-plan.js';
+import { ClusterSteps } from './cluster-steps.js';
+import { FeedFollower } from './feed-follower.js';
+import { logMessage } from './cluster-transcript.js';
+
+const FORMATION_LIMIT_MS = 10_000;
+const HEALING_LIMIT_MS = 20_000;
+/** Moves and elections after the end of trouble meet clients too. */
+const LOAD_AFTER_HEALING_MS = 500;
+const POLL_MS = 20;
+const MEMORY_EVERY_MS = 100;
+const READ_LIMIT_MS = 2_500;
+const FEED_LIMIT_MS = 3_000;
+/** So long a search for an explanation of one key may be. */
+const MAX_STEPS = 100_000;
+const HEARTBEAT_MS = 200;
+
+export interface ClusterRunResult {
+  readonly seed: number;
+  /** The promise that was broken; undefined where none was. */
+  readonly problem: string | undefined;
+  /** When that was, or the end. */
+  readonly atMs: number;
+  /** Operations of clients that were answered. */
+  readonly operations: number;
+  readonly entries: number;
+  readonly terms: number;
+  readonly tables: number;
+  readonly moves: number;
+  /** Changes that operators were told of as made. */
+  readonly changes: number;
+  /** Coordinators that lost their disk or were taken out. */
+  readonly replaced: number;
+  readonly snapshots: number;
+  /** Keys whose history was too tangled to be judged. */
+  readonly undecided: number;
+  /** Changes that a follower was shown, and how often it was told that some were gone. */
+  readonly followed: number;
+  readonly gaps: number;
+}
+
+export interface ClusterRunOptions {
+  readonly mutation?: ClusterMutation;
+  /** Hears of everything that happens, a line each. */
+  readonly logLine?: (line: string) => void;
+}
+
+export function simulateCluster(plan: ClusterPlan, options: ClusterRunOptions = {}): ClusterRunResult {
+  const simulation = new ClusterRun(plan, options);
+  let problem: string | undefined;
+  try {
+    simulation.live();
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    problem = error.name === 'SafetyViolation' ? error.message : `${error.name}: ${error.message}`;
+    simulation.note(`VIOLATION  ${problem}`);
+  }
+  return simulation.result(problem);
+}
+
+class ClusterRun {
+  private readonly cluster: SimCluster;
+  private readonly checks = new ClusterChecks();
+  /** One for each store. */
+  private readonly loads: readonly ClusterLoad[];
+  private readonly operator: ClusterOperator;
+  private readonly steps: ClusterSteps;
+  private readonly follower: FeedFollower;
+  /** What keys have held since the load ended, by store and key. */
+  private readonly settled = new Map<string, Answer>();
+  private undecided = 0;
+  private terms = 0;
+
+  constructor(
+    private readonly plan: ClusterPlan,
+    private readonly options: ClusterRunOptions,
+  ) {
+    const { logLine, mutation = HEALTHY } = options;
+    this.cluster = new SimCluster({
+      seed: plan.seed,
+      settings: settingsOf(plan),
+      sabotage: mutation.make(),
+      onMachineTurn: (machine) => this.checks.onTurn(machine),
+      onEvents: (records, length) => this.follower.record.add(records, length),
+      ...(logLine !== undefined && { onLogLine: (line) => logLine(formatLogLine(line)) }),
+    });
+    const { network, rng } = this.cluster;
+    network.onPublished = (...message) => this.checks.onPublished(...message);
+    network.onArrival = (passage) => {
+      if (logLine !== undefined) logMessage(passage, (text) => this.note(text));
+      this.checks.onArrival(passage);
+    };
+    this.loads = [
+      new ClusterLoad(this.cluster, rng.fork('load')),
+      ...(plan.hasSingleStore ? [new ClusterLoad(this.cluster, rng.fork('single load'), SINGLE_STORE)] : []),
+    ];
+    this.operator = new ClusterOperator(this.cluster);
+    this.steps = new ClusterSteps(this.cluster, this.operator);
+    this.follower = new FeedFollower(this.cluster);
+    this.watchMemory();
+  }
+
+  live(): void {
+    const { cluster, plan, loads, steps } = this;
+    cluster.startAll();
+    this.await(
+      () => cluster.isReady,
+      FORMATION_LIMIT_MS,
+      () => 'no cluster was formed',
+    );
+    const beginMs = cluster.queue.nowMs;
+    for (const step of plan.steps) {
+      cluster.queue.at(beginMs + step.atMs, () => {
+        const { atMs: _, ...what } = step;
+        if (this.options.logLine !== undefined) this.note(`STEP  ${JSON.stringify(what)}`);
+        steps.run(step);
+      });
+    }
+    for (const load of loads) load.start(plan.clients, plan.hasReaders);
+    this.follower.start();
+    this.runUntil(beginMs + plan.endMs);
+    this.heal();
+    this.readEverything();
+    this.verify();
+    this.verifyFollower();
+    if (!plan.isKept) return;
+    this.restartStorage();
+    this.readEverything();
+  }
+
+  result(problem: string | undefined): ClusterRunResult {
+    const { cluster, checks, operator } = this;
+    const { tables, group } = checks;
+    const answered = cluster.history.operations.reduce((sum, { outcome }) => sum + (outcome === 'ok' ? 1 : 0), 0);
+    return {
+      seed: this.plan.seed,
+      problem,
+      atMs: cluster.queue.nowMs,
+      operations: answered,
+      entries: group.checks.maxCommitted,
+      terms: this.terms,
+      tables: tables.newest?.tableVersion ?? 0,
+      moves: tables.moves,
+      changes: group.acknowledged,
+      replaced: operator.replaced,
+      snapshots: group.snapshotsInstalled,
+      undecided: this.undecided,
+      followed: this.follower.seen,
+      gaps: this.follower.gaps,
+    };
+  }
+
+  note(text: string): void {
+    this.options.logLine?.(`${this.cluster.queue.nowMs.toFixed(3).padStart(10)} ${text}`);
+  }
+
+  /** Everything works again: all agree on a table, nothing is left to do, and changes are made. */
+  private heal(): void {
+    const { cluster, steps, operator, loads } = this;
+    this.note('everything works again');
+    steps.heal();
+    this.runUntil(cluster.queue.nowMs + LOAD_AFTER_HEALING_MS);
+    for (const load of loads) load.isOn = false;
+    steps.heal();
+    this.await(
+      () => !operator.isBusy && this.whyUneasy() === undefined,
+      HEALING_LIMIT_MS,
+      () => this.whyUneasy() ?? 'a coordinator waits for its place',
+    );
+    let isDone = false;
+    const ask = (): void =>
+      operator.ask(gatewayName(0), { type: 'Rebalance' }, ({ ok }) => {
+        if (ok) isDone = true;
+        else cluster.queue.after(POLL_MS, ask);
+      });
+    ask();
+    this.await(
+      () => isDone && this.whyUneasy() === undefined,
+      HEALING_LIMIT_MS,
+      () => this.whyUneasy() ?? 'no change is made',
+    );
+    const { leader } = cluster;
+    if (leader?.coordinator !== undefined) this.checks.group.checkKept(leader.name, leader.coordinator.agreed);
+    this.terms = leader?.coordinator?.raft?.status.term ?? 0;
+  }
+
+  /** What is not in order though everything works; undefined where all is. */
+  private whyUneasy(): string | undefined {
+    const { cluster } = this;
+    const leader = cluster.leader?.coordinator;
+    const table = leader?.agreed.table;
+    if (leader?.raft === undefined || table === undefined) return 'nobody leads';
+    // All of them: a coordinator is taken out through a gateway.
+    for (const machine of cluster.machines.values()) {
+      if (!machine.isUp && !this.operator.isRemoving(machine.name)) machine.start();
+    }
+    for (const { name, isUp, gateway, storageNode, coordinator } of cluster.machines.values()) {
+      if (!isUp) return `${name} is down`;
+      if (gateway?.ready === false) return `${name} is not ready: ${gateway.unreadyReasons().join(', ')}`;
+      const host = gateway ?? storageNode;
+      const version = host === undefined ? coordinator?.agreed.table?.tableVersion : host.routing?.tableVersion;
+      if (version !== table.tableVersion) return `${name} has table ${version}, the leader ${table.tableVersion}`;
+      if (coordinator?.strayBatches === undefined) continue;
+      if (coordinator.raft?.status.commit !== leader.raft.status.commit) return `${name} is behind the leader`;
+    }
+    const moving = table.partitions.findIndex(({ moveId }) => moveId !== 0);
+    return moving < 0 ? this.whyUnserved(table) : `partition ${moving} is still moving`;
+  }
+
+  private whyUnserved(table: ClusterTable): string | undefined {
+    const { nodes, partitions } = table;
+    const { machines } = this.cluster;
+    const leaders = smallestFactor(table);
+    const hiding = partitions.findIndex(({ owners, primary }) => owners.indexOf(primary) >= leaders);
+    if (hiding >= 0) return `partition ${hiding} is led by an owner that has no copy of some store`;
+    const isServed = ({ primary }: TablePartition, partition: number): boolean =>
+      machines.get(nodes[primary].nodeId)?.storageNode?.ownership.isServing(partition) === true;
+    const idle = partitions.findIndex((each, partition) => !isServed(each, partition));
+    return idle < 0 ? undefined : `partition ${idle} is not served by ${nodes[partitions[idle].primary].nodeId}`;
+  }
+
+  /**
+   * In the end every key can be read through every gateway. Where storage nodes have logs partitions may still go back to those that led them
+   * before, or wait for their disks: a read that meets that is repeated, as clients do.
+   */
+  private readEverything(): void {
+    for (let i = 0; i < this.cluster.settings.gateways; i++) {
+      for (const load of this.loads) this.readAllOf(load, gatewayName(i));
+    }
+  }
+
+  private readAllOf(load: ClusterLoad, name: string): void {
+    const { cluster, plan } = this;
+    const client = cluster.connect(name);
+    must(client !== undefined, `${name} takes no connection in the end`);
+    if (load.store !== undefined) client.send([select(load.store)]);
+    const unread = new Set(load.allKeys);
+    const read = (key: string): void =>
+      client.send([get(key)], ({ outcome, answers: [answer] }) => {
+        if (outcome === 'ok') {
+          this.checkSettled(`${load.store ?? ''} ${key}`, answer, name);
+          return void unread.delete(key);
+        }
+        must(plan.isKept, `a read through ${name} was ${outcome} in the end`);
+        cluster.queue.after(POLL_MS, () => read(key));
+      });
+    for (const key of unread) read(key);
+    this.await(
+      () => unread.size === 0,
+      READ_LIMIT_MS,
+      () => `${name} does not answer ${[...unread].join(' ')} in the end`,
+    );
+  }
+
+  /** Nobody writes any more, so nothing may change, whatever happened before. */
+  private checkSettled(name: string, answer: Answer, gateway: string): void {
+    const before = this.settled.has(name) ? this.settled.get(name) : answer;
+    must(before === answer, `${name} was ${before} in the end, and is ${answer} through ${gateway}`);
+    this.settled.set(name, answer);
+  }
+
+  /** All of them at a time: what their disks have is all that there is. */
+  private restartStorage(): void {
+    const { cluster, plan } = this;
+    this.note('all storage nodes die at once');
+    const nodes = cluster.of('storage-node').filter(({ isUp }) => isUp);
+    for (const { name } of nodes) cluster.crash(name, plan.sync === 'always' ? 'lost' : 'kept');
+    this.runUntil(cluster.queue.nowMs + POLL_MS);
+    for (const node of nodes) node.start();
+    this.await(
+      () => this.whyUneasy() === undefined,
+      HEALING_LIMIT_MS,
+      () => this.whyUneasy() ?? 'a partition is not served',
+    );
+  }
+
+  private verify(): void {
+    const { violations, undecidedKeys } = this.cluster.verify(MAX_STEPS);
+    this.undecided = undecidedKeys.length;
+    for (const violation of violations) for (const line of violation.split('\n')) this.note(line);
+    must(violations.length === 0, violations[0]);
+  }
+
+  /**
+   * Where a clock is far off changes are shown late: then it is not waited for the last ones. With one copy other nodes do not lead in the place
+   * of the one that has it, and what moves from there or to it is out of order.
+   */
+  private verifyFollower(): void {
+    const { follower, plan } = this;
+    const isSkewed = plan.steps.some(({ kind }) => kind === 'skew');
+    if (isSkewed && plan.isKept && plan.copies === 1) return;
+    const found = follower.complaint(false);
+    must(found === undefined, found ?? '');
+    if (isSkewed) return;
+    this.await(
+      () => follower.complaint(true) === undefined,
+      FEED_LIMIT_MS,
+      () => follower.complaint(true) ?? '',
+    );
+  }
+
+  private watchMemory(): void {
+    const { queue, machines } = this.cluster;
+    this.checks.checkMemory(machines.values());
+    this.checks.checkReplicas(machines.values());
+    queue.after(MEMORY_EVERY_MS, () => this.watchMemory());
+  }
+
+  private await(condition: () => boolean, limitMs: number, complaint: () => string): void {
+    const { queue } = this.cluster;
+    const endMs = queue.nowMs + limitMs;
+    while (!condition()) {
+      must(queue.nowMs < endMs, `${complaint()}, although everything works`);
+      this.runUntil(queue.nowMs + POLL_MS);
+    }
+  }
+
+  private runUntil(timeMs: number): void {
+    const { queue, findings } = this.cluster;
+    while (queue.step(timeMs)) if (findings.length > 0) must(false, findings[0]);
+    queue.runUntil(timeMs);
+  }
+}
+
+function settingsOf(plan: ClusterPlan): ClusterSettings {
+  const { coordinators, spareCoordinators, storageNodes, lateStorageNodes, gateways, partitions, snapshotEvery } = plan;
+  const { copies, isKept, hasSingleStore, sync, tuning } = plan;
+  return {
+    ...DEFAULT_CLUSTER,
+    coordinators,
+    spareCoordinators,
+    storageNodes,
+    lateStorageNodes,
+    gateways,
+    partitionCount: partitions,
+    heartbeatMs: HEARTBEAT_MS,
+    snapshotEvery,
+    hasSingleStore,
+    hasChanges: true,
+    tuning,
+    ...(isKept && { consistency: 'QUORUM', storageSync: sync }),
+    ...(copies > 1 && { replicas: copies, heartbeatMs: HEARTBEAT_MS / 2 }),
+  };
+}

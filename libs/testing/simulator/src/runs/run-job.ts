@@ -1,0 +1,28 @@
+/** One life as a job that any thread can do. */
+import type { RunRecord } from './run-results.js';
+import type { AnyPlan, RunSize, RunSuite } from './run-suite.js';
+
+export interface RunKind extends RunSize {
+  readonly suite: string;
+  /** Empty for healthy lives. */
+  readonly mutant: string;
+}
+
+export function executeRun<P extends AnyPlan>(
+  suite: RunSuite<P>,
+  seed: number,
+  { seconds, copies, mutant }: RunKind,
+): RunRecord {
+  const before = cpuUsage();
+  const result = suite.live(suite.draw(seed, { seconds, copies }), mutant);
+  const { user, system } = cpuUsage(before);
+  return { ...result, version: suite.version, seconds, copies, mutant, cpuMs: Math.round((user + system) / 1000) };
+}
+
+type CpuUsage = typeof process.cpuUsage;
+
+/** Of this thread; Node 22 knows only that of the whole process. */
+function cpuUsage(before?: ReturnType<CpuUsage>): ReturnType<CpuUsage> {
+  const ofThread = Reflect.get(process, 'threadCpuUsage') as CpuUsage | undefined;
+  return ofThread?.(before) ?? process.cpuUsage(before);
+}

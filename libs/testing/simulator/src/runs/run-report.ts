@@ -1,0 +1,86 @@
+/** What is printed of lives: how fast they go, what was found, and the shortest history of it. */
+import type { RunKind } from './run-job.js';
+import type { RunRecord } from './run-results.js';
+import type { AnyPlan, RunSuite } from './run-suite.js';
+import { shrink } from './shrink.js';
+
+/** A history is printed up to so many lines, the last ones; the file has all. */
+const PRINTED_LINES = 150;
+
+export class RunTotals {
+  runs = 0;
+  failed = 0;
+  simulatedMs = 0;
+  cpuMs = 0;
+  private readonly sums = new Map<string, number>();
+
+  /** `counts`: what is counted in results, and what it is called. */
+  constructor(private readonly counts: Readonly<Record<string, string>>) {}
+
+  add(record: RunRecord): void {
+    this.runs++;
+    if (record.problem !== undefined) this.failed++;
+    this.simulatedMs += record.atMs;
+    this.cpuMs += record.cpuMs;
+    for (const key of Object.keys(this.counts)) {
+      this.sums.set(key, (this.sums.get(key) ?? 0) + Number(Reflect.get(record, key) ?? 0));
+    }
+  }
+
+  progress(all: number, elapsedMs: number): string {
+    return `${this.runs} of ${all} lives, ${this.failed} failed, ${this.pace(elapsedMs)}`;
+  }
+
+  summary(elapsedMs: number): string {
+    const what = Object.entries(this.counts).map(([key, name]) => `${this.sums.get(key) ?? 0} ${name}`);
+    const verdict = this.failed === 0 ? 'nothing found' : `${this.failed} failed`;
+    return `${this.runs} lives, ${verdict}; ${what.join(', ')}; ${this.pace(elapsedMs)}`;
+  }
+
+  private pace(elapsedMs: number): string {
+    const simulated = (this.simulatedMs / 1000).toFixed(0);
+    const speed = (this.simulatedMs / Math.max(1, this.cpuMs)).toFixed(0);
+    const overall = (this.simulatedMs / Math.max(1, elapsedMs)).toFixed(0);
+    return `${simulated} simulated s in ${(elapsedMs / 1000).toFixed(1)} s; ${speed} x real time on one core, ${overall} x by the clock`;
+  }
+}
+
+/** Everything that happens in a life, a line each. */
+export function transcriptOf<P extends AnyPlan>(suite: RunSuite<P>, plan: P, mutant: string): readonly string[] {
+  const lines: string[] = [];
+  suite.live(plan, mutant, (line) => lines.push(line));
+  return lines;
+}
+
+export interface FailureReport {
+  readonly printed: string;
+  readonly history: string;
+}
+
+/** Looks for a short history of what was found. */
+export function reportFailure<P extends AnyPlan>(
+  suite: RunSuite<P>,
+  record: RunRecord,
+  { seconds, copies, mutant }: Pick<RunKind, 'seconds' | 'copies' | 'mutant'>,
+): FailureReport {
+  const drawn = suite.draw(record.seed, { seconds, copies });
+  const { plan, runs, result } = shrink(suite, drawn, record, (candidate) => suite.live(candidate, mutant));
+  const transcript = transcriptOf(suite, plan, mutant);
+  const duration = seconds === suite.defaultSeconds ? '' : ` --seconds ${seconds}`;
+  const copied = copies === 0 ? '' : ` --copies ${copies}`;
+  const flags = `${duration}${copied}${mutant === '' ? '' : ` --mutant ${mutant}`}`;
+  const found = `${plan.steps.length} of ${drawn.steps.length} steps, ${suite.sizeOf(plan)}`;
+  const head = [
+    `FAILED seed ${record.seed} at ${record.atMs.toFixed(1)} ms: ${record.problem}`,
+    `  shortest history found: ${found}, ${result.atMs.toFixed(1)} ms (${runs} lives tried)`,
+    ...plan.steps.map(({ atMs, kind, ...rest }) => `  ${String(atMs).padStart(9)} ms  ${kind} ${JSON.stringify(rest)}`),
+    '  what happens in it (ms, from -> to, message):',
+  ];
+  const left = transcript.length - PRINTED_LINES;
+  const shown = left > 0 ? [`(${left} lines before these)`, ...transcript.slice(left)] : transcript;
+  const replay = `replay of the whole life: npm run sim -- --suite ${suite.name} --seed ${record.seed} --trace${flags}`;
+  return {
+    printed: [...head, ...shown.map((line) => `  ${line}`), replay].join('\n'),
+    history: [...head, ...transcript, replay, ''].join('\n'),
+  };
+}

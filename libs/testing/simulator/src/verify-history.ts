@@ -1,0 +1,58 @@
+/**
+ * The verdict on what clients saw: does each key's history have an order that explains every answer? Operations of one
+ * connection and key keep theirs, as pipelining promises.
+ */
+import { checkHistory, formatViolation, History as CheckedHistory, type Result } from '#libs/testing/linearizability';
+import type { History, KeyOperation } from './history.js';
+
+export interface HistoryVerdict {
+  /** For each key that has no explanation: which one, and the operations that prove it. */
+  readonly violations: readonly string[];
+  /** Keys whose history was too tangled to be judged within the bound. */
+  readonly undecidedKeys: readonly string[];
+}
+
+/** Operations that the search of one key may place: a second of work. */
+const MAX_STEPS = 1_000_000;
+
+const KINDS = {
+  get: 'read',
+  set: 'write',
+  delete: 'delete',
+  increment: 'increment',
+  append: 'append',
+} as const;
+
+export function verifyHistory(history: History, maxSteps = MAX_STEPS): HistoryVerdict {
+  const checked = new CheckedHistory();
+  // The order of ids is that of the invocations; operations were written down when they ended.
+  for (const operation of history.operations.toSorted((a, b) => a.id - b.id)) {
+    if (operation.outcome !== 'ok' || !isInSplit(history, operation)) add(checked, operation);
+    else if (operation.action.kind !== 'get') add(checked, { ...operation, outcome: 'unknown' });
+  }
+  for (const [key, times] of history.losses) for (const atMs of times) checked.lose(key, atMs);
+  const { violations, violatedKeys, undecidedKeys } = checkHistory(checked, { keepsClientOrder: true, maxSteps });
+  const explained = violations.map((violation) => formatViolation(checked, violation));
+  const others = violatedKeys.slice(violations.length).map((key) => `key ${key} is not linearizable either`);
+  return { violations: [...explained, ...others], undecidedKeys };
+}
+
+/** Then the answer may be that of a primary whose copy counts no more: a write may have been lost, and a read shows nothing. */
+function isInSplit({ splits }: History, { key, invokeMs, returnMs, tableVersion }: KeyOperation): boolean {
+  return splits.some((split) => {
+    const isMeanwhile = invokeMs <= split.untilMs && returnMs >= split.fromMs;
+    return isMeanwhile && tableVersion < split.tableVersion && split.concerns(key);
+  });
+}
+
+function add(checked: CheckedHistory, operation: KeyOperation): void {
+  const { connection, key, action, invokeMs, returnMs, outcome, level } = operation;
+  const argument = 'value' in action ? action.value : action.kind === 'increment' ? 1 : null;
+  const id = checked.invoke(connection, KINDS[action.kind], key, argument, invokeMs, level);
+  if (outcome === 'ok') checked.complete(id, outcome, resultOf(operation), returnMs);
+  else if (outcome === 'failed') checked.complete(id, outcome, undefined, invokeMs);
+}
+
+function resultOf({ action, answer }: KeyOperation): Result {
+  return action.kind === 'delete' ? answer === 1 : action.kind === 'set' ? undefined : answer;
+}
