@@ -4,7 +4,7 @@
  */
 import type { ConflictPolicy } from '#libs/control/cluster';
 import { encodeEntryBody, EntryHeader, parseEntryBody, VALUE_TYPE } from '#libs/data/engine';
-import { EVENT_KINDS, EventBatch, writeChangeNote, writeChangeOrigin } from '#libs/data/events';
+import { EVENT_KINDS, EventBatch, markAwaited, writeChangeNote, writeChangeOrigin } from '#libs/data/events';
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import fc from 'fast-check';
 import { type EntryContent, OurChanges, settle, TheirChanges } from './index.js';
@@ -45,6 +45,13 @@ class Side {
   /** The entry's time is over. */
   expire(key: string, atMs: number): void {
     this.remove(key, 'expired');
+    this.commit(atMs);
+  }
+
+  /** Deletes a key for a client that waits for replicas, as at QUORUM. */
+  deleteAwaited(key: string, atMs: number): void {
+    this.remove(key);
+    markAwaited(this.batch, 0);
     this.commit(atMs);
   }
 
@@ -153,6 +160,16 @@ describe('an entry that expires', () => {
     other.expire('a', 30);
     primary.reconcile(other, 'last-writer-wins', 40);
     expect(primary.entries.get('a')).toBe('ours');
+  });
+});
+
+describe('a deletion at QUORUM', () => {
+  it('wins over an older write of the other side, as a deletion at ONE does', () => {
+    const [primary, other] = [new Side(2, false, BEFORE), new Side(1, false, BEFORE)];
+    other.write({ key: 'a', value: 'older', atMs: 10 });
+    primary.deleteAwaited('a', 20);
+    primary.reconcile(other, 'last-writer-wins', 30);
+    expect(primary.entries.has('a')).toBe(false);
   });
 });
 

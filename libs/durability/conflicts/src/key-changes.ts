@@ -11,7 +11,7 @@ import {
   type KeyedBodyReader,
   type Moment,
   type NoteBodyReader,
-  REMOVAL_CAUSES,
+  removalCauseOf,
   roleOfKind,
 } from '#libs/data/events';
 import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
@@ -94,7 +94,7 @@ abstract class KeyChanges implements EventVisitor {
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader): void {
     const at = this.momentOf(record);
-    const isLapse = record.detail !== REMOVAL_CAUSES.deleted;
+    const isLapse = removalCauseOf(record.detail) !== 'deleted';
     this.noted = this.changeOf(record, body.readKeyed(), at, isLapse);
     if (isLapse) this.noted?.lapse(at);
     else this.noted?.remove(at);
