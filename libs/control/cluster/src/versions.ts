@@ -27,7 +27,7 @@ export const FEATURES = {
   /** Entry histories that move with their partitions: an additional kind of MOVE frame. */
   movedHistories: 2,
   /** Owners request entry histories from each other: HISTORY_REQUEST. */
-  lentHistories: 2,
+  historyTransfers: 2,
   /** An owner whose log was damaged reports that when it seals. */
   forgottenLogs: 2,
 } as const;

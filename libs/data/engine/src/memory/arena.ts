@@ -259,8 +259,8 @@ export class Arena {
     const nearest = classes.firstFrom(classForRequest(units));
     if (nearest >= 0) {
       if (this.leastRest === 0 || nearest === classOfBlock(units)) return heads[nearest];
-      const roomy = classes.firstFrom(classForRequest(units + this.leastRest));
-      return heads[roomy >= 0 ? roomy : nearest];
+      const larger = classes.firstFrom(classForRequest(units + this.leastRest));
+      return heads[larger >= 0 ? larger : nearest];
     }
     let address = this.heads[classOfBlock(units)];
     for (let tries = 0; address !== 0 && tries < MAX_TRIES; tries++) {

@@ -117,7 +117,7 @@ export class HistoryReceiver {
 
   private begin(store: StoreHistory, partition: number, routing: RoutingTable): void {
     const { options, stores } = this.parts;
-    const mayAsk = isUsed('lentHistories', routing.table.featureLevel);
+    const mayAsk = isUsed('historyTransfers', routing.table.featureLevel);
     const peers = mayAsk ? peersOf(routing, partition, stores.factors[store.storeId], options.nodeId) : [];
     const reachable = peers.filter((node) => routing.reachable[node] === 1);
     const ids = reachable.map((node) => routing.nodes[node].nodeId);
