@@ -1,57 +1,31 @@
-/** Bugs put into a coordinator before its start, by replacing what its parts do. */
-import {
-  decide,
-  EMPTY_CLUSTER_STATE,
-  encodeClusterTable,
-  evolve,
-  type ChangeReply,
-  type ChangeRequest,
-  type ClusterCommand,
-  type ClusterState,
-  type Decision,
-  type EventBatch,
-} from '#libs/control/cluster';
+/**
+ * Bugs planted in a coordinator before it starts. They reach private members by `object['name']`, which the compiler still
+ * checks, so a refactoring cannot disable a bug unnoticed.
+ */
+import { decide, EMPTY_CLUSTER_STATE, encodeClusterTable, evolve } from '#libs/control/cluster';
 import type { CoordinatorHost } from '#libs/hosts/coordinator-host';
-import type { Bus } from '#libs/foundation/ports';
 import { subjectsOf } from '#libs/protocol/wire';
 import { CLUSTER_NAME } from '../cluster-settings.js';
 
-/** What the bugs reach of a coordinator's parts, which are private. */
-interface Insides {
-  readonly stateManager: {
-    readonly state: ClusterState;
-    speculative: ClusterState | undefined;
-    readonly replicated: { cluster: ClusterState; applyBatch(batch: EventBatch): void };
-    apply(command: ClusterCommand): Decision;
-    whenAgreed(eventIndex: number, send: () => void): void;
-  };
-  readonly publisher: { onAgreed(state: ClusterState, isLeading: boolean): void };
-  readonly deps: { readonly bus: Bus };
-  change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void;
-}
-
-const insidesOf = (host: CoordinatorHost): Insides => host as unknown as Insides;
-
 export function acknowledgesBeforeCommit(host: CoordinatorHost): void {
-  insidesOf(host).stateManager.whenAgreed = (_, send) => send();
+  host['parts'].stateManager.whenAgreed = (_, send) => send();
 }
 
 export function decidesAsFollower(host: CoordinatorHost): void {
-  const insides = insidesOf(host);
-  const { stateManager, publisher } = insides;
+  const { stateManager, publisher } = host['parts'];
   const { replicated } = stateManager;
   const apply = stateManager.apply.bind(stateManager);
-  const change = insides.change.bind(host);
+  const change = host.change.bind(host);
   stateManager.apply = (command) => {
-    if (stateManager.speculative !== undefined) return apply(command);
+    if (stateManager['speculative'] !== undefined) return apply(command);
     const decision = decide(replicated.cluster, command);
     if (!decision.ok || decision.events.length === 0) return decision;
     for (const event of decision.events) replicated.cluster = evolve(replicated.cluster, event);
-    publisher.onAgreed(replicated.cluster, true);
+    publisher.onAgreed(replicated.cluster, true, false);
     return decision;
   };
-  insides.change = (request, onDone) => {
-    if (stateManager.speculative !== undefined || replicated.cluster.table === undefined)
+  host.change = (request, onDone) => {
+    if (stateManager['speculative'] !== undefined || replicated.cluster.table === undefined)
       return change(request, onDone);
     const { requestId, changes } = request;
     const outcome = stateManager.apply({ type: 'Change', requestId, changes });
@@ -60,7 +34,7 @@ export function decidesAsFollower(host: CoordinatorHost): void {
 }
 
 export function commitsMovesUnasked(host: CoordinatorHost): void {
-  const { stateManager } = insidesOf(host);
+  const { stateManager } = host['parts'];
   const apply = stateManager.apply.bind(stateManager);
   stateManager.apply = (command) => {
     const decision = apply(command);
@@ -87,23 +61,23 @@ export function commitsMovesUnasked(host: CoordinatorHost): void {
 }
 
 export function publishesUncommitted(host: CoordinatorHost): void {
-  const { stateManager, deps } = insidesOf(host);
+  const { stateManager, ports } = host['parts'];
   const apply = stateManager.apply.bind(stateManager);
   const subject = subjectsOf(CLUSTER_NAME).table;
   stateManager.apply = (command) => {
     const decision = apply(command);
     const { table } = stateManager.state;
     const isChanged = decision.ok && decision.events.length > 0 && table !== undefined;
-    if (isChanged) deps.bus.publish(subject, encodeClusterTable(table));
+    if (isChanged) ports.bus.publish(subject, encodeClusterTable(table));
     return decision;
   };
 }
 
-export function appliesTwiceAfterRestart(host: CoordinatorHost, simulation: number): void {
-  const { replicated } = insidesOf(host).stateManager;
-  const applyBatch = replicated.applyBatch.bind(replicated);
-  let isFirst = simulation > 1;
-  replicated.applyBatch = (batch) => {
+export function appliesTwiceAfterRestart(host: CoordinatorHost, incarnation: number): void {
+  const { replicated } = host['parts'].stateManager;
+  const applyBatch = replicated['applyBatch'].bind(replicated);
+  let isFirst = incarnation > 1;
+  replicated['applyBatch'] = (batch) => {
     applyBatch(batch);
     // A cluster that is formed twice would stop at once.
     if (batch.events.some(({ type }) => type === 'ClusterFormed')) return;
@@ -113,11 +87,11 @@ export function appliesTwiceAfterRestart(host: CoordinatorHost, simulation: numb
 }
 
 export function forgetsRequests(host: CoordinatorHost): void {
-  const { stateManager } = insidesOf(host);
+  const { stateManager } = host['parts'];
   const apply = stateManager.apply.bind(stateManager);
   stateManager.apply = (command) => {
-    if (stateManager.speculative !== undefined)
-      stateManager.speculative = { ...stateManager.speculative, requests: EMPTY_CLUSTER_STATE.requests };
+    if (stateManager['speculative'] !== undefined)
+      stateManager['speculative'] = { ...stateManager['speculative'], requests: EMPTY_CLUSTER_STATE.requests };
     return apply(command);
   };
 }

@@ -1,25 +1,9 @@
 /** Bugs put into what storage nodes promise each other and their clients, by replacing what their parts do. */
-import { OWNERSHIP_RULES, type OwnershipRules } from '#libs/durability/ownership';
+import { OWNERSHIP_RULES } from '#libs/durability/ownership';
 import type { Disk, DiskFile } from '#libs/foundation/ports';
 import type { StorageHost } from '#libs/hosts/storage-host';
 
 type Replication = NonNullable<StorageHost['replication']>;
-
-/** What the bugs reach of private parts. */
-interface OwnershipInsides {
-  rules: OwnershipRules;
-}
-
-interface GatewayLink {
-  accept(incarnation: number, sequence: number): boolean;
-}
-
-interface HostInsides {
-  readonly parts: {
-    readonly intake: { readonly links: { of(replySubject: string, nowMs: number): GatewayLink } };
-  };
-  replicated: { readonly replication: Replication } | undefined;
-}
 
 /** A property that is set while the host lives: each value is changed before anybody uses it. */
 function whenSet<T extends object, K extends keyof T>(
@@ -40,7 +24,9 @@ function whenSet<T extends object, K extends keyof T>(
 const ofReplication =
   (change: (replication: Replication) => void) =>
   (host: StorageHost): void =>
-    whenSet(host as unknown as HostInsides, 'replicated', ({ replication }) => change(replication));
+    whenSet(host as unknown as { replicated: StorageHost['replicated'] }, 'replicated', ({ replication }) =>
+      change(replication),
+    );
 
 export const repliesBeforeCommit = ofReplication(({ gate }) => {
   gate.holds = () => false;
@@ -51,7 +37,8 @@ export const readsWithoutLease = ofReplication(({ replies }) => {
 });
 
 export const skipsSeals = ofReplication(({ leadership }) => {
-  (leadership.node as unknown as OwnershipInsides).rules = { ...OWNERSHIP_RULES, sealsNeeded: () => 1 };
+  const rules: (typeof leadership.node)['rules'] = { ...OWNERSHIP_RULES, sealsNeeded: () => 1 };
+  Object.assign(leadership.node, { rules });
 });
 
 /** A replica takes what follows any record that it has, and keeps its own records behind that one. */
@@ -63,7 +50,7 @@ export function keepsDivergentSuffix(host: StorageHost): void {
 
 /** Frames of operations that come again are executed again. */
 export function appliesDuplicates(host: StorageHost): void {
-  const { links } = (host as unknown as HostInsides).parts.intake;
+  const { links } = host['parts'].intake;
   const linkOf = links.of.bind(links);
   links.of = (...where) => {
     const link = linkOf(...where);

@@ -3,11 +3,6 @@ import type { StorageHost } from '#libs/hosts/storage-host';
 
 type Ownership = StorageHost['ownership'];
 
-/** The private parts that the bugs replace. */
-interface HostInsides {
-  readonly parts: { readonly state: { ownership: Ownership } };
-}
-
 /** As in the host's own table of states. */
 const SERVING = 1;
 const SEALED = 2;
@@ -17,7 +12,7 @@ const FORGOTTEN = 50;
 /** The source of a move goes on taking commands while the copy is under way, and until it hears of the new owner. */
 export function servesWhileSealed(host: StorageHost): void {
   let current = withoutSeals(host.ownership);
-  Object.defineProperty((host as unknown as HostInsides).parts.state, 'ownership', {
+  Object.defineProperty(host['parts'].state, 'ownership', {
     get: () => current,
     set: (next: Ownership) => {
       current = withoutSeals(next);
