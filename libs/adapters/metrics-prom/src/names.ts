@@ -17,10 +17,6 @@ export const METRICS = {
     name: 'hypercache_request_duration_seconds',
     help: 'Time from reading a command to its storage node’s reply, by command.',
   },
-  requestsInFlight: {
-    name: 'hypercache_requests_in_flight',
-    help: 'Commands waiting for a reply.',
-  },
   requestTimeouts: {
     name: 'hypercache_request_timeouts_total',
     help: 'Commands whose deadline passed before a reply.',
@@ -84,10 +80,6 @@ export const METRICS = {
   memoryPressure: {
     name: 'hypercache_memory_pressure_level',
     help: 'Memory pressure on a store: 0 none, 1 cleaning, 2 evicting, 3 writes evict first.',
-  },
-  allocations: {
-    name: 'hypercache_allocations_total',
-    help: 'Allocations of entries in the memory pools, by store.',
   },
   entries: {
     name: 'hypercache_entries',
@@ -259,26 +251,6 @@ export const METRICS = {
     name: 'hypercache_recovery_seconds',
     help: 'Time taken to load the checkpoint and replay the log at startup.',
   },
-  logBytes: {
-    name: 'hypercache_log_bytes',
-    help: 'Bytes of the event log on disk.',
-  },
-  diskFree: {
-    name: 'hypercache_disk_free_bytes',
-    help: 'Bytes free on the disk that holds the data folder.',
-  },
-  logSyncDuration: {
-    name: 'hypercache_log_sync_duration_seconds',
-    help: 'Duration of an fsync of the log.',
-  },
-  snapshots: {
-    name: 'hypercache_snapshots_total',
-    help: 'Snapshots finished, by outcome.',
-  },
-  partitions: {
-    name: 'hypercache_partitions',
-    help: 'Partitions held, by role (primary, replica, learner).',
-  },
   ringPartitions: {
     name: 'hypercache_ring_partitions',
     help: 'Partition replicas that the cluster table assigns to this node.',
@@ -390,9 +362,5 @@ export const METRICS = {
   raftVoters: {
     name: 'hypercache_raft_voters',
     help: 'Voting coordinators. Learners are not counted.',
-  },
-  build: {
-    name: 'hypercache_build_info',
-    help: 'Always 1, with the version as a label.',
   },
 } as const satisfies Record<string, MetricText>;
