@@ -18,7 +18,7 @@ export type LogComponent = (typeof LOG_COMPONENTS)[number];
 export const LOG_LEVELS = ['ERROR', 'WARN', 'INFO', 'DEBUG', 'TRACE'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** The fields that a log line may carry. See docs/reference/logs.md. */
+/** The fields that a log line may carry. */
 export interface LogFields {
   readonly correlationId?: string;
   readonly operation?: string;

@@ -1,3 +1,4 @@
+/** Executes a single operation: parses its command, runs the handler and records statistics. */
 import {
   arityMatches,
   type Checkpoints,

@@ -1,3 +1,4 @@
+/** Runs admitted operations and decides when their replies are sent. */
 import type { Outcome } from '#libs/commands';
 import { type EventBatch, markAwaited } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
