@@ -11,6 +11,7 @@ import { eventually, until } from './support/until.js';
 
 const INSTALL_LIMIT_MS = 5 * 60_000;
 const RUN_LIMIT_MS = 90_000;
+const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--admin-port', '0'];
 const NOT_COPIED = ['.git', '.cache', 'coverage', 'data', 'dist', 'node_modules'];
 const ENVIRONMENT = {
   ...Object.fromEntries(
@@ -39,8 +40,8 @@ async function packCopy(): Promise<{ filename: string; files: { path: string }[]
 }
 
 /** Runs the installed command until it prints the port to connect to. */
-async function launch(...args: string[]) {
-  const child = spawn(join(project, 'node_modules/.bin/hypercache'), args, { cwd: project, env: ENVIRONMENT });
+async function launch(args: string[], command = join(project, 'node_modules/.bin/hypercache')) {
+  const child = spawn(command, args, { cwd: project, env: ENVIRONMENT });
   launchers.push(child);
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
@@ -52,7 +53,7 @@ async function launch(...args: string[]) {
     child.kill('SIGTERM');
     return closed;
   };
-  return { respPort: Number(readyLine.exec(output)![1]), output, stop };
+  return { respPort: Number(readyLine.exec(output)![1]), output: () => output, stop };
 }
 
 async function expectSetAndGet(respPort: number): Promise<void> {
@@ -107,14 +108,14 @@ describe('the package', () => {
     async () => {
       mkdirSync(join(project, 'configs'));
       writeFileSync(join(project, 'configs/hypercache.yaml'), 'stores:\n  - {name: from-file}\n');
-      const server = await launch('start', '--resp-port', '0', '--http-port', '0', '--admin-port', '0');
+      const server = await launch(['start', ...FREE_PORTS]);
       await expectSetAndGet(server.respPort);
       await withRaw(server.respPort, async (raw) => {
         expect(await raw.run('SELECT', 'from-file')).toBe('OK');
         // Tiered stores and the REST documentation load files from packages that are not bundled.
         expect(await raw.run('STORE', 'CREATE', 'archive', 'ENGINE', 'tiered', 'MAXMEMORY', '16mb')).toBe('OK');
       });
-      const origin = /HTTP (http:\S+),/.exec(server.output)![1];
+      const origin = /HTTP (http:\S+),/.exec(server.output())![1];
       const asset = await fetch(`${origin}/docs/swagger-ui.css`, { headers: { connection: 'close' } });
       expect(await asset.text()).toContain('.swagger-ui');
       expect(await server.stop()).toEqual([0, null]);
@@ -125,10 +126,20 @@ describe('the package', () => {
   );
 
   it(
+    'stops gracefully when npx gets SIGTERM',
+    async () => {
+      const server = await launch(['--no', 'hypercache', 'start', ...FREE_PORTS, '--log-level', 'INFO'], 'npx');
+      await server.stop();
+      expect(server.output()).toContain('"message":"stopped"');
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it(
     'runs a cluster',
     async () => {
       const ports = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
-      const cluster = await launch('cluster', '--storage', '1', '--data-dir', 'cluster', ...ports);
+      const cluster = await launch(['cluster', '--storage', '1', '--data-dir', 'cluster', ...ports]);
       await expectSetAndGet(cluster.respPort);
       expect(await cluster.stop()).toEqual([0, null]);
       const { state, processes } = JSON.parse(readFileSync(join(project, 'cluster/cluster.json'), 'utf8'));
