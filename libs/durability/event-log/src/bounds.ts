@@ -7,49 +7,50 @@ const GIB = 1024 * MIB;
 /** A turn's records beside its largest value: their headers, and what was evicted for it. */
 const BATCH_SLACK_BYTES = 16 * MIB;
 
-/** Everything in the log that could grow has its bound here. Those that {@link EventLogOptions} names are its defaults. */
+/** The bounds of everything in the log that could grow. Those that {@link EventLogOptions} also names are defaults. */
 export const EVENT_LOG_BOUNDS = {
-  /** A segment that has reached this is followed by a new one. */
+  /** The segment size at which the log rotates to a new segment. */
   segmentBytes: 64 * MIB,
-  /** A segment grows further only while its successor cannot be begun. Positions in a segment are 32 bits. */
+  /** A segment grows this far only while the next one cannot be created. Offsets in a segment are 32 bits. */
   maxSegmentBytes: 2 * GIB,
-  /** The records of one batch. */
+  /** The maximum size of the records of one batch. */
   maxBatchBytes: BOUNDS.maxConfigurableValueBytes + BOUNDS.maxKeyBytes + BATCH_SLACK_BYTES,
-  /** Bytes that wait for the disk before the host should take no more operations. */
+  /** The pending (not yet written) bytes at which the host should apply backpressure. */
   pushBackBytes: 64 * MIB,
   /**
-   * Bytes that wait for the disk before a batch is refused: what is pushed back, the turn that was under way, and one more such, which
-   * replicas are sent by another primary. Large values among them lie in their store's memory, not in any of the log's.
+   * The pending bytes above which a batch is refused. It covers `pushBackBytes`, the turn in progress, and one more
+   * such turn that another primary replicates to this node. Large pending values stay in their store's memory and take
+   * none of the log's.
    */
   maxPendingBytes: 64 * MIB + 2 * (BOUNDS.maxConfigurableValueBytes + BOUNDS.maxKeyBytes + BATCH_SLACK_BYTES),
-  /** Of a large batch, what is put into its checksum at a time: some 50 ms. */
+  /** How much of a large batch is checksummed in one step, which takes about 50 ms. */
   checksumSliceBytes: 64 * MIB,
-  /** Calls that wait until everything is synced: a checkpoint's end, the end of the log. */
+  /** The maximum number of callers that wait for a full sync, such as a finishing checkpoint or a closing log. */
   maxSyncWaiters: 4,
-  /** Under `everysec`: how far a sync's beginning lies behind that of the one before. */
+  /** The interval between the starts of two syncs under `everysec`. */
   everysecMs: 1_000,
-  /** A log to which nothing was added for so long notes in the manifest how far it is durable. */
+  /** After this long without an append, the log records its durable position in the manifest. */
   idleMs: 1_000,
-  /** The wait before a failed step is tried again, doubled from the first to the last. */
+  /** The delay before a failed step is retried. It doubles from `firstRetryMs` up to `lastRetryMs`. */
   firstRetryMs: 100,
   lastRetryMs: 5_000,
-  /** Segments that recovery has set aside and that stay, for people to look at: where more come the oldest go. */
+  /** How many segments that recovery set aside are kept for inspection. Beyond that, the oldest are removed. */
   maxFilesAside: 8,
-  /** Recovery reads so much at a time, and so much ahead. */
+  /** The size of each read during recovery, and of the read-ahead. */
   recoveryReadBytes: 4 * MIB,
-  /** A reader gets so much at a time; one batch always fits. */
+  /** The size of each read of a log reader. A larger batch is still read whole. */
   readerBytes: 1 * MIB,
-  /** Tails of groups are found by stretches of the log of so much at least: what a reader gets at a time is one as a rule. */
+  /** The minimum size of a span, the unit in which group tails are indexed. One read usually covers one span. */
   tailSpanBytes: 512 * KIB,
-  /** Groups in all stretches that are known, 40 bytes each; where that is not enough, the log does not reach further back. */
+  /** The maximum number of tail index entries: one per group and span, 40 bytes each. Older spans are not reachable. */
   maxTailEntries: 512 * KIB,
-  /** Records of one chunk of a checkpoint; one call's records always fit. */
+  /** The maximum size of the records in one checkpoint chunk. The records of a single call always fit. */
   checkpointChunkBytes: 1 * MIB,
-  /** A checkpoint is written in pieces of so much; so much more may be collected meanwhile. */
+  /** The size of each checkpoint write. As much again may be buffered while a write is in progress. */
   checkpointWriteBytes: 1 * MIB,
-  /** A checkpoint is synced each time that so much of it was written, so that its end has little left to sync. */
+  /** A checkpoint is synced each time this much has been written, so that the final sync is short. */
   checkpointSyncBytes: 32 * MIB,
-  /** Log behind the last checkpoint before the next one is due. */
+  /** The minimum growth of the log since the last checkpoint before the next one is due. */
   checkpointMinLogBytes: 64 * MIB,
 } as const;
 

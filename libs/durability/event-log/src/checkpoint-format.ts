@@ -1,14 +1,22 @@
 /**
- * A checkpoint: a header of 36 bytes (`file-head.ts`), then chunks as blocks (`block.ts`) with a header of 20 bytes, of which the
- * footer is the last.
+ * The checkpoint file format: a 36-byte header (`file-head.ts`), then chunks. Each chunk is a block (`block.ts`) with a
+ * 20-byte header. The last chunk is the footer.
  *
- * Field of the header: 24: the segment u64 with which replaying begins.
+ * | header | offset | field |
+ * |---|---|---|
+ * | file | 24 | segment at which replay starts u64 |
+ * | chunk | 8 | index of the chunk u32, from 0 |
+ * | chunk | 12 | kind u8, then three zero bytes |
  *
- * Fields of a chunk: 8: its place among the chunks u32, from 0 on; 12: kind u8, three bytes 0. Bodies: a shard's begin: store id
- * u16, partition u16, group u8, 1 where the node has it in part and else 0, epoch u32, sequence u64; records: event records (none in
- * some files of earlier releases); a shard's end: bytes of its records u64; footer: shards u32, bytes of all records u64, segment u64 and bytes
- * u32 of the place up to which the log has to be replayed at least, since entries may show what was logged up to there, and the latest time
- * u64 that the log knew, as in its batches.
+ * | chunk kind | body |
+ * |---|---|
+ * | 1 shard start | store id u16, partition u16, group u8, incomplete u8 (1 or 0), epoch u32, sequence u64 |
+ * | 2 records | event records; empty in some files of earlier releases |
+ * | 3 shard end | size of the shard's records u64 |
+ * | 4 footer | shard count u32, size of all records u64, replay segment u64, replay offset u32, latest time u64 |
+ *
+ * The log must be replayed at least up to the footer's segment and offset, because entries may reflect anything logged
+ * before that position. The latest time is the latest that the log had seen, encoded as in a batch.
  */
 import { ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import { BLOCK_FIELDS_AT, isBlockBody, isBlockHeader } from './block.js';
@@ -37,15 +45,18 @@ export interface CheckpointHead extends FileHead {
   readonly firstSegment: number;
 }
 
-/** A shard as it stood when its part of a checkpoint was begun. */
+/** The state of a shard when its section of a checkpoint started. */
 export interface ShardStart {
   readonly storeId: number;
   readonly partition: number;
   readonly group: number;
   readonly epoch: number;
-  /** Of its last event: replaying begins behind it. */
+  /** The sequence of the shard's last event. Replay starts after it. */
   readonly sequence: number;
-  /** A copy of it was under way: epoch and sequence say what a log must reach to have all that the node once had. */
+  /**
+   * Whether the shard is incomplete, as during a snapshot transfer. `epoch` and `sequence` are then the position that a
+   * log must reach to contain everything that this node once had.
+   */
   readonly isPart?: boolean;
 }
 

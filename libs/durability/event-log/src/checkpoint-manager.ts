@@ -1,6 +1,7 @@
 /**
- * Which checkpoint counts: when the next one is due, what becomes of one that is complete, and what may go then. The order is
- * what recovery rests on: the checkpoint is durable, then the manifest names it, then older checkpoints and segments are removed.
+ * Tracks the current checkpoint: when the next one is due, how a finished one takes effect, and which files can then be
+ * removed. Recovery depends on this order: the checkpoint becomes durable, then the manifest names it, then older
+ * checkpoints and segments are removed.
  */
 import type { Disk, DiskError } from '#libs/foundation/ports';
 import { CheckpointWriter, type CheckpointCallback, type CheckpointHooks } from './checkpoint-writer.js';
@@ -15,14 +16,14 @@ import type { LogSettings } from './options.js';
 import { RetryClock } from './retry-clock.js';
 import type { SegmentTable } from './segment-table.js';
 
-/** The checkpoint that counts. */
+/** Describes the current checkpoint, from which recovery would start. */
 export interface CheckpointInfo {
-  /** 0 where there is none. */
+  /** 0 if there is no checkpoint. */
   readonly number: number;
-  /** With which replaying begins. */
+  /** The segment at which replay starts. */
   readonly firstSegment: number;
   readonly bytes: number;
-  /** Nothing that was logged before its first segment happened later; Infinity where there is no checkpoint. */
+  /** An upper bound on the time of everything logged before `firstSegment`. Infinity if there is no checkpoint. */
   readonly latestMs: number;
 }
 

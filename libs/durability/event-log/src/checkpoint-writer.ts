@@ -1,9 +1,10 @@
 /**
- * Writes one checkpoint while the host goes on: the host hands over shard after shard in bounded steps, as long as there is room;
- * one buffer is filled while the other one is being written. What a shard's entries show is some state between the shard's
- * begin and the checkpoint's end, for each entry another one: so before the footer is written, the log is synced up to where
- * it stands then, and replaying begins at the shard's sequence. (Copies of old bodies, for a state at one instant, were rejected:
- * ADR 0016.)
+ * Writes one checkpoint while the host keeps serving. The host passes in shard after shard, in bounded steps, while the
+ * writer has capacity. One buffer is filled while the other is written.
+ *
+ * The checkpoint is fuzzy: each entry reflects its own moment between the start of its shard and the end of the
+ * checkpoint. The log is therefore synced to its current end before the footer is written, and replay starts at the
+ * shard's sequence. ADR 0016 explains why old values are not copied to get a point-in-time state.
  */
 import { assert, ByteWriter, crc32 } from '#libs/foundation/kernel';
 import type { Disk, DiskError, DiskFile } from '#libs/foundation/ports';
@@ -45,7 +46,7 @@ interface LargeRecord {
 }
 
 export class CheckpointWriter {
-  /** Of the file, as far as it was handed over. */
+  /** The number of bytes passed to the disk so far. */
   bytes = 0;
   private file: DiskFile | undefined;
   private filling = new ByteWriter();
@@ -81,14 +82,14 @@ export class CheckpointWriter {
     });
   }
 
-  /** Whether {@link records} may be called; false also once the checkpoint was given up. */
+  /** Whether {@link records} may be called. False once the checkpoint is aborted. */
   get hasCapacity(): boolean {
     const { file, state, filling } = this;
     const isFree = file !== undefined && state === 'collecting' && this.large === undefined;
     return isFree && filling.length < EVENT_LOG_BOUNDS.checkpointWriteBytes;
   }
 
-  /** A large record's checksum is not known yet: see {@link checkLarge}. */
+  /** Whether a large record's checksum is still being computed. See {@link checkLarge}. */
   get isChecking(): boolean {
     return this.large?.isSealed === false && this.state !== 'over';
   }
@@ -97,12 +98,12 @@ export class CheckpointWriter {
     return this.state === 'over';
   }
 
-  /** All that its entries can show is durable in the log. */
+  /** Whether everything that the checkpoint's entries can reflect is durable in the log. */
   get isLogSynced(): boolean {
     return this.state === 'footer';
   }
 
-  /** Begins a shard's part. `sequence` is that of its last event before the first call of {@link records}. */
+  /** Starts a shard's section. `start.sequence` is that of its last event before the first call of {@link records}. */
   shard(start: ShardStart): void {
     if (this.state === 'over') return;
     assert(this.state === 'collecting' && !this.isInShard, 'a shard is begun between two others');
@@ -115,7 +116,10 @@ export class CheckpointWriter {
     this.write();
   }
 
-  /** Whole records of the shard, at most a chunk's bytes unless it is one record. To be called only while there is room. */
+  /**
+   * Adds whole records of the current shard: at most `checkpointChunkBytes`, unless it is a single record. Call this
+   * only while {@link hasCapacity} is true.
+   */
   records(buffer: Uint8Array, offset: number, length: number): void {
     if (this.state === 'over') return;
     assert(this.isInShard && this.hasCapacity, 'records come for a shard, and while there is room');
@@ -130,7 +134,10 @@ export class CheckpointWriter {
     this.write();
   }
 
-  /** As {@link records}, for what a writer holds with a large piece that it lends. {@link checkLarge} is to be called until it is done. */
+  /**
+   * Like {@link records}, for a ByteWriter that holds a large zero-copy piece. Afterwards, call {@link checkLarge}
+   * until it returns true.
+   */
   largeRecord({ buffer, length, zeroCopyPiece, zeroCopyAt }: ByteWriter): void {
     if (this.state === 'over') return;
     assert(this.isInShard && this.hasCapacity, 'records come for a shard, and while there is room');
@@ -149,7 +156,7 @@ export class CheckpointWriter {
     this.recordBytes += length + zeroCopyPiece.length;
   }
 
-  /** Works on a large record's checksum for a slice of time; true where there is nothing more to do. */
+  /** Computes one slice of a large record's checksum. Returns true if no work remains. */
   checkLarge(): boolean {
     const { large, filling, chunkAt } = this;
     if (large === undefined || !this.isChecking) return true;
@@ -178,7 +185,7 @@ export class CheckpointWriter {
     this.write();
   }
 
-  /** All shards are in: makes the checkpoint complete. */
+  /** Completes the checkpoint. Call this after the last shard has ended. */
   finish(): void {
     if (this.state === 'over') return;
     assert(this.state === 'collecting' && !this.isInShard, 'a checkpoint ends after its last shard');
@@ -186,7 +193,7 @@ export class CheckpointWriter {
     this.write();
   }
 
-  /** Gives it up. */
+  /** Abandons the checkpoint and reports `error` to its callback. */
   abort(error: DiskError | EventLogError): void {
     this.end(error);
   }

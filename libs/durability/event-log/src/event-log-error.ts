@@ -4,19 +4,19 @@ import type { DiskError } from '#libs/foundation/ports';
 export type EventLogErrorCode =
   /** The disk failed while the log was being opened or read. */
   | 'io'
-  /** What was durable does not read any more. */
+  /** Data that was durable can no longer be read. */
   | 'damaged'
-  /** A file that must be there is not. */
+  /** A required file is missing. */
   | 'missing'
   /** A file belongs to another log. */
   | 'foreign'
-  /** A file, or a record in one, is of a format version that this release does not read. */
+  /** A file or a record has a format version that this release cannot read. */
   | 'unsupported'
-  /** More waits for the disk than the log may hold: a batch was refused. */
+  /** A batch was refused because the pending bytes would exceed their limit. */
   | 'overrun'
-  /** The log has lost something while a checkpoint was written: the next one will have it. */
+  /** The log lost data while a checkpoint was being written. The next checkpoint will contain that data. */
   | 'incomplete'
-  /** The log was closed while this was under way. */
+  /** The log was closed while the operation was in progress. */
   | 'closed';
 
 const ACCEPT_LOSS =
@@ -33,13 +33,13 @@ const ADVICE: Readonly<Record<EventLogErrorCode, string>> = {
   closed: 'Nothing has to be done.',
 };
 
-/** Names the file, the place in it, what is wrong there and what to do. */
+/** An error of the log. Its message names the file, the offset, the problem and the remedy. */
 export class EventLogError extends Error {
   override readonly name = 'EventLogError';
   constructor(
     readonly code: EventLogErrorCode,
     readonly path: string,
-    /** A byte of the file; 0 where the whole of it is meant. */
+    /** The byte offset in the file, or 0 if the problem concerns the whole file. */
     readonly offset: number,
     readonly problem: string,
     options?: ErrorOptions,
@@ -47,7 +47,7 @@ export class EventLogError extends Error {
     super(`${faultText(path, offset, problem)}. ${ADVICE[code]}`, options);
   }
 
-  /** The message without what to do. */
+  /** The message without the remedy. */
   get fault(): string {
     return faultText(this.path, this.offset, this.problem);
   }

@@ -1,8 +1,10 @@
 /**
- * The append-only log of one storage node, with checkpoints and recovery: what a turn has decided is appended as one batch and,
- * once that is kept as the policy promises, acknowledged. Synchronous: disk and time come in.
+ * The write-ahead log of one storage node, with checkpoints and recovery. The events of a turn are appended as one
+ * batch, which is acknowledged once it is as durable as the sync policy promises. The code is synchronous: the caller
+ * supplies the disk and the time.
  *
- * One object is one life: `open` first, `close` last. See docs/operations/durability.md for what each policy survives.
+ * An instance is used once: `open` first, `close` last. See docs/operations/durability.md for the failures that each
+ * policy survives.
  */
 import { assert } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
@@ -53,8 +55,8 @@ export class EventLog {
   }
 
   /**
-   * Gives the visitor all that the folder holds, puts the folder in order and begins a new segment. On a full disk the last two wait
-   * for space, and the log refuses until then.
+   * Replays the folder's contents to the visitor, cleans up the folder and starts a new segment. On a full disk, the
+   * last two steps wait for free space, and the log is in the `refusing` state until then.
    */
   open(visitor: RecoveryVisitor, onDamage: OnDamage, done: OpenCallback): void {
     assert(this.phase === 'new', 'a log is opened once');
@@ -73,19 +75,19 @@ export class EventLog {
     return this.opened.writer.isRefusing ? 'refusing' : 'writing';
   }
 
-  /** Whether the host should take operations that bring events: the log writes, and not too much is waiting. */
+  /** Whether the host should accept operations that produce events: the log is writing and needs no backpressure. */
   get isAccepting(): boolean {
     if (this.phase !== 'open') return false;
     const { writer } = this.opened;
     return !writer.isRefusing && writer.copiedBytes < this.settings.pushBackBytes;
   }
 
-  /** Whether a large batch waits for the disk, and what came after it too. */
+  /** Whether a large batch is waiting to be written, which also delays the batches after it. */
   get hasLargeBatch(): boolean {
     return this.phase === 'open' && this.opened.writer.pendingBytes > this.opened.writer.copiedBytes;
   }
 
-  /** Whether a large batch of so many bytes may follow what waits. */
+  /** Whether a large batch of this size can be appended after the pending ones. */
   hasCapacityFor(bytes: number): boolean {
     return this.phase !== 'open' || this.opened.writer.hasCapacityFor(bytes);
   }
@@ -96,10 +98,14 @@ export class EventLog {
   }
 
   /**
-   * Takes a copy of a turn's records, which are kept or lost together; above BOUNDS.largeBytes it keeps them where they are, and nobody
-   * may write there any more. The time is that of a hybrid logical clock, below
-   * 2^48 and 2^16, and never falls: that is the caller's to see to, also where its clock was set back. REFUSED where more waits
-   * than the log may hold: then what the host has applied is not logged, and the log refuses until a checkpoint has it.
+   * Appends a turn's records as one atomic batch. The records are copied, unless they exceed `BOUNDS.largeBytes`: the
+   * log then references them in place, and the caller must not modify them again.
+   *
+   * The time comes from a hybrid logical clock, with `wallMs` below 2^48 and `logical` below 2^16. The caller must
+   * ensure that it never decreases, even if the system clock is set back.
+   *
+   * Returns {@link REFUSED} if the pending bytes would exceed their limit. What the host has applied is then not
+   * logged, and the log stays in the `refusing` state until a checkpoint contains it.
    */
   append(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): Ticket {
     assert(length >= MIN_BATCH_BODY_BYTES, `${length} bytes are no records`);
@@ -114,7 +120,7 @@ export class EventLog {
     return writer.append(records, offset, length, wallMs, logical);
   }
 
-  /** Drives syncs, retries and what was put off; to be called some twenty times a second, with a monotonic clock's time. */
+  /** Drives syncs, retries and deferred work. Call this about 20 times per second with a monotonic time. */
   tick(nowMs: number): void {
     if (this.log === undefined) return;
     this.log.checkpointManager.tick(nowMs);
@@ -125,41 +131,45 @@ export class EventLog {
     this.opened.writer.setPolicy(policy);
   }
 
-  /** By which its files know each other: another log in the same folder has another one. */
+  /** The id that marks the files of this log. Another log in the same folder has a different id. */
   get id(): number {
     return this.opened.logId;
   }
 
-  /** The checkpoint that counts; number 0 where there is none. */
+  /** The current checkpoint. Its number is 0 if there is none. */
   get checkpoint(): CheckpointInfo {
     return this.opened.checkpointManager.checkpoint;
   }
 
-  /** Bytes of the log behind the last checkpoint: what a recovery would replay. */
+  /** The size of the log since the last checkpoint, which is what recovery would replay. */
   get logBytes(): number {
     return this.opened.checkpointManager.logBytes;
   }
 
-  /** Whether a checkpoint should be begun now. Always, while the log refuses because something is missing, and after a loss. */
+  /**
+   * Whether a checkpoint should start now. Regardless of the log's size, one is due while the log is refusing because
+   * it lacks data, and after recovery lost data.
+   */
   get checkpointIsDue(): boolean {
     return this.phase === 'open' && this.opened.checkpointManager.isDue;
   }
 
-  /** Whether one is due since the log is not whole without it, and not for its length alone. */
+  /** Whether a checkpoint is due because the log is incomplete without it, not just because of the log's size. */
   get checkpointIsNeeded(): boolean {
     return this.checkpointIsDue && this.opened.checkpointManager.isNeeded;
   }
 
   /**
-   * Begins a checkpoint; undefined where one is under way, or where no segment can be written at the moment. `onCapacity` tells that
-   * the writer takes records again, `done` that the checkpoint counts, or that it was given up: then the last one still does.
+   * Starts a checkpoint. Returns undefined if one is in progress or no segment is currently writable. `onCapacity` is
+   * called when the writer accepts records again. `done` is called when the checkpoint has become the current one, or
+   * has failed, in which case the previous one stays current.
    */
   beginCheckpoint(onCapacity: () => void, done: CheckpointCallback): CheckpointWriter | undefined {
     assert(this.phase === 'open', 'the log is not open');
     return this.opened.checkpointManager.begin(onCapacity, done);
   }
 
-  /** Up to here the log was written. */
+  /** The position up to which the log has been written. */
   get end(): LogPosition {
     return this.opened.segments.end;
   }
@@ -169,7 +179,10 @@ export class EventLog {
     return this.opened.segments.first;
   }
 
-  /** Keeps a segment, and all that follow it, until as many `unpin`. False where it is gone already. Restarts unpin all. */
+  /**
+   * Retains a segment and all later ones until each `pin` is matched by an `unpin`. Returns false if the segment has
+   * already been removed. Pins do not survive a restart.
+   */
   pin(segment: number): boolean {
     return this.opened.segments.pin(segment);
   }
@@ -180,24 +193,24 @@ export class EventLog {
     checkpointManager.trim();
   }
 
-  /** How far a segment counts; 0 where it is not there. */
+  /** Returns the valid length of a segment, or 0 if it does not exist. */
   bytesOf(segment: number): number {
     return this.opened.segments.find(segment)?.bytes ?? 0;
   }
 
-  /** Whether something that came before the segment is missing: only a checkpoint has it. */
+  /** Whether the log has a gap before this segment. Only a checkpoint contains the missing data. */
   isDetached(segment: number): boolean {
     return this.opened.segments.find(segment)?.isDetached ?? false;
   }
 
-  /** Nothing that was logged before the segment happened later. */
+  /** Returns an upper bound on the time of everything logged before the segment. */
   latestMsBefore(segment: number): number {
     return this.opened.segments.latestMsBefore(segment);
   }
 
   /**
-   * Reads from a segment on, from its beginning or from where a batch begins; undefined where it is gone, or not begun yet. To be
-   * closed after use. `pieceBytes`: of the log, that it reads at a time.
+   * Opens a reader at segment `from`, at its start or at the `offset` of a batch. Returns undefined if the segment has
+   * been removed or has not been started. `pieceBytes` is the size of each read. Close the reader after use.
    */
   reader(from: number, offset = SEGMENT_HEADER_BYTES, pieceBytes?: number): LogReader | undefined {
     const { segments, logId, checkpointManager } = this.opened;
@@ -206,7 +219,7 @@ export class EventLog {
     return new LogReader({ disk: this.disk, names: this.names, logId, segments, onUnpinned }, from, offset, pieceBytes);
   }
 
-  /** Writes and syncs what is pending, notes that nothing is missing, and gives the files back, also where that fails. */
+  /** Writes and syncs pending batches and records a clean shutdown. The files are closed even if that fails. */
   close(done: CloseCallback): void {
     assert(this.phase === 'open', 'only an open log is closed');
     this.phase = 'closing';

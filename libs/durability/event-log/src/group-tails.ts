@@ -1,8 +1,10 @@
 /**
- * Reads what groups lack from the log on disk, while it is written: for replicas and feeds that were away for longer than memory
- * reaches back. Where a group's records are is found out only when somebody asks, by reading what was written since; writing costs
- * nothing for it. All requests that wait for the same stretch of the log share one reading of it: hundreds of groups cost little
- * more than one.
+ * Reads the tails of replication groups from the WAL while it is being written. It serves replicas and change feeds
+ * that are further behind than the in-memory backlog reaches.
+ *
+ * The index of each group's records is built on demand, by reading what was written since the last request, so it adds
+ * no cost to writes. Requests that need the same span of the log share one read, so hundreds of groups cost little more
+ * than one.
  */
 import { EventReader } from '#libs/data/events';
 import { assert } from '#libs/foundation/kernel';
@@ -30,7 +32,7 @@ export interface GroupTailsOptions {
   readonly log: EventLog;
   readonly partitionCount: number;
   readonly timers: Pick<Timers, 'endOfTurn'>;
-  /** Something of the log does not read; whoever needs it is answered 'gone'. */
+  /** Called when part of the log is unreadable. Tail reads that need that part end with 'gone'. */
   onDamage(error: EventLogError): void;
   readonly bounds?: TailBounds;
 }
@@ -72,21 +74,24 @@ export class GroupTails {
     this.served = new Array<undefined>(options.partitionCount * GROUPS_PER_PARTITION).fill(undefined);
   }
 
-  /** The visitor gets the records behind `after`; `done` comes last, and neither before this has returned. */
+  /** Passes the records after `read.after` to `visit`, then calls `done`. Neither is called before this returns. */
   read(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void {
     assert(!this.isClosed, 'tails are read of an open log');
     this.asked.push(new TailRequest(read, visit, done));
     this.onAsked();
   }
 
-  /** Answers where the group's records since that millisecond begin, undefined where the log does not read; never before this has returned. */
+  /**
+   * Finds where the group's records from `wallMs` on start. `done` receives undefined if the log is unreadable, and is
+   * never called before this returns.
+   */
   before(group: number, wallMs: number, done: (start: LoggedStart | undefined) => void): void {
     assert(!this.isClosed, 'tails are read of an open log');
     this.starts.push({ group, wallMs, done });
     this.onAsked();
   }
 
-  /** To be called before the log is closed: nobody is answered any more. */
+  /** Call this before closing the log. Pending requests get no callback. */
   close(): void {
     this.isClosed = true;
     this.asked = [];

@@ -1,3 +1,7 @@
+/**
+ * The write-ahead log (WAL) of a storage node: segment files of event batches, checkpoints, crash recovery, and readers
+ * for replicas and change feeds.
+ */
 export { EVENT_LOG_BOUNDS } from './bounds.js';
 export type { ShardStart } from './checkpoint-format.js';
 export type { CheckpointInfo } from './checkpoint-manager.js';

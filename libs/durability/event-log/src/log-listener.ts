@@ -1,36 +1,39 @@
 import type { DiskError } from '#libs/foundation/ports';
 import type { EventLogError } from './event-log-error.js';
 
-/** A batch's number in the order of appending, from 1 on, over the life of one log object. */
+/** The number of a batch in append order. Each EventLog instance counts from 1. */
 export type Ticket = number;
 
-/** What `append` answers for a batch that it did not take. */
+/** The ticket that `append` returns for a refused batch. */
 export const REFUSED: Ticket = 0;
 
 export interface LogFailure {
   readonly error: DiskError | EventLogError;
   /**
-   * The tickets, `from` to `to` (none where `from` is greater), that are not kept as the policy promises. Whoever waits for them
-   * is to be told so. Those that were only waiting to be written still are, and may become durable later.
+   * The tickets `from` to `to` are not as durable as the policy promises, and their waiters must be notified. The range
+   * is empty if `from` is greater. Batches that were only queued stay queued, and may become durable later.
    */
   readonly from: Ticket;
   readonly to: Ticket;
-  /** Something is lost for good: the log is whole again once a checkpoint that is begun from now on is complete. */
+  /** Whether data is permanently lost. The log is intact again once a checkpoint that starts after now completes. */
   readonly needsCheckpoint: boolean;
 }
 
-/** What a log tells its host. Called from answers of the disk, and from `append` and `tick`. */
+/** The log's notifications to its host. They are called from disk callbacks, and from `append` and `tick`. */
 export interface LogListener {
-  /** All up to this ticket was handed to the system: it outlives the process. */
+  /** All batches up to this ticket have been passed to the operating system, so they survive a process crash. */
   onWritten(ticket: Ticket): void;
-  /** All up to this ticket outlives a loss of power, except what a failure has named. */
+  /** All batches up to this ticket survive a power loss, except those that a failure has reported. */
   onSynced(ticket: Ticket): void;
-  /** All up to this ticket is kept as the policy promises: synced under `always`, else written; never while the log refuses. */
+  /**
+   * All batches up to this ticket are as durable as the policy promises: synced under `always`, otherwise written.
+   * Never called while the log is refusing.
+   */
   onDurable(ticket: Ticket): void;
-  /** The log refuses from now on. */
+  /** The log has entered the `refusing` state. */
   onFailed(failure: LogFailure): void;
-  /** The log takes what comes again. */
+  /** The log accepts writes again. */
   onWriting(): void;
-  /** A segment or checkpoint that nobody needs could not be removed; it is tried again with the next checkpoint. */
+  /** An obsolete segment or checkpoint could not be removed. The removal is retried with the next checkpoint. */
   onRemovalFailed(error: DiskError): void;
 }

@@ -1,4 +1,4 @@
-/** A place in the log: so many bytes of a segment. All of the segments before it lies before it. */
+/** A position in the log: a segment and a byte offset in it. Positions are ordered by segment, then by offset. */
 export interface LogPosition {
   readonly segment: number;
   readonly bytes: number;

@@ -1,6 +1,7 @@
 /**
- * Reads the log from a segment on while it is being written, for replicas that catch up and for feeds: bounded pieces, up to
- * what has been written, and on from there later. It pins its segment, so that none is removed under it.
+ * Reads the log from a given segment while it is being written, for replica catch-up and change feeds. It reads in
+ * bounded pieces up to the written end, and can continue from there later. It pins its current segment to prevent its
+ * removal.
  */
 import { assert, DecodeError } from '#libs/foundation/kernel';
 import type { Disk, DiskError, DiskFile } from '#libs/foundation/ports';
@@ -15,9 +16,12 @@ import { BATCH_HEADER_BYTES, batchLogical, batchWallMs, SEGMENT_HEADER_BYTES, se
 import type { SegmentTable } from './segment-table.js';
 
 export interface LogReaderVisitor {
-  /** Whole event records of many shards: one batch, as it was appended. The buffer must not be kept. A DecodeError is damage. */
+  /**
+   * Receives one batch as it was appended: whole event records of any shards. Do not keep the buffer. A thrown
+   * DecodeError is reported as damage.
+   */
   onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void;
-  /** Something that came before this place is missing: only a checkpoint has it. */
+  /** The log has a gap before this segment. Only a checkpoint contains the missing data. */
   onGap(segment: number): void;
 }
 
@@ -37,14 +41,14 @@ export class LogReader {
   private isClosed = false;
 
   /**
-   * The segment must be there, or the next one to come, and be pinned for this reader, which unpins it. A batch begins at
-   * `offset`.
+   * Segment `from` must exist or be the next one to be created. The caller pins it, and the reader unpins it. `offset`
+   * must be the start of a batch.
    */
   constructor(
     private readonly parts: LogReaderParts,
     from: number,
     private offset: number,
-    /** Read at a time; one batch always fits. */
+    /** The size of each read. A larger batch is still read whole. */
     private readonly pieceBytes: number = EVENT_LOG_BOUNDS.readerBytes,
   ) {
     this.segment = from;
@@ -54,7 +58,7 @@ export class LogReader {
     return { segment: this.segment, bytes: this.offset };
   }
 
-  /** Reads on by a piece; one call at a time. `isAtEnd`: there is no more at the moment. */
+  /** Reads the next piece. Only one call may be in progress. `isAtEnd` means that no more data is available yet. */
   read(visitor: LogReaderVisitor, done: (error: EventLogError | undefined, isAtEnd: boolean) => void): void {
     assert(!this.isReading && !this.isClosed, 'a reader reads one piece at a time');
     this.isReading = true;
@@ -74,7 +78,7 @@ export class LogReader {
     });
   }
 
-  /** What is under way is finished first. */
+  /** Releases the file and the pin, after any read in progress has finished. */
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;

@@ -1,28 +1,29 @@
 import { EVENT_LOG_BOUNDS } from './bounds.js';
 
-/** When the log syncs, as Redis's `appendfsync`. */
+/** When the log syncs to disk, like Redis's `appendfsync`. */
 export type SyncPolicy = 'always' | 'everysec' | 'no';
 
 export interface EventLogOptions {
-  /** Below the disk's root. */
+  /** The log's folder, relative to the disk's root. */
   readonly folder: string;
   readonly policy: SyncPolicy;
-  /** A random number from 1 to 2^53 - 1, by which the files of this log know each other; taken where the folder holds no log yet. */
+  /** A random number from 1 to 2^53 - 1 that marks the files of this log. Used only if the folder holds no log yet. */
   readonly newLogId: number;
   readonly segmentBytes?: number;
   readonly pushBackBytes?: number;
   /** How the disk appends to segments; see `DiskOpenOptions`. */
   readonly appends?: 'background' | 'inline';
   readonly checkpointMinLogBytes?: number;
-  /** The next checkpoint is due once the log behind the last one is so many times as long as that. */
+  /** The next checkpoint is due once the log since the last one exceeds this multiple of that checkpoint's size. */
   readonly checkpointFactor?: number;
   /**
-   * Segments that no restart needs stay as long as there are not so many bytes in younger ones of their kind, or as long as their
-   * records are younger than this, so that whoever was away can go on from where it was. Also over a restart.
+   * Retention of segments that recovery no longer needs, so that lagging readers can resume. Such a segment is kept
+   * while the newer ones of them total less than `retentionBytes`, or while its records are younger than `retentionMs`.
+   * Retention also applies across restarts.
    */
   readonly retentionBytes?: number;
   readonly retentionMs?: number;
-  /** Whether such segments stay at the start in any case, so that a reader can pin them and go on where it was. */
+  /** Whether such segments are always kept at startup, so that a reader can pin them and resume. */
   readonly retainsAtStart?: boolean;
 }
 

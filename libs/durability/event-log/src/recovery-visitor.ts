@@ -2,44 +2,54 @@ import type { ShardStart } from './checkpoint-format.js';
 import type { LogPosition, LogTime } from './log-position.js';
 
 /**
- * Gets what the log holds, in bounded steps between which the event loop runs on. First the checkpoint, shard by shard, then the
- * log. Applying must bear repetition: an entry of the checkpoint may show what later records say again, and a record of a
- * shard up to the sequence at which its part of the checkpoint began is contained in it (`ReplayFilter` knows which). A
- * DecodeError that it throws is reported as damage at that place, but for an UnsupportedVersionError: then nothing is changed.
+ * Receives the log's contents during recovery: first the checkpoint, shard by shard, then the log. The calls come in
+ * bounded steps, and the event loop runs between them.
+ *
+ * Applying records must be idempotent, because a checkpoint entry may already reflect later records. The checkpoint
+ * contains every record of a shard up to the sequence at which the shard's section started (see `ReplayFilter`).
+ *
+ * A DecodeError thrown by the visitor is reported as damage at that position. The exception is an
+ * UnsupportedVersionError, after which recovery changes nothing.
  */
 export interface RecoveryVisitor {
-  /** The folder holds no log. A new one is begun once `resume` is called; after that nothing tells that an earlier one is missing. */
+  /**
+   * Called if the folder holds no log. Calling `resume` creates a new log. After that, nothing shows that an earlier
+   * log is missing.
+   */
   onBlank?(resume: () => void): void;
-  /** Begins with nothing; whatever was visited before is void. Comes first, and again where a checkpoint turns out to be damaged. */
+  /** Discard everything visited so far. Called first, and again if a checkpoint turns out to be damaged. */
   onStart(): void;
   /** A shard of the checkpoint; its records follow. */
   onShard(shard: ShardStart): void;
-  /** Whole event records of the shard named last. The buffer must not be kept. */
+  /** Receives whole event records of the current shard. Do not keep the buffer. */
   onCheckpointRecords(buffer: Uint8Array, offset: number, length: number): void;
-  /** Whole event records of many shards: one batch, as it was appended. The buffer must not be kept. */
+  /** Receives one batch as it was appended: whole event records of any shards. Do not keep the buffer. */
   onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void;
   onProgress(doneBytes: number, totalBytes: number): void;
 }
 
-/** What recovery does where something that was durable does not read: end with an error, or end there and set the rest aside. */
+/**
+ * What recovery does if durable data is unreadable: fail with an error (`refuse`), or truncate the log there and set
+ * the rest aside (`stop-there`).
+ */
 export type OnDamage = 'refuse' | 'stop-there';
 
-/** Where the log was cut. */
+/** Where and why recovery truncated the log. */
 export interface LogCut {
   readonly path: string;
   readonly offset: number;
   readonly problem: string;
-  /** Of the log behind that place. */
+  /** The size of the log after that position. */
   readonly bytes: number;
-  /** The files that hold them from now on; none where nothing among them reads. */
+  /** The files that now hold those bytes. Empty if none of the bytes were readable. */
   readonly setAside: readonly string[];
 }
 
 /** A checkpoint that could not be used. */
 export interface CheckpointFault {
-  /** With the file and the place. */
+  /** The problem, including the file and the offset. */
   readonly problem: string;
-  /** What the checkpoint is called from now on. */
+  /** The new name of the checkpoint file. */
   readonly setAside: string;
 }
 
@@ -47,26 +57,32 @@ export interface RecoveryReport {
   /** The folder held no log. */
   readonly isNew: boolean;
   readonly logId: number;
-  /** Its number; 0 where replaying began with nothing. */
+  /** The number of the loaded checkpoint, or 0 if replay started from an empty state. */
   readonly checkpoint: number;
-  /** Of the files that were read. */
+  /** The sizes of the checkpoint and of the log that were read. */
   readonly checkpointBytes: number;
   readonly logBytes: number;
   readonly batches: number;
-  /** Up to here the log was replayed. */
+  /** The position up to which the log was replayed. */
   readonly end: LogPosition;
-  /** The latest time that the log knows: the clock goes on behind it. */
+  /** The latest time in the log. The node's clock must continue after it. */
   readonly latest: LogTime;
-  /** The log was closed in order, so that nothing of its end can be missing. */
+  /** Whether the log was closed cleanly, so that nothing can be missing from its end. */
   readonly endedCleanly: boolean;
   readonly manifest: 'read' | 'missing' | 'damaged';
-  /** In their place an older checkpoint served, or the log from its beginning; or nothing did, and that is {@link lost}. */
+  /**
+   * The unusable checkpoints. Recovery used an older checkpoint or the whole log instead. If neither was available,
+   * {@link lost} is set.
+   */
   readonly passedOver: readonly CheckpointFault[];
-  /** What follows was being written when the process or the machine stopped, or is damaged and was not known to be durable. */
+  /**
+   * Set if the end of the log was truncated: it was being written when the process or machine stopped, or it is damaged
+   * and was not known to be durable.
+   */
   readonly cut: LogCut | undefined;
   /**
-   * Something that was durable is gone. Shards then stand at different points, and some may show parts of what is missing: they are
-   * to be compared with replicas before they are trusted.
+   * Set if durable data is lost. Shards are then at different points, and some may reflect parts of the lost data. They
+   * must be compared with replicas before they are trusted.
    */
   readonly lost: LogCut | undefined;
 }

@@ -2,7 +2,7 @@ import type { ShardStart } from './checkpoint-format.js';
 
 const PARTITIONS = 0x1_0000;
 
-/** Which records of the log a checkpoint's shards contain already, by store, partition, epoch and sequence. */
+/** Determines which log records a checkpoint already contains, by store, partition, epoch and sequence. */
 export class ReplayFilter {
   private readonly starts = new Map<number, ShardStart>();
 
@@ -14,14 +14,15 @@ export class ReplayFilter {
     this.starts.set(shard.storeId * PARTITIONS + shard.partition, shard);
   }
 
-  /** What the checkpoint has of a shard does not count any more: what follows begins it anew. */
+  /** Discards the checkpoint's state of a shard, because the following records rebuild the shard from scratch. */
   remove(storeId: number, partition: number): void {
     this.starts.delete(storeId * PARTITIONS + partition);
   }
 
   /**
-   * True where the record lies at or before the place where its shard's part of the checkpoint began. Sequences go on over epochs, which begin anew
-   * with a cluster that is founded anew. Copied entries, of epoch 0, are there as a whole before a shard has an epoch.
+   * Whether the record is at or before the position at which its shard's section of the checkpoint started. Only
+   * sequences are compared: they continue across epochs, whereas epochs restart when a cluster is re-created.
+   * Transferred entries have epoch 0, and have all arrived before a shard gets an epoch.
    */
   contains(storeId: number, partition: number, epoch: number, sequence: number): boolean {
     const start = this.starts.get(storeId * PARTITIONS + partition);

@@ -1,6 +1,6 @@
 import { EVENT_LOG_BOUNDS } from './bounds.js';
 
-/** When a failed step may be tried again: after a wait that doubles with each failure. Times are the host's ticks. */
+/** Exponential backoff for a failed step: the delay doubles with each failure. Times come from the host's ticks. */
 export class RetryClock {
   private waitMs = 0;
   private atMs = 0;
@@ -9,13 +9,13 @@ export class RetryClock {
     return nowMs >= this.atMs;
   }
 
-  /** `waitMs`: at the least. */
+  /** Records a failure. `waitMs` is the minimum delay before the retry. */
   failed(nowMs: number, waitMs: number = EVENT_LOG_BOUNDS.firstRetryMs): void {
     this.waitMs = Math.max(waitMs, Math.min(2 * this.waitMs, EVENT_LOG_BOUNDS.lastRetryMs));
     this.atMs = nowMs + this.waitMs;
   }
 
-  /** What failed before anybody knew the time failed now. */
+  /** Call this on the first tick. A failure from before the time was known counts as having happened now. */
   clockBegins(nowMs: number): void {
     if (this.waitMs > 0) this.atMs = nowMs + this.waitMs;
   }

@@ -1,16 +1,28 @@
 /**
- * What a replica answers: REPLICATE of kind ACKNOWLEDGED, behind the link's header (replicate-format.ts):
+ * A replica's acknowledgement: a REPLICATE frame of kind ACKNOWLEDGED. After the link header (replicate-format.ts):
  *
  * | offset | field |
  * |---|---|
- * | 24 | durable 64 bits: all frames up to this one are durable, in the groups that are not refused |
- * | 32 | received 64 bits: all frames up to this one have arrived |
- * | 40 | flags u8: 1 what follows is missing, send it again; 2 short of memory |
- * | 41 | count u16, then so many refusals |
+ * | 24 | durable u64: all frames up to this one are durable, except in refused groups |
+ * | 32 | received u64: all frames up to this one have arrived |
+ * | 40 | flags u8: 1 resend the frames after `received`; 2 memory pressure |
+ * | 41 | refusal count u16 |
+ * | 43 | refusals, in frame order |
  *
- * A refusal: frame 64 bits, partition u16, factor u8, reason u8, sealed epoch u32 (0 but for `sealed`), epoch u32 and
- * sequence 64 bits of the group's last record, 0 where there is none. In order of frames; all refusals up to `durable` are
- * in it that the primary has not said that it heard of, since an acknowledgement without them would claim too much.
+ * Each refusal:
+ *
+ * | offset | field |
+ * |---|---|
+ * | 0 | frame u64 |
+ * | 8 | partition u16 |
+ * | 10 | replication factor u8 |
+ * | 11 | reason u8 |
+ * | 12 | sealed epoch u32; 0 unless the reason is `sealed` |
+ * | 16 | epoch u32 of the group's last record; 0 if there is none |
+ * | 20 | sequence u64 of that record; 0 if there is none |
+ *
+ * An acknowledgement includes every refusal up to `durable` that the primary has not confirmed. Without them, it would
+ * claim that refused records are durable.
  */
 import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
@@ -19,15 +31,15 @@ import { factorOf, partitionOf } from './group.js';
 import { LINK_HEADER_BYTES, type LinkIncarnation, REPLICATE_KINDS, writeLinkHeader } from './replicate-format.js';
 import { openReplicate, readGroup } from './replicate-reader.js';
 
-/** Why a replica takes nothing more of a group on this link, until the primary begins it anew. */
+/** Why a replica accepts no more records of a group on this link, until the primary restarts the group. */
 export const REFUSAL_REASONS = {
-  /** It has sealed a later epoch. */
+  /** The replica has sealed a later epoch. */
   sealed: 1,
-  /** Its last record is another one than what came is to follow. */
+  /** The received records do not follow the replica's last record. */
   gap: 2,
-  /** It has a part of a copy that nobody ends. */
+  /** The replica holds part of a snapshot whose transfer will not finish. */
   incomplete: 3,
-  /** It is no owner as far as it knows. */
+  /** The replica is not an owner of the group, as far as it knows. */
   notOwner: 4,
   outOfMemory: 5,
 } as const;
@@ -35,12 +47,12 @@ export const REFUSAL_REASONS = {
 export type RefusalReason = (typeof REFUSAL_REASONS)[keyof typeof REFUSAL_REASONS];
 
 export interface Refusal {
-  /** From which frame on the group is not taken. */
+  /** The first frame in which the group is refused. */
   readonly frame: number;
   readonly group: number;
   readonly reason: RefusalReason;
   readonly sealedEpoch: number;
-  /** The group's last record at the replica when it refused; durable when the refusal leaves. */
+  /** The replica's last record of the group at the time of the refusal. It is durable before the refusal is sent. */
   readonly last: Position;
 }
 

@@ -1,10 +1,19 @@
 /**
- * The last records that this node wrote as a primary or took as a replica, of all groups, in one ring of bytes: whoever lacks a
- * little gets it from memory at once. (Redis calls its like the replication backlog.)
+ * The replication backlog, as in Redis: one ring buffer with the latest records of all groups that this node wrote as a
+ * primary or received as a replica. A reader that is slightly behind is served from memory at once.
  *
- * Each entry is a run of records, behind a header of five words: how far back the group's entry before begins, 0 where there is none; bytes
- * and number of the records; and their time. So a read walks back over its own group's entries alone, and nothing is done about
- * those that are overwritten: an entry counts while it lies less than one round behind the end.
+ * Each entry is a run of records after a header of five 32-bit words:
+ *
+ * | word | field |
+ * |---|---|
+ * | 0 | distance in bytes back to the group's previous entry; 0 if there is none |
+ * | 1 | size of the records in bytes |
+ * | 2 | number of records |
+ * | 3 | low 32 bits of the wall time in ms |
+ * | 4 | high 16 bits of the wall time, above the 16 bits of the logical time |
+ *
+ * A read therefore walks back over its own group's entries only. Overwritten entries need no cleanup: an entry is valid
+ * while it is within one ring capacity of the end.
  */
 import { EventReader, readEpochStarted, roleOfKind } from '#libs/data/events';
 import { assert, BOUNDS, copyWords } from '#libs/foundation/kernel';
@@ -63,8 +72,8 @@ export class Backlog {
   }
 
   /**
-   * Takes a copy of whole records of any groups, which happened at one time. Those that are not replicated are left out, and so are large
-   * ones, which whoever lacks them gets from the log.
+   * Copies in whole records of any groups that share one timestamp. Skips records that are not replicated, and large
+   * records, which readers get from the WAL.
    */
   append(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
     const { runs } = this;
@@ -82,36 +91,36 @@ export class Backlog {
     }
   }
 
-  /** The group begins anew: what was said of it does not hold any more. */
+  /** Discards everything known about the group. */
   forget(group: number): void {
     this.begin(group, 0, 0, Infinity);
   }
 
-  /** The group goes on behind this record, which is of this millisecond or earlier. */
+  /** Restarts the group after the given record, whose time is at most `wallMs`. */
   begin(group: number, epoch: number, sequence: number, wallMs: number): void {
     this.lasts.set(group, epoch, sequence);
     this.places[group] = OVERWRITTEN;
     this.lastMs[group] = wallMs;
   }
 
-  /** A copy of the group has come: this node has not seen what led to it. */
+  /** Records that a snapshot of the group has arrived. This node has not seen the records that led up to it. */
   noteSnapshot(group: number, wallMs: number): void {
     this.copiedMs[group] = wallMs;
   }
 
-  /** Whether a copy of the group has come in that millisecond or later. */
+  /** Whether a snapshot of the group arrived at or after `wallMs`. */
   isCopiedSince(group: number, wallMs: number): boolean {
     return this.copiedMs[group] >= wallMs;
   }
 
-  /** The group's last record; 0 where nothing is known of it. */
+  /** Returns the sequence of the group's last record, or 0 if the group is unknown. */
   lastOf(group: number): number {
     return this.lasts.sequences[group];
   }
 
   /**
-   * The group's last record from before that millisecond; undefined where that is too long ago to be known here. `quietFromMs`: the group had
-   * no records from then on until what is known here begins.
+   * Returns the position of the group's last record before `wallMs`, or undefined if the backlog does not reach back
+   * that far. The caller knows that the group had no records between `quietFromMs` and the start of the backlog.
    */
   before(group: number, wallMs: number, quietFromMs = Infinity): Position | undefined {
     const { places, words, capacity } = this;
@@ -131,7 +140,7 @@ export class Backlog {
     return places[group] === OVERWRITTEN && quietFromMs < wallMs ? this.lasts.last(group) : undefined;
   }
 
-  /** The group's oldest record here follows this one. */
+  /** Returns the position just before the group's oldest record in the backlog. */
   oldest(group: number): TailStart {
     const { places, words, capacity } = this;
     const oldest = this.end - capacity;
@@ -147,8 +156,8 @@ export class Backlog {
   }
 
   /**
-   * Visits the group's records behind `after`, in order, as many as `maxBytes` hold, and one at least; none where it is the last
-   * one. The visitor must not append.
+   * Visits the group's records after `after` in order, up to `maxBytes` but at least one. Visits nothing if `after` is
+   * the last record. The visitor must not append.
    */
   read(group: number, after: Position, maxBytes: number, visit: TailVisitor): TailOutcome {
     const { lasts } = this;

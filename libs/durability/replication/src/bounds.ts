@@ -3,51 +3,54 @@ import { assert, BOUNDS, MAX_REPLICATION_FACTOR, SLOT_COUNT } from '#libs/founda
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Everything in replication that could grow or repeat has its bound here. */
+/** The bounds of everything in replication that could grow or repeat. */
 export const REPLICATION_BOUNDS = {
   maxPartitions: SLOT_COUNT,
   /** The highest replication factor. */
   maxFactor: MAX_REPLICATION_FACTOR,
-  /** Nodes that a group's primary counts: its owners, and those that they replace. */
+  /** The maximum number of nodes that a group's primary tracks: owners and outgoing owners. */
   maxMembers: 16,
-  /** Frames that one replica has not acknowledged, in bytes; beyond, its groups are behind. */
+  /** The maximum size of one replica's unacknowledged frames. Beyond it, the replica's groups must catch up. */
   windowBytes: 32 * MIB,
-  /** The same for frames of a single record that exceeds one message; one always fits. */
+  /** The same limit for frames with a single record that exceeds one message. One such frame always fits. */
   largeWindowBytes: BOUNDS.maxLinkQueueBytes,
-  /** The same counted in frames, and in groups over all of them. */
+  /** The same limit as a number of frames, and as a number of group entries across those frames. */
   maxWindowFrames: 64 * KIB,
   maxWindowEntries: 1024 * KIB,
-  /** Sent, and not known to have arrived. */
+  /** The maximum bytes in flight: sent, but not known to have arrived. */
   flightBytes: 8 * MIB,
-  /** Of a frame, bytes of records; one record always fits. */
+  /** The maximum size of the records in one frame. A single record always fits. */
   frameRecordBytes: 512 * KIB,
-  /** Different groups in one frame; more take several frames. */
+  /** The maximum number of distinct groups in one frame. More groups are split across frames. */
   maxFrameGroups: 4_096,
-  /** Refusals in one acknowledgement. */
+  /** The maximum number of refusals in one acknowledgement. */
   maxRefusals: 4_096,
-  /** Refusals that the primary has not heard of; beyond, a replica takes no frame of that link. */
+  /** The maximum number of refusals that the primary has not confirmed. Beyond it, the link's frames are dropped. */
   maxPendingRefusals: 64 * KIB,
-  /** A replica acknowledges what has arrived once it is so much, durable or not. */
+  /** A replica acknowledges receipt after this many bytes, even if they are not durable yet. */
   acknowledgeBytes: 1 * MIB,
-  /** Frames of catch-ups that are not acknowledged; the rest of the window is for what happens now. */
+  /** The maximum size of unacknowledged catch-up frames. The rest of the window is for live records. */
   catchUpBytes: 4 * MIB,
-  /** What a primary asks of its log at a time; one record always fits. */
+  /** The size of one tail read from the primary's log. A single record always fits. */
   tailReadBytes: 1 * MIB,
-  /** Records of groups whose tail is being read, until that has reached them; beyond, they are read as well. */
+  /**
+   * The maximum size of live records held back until their groups' tail reads reach them. Beyond it, those records are
+   * read from the log too.
+   */
   maxHeldBytes: 4 * MIB,
-  /** The same of all tails together: where there are many, each is read in smaller pieces, and all in one pass over the log. */
+  /** Like `tailReadBytes`, for all tails together. Many tails are read in smaller pieces, in one pass over the log. */
   allTailsReadBytes: 8 * MIB,
-  /** Catch-ups of one link at once, from the log and by copying. */
+  /** The maximum numbers of concurrent catch-ups on one link: from the log, and by snapshot. */
   maxTails: 256,
   maxSnapshots: 2,
-  /** The last records of all groups, kept in memory for those that lack a little. */
+  /** The size of the backlog: the latest records of all groups, kept in memory for readers that are slightly behind. */
   backlogBytes: 32 * MIB,
-  /** Replies that wait for replicas, and their bytes. */
+  /** The maximum number and total size of the replies that wait for replicas. */
   maxWaiting: 64 * KIB,
   maxWaitingBytes: 64 * MIB,
 } as const;
 
-/** Tests take smaller ones. */
+/** The type of {@link REPLICATION_BOUNDS} with any values, so that tests can use smaller bounds. */
 export type ReplicationBounds = { readonly [Name in keyof typeof REPLICATION_BOUNDS]: number };
 
 /** What comes before the records of a frame: its header, and that of a batch. */
@@ -65,15 +68,15 @@ assert(BOUNDS.maxFrameBytes < flightBytes && flightBytes < windowBytes, 'a windo
 assert(catchUpBytes < flightBytes, 'catching up must not hold back what happens now');
 assert(REPLICATION_BOUNDS.maxPartitions < 0x1_0000, 'partitions are 16 bits');
 
-/** How long things take, in milliseconds of the node's own monotonic clock. */
+/** Replication timeouts, in milliseconds of the node's monotonic clock. */
 export interface ReplicationTimes {
-  /** A replica that has said nothing for so long about what it was sent is asked. */
+  /** The primary sends a POKE to a replica that has not responded to its frames for this long. */
   readonly pokeMs: number;
-  /** The longest pause between two such questions: they double. */
+  /** The maximum interval between POKE frames. The interval doubles with each one. */
   readonly maxPokeMs: number;
-  /** A replica asks so often for frames that are missing. */
+  /** The interval at which a replica repeats its request for missing frames. */
   readonly resendMs: number;
-  /** A group that a replica had no room for, or was no owner of, is offered again after this. */
+  /** The delay before a group is offered again to a replica that lacked memory for it or was not its owner. */
   readonly retryMs: number;
 }
 

@@ -1,11 +1,11 @@
 /**
- * How far each group that this node leads is committed: up to the last record which a majority of the configured owners has
- * durably, and, while others are being replaced, a majority of those too (Raft's joint configurations; Ongaro and Ousterhout,
- * "In Search of an Understandable Consensus Algorithm", 2014, §6). Only records of the leader's own epoch are counted; earlier
- * ones are committed by those behind them (§5.4.2).
+ * Tracks the commit position of each group that this node leads: the last record that is durable on a majority of the
+ * configured owners. While owners are being replaced, it must also be durable on a majority of the outgoing owners
+ * (Raft's joint consensus; Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, §6). Only
+ * records of the leader's own epoch are counted. Earlier records are committed by the later ones (§5.4.2).
  *
- * Struct of arrays by group and member; a member is one of the nodes that the group's owners and outgoing owners are, this one
- * included. Nodes are numbers that the host gives them.
+ * The state is a struct of arrays by group and member. A member is an owner or outgoing owner of the group, including
+ * this node. The host assigns each node a number.
  */
 import { assert } from '#libs/foundation/kernel';
 import { REPLICATION_BOUNDS } from './bounds.js';
@@ -18,7 +18,7 @@ const NOBODY = -1;
 const NO_GROUPS: readonly number[] = [];
 
 export class CommitTracker {
-  /** By group, the last record that is committed; 0 where none of this epoch is, or this node does not lead. */
+  /** The last committed sequence by group. 0 if no record of this epoch is committed, or this node does not lead. */
   readonly committed: Float64Array;
   /** The EpochStarted of the epoch that this node leads; Infinity where it leads none. */
   private readonly epochStarts: Float64Array;
@@ -34,7 +34,7 @@ export class CommitTracker {
   private touched: number[] = [];
   private led = 0;
 
-  /** `self`: this node's number. */
+  /** `self` is this node's number. */
   constructor(
     groupCount: number,
     private readonly self: number,
@@ -49,7 +49,7 @@ export class CommitTracker {
     this.isTouched = new Uint8Array(groupCount);
   }
 
-  /** This node begins an epoch with the record of this sequence. Nobody has anything of it yet. */
+  /** Starts leading an epoch whose first record has the sequence `epochStart`. All members' progress starts at 0. */
   lead(group: number, epochStart: number, owners: readonly number[], outgoing: readonly number[]): void {
     this.resign(group);
     this.led++;
@@ -57,7 +57,7 @@ export class CommitTracker {
     this.configure(group, owners, outgoing);
   }
 
-  /** Other owners, or the outgoing ones are out: who stays has what it had. */
+  /** Changes the owners or the outgoing owners. Members that remain keep their progress. */
   configure(group: number, owners: readonly number[], outgoing: readonly number[]): void {
     const members = [...new Set([...owners, ...outgoing])];
     assert(owners.length > 0 && members.length <= MEMBERS, `group ${group}: ${members.length} members`);
@@ -85,12 +85,12 @@ export class CommitTracker {
     return this.epochStarts[group] !== Infinity;
   }
 
-  /** Groups that this node leads, and counts who has their records. */
+  /** The number of groups that this node leads and tracks. */
   get ledCount(): number {
     return this.led;
   }
 
-  /** A member has all records up to this one durably. Of others it means nothing. */
+  /** Records that all records up to `sequence` are durable on `node`. Ignored if the node is not a member. */
   acknowledge(group: number, node: number, sequence: number): void {
     const at = this.find(group, node);
     if (at < 0 || sequence <= this.durable[at]) return;
@@ -99,19 +99,19 @@ export class CommitTracker {
     if (sequence > this.committed[group]) this.advance(group);
   }
 
-  /** A member has lost what it had. What is committed stays so: it was, when it counted. */
+  /** Resets the progress of a member that lost its data. Committed records stay committed. */
   forget(group: number, node: number): void {
     const at = this.find(group, node);
     if (at >= 0) this.durable[at] = 0;
   }
 
-  /** Up to which record all owners have the log; never further than it is committed. */
+  /** Returns the last sequence that is durable on all owners, but at most the committed sequence. */
   atAll(group: number): number {
     const owners = this.sort(group, OWNER, NOBODY);
     return owners === 0 ? 0 : Math.min(this.committed[group], this.sorted[owners - 1]);
   }
 
-  /** Up to which record so many owners other than this node have the log. */
+  /** Returns the last sequence that is durable on `count` owners other than this node. */
   atReplicas(group: number, count: number): number {
     return count > this.sort(group, OWNER, this.self) ? 0 : this.sorted[count - 1];
   }
@@ -123,12 +123,12 @@ export class CommitTracker {
     return count;
   }
 
-  /** Whether the member has the record. */
+  /** Whether the record is durable on the member. */
   isAt(group: number, node: number, sequence: number): boolean {
     return this.durableAt(group, node) >= sequence;
   }
 
-  /** Owners that have the record, or those of them that are not this node. */
+  /** Counts the owners on which the record is durable. Includes this node only if `isSelfCounted`. */
   ownersWith(group: number, sequence: number, isSelfCounted: boolean): number {
     let count = 0;
     const end = group * MEMBERS + this.memberCounts[group];
@@ -139,7 +139,7 @@ export class CommitTracker {
     return count;
   }
 
-  /** Groups in which any member has got further since the last call. */
+  /** Returns the groups in which a member has advanced, or that were configured, since the last call. */
   takeTouched(): readonly number[] {
     const { touched } = this;
     if (touched.length === 0) return NO_GROUPS;

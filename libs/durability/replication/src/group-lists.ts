@@ -1,6 +1,6 @@
 /**
- * Which groups each unacknowledged frame is about, with a number per group: a queue of short lists in two rings that grow and
- * are used again. The primary keeps the last sequence of each group, the replica the epoch.
+ * The groups of each unacknowledged frame, with one number per group. It is a queue of short lists, stored in two
+ * reusable ring buffers that grow on demand. The primary stores each group's last sequence, the replica its epoch.
  */
 const FIRST_ENTRIES = 1024;
 const FIRST_LISTS = 64;
@@ -23,7 +23,7 @@ export class GroupLists {
     this.noted = new Float64Array(groupCount).fill(-1);
   }
 
-  /** Lists that are closed. */
+  /** The number of closed lists. */
   get lists(): number {
     return this.nextList - this.firstList;
   }
@@ -32,7 +32,7 @@ export class GroupLists {
     return this.nextEntry - this.firstEntry;
   }
 
-  /** Entries of the list that is open. */
+  /** The number of entries in the open list. */
   get openLength(): number {
     return this.nextEntry - this.openEntry;
   }
@@ -41,20 +41,20 @@ export class GroupLists {
     return this.noted[group] >= this.openEntry;
   }
 
-  /** The open list has this group, with this number, which replaces an earlier one. */
+  /** Adds the group to the open list with this number, or replaces its number if it is already there. */
   note(group: number, number: number): void {
     if (!this.isNoted(group)) this.add(group);
     this.numbers[this.noted[group] & (this.numbers.length - 1)] = number;
   }
 
-  /** Ends the open list, which may be empty; another one is open from now on. */
+  /** Closes the open list, which may be empty, and opens a new one. */
   close(): void {
     if (this.lists === this.ends.length) this.growLists();
     this.ends[this.nextList++ & (this.ends.length - 1)] = this.nextEntry;
     this.openEntry = this.nextEntry;
   }
 
-  /** Entries of the oldest list. */
+  /** The number of entries in the oldest list. */
   get oldestLength(): number {
     return this.endOf(this.firstList) - this.firstEntry;
   }

@@ -1,6 +1,6 @@
 /**
- * Where the logs of this node's groups end, as arrays by group: the last record that it wrote as a primary or took as a replica,
- * durable or not. One instance serves a node: its links, its intakes, and whoever executes its writes.
+ * The log position of each of this node's groups, in arrays by group: the last record that the node wrote as a primary
+ * or received as a replica, durable or not. A node's links, intakes and write path share one instance.
  */
 import { comparePositions, type Position } from '#libs/durability/ownership';
 import { EpochEnds } from './epoch-ends.js';
@@ -14,13 +14,15 @@ export class GroupPositions {
   readonly epochs: Uint32Array;
   readonly sequences: Float64Array;
   /**
-   * 1 where a copy has begun and not ended: the group has what was copied so far, so it counts as having nothing, though it may
-   * have acknowledged much.
+   * 1 if the group is incomplete, as during a snapshot transfer. It then holds only part of its data and counts as
+   * empty, although it may have acknowledged many records.
    */
   readonly incomplete: Uint8Array;
-  /** The number of the group's last copy, which is under way or over: whoever began an earlier one has nothing to add to it. */
+  /**
+   * The number of the group's latest snapshot transfer, running or finished. Earlier transfers must add no more data.
+   */
   readonly snapshots: Uint32Array;
-  /** How often this node has given the group up. */
+  /** How many times this node has dropped the group. */
   readonly timesForgotten: Uint32Array;
   /** Of incomplete groups: every log that reaches this position has all that was acknowledged here. */
   private readonly floorEpochs: Uint32Array;
@@ -43,19 +45,19 @@ export class GroupPositions {
     this.sequences[group] = sequence;
   }
 
-  /** To be called before the group's first record of another epoch is entered. */
+  /** Call this before setting the position of the group's first record of a new epoch. */
   endEpoch(group: number): void {
     const last = this.last(group);
     if (last.epoch > 0) this.ends.add(group, last);
   }
 
-  /** The last record of each epoch in the group's log, as far as this process knows them; ascending. */
+  /** Returns the last record of each epoch in the group's log that this process knows of, in ascending order. */
   vector(group: number): readonly Position[] {
     const last = this.last(group);
     return last.epoch === 0 ? [] : [...this.ends.of(group), last];
   }
 
-  /** What the group has is void; a log that reaches this position has all of it. */
+  /** Marks the group as incomplete. A log that reaches the given position contains everything that the group held. */
   void(group: number, epoch: number, sequence: number): void {
     this.snapshots[group]++;
     this.incomplete[group] = 1;
@@ -65,8 +67,9 @@ export class GroupPositions {
   }
 
   /**
-   * A copy as of this position takes the place of what the group has. Nothing of it is acknowledged before it is whole, so the floor does not
-   * rise: candidates would else wait for records that only the copy's source has, which may never return.
+   * Starts replacing the group's data with a snapshot as of `at`. None of the snapshot is acknowledged until it is
+   * complete, so the {@link floor} does not rise. Otherwise candidates would wait for records that exist only on the
+   * snapshot's source, which may never return.
    */
   beginSnapshot(group: number, at: Position): void {
     const before = this.floor(group);
@@ -76,8 +79,8 @@ export class GroupPositions {
   }
 
   /**
-   * The end of the node's log is lost: the group is as it was at some time, and what it acknowledged since is not known. It counts as
-   * having nothing, until it has been copied.
+   * Records that the end of the node's WAL is lost. The group is in some earlier state, and what it acknowledged since
+   * is unknown. It counts as empty until it has received a snapshot.
    */
   lose(group: number): void {
     this.void(group, UNKNOWN_EPOCH, 0);
@@ -87,7 +90,7 @@ export class GroupPositions {
     return this.incomplete[group] === 1 && this.floorEpochs[group] === UNKNOWN_EPOCH;
   }
 
-  /** No other node has the group: what is here is all that there is. */
+  /** Accepts an incomplete group as complete, because no other node holds it. */
   accept(group: number): void {
     this.incomplete[group] = 0;
   }
@@ -97,19 +100,19 @@ export class GroupPositions {
     return this.incomplete.some((isPart, group) => isPart === 1 && this.isLost(group));
   }
 
-  /** What a log must reach to have all that was acknowledged here. */
+  /** Returns the position that a log must reach to contain everything that this node acknowledged. */
   floor(group: number): Position {
     if (this.incomplete[group] === 0) return this.last(group);
     return { epoch: this.floorEpochs[group], sequence: this.floorSequences[group] };
   }
 
-  /** This node has nothing of the partition any more. */
+  /** Drops all groups of a partition that this node no longer holds. */
   forget(partition: number): void {
     const from = partition * GROUPS_PER_PARTITION;
     for (let group = from; group < from + GROUPS_PER_PARTITION; group++) this.forgetGroup(group);
   }
 
-  /** It has others of the partition still. */
+  /** Drops one group and leaves the other groups of its partition unchanged. */
   forgetGroup(group: number): void {
     this.timesForgotten[group]++;
     this.epochs[group] = 0;
@@ -122,7 +125,7 @@ export class GroupPositions {
     return this.epochs[group] === epoch && this.sequences[group] === sequence;
   }
 
-  /** What the group has as a whole; (0, 0) where it is incomplete. */
+  /** Returns the position of the group's last record, or (0, 0) if the group is incomplete. */
   last(group: number): Position {
     if (this.incomplete[group] !== 0) return { epoch: 0, sequence: 0 };
     return { epoch: this.epochs[group], sequence: this.sequences[group] };

@@ -1,12 +1,12 @@
 /**
- * Replication groups: stores of one replication factor share one sequence of events per partition, and one log to follow.
- * A group is numbered partition × 8 + (factor - 1), so that typed arrays hold what is known of all of them.
+ * Replication groups. In each partition, the stores with the same replication factor share one event sequence and one
+ * replicated log. A group's number is partition × 8 + (factor - 1), so that per-group state fits in typed arrays.
  */
 import { REPLICATION_BOUNDS } from './bounds.js';
 
 export const GROUPS_PER_PARTITION = REPLICATION_BOUNDS.maxFactor;
 
-/** No group: what belongs to this node alone, and what is no event of its own. */
+/** The group of records that are local to this node, or are not events in their own right. */
 export const NO_GROUP = -1;
 
 export function groupOf(partition: number, factor: number): number {

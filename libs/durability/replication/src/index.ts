@@ -1,3 +1,7 @@
+/**
+ * Primary-replica replication of event records: both ends of a link, its wire format, catch-up from the backlog, the
+ * WAL or a snapshot, and commit tracking for replies that wait for replicas.
+ */
 export {
   type Acknowledgement,
   decodeAcknowledgement,

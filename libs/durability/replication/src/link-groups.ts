@@ -1,17 +1,17 @@
 /**
- * What a link knows about each group that its replica holds, as arrays by group, and which of them wait for something.
+ * A link's state for each group that its replica holds, in arrays by group, and the sets of groups that are waiting.
  *
- * | state | records of each turn | goes on |
+ * | state | each turn's records | next transition |
  * |---|---|---|
- * | none | not sent | `add` |
- * | live | sent | a refusal |
- * | resuming | not sent | with the next turn: live, from this node's last record on |
- * | behind | not sent | when its turn comes to read the log |
- * | tail | held back while the log is read | live, or outdated |
- * | outdated | not sent | when its turn comes to be copied |
- * | copying | sent | live |
- * | paused | not sent | resuming, after a while |
- * | sealed | not sent | `add` under a later epoch |
+ * | none | not sent | on `add` |
+ * | live | sent | on a refusal |
+ * | resuming | not sent | to live in the next turn, from this node's last record |
+ * | behind | not sent | when its tail read can start |
+ * | tail | held back while the log is read | to live or outdated |
+ * | outdated | not sent | when its snapshot transfer can start |
+ * | copying | sent | to live when the snapshot transfer ends |
+ * | paused | not sent | to resuming after a delay |
+ * | sealed | not sent | on `add` with a later epoch |
  */
 import type { Position } from '#libs/durability/ownership';
 

@@ -1,33 +1,36 @@
 /**
- * What a link asks of the primary's host. Nothing of it calls the link back before it has returned.
- * `OwnershipNode` of libs/durability/ownership fits {@link PrimaryOwnership} where it counts by group.
+ * The interfaces that a link needs from the primary's host. No method calls back into the link before it returns.
+ * `OwnershipNode` of libs/durability/ownership satisfies {@link PrimaryOwnership} if it is indexed by group.
  */
 import type { Position } from '#libs/durability/ownership';
 import type { Frame } from '#libs/protocol/wire';
 
 export interface PrimaryOwnership {
-  /** A replica has promised something by acknowledging what was sent at `sentAtMs`. */
+  /** A replica has acknowledged what was sent at `sentAtMs`, which counts as its promise for this epoch. */
   onAcknowledged(group: number, epoch: number, owner: string, sentAtMs: number, nowMs: number): void;
-  /** A replica takes nothing of the group, since it has sealed a later epoch. */
+  /** A replica refuses the group because it has sealed a later epoch. */
   onRefused(group: number, sealedEpoch: number): void;
 }
 
-/** Records of the group from the one behind `after` on, as many as `maxBytes` hold, and one at least. */
+/** A request for a group's records after `after`, up to `maxBytes` but at least one. */
 export interface TailRead {
   readonly group: number;
   readonly after: Position;
   readonly maxBytes: number;
-  /** Comes back with the answer. */
+  /** The request id, which is passed back with the results. */
   readonly request: number;
 }
 
 /**
- * How a read of the log ended: with what {@link ReplicationLink.onTailRecords} was given, maybe nothing; or the log does not
- * reach back so far; or the replica's last record is none of this log's.
+ * The result of a tail read.
+ *
+ * - `read`: the records, possibly none, were passed to {@link ReplicationLink.onTailRecords}.
+ * - `gone`: the log does not reach back that far.
+ * - `divergent`: the replica's last record is not in this log.
  */
 export type TailOutcome = 'read' | 'gone' | 'divergent';
 
-/** Gets records of one group, without a gap, which happened at one time. Nothing of the buffer may be kept. */
+/** Receives contiguous records of one group that share one timestamp. Do not keep any part of the buffer. */
 export type TailVisitor = (
   records: Uint8Array,
   offset: number,
@@ -36,45 +39,46 @@ export type TailVisitor = (
   logical: number,
 ) => void;
 
-/** Where the records of a group begin that are asked for by time. */
+/** The start of a group's records, as found by a lookup by time. */
 export interface TailStart {
-  /** The record before them. */
+  /** The position just before the first of those records. */
   readonly after: Position;
-  /** Everything of the group that happened later is there; 0 for all that was asked for. */
+  /** All of the group's records later than this time are available. 0 if all requested records are. */
   readonly wholeFromMs: number;
 }
 
-/** The same as the log on disk knows it: it may have no record of the group, since that time. */
+/** A {@link TailStart} from the WAL. `after` is undefined if the WAL has no record of the group since that time. */
 export type LoggedStart = TailStart | { readonly after: undefined; readonly wholeFromMs: number };
 
 export interface PrimaryHost {
-  /** Puts a frame on the bus, in order; it may get lost. Frames above one message go in parts. */
+  /** Sends a frame on the bus, in order. It may be lost. A frame that exceeds one message is sent in parts. */
   send(frame: Frame): void;
-  /** Answered by any number of `onTailRecords` and one `onTailEnd`, never before this has returned. */
+  /** Starts a tail read. The host calls `onTailRecords` any number of times, then `onTailEnd`, after this returns. */
   readTail(read: TailRead): void;
-  /** The group's entries are to be copied, from the first on. */
+  /** Starts a snapshot of the group, from its first entry. */
   beginSnapshot(group: number): void;
   /**
-   * The next records of the copy, as the entries are now, valid until the next call; undefined when all were given. Asked
-   * within `endTurn` alone, when the turn's own records have left: so that each chunk is as later than all that was sent before.
+   * Returns the snapshot's next records, which reflect the current entries, or undefined at the end. They are valid
+   * until the next call. Called only within `endTurn`, after the turn's own records have been sent, so that each chunk
+   * is at least as recent as everything sent before it.
    */
   nextChunk(group: number): Uint8Array | undefined;
-  /** The copy is complete, or given up. */
+  /** The snapshot transfer has completed or was aborted. */
   endSnapshot(group: number): void;
   /** All records of the group up to this one are durable at the replica. */
   onAcknowledged(group: number, sequence: number): void;
-  /** The replica begins anew with a copy: what it acknowledged of the group does not count any more. */
+  /** The replica restarts from a snapshot, so its earlier acknowledgements of the group no longer count. */
   onForgotten(group: number): void;
   /**
-   * Whether a copy may replace what the replica has of the group, since its log does not lead to this one's; `last`: its last record. Where
-   * not, it is asked about again after a pause.
+   * Whether a snapshot may replace the replica's data of the group, when its log cannot be continued from this one.
+   * `last` is the replica's last record. If the result is false, the link tries again after a pause.
    */
   mayReplace(group: number, last: Position): boolean;
-  /** The replica's last record of the group is none of this log's; a copy follows. */
+  /** The replica's last record of the group is not in this log. A snapshot follows if {@link mayReplace} allows. */
   onDivergent(group: number, last: Position): void;
 }
 
-/** How much catching up may send, over all links of a node. */
+/** The rate limit for catch-up traffic, shared by all links of a node. */
 export interface CatchUpBudget {
   readonly isOpen: boolean;
   spend(bytes: number): void;

@@ -1,8 +1,8 @@
 import { type EventReader, roleOfKind } from '#libs/data/events';
 
 /**
- * Where the records between `start` and `end` that `maxBytes` hold come to their end; `takesOne`: behind one of them at least. What is noted
- * of an event stays with it, however long it is.
+ * Returns the end offset of the records between `start` and `end` that fit in `maxBytes`. With `takesOne`, at least one
+ * record is included. A change note always stays with its event, regardless of its size.
  */
 export function endOfFitting(
   events: EventReader,

@@ -1,6 +1,7 @@
 /**
- * Batches of event records as runs: neighbours of one group and epoch whose sequences follow each other. Links decide by run
- * what they send, replicas what they take, and neither looks at the records again. Struct of arrays, reset and reused.
+ * Splits batches of event records into runs: adjacent records of one group and epoch with consecutive sequences. Links
+ * decide per run what to send, and replicas what to accept, without parsing the records again. The state is a struct of
+ * arrays that is reset and reused.
  */
 import { EventReader, readEpochStarted, roleOfKind } from '#libs/data/events';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
@@ -17,23 +18,23 @@ export class RecordRuns {
   buffer: Uint8Array = new Uint8Array(0);
   count = 0;
   batchCount = 0;
-  /** Per run; {@link NO_GROUP} for records that are not replicated. */
+  /** This array and the following ones are indexed by run. The group is {@link NO_GROUP} for unreplicated records. */
   groups = new Int32Array(FIRST_RUNS);
   epochs = new Uint32Array(FIRST_RUNS);
   firsts = new Float64Array(FIRST_RUNS);
   lasts = new Float64Array(FIRST_RUNS);
   offsets = new Uint32Array(FIRST_RUNS);
   ends = new Uint32Array(FIRST_RUNS);
-  /** Where the run begins with an EpochStarted: the record before it. Its epoch is -1 elsewhere. */
+  /** If the run starts with an EpochStarted, the position of the record before it. Otherwise the epoch is -1. */
   previousEpochs = new Float64Array(FIRST_RUNS);
   previousSequences = new Float64Array(FIRST_RUNS);
-  /** Per batch. */
+  /** This array and the following ones are indexed by batch. */
   firstRuns = new Uint32Array(FIRST_BATCHES);
   wallMs = new Float64Array(FIRST_BATCHES);
   logicals = new Uint16Array(FIRST_BATCHES);
   private readonly reader = new EventReader();
 
-  /** A run is as long as a frame may be, unless it is one record. */
+  /** `maxRunBytes` limits a run to what fits in a frame, unless the run is a single record. */
   constructor(
     private readonly partitionCount: number,
     private readonly maxRunBytes: number = REPLICATION_BOUNDS.frameRecordBytes,
@@ -45,7 +46,7 @@ export class RecordRuns {
     this.batchCount = 0;
   }
 
-  /** Adds what happened at one time. Throws DecodeError where it is not well-formed; what was added then means nothing. */
+  /** Adds records that share one timestamp. Throws DecodeError if they are malformed; the runs are then invalid. */
   addBatch(offset: number, length: number, wallMs: number, logical: number): void {
     if (this.batchCount === this.firstRuns.length) this.growBatches();
     const batch = this.batchCount++;
@@ -57,12 +58,12 @@ export class RecordRuns {
     while (reader.advance()) if (this.count === this.firstRuns[batch] || !this.extend()) this.addRun();
   }
 
-  /** Where the runs of a batch end. */
+  /** Returns the index after the batch's last run. */
   endOf(batch: number): number {
     return batch + 1 < this.batchCount ? this.firstRuns[batch + 1] : this.count;
   }
 
-  /** Where the record of this sequence begins, which lies in the run. */
+  /** Returns the offset of the record with this sequence, which must be in the run. */
   offsetOf(run: number, sequence: number): number {
     const { reader } = this;
     reader.open(this.buffer, this.offsets[run], this.ends[run] - this.offsets[run]);
@@ -70,12 +71,12 @@ export class RecordRuns {
     return reader.recordOffset;
   }
 
-  /** The epoch of the record before the run: its own, unless it begins one. */
+  /** Returns the epoch of the record before the run. It is the run's own epoch, unless the run starts an epoch. */
   epochBefore(run: number): number {
     return this.previousEpochs[run] < 0 ? this.epochs[run] : this.previousEpochs[run];
   }
 
-  /** Whether the run goes on behind the last record of its group. */
+  /** Whether the run directly follows the last record of its group. */
   follows(run: number, lasts: GroupPositions): boolean {
     return lasts.isAt(this.groups[run], this.epochBefore(run), this.firsts[run] - 1);
   }

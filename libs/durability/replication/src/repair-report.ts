@@ -1,10 +1,25 @@
 /**
- * How far a storage node's comparison of copies is, and the question for it, as frames: gateways ask, and may have a pass begin.
+ * The frames with which a gateway queries a storage node's anti-entropy repair, and optionally starts a pass.
  *
- * REPAIR: 10: format version u8; 11: what to do u8, see {@link REPAIR_ACTIONS}; 12: store id u16, of `beginStore` alone.
+ * REPAIR (request):
  *
- * REPAIRING: 10: format version u8; 11: flags u8 (1: a pass is under way, 2: it is about one store); 12: that store's id u16; 14: passes
- * since the start u32; 18: shards of the pass, and how many of them are done, u32 each; 26: the figures of the pass, 64 bits each.
+ * | offset | field |
+ * |---|---|
+ * | 10 | format version u8 |
+ * | 11 | action u8, see {@link REPAIR_ACTIONS} |
+ * | 12 | store id u16, used only by `beginStore` |
+ *
+ * REPAIRING (report):
+ *
+ * | offset | field |
+ * |---|---|
+ * | 10 | format version u8 |
+ * | 11 | flags u8: 1 a pass is running; 2 the pass covers one store |
+ * | 12 | id of that store u16 |
+ * | 14 | passes since the node started u32 |
+ * | 18 | shards in the pass u32 |
+ * | 22 | shards done u32 |
+ * | 26 | counters of the pass, u64 each: compared, different, healed, unhealed, skipped shards |
  */
 import { DecodeError } from '#libs/foundation/kernel';
 import { beginMessage, endMessage, expectEnd, FRAME_TYPES, openMessage } from '#libs/protocol/wire';
@@ -13,16 +28,16 @@ const WHAT = 'a message about repair';
 const REPAIR_ACTIONS = { check: 0, begin: 1, beginStore: 2 } as const;
 const FLAGS = { running: 1, oneStore: 2 } as const;
 
-/** What comparing copies has come to, in entries. */
+/** The counters of a repair pass. All but `skippedShards` count entries. */
 export interface RepairFigures {
-  /** That were compared with the copies of all other owners. */
+  /** Entries compared with those of all other owners. */
   compared: number;
-  /** That were not the same everywhere. */
+  /** Entries that differed between owners. */
   different: number;
   healed: number;
-  /** That could not be healed: people have been told. */
+  /** Entries that could not be repaired. They have been reported to operators. */
   unhealed: number;
-  /** Shards that were left for the next pass, since an owner was away, or did not follow. */
+  /** Shards left for the next pass, because an owner was unavailable or not keeping up. */
   skippedShards: number;
 }
 
@@ -36,17 +51,17 @@ export function addFigures(to: RepairFigures, figures: RepairFigures): void {
   for (const name of FIGURES) to[name] += figures[name];
 }
 
-/** `begin` says which store is to be compared, `all` of them, or that a pass that is under way is only looked at. */
+/** A repair request. `begin` is the id of the store to repair, `all` for all stores, or `nothing` for a report only. */
 export interface RepairAsked {
   readonly begin: 'nothing' | 'all' | number;
 }
 
-/** The pass that is under way, or the last one. */
+/** The status of the running repair pass, or of the last one. */
 export interface RepairReport {
   readonly isRunning: boolean;
-  /** Undefined where it is about all stores. */
+  /** Undefined if the pass covers all stores. */
   readonly storeId: number | undefined;
-  /** How many there have been; 0: none yet. */
+  /** The number of passes so far. 0 if there has been none. */
   readonly passes: number;
   readonly shards: number;
   readonly shardsDone: number;

@@ -1,11 +1,11 @@
 /**
- * A replica's end of the link from one primary node: takes frames in order and whole, and answers once a turn, after what it
- * answers for is durable and ownership has agreed to each of its groups.
+ * The replica's end of the link from one primary node. It accepts whole frames in order and acknowledges at most once
+ * per turn. A frame is acknowledged as durable only after ownership has also agreed for each of its groups.
  *
- * - Frames are counted per life of the link; an early one is dropped and what is missing asked for.
- * - Each frame that is taken is a {@link ticket}. The host tells by {@link onDurable} up to which one everything that was taken
- *   before, through whichever intake, is durable.
- * - An acknowledgement carries every refusal that it might seem to contradict, until the primary has heard of it.
+ * - Frames are numbered per link incarnation. A frame that arrives early is dropped, and a resend is requested.
+ * - Each accepted frame gets a {@link ticket}. The host calls {@link onDurable} with the ticket up to which everything
+ *   accepted, through any intake, is durable.
+ * - An acknowledgement repeats every refusal that it might seem to contradict, until the primary has confirmed it.
  */
 import { ByteWriter, FormerIncarnations, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { encodeAcknowledgement, REFUSAL_REASONS, type RefusalReason } from './acknowledgement.js';
@@ -17,7 +17,7 @@ import { REPLICATE_KINDS } from './replicate-format.js';
 import { ReplicateReader } from './replicate-reader.js';
 
 export interface IntakeOptions {
-  /** A random number below 2^32, another one in each process. */
+  /** A random number below 2^32 that differs in each process. */
   readonly nonce: number;
   readonly positions: GroupPositions;
   readonly ownership: ReplicaOwnership;
@@ -29,13 +29,13 @@ export interface IntakeOptions {
 const LAST_SESSION = 0xffff_ffff;
 
 export class ReplicaIntake {
-  /** Frames taken so far; see {@link onDurable}. */
+  /** The number of frames accepted so far. See {@link onDurable}. */
   ticket = 0;
   framesDuplicate = 0;
   framesEarly = 0;
-  /** Frames of a life of the link that is no more, or that this replica has forgotten. */
+  /** Frames of a link incarnation that has ended, or that this replica no longer knows. */
   framesStray = 0;
-  /** Frames that had to wait for a seal, and come again. */
+  /** Frames dropped because a seal was not saved yet or the intake was full. The primary resends them. */
   framesHeldBack = 0;
   framesOfUnknownFormat = 0;
   private readonly host: ReplicaHost;
@@ -77,7 +77,7 @@ export class ReplicaIntake {
     this.reader = new ReplicateReader(positions.partitionCount);
   }
 
-  /** A frame from the primary. Throws DecodeError where it is not well-formed; then nothing of it was taken. */
+  /** Handles a frame from the primary. Throws DecodeError if it is malformed, in which case none of it is applied. */
   receive(message: Uint8Array, nowMs: number): void {
     if (!this.open(message)) return;
     const { sequence, heard, kind } = this.reader;
@@ -93,12 +93,15 @@ export class ReplicaIntake {
     } else this.take(message);
   }
 
-  /** Everything is durable that had been taken when {@link ticket} was this. */
+  /** Reports that everything accepted up to this value of {@link ticket} is durable. */
   onDurable(ticket: number): void {
     this.durable = Math.max(this.durable, Math.min(ticket - this.ticketBase, this.received));
   }
 
-  /** Seals are saved, maybe those that a frame waits for: it is asked for once, since a second question would count as a repetition. */
+  /**
+   * Call this when seals have been saved. If a frame was waiting for them, it is requested again, but only once,
+   * because a second request would count as a repetition.
+   */
   onSealsSaved(nowMs: number): void {
     if (!this.isHeldBack || this.taker.isWaiting) return;
     this.isHeldBack = false;
@@ -106,8 +109,8 @@ export class ReplicaIntake {
   }
 
   /**
-   * The host cannot take more of a group, from within its `take` or `takeSnapshotRecords`: what it has of the group is of no use now, and
-   * will be copied again.
+   * Refuses further records of a group. The host calls this from within its `take` or `takeSnapshotRecords`. The
+   * group's data becomes incomplete, and a new snapshot will replace it.
    */
   refuse(group: number, reason: RefusalReason): void {
     const { epoch, sequence } = this.positions.floor(group);
@@ -115,7 +118,7 @@ export class ReplicaIntake {
     this.taker.refuse(group, reason);
   }
 
-  /** Answers where there is something to say. */
+  /** Sends an acknowledgement if one is due. */
   endTurn(nowMs: number): void {
     if (this.incarnation === undefined) return;
     this.agree(nowMs);

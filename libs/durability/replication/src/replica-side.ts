@@ -1,34 +1,35 @@
 /**
- * What an intake asks of the replica's host. Nothing of it calls the intake back before it has returned, but for
- * `ReplicaIntake.refuse`. `OwnershipNode` of libs/durability/ownership fits {@link ReplicaOwnership} where it counts by group.
+ * The interfaces that an intake needs from the replica's host. No method calls back into the intake before it returns,
+ * except through `ReplicaIntake.refuse`. `OwnershipNode` of libs/durability/ownership satisfies
+ * {@link ReplicaOwnership} if it is indexed by group.
  */
 import type { GrantVerdict } from '#libs/durability/ownership';
 import type { RefusalReason } from './acknowledgement.js';
 
 export interface ReplicaOwnership {
-  /** Whether a record that the primary of this epoch has sent may be taken; `unsaved`: not yet. */
+  /** Decides whether a record from the primary of this epoch may be accepted. `unsaved` means not yet. */
   admits(group: number, epoch: number): GrantVerdict;
-  /** Asked when what was taken is durable and its acknowledgement is about to leave; `granted` makes it a promise. */
+  /** Called when accepted records are durable, just before they are acknowledged. `granted` makes that a promise. */
   acknowledge(group: number, epoch: number, nowMs: number): GrantVerdict;
-  /** Nothing below this epoch is taken. */
+  /** Returns the group's sealed epoch. Records from primaries of earlier epochs are refused. */
   sealedEpoch(group: number): number;
 }
 
 export interface ReplicaHost {
-  /** Whether more should be held back than what happens anyway. */
+  /** Whether the replica is under memory pressure, so that the primary should pause catch-up. Live records continue. */
   readonly isPressed: boolean;
-  /** Puts an answer on the bus; it may get lost. It does not go in parts. */
+  /** Sends an acknowledgement on the bus. It may be lost, and is never sent in parts. */
   send(frame: Uint8Array): void;
-  /** Why nothing of the group is taken here: no owner, no room; undefined where it is. */
+  /** Returns why this node refuses the group (not an owner, out of memory), or undefined if it accepts the group. */
   refusalOf(group: number): RefusalReason | undefined;
   /**
-   * Whole records of any groups, in order, which happened at this time: they go into the log and to the engines. Their positions
-   * are entered already.
+   * Logs and applies whole records of any groups, in order, that share this timestamp. The group positions already
+   * include them.
    */
   take(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void;
-  /** What the group has here is no more; entries are copied, and later records taken, as of this position. */
+  /** Discards the group's data. A snapshot as of this position follows, along with the records after that position. */
   beginSnapshot(group: number, epoch: number, sequence: number): void;
-  /** Entries of the group, as records of its partition. */
+  /** Receives snapshot entries of the group, encoded as records of its partition. */
   takeSnapshotRecords(
     group: number,
     records: Uint8Array,
@@ -37,6 +38,6 @@ export interface ReplicaHost {
     wallMs: number,
     logical: number,
   ): void;
-  /** The group has all up to this position. */
+  /** The snapshot is complete: the group has everything up to this position. */
   endSnapshot(group: number, epoch: number, sequence: number): void;
 }

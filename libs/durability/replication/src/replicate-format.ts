@@ -1,26 +1,36 @@
 /**
- * REPLICATE frames, from a primary to a replica and back. Every kind begins alike:
+ * The format of REPLICATE frames, which travel between a primary and a replica. All kinds start with the link header:
  *
  * | offset | field |
  * |---|---|
  * | 10 | format version u8 |
  * | 11 | kind u8, see {@link REPLICATE_KINDS} |
- * | 12 | link's incarnation u32, drawn by the primary for each link |
- * | 16 | generation u32: how often that process has begun the link anew |
- * | 20 | session u32, drawn by the replica for this life of the link; 0 in POKE before the replica has said it |
+ * | 12 | incarnation u32, chosen at random by the primary for each link |
+ * | 16 | generation u32, incremented each time that process restarts the link |
+ * | 20 | session u32, chosen by the replica for this link incarnation; 0 in POKE until the replica has sent it |
  *
- * and all but ACKNOWLEDGED, which acknowledgement.ts describes, go on:
+ * ACKNOWLEDGED is described in acknowledgement.ts. All other kinds continue with:
  *
  * | offset | field |
  * |---|---|
- * | 24 | sequence of the frame 64 bits, from 1 in each generation; in POKE, which has none of its own, the last one sent |
- * | 32 | heard 64 bits: the primary knows what the replica said about frames up to this one |
- * | 40 | content |
+ * | 24 | frame sequence u64, from 1 in each generation; POKE has none and carries the last one sent |
+ * | 32 | heard u64: the primary has received the replica's responses to the frames up to this one |
+ * | 40 | body |
  *
- * Contents. RECORDS: batches, each: time 64 bits (a hybrid logical clock: wall ms above 16 logical bits), bytes of the
- * records u32, records. RESUME: count u16, then per group partition u16, factor u8, epoch u32 of the primary, epoch u32 and
- * sequence 64 bits of the record after which others follow. COPY_BEGIN and COPY_END: one such group, without count.
- * COPY_RECORDS: partition u16, factor u8, batches. POKE: none.
+ * | kind | body |
+ * |---|---|
+ * | RECORDS | batches |
+ * | RESUME | count u16, then that many group positions |
+ * | COPY_BEGIN, COPY_END | one group position |
+ * | COPY_RECORDS | partition u16, factor u8, batches |
+ * | POKE | empty |
+ *
+ * | element | fields |
+ * |---|---|
+ * | batch | time u64 (hybrid logical clock: wall ms above 16 logical bits), size of the records u32, records |
+ * | group position | partition u16, factor u8, primary's epoch u32, epoch u32, sequence u64 |
+ *
+ * The last two fields of a group position identify the record after which replication continues.
  */
 import { FRAME_TYPES, writeFrameHeader } from '#libs/protocol/wire';
 
@@ -44,8 +54,9 @@ export const BATCH_HEADER_BYTES = 12;
 export const GROUP_BYTES = 3;
 
 /**
- * One life of a link: nothing of an earlier one means anything in it. Each side has put a number of its own into it before the
- * first frame is taken, so that what is late from a process that is no more is told from what is new (as TCP's handshake does).
+ * Identifies one incarnation of a link. Frames of an earlier incarnation have no effect in it. Each side contributes a
+ * number before the first frame is accepted, as in TCP's handshake, so that delayed frames of a dead process can be
+ * distinguished from new ones.
  */
 export interface LinkIncarnation {
   readonly incarnation: number;

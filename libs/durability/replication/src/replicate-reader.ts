@@ -1,6 +1,6 @@
 /**
- * Reads REPLICATE frames that anybody may have sent. One instance serves all frames; every length is checked against what is
- * there. What a batch's records say is not looked at here, see record-runs.ts.
+ * Parses untrusted REPLICATE frames. One instance is reused for all frames, and every length is checked against the
+ * available bytes. The records inside a batch are not parsed here; see record-runs.ts.
  */
 import { ByteReader, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, readFrameType } from '#libs/protocol/wire';
@@ -26,13 +26,15 @@ export class ReplicateReader {
   session = 0;
   sequence = 0;
   heard = 0;
-  /** Of RESUME, COPY_BEGIN and COPY_END, the group that {@link nextGroup} has read; of COPY_RECORDS, its group. */
+  /**
+   * For RESUME, COPY_BEGIN and COPY_END, the group that {@link nextGroup} read. For COPY_RECORDS, the frame's group.
+   */
   group = 0;
-  /** Of the primary. */
+  /** The primary's epoch. */
   epoch = 0;
   afterEpoch = 0;
   afterSequence = 0;
-  /** Of the batch that {@link nextBatch} has read. */
+  /** This field and the following ones describe the batch that {@link nextBatch} read. */
   wallMs = 0;
   logical = 0;
   recordsOffset = 0;
@@ -62,7 +64,7 @@ export class ReplicateReader {
     if (kind === REPLICATE_KINDS.poke) this.expectEnd();
   }
 
-  /** Moves to the next group and its position; false at the end. */
+  /** Reads the next group and its position. Returns false at the end. */
   nextGroup(): boolean {
     if (this.groupsLeft === 0) {
       this.expectEnd();
@@ -79,7 +81,7 @@ export class ReplicateReader {
     return true;
   }
 
-  /** Moves to the next batch; false at the end. */
+  /** Reads the next batch. Returns false at the end. */
   nextBatch(): boolean {
     const { fields } = this;
     if (fields.remaining === 0) return false;

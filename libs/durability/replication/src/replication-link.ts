@@ -1,9 +1,10 @@
 /**
- * A primary's way to one replica: each turn one frame with the records of the groups which that replica holds. What was sent
- * waits until it is acknowledged, and what was lost is sent again; a replica that lacks more than the window remembers gets
- * it from the log, or a copy (catch-up.ts). The source of all events of one node for one other, whatever groups they share.
+ * The primary's end of the link to one replica. Each turn, it sends one frame with the records of the groups that the
+ * replica holds. Frames are kept until they are acknowledged, and lost frames are resent. A replica that is further
+ * behind than the window reaches catches up from the log or from a snapshot (catch-up.ts).
  *
- * (One link per group, as Raft groups have, would cost a frame, a window and a timer for each of thousands.)
+ * One link carries all events from one node to another, for all groups that they share. A link per group, as in Raft,
+ * would need a frame, a window and a timer for each of thousands of groups.
  */
 import { assert } from '#libs/foundation/kernel';
 import { decodeAcknowledgement } from './acknowledgement.js';
@@ -25,9 +26,9 @@ import { REPLICATE_KINDS } from './replicate-format.js';
 import { TurnShipper } from './turn-shipper.js';
 
 export interface LinkOptions {
-  /** The replica's node id, as ownership knows it. */
+  /** The replica's node id, as used by the ownership protocol. */
   readonly peer: string;
-  /** A random number below 2^32 that tells this process from others of its node. */
+  /** A random number below 2^32 that distinguishes this process from other processes of the same node. */
   readonly incarnation: number;
   readonly positions: GroupPositions;
   readonly host: PrimaryHost;
@@ -42,10 +43,10 @@ export interface LinkOptions {
 const SLOWEST_BYTES_PER_MS = 16 * 1024;
 
 export class ReplicationLink {
-  /** How often the window was too small, and how often the replica had forgotten the link. */
+  /** How often the window overflowed (`overruns`), and how often the replica had lost the link's state (`resets`). */
   overruns = 0;
   resets = 0;
-  /** Frames that were missing at the replica, so often it asked for them. */
+  /** The number of frames resent at the replica's request, counting each resend. */
   resends = 0;
   private readonly positions: GroupPositions;
   /** By group, how often this node had given it up when it was added. */
@@ -84,22 +85,22 @@ export class ReplicationLink {
     this.pokePauseMs = times.pokeMs;
   }
 
-  /** Whether the replica answers, so that events are on their way. */
+  /** Whether the replica has completed the handshake, so that events are being sent. */
   get isOpen(): boolean {
     return this.stream.isOpen;
   }
 
-  /** The replica is short of memory: what is sent adds to it. */
+  /** Whether the replica reports memory pressure, which further data would increase. */
   get isPressed(): boolean {
     return this.catchUp.isPressed;
   }
 
-  /** Whether another turn should follow soon, although nothing may happen in it. */
+  /** Whether the link needs another turn soon, even one without events. */
   get wantsTurn(): boolean {
     return this.isOpen && (this.groups.resuming.size > 0 || this.catchUp.canResume);
   }
 
-  /** Frames that are not acknowledged. */
+  /** The number of unacknowledged frames. */
   get lagFrames(): number {
     return this.stream.window.count;
   }
@@ -108,27 +109,27 @@ export class ReplicationLink {
     return this.stream.window.bytes + this.stream.window.largeBytes;
   }
 
-  /** The last frame that there is, counted over all of the link's lives. */
+  /** The number of the latest frame, counted across all incarnations of the link. */
   get lastFrame(): number {
     return this.stream.lastFrame;
   }
 
-  /** Whether the replica has taken everything up to this frame. */
+  /** Whether the replica has acknowledged everything up to this frame and no group needs to catch up. */
   hasTaken(frame: number): boolean {
     return this.isOpen && this.lackingGroups === 0 && this.stream.lastAcknowledged >= frame;
   }
 
-  /** How long ago the oldest frame was sent that is not acknowledged; 0 where all are. Groups that lack more do not show. */
+  /** Returns the age of the oldest unacknowledged frame, or 0 if there is none. Ignores groups that must catch up. */
   lagMs(nowMs: number): number {
     return this.lagFrames === 0 ? 0 : nowMs - this.stream.window.oldestSentAtMs;
   }
 
-  /** How long the replica takes to acknowledge, as a moving average. */
+  /** The moving average of the replica's acknowledgement latency. */
   get delayMs(): number {
     return this.answers.delayMs;
   }
 
-  /** Groups whose replica does not get what happens now. */
+  /** The number of groups that are not live on the replica, for example because they are catching up. */
   get lackingGroups(): number {
     return this.groups.lacking;
   }
@@ -141,7 +142,7 @@ export class ReplicationLink {
     return this.stream.bytesSent;
   }
 
-  /** Sent of the group by its last tail or copy since it was added, without what happened meanwhile. */
+  /** Returns the bytes sent by the group's latest tail or snapshot transfer since `add`, excluding live records. */
   caughtUpBytes(group: number): number {
     return this.groups.caughtUpBytes[group];
   }
@@ -154,17 +155,17 @@ export class ReplicationLink {
     return this.catchUp.snapshotsBegun;
   }
 
-  /** Whether the replica has said that it has what the primary had, and gets what happens. */
+  /** Whether the replica has confirmed that it caught up on the group, and receives its live records. */
   hasCaughtUp(group: number): boolean {
     return this.groups.states[group] === LINK_STATES.live && this.groups.countsFrom[group] < this.stream.window.first;
   }
 
-  /** Whether the link has anything to do with the group. */
+  /** Whether the group has been added to this link. */
   has(group: number): boolean {
     return this.groups.states[group] !== LINK_STATES.none;
   }
 
-  /** Whether the replica gets the group's records under this epoch, or will before long. */
+  /** Whether the replica receives the group's records under this epoch, or soon will. */
   isBringing(group: number, epoch: number): boolean {
     return this.has(group) && this.groups.states[group] !== LINK_STATES.sealed && this.groups.epochs[group] === epoch;
   }
@@ -174,8 +175,9 @@ export class ReplicationLink {
   }
 
   /**
-   * This node is primary of the group under this epoch, and the replica one of its owners. `epoch-start`: the group's next record
-   * is the EpochStarted, which says itself where it belongs. `now`: the epoch has begun already.
+   * Adds a group of which this node is the primary under `epoch` and the replica is an owner. `since` is `epoch-start`
+   * if the group's next record is the EpochStarted, which names its own predecessor, or `now` if the epoch has already
+   * started.
    */
   add(group: number, epoch: number, since: 'epoch-start' | 'now'): void {
     assert(
@@ -190,25 +192,30 @@ export class ReplicationLink {
     else this.groups.setResuming(group);
   }
 
-  /** The replica is asked anew where it stands, unless it has got records of a later epoch meanwhile, which another node begins. */
+  /**
+   * Checks the replica's position in the group again. Does nothing unless the link still has the group under `epoch`,
+   * because the replica may since have received records of a later epoch that another node started.
+   */
   askAnew(group: number, epoch: number): void {
     if (this.has(group) && this.groups.epochs[group] === epoch) this.add(group, epoch, 'now');
   }
 
-  /** The replica is none any more, or this node no primary. */
+  /** Removes a group, because the peer is no longer its replica or this node is no longer its primary. */
   remove(group: number): void {
     this.catchUp.cancel(group);
     this.groups.setNone(group);
   }
 
-  /** What the replica has of the group is wrong, although it has all records: it gets the entries once more. */
+  /** Sends a new snapshot to a replica that has all of the group's records but whose data is wrong. */
   resendSnapshot(group: number): void {
     if (!this.hasCaughtUp(group)) return;
     this.catchUp.cancel(group);
     this.groups.setOutdated(group);
   }
 
-  /** What this turn has brought, maybe nothing; one batch, whose time goes for what is copied too. */
+  /**
+   * Sends the turn's records, if any, and advances catch-up. `turn` is one batch. Snapshot chunks also use its time.
+   */
   endTurn(turn: RecordRuns, nowMs: number): void {
     if (!this.isOpen) return;
     const { window } = this.stream;
@@ -220,7 +227,7 @@ export class ReplicationLink {
     this.finish(nowMs);
   }
 
-  /** A frame from the replica. Throws DecodeError where it is not well-formed. */
+  /** Handles a frame from the replica. Throws DecodeError if it is malformed. */
   receive(message: Uint8Array, nowMs: number): void {
     const acknowledgement = decodeAcknowledgement(message, this.positions.partitionCount);
     const { linkIncarnation, window } = this.stream;
@@ -245,7 +252,7 @@ export class ReplicationLink {
     this.stream.transmit();
   }
 
-  /** See {@link PrimaryHost.readTail}: records of the group, contiguous, which happened at one time. */
+  /** Receives contiguous records of the group that share one timestamp. See {@link PrimaryHost.readTail}. */
   onTailRecords(
     group: number,
     request: number,
@@ -265,7 +272,7 @@ export class ReplicationLink {
     this.finish(nowMs);
   }
 
-  /** The replica is back, as far as others know: it need not wait for the next question, which may be far off. */
+  /** Sends a POKE now instead of after the backoff. Call this when the replica is reported to be back. */
   ask(nowMs: number): void {
     this.waitsSinceMs = nowMs;
     this.pokePauseMs = this.times.pokeMs;
@@ -273,7 +280,7 @@ export class ReplicationLink {
     this.stream.poke();
   }
 
-  /** To be called every 50 ms or so. */
+  /** Drives retries and POKE frames. Call this about every 50 ms. */
   tick(nowMs: number): void {
     for (const [group, untilMs] of this.groups.paused) if (nowMs >= untilMs) this.groups.setResuming(group);
     if (this.isOpen && this.lagFrames === 0 && !this.isPressed && !this.isAsking) return;

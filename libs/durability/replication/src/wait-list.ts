@@ -1,9 +1,11 @@
 /**
- * Replies that wait for replicas: until a record is committed (QUORUM), at all owners (ALL), or at so many replicas (WAIT). They
- * leave in the order of their records, per group and level; what is overdue leaves with what was reached.
+ * Replies that wait for replication: until a record is committed (QUORUM), on all owners (ALL), or on a number of
+ * replicas (WAIT). Replies are released in record order, per group and level. An overdue reply is released with the
+ * number of nodes reached.
  *
- * Struct of arrays: slots hang in a list per group and level, sorted by sequence, which is almost always the order in which they
- * come. (A heap per level would find the overdue ones as well, at a logarithm for each reply instead of a scan for each tick.)
+ * The state is a struct of arrays. Slots form a linked list per group and level, sorted by sequence, which is almost
+ * always their arrival order. A heap per level could find overdue replies too, but at a logarithmic cost per reply
+ * instead of one scan per tick.
  */
 import { assert } from '#libs/foundation/kernel';
 import { REPLICATION_BOUNDS, type ReplicationBounds } from './bounds.js';
@@ -13,11 +15,11 @@ import { grown } from './grown.js';
 const NONE = -1;
 const { maxFactor } = REPLICATION_BOUNDS;
 
-/** For {@link WaitList.add}; `replicas(n)` waits for so many besides the primary. */
+/** The levels for {@link WaitList.add}. `replicas(n)` waits for n replicas besides the primary. */
 export const WAIT_LEVELS = {
   quorum: 0,
   all: 1,
-  /** More than there can be are never reached. */
+  /** A count above the possible number of replicas is never reached. */
   replicas: (count: number): number => 1 + Math.min(Math.max(count, 1), maxFactor),
 } as const;
 
@@ -25,18 +27,20 @@ const LEVELS = 2 + maxFactor;
 /** They double as they are needed: on most nodes nothing ever waits. */
 const FIRST_SLOTS = 4;
 
-/** Hears of each token once. It must not call the list before it has returned. */
+/** Receives exactly one call per token. It must not call back into the list before it returns. */
 export interface WaitListener {
   onReached(token: number): void;
-  /** So many have the record: owners, or for `replicas` replicas. */
+  /**
+   * The deadline has passed. `reached` counts the owners that have the record, or at a `replicas` level the replicas.
+   */
   onOverdue(token: number, reached: number, required: number): void;
-  /** This node does not lead the group any more: nobody knows what becomes of the record. */
+  /** This node no longer leads the group, so the outcome of the record is unknown. */
   onAbandoned(token: number): void;
 }
 
 export class WaitList {
   count = 0;
-  /** As their owners count them. */
+  /** The total size of the waiting replies, as passed to {@link add}. */
   bytes = 0;
   private readonly capacity: number;
   private readonly maxBytes: number;
@@ -74,17 +78,20 @@ export class WaitList {
     this.waiting = new Uint16Array(groupCount);
   }
 
-  /** Whether nothing would have to wait for this record at this level. */
+  /** Whether the record has already reached this level, so that no wait is needed. */
   isReached(group: number, sequence: number, level: number): boolean {
     return this.reachedBy(group, level) >= sequence;
   }
 
-  /** Whether something waits for a record to be committed, or at all owners. */
+  /** Whether any reply in the group waits at the `quorum` or `all` level. */
   isAwaited(group: number): boolean {
     return (this.waiting[group] & ((1 << WAIT_LEVELS.quorum) | (1 << WAIT_LEVELS.all))) !== 0;
   }
 
-  /** False where too much waits already. What is reached already is heard of by the next {@link release}. */
+  /**
+   * Adds a waiting reply. Returns false if the list is full. If the level is already reached, the next {@link release}
+   * reports it.
+   */
   add(group: number, sequence: number, level: number, deadlineMs: number, bytes: number, token: number): boolean {
     assert(level >= 0 && level < LEVELS, `level ${level}`);
     if (this.count === this.capacity || (this.count > 0 && this.bytes + bytes > this.maxBytes)) return false;
@@ -103,7 +110,7 @@ export class WaitList {
     return true;
   }
 
-  /** Lets go what has been reached in a group. */
+  /** Releases the group's replies whose level has been reached. */
   release(group: number): void {
     for (let level = 0, left = this.waiting[group]; left !== 0; level++, left >>>= 1) {
       if ((left & 1) === 0) continue;
@@ -115,7 +122,7 @@ export class WaitList {
     }
   }
 
-  /** Lets go what is overdue. */
+  /** Releases the replies whose deadline has passed. */
   expire(nowMs: number): void {
     if (nowMs < this.earliestMs) return;
     this.earliestMs = Infinity;
@@ -126,7 +133,7 @@ export class WaitList {
     }
   }
 
-  /** Lets go everything of a group. */
+  /** Releases all of the group's replies as abandoned. */
   abandon(group: number): void {
     for (let level = 0; level < LEVELS && this.waiting[group] !== 0; level++) {
       const list = group * LEVELS + level;

@@ -1,3 +1,7 @@
+/**
+ * The storage node as a deterministic host. It executes operations on its partitions, and persists, replicates and
+ * moves their data, with all I/O behind ports.
+ */
 export type { ChangeOptions } from './context/options.js';
 export type { NodeMemory } from './memory/node-memory.js';
 export { NodeStores } from './node/node-stores.js';

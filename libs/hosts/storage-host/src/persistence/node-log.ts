@@ -1,7 +1,7 @@
 /**
- * A storage node's log behind its replies: what changed in a turn goes to the log, replies leave once the log has it. While the
- * log refuses, writes are refused and reads go on; what was changed in memory and did not get to the log is in the checkpoint
- * that makes it whole again.
+ * Connects a storage node's replies to its WAL: each turn's changes are appended, and its replies are held until the
+ * log has them. While the log is refusing, writes are rejected and reads continue. Changes that were applied in memory
+ * but not logged are saved by the checkpoint that makes the log intact again.
  */
 import {
   type EventLog,
