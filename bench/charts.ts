@@ -1,4 +1,4 @@
-// Draws the charts in docs/charts anew from the newest results in bench/results; measures nothing
+// Redraws the charts in docs/charts from the newest results in bench/results; measures nothing
 import { newestResult } from './charts/stored-results.js';
 import { CHARTED_SUITES, writeChart } from './charts/write-chart.js';
 import { runSuite } from './lib/suite.js';

@@ -1,4 +1,4 @@
-// Elections after the leader among three coordinators is killed, and changes of the cluster over the real bus
+// Election time after the leader of three coordinators is killed, and cluster changes over the real bus
 import { parseArgs } from 'node:util';
 import { connectNats } from '#libs/adapters/bus-nats';
 import { subjectsOf } from '#libs/protocol/wire';

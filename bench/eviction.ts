@@ -1,4 +1,4 @@
-// Misses of every eviction policy on a trace of requests, against what is published for it; generated traces without one
+// Misses of each eviction policy on a request trace against published figures, or on generated traces
 import { saveResult } from './charts/save-result.js';
 import { DEFAULT_POLICY, POLICY_NAMES } from '#libs/data/engine';
 import { EngineCache } from './eviction/engine-cache.js';

@@ -1,4 +1,4 @@
-// One consumer of a store's change feed: beside the writer, and after it was away
+// One consumer of a store's change feed: while a client writes, and catching up after an absence
 import { parseArgs } from 'node:util';
 import { FeedConsumer } from './feed/feed-consumer.js';
 import { atLeast, demandsText, none } from './lib/demands.js';

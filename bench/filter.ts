@@ -1,4 +1,4 @@
-// The filter of a store: false positives against the configured rates, and what it adds to look-ups that miss or hit
+// A store's filter: false positives against the configured rates, and its cost for lookups that miss or hit
 import { parseArgs } from 'node:util';
 import { FilteredStore, KEY_BYTES, VALUE_BYTES } from './filter/filtered-store.js';
 import { CostMeasurer } from './filter/measure-cost.js';

@@ -1,4 +1,4 @@
-// A storage node alone, executing frames of GETs and SETs in one thread: with look-ahead against without
+// One storage node executing frames of GETs and SETs in one thread, with and without look-ahead
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { FRAME_PHASES, type FrameRates } from './frames/measurement.js';

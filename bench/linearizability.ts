@@ -1,4 +1,4 @@
-// The linearizability checker: operations judged per second, for several kinds of keys and for one that all clients share
+// The linearizability checker: operations checked per second, for several kinds of keys and for one shared key
 import { parseArgs } from 'node:util';
 import {
   checkHistory,
@@ -24,8 +24,8 @@ const SEED = 1;
 const UNANSWERED = 0.005;
 const USAGE = `usage: npm run bench -- linearizability [flags]
 
-Judges histories that were executed on simulated keys, so that all are linearizable. "unknown" has ${2_000 * UNANSWERED} operations in 1,000
-without an answer. Time is the processor's: nothing waits.
+Checks simulated histories, which are linearizable by construction. "unknown" has ${2_000 * UNANSWERED} operations in 1,000
+without a reply. Times are CPU time, since nothing waits.
 
   --operations <n>     of each history (${FULL.operations})
   --clients <n>        with one operation each at a time (${FULL.clients})

@@ -1,4 +1,4 @@
-// What the event log costs writes: throughput, processor time and bytes written by `appendfsync`, beside redis-server and its log
+// Write cost of the event log per `appendfsync` mode: throughput, CPU time and bytes written, against Redis's AOF
 import { parseArgs } from 'node:util';
 import { atLeast, demandsText, type Demand } from './lib/demands.js';
 import { integerFlag } from './lib/flags.js';

@@ -1,4 +1,4 @@
-// Bytes per key beyond the data: the engine's account, and resident memory beside redis-server and memcached
+// Overhead bytes per key: the engine's own accounting, and resident memory against redis-server and memcached
 import { join } from 'node:path';
 import { saveResult } from './charts/save-result.js';
 import { busyWarning, machineFacts, machineText } from './lib/machine.js';

@@ -1,4 +1,4 @@
-// Restarts with a million keys in the log and in a checkpoint, and what clients feel while a checkpoint is written
+// Restart time with a million keys in the log or in a checkpoint, and client latency during a checkpoint
 import { parseArgs } from 'node:util';
 import { atLeast, below, demandsText, none, type Demand } from './lib/demands.js';
 import { integerFlag } from './lib/flags.js';

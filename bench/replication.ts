@@ -1,4 +1,4 @@
-// Three storage nodes with one copy and with three of each entry, at ONE and at QUORUM: throughput, how long replicas take, and a failover
+// Three storage nodes at replication factors 1 and 3, at ONE and QUORUM: throughput, replica lag and a failover
 import { parseArgs } from 'node:util';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterServices } from './lib/cluster-services.js';
@@ -19,9 +19,9 @@ const SIZE = { coordinators: 1, storage: 3, gateways: 1 };
 const DEMANDED = { one: 0.6, quorum: 0.45, delayMs: 5, failoverMs: 2_000 };
 const USAGE = `usage: npm run bench -- replication [flags]
 
-Writes of 100 bytes, 50 connections, pipelined 16, through a gateway to three storage nodes: with one copy of each entry, with three at ONE,
-with three at QUORUM, in turns. Then writes come at a third of the highest throughput, and the time is taken until replicas have
-them. At last the primary of some keys is killed while they are written.
+Sends 100-byte writes from 50 connections, pipelined 16 deep, through a gateway to three storage nodes. Alternates
+between one replica, three at ONE and three at QUORUM. Then measures replica lag at a third of the peak throughput.
+Finally kills the primary of some keys while they are being written.
 
   --rounds <n>     (3)
   --requests <n>   of each run (400000)

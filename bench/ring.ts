@@ -1,4 +1,4 @@
-// The hash ring: how evenly partitions and keys lie on nodes, what changes move, and how fast it is
+// The hash ring: how evenly it spreads partitions and keys, how much each change moves, and its speed
 import { parseArgs } from 'node:util';
 import { integerFlag } from './lib/flags.js';
 import { busyWarning, machineFacts, machineText } from './lib/machine.js';

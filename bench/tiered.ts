@@ -1,4 +1,4 @@
-// A store of ten times its memory: loading, hits from memory, hits from disk and misses, at two depths of pipelining
+// A store ten times the size of its memory: loading, memory hits, disk hits and misses, at two pipeline depths
 import { parseArgs } from 'node:util';
 import { integerFlag } from './lib/flags.js';
 import { serviceReady, spawnService } from './lib/hypercache.js';

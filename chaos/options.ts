@@ -31,26 +31,28 @@ const MAX_REPLICAS = 8;
 
 export const USAGE = `usage: npm run chaos -- [flags]
 
-A cluster of real processes over a real nats-server, under load and faults that a seed draws. In the end everything is healed,
-every key is read, and the recorded history is judged: linearizability of every key, no acknowledged write lost.
+Runs a cluster of real processes on a real nats-server, under load and faults generated from a seed. It then heals all
+faults, reads every key and checks the recorded history: every key is linearizable and no acknowledged write is lost.
 
-  --minutes <n>        of load and faults, 0.1 for six seconds (${PRESET.minutes})
-  --seed <n>           what the faults and the load are drawn from (a random one, which is printed)
-  --faults <list>      of ${FAULT_KINDS.join(', ')} (${DEFAULT_KINDS.join(', ')});
-                       disk fills the disks of storage nodes; that and partition need Linux with
-                       namespaces, and root or namespaces for users; io has writes and syncs of their files
-                       fail with EIO, and needs Linux, strace and the right to trace
+  --minutes <n>        duration of load and faults; 0.1 is six seconds (${PRESET.minutes})
+  --seed <n>           seed of the faults and the load (random, and printed)
+  --faults <list>      any of ${FAULT_KINDS.join(', ')} (${DEFAULT_KINDS.join(', ')});
+                       disk fills the disks of storage nodes; disk and partition need Linux
+                       namespaces, and root or user namespaces; io makes file writes and syncs of storage
+                       nodes fail with EIO, and needs Linux, strace and permission to trace
   --storage <n>        storage nodes; one more joins and leaves (${PRESET.storage})
   --coordinators <n>   1, 3 or 5 (${PRESET.coordinators})
-  --gateways <n>       (${PRESET.gateways})
-  --keys <n>           a quarter of them counters (${PRESET.keys})
+  --gateways <n>       gateways (${PRESET.gateways})
+  --keys <n>           keys, a quarter of them counters (${PRESET.keys})
   --clients <n>        connections, spread over the gateways (${PRESET.clients})
-  --copies <n>         of each entry; with more than one, or the faults disk or io, every operation is at QUORUM (${PRESET.copies})
+  --copies <n>         replication factor; above 1, or with disk or io faults, all operations use QUORUM (${PRESET.copies})
   --results <folder>   for the history, the faults, the report and the logs (data/chaos/<time>-<seed>)
   --help               this text
 
-HC_* variables reach the services: HC_APPENDFSYNC=always npm run chaos. With HC_PERSISTENCE=false kills lose acknowledged
-writes, and the run must fail. Exit code: 0 where nothing was found, 1 where something was, 2 where it cannot run.`;
+HC_* variables are passed to the services: HC_APPENDFSYNC=always npm run chaos. With HC_PERSISTENCE=false, kills lose
+acknowledged writes and the run must fail.
+
+Exit code: 0 if no violation was found, 1 if one was, 2 if the test cannot run.`;
 
 /** Throws UsageError, or what parseArgs throws. */
 export function parseChaosOptions(args: string[], now = new Date()): ChaosOptions {

@@ -32,7 +32,7 @@ again. Every value that is read is checked against the last write of its key tha
   --load <percent>     of the highest throughput (${PRESET.load})
   --connections <n>    over which it is spread, each pipelined (${PRESET.connections})
   --moves <n>          rebalance.max_concurrent_moves (the services' default)
-  --copies <n>         of each entry, 1 to 3 (${PRESET.copies})
+  --copies <n>         replication factor, 1 to 3 (${PRESET.copies})
   --coordinators <n>   1, 3 or 5 (${PRESET.coordinators})
   --check              exit code 1 when a demand is missed
   --save               write bench/results/join-<day>-<commit>.json`;
