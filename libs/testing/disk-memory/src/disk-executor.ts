@@ -1,6 +1,9 @@
 import { DiskError, type DiskCallback, type DiskErrorCode } from '#libs/foundation/ports';
 
-/** Runs an operation later, never before it has returned. Calls for one file take effect in order whatever it does. */
+/**
+ * Schedules an operation. It must not run the operation synchronously. Calls on one file take effect in order, however
+ * they are scheduled.
+ */
 export type RunLater = (operation: () => void) => void;
 
 export type DiskOperation =
@@ -17,7 +20,7 @@ export type DiskOperation =
   | 'truncate'
   | 'size';
 
-/** Asked before every operation; an error code makes that operation fail without an effect. */
+/** Called before every operation. Returning an error code makes the operation fail with no effect. */
 export type DiskFault = (operation: DiskOperation, path: string) => DiskErrorCode | undefined;
 
 /** Gives each operation its turn, its injected fault and its answer. */

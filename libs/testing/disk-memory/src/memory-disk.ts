@@ -12,18 +12,19 @@ import { MemoryInode } from './memory-inode.js';
 import { MemorySpace } from './memory-space.js';
 
 export interface MemoryDiskOptions {
-  /** Default: queueMicrotask. */
+  /** Schedules each operation. Default: queueMicrotask. */
   readonly runLater?: RunLater;
   readonly fault?: DiskFault;
-  /** All files together; what does not fit answers `no-space`. Default 1 GiB. */
+  /** Total capacity of all files. A write that does not fit fails with `no-space`. Default: 1 GiB. */
   readonly capacityBytes?: number;
 }
 
 const DEFAULT_CAPACITY_BYTES = 1024 * 1024 * 1024;
 
 /**
- * The disk port in memory, for tests and for nodes that keep nothing. It behaves as files do, including open files
- * that outlive their names and syncs that failed once, except that nothing outlives the process.
+ * An in-memory Disk, for tests and for nodes without persistence. It behaves like a file system: an open file stays
+ * usable after it is removed, and a file whose sync has failed keeps reporting that error. Nothing survives the
+ * process.
  */
 export class MemoryDisk implements Disk {
   private readonly files = new Map<string, MemoryInode>();
@@ -36,7 +37,7 @@ export class MemoryDisk implements Disk {
     this.space = new MemorySpace(options.capacityBytes ?? DEFAULT_CAPACITY_BYTES);
   }
 
-  /** Bytes of all files that have a name. */
+  /** Total size of all files, excluding those that were removed but are still open. */
   get usedBytes(): number {
     return this.space.usedBytes;
   }

@@ -1,20 +1,25 @@
 import { assert, BOUNDS } from '#libs/foundation/kernel';
 
-/** Everything in the checkers that could grow or repeat has its bound here. */
+/** The limits on the memory, work and output of the checkers. */
 export const LINEARIZABILITY_BOUNDS = {
-  /** Of one history, over all keys. */
+  /** Operations in one history, across all keys. */
   maxOperations: 8_000_000,
-  /** One operation of a history file. */
+  /** Length of one line (one operation) of a history file. */
   maxLineChars: 1024 * 1024,
-  /** Operations that the search places for one key before the verdict is `undecided`: some seconds of work. */
+  /** Operations that the search may place for one key before the verdict is `undecided`: a few seconds of work. */
   maxSteps: 10_000_000,
-  /** What the search of one key remembers, in words of four bytes. Beyond, it goes on without remembering more. */
+  /**
+   * Size of the memo table for one key, in 4-byte words. When it is full, the search continues without adding to it.
+   */
   maxMemoWords: 16 * 1024 * 1024,
-  /** Violations that a report explains; the keys of the others are listed. */
+  /** Violations that a report explains in detail. For the rest, it lists only the keys. */
   maxExplained: 10,
-  /** Work for each of the three parts of an explanation: operations looked at and placed. What is left out then makes it longer. */
+  /**
+   * Work budget for each of the three parts of an explanation, in operations examined and placed. When the budget runs
+   * out, the explanation is longer than necessary.
+   */
   maxExplainSteps: 4_000_000,
-  /** Values that are tried for what a key may have held where an operation fits nowhere, and those that are printed. */
+  /** Candidate values of the key to try, and to print, for an operation that cannot be linearized. */
   maxTriedStates: 32,
   maxPrintedStates: 8,
   /** Operations in one printed timeline. */

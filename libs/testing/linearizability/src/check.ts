@@ -1,6 +1,7 @@
 /**
- * Judges histories. Linearizability is local (Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent
- * Objects", 1990): a history has it if and only if every key's part has it, so keys are judged one by one.
+ * Checks a history for linearizability. Linearizability is local (Herlihy and Wing, "Linearizability: A Correctness
+ * Condition for Concurrent Objects", 1990): a history is linearizable if and only if the history of every key is, so
+ * each key is checked separately.
  */
 import { LINEARIZABILITY_BOUNDS } from './bounds.js';
 import type { History } from './history.js';
@@ -10,12 +11,12 @@ import type { Verdict } from './search.js';
 import { explain, type Violation } from './violation.js';
 
 export interface HistoryReport {
-  /** `violation` where a key has one, else `undecided` where a key's budget did not suffice. */
+  /** `violation` if any key has one; otherwise `undecided` if any key exhausted its step budget. */
   readonly verdict: Verdict;
   readonly keys: number;
   readonly violatedKeys: readonly string[];
   readonly undecidedKeys: readonly string[];
-  /** Of the first violated keys. */
+  /** Explanations for the first `maxExplained` violated keys. */
   readonly violations: readonly Violation[];
 }
 

@@ -1,31 +1,36 @@
 /**
- * Is every acknowledged write there in the end? Weaker than linearizability, and of use where that is not promised (at level
- * ONE): it asks about the last read of each key alone, and counts what is missing by the level of its acknowledgement.
+ * Checks that no acknowledged write is lost by the end of a history. This is weaker than linearizability, so it is
+ * useful where linearizability is not guaranteed (at level ONE). It examines only the last read of each key, and counts
+ * lost writes by the consistency level at which they were acknowledged.
  *
- * What the key holds must come from a write that is not certainly older than another: none that was acknowledged may have
- * been invoked after its completion. A write of unknown outcome has no completion, so it may always be the last. A key that is
- * only incremented must hold at least what was acknowledged, and at most what was asked for.
+ * The final value must come from a write that is not definitely superseded: no acknowledged write may have been invoked
+ * after that write completed. A write with an unknown outcome never completes, so it can always be the last. A key that
+ * is only incremented must hold at least the sum of its acknowledged increments. The sum of all requested increments is
+ * its upper bound, but exceeding that is not a loss and is not reported here.
  */
 import { type History, KIND, LEVELS, type Level, TRUE } from './history.js';
 import { isIntegerCode, NIL, UNRECORDED, type Value } from './values.js';
 
 export interface DurabilityReport {
-  /** Keys with a read that was invoked after the completion of all that was acknowledged. */
+  /** Keys that have a read invoked after all their acknowledged writes completed. */
   readonly verifiedKeys: number;
-  /** Keys without one, keys that were lost on purpose, and those that mix increments or appends with other writes. */
+  /**
+   * Keys with no such read, and keys that cannot be checked: those with a recorded loss, an append, a negative
+   * increment, or increments mixed with other writes.
+   */
   readonly unverifiedKeys: number;
   readonly acknowledged: Readonly<Record<Level, number>>;
-  /** Of those acknowledged, how many are certainly not contained in what was read last. */
+  /** Acknowledged writes that the last read definitely does not reflect, by level. */
   readonly lost: Readonly<Record<Level, number>>;
   readonly losses: readonly KeyLoss[];
 }
 
 export interface KeyLoss {
   readonly key: string;
-  /** The read that should have seen them, and what it saw. */
+  /** The id of the read that should have seen the missing writes, and the value that it returned. */
   readonly read: number;
   readonly found: Value;
-  /** Ids of acknowledged writes that are missing, those of the highest level first. */
+  /** Ids of the missing acknowledged writes, highest consistency level first. */
   readonly missing: readonly number[];
 }
 

@@ -1,11 +1,11 @@
 /**
- * Histories as files: one JSON object per line and operation, in the order of ids. What is the default is left out:
+ * The history file format: one JSON object per line and operation, in id order. Default values are omitted:
  *
- *     {"client":3,"kind":"write","key":"k","argument":"a","level":"QUORUM","invoked":12.5,"completed":13.1,"outcome":"ok"}
+ *     {"client":3,"kind":"write","key":"k","argument":"a","level":"QUORUM","invoked":12,"completed":13,"outcome":"ok"}
  *     {"client":4,"kind":"read","key":"k","invoked":12.6,"completed":13,"outcome":"ok","result":"a"}
  *     {"client":4,"kind":"increment","key":"n","argument":1,"invoked":13.2}
  *
- * `level` is ONE by default, `outcome` unknown. A loss has a kind, a key and `invoked`.
+ * `level` defaults to ONE and `outcome` to unknown. A loss has only `kind`, `key` and `invoked`.
  */
 import { DecodeError } from '#libs/foundation/kernel';
 import { LINEARIZABILITY_BOUNDS } from './bounds.js';
@@ -37,7 +37,10 @@ export function encodeOperation(history: History, id: number): string {
   });
 }
 
-/** Adds the operation of one line. After a DecodeError, which says what is wrong with it, the history is not to be used. */
+/**
+ * Parses one line and adds its operation to the history. Throws a DecodeError that describes an invalid line; the
+ * history must not be used after that.
+ */
 export function addLine(history: History, line: string): void {
   if (line.length > LINEARIZABILITY_BOUNDS.maxLineChars) throw new DecodeError(`a line of ${line.length} characters`);
   const fields = fieldsOf(line);

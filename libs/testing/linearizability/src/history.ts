@@ -1,16 +1,17 @@
 /**
- * What clients did to keys and saw: the input of all checkers here. Made for load generators, so operations are columns of
- * numbers and not objects; an operation is its id, which counts from 0.
+ * A record of client operations and their results: the input of every checker in this lib. Load generators record many
+ * operations, so they are stored as columns of numbers instead of objects. An operation is identified by its id, which
+ * counts from 0.
  *
- * Times are any numbers that grow, of one clock for all clients. Two events at the same time count as concurrent: a clock
- * that is too coarse hides violations, and never makes one up.
+ * Times are increasing numbers in any unit, from one clock shared by all clients. Two events with the same time count
+ * as concurrent, so a coarse clock can hide a violation but never causes a false one.
  */
 import { LINEARIZABILITY_BOUNDS } from './bounds.js';
 import { integerCode, isInteger, UNRECORDED, type Value, ValueTable } from './values.js';
 
 /**
- * A `loss` is not a client's: what held the key may have lost it at that very time (see {@link History.lose}).
- * `append` answers the value's length in characters.
+ * A `loss` is not a client operation: it marks a time at which the key may have been lost (see {@link History.lose}).
+ * `append` returns the length of the value in characters.
  */
 export const KINDS = [
   'read',
@@ -28,9 +29,9 @@ export type OperationKind = Exclude<KindName, 'loss'>;
 export const KIND = { read: 0, write: 1, delete: 2, setIfAbsent: 3, setIfPresent: 4, increment: 5, append: 6, loss: 7 };
 
 /**
- * - `ok`: it was executed between its invocation and its completion;
- * - `failed`: it certainly was not, and never will be;
- * - `unknown`: it may be executed at any time from its invocation on, after its completion too, or never.
+ * - `ok`: the operation was executed between its invocation and its completion.
+ * - `failed`: it was definitely not executed, and never will be.
+ * - `unknown`: it may be executed at any time after its invocation, even after its completion, or never.
  */
 export const OUTCOMES = ['unknown', 'ok', 'failed'] as const;
 export type Outcome = (typeof OUTCOMES)[number];
@@ -39,7 +40,10 @@ const [UNKNOWN, OK] = [0, 1];
 export const LEVELS = ['ONE', 'QUORUM', 'ALL'] as const;
 export type Level = (typeof LEVELS)[number];
 
-/** A value for reads, a length for `append`, whether anything was done for deletes and conditional sets. */
+/**
+ * The value for a read or an increment, the length for `append`, and whether the operation took effect for a delete or
+ * a conditional set.
+ */
 export type Result = Value | boolean | undefined;
 
 export class History {
@@ -49,13 +53,13 @@ export class History {
   readonly keys: number[] = [];
   readonly clients: number[] = [];
   readonly kinds: number[] = [];
-  /** Codes of values: what is written, added or appended, and what was answered. */
+  /** Value codes of each operation's argument (what is written, added or appended) and of its result. */
   readonly argumentCodes: number[] = [];
   readonly resultCodes: number[] = [];
   readonly outcomes: number[] = [];
   readonly levels: number[] = [];
   readonly invokedAt: number[] = [];
-  /** Infinity where there was no completion. */
+  /** Infinity for an operation that has not completed. */
   readonly completedAt: number[] = [];
 
   get size(): number {
@@ -66,7 +70,10 @@ export class History {
     return this.keyNames.length;
   }
 
-  /** Answers the operation's id. `argument` is what is written or appended, or an increment's integer; else null. */
+  /**
+   * Records an invocation and returns the operation's id. `argument` is the value to write or append, the integer of an
+   * increment, or otherwise null.
+   */
   invoke(
     client: number,
     kind: OperationKind,
@@ -80,7 +87,7 @@ export class History {
     return this.add(client, kind, key, argument, atTime, level);
   }
 
-  /** Without this an operation's outcome is unknown. Of other outcomes than `ok` the result says nothing. */
+  /** Records a completion. Until then the outcome is unknown. `result` is ignored unless the outcome is `ok`. */
   complete(id: number, outcome: Outcome, result: Result, atTime: number): void {
     if (!(id >= 0 && id < this.size)) throw new RangeError(`there is no operation ${id}`);
     if (this.completedAt[id] !== Infinity) throw new RangeError(`operation ${id} is completed already`);
@@ -92,7 +99,7 @@ export class History {
     this.completedAt[id] = atTime;
   }
 
-  /** The key may have become absent at this very time: a crash took all that was stored, or it was evicted. */
+  /** Records that the key may have become absent at exactly this time, through a crash or an eviction. */
   lose(key: string, atTime: number): void {
     this.completedAt[this.add(-1, 'loss', key, null, atTime, 'ONE')] = atTime;
   }
@@ -117,7 +124,7 @@ export class History {
     return this.values.textOf(this.argumentCodes[id]);
   }
 
-  /** As `complete` was given it, but that integers of reads come back as text. */
+  /** Returns the result that was passed to `complete`, except that an integer from a read is returned as a string. */
   resultOf(id: number): Result {
     const code = this.resultCodes[id];
     if (code === UNRECORDED) return undefined;
@@ -132,7 +139,7 @@ export class History {
     }
   }
 
-  /** Ids of every key's operations, in the order of ids. */
+  /** Returns the operation ids of each key, in ascending order. */
   idsByKey(): ReadonlyMap<string, readonly number[]> {
     const ids = new Map<string, number[]>(this.keyNames.map((name) => [name, []]));
     const lists = [...ids.values()];

@@ -1,3 +1,4 @@
+/** Records histories of client operations and checks them for linearizability, lost writes and non-monotonic reads. */
 export { LINEARIZABILITY_BOUNDS } from './bounds.js';
 export { checkHistory, type HistoryReport } from './check.js';
 export { checkDurability, type DurabilityReport, type KeyLoss } from './durability.js';

@@ -1,15 +1,16 @@
 /**
- * Looks for an order of one key's operations that explains every answer: the search of Wing and Gong ("Testing and Verifying
- * Concurrent Objects", 1993), which places one operation after the other and goes back where none fits, with the memory of
- * Lowe ("Testing for Linearizability", 2017), as in Porcupine: what was tried from one configuration is not tried again from
- * the same. What is added changes no verdict, only how soon it is found:
+ * Searches for an order of one key's operations that explains every result. This is the algorithm of Wing and Gong
+ * ("Testing and Verifying Concurrent Objects", 1993), which places one operation at a time and backtracks when none
+ * fits. As in Porcupine, it uses Lowe's memoization ("Testing for Linearizability", 2017), so no configuration is
+ * explored twice. The following optimizations speed up the search and never change the verdict:
  *
- * - What is known to have changed nothing is placed as soon as it fits.
- * - Operations of unknown outcome are not in the list: they may come at any time from their start on, or never, so they are
- *   tried only where an operation of the list does not fit yet, and fewer of them are better than more ({@link MemoTable}).
- * - Of operations that do the same one is tried ({@link twinsOf}); writes that nobody can have read do the same
- *   ({@link withUnseenWrites}).
- * - What something still needs is not overwritten if nothing can write it again ({@link Outlook}).
+ * - An operation that is known to have changed nothing is placed as soon as it fits.
+ * - Operations with an unknown outcome are not in the list of operations to place: they may take effect at any time
+ *   after they start, or never. They are tried only when a listed operation does not fit yet, and a configuration that
+ *   uses fewer of them dominates one that uses more ({@link MemoTable}).
+ * - Only one of several equivalent operations is tried ({@link twinsOf}). Writes that no read can have observed are
+ *   equivalent ({@link withUnseenWrites}).
+ * - A value that a remaining operation needs is not overwritten if nothing can write it again ({@link Outlook}).
  */
 import { ClientOrder } from './client-order.js';
 import { KIND } from './history.js';

@@ -1,20 +1,22 @@
 /**
- * How often clients' reads went back in time. Level ONE does not promise that they never do (after a failover, or from a
- * replica), so this counts and condemns nothing. A read goes back where its value is certainly older than one that the same
- * client had read of the key before: its write had completed before the newer one was invoked, or the client had seen it
- * already, before the newer one. Values that were written more than once have no age; of counters the smaller value is older.
+ * Counts violations of monotonic reads. Level ONE does not guarantee monotonic reads (after a failover, or from a
+ * replica), so this module counts them without reporting a failure.
+ *
+ * A read goes back in time if its value is definitely older than one that the same client read from the key earlier:
+ * either its write completed before the newer write was invoked, or the client already saw it before the newer value.
+ * Values that were written more than once cannot be ordered. For a counter, the smaller value is the older one.
  */
 import { type History, KIND, LEVELS, type Level } from './history.js';
 import { isIntegerCode, NIL } from './values.js';
 
 export interface SessionReads {
-  /** Pairs of a client and a key that it read. */
+  /** Number of sessions. A session is a pair of a client and a key that it read. */
   readonly sessions: number;
   readonly reads: number;
-  /** Reads that went back, and sessions that have some. */
+  /** Reads that went back in time, and sessions with at least one such read. */
   readonly readsBack: number;
   readonly sessionsBack: number;
-  /** Id of the first read that went back. */
+  /** Id of the first read that went back in time. */
   readonly first: number | undefined;
 }
 
@@ -25,7 +27,7 @@ interface Session {
   readsBack: number;
 }
 
-/** Judges reads of one level; writes of all levels tell the ages of values. */
+/** Checks the reads at one consistency level. Writes at all levels determine the order of the values. */
 export function countSessionReads(history: History, level: Level = 'ONE'): SessionReads {
   const total = { sessions: 0, reads: 0, readsBack: 0, sessionsBack: 0, first: undefined as number | undefined };
   for (const ids of history.idsByKey().values()) {

@@ -1,4 +1,7 @@
-/** A violation as text for people: the operation without a place, what would have fitted, and those that leave it no place. */
+/**
+ * Formats a violation as readable text: the operation that cannot be linearized, the values that would have been valid,
+ * and the operations that prove the violation.
+ */
 import { LINEARIZABILITY_BOUNDS } from './bounds.js';
 import type { History } from './history.js';
 import type { Value } from './values.js';
@@ -23,7 +26,7 @@ export function formatViolation(history: History, violation: Violation): string 
   ].join('\n');
 }
 
-/** One line: what was asked, by whom, and what came of it. */
+/** Describes an operation in one line: its client, its request and its result. */
 export function describeOperation(history: History, id: number): string {
   return `#${id} ${deedText(history, id)}`;
 }

@@ -1,10 +1,10 @@
 /**
- * Values of keys as numbers, so that a state compares and hashes as one. An integer n is 2n, and so a counter needs no table;
- * any other text is an odd number, its place in the table; nil is -1. The text `7` and the integer 7 are the same value, as
- * they are in Redis; `07` is a text.
+ * Encodes values as numbers, so that a key's state can be compared and hashed as one number. The integer n is 2n, so
+ * counters need no table. Any other string is an odd number derived from its table index, and nil is -1. As in Redis,
+ * the string `7` and the integer 7 are the same value, while `07` is a string.
  */
 
-/** What clients write and read; null is nil, an absent key. */
+/** A value that clients write and read. null stands for nil, an absent key. */
 export type Value = string | number | null;
 
 export const NIL = -1;

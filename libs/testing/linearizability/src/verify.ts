@@ -1,4 +1,7 @@
-/** The verdict on one key's operations: without a search where {@link checkZones} or {@link checkCounter} can tell, else by {@link Search}. */
+/**
+ * Checks the operations of one key. Uses {@link checkZones} or {@link checkCounter} if they can decide without a
+ * search, and {@link Search} otherwise.
+ */
 import { LINEARIZABILITY_BOUNDS } from './bounds.js';
 import { checkCounter } from './counters.js';
 import type { Items } from './items.js';
@@ -8,9 +11,9 @@ import type { ValueTable } from './values.js';
 import { checkZones } from './zones.js';
 
 export interface CheckOptions {
-  /** Operations of one client and key take effect in the order of their ids although they overlap, as in a pipeline. */
+  /** Requires one client's operations on a key to take effect in id order even if they overlap, as in a pipeline. */
   readonly keepsClientOrder?: boolean;
-  /** The budget for one key, {@link LINEARIZABILITY_BOUNDS} has the default. */
+  /** The search budget for one key. The default is in {@link LINEARIZABILITY_BOUNDS}. */
   readonly maxSteps?: number;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Why a key's history has no order: the shortest prefix that has none (every prefix of a linearizable history is linearizable),
- * the operation whose completion it ends with, what the key may have held where that operation belongs, and as few
- * operations as prove it.
+ * Explains why a key's history is not linearizable. It finds the shortest non-linearizable prefix (every prefix of a
+ * linearizable history is linearizable), the operation whose completion ends that prefix, the values that the key could
+ * have held at that point, and a small set of operations that proves the violation.
  */
 import { LINEARIZABILITY_BOUNDS } from './bounds.js';
 import { amountOf } from './counters.js';
@@ -16,15 +16,15 @@ const { maxExplainSteps, maxTriedStates, maxPrintedStates } = LINEARIZABILITY_BO
 
 export interface Violation {
   readonly key: string;
-  /** Id of the operation that has no place. */
+  /** Id of the operation that cannot be linearized. */
   readonly operation: number;
-  /** Operations of the key that completed before it, and have an order. */
+  /** Number of operations on the key that completed before it. These are linearizable. */
   readonly before: number;
-  /** What a read instead of it could have seen; the first that were found. */
+  /** The first values found that a read in place of the operation could have returned. */
   readonly states: readonly Value[];
   /**
-   * Ids of operations that have no order even by themselves, as few as were found; sorted by invocation. Of a counter they
-   * have none even if any of `uncertain` other increments have happened, and the others have not.
+   * Ids of the smallest set of operations found that is not linearizable on its own, sorted by invocation. For a
+   * counter, this holds whichever of the `uncertain` other increments took effect.
    */
   readonly core: readonly number[];
   readonly uncertain: number;

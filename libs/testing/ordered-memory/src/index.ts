@@ -1,1 +1,2 @@
+/** An in-memory implementation of the OrderedStores port, with fault injection. */
 export { MemoryOrderedStores, type MemoryOrderedStoresOptions, type OrderedFault } from './memory-ordered-stores.js';

@@ -9,16 +9,19 @@ import {
 import { MemoryOrderedStore, type OrderedOperation } from './memory-ordered-store.js';
 import { StoredKeys } from './stored-keys.js';
 
-/** Asked before every operation; an error code makes that operation fail without an effect. */
+/** Called before every operation. Returning an error code makes the operation fail with no effect. */
 export type OrderedFault = (operation: OrderedOperation, name: string) => DiskErrorCode | undefined;
 
 export interface MemoryOrderedStoresOptions {
-  /** Runs an operation later, in the order of the calls. Default: queueMicrotask. */
+  /** Schedules an operation to run later, in call order. Default: queueMicrotask. */
   readonly runLater?: (operation: () => void) => void;
   readonly fault?: OrderedFault;
 }
 
-/** Ordered stores in memory, for tests and the simulator. What they hold outlives them being closed, not the process. */
+/**
+ * In-memory ordered stores, for tests and the simulator. Their contents survive closing and reopening a store, but not
+ * the end of the process.
+ */
 export class MemoryOrderedStores implements OrderedStores {
   private readonly contents = new Map<string, StoredKeys>();
   private readonly opened = new Set<string>();

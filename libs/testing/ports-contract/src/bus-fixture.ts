@@ -1,24 +1,27 @@
-/** What the contracts of the Bus port share: two clients, and ways to wait for them. */
+/** The fixture and helpers that the contract suites of the Bus port share. */
 import type { Bus, BusMessage, RequestOutcome } from '#libs/foundation/ports';
 
-/** Two clients of one bus, without faults, and the means to wait for it. */
+/** Two clients of one fault-free bus, and a way to wait for delivery. */
 export interface BusFixture {
   readonly a: Bus;
   readonly b: Bus;
   /**
-   * Answers once everything published and subscribed before has arrived where it leads, and handlers' own
-   * messages and answers too. Simulated time may advance in it, as the deadlines of requests need.
+   * Resolves once all earlier messages and subscriptions have taken effect, including the messages and replies that
+   * handlers send. It may advance simulated time, which request deadlines need.
    */
   settle(): Promise<void>;
-  /** Closes both clients and frees what belongs to them. */
+  /** Closes both clients and releases their resources. */
   close(): Promise<void>;
 }
 
 export interface BusHarness {
   readonly name: string;
-  /** False for a bus that never says that it is drained. */
+  /** False for a bus that never reports that it is drained. */
   readonly reportsDrain?: boolean;
-  /** A fresh bus for each test. Errors that handlers throw are reported wherever, but do not end the test. */
+  /**
+   * Creates a fresh bus for each test. An error that a handler throws may be reported anywhere, but must not end the
+   * test.
+   */
   create(): Promise<BusFixture>;
 }
 

@@ -8,7 +8,7 @@ export interface ClientPeer {
   readonly receivedBytes: number;
   pauseReading(): void;
   resumeReading(): void;
-  /** Closes the sending side only. */
+  /** Closes only the sending side (a half-close). */
   end(): void;
   destroy(): void;
   readonly closed: boolean;
@@ -16,12 +16,12 @@ export interface ClientPeer {
 
 export interface ClientSocketHarness {
   connect(): Promise<ClientPeer>;
-  /** Lets a little happen; called until what the suite waits for is there. */
+  /** Lets pending I/O make progress. The suite calls it repeatedly until the condition that it waits for holds. */
   settle(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** A session that writes down what the adapter tells it. */
+/** A session that records the callbacks it receives from the adapter. */
 export interface RecordedSession {
   readonly socket: ClientSocket;
   input: string;
@@ -33,7 +33,7 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (data: Uint8Array): string => new TextDecoder('latin1').decode(data);
 const CHUNK_BYTES = 64 * 1024;
 
-/** The behaviour that every client socket shares: plain, encrypted and simulated. */
+/** The contract suite for client sockets: plain, TLS and simulated. */
 export function clientSocketContract(
   name: string,
   makeHarness: (handler: ClientSocketHandler<RecordedSession>) => Promise<ClientSocketHarness>,

@@ -1,16 +1,16 @@
 import { DiskError, type Disk, type DiskCallback, type DiskFile } from '#libs/foundation/ports';
 
-/** What a suite needs of an implementation. */
+/** What the disk suite needs from an implementation. */
 export interface DiskHarness {
   /** An empty disk. */
   readonly disk: Disk;
-  /** A second disk over the same storage, as after a restart of the process; undefined where nothing outlives it. */
+  /** Opens a second disk on the same storage, as after a process restart. Omit it if nothing survives a restart. */
   reopen?(): Disk;
   /** Makes exactly the next sync of an open file fail with an `io` error. */
   failNextSync(): void;
-  /** Makes the next sync of an open file last until what is answered is called; undefined where syncs take no time. */
+  /** Blocks the next sync of an open file until the returned function is called. Omit it if syncs are instant. */
   holdNextSync?(): () => void;
-  /** Moves a simulated disk on; called again and again while the suite waits. */
+  /** Advances a simulated disk. The suite calls it repeatedly while it waits. */
   advance?(): Promise<void> | void;
   close(): Promise<void>;
 }
@@ -23,7 +23,7 @@ interface Outcome<T> {
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (data: Uint8Array): string => new TextDecoder().decode(data);
 
-/** The behaviour that every disk shares. */
+/** The contract suite for the Disk port. */
 export function diskContract(name: string, makeHarness: () => Promise<DiskHarness>): void {
   describe(`disk contract: ${name}`, () => {
     let harness: DiskHarness;

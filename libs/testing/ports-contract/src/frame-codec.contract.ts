@@ -9,7 +9,7 @@ const BYTES = fc
     Uint8Array.from(runs.flatMap(([bytes, times]) => Array.from({ length: times }, () => [...bytes]).flat())),
   );
 
-/** The behaviour that every compression of frames shares. */
+/** The contract suite for frame compression codecs. */
 export function frameCodecContract(name: string, codec: FrameCodec): void {
   const refuses = (bytes: Uint8Array, length: number): void =>
     expect(() => codec.decompress(bytes, length)).toThrow(DecodeError);

@@ -1,3 +1,4 @@
+/** Contract test suites for the ports. Every implementation of a port, real or simulated, runs the same suite. */
 export { busContract } from './bus.contract.js';
 export type { BusFixture, BusHarness } from './bus-fixture.js';
 export { diskContract, type DiskHarness } from './disk.contract.js';

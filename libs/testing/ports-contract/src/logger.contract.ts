@@ -1,6 +1,6 @@
 import { LOG_COMPONENTS, LOG_LEVELS, type LogComponent, type Logger, type LogLevel } from '#libs/foundation/ports';
 
-/** What a suite sees of a line that was logged, whatever its form. */
+/** The fields of a logged line that the suite checks, independent of the output format. */
 export interface LoggedLine {
   readonly level: LogLevel;
   readonly component: LogComponent;
@@ -10,12 +10,12 @@ export interface LoggedLine {
 }
 
 export interface LoggerHarness {
-  /** At INFO, except RAFT at TRACE and EVENT_BUS at ERROR. */
+  /** A logger at level INFO, with RAFT at TRACE and EVENT_BUS at ERROR. */
   readonly logger: Logger;
   lines(): readonly LoggedLine[];
 }
 
-/** The behaviour that every logger shares. */
+/** The contract suite for the Logger port. */
 export function loggerContract(name: string, makeHarness: () => LoggerHarness): void {
   describe(`logger contract: ${name}`, () => {
     it('is enabled for a level and all that are more severe', () => {

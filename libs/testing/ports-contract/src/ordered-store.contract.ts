@@ -6,7 +6,7 @@ import {
   type OrderedStores,
 } from '#libs/foundation/ports';
 
-/** What a suite needs of an implementation: no store is there yet. */
+/** What the ordered store suite needs from an implementation. `stores` must start empty. */
 export interface OrderedStoreHarness {
   readonly stores: OrderedStores;
   close(): Promise<void>;
@@ -45,7 +45,7 @@ async function codeOf<T>(call: (done: DiskCallback<T>) => void): Promise<string 
   }
 }
 
-/** The behaviour that every ordered store shares. */
+/** The contract suite for the OrderedStores port. */
 export function orderedStoreContract(name: string, makeHarness: () => Promise<OrderedStoreHarness>): void {
   describe(`ordered store contract: ${name}`, () => {
     let harness: OrderedStoreHarness;

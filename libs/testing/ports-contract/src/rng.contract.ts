@@ -1,6 +1,6 @@
 import type { Rng } from '#libs/foundation/ports';
 
-/** The behaviour that every source of randomness shares; coarse enough never to fail by chance. */
+/** The contract suite for the Rng port. Its statistical checks are loose enough not to fail by chance. */
 export function rngContract(name: string, makeRng: () => Rng): void {
   describe(`rng contract: ${name}`, () => {
     it('answers unsigned 32-bit integers over the whole range', () => {

@@ -1,12 +1,12 @@
 import type { Telemetry } from '#libs/foundation/ports';
 
 export interface TelemetryHarness {
-  /** Samples at most 10 operations a second where it is enabled. */
+  /** If enabled, it must sample at most 10 operations per second. */
   readonly telemetry: Telemetry;
   close(): Promise<void>;
 }
 
-/** The behaviour that every telemetry shares, off or on. */
+/** The contract suite for the Telemetry port, whether enabled or disabled. */
 export function telemetryContract(name: string, makeHarness: () => Promise<TelemetryHarness>): void {
   describe(`telemetry contract: ${name}`, () => {
     let harness: TelemetryHarness;

@@ -3,11 +3,11 @@ import type { Clock, Timers } from '#libs/foundation/ports';
 export interface TimeHarness {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Lets this much time pass; real time is waited for, simulated time is moved on. */
+  /** Lets `ms` pass: a real clock waits, and a simulated clock advances. */
   advance(ms: number): Promise<void>;
 }
 
-/** The behaviour that the clock and the timers share. `toleranceMs`: how late a timer may run. */
+/** The contract suite for the Clock and Timers ports. `toleranceMs` is how late a timer may fire. */
 export function timeContract(
   name: string,
   makeHarness: () => TimeHarness | Promise<TimeHarness>,

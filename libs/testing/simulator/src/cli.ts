@@ -1,26 +1,28 @@
-/** `npm run sim`: runs seeds and scenarios and says what was found, in a form that can be replayed. */
+/** `npm run sim`: runs seeds and scenarios, and reports each failure with the command that replays it. */
 import { parseArgs } from 'node:util';
 import { formatLogLine } from './sim-log.js';
 import { SCENARIOS } from './scenarios.js';
 import { runScenario } from './stage.js';
 import { DEFAULT_SECONDS, runSeed, type SimReport } from './sim-run.js';
 
-export const HELP = `npm run sim -- [flags]: runs the production hosts in virtual time, under faults that a seed draws.
+export const HELP = `npm run sim -- [flags]: runs the production hosts in virtual time, under faults generated from a seed.
 
   --seed N          run one seed
   --seeds A..B      run the seeds from A to B
   --seconds S       simulated seconds under load and faults (default ${DEFAULT_SECONDS})
-  --coordinators N  coordinators in these runs (default: one or three, as the seed says)
+  --coordinators N  coordinators in these runs (default: one or three, chosen by the seed)
   --scenario NAME   run one named scenario
   --list            list the scenarios
   --verbose         print every line that the simulated processes log
-  --suite cluster   whole clusters, long lives and operators, with flags of their own: npm run sim -- --suite cluster --help
-  --suite raft      Raft groups alone, with flags of their own: npm run sim -- --suite raft --help
-  --suite ownership seals, leases and promotions alone: npm run sim -- --suite ownership --help
+  --suite cluster   long runs of whole clusters with operator actions; flags: npm run sim -- --suite cluster --help
+  --suite raft      Raft groups only; flags: npm run sim -- --suite raft --help
+  --suite ownership seals, leases and promotions only; flags: npm run sim -- --suite ownership --help
   --help            this text
 
-Without a seed or a scenario it runs 20 seeds, random ones that it prints, and all scenarios. A seed gives the same run each
-time, as the trace hash shows. Exit code: 0 where nothing was found, 1 where something was, 2 for unknown flags.`;
+Without a seed or a scenario it runs all scenarios and 20 random seeds, which it prints. A seed always produces the
+same run, as the trace hash shows.
+
+Exit code: 0 if no violation was found, 1 if one was, 2 for invalid flags.`;
 
 const DEFAULT_RUNS = 20;
 const MAX_SEED = 0xffff_ffff;
@@ -38,7 +40,7 @@ class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** Answers the exit code. `randomSeed` gives the seeds of a run that names none. */
+/** Returns the exit code. `randomSeed` supplies the seeds if the arguments name none. */
 export function runCli(
   args: readonly string[],
   print: (text: string) => void,
@@ -165,7 +167,7 @@ function summaryOf({
   undecidedKeys,
 }: SimReport): string {
   const counts = `${operations.ok} operations answered, ${operations.failed} refused, ${operations.unknown} unknown`;
-  const undecided = undecidedKeys.length === 0 ? '' : `, not judged: ${undecidedKeys.join(' ')}`;
+  const undecided = undecidedKeys.length === 0 ? '' : `, undecided keys: ${undecidedKeys.join(' ')}`;
   const world = `${simulatedSeconds.toFixed(1)} s, ${counts}, ${faults.length} faults, ${moves} moves`;
   return `${ok ? 'ok    ' : 'FAILED'} seed ${seed}: ${world}, trace ${traceHash}${undecided}`;
 }

@@ -46,7 +46,7 @@ export interface StorageTuning {
   readonly backlogBytes: number;
 }
 
-/** So small that a life sees some checkpoints. */
+/** Small enough that a run includes several checkpoints. */
 export const DEFAULT_TUNING: StorageTuning = {
   checkpointBytes: 12 * 1024,
   retentionBytes: 0,
@@ -87,9 +87,9 @@ export const DOWN_AFTER_MS = DOWN_AFTER_HEARTBEATS * DEFAULT_CLUSTER.heartbeatMs
 const VERSION = '0.0.0-sim';
 const STORE_BYTES = 2 * 1024 * 1024;
 const FALSE_POSITIVE_RATE = 0.01;
-/** So small that a life sees many segments. */
+/** Small enough that a run includes many segments. */
 const SEGMENT_BYTES = 4 * 1024;
-/** So often that a life sees copies compared many times. */
+/** Frequent enough that replicas are compared many times in a run. */
 const REPAIR_EVERY_MS = 1_000;
 const CONSISTENCY = { ONE: 'one', QUORUM: 'quorum', ALL: 'all' } as const;
 

@@ -1,6 +1,6 @@
 /**
- * Virtual time: everything that is going to happen, in a binary heap ordered by time and then by the order of scheduling,
- * so that a run is a function of its seed. Time moves only when an event is taken out.
+ * Virtual time. Future events are kept in a binary heap, ordered by time and then by scheduling order, so a run depends
+ * only on its seed. Time advances only while the queue is being run.
  */
 export interface ScheduledEvent {
   cancel(): void;
@@ -21,9 +21,9 @@ class QueuedEvent implements ScheduledEvent {
 }
 
 export class EventQueue {
-  /** Milliseconds since the start of the run, with fractions. */
+  /** Fractional milliseconds since the start of the run. */
   nowMs = 0;
-  /** Events run so far. */
+  /** Number of events executed so far. */
   steps = 0;
   private readonly heap: QueuedEvent[] = [];
   private scheduled = 0;
@@ -37,14 +37,14 @@ export class EventQueue {
     return this.at(this.nowMs + Math.max(0, delayMs), run);
   }
 
-  /** Times of the past count as now. */
+  /** Schedules `run` at an absolute time. A time in the past is treated as now. */
   at(timeMs: number, run: () => void): ScheduledEvent {
     const event = new QueuedEvent(Math.max(timeMs, this.nowMs), this.scheduled++, run);
     this.push(event);
     return event;
   }
 
-  /** Runs the next event; false where there is none up to `limitMs`. */
+  /** Runs the next event. Returns false if no event is due by `limitMs`. */
   step(limitMs = Infinity): boolean {
     for (;;) {
       const next = this.heap[0];
@@ -58,7 +58,7 @@ export class EventQueue {
     }
   }
 
-  /** Runs everything up to a time, which is the time afterwards. */
+  /** Runs all events due by `timeMs`, then advances the clock to that time. */
   runUntil(timeMs: number): void {
     while (this.step(timeMs));
     this.nowMs = Math.max(this.nowMs, timeMs);

@@ -1,3 +1,7 @@
+/**
+ * The deterministic simulator. It runs the production hosts in virtual time over simulated networks, disks and clocks,
+ * injects faults chosen from a seed, and checks invariants and client histories.
+ */
 export { SimCluster, type SimClusterOptions } from './sim-cluster.js';
 export { runSeed, type SimReport, type SimRunOptions } from './sim-run.js';
 export { EventQueue } from './event-queue.js';

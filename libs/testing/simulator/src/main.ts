@@ -1,6 +1,7 @@
 /**
- * The program behind `npm run sim`: `--suite cluster` runs long lives of whole clusters, `--suite raft` Raft alone,
- * `--suite ownership` seals and leases; else the hosts run for some seconds, and named scenarios.
+ * The entry point of `npm run sim`. `--suite cluster` simulates whole clusters in long runs, `--suite raft` only Raft,
+ * and `--suite ownership` seals and leases. The default suite runs the hosts for a few seconds, and the named
+ * scenarios.
  */
 import { randomInt } from 'node:crypto';
 import { runCli } from './cli.js';

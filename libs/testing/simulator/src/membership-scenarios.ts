@@ -1,4 +1,4 @@
-/** Situations with a name, about who counts as a member that lives. */
+/** Named scenarios about which members count as alive. */
 import { decodeHeartbeat } from '#libs/control/cluster';
 import { subjectsOf } from '#libs/protocol/wire';
 import { get, set } from './client-command.js';

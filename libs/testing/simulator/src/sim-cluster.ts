@@ -1,4 +1,4 @@
-/** A whole cluster in virtual time: machines, network, clients, and everything that is found wrong with them. */
+/** A whole cluster in virtual time: its machines, network and clients, and the violations found in it. */
 import {
   type ClusterTable,
   DEFAULT_STORE_ID,
@@ -35,9 +35,9 @@ export interface SimClusterOptions {
   readonly settings?: Partial<ClusterSettings>;
   readonly sabotage?: Sabotage;
   readonly onLogLine?: (line: SimLogLine) => void;
-  /** Looks after each turn at the machine that had it, in the place of a look at all of them now and then. */
+  /** Called after each turn of a machine. If set, it replaces the periodic invariant check of all machines. */
   readonly onMachineTurn?: (machine: SimMachine) => void;
-  /** Hears of the event records of each storage node's turn. */
+  /** Receives the event records of each storage node turn. */
   readonly onEvents?: (records: Uint8Array, length: number) => void;
 }
 
@@ -57,7 +57,7 @@ export class SimCluster {
   readonly history = new History();
   readonly invariants: Invariants;
   readonly findings: string[] = [];
-  /** Partitions that have changed their primary. */
+  /** Number of times that a partition has changed its primary. */
   moves = 0;
   evictions = 0;
   readonly machines = new Map<string, SimMachine>();
@@ -90,7 +90,10 @@ export class SimCluster {
     return [...this.machines.values()].filter((machine) => machine.role === role);
   }
 
-  /** The coordinator that leads and knows that it may, of several the one that was elected last; undefined while none does. */
+  /**
+   * The coordinator that is an active leader. If there are several, the one with the highest term; undefined if there
+   * is none.
+   */
   get leader(): SimMachine | undefined {
     let newest: SimMachine | undefined;
     for (const machine of this.of('coordinator')) {
@@ -99,7 +102,7 @@ export class SimCluster {
     return newest;
   }
 
-  /** Starts everybody but the late storage nodes and the spare coordinators, at about the same time. */
+  /** Starts all machines within 50 ms, except the late storage nodes and the spare coordinators. */
   startAll(): void {
     const { coordinators, spareCoordinators, storageNodes, lateStorageNodes } = this.settings;
     const late = new Set([
@@ -111,7 +114,7 @@ export class SimCluster {
     }
   }
 
-  /** Crashes a machine's process; keys that it may have held may be gone from now on. */
+  /** Crashes a machine's process. Keys that the crash may lose are marked as such in the history. */
   crash(name: string, power: 'kept' | 'lost' = 'kept'): void {
     const machine = this.machine(name);
     if (!machine.isUp) return;
@@ -121,24 +124,24 @@ export class SimCluster {
     this.clientsOf.delete(name);
   }
 
-  /** Ends a machine's process in good order. What a storage node held is gone all the same: nothing else has it. */
+  /** Stops a machine's process cleanly, without a drain. Keys may be lost just as in a crash. */
   stop(name: string): void {
     const machine = this.machine(name);
     if (machine.role === 'storage-node' && machine.isUp) this.loseKeysOf(name);
     machine.stop(() => this.crash(name));
   }
 
-  /** A storage node is told to stop, as by SIGTERM: it hands its partitions over first, as long as that is of use. */
+  /** Stops a storage node as SIGTERM does: it first transfers its partitions, for as long as that can proceed. */
   drainAndStop(name: string): void {
     this.machine(name).drain(() => this.stop(name));
   }
 
-  /** Every gateway can send to a primary of every partition. */
+  /** True when every gateway can reach a primary for every partition. */
   get isReady(): boolean {
     return this.of('gateway').every(({ gateway }) => gateway?.ready === true);
   }
 
-  /** Runs until a condition holds; false where it does not within the limit. */
+  /** Runs until the condition holds. Returns false if it does not hold within `limitMs`. */
   runUntil(condition: () => boolean, limitMs = 10_000): boolean {
     const endMs = this.queue.nowMs + limitMs;
     while (!condition()) {
@@ -148,7 +151,7 @@ export class SimCluster {
     return true;
   }
 
-  /** A client connected to a gateway; undefined while that gateway is down. */
+  /** Connects a new client to a gateway. Returns undefined if that gateway is down. */
   connect(gateway: string, onClosed: () => void = () => undefined): SimClient | undefined {
     const machine = this.machine(gateway);
     const { process, sockets } = machine;
@@ -177,7 +180,7 @@ export class SimCluster {
     return slotOfKey(bytes, 0, bytes.length) >>> partitionShift(this.settings.partitionCount);
   }
 
-  /** The node that the durable table names as a key's primary. */
+  /** Returns the id of the key's primary according to the durable cluster table. */
   primaryOf(key: string): string {
     const table = this.invariants.durableTable;
     const owner = table?.partitions[this.partitionOf(key)].primary;
@@ -190,9 +193,9 @@ export class SimCluster {
     this.log.add('sim', 'ERROR', 'LIFECYCLE', `FOUND: ${text}`, {});
   }
 
-  /** Keys that clients use, so that a crash can be marked in their histories. */
+  /** The keys that clients use, so that a crash can be marked in their histories. */
   readonly keys = new Set<string>();
-  /** Those of them of which there is one copy, which outlives its node's processes. */
+  /** The subset of `keys` that have a single replica, which is persisted across restarts of its node. */
   readonly singleKeys = new Set<string>();
 
   private add(name: string, role: MachineRole, options: SimClusterOptions): void {
@@ -240,7 +243,7 @@ export class SimCluster {
     return left.length * 2 <= owners.length;
   }
 
-  /** At ONE several copies may lawfully show what is old: then nothing is asked of histories. */
+  /** Checks the history for linearizability. Skips the check at ONE with several replicas, which allows stale reads. */
   verify(maxSteps?: number): HistoryVerdict {
     const { consistency, replicas } = this.settings;
     if (consistency === 'ONE' && replicas > 1) return { violations: [], undecidedKeys: [] };
@@ -273,8 +276,8 @@ export class SimCluster {
   }
 
   /**
-   * Whoever says that a node will not come back gives up what it alone has. Where it lives and is only cut off, it goes on answering
-   * those who are with it, until it hears that it was forgotten.
+   * Forgetting a node gives up the data that only it holds. If the node is alive but cut off, it keeps serving the
+   * clients on its side of the network partition until it learns that it was forgotten.
    */
   private noteForgotten(before: ClusterTable, table: ClusterTable): void {
     if (!hasSingles(this.settings)) return;

@@ -1,6 +1,6 @@
 /**
- * A disk in memory that can fail. It outlives its process; a crash of the process decides every operation under way, and a
- * loss of power takes what was not synced too, down to a torn last write.
+ * An in-memory disk with fault injection, whose contents survive its process. A process crash either completes or
+ * discards each operation in flight. A power loss also discards unsynced data and may tear the last write.
  */
 import {
   checkDiskPath,
@@ -28,32 +28,36 @@ export type DiskOperationName =
   | 'truncate'
   | 'size';
 
-/** Asked before each operation; a code makes it fail. */
+/** Called before each operation. Returning an error code makes the operation fail. */
 export type DiskFaults = (operation: DiskOperationName, path: string) => DiskErrorCode | undefined;
 
-/** What lies on the platter: outlives the processes that use it. */
+/** The contents and fault settings of a disk. They survive the processes that use it. */
 export class SimStorage {
   readonly files = new Map<string, SimInode>();
   faults: DiskFaults = () => undefined;
-  /** How long the next operation takes. */
+  /** Returns the duration of the next operation. */
   delayMs: (operation: DiskOperationName) => number = () => this.rng.between(0.05, 2);
-  /** An append that fails leaves an arbitrary part behind. */
+  /** If true, a failed append leaves a random prefix of its bytes in the file. */
   tearsFailedAppends = false;
   /**
-   * As Linux does: once the process is gone, syncs succeed again, and what the failed one should have written is not on the
-   * disk, though it reads well until the power goes (Rebello et al., "Can Applications Recover from fsync Failures?", 2020).
+   * If true, sync errors behave as on Linux: after the process exits, syncs succeed again. The data of the failed sync
+   * is not on disk, although it stays readable until a power loss (Rebello et al., "Can Applications Recover from fsync
+   * Failures?", 2020).
    */
   forgetsSyncErrors = false;
-  /** What a loss of power leaves of unsynced bytes may lack a sector in the middle, since the kernel writes in its own order. */
+  /**
+   * If true, the unsynced bytes that survive a power loss may lack a sector in the middle, because the kernel reorders
+   * writes.
+   */
   leavesHoles = false;
-  /** The disk says that it has synced, and has not. */
+  /** If true, syncs report success without making anything durable. */
   ignoresSyncs = false;
-  /** Writes under way, which a crash either completes or undoes. */
+  /** Writes in flight. A crash either completes or discards each one. */
   readonly underWay = new Set<() => void>();
 
   constructor(readonly rng: SimRng) {}
 
-  /** The process ends: an atomic replacement under way has happened or has not, never by half. */
+  /** Simulates a process crash. An atomic replacement in flight happens either completely or not at all. */
   crash(): void {
     for (const finish of this.underWay) if (this.rng.chance(0.5)) finish();
     this.underWay.clear();
@@ -61,7 +65,7 @@ export class SimStorage {
     if (this.forgetsSyncErrors) for (const inode of this.files.values()) inode.forgetSyncError();
   }
 
-  /** The machine loses its power: files go back to what was synced, plus an arbitrary part of what came after. */
+  /** Simulates a power loss. Each file reverts to its synced contents plus a random part of the later writes. */
   losePower(): void {
     this.crash();
     for (const [path, inode] of this.files) {
@@ -71,8 +75,9 @@ export class SimStorage {
   }
 
   /**
-   * A bit of what is durable flips: in the oldest file of a kind, in front of its last synced write, since damage
-   * to the last one cannot be told from a torn write. Says where; undefined where nothing lies in front. `at` is from 0 to 1.
+   * Flips one durable bit in the oldest file of a kind. The bit is before the last synced write, because damage to that
+   * write is indistinguishable from a torn write. `at`, from 0 to 1, selects the position. Returns a description of the
+   * position, or undefined if no bytes precede that write.
    */
   rot(at: number, kind: '.seg' | '.log' = '.seg'): string | undefined {
     const path = [...this.files.keys()].filter((name) => name.endsWith(kind)).sort()[0];
@@ -92,12 +97,12 @@ export class SimStorage {
   }
 }
 
-/** What a disk needs of its process: turns that come later, and not after its end. */
+/** What a disk needs from its process: a way to schedule turns, which never run after the process has ended. */
 export interface LaterTurns {
   after(delayMs: number, turn: () => void): unknown;
 }
 
-/** The disk port over a {@link SimStorage}, for one life of a process. */
+/** The Disk port on top of a {@link SimStorage}, for one process incarnation. */
 export class SimDisk implements Disk {
   constructor(
     private readonly process: LaterTurns,
@@ -174,7 +179,7 @@ export class SimDisk implements Disk {
     this.perform('rewriteInPlace', path, checkDiskPath(path), done, rewrite, () => underWay.delete(cut));
   }
 
-  /** Runs an operation after the disk's delay and answers; a fault makes it fail without an effect. */
+  /** Runs an operation after the disk's delay and calls `done`. An injected fault makes it fail with no effect. */
   perform<T>(
     name: DiskOperationName,
     path: string,

@@ -1,6 +1,6 @@
 /**
- * A machine that runs one process of the cluster after another: its disk and its clock's error outlive them. Each life gets
- * a connection of its own for control and data, and randomness of its own, and runs the production host.
+ * A machine that runs one cluster process after another. Its disk and its clock error survive them. Each incarnation
+ * runs the production host, with its own control and data connections and its own random generator.
  */
 import { type ClusterTable, FEATURE_LEVEL } from '#libs/control/cluster';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';

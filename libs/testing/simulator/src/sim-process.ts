@@ -1,6 +1,6 @@
 /**
- * One life of one process. Everything that reaches its host comes through here as a turn of its event loop: nothing reaches
- * it after its crash, what comes during a pause waits in order, and what it throws is a finding.
+ * One incarnation of a process. Every input reaches its host through this class, as a turn of the event loop. Nothing
+ * is delivered after a crash, inputs during a pause wait in order, and an exception is reported as a finding.
  */
 import type { EventQueue, ScheduledEvent } from './event-queue.js';
 import type { SimRng } from './sim-rng.js';

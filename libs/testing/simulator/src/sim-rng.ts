@@ -1,7 +1,7 @@
 /**
- * Randomness from a seed: xoshiro128** (Blackman and Vigna, "Scrambled linear pseudorandom number generators", 2018),
- * seeded through SplitMix32. Every component draws from a fork of its own, named by a label, so that a component that is
- * added, or draws once more than before, does not change what the others see.
+ * A seeded random generator: xoshiro128** (Blackman and Vigna, "Scrambled linear pseudorandom number generators",
+ * 2018), seeded through SplitMix32. Each component uses its own fork, named by a label, so adding a component or an
+ * extra draw does not change the numbers that other components get.
  */
 import { assert } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
@@ -23,7 +23,7 @@ export class SimRng implements Rng {
     this.d = next() | 1;
   }
 
-  /** A generator that depends on the seed and the label alone, not on what has been drawn so far. */
+  /** Returns a generator that depends only on the seed and the label, not on the numbers drawn so far. */
   fork(label: string): SimRng {
     let hash = this.seed ^ 0x9e3779b9;
     for (let i = 0; i < label.length; i++) hash = Math.imul(hash ^ label.charCodeAt(i), 0x01000193);

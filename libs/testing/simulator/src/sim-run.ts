@@ -1,4 +1,4 @@
-/** One run of one seed: a cluster under load and faults, then healed, then judged. */
+/** One simulation run for one seed: a cluster runs under load and faults, is healed, and is then verified. */
 import { get } from './client-command.js';
 import { type ClusterSettings, DEFAULT_CLUSTER, gatewayName } from './cluster-settings.js';
 import { drawFaults, type Fault, healEverything } from './fault-plan.js';
@@ -22,10 +22,10 @@ export interface SimReport {
   readonly ok: boolean;
   readonly findings: readonly string[];
   readonly simulatedSeconds: number;
-  /** Operations on keys: acknowledged, certainly failed, and of unknown outcome. */
+  /** Operations on keys by outcome: acknowledged, definitely failed, and unknown. */
   readonly operations: { readonly ok: number; readonly failed: number; readonly unknown: number };
   readonly faults: readonly string[];
-  /** Keys whose history was too tangled to be judged within the checker's bound. */
+  /** Keys whose history the checker could not decide within its step budget. */
   readonly undecidedKeys: readonly string[];
   readonly moves: number;
   readonly traceHash: string;

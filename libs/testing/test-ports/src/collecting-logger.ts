@@ -7,7 +7,7 @@ export interface LogLine {
   readonly fields: LogFields | undefined;
 }
 
-/** Keeps every line. */
+/** A logger that records every line. */
 export class CollectingLogger implements Logger {
   readonly lines: LogLine[] = [];
 

@@ -9,7 +9,7 @@ export interface CollectedSpan extends Span {
   error: string | undefined;
 }
 
-/** Keeps every span; off and sampling nothing until a test switches it on. */
+/** Telemetry that records every span. It is disabled and samples nothing until a test enables it. */
 export class CollectingTelemetry implements Telemetry {
   enabled = false;
   isSampling = false;

@@ -1,7 +1,7 @@
 import { latin1Text } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 
-/** A client's connection that keeps what it is sent; the operating system takes bytes when a test says so. */
+/** A client socket that records what is written to it. A test can simulate backpressure with `isSlow`. */
 export class FakeSocket implements ClientSocket {
   readonly remoteAddress = '127.0.0.1:40000';
   readonly localAddress = '127.0.0.1:6379';
@@ -9,7 +9,7 @@ export class FakeSocket implements ClientSocket {
   isPaused = false;
   isEnded = false;
   isDestroyed = false;
-  /** While true, written bytes stay queued and their buffers stay the socket's. */
+  /** While true, written bytes stay queued and the socket keeps ownership of their buffers. */
   isSlow = false;
   private readonly chunks: Uint8Array[] = [];
 
@@ -46,7 +46,7 @@ export class FakeSocket implements ClientSocket {
     return this.chunks.map((chunk) => latin1Text(chunk, 0, chunk.length)).join('');
   }
 
-  /** What has been sent since the last call. */
+  /** Returns the text written since the last call, and clears it. */
   take(): string {
     const { text } = this;
     this.chunks.length = 0;

@@ -1,4 +1,7 @@
-/** Ports under a test's control, for specs alone: time and messages move when told to, and everything is recorded. */
+/**
+ * Test doubles of the ports, for specs only. Time advances and messages are delivered only when the test asks, and all
+ * output is recorded.
+ */
 export { CollectingLogger, type LogLine } from './collecting-logger.js';
 export { CollectingTelemetry, type CollectedSpan } from './collecting-telemetry.js';
 export { FakeSocket } from './fake-socket.js';

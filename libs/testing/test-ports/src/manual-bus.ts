@@ -10,10 +10,10 @@ import type {
 } from '#libs/foundation/ports';
 import type { Medium, Subscriber } from './medium.js';
 
-/** One client of a network whose messages move when a test says so. */
+/** A bus client of a network that delivers messages only when the test asks. */
 export class ManualBus implements Bus {
   readonly traffic: BusTraffic = { messagesIn: 0, messagesOut: 0, bytesIn: 0, bytesOut: 0, dropped: 0 };
-  /** While true, publish refuses everything. */
+  /** While true, every publish and request is rejected. */
   isRefusing = false;
   private currentStatus: BusStatus = 'connected';
   private requests = 0;
@@ -33,7 +33,10 @@ export class ManualBus implements Bus {
     return this.network.maxPayloadBytes;
   }
 
-  /** What was published is kept for tests, unless one says that it has been read. */
+  /**
+   * False by default, because the network retains published payloads for the test. A test sets it once it has read
+   * them.
+   */
   isDrained = false;
 
   publish(subject: string, payload: Uint8Array, options?: PublishOptions): boolean {
@@ -84,7 +87,7 @@ export class ManualBus implements Bus {
     return () => this.listeners.delete(listener);
   }
 
-  /** Breaks or makes the connection: subscriptions come back with it. */
+  /** Changes the connection status. Subscriptions are suspended while disconnected and restored on reconnection. */
   setStatus(status: BusStatus): void {
     this.currentStatus = status;
     for (const subscriber of this.subscribers) {

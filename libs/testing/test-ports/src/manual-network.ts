@@ -3,18 +3,18 @@ import { ManualBus } from './manual-bus.js';
 import { ManualTime } from './manual-time.js';
 import type { Medium, Subscriber } from './medium.js';
 
-/** What a test decides about a message on its way; `unheard`: as if nobody had subscribed to its subject. */
+/** What happens to a message in transit. `unheard` treats it as if its subject had no subscribers. */
 export type Fate = 'deliver' | 'drop' | 'keep' | 'unheard';
 
 export type Rule = (message: BusMessage) => Fate;
 
 /**
- * A bus whose messages move when a test says so, in the order of publishing. A rule may drop messages or keep them back,
- * and everything that was published is recorded.
+ * A bus that delivers messages in publish order, only when the test asks. A rule can drop messages or hold them back.
+ * Every published message is recorded.
  */
 export class ManualNetwork implements Medium {
   readonly published: BusMessage[] = [];
-  /** Messages that a rule keeps back. */
+  /** Messages that the rule has held back. */
   readonly kept: BusMessage[] = [];
   rule: Rule = () => 'deliver';
   private queue: BusMessage[] = [];
@@ -32,7 +32,7 @@ export class ManualNetwork implements Medium {
     return new ManualBus(this, ++this.clients);
   }
 
-  /** Delivers and ends turns until nothing is left to do. */
+  /** Delivers messages and runs end-of-turn callbacks until none are left. */
   settle(): void {
     for (let round = 0; round < 100_000; round++) {
       const message = this.queue.shift();
@@ -42,12 +42,12 @@ export class ManualNetwork implements Medium {
     throw new Error('the network does not come to rest');
   }
 
-  /** Delivers everything published so far without ending turns. */
+  /** Delivers all queued messages without running end-of-turn callbacks. */
   deliverQueued(): void {
     for (let message = this.queue.shift(); message !== undefined; message = this.queue.shift()) this.dispatch(message);
   }
 
-  /** Lets kept messages go, in an order of the test's choice. */
+  /** Resets the rule and delivers the held messages, in the order that `order` returns. */
   release(order: (kept: BusMessage[]) => BusMessage[] = (kept) => kept): void {
     this.rule = () => 'deliver';
     this.queue.push(...order(this.kept.splice(0)));
@@ -68,7 +68,7 @@ export class ManualNetwork implements Medium {
     this.subscribers.delete(subscriber);
   }
 
-  /** Payloads published to a subject (or, ending in `.`, to those that begin so). */
+  /** Returns the payloads published to a subject. A subject that ends in `.` is matched as a prefix. */
   payloadsOf(subject: string): Uint8Array[] {
     return this.messagesOf(subject).map(({ payload }) => payload);
   }

@@ -6,11 +6,11 @@ interface Alarm {
   readonly run: () => void;
 }
 
-/** A clock and timers that move when a test says so. */
+/** A clock and timers that advance only when the test asks. */
 export class ManualTime implements Clock, Timers {
-  /** Added to the wall clock alone: it may jump. */
+  /** Added to the wall clock only, to simulate clock jumps. */
   wallOffsetMs = 0;
-  /** Called after each timer, so that what it started is carried out before time goes on. */
+  /** Called after each timer, so that the work it started finishes before time advances. */
   afterEach: () => void = () => this.runTurn();
   private nowMs = 1000;
   private alarms: Alarm[] = [];
@@ -58,14 +58,14 @@ export class ManualTime implements Clock, Timers {
     return this.alarms.length;
   }
 
-  /** Ends the turn; false where nothing waited for its end. */
+  /** Runs the end-of-turn callbacks. Returns false if there were none. */
   runTurn(): boolean {
     const callbacks = this.turn.splice(0);
     for (const callback of callbacks) callback();
     return callbacks.length > 0;
   }
 
-  /** Runs everything that is due until then, in order. */
+  /** Advances the clock by `ms` and runs the timers that become due, in order. */
   advance(ms: number): void {
     const endMs = this.nowMs + ms;
     this.afterEach();
@@ -80,7 +80,9 @@ export class ManualTime implements Clock, Timers {
     this.nowMs = endMs;
   }
 
-  /** Time passes and no timer runs, as where the process was stopped: they run late, by the next {@link advance}. */
+  /**
+   * Advances the clock without running timers, as if the process were paused. The next {@link advance} runs them late.
+   */
   freeze(ms: number): void {
     this.nowMs += ms;
   }

@@ -1,6 +1,6 @@
 import type { Rng } from '#libs/foundation/ports';
 
-/** Xorshift32: the same numbers in every run. */
+/** An xorshift32 generator that returns the same sequence in every run. */
 export class SeededRng implements Rng {
   constructor(private state = 0x9e3779b9) {}
 

@@ -1,6 +1,7 @@
 /**
- * Histories that are linearizable by construction: clients work one operation after the other on keys that execute each at one
- * point of its window. For tests of the checkers, to measure them, and to see that a tool which writes histories is in order.
+ * Generates histories that are linearizable by construction: each client issues one operation at a time, and each
+ * operation executes atomically at one point in its time window. They are used to test and benchmark the checkers, and
+ * to validate tools that write histories.
  */
 import { History, type OperationKind, type Outcome, type Result } from '../history.js';
 import type { Value } from '../values.js';
@@ -9,11 +10,11 @@ export interface SimulatedLoad {
   readonly operations: number;
   readonly clients: number;
   readonly keys: number;
-  /** Drawn with equal chances; one that is listed twice comes twice as often. */
+  /** Kinds are chosen uniformly, so a kind that is listed twice occurs twice as often. */
   readonly kinds: readonly OperationKind[];
-  /** Written values are integers below this; 0 for texts that are all different. */
+  /** Written values are integers below this limit. With 0, every value is a unique string. */
   readonly values: number;
-  /** Shares of operations that nobody answers: those that are executed, some of them late, and those that never are. */
+  /** Fractions of operations that get no reply: `unanswered` ones execute, possibly late; `dropped` ones never do. */
   readonly unanswered: number;
   readonly dropped: number;
 }
@@ -49,7 +50,7 @@ const LATENESS = 10;
 /** As Redis takes it: `007` is none. */
 const INTEGER = /^(0|-?[1-9]\d*)$/;
 
-/** `random` answers numbers from 0 up to, but not including, 1. */
+/** Generates a history. `random` must return numbers in [0, 1). */
 export function simulateHistory(load: SimulatedLoad, random: () => number): History {
   const plans = draw(load, random);
   const states = new Map<string, Value>();

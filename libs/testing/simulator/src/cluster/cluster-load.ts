@@ -1,7 +1,8 @@
 /**
- * The clients of a life. Most keys are written for a second and only read later, which is how the loss of what nobody writes
- * any more is seen. A few are written all along, so that they are changed while they are copied, kept in checkpoints and read
- * after restarts; they are few operations each, or no search could explain their history.
+ * The clients of a run. Most keys are written for one second and then only read, which exposes the loss of data that is
+ * no longer being written. A few keys are written throughout, so that they change while they are transferred,
+ * checkpointed and read after restarts. Each key gets few operations, because the checker could not search a longer
+ * history.
  */
 import { type ClientCommand, get, select } from '../client-command.js';
 import { gatewayName, hasSingles } from '../cluster-settings.js';

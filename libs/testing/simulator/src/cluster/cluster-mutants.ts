@@ -20,7 +20,7 @@ import {
 import { forgetsEntries, servesWhileSealed } from './storage-bugs.js';
 
 export interface ClusterMutation {
-  /** A fresh one for each life: some keep state. */
+  /** Creates a fresh instance for each run, because some keep state. */
   readonly make: () => Sabotage;
 }
 
@@ -38,12 +38,12 @@ export const HEALTHY: ClusterMutation = { make: () => HEALTHY_SABOTAGE };
 export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
   {
     name: 'acknowledges-before-commit',
-    description: 'answers a request for changes before the group has agreed',
+    description: 'replies to a change request before Raft has committed it',
     make: () => ({ coordinator: acknowledgesBeforeCommit }),
   },
   {
     name: 'decides-as-follower',
-    description: 'decides and publishes though another coordinator leads',
+    description: 'decides and publishes while another coordinator is the leader',
     make: () => ({ coordinator: decidesAsFollower }),
   },
   {
@@ -53,7 +53,7 @@ export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
   },
   {
     name: 'publishes-uncommitted',
-    description: 'publishes a table before the group has agreed on it',
+    description: 'publishes a table before Raft has committed it',
     make: () => ({ coordinator: publishesUncommitted }),
   },
   {
@@ -63,19 +63,19 @@ export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
   },
   {
     name: 'forgets-requests',
-    description: 'does not know which requests have been carried out',
+    description: 'forgets which requests have been executed',
     seed: 5,
     make: () => ({ coordinator: forgetsRequests }),
   },
   {
     name: 'serves-while-sealed',
-    description: 'goes on serving a partition while it copies it to another node',
+    description: 'keeps serving a partition while transferring it to another node',
     seed: 2,
     make: () => ({ storageNode: servesWhileSealed }),
   },
   {
     name: 'sync-ignored',
-    description: 'has a disk that says it has synced and has not',
+    description: 'has a disk that reports syncs without performing them',
     make: () => ({
       disk: (disk) => {
         if (disk instanceof SimDisk) disk.storage.ignoresSyncs = true;
@@ -85,7 +85,7 @@ export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
   },
   {
     name: 'replies-before-commit',
-    description: 'answers at QUORUM before other copies have the change',
+    description: 'replies at QUORUM before other replicas have the change',
     copies: 3,
     seed: 7,
     make: () => ({ storageNode: repliesBeforeCommit }),
@@ -105,24 +105,24 @@ export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
   },
   {
     name: 'divergent-suffix-kept',
-    description: 'goes on behind a record that its new primary has, and keeps others that this one has not',
+    description: 'resumes after a record that its new primary has, but keeps records that the primary lacks',
     copies: 3,
     make: () => ({ storageNode: keepsDivergentSuffix }),
   },
   {
     name: 'replica-forgets',
-    description: 'leaves out some of the entries that it takes as a replica',
+    description: 'drops some of the entries that it receives as a replica',
     copies: 3,
     make: () => ({ storageNode: forgetsEntries }),
   },
   {
     name: 'duplicates-applied',
-    description: 'executes operations again that the network brings twice',
+    description: 'executes an operation twice if the network duplicates it',
     make: () => ({ storageNode: appliesDuplicates }),
   },
   {
     name: 'sync-errors-ignored',
-    description: 'has storage nodes that go on when a sync has failed',
+    description: 'has storage nodes that continue after a failed sync',
     copies: 3,
     seed: 12,
     make: () => ({ disk: (disk, role) => (role === 'storage-node' ? ignoresSyncErrors(disk) : disk) }),

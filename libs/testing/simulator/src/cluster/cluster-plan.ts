@@ -1,4 +1,4 @@
-/** What happens in one life of a whole cluster, as plain data, so that whoever looks for the shortest failing history can take things out. */
+/** The plan of one cluster run, as plain data, so that the shrinker can remove steps from a failing plan. */
 import type { NodeChange } from '#libs/control/cluster';
 import type { StorageTuning } from '../cluster-settings.js';
 
@@ -18,7 +18,7 @@ export interface ClusterWeather {
 
 export const CALM: ClusterWeather = { drop: 0, double: 0, late: 0, hopMs: 0.3, diskMs: 2 };
 
-/** Machines are named; names that a life does not have are passed over. forMs: how long it lasts. */
+/** Steps refer to machines by name; names that a run does not have are skipped. `forMs` is the duration of a step. */
 export type ClusterStep = { readonly atMs: number } & (
   | { readonly kind: 'weather'; readonly weather: ClusterWeather }
   | { readonly kind: 'crash'; readonly machine: string; readonly forMs: number; readonly power: boolean }

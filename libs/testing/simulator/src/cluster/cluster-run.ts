@@ -1,6 +1,6 @@
 /**
- * One life of a cluster: it forms, clients and operators use it while a plan's steps trouble it, then everything is healed
- * and has to work again. The first broken promise ends it.
+ * One run of a cluster: it forms, and clients and operators use it while the plan's steps inject faults. Then all
+ * faults are healed and the cluster must work again. The first violation ends the run.
  */
 import { smallestFactor, type ClusterTable, type TablePartition } from '#libs/control/cluster';
 import { get, select } from '../client-command.js';

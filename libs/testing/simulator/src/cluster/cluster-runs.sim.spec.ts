@@ -20,7 +20,7 @@ const problemsOf = (results: readonly ClusterRunResult[]): string[] =>
 
 describe('a cluster in trouble', () => {
   it(
-    `keeps its promises in ${FIXED} lives, in which much happens`,
+    `keeps its promises in ${FIXED} runs, in which much happens`,
     () => {
       const results = simulateFrom(1, FIXED);
       expect(problemsOf(results)).toEqual([]);
@@ -40,7 +40,7 @@ describe('a cluster in trouble', () => {
   );
 
   it(
-    `keeps its promises in ${RANDOM} random lives, from seed ${RANDOM_START}`,
+    `keeps its promises in ${RANDOM} random runs, from seed ${RANDOM_START}`,
     () => expect(problemsOf(simulateFrom(RANDOM_START, RANDOM))).toEqual([]),
     TIMEOUT_MS,
   );
@@ -50,12 +50,12 @@ describe('a cluster in trouble', () => {
     expect(simulateCluster(drawClusterPlan(348)).problem).toBeUndefined();
   });
 
-  it.each([26, 43])('tells followers of changes what a restarted node has no more, as in life %i', (seed) => {
+  it.each([26, 43])('tells followers of changes what a restarted node has no more, as with seed %i', (seed) => {
     // A log that begins with an empty segment passed for a whole one, and a reader that came again was not told once more.
     expect(simulateCluster(drawClusterPlan(seed, undefined, 1)).problem).toBeUndefined();
   });
 
-  it('has the same life for the same seed, told or not', () => {
+  it('has the same run for the same seed, with or without a transcript', () => {
     const plan = drawClusterPlan(7, 8);
     const lines: string[] = [];
     expect(simulateCluster(plan, { logLine: (line) => lines.push(line) })).toEqual(simulateCluster(plan));

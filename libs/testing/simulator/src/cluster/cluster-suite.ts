@@ -1,4 +1,4 @@
-/** Lives of whole clusters, as threads, results and the search for short histories want them. */
+/** The cluster suite, in the form that the worker threads, the results file and the shrinker use. */
 import { DEFAULT_TUNING } from '../cluster-settings.js';
 import type { RunSuite } from '../runs/run-suite.js';
 import { simulateCluster } from './cluster-run.js';
@@ -8,10 +8,10 @@ import { DEFAULT_SECONDS, drawClusterPlan, LEAST_SECONDS } from './draw-cluster-
 
 type Size = 'clients' | 'gateways' | 'spareCoordinators' | 'lateStorageNodes' | 'storageNodes' | 'coordinators';
 
-/** Of each entry: a life begins with three storage nodes. */
+/** The highest replication factor: a run begins with three storage nodes. */
 const MAX_REPLICAS = 3;
 
-/** The least that a life may have of each. */
+/** The minimum of each size in a run. */
 const LEAST: Readonly<Record<Size, number>> = {
   clients: 1,
   gateways: 1,
@@ -38,9 +38,9 @@ export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
     changes: 'changes acknowledged',
     replaced: 'coordinators replaced',
     snapshots: 'snapshots installed',
-    undecided: 'keys not judged',
+    undecided: 'keys undecided',
     followed: 'changes followed',
-    gaps: 'gaps told',
+    gaps: 'gaps reported',
   },
   maxReplicas: MAX_REPLICAS,
   draw: (seed, { seconds, copies }) => drawClusterPlan(seed, seconds, copies),
@@ -58,7 +58,7 @@ export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
     isKept,
     hasSingleStore,
   }) =>
-    `${coordinators}+${spareCoordinators} coordinators, ${storageNodes}+${lateStorageNodes} storage nodes, ${gateways} gateways, ${clients} clients, ${partitions} partitions, copies: ${copies}${hasSingleStore ? ' and 1' : ''}${isKept ? ', kept' : ''}`,
+    `${coordinators}+${spareCoordinators} coordinators, ${storageNodes}+${lateStorageNodes} storage nodes, ${gateways} gateways, ${clients} clients, ${partitions} partitions, replicas: ${copies}${hasSingleStore ? ' and 1' : ''}${isKept ? ', persistent' : ''}`,
   simpler: () => [
     endsEarly,
     (plan) => (plan.hasSingleStore ? { ...plan, hasSingleStore: false } : undefined),

@@ -1,4 +1,4 @@
-/** Draws a life of a whole cluster from its seed. What clients send, and how long messages take, is drawn while the life runs. */
+/** Generates the plan of a cluster run from its seed. Client commands and message delays are drawn during the run. */
 import type { NodeChange } from '#libs/control/cluster';
 import { coordinatorName, DEFAULT_TUNING, gatewayName, storageName, type StorageTuning } from '../cluster-settings.js';
 import { SimRng } from '../sim-rng.js';
@@ -13,16 +13,16 @@ import {
 import { drawProfile, SIDES } from './replicated-profiles.js';
 
 export const DEFAULT_SECONDS = 20;
-/** Shorter lives have no room for trouble. */
+/** Shorter runs leave no time for faults. */
 export const LEAST_SECONDS = 8;
 /** About so long take the beginning, and the end in which everything has to work again. */
 const FRAME_MS = 1_500;
-/** Lives in which entries have several copies, where nobody says how many. */
+/** Share of the runs that are replicated, if no replication factor is given. */
 const REPLICATED_RUNS = 0.25;
 const REPLICAS = 3;
-/** Of those. */
+/** Share of the replicated runs. */
 const MIXED_RUNS = 0.5;
-/** Lives in which storage nodes keep their logs, of those with one copy. */
+/** Share of the unreplicated runs in which storage nodes persist their logs. */
 const PERSISTENT_RUNS = 0.5;
 /** The weather changes so often, and with it how often something goes wrong. */
 const SEASON_MS = 3_000;

@@ -1,6 +1,7 @@
 /**
- * Troubles of lives with several copies, beside those of all lives. Promises that copies make can only break in states that chance alone
- * hardly ever brings about; each profile draws steps that lead to one, and thins out the others, which would get in its way.
+ * Additional faults for replicated runs. The guarantees of replication can break only in states that random faults
+ * rarely reach. Each profile generates steps that lead to such a state, and thins out the other steps, which would
+ * interfere.
  */
 import { gatewayName } from '../cluster-settings.js';
 import type { SimRng } from '../sim-rng.js';
@@ -12,9 +13,9 @@ export const SIDES = 2;
 const READERS_GATEWAY = gatewayName(SIDES - 1);
 
 export interface CopiedProfile {
-  /** Part of the lives with copies. */
+  /** Share of the replicated runs that use this profile. */
   readonly share: number;
-  /** Part of the troubles of all lives that is left. */
+  /** Share of the faults common to all runs that this profile keeps. */
   readonly others: number;
   readonly hasReaders: boolean;
   /** Undefined: as the seed says. */

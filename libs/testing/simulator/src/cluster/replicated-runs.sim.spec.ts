@@ -2,7 +2,7 @@ import { explorationSize } from '../../../../../test/support/long-run.js';
 import { simulateCluster, type ClusterRunResult } from './cluster-run.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
 
-/** Lives with disks cost twice as much as others: these are shorter and fewer. */
+/** Runs with disks cost twice as much as others, so these are shorter and fewer. */
 const SECONDS = 8;
 const REPLICAS = 3;
 const FIXED = explorationSize({ short: 3, long: 6 });
@@ -26,7 +26,7 @@ const problemsOf = (results: readonly ClusterRunResult[]): string[] =>
 
 describe('a cluster with three copies of each entry, in trouble', () => {
   it(
-    `loses nothing that it has acknowledged at QUORUM, and shows nothing old, in ${FIXED} lives`,
+    `loses nothing that it has acknowledged at QUORUM, and shows nothing old, in ${FIXED} runs`,
     () => {
       const results = simulateFrom(1, FIXED);
       expect(problemsOf(results)).toEqual([]);
@@ -37,7 +37,7 @@ describe('a cluster with three copies of each entry, in trouble', () => {
   );
 
   it(
-    `nor in ${RANDOM} random lives, from seed ${RANDOM_START}`,
+    `nor in ${RANDOM} random runs, from seed ${RANDOM_START}`,
     () => expect(problemsOf(simulateFrom(RANDOM_START, RANDOM))).toEqual([]),
     TIMEOUT_MS,
   );

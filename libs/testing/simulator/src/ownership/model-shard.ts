@@ -142,7 +142,7 @@ export class ModelShard {
     this.replicate();
   }
 
-  /** As primary: what owners lack, and the proof of life that an append without records is. */
+  /** As primary, sends the records that owners lack. An append without records acts as a heartbeat. */
   replicate(): void {
     const { primary, here, partition } = this;
     if (primary === undefined) return;

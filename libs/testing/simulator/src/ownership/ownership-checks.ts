@@ -79,7 +79,7 @@ export class OwnershipChecks {
 
   /** Whoever was primary of the epoch, and no other, is none any more, and has said so. */
   onStopped({ number, incarnation }: Subject, partition: number, epoch: number): void {
-    if (this.primaries.get(`${partition} ${epoch}`) !== `${number}, life ${incarnation}`) return;
+    if (this.primaries.get(`${partition} ${epoch}`) !== `${number}, incarnation ${incarnation}`) return;
     this.ended.set(partition, Math.max(this.ended.get(partition) ?? 0, epoch));
   }
 
@@ -95,7 +95,7 @@ export class OwnershipChecks {
    */
   onServing({ number, incarnation }: Subject, partition: number, epoch: number, log: readonly ModelRecord[]): void {
     this.serving++;
-    const who = `${number}, life ${incarnation}`;
+    const who = `${number}, incarnation ${incarnation}`;
     const key = `${partition} ${epoch}`;
     const other = this.primaries.get(key) ?? who;
     must(other === who, `epoch ${epoch} of ${partition} has two primaries: ${other} and ${who}`);

@@ -1,4 +1,4 @@
-/** `npm run sim -- --suite ownership`: lives of partitions among their owners, by seed. */
+/** `npm run sim -- --suite ownership`: seeded runs of partitions and their owners. */
 import { parseArgs } from 'node:util';
 import { DEFAULT_OWNERSHIP_SECONDS, simulateOwnership, type OwnershipRunResult } from './ownership-run.js';
 import { OWNERSHIP_MUTANTS, SOUND, type OwnershipMutation } from './ownership-mutants.js';
@@ -7,19 +7,19 @@ const DEFAULT_SEEDS = 100;
 const MOST_SEEDS = 100_000;
 const MAX_SEED = 0xffff_ffff;
 
-export const OWNERSHIP_HELP = `npm run sim -- --suite ownership [flags]: seals, leases and promotions of two partitions among 3 to 6 machines, under faults that a
-seed draws.
+export const OWNERSHIP_HELP = `npm run sim -- --suite ownership [flags]: seals, leases and promotions of two partitions
+on 3 to 6 machines, under faults generated from a seed.
 
   --seed N          run one seed
-  --seeds N         run so many random seeds (default ${DEFAULT_SEEDS}, at most ${MOST_SEEDS})
-  --seconds S       simulated seconds of a life (default ${DEFAULT_OWNERSHIP_SECONDS})
-  --mutant NAME     nodes with a known bug: ${OWNERSHIP_MUTANTS.map(({ name }) => name).join(', ')}
-  --trace           print what happens in the life of --seed
+  --seeds N         run N random seeds (default ${DEFAULT_SEEDS}, at most ${MOST_SEEDS})
+  --seconds S       simulated seconds per run (default ${DEFAULT_OWNERSHIP_SECONDS})
+  --mutant NAME     inject a known bug: ${OWNERSHIP_MUTANTS.map(({ name }) => name).join(', ')}
+  --trace           print what happens in the run of --seed
   --help            this text
 
-Exit code: 0 where nothing was found, 1 where something was, 2 for unknown flags.`;
+Exit code: 0 if no violation was found, 1 if one was, 2 for invalid flags.`;
 
-/** Answers the exit code. `randomSeed` gives the seeds of a run that names none. */
+/** Returns the exit code. `randomSeed` supplies the seeds if the arguments name none. */
 export function runOwnershipCli(
   args: readonly string[],
   print: (text: string) => void,
@@ -68,7 +68,7 @@ function executeRuns(seeds: readonly number[], print: (text: string) => void, op
     results.reduce((sum, result) => sum + result[key], 0);
   const failed = results.filter(({ problem }) => problem !== undefined).length;
   const what = `${total('committed')} records committed, ${total('epochs')} epochs, ${total('served')} served`;
-  print(`${results.length} lives, ${failed === 0 ? 'nothing found' : `${failed} failed`}; ${what}`);
+  print(`${results.length} runs, ${failed === 0 ? 'nothing found' : `${failed} failed`}; ${what}`);
   return failed === 0 ? 0 : 1;
 }
 

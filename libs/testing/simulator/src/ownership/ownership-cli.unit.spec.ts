@@ -15,10 +15,10 @@ describe('npm run sim -- --suite ownership', () => {
   it('runs random seeds, and says what happened', () => {
     const { code, text } = run('--seeds', '2', '--seconds', '10');
     expect(code).toBe(0);
-    expect(text).toMatch(/^2 lives, nothing found; \d+ records committed, \d+ epochs, \d+ served$/);
+    expect(text).toMatch(/^2 runs, nothing found; \d+ records committed, \d+ epochs, \d+ served$/);
   });
 
-  it('tells of one life', () => {
+  it('prints the trace of one run', () => {
     expect(run('--seed', '3', '--seconds', '10', '--trace').text).toContain('serves epoch');
   });
 

@@ -1,4 +1,4 @@
-/** One life of a few partitions: trouble and peace in turn, drawn from a seed; the first broken promise ends it. */
+/** One run of a few partitions: faulty and calm periods alternate, drawn from a seed. The first violation ends it. */
 import { OWNERSHIP_TIMES } from '#libs/durability/ownership';
 import { must } from '../raft/safety-checks.js';
 import { SimRng } from '../sim-rng.js';

@@ -9,7 +9,7 @@ const TIMEOUT_MS = 300_000;
 
 describe('the owners of a few partitions, in trouble', () => {
   it(
-    `keep their promises in ${FIXED} lives, in which much happens`,
+    `keep their promises in ${FIXED} runs, in which much happens`,
     () => {
       const results = Array.from({ length: FIXED }, (_, i) => simulateOwnership(i + 1));
       expect(results.filter(({ problem }) => problem !== undefined)).toEqual([]);
@@ -25,7 +25,7 @@ describe('the owners of a few partitions, in trouble', () => {
   );
 
   it(
-    `keep their promises in ${RANDOM} random lives, from seed ${RANDOM_START}`,
+    `keep their promises in ${RANDOM} random runs, from seed ${RANDOM_START}`,
     () => {
       const seeds = Array.from({ length: RANDOM }, (_, i) => (RANDOM_START + i) % 0x1_0000_0000);
       const problems = seeds.map((seed) => simulateOwnership(seed)).filter(({ problem }) => problem !== undefined);
@@ -34,7 +34,7 @@ describe('the owners of a few partitions, in trouble', () => {
     TIMEOUT_MS,
   );
 
-  it('have the same life for the same seed, told or not', () => {
+  it('have the same run for the same seed, with or without a transcript', () => {
     const lines: string[] = [];
     expect(simulateOwnership(7, { logLine: (line) => lines.push(line) })).toEqual(simulateOwnership(7));
     expect(lines.some((line) => line.includes('serves epoch'))).toBe(true);

@@ -19,22 +19,22 @@ export const HEALTHY: Mutation = {};
 export const RAFT_MUTANTS: readonly RaftMutant[] = [
   {
     name: 'vote-not-persisted',
-    description: 'writes its term and not whom it voted for',
+    description: 'persists its term but not its vote',
     keep: ({ term }) => ({ term, vote: 0 }),
   },
   {
     name: 'term-not-persisted',
-    description: 'writes neither term nor vote',
+    description: 'persists neither term nor vote',
     keep: () => ({ term: 0, vote: 0 }),
   },
   {
     name: 'sync-ignored',
-    description: 'has a disk that says it has synced and has not',
+    description: 'has a disk that reports syncs without performing them',
     ignoresSyncs: true,
   },
   {
     name: 'acknowledges-before-sync',
-    description: 'says that it has an entry while the disk is still writing it',
+    description: 'acknowledges an entry while the disk is still writing it',
     rules: { restsOnLog: () => false },
   },
   {
@@ -49,22 +49,22 @@ export const RAFT_MUTANTS: readonly RaftMutant[] = [
   },
   {
     name: 'forgets-its-loss',
-    description: 'votes and stands as if what damage has left were all that it ever had',
+    description: 'votes and campaigns as if its damaged log were complete',
     rules: { makesUpForLoss: () => true },
   },
   {
     name: 'pre-vote-ignored',
-    description: 'begins an election without asking first whether it would be won',
+    description: 'begins an election without a pre-vote',
     rules: { asksBeforeElections: false },
   },
   {
     name: 'snapshot-over-newer-log',
-    description: 'installs a snapshot of what it has committed long since',
+    description: 'installs a snapshot of entries that it has already committed',
     rules: { isSnapshotOld: () => false },
   },
   {
     name: 'lease-too-long',
-    description: 'reads by a lease for three times as long as was promised',
+    description: 'serves lease reads for three times the lease duration',
     rules: { isPromiseAlive: (sentTick, leaseTicks, tick) => tick < sentTick + 3 * leaseTicks },
   },
 ];

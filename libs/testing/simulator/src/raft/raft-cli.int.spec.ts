@@ -27,21 +27,19 @@ const records = (): string[] =>
     .split('\n');
 
 describe('npm run sim -- --suite raft', () => {
-  it('lives seeds, says how fast, and skips those that passed', async () => {
+  it('runs seeds, reports the speed, and skips those that passed', async () => {
     const first = await run('--seeds', '3', '--seconds', '5');
     expect(first.code).toBe(0);
-    expect(first.output).toMatch(
-      /[12] of 3 lives, 0 failed, \d+ simulated s in \d+\.\d s; \d+ x real time on one core/,
-    );
-    expect(first.output).toMatch(/3 lives, nothing found; \d+ entries committed, \d+ reads, \d+ terms/);
+    expect(first.output).toMatch(/[12] of 3 runs, 0 failed, \d+ simulated s in \d+\.\d s; \d+ x real time on one core/);
+    expect(first.output).toMatch(/3 runs, nothing found; \d+ entries committed, \d+ reads, \d+ terms/);
     expect(records()).toHaveLength(3);
     // A line that was cut short, as by a signal.
     appendFileSync(join(folder, 'results', 'lives.jsonl'), '{"seed":4,"vers');
     const second = await run('--seeds', '2..4', '--seconds', '5');
     expect(second.output).toContain('2 seeds passed before');
-    expect(second.output).toContain('1 lives, nothing found');
-    expect((await run('--seeds', '2..4', '--seconds', '5', '--again')).output).toContain('3 lives');
-    expect((await run('--seeds', '2..4', '--seconds', '6')).output).toContain('3 lives');
+    expect(second.output).toContain('1 runs, nothing found');
+    expect((await run('--seeds', '2..4', '--seconds', '5', '--again')).output).toContain('3 runs');
+    expect((await run('--seeds', '2..4', '--seconds', '6')).output).toContain('3 runs');
   });
 
   it('tells everything of one seed', async () => {
@@ -52,14 +50,14 @@ describe('npm run sim -- --suite raft', () => {
     expect(existsSync(join(folder, 'results'))).toBe(false);
   });
 
-  it('catches a mutant, and tells the shortest history of it', async () => {
+  it('catches a mutant, and prints its shortest history', async () => {
     const { code, output } = await run('--mutant', 'votes-for-shorter-log', '--seeds', '2..9', '--seconds', '12');
     expect(code).toBe(0);
     expect(output).toMatch(/^FAILED seed \d+ at .*leader completeness/m);
     expect(output).toMatch(/shortest history found: \d+ of \d+ steps/);
     expect(output).toContain('VIOLATION  leader completeness');
     expect(output).toMatch(
-      /replay of the whole life: npm run sim -- --suite raft --seed \d+ --trace --seconds 12 --mutant/,
+      /replay of the whole run: npm run sim -- --suite raft --seed \d+ --trace --seconds 12 --mutant/,
     );
     expect(output).toMatch(/votes-for-shorter-log was caught by seed \d/);
     const [, path] = /the whole history: (.*)/.exec(output)!;
@@ -76,7 +74,7 @@ describe('npm run sim -- --suite raft', () => {
     expect(replay.code).toBe(1);
   });
 
-  it('fails where a mutant lives unnoticed', async () => {
+  it('fails when a mutant is not caught', async () => {
     const { code, output } = await run('--mutant', 'snapshot-over-newer-log', '--seed', '1', '--seconds', '5');
     expect(code).toBe(1);
     expect(output).toContain('snapshot-over-newer-log was NOT caught');

@@ -54,7 +54,7 @@ export class RaftMachine implements LostMember {
   speed = 1;
   private readonly rng: SimRng;
   private readonly drift: number;
-  /** Moves on with every start and end: what was under way for an earlier life is dropped. */
+  /** Incremented at every start and stop, so that work in flight for an earlier incarnation is dropped. */
   private incarnation = 0;
   private isStarting = false;
   private files: RaftLogFiles | undefined;

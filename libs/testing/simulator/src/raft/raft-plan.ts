@@ -1,6 +1,6 @@
 /**
- * What happens in one life of a Raft group, as plain data: a seed draws it, and whoever looks for the shortest failing
- * history takes things out of it. The order and delay of messages is drawn while the life runs.
+ * The plan of one run of a Raft group, as plain data. It is generated from a seed, and the shrinker removes steps from
+ * a failing plan. The order and delay of messages are drawn during the run.
  */
 import type { MemberChange } from '#libs/control/raft';
 import { SimRng } from '../sim-rng.js';
@@ -8,9 +8,9 @@ import { SimRng } from '../sim-rng.js';
 /** Where processes can run; each holds one member at a time. Numbered from 1. */
 export const MACHINES = 6;
 export const DEFAULT_SECONDS = 60;
-/** Shorter lives have no room for trouble. */
+/** Shorter runs leave no time for faults. */
 export const LEAST_SECONDS = 5;
-/** About so long is trouble with the peace after it; a life has several. */
+/** Approximate length of a faulty period plus the calm period after it. A run has several. */
 const CYCLE_MS = 12_000;
 /** In it the group has to get on again. */
 const PEACE_MS = 2_500;

@@ -1,4 +1,4 @@
-/** One life of a Raft group: trouble and peace in turn, as a plan says; the first broken promise ends it. */
+/** One run of a Raft group: faulty and calm periods alternate according to a plan. The first violation ends it. */
 import { membersOf } from '#libs/control/raft';
 import { RaftSteps } from './raft-steps.js';
 import type { RaftPlan } from './raft-plan.js';

@@ -17,7 +17,7 @@ function problemsOf(seeds: readonly number[]): string[] {
 
 describe('a Raft group in trouble', () => {
   it(
-    `keeps its promises in ${FIXED} lives, in which much happens`,
+    `keeps its promises in ${FIXED} runs, in which much happens`,
     () => {
       const results = Array.from({ length: FIXED }, (_, i) => simulateRaft(drawPlan(i + 1)));
       expect(results.filter(({ problem }) => problem !== undefined)).toEqual([]);
@@ -35,7 +35,7 @@ describe('a Raft group in trouble', () => {
   );
 
   it(
-    `keeps its promises in ${RANDOM} random lives, from seed ${RANDOM_START}`,
+    `keeps its promises in ${RANDOM} random runs, from seed ${RANDOM_START}`,
     () => {
       const seeds = Array.from({ length: RANDOM }, (_, i) => (RANDOM_START + i) % 0x1_0000_0000);
       expect(problemsOf(seeds)).toEqual([]);
@@ -43,7 +43,7 @@ describe('a Raft group in trouble', () => {
     TIMEOUT_MS,
   );
 
-  it('has the same life for the same seed, told or not', () => {
+  it('has the same run for the same seed, with or without a transcript', () => {
     const plan = drawPlan(7, 20);
     const lines: string[] = [];
     expect(simulateRaft(plan, { logLine: (line) => lines.push(line) })).toEqual(simulateRaft(plan));

@@ -41,7 +41,7 @@ describe('shrinking', () => {
     expect(kindOf('1: entry 5 of term 3')).toBe(kindOf('12: entry 7 of term 11'));
   });
 
-  it('gives up after a bounded number of lives', () => {
+  it('gives up after a bounded number of runs', () => {
     let runs = 0;
     const live = (candidate: RaftPlan): RaftRunResult => {
       runs++;

@@ -1,4 +1,4 @@
-/** Lives of Raft groups, as threads, results and the search for short histories want them. */
+/** The Raft suite, in the form that the worker threads, the results file and the shrinker use. */
 import type { RunSuite } from '../runs/run-suite.js';
 import { DEFAULT_SECONDS, drawPlan, LEAST_SECONDS, type RaftPlan, type RaftStep } from './raft-plan.js';
 import { simulateRaft } from './raft-run.js';

@@ -1,4 +1,4 @@
-/** What the machines of one life share: time, the network between them, the checks, and what is told of it all. */
+/** What the machines of one run share: time, the network, the safety checks and the transcript. */
 import { decodeMessage, encodeMessage, messageText, type Message } from '#libs/control/raft';
 import { EventQueue } from '../event-queue.js';
 import { SimRng } from '../sim-rng.js';

@@ -17,7 +17,7 @@ export function must(condition: boolean, what: string): asserts condition {
   if (!condition) throw new SafetyViolation(what);
 }
 
-/** What was seen of one life of a node. */
+/** What was observed of one incarnation of a node. */
 interface Incarnation {
   readonly node: ObservedNode;
   status: RaftStatus;

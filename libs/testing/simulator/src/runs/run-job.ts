@@ -1,10 +1,10 @@
-/** One life as a job that any thread can do. */
+/** One run as a job that any thread can execute. */
 import type { RunRecord } from './run-results.js';
 import type { AnyPlan, RunSize, RunSuite } from './run-suite.js';
 
 export interface RunKind extends RunSize {
   readonly suite: string;
-  /** Empty for healthy lives. */
+  /** Empty for runs without a mutant. */
   readonly mutant: string;
 }
 

@@ -1,4 +1,4 @@
-/** What is printed of lives: how fast they go, what was found, and the shortest history of it. */
+/** Formats the output of runs: their speed, their failures, and the shortest history of a failure. */
 import type { RunKind } from './run-job.js';
 import type { RunRecord } from './run-results.js';
 import type { AnyPlan, RunSuite } from './run-suite.js';
@@ -28,13 +28,13 @@ export class RunTotals {
   }
 
   progress(all: number, elapsedMs: number): string {
-    return `${this.runs} of ${all} lives, ${this.failed} failed, ${this.pace(elapsedMs)}`;
+    return `${this.runs} of ${all} runs, ${this.failed} failed, ${this.pace(elapsedMs)}`;
   }
 
   summary(elapsedMs: number): string {
     const what = Object.entries(this.counts).map(([key, name]) => `${this.sums.get(key) ?? 0} ${name}`);
     const verdict = this.failed === 0 ? 'nothing found' : `${this.failed} failed`;
-    return `${this.runs} lives, ${verdict}; ${what.join(', ')}; ${this.pace(elapsedMs)}`;
+    return `${this.runs} runs, ${verdict}; ${what.join(', ')}; ${this.pace(elapsedMs)}`;
   }
 
   private pace(elapsedMs: number): string {
@@ -45,7 +45,7 @@ export class RunTotals {
   }
 }
 
-/** Everything that happens in a life, a line each. */
+/** Returns everything that happens in a run, one line per event. */
 export function transcriptOf<P extends AnyPlan>(suite: RunSuite<P>, plan: P, mutant: string): readonly string[] {
   const lines: string[] = [];
   suite.live(plan, mutant, (line) => lines.push(line));
@@ -72,13 +72,13 @@ export function reportFailure<P extends AnyPlan>(
   const found = `${plan.steps.length} of ${drawn.steps.length} steps, ${suite.sizeOf(plan)}`;
   const head = [
     `FAILED seed ${record.seed} at ${record.atMs.toFixed(1)} ms: ${record.problem}`,
-    `  shortest history found: ${found}, ${result.atMs.toFixed(1)} ms (${runs} lives tried)`,
+    `  shortest history found: ${found}, ${result.atMs.toFixed(1)} ms (${runs} runs tried)`,
     ...plan.steps.map(({ atMs, kind, ...rest }) => `  ${String(atMs).padStart(9)} ms  ${kind} ${JSON.stringify(rest)}`),
     '  what happens in it (ms, from -> to, message):',
   ];
   const left = transcript.length - PRINTED_LINES;
   const shown = left > 0 ? [`(${left} lines before these)`, ...transcript.slice(left)] : transcript;
-  const replay = `replay of the whole life: npm run sim -- --suite ${suite.name} --seed ${record.seed} --trace${flags}`;
+  const replay = `replay of the whole run: npm run sim -- --suite ${suite.name} --seed ${record.seed} --trace${flags}`;
   return {
     printed: [...head, ...shown.map((line) => `  ${line}`), replay].join('\n'),
     history: [...head, ...transcript, replay, ''].join('\n'),

@@ -1,11 +1,11 @@
-/** What is known of lives that were run before: a file of JSON lines, one per life, so that a long run can go on later. */
+/** The results of earlier runs: a file with one JSON line per run, so that a long exploration can be resumed. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyResult, RunSize } from './run-suite.js';
 
 export interface RunRecord extends AnyResult, RunSize {
   readonly version: number;
-  /** Name of the mutant; empty for healthy lives. */
+  /** Name of the mutant; empty for runs without one. */
   readonly mutant: string;
   /** Processor time of its thread: how busy the machine is otherwise does not count. */
   readonly cpuMs: number;

@@ -1,4 +1,4 @@
-/** A kind of lives: what a seed draws, how it is lived, and what is told of it. */
+/** A suite of simulation runs: how a seed becomes a plan, how the plan is executed, and what is reported. */
 
 export interface AnyPlan {
   readonly seed: number;
@@ -14,7 +14,7 @@ export interface AnyResult {
   readonly atMs: number;
 }
 
-/** What is asked for of a life beside its seed. */
+/** The parameters of a run other than its seed. */
 export interface RunSize {
   readonly seconds: number;
   /** Of each entry; 0: as the seed says. */
@@ -34,19 +34,19 @@ export interface RunSuite<P extends AnyPlan> {
   /** As in `--suite`. */
   readonly name: string;
   readonly description: string;
-  /** Moves on whenever seeds come to mean other lives: what was found out about the old ones counts no more. */
+  /** Incremented whenever seeds start to produce different runs, which invalidates the stored results. */
   readonly version: number;
   readonly defaultSeconds: number;
   readonly leastSeconds: number;
   readonly mutants: readonly KnownBug[];
-  /** Lives that the search for a short history may cost. */
+  /** The maximum number of runs that the shrinker may use. */
   readonly maxShrinkRuns: number;
   /** What is counted in results, and what it is called. */
   readonly counts: Readonly<Record<string, string>>;
   /** Up to so many copies of each entry can be asked for; 0 where there are no entries. */
   readonly maxReplicas: number;
   draw(seed: number, size: RunSize): P;
-  /** `mutant` is empty for a healthy life. `logLine` hears of everything that happens, a line each. */
+  /** Executes a plan. `mutant` is empty for a run without one. `logLine` receives one line per event. */
   live(plan: P, mutant: string, logLine?: (line: string) => void): AnyResult;
   /** How large a plan is, for people. */
   sizeOf(plan: P): string;

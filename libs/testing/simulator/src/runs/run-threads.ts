@@ -1,13 +1,13 @@
-/** Runs lives on several threads, or on this one. */
+/** Executes runs on several worker threads, or on the current thread. */
 import { Worker } from 'node:worker_threads';
 import { executeRun, type RunKind } from './run-job.js';
 import type { RunRecord } from './run-results.js';
 import type { AnyPlan, RunSuite } from './run-suite.js';
 
-/** A small young generation stays in the processor's caches: lives take a twentieth less time than with V8's own choice. */
+/** A small young generation stays in the CPU caches: runs take 5% less time than with V8's default. */
 const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 48 };
 
-/** Answers false where no more lives are wanted. */
+/** Returns false if no more runs are wanted. */
 export type OnRun = (record: RunRecord) => boolean;
 
 export async function executeRuns<P extends AnyPlan>(

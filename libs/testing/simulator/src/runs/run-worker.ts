@@ -1,4 +1,4 @@
-/** A thread that lives one seed after the other: it gets seeds, and answers their records. */
+/** A worker thread that receives seeds, runs them one at a time and returns their records. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
 import { RAFT_SUITE } from '../raft/raft-suite.js';

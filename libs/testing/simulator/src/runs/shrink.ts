@@ -1,7 +1,7 @@
 /**
- * Looks for a short history that breaks the same promise: takes steps out of the plan, first many at a time, then single ones
- * (delta debugging: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002), then what
- * the kind of life knows to be simpler, and waiting times.
+ * Searches for a shorter history with the same violation. It removes steps from the plan, first many at a time and then
+ * one by one (delta debugging: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). It
+ * then applies the suite's own simplifications and shortens the waits.
  */
 import type { AnyPlan, AnyResult, RunSuite } from './run-suite.js';
 
@@ -12,7 +12,7 @@ const ROUNDS = 2;
 export interface Shrunk<P> {
   readonly plan: P;
   readonly result: AnyResult;
-  /** Lives that it took. */
+  /** Number of runs that shrinking took. */
   readonly runs: number;
 }
 

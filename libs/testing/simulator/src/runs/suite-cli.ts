@@ -1,4 +1,4 @@
-/** `npm run sim -- --suite raft` or `cluster`: lives, many seeds on several threads, and what was found in them. */
+/** `npm run sim -- --suite raft` or `cluster`: runs many seeds on several threads and reports the failures. */
 import { parseArgs } from 'node:util';
 import { RunTotals, reportFailure, transcriptOf } from './run-report.js';
 import { RunResults, type RunRecord } from './run-results.js';
@@ -21,21 +21,22 @@ export function helpOf<P extends AnyPlan>({
   mutants,
 }: RunSuite<P>): string {
   const copies = `
-  --copies N        copies of each entry, up to ${maxReplicas} (default: as the seed says)`;
+  --copies N        replication factor, up to ${maxReplicas} (default: chosen by the seed)`;
   return `npm run sim -- --suite ${name} [flags]: ${description}.
 
   --seeds N|A..B    the seeds 1 to N, or A to B (default: ${DEFAULT_SEEDS} random ones)
   --seed N          one seed
   --trace           with --seed: print everything that happens
-  --seconds S       simulated seconds of each life (default ${defaultSeconds})${maxReplicas > 0 ? copies : ''}
+  --seconds S       simulated seconds per run (default ${defaultSeconds})${maxReplicas > 0 ? copies : ''}
   --workers N       threads (default 1)
   --results FOLDER  where results are kept; seeds that passed are skipped (default ${folderOf(name)})
-  --again           skip nothing
-  --mutant NAME     with a known bug, until it is caught (default: up to ${MUTANT_SEEDS} seeds, from one on that shows it):
+  --again           also run the seeds that passed before
+  --mutant NAME     inject a known bug and run until it is caught (default: up to ${MUTANT_SEEDS} seeds,
+                    starting at one that is known to catch it):
 ${mutants.map((mutant) => `                      ${mutant.name.padEnd(28)} ${mutant.description}`).join('\n')}
   --help            this text
 
-Exit code: 0 where nothing was found (with --mutant: where it was caught), 1 where something was, 2 for unknown flags.`;
+Exit code: 0 if no violation was found, 1 if one was (the reverse with --mutant), 2 for invalid flags.`;
 }
 
 function folderOf(name: string): string {
@@ -204,7 +205,7 @@ function printFailure<P extends AnyPlan>(
   { print }: SuiteCliPorts,
 ): void {
   const what = settings.mutant === '' ? `seed ${record.seed} failed` : caughtText(settings.mutant, record);
-  print(`${what}; the shortest history of it is looked for, which may take minutes`);
+  print(`${what}; searching for the shortest failing history, which may take minutes`);
   const { printed, history } = reportFailure(settings.suite, record, settings);
   print(printed);
   const name = `seed-${record.seed}${settings.mutant === '' ? '' : `-${settings.mutant}`}.txt`;

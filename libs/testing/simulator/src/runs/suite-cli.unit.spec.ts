@@ -8,7 +8,7 @@ interface Plan extends AnyPlan {
   readonly copies: number;
 }
 
-/** Its bug shows in the lives of one seed alone, with three copies. */
+/** A suite whose bug shows for only one seed, with three replicas. */
 const SUITE: RunSuite<Plan> = {
   name: 'tiny',
   description: 'nothing that lasts',
@@ -42,13 +42,15 @@ async function run(...args: string[]): Promise<{ readonly code: number; readonly
 describe('npm run sim -- --mutant', () => {
   it('begins with the seed and the copies that show the bug', async () => {
     const { code, output } = await run('--mutant', 'rare');
-    expect(output).toContain('1 lives, 1 failed');
-    expect(output).toMatch(/^rare was caught by seed 700; the shortest history .*[^]*\nrare was caught by seed 700$/);
+    expect(output).toContain('1 runs, 1 failed');
+    expect(output).toMatch(
+      /^rare was caught by seed 700; searching for the shortest .*[^]*\nrare was caught by seed 700$/,
+    );
     expect(code).toBe(0);
   });
 
   it('takes others where it is told to', async () => {
     expect((await run('--mutant', 'rare', '--copies', '1', '--seed', '700')).output).toContain('rare was NOT caught');
-    expect((await run('--mutant', 'rare', '--seeds', '699..701')).output).toContain('2 lives, 1 failed');
+    expect((await run('--mutant', 'rare', '--seeds', '699..701')).output).toContain('2 runs, 1 failed');
   });
 });
