@@ -92,7 +92,13 @@ function printVerdict(file, history, { checkHistory, formatViolation }, options)
 
 /** True where nothing was lost that was acknowledged at more than level ONE. */
 function printLosses(history, { checkDurability, countSessionReads, describeOperation }) {
-  const { judgedKeys, unjudgedKeys, acknowledged, lost, losses } = checkDurability(history);
+  const {
+    verifiedKeys: judgedKeys,
+    unverifiedKeys: unjudgedKeys,
+    acknowledged,
+    lost,
+    losses,
+  } = checkDurability(history);
   const counts = Object.keys(lost).map((level) => `${level} ${lost[level]} of ${acknowledged[level]}`);
   console.log(
     `\nlost, of acknowledged writes: ${counts.join(', ')} (${judgedKeys} keys read last; ${unjudgedKeys} not judged)`,

@@ -364,7 +364,7 @@ describe('a record', () => {
     const bench = opened();
     bench.onTake = () => bench.intake.refuse(A, REFUSAL_REASONS.outOfMemory);
     bench.receive(bench.records(...run(A, 1, 4))).sync();
-    expect(refusalsOf(bench.answer())).toEqual([`#2 ${A} noRoom at 0/0`]);
+    expect(refusalsOf(bench.answer())).toEqual([`#2 ${A} outOfMemory at 0/0`]);
     bench.receive(bench.group(REPLICATE_KINDS.resume, A, 1, [1, 4])).sync();
     expect(refusalsOf(bench.answer())).toContain(`#3 ${A} incomplete at 0/0`);
   });
@@ -562,7 +562,7 @@ describe('a copy', () => {
     bench.receive(bench.group(copyBegin, A, 1, [1, 20]));
     bench.refusing.set(A, REFUSAL_REASONS.outOfMemory);
     bench.receive(bench.group(copyBegin, A, 2, [1, 20])).sync();
-    expect(refusalsOf(bench.answer())).toEqual([`#2 ${A} sealed 2 at 1/3`, `#3 ${A} noRoom at 1/3`]);
+    expect(refusalsOf(bench.answer())).toEqual([`#2 ${A} sealed 2 at 1/3`, `#3 ${A} outOfMemory at 1/3`]);
     expect(bench.took()).toEqual([]);
   });
 });
