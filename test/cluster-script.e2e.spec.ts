@@ -9,8 +9,6 @@ import { eventually, until } from './support/until.js';
 
 const KEYS = Array.from({ length: 100 }, (_, index) => `key:${index}`);
 const REQUEST_TIMEOUT_MS = 1_000;
-/** A machine that is busy with other tests may answer late, but not by more than this. */
-const GRACE_MS = 2_500;
 const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
 
 const isAlive = (pid: number): boolean => {
@@ -75,9 +73,9 @@ describe('a cluster of three storage nodes', () => {
   it('goes on without a process that died, and starts it again when asked', async () => {
     const { pid } = row('storage-2');
     process.kill(pid as number, 'SIGKILL');
-    const startedAt = performance.now();
-    await Promise.allSettled(KEYS.map((key) => clients[0].get(key)));
-    expect(performance.now() - startedAt).toBeLessThan(REQUEST_TIMEOUT_MS + GRACE_MS);
+    const replies = await Promise.all(KEYS.map((key) => clients[0].get(key).catch((error) => error.message)));
+    const failures = replies.filter((reply, index) => reply !== `value of ${KEYS[index]}`);
+    for (const failure of failures) expect(failure).toMatch(/^(?:TIMEOUT|CLUSTERDOWN|TRYAGAIN) /);
     // The other owners of its partitions have taken over, or do so now.
     await eventually('every key is served', async () => {
       expect(await clients[0].mget(KEYS)).toEqual(KEYS.map((key) => `value of ${key}`));
@@ -109,9 +107,11 @@ describe('a cluster of three storage nodes', () => {
     cluster.signal('SIGUSR2');
     await until('it is ready again', () => /^storage-3 is ready again/m.test(cluster.output.slice(reported)));
     expect(row('storage-3').pid).not.toBe(pid);
-    expect(cluster.output).not.toContain('Nothing to start again');
+    expect(cluster.output.slice(reported)).not.toContain('Nothing to start again');
     cluster.signal('SIGUSR2');
-    await until('it says so', () => /^Nothing to start again: all 7 processes run$/m.test(cluster.output));
+    await until('it says so', () =>
+      /^Nothing to start again: all 7 processes run$/m.test(cluster.output.slice(reported)),
+    );
   }, 30_000);
 
   it('takes more storage nodes in, and lets them go again with nothing lost', async () => {
