@@ -1,6 +1,6 @@
 /**
  * Decides which owner of a partition is its primary. Coordinators only choose: whether the chosen one may decide anything, its
- * fellow owners say (libs/durability/ownership). So a bad choice costs time, and never what a majority has acknowledged; that is why
+ * peers say (libs/durability/ownership). So a bad choice costs time, and never what a majority has acknowledged; that is why
  * who lags behind need not be known here.
  */
 import type { ClusterCommand, Decision, MayPromote } from './cluster-command.js';
