@@ -9,6 +9,7 @@ const PACKAGE_OF_PROGRAM = {
   'redis-server': 'redis-server',
   'redis-cli': 'redis-tools',
   'redis-benchmark': 'redis-tools',
+  memcached: 'memcached',
   openssl: 'openssl',
   curl: 'curl',
 };
