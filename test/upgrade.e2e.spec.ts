@@ -1,5 +1,6 @@
 // A cluster is updated node by node while clients use it. HC_PREVIOUS_RELEASE names the built checkout of the release that it begins
-// with; without it that is this one, told to work at the feature level before its own. The tests run in their order on one cluster.
+// with; without it that is this one, told to work at the first feature level. The tests run in their order on one cluster.
+import { FEATURE_LEVEL, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { withRaw } from './client-cases/target.js';
 import { type HyperCacheCluster, startCluster } from './support/hypercache.js';
 import type { ServiceProcess } from './support/service-process.js';
@@ -7,8 +8,8 @@ import { ROOT } from './support/source-tree.js';
 import { eventually, until } from './support/until.js';
 
 const RELEASE = process.env['HC_PREVIOUS_RELEASE'];
-const EARLIER_LEVEL = '1';
-const LEVEL = '2';
+const EARLIER_LEVEL = String(RELEASE === undefined ? FIRST_FEATURE_LEVEL : FEATURE_LEVEL - 1);
+const LEVEL = String(FEATURE_LEVEL);
 const KEYS = 200;
 
 let cluster: HyperCacheCluster;
@@ -134,7 +135,9 @@ describe('a cluster that is updated node by node', () => {
 
   it('uses what is new once the last nodes are updated, over the files that they have', async () => {
     const { coordinators, storageNodes, gateways } = cluster;
-    expect(await eventNames()).not.toContain('FeatureLevelRaised');
+    // A new cluster starts at the first level, so the previous release may have raised it once.
+    const raises = (await eventNames()).match(/FeatureLevelRaised/g) ?? [];
+    expect(raises.length).toBeLessThanOrEqual(Number(EARLIER_LEVEL) - FIRST_FEATURE_LEVEL);
     for (const service of [coordinators[0], storageNodes[0], gateways[0]]) await update(service);
     await expectLevel(LEVEL);
     const first = await leader();
@@ -152,8 +155,7 @@ describe('a cluster that is updated node by node', () => {
     await service.terminate();
     service.configure({ HC_FEATURE_LEVEL: EARLIER_LEVEL });
     service.spawn();
-    const reason =
-      'the cluster works at feature level 2, and this node at 1 at most: start the release that the others run';
+    const reason = `the cluster works at feature level ${LEVEL}, and this node at ${EARLIER_LEVEL} at most: start the release that the others run`;
     await until('its log says why', () => service.log().some(({ message }) => message.startsWith(reason)), 60_000);
     await useAll('without it');
     expect(value).toBe('without it');

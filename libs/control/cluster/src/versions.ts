@@ -30,6 +30,8 @@ export const FEATURES = {
   historyTransfers: 2,
   /** An owner whose log was damaged reports that when it seals. */
   forgottenLogs: 2,
+  /** Users with ACL rules that restrict their commands, keys, channels or stores. */
+  userRules: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -10,7 +10,7 @@ const NODES = 3;
 const KEYS = Array.from({ length: 30 }, (_, i) => `k${i}`);
 const LIMIT_MS = 10_000;
 /** Of the records that format 2 cannot mark, of commands that version 1 does not have, of snapshots with a head. */
-const LATER = ['a table of feature level 2', 'an event record of format 3', 'a command of version 2'];
+const LATER = [`a table of feature level ${FEATURE_LEVEL}`, 'an event record of format 3', 'a command of version 2'];
 
 export const UPGRADE_SCENARIOS: readonly Scenario[] = [
   {

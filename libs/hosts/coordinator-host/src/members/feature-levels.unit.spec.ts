@@ -83,8 +83,9 @@ describe('the feature level of a cluster', () => {
     world.kill('c3');
     world.start('c3', EARLIER);
     world.run(2000);
-    const refusal =
-      /refuses this coordinator: it works at feature level 1 at most, and the cluster at 2: start the release/;
+    const refusal = new RegExp(
+      `refuses this coordinator: it works at feature level 1 at most, and the cluster at ${FEATURE_LEVEL}: start the release`,
+    );
     expect(world.logOf('c3').matching(refusal).length).toBeGreaterThan(0);
   });
 });
