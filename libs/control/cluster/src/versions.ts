@@ -32,6 +32,8 @@ export const FEATURES = {
   forgottenLogs: 2,
   /** Users with ACL rules that restrict their commands, keys, channels or stores. */
   userRules: 3,
+  /** entryCreated records in the log and in replication, not only in snapshots. */
+  creationEvents: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

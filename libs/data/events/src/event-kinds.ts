@@ -7,7 +7,7 @@
  * | entryRemoved | {@link REMOVAL_CAUSES} | database u8, key | Removes the entry. |
  * | entryExpirySet | | database u8, expiry in ms u64 (0 for none), key | Sets or removes the expiry. |
  * | shardCleared | database, or ALL_DATABASES | none | Removes all entries of the database from one shard. |
- * | entryCreated, entryModified | | database u8, time in ms u64, key | Snapshots only. Follows the entrySet, which has no timestamps. |
+ * | entryCreated, entryModified | | database u8, time in ms u64, key | Follows the entrySet, which has no timestamps. Outside snapshots, only entryCreated occurs, where the batch's time is not exact enough. |
  * | collectionUnit | {@link FIRST_UNIT} or 0 | an entry body whose value is one part of a large collection | The first unit replaces the entry; later units add to it. |
  * | epochStarted | | epoch u32 and sequence u64 of the previous record | The first record of an epoch. Belongs to a group, not to a store. |
  * | partitionDropped | | none | The node discards the partition in all stores. |

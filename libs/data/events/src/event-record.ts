@@ -59,6 +59,8 @@ export class EventBatch {
   origin: EventOrigin = NO_ORIGIN;
   /** Whether flushes may be flagged as awaited. Every receiver of the records must then support format 3. */
   marksFlushes = true;
+  /** Whether entryCreated records may appear outside snapshots. Every receiver of the records must then expect them. */
+  recordsCreation = true;
   /** The number of events that changed entries. */
   count = 0;
   private recordAt = 0;
@@ -164,7 +166,7 @@ export class EventBatch {
     this.end();
   }
 
-  /** Appends the creation or modification time of an entry in a snapshot. */
+  /** Appends the creation or modification time of an entry. */
   entryTime(
     kind: typeof EVENT_KINDS.entryCreated | typeof EVENT_KINDS.entryModified,
     storeId: number,

@@ -99,11 +99,11 @@ class VersionBuilder implements EventVisitor<void, number> {
   }
 
   onEntryCreated(): void {
-    // A snapshot's timestamp does not change the entry.
+    // A timestamp does not change the entry.
   }
 
   onEntryModified(): void {
-    // A snapshot's timestamp does not change the entry.
+    // A timestamp does not change the entry.
   }
 
   onEpochStarted(): void {

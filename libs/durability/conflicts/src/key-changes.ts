@@ -129,11 +129,11 @@ abstract class KeyChanges implements EventVisitor {
   }
 
   onEntryCreated(): void {
-    // A snapshot's timestamp does not change the entry.
+    // A timestamp does not change the entry.
   }
 
   onEntryModified(): void {
-    // A snapshot's timestamp does not change the entry.
+    // A timestamp does not change the entry.
   }
 
   onEpochStarted(): void {

@@ -199,6 +199,7 @@ export class StorageHost {
     this.onNewTable(routing.table);
     roles.resize(routing.partitionCount);
     events.marksFlushes = isUsed('flushMarks', routing.table.featureLevel);
+    events.recordsCreation = isUsed('creationEvents', routing.table.featureLevel);
     moveSource.clusterId = routing.table.clusterId;
     state.isMember = state.isListedIn(routing);
     this.replicated ??= this.startReplication();

@@ -23,6 +23,8 @@ import { SHARD_WORDS } from '../records/shard-state.js';
 export class ActivePolicy {
   /** The latest time that the engine has heard of, in milliseconds since 1970. */
   nowMs = 0;
+  /** The time of the current change. It is before {@link nowMs} if the change is replayed from a log. */
+  private changeMs = 0;
   options: PolicyOptions;
   private policy: EvictionPolicy;
   private readonly pages: PageTable;
@@ -53,8 +55,11 @@ export class ActivePolicy {
     return this.policy.memoryBytes;
   }
 
+  /** 0 leaves both times unchanged. */
   hear(nowMs: number): void {
-    if (nowMs > this.nowMs) this.nowMs = Math.floor(nowMs);
+    if (nowMs === 0) return;
+    this.changeMs = Math.floor(nowMs);
+    if (this.changeMs > this.nowMs) this.nowMs = this.changeMs;
   }
 
   queueFor(hash: number, bodyLength: number): number {
@@ -67,10 +72,10 @@ export class ActivePolicy {
 
   inserted(shard: number, address: number, bytes: Uint8Array, at: number): void {
     this.policy.inserted(shard, address, bytes, at, this.nowMs);
-    if (!this.keepsTimes) return;
     const { layout } = this.context.log;
-    setCreatedAt(layout, bytes, at, this.nowMs);
-    setModifiedAt(layout, bytes, at, this.nowMs);
+    if (!keepsCreation(layout)) return;
+    setCreatedAt(layout, bytes, at, this.changeMs);
+    setModifiedAt(layout, bytes, at, this.changeMs);
   }
 
   learn(shard: number, address: number, bytes: Uint8Array, at: number, wasKnown: boolean): void {
@@ -90,7 +95,7 @@ export class ActivePolicy {
   modified(shard: number, address: number, bytes: Uint8Array, at: number): void {
     if (!this.keepsTimes) return;
     const layout = this.layoutOf(shard, address >>> PAGE_SHIFT);
-    if (keepsModification(layout)) setModifiedAt(layout, bytes, at, this.nowMs);
+    if (keepsModification(layout)) setModifiedAt(layout, bytes, at, this.changeMs);
   }
 
   resizing(shard: number, address: number, bytes: Uint8Array, at: number, sign: 1 | -1): void {

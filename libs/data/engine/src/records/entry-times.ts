@@ -51,6 +51,11 @@ export class EntryTimes {
     return modifiedAt(layout, this.log.bytes, this.log.at);
   }
 
+  /** Sets the time of the next change, for operations that take no time argument. */
+  setChangeTime(timeMs: number): void {
+    this.activePolicy.hear(timeMs);
+  }
+
   /** Makes an entry as old as that which it is a copy of, where that is kept. */
   setCreated(partition: number, ref: number, createdAtMs: number): void {
     const layout = this.layoutOf(partition, ref);

@@ -95,6 +95,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
   onEntryExpirySet(record: EventRecord, body: KeyedBodyReader, timeMs: number): boolean {
     const { store } = this;
     const keyed = body.readKeyed();
+    store.engine.times.setChangeTime(timeMs);
     return setExpiry(store, record, keyed) || this.setExpiryUnderPressure(store, record, keyed, timeMs);
   }
 
@@ -104,7 +105,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
     return true;
   }
 
-  /** Restores the creation time, so that a transfer does not extend the entry's absolute lifetime. The sender's clock may be ahead. */
+  /** Restores the creation time, so that a transfer or a restart does not extend the maximum TTL. The sender's clock may be ahead. */
   onEntryCreated(record: EventRecord, body: KeyedBodyReader, timeMs: number): boolean {
     const { store } = this;
     const keyed = body.readKeyed();

@@ -41,14 +41,6 @@ export class KeyExpiry {
     return ref === ABSENT ? nowMs : store.engine.times.createdAtMs(partition, ref) || nowMs;
   }
 
-  /** Sets the creation time of an entry that has just been stored. */
-  setCreationTime(partition: number, keyIndex: number, database: number, createdAtMs: number): void {
-    const { engine } = this.scope.store;
-    const { buffer, offsets, lengths } = this.scope.request;
-    const ref = engine.find(partition, database, buffer, offsets[keyIndex], lengths[keyIndex]);
-    engine.times.setCreated(partition, ref, createdAtMs);
-  }
-
   private currentExpiry(partition: number, keyIndex: number, createdAtMs: number): number {
     const { store, request, database, nowMs } = this.scope;
     const { buffer, offsets, lengths } = request;

@@ -5,6 +5,7 @@ import { ALL_DATABASES, BOUNDS } from '#libs/foundation/kernel';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import { LargeCopier, placeOf } from '../types/large-copier.js';
+import { CreationTimes } from './creation-times.js';
 import type { KeyExpiry } from './key-expiry.js';
 import type { KeyLookup } from './key-lookup.js';
 import type { OperationScope } from './operation-scope.js';
@@ -38,6 +39,7 @@ export class KeyWriter {
   private readonly pressured: PressuredWrite;
   private readonly zeroCopy: ZeroCopyWriter;
   private readonly largeCopier: LargeCopier;
+  private readonly creationTimes: CreationTimes;
   /** Whether the last write may have evicted entries, possibly the previous entry of its own key. */
   private mayHaveEvicted = false;
 
@@ -51,6 +53,7 @@ export class KeyWriter {
     this.pressured = pressured;
     this.zeroCopy = new ZeroCopyWriter(scope, events, admission);
     this.largeCopier = new LargeCopier(events, pressured);
+    this.creationTimes = new CreationTimes(scope, events);
   }
 
   setString(keyIndex: number, value: Uint8Array, offset: number, length: number, requestedExpiryMs: number): boolean {
@@ -60,10 +63,11 @@ export class KeyWriter {
     const createdAtMs = expiry.creationTimeMs(partition, keyIndex);
     const expiresAtMs = expiry.forWrite(partition, keyIndex, requestedExpiryMs, createdAtMs);
     const isSet = this.setEntry(partition, database, VALUE_TYPE.STRING, keyIndex, value, offset, length, expiresAtMs);
-    if (isSet && createdAtMs !== scope.nowMs && this.mayHaveEvicted) {
-      expiry.setCreationTime(partition, keyIndex, database, createdAtMs);
-    }
-    return isSet;
+    if (!isSet) return false;
+    if (createdAtMs !== scope.nowMs && this.mayHaveEvicted) {
+      this.creationTimes.inherit(partition, keyIndex, database, createdAtMs);
+    } else if (scope.store.definition.timestamps) this.creationTimes.recordIfNew(partition, keyIndex, database);
+    return true;
   }
 
   remove(keyIndex: number, ref: EntryRef, cause: RemovalCause): void {
@@ -111,7 +115,7 @@ export class KeyWriter {
     const isCopied = isCollectionRoot(buffer, entry)
       ? this.copyLargeCollection(partition, sourceIndex, targetIndex, targetDatabase)
       : this.setEntry(partition, targetDatabase, type as ValueType, targetIndex, buffer, offset, length, expiresAtMs);
-    if (isCopied && createdAtMs !== 0) this.expiry.setCreationTime(partition, targetIndex, targetDatabase, createdAtMs);
+    if (isCopied && createdAtMs !== 0) this.creationTimes.inherit(partition, targetIndex, targetDatabase, createdAtMs);
     return isCopied;
   }
 

@@ -18,6 +18,8 @@ export interface PartitionRolesParts {
 /** Keeps this node's role in each partition consistent with the cluster table and with the agreement between the owners. */
 export class PartitionRoles {
   private replication: NodeReplication | undefined;
+  /** 0 until the first table is known. */
+  private partitionCount = 0;
 
   constructor(private readonly parts: PartitionRolesParts) {}
 
@@ -29,7 +31,8 @@ export class PartitionRoles {
   /** Allocates the per-partition state. Does nothing if the partition count is unchanged. */
   resize(partitionCount: number): void {
     const { state, stores, moveTarget } = this.parts;
-    if (state.ownership.partitionCount === partitionCount) return;
+    if (this.partitionCount === partitionCount) return;
+    this.partitionCount = partitionCount;
     state.ownership = new PartitionOwnership(partitionCount);
     stores.positions = new GroupPositions(partitionCount);
     stores.events.origin = { epochs: state.ownership.epochs, groups: stores.factors };

@@ -95,11 +95,11 @@ export class EventNotifier implements EventVisitor<void, Pass> {
   }
 
   onEntryCreated(): void {
-    // A snapshot's timestamp does not change the entry.
+    // A timestamp does not change the entry.
   }
 
   onEntryModified(): void {
-    // A snapshot's timestamp does not change the entry.
+    // A timestamp does not change the entry.
   }
 
   onEpochStarted(): void {
