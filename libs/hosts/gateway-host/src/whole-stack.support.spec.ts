@@ -1,4 +1,5 @@
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
+import type { StoreDefinition } from '#libs/control/cluster';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
@@ -17,6 +18,8 @@ import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions } from './index.js';
 
 const TABLE = new CommandTable(ALL_COMMANDS);
 
+const NEED_SPACE = new Set(['append', 'writeFileAtomic']);
+
 const plain = (bus: ManualBus): Bus => bus;
 
 /** A coordinator, storage nodes and gateways on one bus. */
@@ -27,12 +30,21 @@ export class Cluster {
   readonly storage = new Map<string, { readonly host: StorageHost; readonly buses: readonly ManualBus[] }>();
   readonly gateways = new Map<string, GatewayHost>();
   private readonly disks = new Map<string, { readonly disk: MemoryDisk; readonly ordered: MemoryOrderedStores }>();
+  /** Storage nodes whose disks are full. */
+  readonly fullDisks = new Set<string>();
   private readonly rng = new SeededRng();
   private readonly isKept: boolean;
   private readonly connect: (bus: ManualBus) => Bus;
 
   /** `isKept`: storage nodes have disks, and keep on them what happens. `connect` makes data connections. */
-  constructor({ nodes = 3, partitionCount = 16, maxPayloadBytes = 1024 * 1024, isKept = false, connect = plain } = {}) {
+  constructor({
+    nodes = 3,
+    partitionCount = 16,
+    maxPayloadBytes = 1024 * 1024,
+    isKept = false,
+    connect = plain,
+    stores = undefined as StoreDefinition[] | undefined,
+  } = {}) {
     this.isKept = isKept;
     this.connect = connect;
     this.network = new ManualNetwork(undefined, maxPayloadBytes);
@@ -44,7 +56,14 @@ export class Cluster {
       timers: time,
       rng: this.rng,
       logger: this.logger,
-      options: { cluster: 't', nodeId: 'c1', expectedStorageNodes: nodes, partitionCount, rebalanceDelayMs: 100 },
+      options: {
+        cluster: 't',
+        nodeId: 'c1',
+        expectedStorageNodes: nodes,
+        partitionCount,
+        rebalanceDelayMs: 100,
+        ...(stores && { stores }),
+      },
     });
     coordinator.bindToBus();
     coordinator.start((error) => expect(error).toBeUndefined());
@@ -74,7 +93,10 @@ export class Cluster {
     };
     const runLater = (turn: () => void): void => this.network.time.endOfTurn(turn);
     const disks = this.disks.get(nodeId) ?? {
-      disk: new MemoryDisk({ runLater }),
+      disk: new MemoryDisk({
+        runLater,
+        fault: (operation) => (this.fullDisks.has(nodeId) && NEED_SPACE.has(operation) ? 'no-space' : undefined),
+      }),
       ordered: new MemoryOrderedStores({ runLater }),
     };
     this.disks.set(nodeId, disks);

@@ -48,8 +48,8 @@ export interface KnownOfNodes {
   readonly coordinators: ReadonlySet<string>;
   /** Storage nodes that have been silent for so long that they need not be waited for. */
   readonly lost: ReadonlySet<string>;
-  /** Storage nodes whose clock differs from those of most others. They lead only partitions that no other owner can. */
-  readonly wrongClocks: ReadonlySet<string>;
+  /** Storage nodes with a wrong clock or a log that refuses writes. They lead only partitions that no other owner can. */
+  readonly unfitNodes: ReadonlySet<string>;
 }
 
 interface WithoutLost {

@@ -29,7 +29,7 @@ export function decideChanges(
   table: ClusterTable,
   requestId: string,
   changes: readonly ClusterChange[],
-  { coordinators = NOBODY, lost = NOBODY, wrongClocks = NOBODY }: Partial<KnownOfNodes> = {},
+  { coordinators = NOBODY, lost = NOBODY, unfitNodes = NOBODY }: Partial<KnownOfNodes> = {},
 ): Decision {
   if (requestId !== '' && before.requests.has(requestId)) return { ok: true, events: [] };
   if (changes.length > CLUSTER_LIMITS.maxChangesAtOnce) {
@@ -38,7 +38,7 @@ export function decideChanges(
       `${changes.length} changes at once; at most ${CLUSTER_LIMITS.maxChangesAtOnce} are taken`,
     );
   }
-  const known = { coordinators, lost, wrongClocks };
+  const known = { coordinators, lost, unfitNodes };
   const events: ClusterEvent[] = [];
   let made: readonly ClusterEvent[] = [];
   let state = before;

@@ -13,7 +13,7 @@ export function announce(
   state: ClusterState,
   table: ClusterTable,
   { node, promotes = false }: { readonly node: TableNode } & MayPromote,
-  wrongClocks: ReadonlySet<string>,
+  unfitNodes: ReadonlySet<string>,
 ): Decision {
   if (state.superseded.get(node.nodeId)?.includes(node.incarnation)) {
     return refused(`a later process has taken the node id "${node.nodeId}"`);
@@ -29,7 +29,7 @@ export function announce(
   }
   if (known.role !== node.role) return refused(`the node id "${node.nodeId}" belongs to a ${known.role}`);
   if (known.incarnation !== node.incarnation) {
-    return accepted(...abandoned(table, known, promotes, wrongClocks), { type: 'NodeRestarted', node });
+    return accepted(...abandoned(table, known, promotes, unfitNodes), { type: 'NodeRestarted', node });
   }
   if (known.status === 'suspect' || known.status === 'down') return accepted({ type: 'NodeUp', nodeId: node.nodeId });
   if (known.status !== 'left' && known.weight !== node.weight) {
@@ -43,11 +43,11 @@ function abandoned(
   table: ClusterTable,
   earlier: TableNode,
   promotes: boolean,
-  wrongClocks: ReadonlySet<string>,
+  unfitNodes: ReadonlySet<string>,
 ): ClusterEvent[] {
   const aborts = abortsOf(table, earlier.nodeId, 'restarted');
   const isGone = (node: number): boolean => table.nodes[node] === earlier;
-  return promotes ? [...aborts, ...failovers(table, { isGone, wrongClocks })] : aborts;
+  return promotes ? [...aborts, ...failovers(table, { isGone, unfitNodes })] : aborts;
 }
 
 export function suspect(table: ClusterTable, nodeId: string): Decision {

@@ -30,7 +30,7 @@ export function decideNodeChange(
     case 'FailOverNode':
       return nodeOf(table, change.nodeId) === undefined
         ? unknownNode(table, change.nodeId)
-        : failOverNode(table, requestId, change.nodeId, known.wrongClocks);
+        : failOverNode(table, requestId, change.nodeId, known.unfitNodes);
     case 'MovePrimary':
       return movePrimary(table, requestId, change.partition, change.target);
     case 'Rebalance':

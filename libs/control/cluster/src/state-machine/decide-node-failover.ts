@@ -12,7 +12,7 @@ export function failOverNode(
   table: ClusterTable,
   requestId: string,
   nodeId: string,
-  wrongClocks: ReadonlySet<string>,
+  unfitNodes: ReadonlySet<string>,
 ): readonly ClusterEvent[] | Refusal {
   const index = table.nodes.findIndex((node) => node.nodeId === nodeId);
   const { role } = table.nodes[index];
@@ -28,10 +28,7 @@ export function failOverNode(
     );
   }
   const successors = new Map(
-    failovers(table, { isGone: (node) => node === index, wrongClocks }).map((event) => [
-      event.partition,
-      event.primary,
-    ]),
+    failovers(table, { isGone: (node) => node === index, unfitNodes }).map((event) => [event.partition, event.primary]),
   );
   const events: ClusterEvent[] = [];
   for (const [partition, { primary }] of table.partitions.entries()) {

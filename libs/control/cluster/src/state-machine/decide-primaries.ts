@@ -36,7 +36,7 @@ class Choice {
 
   constructor(
     private readonly table: ClusterTable,
-    private readonly wrongClocks: ReadonlySet<string> = NOBODY,
+    private readonly unfitNodes: ReadonlySet<string> = NOBODY,
   ) {
     this.factors = safeFactors(table);
     this.loads = table.nodes.map(() => 0);
@@ -45,7 +45,7 @@ class Choice {
 
   /**
    * The best of the partition's owners that are up, other than `besides`: one that can begin before one that has to wait for others, one
-   * that has a copy of every store before one that has not, one whose time is right before one whose is not, one that stays before one that
+   * that has a copy of every store before one that has not, one that is fit to lead before one that is not, one that stays before one that
    * drains, then the one with the fewest primaries.
    */
   among(partition: TablePartition, besides: number = NO_NODE): number | undefined {
@@ -58,7 +58,7 @@ class Choice {
     const { nodes } = this.table;
     const { owners } = partition;
     const waits = (owner: number): number => (this.canBegin(partition, owner) ? 0 : 1);
-    const isWrong = (owner: number): number => (this.wrongClocks.has(nodes[owner].nodeId) ? 1 : 0);
+    const isUnfit = (owner: number): number => (this.unfitNodes.has(nodes[owner].nodeId) ? 1 : 0);
     const drains = (owner: number): number => (nodes[owner].status === 'draining' ? 1 : 0);
     const load = (owner: number): number => this.loads[owner] / nodes[owner].weight;
     const lacks = (owner: number): number => this.missing(owners.indexOf(owner));
@@ -68,7 +68,7 @@ class Choice {
         (a, b) =>
           waits(a) - waits(b) ||
           lacks(a) - lacks(b) ||
-          isWrong(a) - isWrong(b) ||
+          isUnfit(a) - isUnfit(b) ||
           drains(a) - drains(b) ||
           load(a) - load(b),
       );
@@ -92,7 +92,7 @@ export interface FailoverTerms {
   /** Those that nobody can reach, where it is left out. */
   readonly isGone?: (node: number) => boolean;
   readonly withoutLost?: boolean | undefined;
-  readonly wrongClocks?: ReadonlySet<string> | undefined;
+  readonly unfitNodes?: ReadonlySet<string> | undefined;
 }
 
 /**
@@ -101,10 +101,10 @@ export interface FailoverTerms {
  */
 export function failovers(
   table: ClusterTable,
-  { isGone = (node) => !isReachable(table.nodes[node].status), withoutLost = false, wrongClocks }: FailoverTerms = {},
+  { isGone = (node) => !isReachable(table.nodes[node].status), withoutLost = false, unfitNodes }: FailoverTerms = {},
 ): PrimaryChanged[] {
   if (table.partitions.every(({ primary, owners }) => owners.length < 2 || !isGone(primary))) return [];
-  const choice = new Choice(table, wrongClocks);
+  const choice = new Choice(table, unfitNodes);
   const events: PrimaryChanged[] = [];
   for (const [number, partition] of table.partitions.entries()) {
     if (events.length >= CLUSTER_LIMITS.maxFailoversAtOnce) break;
@@ -136,11 +136,11 @@ export function andFailovers(
   state: ClusterState,
   decision: Decision,
   { promotes = false }: MayPromote,
-  wrongClocks: ReadonlySet<string>,
+  unfitNodes: ReadonlySet<string>,
 ): Decision {
   if (!promotes || !decision.ok || decision.events.length === 0) return decision;
   const { table } = evolveAll(state, decision.events);
-  return table === undefined ? decision : accepted(...decision.events, ...failovers(table, { wrongClocks }));
+  return table === undefined ? decision : accepted(...decision.events, ...failovers(table, { unfitNodes }));
 }
 
 /** Also while the owners change: it may take this very owner to bring that to its end. */
@@ -189,11 +189,11 @@ export function nextPrimary(table: ClusterTable, partition: number): string | un
 export function retryPromotion(
   table: ClusterTable,
   { partition, epoch, tried, withoutLost = false }: RetryPromotion,
-  wrongClocks: ReadonlySet<string>,
+  unfitNodes: ReadonlySet<string>,
 ): Decision {
   const current = table.partitions.at(partition);
   if (current === undefined || current.epoch !== epoch) return NOTHING_TO_DO;
-  const choice = new Choice(table, wrongClocks);
+  const choice = new Choice(table, unfitNodes);
   const [candidate] = choice
     .ordered(current)
     .filter((owner) => !withoutLost || choice.canBegin(current, owner))

@@ -13,11 +13,11 @@ import { drainNode } from './decide-node-changes.js';
 import { andFailovers, failovers, handBack, removeOwner, reportServed, retryPromotion } from './decide-primaries.js';
 import { accepted, nodeOf, refused } from './decide-parts.js';
 
-/** Returns the events for a command, or its rejection. For `wrongClocks`, see {@link KnownOfNodes}. */
+/** Returns the events for a command, or its rejection. For `unfitNodes`, see {@link KnownOfNodes}. */
 export function decide(
   state: ClusterState,
   command: ClusterCommand,
-  wrongClocks: ReadonlySet<string> = new Set(),
+  unfitNodes: ReadonlySet<string> = new Set(),
 ): Decision {
   const { table } = state;
   if (command.type === 'FormCluster') {
@@ -28,15 +28,15 @@ export function decide(
   if (table === undefined) return refused('there is no cluster yet');
   switch (command.type) {
     case 'Announce':
-      return andFailovers(state, announce(state, table, command, wrongClocks), command, wrongClocks);
+      return andFailovers(state, announce(state, table, command, unfitNodes), command, unfitNodes);
     case 'Suspect':
       return suspect(table, command.nodeId);
     case 'DeclareDown':
-      return andFailovers(state, declareDown(table, command.nodeId), command, wrongClocks);
+      return andFailovers(state, declareDown(table, command.nodeId), command, unfitNodes);
     case 'Leave':
-      return andFailovers(state, leave(table, command.nodeId, command.incarnation), command, wrongClocks);
+      return andFailovers(state, leave(table, command.nodeId, command.incarnation), command, unfitNodes);
     case 'FailOver':
-      return accepted(...failovers(table, { withoutLost: command.withoutLost, wrongClocks }));
+      return accepted(...failovers(table, { withoutLost: command.withoutLost, unfitNodes }));
     case 'Forget':
       return forget(table, command.nodeId);
     case 'Drain':
@@ -52,7 +52,7 @@ export function decide(
     case 'HandBack':
       return handBack(table, command.partition, command.epoch, command.primary);
     case 'RetryPromotion':
-      return retryPromotion(table, command, wrongClocks);
+      return retryPromotion(table, command, unfitNodes);
     case 'TakeLead':
       return accepted({ ...command, type: 'LeaderElected' });
     case 'RaiseFeatureLevel':
@@ -60,7 +60,7 @@ export function decide(
     case 'ReportServed':
       return reportServed(state, table, command.reports);
     case 'Change':
-      return decideChanges(state, table, command.requestId, command.changes, { ...command, wrongClocks });
+      return decideChanges(state, table, command.requestId, command.changes, { ...command, unfitNodes });
     default:
       return assertNever(command);
   }

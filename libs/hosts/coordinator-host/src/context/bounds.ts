@@ -28,8 +28,10 @@ export const COORDINATOR_BOUNDS = {
   maxRefusalBytes: 1024,
   /** Changes of primaries, or of owners without data, that are under way at a time: each stops its partition for a lease. */
   maxHandBacks: 8,
-  /** The same of those that bring a store back which their primary has no copy of: the sooner they stop, the better. */
+  /** The same limit for partitions that already refuse operations: their primary lacks a store, or cannot write its log. */
   maxReturns: 256,
+  /** A node leads no partition until its log has accepted writes for this long, so that a nearly full disk does not cause flapping. */
+  logRecoveryMs: 60_000,
   /** One that has not been heard to serve by then no longer counts. */
   handBackMs: 15_000,
   /** Wait after a partition's second candidate in a row has failed, and at most; each wait is twice the one before. */

@@ -53,7 +53,7 @@ export class LeaderDuties {
 
   heard(heartbeat: Heartbeat, nowMs: number): void {
     this.parts.registry.heard(heartbeat, nowMs);
-    this.replicaLags.heard(heartbeat);
+    this.replicaLags.heard(heartbeat, nowMs);
     this.rebalancing.heard(heartbeat, nowMs);
   }
 
@@ -94,7 +94,7 @@ export class LeaderDuties {
 
   tick(nowMs: number): void {
     const { bus, stateManager, publisher, admission, options } = this.parts;
-    stateManager.wrongClocks = this.replicaLags.wrongClocks();
+    stateManager.unfitNodes = this.replicaLags.unfitNodes();
     admission.formWhenDue(nowMs);
     const { table } = stateManager.state;
     if (table === undefined) return;

@@ -30,7 +30,7 @@ export interface OwnerLags {
   isServed(partition: number): boolean;
   isInSync(partition: number, owner: number): boolean;
   /** Node ids of those that are to lead only what nobody else can. */
-  wrongClocks(): ReadonlySet<string>;
+  unfitNodes(): ReadonlySet<string>;
   isStopping(nodeId: string): boolean;
 }
 
@@ -50,7 +50,7 @@ export class StepFinder {
   /** So many first owners have a copy of every store: one of them is to be the primary. */
   private readonly leaders: number;
   private readonly safeFactors: readonly number[];
-  private readonly wrongClocks: ReadonlySet<string>;
+  private readonly unfitNodes: ReadonlySet<string>;
 
   constructor(
     private readonly table: ClusterTable,
@@ -63,7 +63,7 @@ export class StepFinder {
     this.indexes = new Map(table.nodes.map(({ nodeId }, index) => [nodeId, index]));
     this.leaders = smallestFactor(table);
     this.safeFactors = safeFactors(table);
-    this.wrongClocks = replicaLags.wrongClocks();
+    this.unfitNodes = replicaLags.unfitNodes();
   }
 
   /** `goal`: the owners to be, the primary first. `blocked`: there is something to do, and now is not the time. */
@@ -91,17 +91,17 @@ export class StepFinder {
     });
   }
 
-  /** Partitions whose primary has the wrong time go to the owner with the fewest primaries for its weight, where one has a copy of every store. */
-  reliefs(): readonly Step[] {
+  /** Hands each partition that one of the given nodes leads to the fit owner with every store and the fewest primaries for its weight. */
+  reliefs(from: ReadonlySet<string>): readonly Step[] {
     const { nodes, partitions } = this.table;
     const loads = nodes.map(() => 0);
     for (const { primary } of partitions) if (primary !== NO_NODE) loads[primary]++;
     const load = (owner: number): number => loads[owner] / nodes[owner].weight;
     return partitions.flatMap(({ owners, primary, epoch, movingTo, outgoing }, partition): Step[] => {
-      if (primary === NO_NODE || !this.wrongClocks.has(nodes[primary].nodeId)) return [];
+      if (primary === NO_NODE || !from.has(nodes[primary].nodeId)) return [];
       const [heir] = owners
         .slice(0, this.leaders)
-        .filter((owner) => !this.wrongClocks.has(nodes[owner].nodeId) && this.canLead(partition, nodes[owner].nodeId))
+        .filter((owner) => !this.unfitNodes.has(nodes[owner].nodeId) && this.canLead(partition, nodes[owner].nodeId))
         .toSorted((a, b) => load(a) - load(b));
       if (heir === undefined || movingTo !== NO_NODE || outgoing.length > 0) return [];
       const { nodeId } = nodes[heir];
@@ -210,7 +210,7 @@ export class StepFinder {
     if (this.indexOf(nodeId) !== primary) return { kind: 'remove', partition, nodeId, urgency };
     const others = ids.slice(0, this.replicaCount).filter((id) => id !== nodeId);
     const able = others.filter((id) => !this.wouldHide(partition, id) && this.canLead(partition, id));
-    const right = able.filter((id) => !this.wrongClocks.has(id));
+    const right = able.filter((id) => !this.unfitNodes.has(id));
     const heirs = right.length > 0 ? right : able;
     const heir = goal.find((id) => heirs.includes(id)) ?? heirs.at(0);
     if (heir !== undefined) return { kind: 'hand-back', partition, epoch, primary: heir, urgency };
@@ -238,8 +238,8 @@ export class StepFinder {
   private primaryStep(partition: number, ids: readonly string[], goal: readonly string[]): Step | 'done' | 'blocked' {
     const { primary, epoch } = this.table.partitions[partition];
     const current = this.table.nodes[primary].nodeId;
-    // It gets its share back once its time is right.
-    if (goal[0] !== current && this.wrongClocks.has(goal[0])) return 'blocked';
+    // It gets its share back once it is fit to lead.
+    if (goal[0] !== current && this.unfitNodes.has(goal[0])) return 'blocked';
     const leaders = ids.slice(0, this.leaders);
     if (ids.includes(goal[0]) && this.wouldHide(partition, goal[0]))
       return this.exchange(partition, ids, goal.slice(0, 1), URGENCY.primary);

@@ -66,7 +66,7 @@ function apply(state: ClusterState, command: ClusterCommand): ClusterState {
 const ALL_WELL: OwnerLags = {
   isServed: () => true,
   isInSync: () => true,
-  wrongClocks: () => new Set(),
+  unfitNodes: () => new Set(),
   isStopping: () => false,
 };
 
@@ -392,7 +392,7 @@ describe('the rebalancer, with several copies', () => {
 
   it('has others lead while the time of a node is wrong, and gives it its share back once that is right', () => {
     const wrong = new Set(['n1']);
-    const rebalancer = new Rebalancer({ ...ALL_WELL, wrongClocks: () => wrong });
+    const rebalancer = new Rebalancer({ ...ALL_WELL, unfitNodes: () => wrong });
     const before = formed(many(3), 60, 3);
     const relieved = rebalancer.reliefs(tableOf(before), 100).reduce(take, before);
     expect(primaries(relieved)).toEqual([30, 0, 30]);
@@ -407,7 +407,7 @@ describe('the rebalancer, with several copies', () => {
   it.each([[1], [3, 1]])(
     'leaves primaries with the wrong time theirs where a store has one copy: %j, %j',
     (...factors) => {
-      const rebalancer = new Rebalancer({ ...ALL_WELL, wrongClocks: () => new Set(['n1']) });
+      const rebalancer = new Rebalancer({ ...ALL_WELL, unfitNodes: () => new Set(['n1']) });
       const state = formed(many(3), 60, ...factors);
       expect(rebalancer.reliefs(tableOf(state), 100)).toEqual([]);
       expect(ask(rebalancer, state)).toEqual([]);

@@ -75,10 +75,10 @@ export class Rebalancer {
     return new StepFinder(table, wantedOwners(table), NO_DEPARTURES, this.replicaLags).returns().slice(0, changes);
   }
 
-  /** Primaries that another owner is to take over from a node with the wrong time. */
-  reliefs(table: ClusterTable, changes: number): readonly Step[] {
-    if (this.replicaLags.wrongClocks().size === 0) return [];
-    return new StepFinder(table, wantedOwners(table), NO_DEPARTURES, this.replicaLags).reliefs().slice(0, changes);
+  /** Primaries that another owner is to take over from a node that is unfit to lead. */
+  reliefs(table: ClusterTable, changes: number, from = this.replicaLags.unfitNodes()): readonly Step[] {
+    if (from.size === 0) return [];
+    return new StepFinder(table, wantedOwners(table), NO_DEPARTURES, this.replicaLags).reliefs(from).slice(0, changes);
   }
 
   /** Steps that can begin now, the most urgent ones first, at most one per partition. */

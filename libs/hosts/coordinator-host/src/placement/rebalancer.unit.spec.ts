@@ -54,7 +54,7 @@ type PlannedMove = Pick<Extract<Step, { kind: 'move' }>, 'partition' | 'target'>
 const NOBODY: OwnerLags = {
   isServed: () => false,
   isInSync: () => false,
-  wrongClocks: () => new Set(),
+  unfitNodes: () => new Set(),
   isStopping: () => false,
 };
 

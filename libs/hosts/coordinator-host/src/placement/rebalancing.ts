@@ -66,9 +66,7 @@ export class Rebalancing {
     const { state } = stateManager;
     if (state.table === undefined) return;
     this.dropEnded(state.table, nowMs);
-    // Until then operations of some stores are refused: that waits for no delay, and for nobody's leave.
-    const returns = Math.max(0, COORDINATOR_BOUNDS.maxReturns - this.changes.size);
-    for (const step of this.rebalancer.returns(state.table, returns)) this.take(step, nowMs);
+    this.takeUrgentSteps(state.table, nowMs);
     if (nowMs < this.startAtMs) return;
     for (const step of this.rebalancer.reliefs(stateManager.state.table ?? state.table, this.changesLeft)) {
       this.take(step, nowMs);
@@ -86,6 +84,20 @@ export class Rebalancing {
     const { table } = stateManager.state;
     if (table !== undefined)
       for (const step of this.rebalancer.next(stateManager.state, table, terms)) this.take(step, nowMs);
+  }
+
+  /** Changes the primaries of partitions that refuse operations until then. These steps ignore the rebalancing delay. */
+  private takeUrgentSteps(table: ClusterTable, nowMs: number): void {
+    const { stateManager, replicaLags } = this.parts;
+    for (const step of this.rebalancer.returns(table, this.urgentChangesLeft)) this.take(step, nowMs);
+    const current = stateManager.state.table ?? table;
+    for (const step of this.rebalancer.reliefs(current, this.urgentChangesLeft, replicaLags.failingLogs())) {
+      this.take(step, nowMs);
+    }
+  }
+
+  private get urgentChangesLeft(): number {
+    return Math.max(0, COORDINATOR_BOUNDS.maxReturns - this.changes.size);
   }
 
   private get changesLeft(): number {

@@ -1,9 +1,10 @@
 /**
- * Which partitions are served and which of their owners are in sync, as the primaries' heartbeats say, and which nodes have the wrong time: what is not listed there
+ * Which partitions are served and which of their owners are in sync, as the primaries' heartbeats say, and which nodes are unfit to lead: what is not listed there
  * is well (`Heartbeat.replication`). A word counts only if whoever gave it had a table with the partition's present epoch.
  * Kept in memory alone: all primaries repeat all of it with each heartbeat, so whoever begins to lead knows it soon.
  */
 import { isLive, NO_NODE, type ClusterTable, type Heartbeat } from '#libs/control/cluster';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 interface Word {
   readonly incarnation: number;
@@ -23,6 +24,8 @@ export class ReplicaLags {
   private readonly words = new Map<string, Word>();
   /** By node id, the incarnation that has said that it is about to stop. */
   private readonly stopping = new Map<string, number>();
+  /** By node id, when the node last reported that its log refuses writes. Removed once the log has recovered. */
+  private readonly refusedAtMs = new Map<string, number>();
 
   /** Tables come in order; words about partitions whose epoch is another one now do not count any more. */
   follow(table: ClusterTable): void {
@@ -39,7 +42,11 @@ export class ReplicaLags {
     this.keep(table);
   }
 
-  heard({ nodeId, incarnation, state, tableVersion, replication }: Heartbeat): void {
+  heard({ nodeId, incarnation, state, tableVersion, replication, stats }: Heartbeat, nowMs: number): void {
+    if (stats.logRefuses) this.refusedAtMs.set(nodeId, nowMs);
+    else if (nowMs - (this.refusedAtMs.get(nodeId) ?? nowMs) >= COORDINATOR_BOUNDS.logRecoveryMs) {
+      this.refusedAtMs.delete(nodeId);
+    }
     if (state === 'draining') this.stopping.set(nodeId, incarnation);
     if (replication === undefined) return;
     const { lagging, laggingCount, clockErrorMs } = replication;
@@ -67,8 +74,18 @@ export class ReplicaLags {
     return [primary, owner].every((each) => (lagging & (1 << owners.indexOf(each))) === 0);
   }
 
+  /** Nodes that should lead only the partitions that no other owner can lead. */
+  unfitNodes(): ReadonlySet<string> {
+    return new Set([...this.failingLogs(), ...this.wrongClocks()]);
+  }
+
+  /** Nodes whose log refuses writes, or did so recently. */
+  failingLogs(): ReadonlySet<string> {
+    return new Set(this.refusedAtMs.keys());
+  }
+
   /** Nodes whose time differs from that of most others; nobody where that is so of half of them: there is no majority to go by then. */
-  wrongClocks(): ReadonlySet<string> {
+  private wrongClocks(): ReadonlySet<string> {
     const present = this.table?.nodes.filter(({ role, status }) => role === 'storage-node' && isLive(status)) ?? [];
     const wrong = present.filter(({ nodeId, incarnation }) => {
       const word = this.words.get(nodeId);
@@ -98,7 +115,7 @@ export class ReplicaLags {
   private keep(table: ClusterTable): void {
     if (table.nodes !== this.table?.nodes) {
       const present = new Set(table.nodes.map(({ nodeId }) => nodeId));
-      for (const known of [this.words, this.stopping])
+      for (const known of [this.words, this.stopping, this.refusedAtMs])
         for (const nodeId of known.keys()) if (!present.has(nodeId)) known.delete(nodeId);
     }
     this.table = table;

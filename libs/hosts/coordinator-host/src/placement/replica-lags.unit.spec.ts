@@ -53,7 +53,7 @@ const lacks = (...lagging: ReplicationStatus['lagging']): ReplicationStatus => (
 function replicaLags(...words: Heartbeat[]): ReplicaLags {
   const found = new ReplicaLags();
   found.follow(table(7, [1, 4]));
-  for (const word of words) found.heard(word);
+  for (const word of words) found.heard(word, 0);
   return found;
 }
 const shown = (found: ReplicaLags, partition: number): string =>
@@ -89,9 +89,9 @@ describe('what is known of partitions’ owners', () => {
     const found = replicaLags(heartbeat(7, WELL));
     found.follow(table(9, [1, 5]));
     expect([shown(found, 0), shown(found, 1)]).toEqual(['yyy', 'nnn']);
-    found.heard(heartbeat(9, lacks({ partition: 1, epoch: 4, owners: 0b010 })));
+    found.heard(heartbeat(9, lacks({ partition: 1, epoch: 4, owners: 0b010 })), 0);
     expect(shown(found, 1)).toBe('nnn');
-    found.heard(heartbeat(9, WELL));
+    found.heard(heartbeat(9, WELL), 0);
     expect(shown(found, 1)).toBe('yyy');
     found.follow(table(10, [1, 5], 2));
     expect(shown(found, 0)).toBe('nnn');
@@ -99,17 +99,17 @@ describe('what is known of partitions’ owners', () => {
 
   it('has the wrong time where a node says so, unless half of all do', () => {
     const found = replicaLags(heartbeat(7, { ...WELL, clockErrorMs: -700 }));
-    expect([...found.wrongClocks()]).toEqual(['a']);
-    found.heard({ ...heartbeat(7, { ...WELL, clockErrorMs: 900 }), nodeId: 'b' });
-    expect([...found.wrongClocks()]).toEqual([]);
-    found.heard(heartbeat(7, WELL));
-    expect([...found.wrongClocks()]).toEqual(['b']);
+    expect([...found.unfitNodes()]).toEqual(['a']);
+    found.heard({ ...heartbeat(7, { ...WELL, clockErrorMs: 900 }), nodeId: 'b' }, 0);
+    expect([...found.unfitNodes()]).toEqual([]);
+    found.heard(heartbeat(7, WELL), 0);
+    expect([...found.unfitNodes()]).toEqual(['b']);
   });
 
   it('is that a process stops once it has said so, until another one is the node', () => {
     const found = replicaLags(heartbeat(7), { ...heartbeat(7), nodeId: 'b', state: 'draining' });
     expect(['a', 'b', 'unknown'].map((nodeId) => found.isStopping(nodeId))).toEqual([false, true, false]);
-    found.heard({ ...heartbeat(7), state: 'draining' });
+    found.heard({ ...heartbeat(7), state: 'draining' }, 0);
     found.follow(table(8, [1, 4], 2));
     expect(found.isStopping('a')).toBe(false);
   });

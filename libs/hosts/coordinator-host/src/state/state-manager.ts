@@ -43,7 +43,7 @@ interface PendingReply {
 export class StateManager {
   readonly replicated = new ReplicatedState();
   /** What the leader has heard: storage nodes that are to lead only what nobody else can. */
-  wrongClocks: ReadonlySet<string> = new Set();
+  unfitNodes: ReadonlySet<string> = new Set();
   private member: RaftMember | undefined;
   /** While this coordinator leads. */
   private speculative: ClusterState | undefined;
@@ -101,7 +101,7 @@ export class StateManager {
 
   apply(command: ClusterCommand): Outcome {
     if (this.speculative === undefined || !this.isLeading) return blocked('this coordinator does not lead');
-    const decision = decide(this.speculative, command, this.wrongClocks);
+    const decision = decide(this.speculative, command, this.unfitNodes);
     if (!decision.ok || decision.events.length === 0) return decision;
     const pending = this.speculative.eventIndex - this.replicated.cluster.eventIndex;
     if (pending >= COORDINATOR_BOUNDS.maxPendingEvents) return blocked('too many changes wait to be agreed on');
