@@ -83,3 +83,4 @@ export {
 export { StoreSummary, summariesOf } from './store/store-summary.js';
 export { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE, VALUE_TYPES } from './context/storage-context.js';
 export type { EntryRef, EntryView, Keyspace, RemovalCause, StorageContext } from './context/storage-context.js';
+export { DEFAULT_SCAN_COUNT } from './generic/scan.js';

@@ -30,7 +30,7 @@ export const scan = defineStorageCommand({
   execute,
 });
 
-const DEFAULT_COUNT = 10;
+export const DEFAULT_SCAN_COUNT = 10;
 /** COUNT is a hint; this bounds the work of one call. */
 const MAX_COUNT = 100_000;
 /** Stands for a type that no entry has, which matches nothing. */
@@ -47,7 +47,7 @@ function execute(context: StorageContext): Outcome {
   const { reply, request } = context;
   const cursor = parseInteger(request.buffer, request.offsets[1], request.lengths[1]);
   if (cursor === undefined || cursor < 0) return failWith(context, 'ERR invalid cursor');
-  const options: ScanOptions = { pattern: undefined, count: DEFAULT_COUNT, type: undefined };
+  const options: ScanOptions = { pattern: undefined, count: DEFAULT_SCAN_COUNT, type: undefined };
   const error = parseOptions(request, options);
   if (error !== undefined) return fail(context, error);
   const { pattern, type } = options;

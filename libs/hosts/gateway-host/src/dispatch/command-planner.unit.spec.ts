@@ -272,6 +272,29 @@ describe('SCAN', () => {
     }
   });
 
+  it('collects keys from several nodes until it has COUNT of them', () => {
+    const { client, bench } = benchOf();
+    bench.answerAll(({ partition }) => array(bulk(String(((partition + 1) % 4) * SPAN)), array(bulk(`k${partition}`))));
+    const keys = (count: number): string => array(...Array.from({ length: count }, (_, i) => bulk(`k${i}`)));
+    expect(client.call('scan 0 count 1000')).toBe(array(bulk('0'), keys(4)));
+    expect(client.call('scan 0 match count COUNT 3')).toBe(array(bulk(String(3 * SPAN)), keys(3)));
+  });
+
+  it('returns the keys so far when a later node fails, and the error on the next call', () => {
+    const { client, s1, s2 } = benchOf();
+    s1.answer = () => array(bulk(String(SPAN)), array(bulk('a')));
+    s2.answer = () => '-ERR broken\r\n';
+    expect(client.call('scan 0')).toBe(array(bulk(String(SPAN)), array(bulk('a'))));
+    expect(client.call(`scan ${SPAN}`)).toBe('-ERR broken\r\n');
+  });
+
+  it('stops collecting at a byte limit', () => {
+    const { client, bench } = benchOf();
+    const key = bulk('k'.repeat(40_000));
+    bench.answerAll(({ partition }) => array(bulk(String((partition + 1) * SPAN)), array(key)));
+    expect(client.call('scan 0 count 1000')).toBe(array(bulk(String(2 * SPAN)), array(key, key)));
+  });
+
   it('takes any cursor', () => {
     const { client, s1 } = benchOf();
     s1.answer = () => array(bulk('0'), array());

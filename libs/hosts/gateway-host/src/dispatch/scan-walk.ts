@@ -1,18 +1,33 @@
-import { CURSOR_PREFIX_SPAN, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import { encodeCommand, ReplyReader, type RequestScanner } from '#libs/protocol/resp';
+/**
+ * Runs one SCAN across storage nodes. A node scans only its own run of consecutive partitions, so the gateway follows
+ * the cursor to the next node until it has COUNT keys. A small keyspace is therefore listed in one call.
+ */
+import { CURSOR_PREFIX_SPAN, equalsIgnoreCase, latin1Bytes } from '#libs/foundation/kernel';
+import { encodeCommand, parseInteger, ReplyReader, ReplyWriter, type RequestScanner } from '#libs/protocol/resp';
+import { DEFAULT_SCAN_COUNT } from '#libs/commands';
 import type { OperationFields } from '#libs/protocol/wire';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
-/** Storage nodes asked for one SCAN: a client with few keys is not sent through every partition by itself. */
+/** The limit on further operations for one SCAN. */
 const MAX_HOPS = 512;
+/** The walk ends once it holds this many bytes of keys, whatever COUNT is. */
+const MAX_COLLECTED_BYTES = 64 * 1024;
 
-/**
- * One SCAN over the partitions of several nodes: an empty answer with a cursor is followed to the next node at once, since a
- * node answers for its own run of partitions alone.
- */
+/** One node's reply to SCAN. */
+interface Page {
+  readonly cursor: number;
+  readonly count: number;
+  /** The keys as RESP bulk strings. */
+  readonly keys: Uint8Array;
+}
+
 export class ScanWalk implements ReplySink {
   private hops = 0;
+  private cursor = 0;
+  private count = 0;
+  /** The keys of the earlier pages. Undefined while there are none. */
+  private collected: ReplyWriter | undefined;
   private readonly fields: OperationFields;
   private readonly words: Uint8Array[];
 
@@ -31,25 +46,70 @@ export class ScanWalk implements ReplySink {
   }
 
   onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
-    const next = this.cursorToFollow(buffer, offset, offset + length);
-    if (next === undefined) return this.sink.onReply(this.position, buffer, offset, length);
-    this.hops++;
-    this.words[1] = latin1Bytes(String(next));
-    const command = encodeCommand(this.words);
-    Object.assign(this.router.fields, this.fields, { buffer: command, offset: 0, length: command.length });
-    this.router.send(this, 0, Math.floor(next / CURSOR_PREFIX_SPAN), this.startedMs);
+    const page = readPage(buffer, offset, offset + length);
+    const continues = page !== undefined && this.continuesAfter(page);
+    if (!continues && this.collected === undefined) return this.sink.onReply(this.position, buffer, offset, length);
+    // After an error the client gets the keys so far, and its next call repeats the step that failed.
+    if (page !== undefined) this.collect(page);
+    if (continues) this.askNext();
+    else this.finish();
   }
 
-  /** The cursor of an answer without elements, where there is more to see. */
-  private cursorToFollow(buffer: Uint8Array, offset: number, end: number): number | undefined {
-    const reader = new ReplyReader();
-    if (this.hops >= MAX_HOPS || !reader.open(buffer, offset, end) || reader.count !== 2) return undefined;
-    reader.next();
-    const cursorReader = new ReplyReader();
-    if (!cursorReader.open(buffer, reader.elementOffset, reader.elementOffset + reader.elementLength)) return undefined;
-    const cursor = Number(latin1Text(buffer, cursorReader.contentOffset, cursorReader.contentLength));
-    reader.next();
-    if (!cursorReader.open(buffer, reader.elementOffset, reader.elementOffset + reader.elementLength)) return undefined;
-    return cursor > 0 && cursorReader.count === 0 ? cursor : undefined;
+  private continuesAfter({ cursor, count, keys }: Page): boolean {
+    if (cursor <= 0 || this.hops >= MAX_HOPS) return false;
+    if (this.count + count === 0) return true;
+    // A cursor inside a partition means that the node has examined COUNT entries.
+    if (cursor % CURSOR_PREFIX_SPAN !== 0) return false;
+    const bytes = (this.collected?.length ?? 0) + keys.length;
+    return this.count + count < countOption(this.words) && bytes < MAX_COLLECTED_BYTES;
   }
+
+  private collect({ cursor, count, keys }: Page): void {
+    this.cursor = cursor;
+    this.count += count;
+    if (count > 0) (this.collected ??= new ReplyWriter()).bytes(keys);
+  }
+
+  private askNext(): void {
+    this.hops++;
+    this.words[1] = latin1Bytes(String(this.cursor));
+    const command = encodeCommand(this.words);
+    Object.assign(this.router.fields, this.fields, { buffer: command, offset: 0, length: command.length });
+    this.router.send(this, 0, Math.floor(this.cursor / CURSOR_PREFIX_SPAN), this.startedMs);
+  }
+
+  private finish(): void {
+    const { collected } = this;
+    const reply = new ReplyWriter();
+    reply.arrayHeader(2);
+    reply.bulkText(String(this.cursor));
+    reply.arrayHeader(this.count);
+    if (collected !== undefined) reply.bytes(collected.buffer, 0, collected.length);
+    this.sink.onReply(this.position, reply.buffer, 0, reply.length);
+  }
+}
+
+/** Returns undefined for an error, and for anything else that is not a cursor with an array. */
+function readPage(buffer: Uint8Array, offset: number, end: number): Page | undefined {
+  const reply = new ReplyReader();
+  const element = new ReplyReader();
+  const openNext = (): boolean => {
+    reply.next();
+    return element.open(buffer, reply.elementOffset, reply.elementOffset + reply.elementLength);
+  };
+  if (!reply.open(buffer, offset, end) || reply.count !== 2 || !openNext()) return undefined;
+  const cursor = parseInteger(buffer, element.contentOffset, element.contentLength);
+  if (cursor === undefined || !openNext()) return undefined;
+  const { count, contentOffset } = element;
+  return { cursor, count, keys: buffer.subarray(count === 0 ? end : contentOffset, end) };
+}
+
+/** Returns the value of the last COUNT option. A storage node has already validated the options. */
+function countOption(words: readonly Uint8Array[]): number {
+  let count = DEFAULT_SCAN_COUNT;
+  for (let i = 2; i + 1 < words.length; i += 2) {
+    if (!equalsIgnoreCase(words[i], 0, words[i].length, 'count')) continue;
+    count = parseInteger(words[i + 1], 0, words[i + 1].length) ?? Infinity;
+  }
+  return count;
 }
