@@ -14,6 +14,8 @@ const KNOWN = ALL_COMMANDS.filter((row) => row.since !== 'hypercache' && !UNKNOW
 const OTHER_TIPS = new Set(['msetnx']);
 /** Arguments that the reference shows by other names, or that Redis 7.0 documents without one. */
 const OTHER_ARGUMENTS = new Set(['client|kill', 'client|list', 'command|getkeys']);
+/** These accept less than in Redis: no ENTRIESREAD, and one stream at a time. */
+const FEWER_ARGUMENTS = new Set(['xgroup|create', 'xreadgroup']);
 
 /** COMMAND INFO's row with its sets sorted and without its subcommands. */
 function infoRow(row: Plain, withTips: boolean): Plain {
@@ -73,7 +75,7 @@ describeBesideRedis('metadata beside redis-server 7.0', () => {
     expect(infoRow(ourRow, isStorage)).toEqual(infoRow(theirRow, isStorage));
   });
 
-  it.each(['get', 'mset', 'rename', 'client|id'])('the same bytes for COMMAND INFO %s', async (name) => {
+  it.each(['get', 'mset', 'rename', 'client|id', 'xack'])('the same bytes for COMMAND INFO %s', async (name) => {
     const [theirs] = await redis.run([['COMMAND', 'INFO', name]]);
     expect(bench.run(`COMMAND INFO ${name}`)).toBe(theirs);
   });
@@ -103,7 +105,8 @@ describeBesideRedis('metadata beside redis-server 7.0', () => {
     const [[ourName, ourDocs]] = decoded(bench.run(`COMMAND DOCS ${name}`)) as [string, Plain][];
     const [[theirName, theirDocs]] = decoded(theirs) as [string, Plain][];
     expect(ourName).toBe(theirName);
-    if (!OTHER_ARGUMENTS.has(name)) expect(argumentShapes(ourDocs)).toEqual(argumentShapes(theirDocs));
+    if (OTHER_ARGUMENTS.has(name) || FEWER_ARGUMENTS.has(name)) return;
+    expect(argumentShapes(ourDocs)).toEqual(argumentShapes(theirDocs));
   });
 
   it.each([
@@ -160,6 +163,14 @@ describeBesideRedis('metadata beside redis-server 7.0', () => {
     'COMMAND GETKEYS get a b',
     'COMMAND GETKEYS mset a b c d',
     'COMMAND GETKEYS copy a b',
+    'COMMAND GETKEYS xread count 1 streams a b 0 0',
+    'COMMAND GETKEYS xread streams streams 0',
+    'COMMAND GETKEYS xread streams a b 0',
+    'COMMAND GETKEYS xread count 1 block 2',
+    'COMMAND GETKEYS xreadgroup group streams streams streams a >',
+    'COMMAND GETKEYS xrange a - +',
+    'COMMAND GETKEYS xack a g 1-1',
+    'COMMAND GETKEYS xgroup create a g 0',
     'COMMAND LIST x',
     'COMMAND LIST FILTERBY x y',
     'COMMAND LIST FILTERBY MODULE x',

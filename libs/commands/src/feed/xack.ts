@@ -1,5 +1,6 @@
 import { type ChangeId, parseId } from '#libs/data/change-feed';
 import { utf8Text } from '#libs/foundation/kernel';
+import { ONE_KEY } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentBytes, argumentText } from '../arguments/request.js';
@@ -12,13 +13,15 @@ export const xack = defineGatewayCommand({
   id: 963,
   name: 'xack',
   arity: -4,
-  flags: ['write'],
-  group: 'hypercache',
-  since: 'hypercache',
+  flags: ['write', 'fast'],
+  keys: ONE_KEY,
+  keyAccess: [['RW', 'update']],
+  group: 'stream',
+  since: '5.0.0',
   summary: 'Returns how many of the changes were waiting to be acknowledged in the group, and acknowledges them.',
   complexity: 'O(N) where N is the number of changes of the group that are not acknowledged.',
   arguments: [
-    { name: 'key', type: 'string' },
+    { name: 'key', type: 'key' },
     { name: 'group', type: 'string' },
     { name: 'id', type: 'string', multiple: true },
   ],

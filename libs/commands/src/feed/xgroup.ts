@@ -1,5 +1,6 @@
 import { parseId } from '#libs/data/change-feed';
 import { utf8Text } from '#libs/foundation/kernel';
+import { keyRange } from '../table/command-row.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
@@ -11,8 +12,8 @@ export const xgroup = defineContainerCommand({
   id: 964,
   name: 'xgroup',
   flags: [],
-  group: 'hypercache',
-  since: 'hypercache',
+  group: 'stream',
+  since: '5.0.0',
   summary: 'A container for commands of consumer groups.',
   complexity: 'Depends on subcommand.',
 });
@@ -22,13 +23,15 @@ export const xgroupCreate = defineGatewayCommand({
   id: 965,
   name: 'xgroup|create',
   arity: -5,
-  flags: ['write'],
-  group: 'hypercache',
-  since: 'hypercache',
+  flags: ['write', 'denyoom'],
+  keys: keyRange(2, 2, 1),
+  keyAccess: [['RW', 'insert']],
+  group: 'stream',
+  since: '5.0.0',
   summary: 'Creates a group of consumers that share the changes of a store.',
   complexity: 'O(1)',
   arguments: [
-    { name: 'key', type: 'string' },
+    { name: 'key', type: 'key' },
     { name: 'group', type: 'string' },
     { name: 'id', type: 'string' },
     { name: 'mkstream', type: 'pure-token', token: 'MKSTREAM', optional: true },
@@ -42,13 +45,15 @@ export const xgroupDestroy = defineGatewayCommand({
   name: 'xgroup|destroy',
   arity: 4,
   flags: ['write'],
-  group: 'hypercache',
-  since: 'hypercache',
+  keys: keyRange(2, 2, 1),
+  keyAccess: [['RW', 'delete']],
+  group: 'stream',
+  since: '5.0.0',
   summary: 'Removes a group of consumers, with what it has not acknowledged.',
   complexity: 'O(1)',
   arguments: [
-    { name: 'key', type: 'string' },
-    { name: 'group', type: 'string' },
+    { name: 'key', type: 'key' },
+    { name: 'groupname', type: 'string' },
   ],
   run: destroy,
 });

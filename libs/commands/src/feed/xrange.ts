@@ -1,4 +1,5 @@
 import { errorText } from '#libs/foundation/kernel';
+import { ONE_KEY } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
@@ -13,12 +14,14 @@ export const xrange = defineGatewayCommand({
   name: 'xrange',
   arity: -4,
   flags: ['readonly'],
-  group: 'hypercache',
-  since: 'hypercache',
+  keys: ONE_KEY,
+  keyAccess: [['RO', 'access']],
+  group: 'stream',
+  since: '5.0.0',
   summary: 'Returns the changes of a store between two ids.',
   complexity: 'O(N) where N is the number of changes returned, and of those skipped in the log for older ones.',
   arguments: [
-    { name: 'key', type: 'string' },
+    { name: 'key', type: 'key' },
     { name: 'start', type: 'string' },
     { name: 'end', type: 'string' },
     { name: 'count', type: 'integer', token: 'COUNT', optional: true },

@@ -1,4 +1,5 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { streamKeys } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { FeedOutcome, FeedRange } from './feed-request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
@@ -11,9 +12,11 @@ export const xread = defineGatewayCommand({
   id: 961,
   name: 'xread',
   arity: -4,
-  flags: ['readonly'],
-  group: 'hypercache',
-  since: 'hypercache',
+  flags: ['readonly', 'blocking', 'movablekeys'],
+  keys: streamKeys(1),
+  keyAccess: [['RO', 'access']],
+  group: 'stream',
+  since: '5.0.0',
   summary: 'Returns the changes of stores behind the given ids, and waits for them with BLOCK.',
   complexity: 'O(N) where N is the number of changes returned, and of those skipped in the log for older ones.',
   arguments: [
@@ -24,7 +27,7 @@ export const xread = defineGatewayCommand({
       type: 'block',
       token: 'STREAMS',
       arguments: [
-        { name: 'key', type: 'string', multiple: true },
+        { name: 'key', type: 'key', multiple: true },
         { name: 'id', type: 'string', multiple: true },
       ],
     },

@@ -1,4 +1,5 @@
 import { utf8Text } from '#libs/foundation/kernel';
+import { streamKeys } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentBytes, argumentIs } from '../arguments/request.js';
@@ -11,9 +12,11 @@ export const xreadgroup = defineGatewayCommand({
   id: 962,
   name: 'xreadgroup',
   arity: -7,
-  flags: ['write'],
-  group: 'hypercache',
-  since: 'hypercache',
+  flags: ['write', 'blocking', 'movablekeys'],
+  keys: streamKeys(4),
+  keyAccess: [['RO', 'access']],
+  group: 'stream',
+  since: '5.0.0',
   summary: 'Returns changes of a store that no other consumer of the group has got, or those not acknowledged yet.',
   complexity: 'O(N+M) where N is the number of changes returned, and M that of the changes not acknowledged.',
   arguments: [
@@ -34,7 +37,7 @@ export const xreadgroup = defineGatewayCommand({
       type: 'block',
       token: 'STREAMS',
       arguments: [
-        { name: 'key', type: 'string' },
+        { name: 'key', type: 'key' },
         { name: 'id', type: 'string' },
       ],
     },

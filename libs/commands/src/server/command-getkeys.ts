@@ -34,7 +34,7 @@ function run(context: GatewayContext): void {
   const indexes = new Int32Array(request.count);
   const found = keyIndexes(row, request, indexes);
   const { numkeysIndex } = row.keys;
-  if (numkeysIndex > 0 && (numkeysArgument(request, numkeysIndex) ?? 0) === 0) {
+  if (found === 0 || (numkeysIndex > 0 && (numkeysArgument(request, numkeysIndex) ?? 0) === 0)) {
     // As in Redis, only a command such as EVAL may have no keys to report.
     if (row.flags.includes('no_mandatory_keys')) return reply.arrayHeader(0);
     return void failWith(context, 'ERR Invalid arguments specified for command');

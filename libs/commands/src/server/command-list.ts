@@ -8,7 +8,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { fail } from '../context/replies.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
 
-/** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]: names; filters see subcommands, too. */
+/** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]: the names of commands and subcommands. */
 export const commandList = defineGatewayCommand({
   id: 104,
   name: 'command|list',
@@ -16,7 +16,7 @@ export const commandList = defineGatewayCommand({
   flags: ['loading', 'stale'],
   group: 'server',
   since: '7.0.0',
-  summary: 'Returns the names of commands.',
+  summary: 'Returns the names of commands and subcommands.',
   complexity: 'O(N) where N is the number of commands.',
   arguments: [
     oneOf(
@@ -38,7 +38,7 @@ function run(context: GatewayContext): void {
   const { reply, request, table } = context;
   const filtered = request.count === 5 && argumentIs(request, 2, 'filterby') ? filterRows(context) : undefined;
   if (request.count !== 2 && filtered === undefined) return void fail(context, 'SYNTAX');
-  const rows = filtered ?? table.topLevel();
+  const rows = filtered ?? table.all();
   reply.arrayHeader(rows.length);
   for (const row of rows) reply.bulkText(row.name);
 }

@@ -13,7 +13,8 @@ describe('COMMAND', () => {
   it('counts and lists what is no subcommand', () => {
     const { length } = bench.table.topLevel();
     expect(bench.run('COMMAND COUNT')).toBe(`:${length}\r\n`);
-    expect(decoded(bench.run('COMMAND LIST'))).toHaveLength(length);
+    expect(decoded(bench.run('COMMAND LIST'))).toHaveLength(bench.table.size);
+    expect(decoded(bench.run('COMMAND LIST'))).toEqual(expect.arrayContaining(['get', 'config', 'config|set']));
     expect(decoded(bench.run('COMMAND'))).toHaveLength(length);
     expect(bench.run('COMMAND INFO')).toBe(bench.run('COMMAND'));
     expect(decoded(bench.run('COMMAND DOCS'))).toHaveLength(length * 2);

@@ -35,16 +35,24 @@ function writeWords(reply: ReplyWriter, words: readonly string[]): void {
   for (const word of words) reply.simple(word);
 }
 
+type SearchFields = Readonly<Record<string, number | string>>;
+
 /** One entry of COMMAND INFO's key specifications. */
 interface KeySpec {
   readonly access: readonly KeyAccess[];
   /** The argument at which the search for keys begins. */
   readonly index: number;
+  /** If set, the keys follow the first occurrence of this word at or after `index`. */
+  readonly keyword?: string;
   readonly type: 'range' | 'keynum';
-  readonly spec: Readonly<Record<string, number>>;
+  readonly spec: SearchFields;
 }
 
 function keySpecsOf({ keyAccess, keys }: CommandRow): readonly KeySpec[] {
+  if (keys.streamsFrom !== undefined) {
+    const spec = { lastkey: -1, keystep: 1, limit: 2 };
+    return [{ access: keyAccess[0], index: keys.streamsFrom, keyword: 'STREAMS', type: 'range', spec }];
+  }
   const rangeCount = keys.numkeysIndex > 0 ? keyAccess.length - 1 : keyAccess.length;
   const lastOfRange = keys.last < 0 ? keys.last : keys.last - keys.first;
   // If the keys of the fixed range differ in access, each specification covers one key.
@@ -59,30 +67,32 @@ function keySpecsOf({ keyAccess, keys }: CommandRow): readonly KeySpec[] {
 function writeKeySpecs(reply: ReplyWriter, command: CommandRow): void {
   const specs = keySpecsOf(command);
   reply.setHeader(specs.length);
-  for (const { access, index, type, spec } of specs) {
+  for (const { access, index, keyword, type, spec } of specs) {
     reply.mapHeader(3);
     reply.bulkText('flags');
     writeWords(reply, access);
     reply.bulkText('begin_search');
-    writeSearchStep(reply, 'index', { index });
+    if (keyword === undefined) writeSearchStep(reply, 'index', { index });
+    else writeSearchStep(reply, 'keyword', { keyword, startfrom: index });
     reply.bulkText('find_keys');
     writeSearchStep(reply, type, spec);
   }
 }
 
-function writeSearchStep(reply: ReplyWriter, type: string, spec: Readonly<Record<string, number>>): void {
+function writeSearchStep(reply: ReplyWriter, type: string, spec: SearchFields): void {
   reply.mapHeader(2);
   reply.bulkText('type');
   reply.bulkText(type);
   reply.bulkText('spec');
-  writeNumbers(reply, spec);
+  writeFields(reply, spec);
 }
 
-function writeNumbers(reply: ReplyWriter, fields: Readonly<Record<string, number>>): void {
+function writeFields(reply: ReplyWriter, fields: SearchFields): void {
   const entries = Object.entries(fields);
   reply.mapHeader(entries.length);
   for (const [name, value] of entries) {
     reply.bulkText(name);
-    reply.integer(value);
+    if (typeof value === 'string') reply.bulkText(value);
+    else reply.integer(value);
   }
 }

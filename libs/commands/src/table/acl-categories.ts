@@ -6,16 +6,19 @@ export const ACL_CATEGORIES: readonly AclCategory[] = [
   'read',
   'write',
   'string',
+  'stream',
   'pubsub',
   'admin',
   'fast',
   'slow',
+  'blocking',
   'dangerous',
   'connection',
 ];
 
 const CATEGORY_OF_GROUP: Partial<Record<CommandGroup, AclCategory>> = {
   string: 'string',
+  stream: 'stream',
   hypercache: 'string',
   generic: 'keyspace',
   connection: 'connection',
@@ -28,6 +31,7 @@ export function aclCategories(command: CommandRow): readonly AclCategory[] {
   if (flags.includes('readonly')) found.add('read');
   if (flags.includes('write')) found.add('write');
   if (flags.includes('pubsub')) found.add('pubsub');
+  if (flags.includes('blocking')) found.add('blocking');
   found.add(flags.includes('fast') ? 'fast' : 'slow');
   if (flags.includes('admin')) found.add('admin').add('dangerous');
   const ofGroup = CATEGORY_OF_GROUP[command.group];

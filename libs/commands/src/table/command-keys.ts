@@ -1,11 +1,11 @@
 /** Finds the keys of a request from the positions in its command's row. */
 import { parseInteger } from '#libs/protocol/resp';
-import type { Request } from '../arguments/request.js';
+import { argumentIs, type Request } from '../arguments/request.js';
 import type { CommandRow } from './command-row.js';
 
 /** Whether the command takes keys. A request of a `numkeys` command may still have none. */
 export function hasKeys({ keys }: CommandRow): boolean {
-  return keys.first > 0 || keys.numkeysIndex > 0;
+  return keys.first > 0 || keys.numkeysIndex > 0 || keys.streamsFrom !== undefined;
 }
 
 /**
@@ -15,7 +15,8 @@ export function hasKeys({ keys }: CommandRow): boolean {
  * An invalid `numkeys` argument contributes no keys. The command's handler replies with the error.
  */
 export function keyIndexes(command: CommandRow, request: Request, out: Int32Array): number {
-  const { first, last, step, numkeysIndex } = command.keys;
+  const { first, last, step, numkeysIndex, streamsFrom } = command.keys;
+  if (streamsFrom !== undefined) return streamKeyIndexes(request, streamsFrom, out);
   let found = 0;
   if (first > 0) {
     const end = Math.min(last < 0 ? request.count + last : last, request.count - 1);
@@ -28,6 +29,14 @@ export function keyIndexes(command: CommandRow, request: Request, out: Int32Arra
   const count = numkeysArgument(request, numkeysIndex) ?? 0;
   for (let i = 0; i < count && found + i < out.length; i++) out[found + i] = numkeysIndex + 1 + i;
   return found + count;
+}
+
+function streamKeyIndexes(request: Request, from: number, out: Int32Array): number {
+  let word = from;
+  while (word < request.count && !argumentIs(request, word, 'streams')) word++;
+  const count = Math.max(0, request.count - word - 1) >> 1;
+  for (let i = 0; i < count && i < out.length; i++) out[i] = word + 1 + i;
+  return count;
 }
 
 /**

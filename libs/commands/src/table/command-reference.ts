@@ -10,6 +10,7 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
   server: 'Server',
   cluster: 'Cluster',
   pubsub: 'Pub/sub',
+  stream: 'Change feeds',
   store: 'Stores',
   hypercache: 'HyperCache',
 };

@@ -19,16 +19,18 @@ export type CommandFlag =
   | 'no_mandatory_keys'
   | 'allow_busy'
   | 'sentinel'
+  | 'no_multi'
+  | 'blocking'
   | 'movablekeys'
   | 'pubsub';
 
 /** The group under which COMMAND DOCS and the generated reference list a command. */
 export type CommandGroup =
-  'string' | 'generic' | 'connection' | 'server' | 'cluster' | 'pubsub' | 'store' | 'hypercache';
+  'string' | 'generic' | 'connection' | 'server' | 'cluster' | 'pubsub' | 'stream' | 'store' | 'hypercache';
 
 /**
  * Which arguments are keys: a range at fixed positions, a list whose length is given by a `numkeys` argument, or both.
- * Use one of the constants below, {@link keyRange} or {@link countedKeys}.
+ * Use one of the constants below, {@link keyRange} or {@link countedKeys}. For XREAD's form, use {@link streamKeys}.
  */
 export interface KeyPositions {
   /** Index of the first key of the fixed range, or 0 if there is no such range. */
@@ -39,6 +41,11 @@ export interface KeyPositions {
   readonly step: number;
   /** Index of the `numkeys` argument, which its keys follow directly, or 0 if there is none. */
   readonly numkeysIndex: number;
+  /**
+   * Index at which the search for the word STREAMS starts. The first half of the arguments after that word are keys.
+   * Undefined for a command without that word.
+   */
+  readonly streamsFrom?: number;
   /** True if every request has exactly one key, at `first`. The gateway's fast path routes by that key. */
   readonly isSingleKey: boolean;
 }
@@ -86,7 +93,18 @@ export type KeyAccess =
 
 /** ACL categories, as COMMAND INFO prints them after `@`. */
 export type AclCategory =
-  'keyspace' | 'read' | 'write' | 'string' | 'pubsub' | 'admin' | 'fast' | 'slow' | 'dangerous' | 'connection';
+  | 'keyspace'
+  | 'read'
+  | 'write'
+  | 'string'
+  | 'stream'
+  | 'pubsub'
+  | 'admin'
+  | 'fast'
+  | 'slow'
+  | 'blocking'
+  | 'dangerous'
+  | 'connection';
 
 /** A property that holds for every request of a command (`true`), or for those that the function accepts. */
 export type RequestCondition = true | ((request: Request) => boolean);
@@ -182,6 +200,11 @@ export const KEY_VALUE_PAIRS: KeyPositions = keyRange(1, -1, 2);
  */
 export function countedKeys(numkeysIndex: number, before: KeyPositions = NO_KEYS): KeyPositions {
   return { first: before.first, last: before.last, step: before.step, numkeysIndex, isSingleKey: false };
+}
+
+/** The keys of `... STREAMS key [key ...] id [id ...]`. The word STREAMS is at index `streamsFrom` or later. */
+export function streamKeys(streamsFrom: number): KeyPositions {
+  return { ...NO_KEYS, streamsFrom };
 }
 
 /** Evaluates an optional condition of a row for one request. */
