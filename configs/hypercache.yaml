@@ -51,7 +51,7 @@ raft: # Consensus among coordinators; use the same values on all of them
   snapshot_operations: 10000 # Number of log entries between snapshots.
 
 network: # Listening addresses; port 0 picks a free port
-  host: 127.0.0.1 # Address to listen on. Use 0.0.0.0 (all interfaces) only with a password or on a trusted network.
+  host: 127.0.0.1 # Addresses to listen on: one, a list, or several separated by commas, such as 127.0.0.1,::1. A leading - skips an address that the machine does not have. 0.0.0.0 or * is every IPv4 address and ::* every IPv6 address; use them only with a password or on a trusted network.
   resp_port: 6379 # Port of Redis's protocol (gateway).
   http_port: 8080 # Port for REST and its documentation (gateway).
   admin_port: 6380 # Port for health checks and metrics (every service).
@@ -99,6 +99,24 @@ security: # Authentication at the gateway
   # password: '' # Password of the user default, also used by AUTH password. Default: none: no authentication.
   # users: [] # Additional users, each with name and password. Default: none.
   # rest_tokens: [] # Bearer tokens that REST accepts. If there are none, REST is open to anyone who can reach its port. Default: none: no authentication.
+
+tls: # TLS for clients of the gateway
+  handshake_timeout_ms: 10000 # Time that a client has to complete the handshake.
+  reload_interval_ms: 1000 # Interval at which the certificate, key and CA files are checked for changes.
+  resp: # TLS for the Redis protocol
+    # cert_file: '' # PEM file of the server certificate, followed by its intermediates. If set, the port accepts only TLS. Default: none: no TLS.
+    # key_file: '' # PEM file of the private key. Default: none.
+    # key_passphrase: '' # Passphrase of the private key, if it is encrypted. Default: none.
+    # ca_file: '' # PEM file of the CAs that may sign client certificates. Default: none.
+    # client_auth: # Whether clients must present a certificate. With optional, a certificate is verified if there is one. Default: yes if ca_file is set, otherwise no.
+    min_version: TLSv1.2 # Oldest protocol version that is accepted.
+  rest: # TLS for REST
+    # cert_file: '' # PEM file of the server certificate, followed by its intermediates. If set, the port accepts only TLS. Default: none: no TLS.
+    # key_file: '' # PEM file of the private key. Default: none.
+    # key_passphrase: '' # Passphrase of the private key, if it is encrypted. Default: none.
+    # ca_file: '' # PEM file of the CAs that may sign client certificates. Default: none.
+    # client_auth: # Whether clients must present a certificate. With optional, a certificate is verified if there is one. Default: yes if ca_file is set, otherwise no.
+    min_version: TLSv1.2 # Oldest protocol version that is accepted.
 
 stores: # The stores. A store named default is added if it is not listed.
   - name: default # Name for SELECT <name> and REST. The store default holds the numbered databases.

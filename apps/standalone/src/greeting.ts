@@ -1,14 +1,19 @@
+import { hostAndPort, isWildcard } from '#libs/server/config';
 import type { RunningService } from '#libs/server/service';
 
 /** Where to connect, and one line to try. */
 export function greeting({ context, report }: RunningService, startMs: number): string {
-  const { host } = context.config.network;
+  const hosts = context.addresses.map(({ host }) => host);
+  const at = (scheme: string, port: number): string => hosts.map((host) => scheme + hostAndPort(host, port)).join(' ');
+  const { resp: respTls, rest: restTls } = context.tls;
   const places = [
-    ...(report.respPort === 0 ? [] : [`RESP ${host}:${report.respPort}`]),
-    ...(report.httpPort === 0 ? [] : [`HTTP http://${host}:${report.httpPort}`]),
-    `admin http://${host}:${report.adminPort}`,
+    ...(report.respPort === 0 ? [] : [`RESP ${at(respTls ? 'rediss://' : '', report.respPort)}`]),
+    ...(report.httpPort === 0 ? [] : [`HTTP ${at(restTls ? 'https://' : 'http://', report.httpPort)}`]),
+    `admin ${at('http://', report.adminPort)}`,
   ];
   const lines = [`HyperCache standalone ready in ${(startMs / 1000).toFixed(1)} s: ${places.join(', ')}`];
-  if (report.respPort !== 0) lines.push(`Try: redis-cli -p ${report.respPort} set hello world`);
+  const hostFlag = hosts.some((host) => host === '127.0.0.1' || isWildcard(host)) ? '' : ` -h ${hosts[0]}`;
+  const flags = `${respTls ? ' --tls --cacert <CA file>' : ''}${hostFlag}`;
+  if (report.respPort !== 0) lines.push(`Try: redis-cli${flags} -p ${report.respPort} set hello world`);
   return `${lines.join('\n')}\n`;
 }

@@ -26,7 +26,7 @@ const FLAGS: readonly (readonly [flag: string, description: string])[] = [
   ['--resp-port <port>', `Redis port of the first gateway; others count up; 0 for free ports (${PRESETS.respPort})`],
   ['--http-port <port>', `REST port of the first gateway; others count up; 0 for free ports (${PRESETS.httpPort})`],
   ['--nats-port <port>', `port of the nats-server; 0 for a free port (${PRESETS.natsPort})`],
-  ['--host <address>', `address to listen on (${PRESETS.host})`],
+  ['--host <address>', `addresses to listen on, separated by commas (${PRESETS.host})`],
   ['--name <name>', `name of the cluster (${PRESETS.name})`],
   ['--log-level <level>', `${LOG_LEVELS.join(', ')} (${PRESETS.logLevel})`],
   ['--data-dir <folder>', 'data, logs and cluster.json (data/cluster-<resp-port>; temporary if that port is 0)'],

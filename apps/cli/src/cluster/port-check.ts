@@ -1,5 +1,6 @@
 /** Checks the fixed ports of a cluster before any process starts. */
 import { createServer } from 'node:net';
+import { hostAndPort, usableAddresses } from '#libs/server/config';
 import { NATS_HOST } from '#libs/server/launcher';
 import type { ClusterOptions } from './cluster-options.js';
 
@@ -11,15 +12,23 @@ interface WantedPort {
 
 /** Returns one line for each port that cannot be used. */
 export async function unavailablePorts(options: ClusterOptions): Promise<string[]> {
-  const problems = await Promise.all(fixedPorts(options).map(tryListening));
+  const hosts = (await usableAddresses(options.host)).map(({ host }) => host);
+  const problems: (string | undefined)[] = [];
+  // One at a time, because `::` and `0.0.0.0` would collide with each other.
+  for (const wanted of fixedPorts(options, hosts)) problems.push(await tryListening(wanted));
   return problems.filter((problem) => problem !== undefined);
 }
 
-function fixedPorts({ host, gateways, respPort, httpPort, natsPort, natsUrl }: ClusterOptions): WantedPort[] {
+function fixedPorts(
+  { gateways, respPort, httpPort, natsPort, natsUrl }: ClusterOptions,
+  hosts: readonly string[],
+): WantedPort[] {
   const wanted: WantedPort[] = [];
   for (let index = 0; index < gateways; index++) {
-    if (respPort !== 0) wanted.push({ host, port: respPort + index, flag: '--resp-port' });
-    if (httpPort !== 0) wanted.push({ host, port: httpPort + index, flag: '--http-port' });
+    for (const host of hosts) {
+      if (respPort !== 0) wanted.push({ host, port: respPort + index, flag: '--resp-port' });
+      if (httpPort !== 0) wanted.push({ host, port: httpPort + index, flag: '--http-port' });
+    }
   }
   if (natsUrl === undefined && natsPort !== 0) wanted.push({ host: NATS_HOST, port: natsPort, flag: '--nats-port' });
   return wanted;
@@ -37,7 +46,8 @@ function tryListening(wanted: WantedPort): Promise<string | undefined> {
 
 function explain(code: string | undefined, { host, port, flag }: WantedPort): string {
   if (code === 'EACCES') return `port ${port} needs more rights: choose one above 1023 with ${flag}`;
-  if (code !== 'EADDRINUSE') return `cannot listen on ${host}:${port} (${code}): choose another with --host or ${flag}`;
+  if (code !== 'EADDRINUSE')
+    return `cannot listen on ${hostAndPort(host, port)} (${code}): choose another with --host or ${flag}`;
   const reuse =
     flag === '--nats-port' ? `, or set NATS_URL=nats://${host}:${port} to use the server that runs there` : '';
   return `port ${port} is in use on ${host}: choose another with ${flag}, or 0 for a free one${reuse}`;

@@ -1,4 +1,5 @@
 /** The lines printed when a cluster is serving: its addresses, its size and the processes that are not ready. */
+import { hostAndPort, listenAddresses } from '#libs/server/config';
 import type { ClusterProcess, ProcessRole } from '#libs/server/launcher';
 import type { ClusterOptions } from './cluster-options.js';
 
@@ -32,10 +33,13 @@ function notReadyLines(one: ClusterProcess): string[] {
   }
 }
 
-export function readyMessage({ host, coordinators }: ClusterOptions, cluster: StartedCluster): string {
+export function readyMessage({ host: hostList, coordinators }: ClusterOptions, cluster: StartedCluster): string {
+  const listed = listenAddresses(hostList);
+  const { host } = listed.find(({ isOptional }) => !isOptional) ?? listed[0];
   const { processes, natsUrl, dataDir, startMs } = cluster;
   const gateways = processes.filter(({ role, state }) => role === 'gateway' && state === 'ready');
-  const addresses = (name: 'resp' | 'http'): string => gateways.map(({ ports }) => `${host}:${ports[name]}`).join(', ');
+  const addresses = (name: 'resp' | 'http'): string =>
+    gateways.map(({ ports }) => hostAndPort(host, ports[name])).join(', ');
   const counts = (['gateway', 'storage-node', 'coordinator'] as const).map((role) => countText(processes, role));
   const lines = [
     `Cluster ready in ${(startMs / 1000).toFixed(1)} s: RESP ${addresses('resp')}; REST ${addresses('http')}; ` +

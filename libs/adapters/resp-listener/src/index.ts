@@ -1,5 +1,7 @@
-// The TCP and TLS listener for Redis clients. It owns the sockets and passes their bytes to a host.
+// The TCP and TLS listener for Redis clients. It owns the sockets and passes their bytes to a host. The HTTP ports
+// share its SocketServer.
 
-export type { ListenerTraffic, ListenerTuning, RespListenerOptions, RespListenerTls } from './listener-options.js';
+export type { ListenerTraffic, ListenerTuning, RespListenerOptions } from './listener-options.js';
 export { ListenError } from './listen-error.js';
 export { RespListener } from './resp-listener.js';
+export { SocketServer, type BindAddress, type ServerTls, type TlsCredentials } from './socket-server.js';

@@ -2,8 +2,15 @@
 export class ListenError extends Error {
   override readonly name = 'ListenError';
 
-  constructor(host: string, port: number, cause: NodeJS.ErrnoException) {
-    super(`cannot listen for Redis clients on ${host}:${port}: ${advice(host, port, cause)}`, { cause });
+  constructor(
+    readonly host: string,
+    readonly port: number,
+    cause: NodeJS.ErrnoException,
+  ) {
+    super(
+      `cannot listen for Redis clients on ${host.includes(':') ? `[${host}]` : host}:${port}: ${advice(host, port, cause)}`,
+      { cause },
+    );
   }
 }
 

@@ -1,18 +1,12 @@
 import type { ClientSocketHandler } from '#libs/foundation/ports';
-
-/** The TLS key and certificates, as PEM text. */
-export interface RespListenerTls {
-  readonly key: string | Buffer;
-  readonly cert: string | Buffer;
-  /** If set, clients must present a certificate signed by this CA. */
-  readonly clientCa?: string | Buffer;
-}
+import type { BindAddress, ServerTls } from './socket-server.js';
 
 export interface RespListenerOptions<Session> {
-  readonly host: string;
+  readonly addresses: readonly BindAddress[];
   /** 0 picks a free port, which `start` returns. */
   readonly port: number;
   readonly handler: ClientSocketHandler<Session>;
+  /** Unfinished TLS handshakes count as clients. */
   readonly maxClients: number;
   /** Idle time before TCP keep-alive probes start. 0 disables them. */
   readonly keepAliveMs: number;
@@ -21,7 +15,7 @@ export interface RespListenerOptions<Session> {
    * subscribed. 0 disables the timeout.
    */
   readonly idleTimeoutMs: number;
-  readonly tls?: RespListenerTls;
+  readonly tls?: ServerTls | undefined;
   /** The number of bytes that a connection may still buffer while reading is paused. */
   readonly highWaterBytes: number;
   /**

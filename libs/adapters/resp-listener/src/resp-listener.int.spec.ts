@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import tls from 'node:tls';
 import type { ClientSocket, ClientSocketHandler } from '#libs/foundation/ports';
 import { clientSocketContract, type ClientPeer } from '#libs/testing/ports-contract';
-import { ListenError, RespListener, type RespListenerOptions, type RespListenerTls } from './index.js';
+import { ListenError, RespListener, type RespListenerOptions, type ServerTls } from './index.js';
 
 const HOST = '127.0.0.1';
 const pause = (): Promise<void> => new Promise((resolve) => void setTimeout(resolve, 2));
@@ -80,7 +80,7 @@ async function listen<Session>(
   options: Partial<RespListenerOptions<Session>> = {},
 ): Promise<{ listener: RespListener<Session>; port: number }> {
   const listener = new RespListener<Session>({
-    host: HOST,
+    addresses: [{ host: HOST }],
     port: 0,
     handler,
     maxClients: 100,
@@ -122,7 +122,7 @@ clientSocketContract('tcp', async (handler) => {
   return { connect: () => connectTo(port), settle: pause, close: async () => undefined };
 });
 
-function selfSigned(): RespListenerTls & { cert: string } {
+function selfSigned(): ServerTls & { cert: string } {
   const folder = mkdtempSync(join(tmpdir(), 'hc-tls-'));
   try {
     const files = ['-keyout', join(folder, 'key.pem'), '-out', join(folder, 'cert.pem')];
@@ -130,7 +130,11 @@ function selfSigned(): RespListenerTls & { cert: string } {
     const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1'];
     const made = spawnSync('openssl', ['req', '-x509', '-nodes', '-days', '2', ...curve, ...files, ...subject]);
     expect(made.status).toBe(0);
-    return { key: readFileSync(join(folder, 'key.pem')), cert: readFileSync(join(folder, 'cert.pem'), 'utf8') };
+    return {
+      handshakeTimeoutMs: 10_000,
+      key: readFileSync(join(folder, 'key.pem')),
+      cert: readFileSync(join(folder, 'cert.pem'), 'utf8'),
+    };
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -140,7 +144,7 @@ function selfSigned(): RespListenerTls & { cert: string } {
 const BELOW_HANDSHAKE_TIMEOUT_MS = 9_000;
 
 describe('with TLS', () => {
-  let material: RespListenerTls & { cert: string };
+  let material: ServerTls & { cert: string };
   beforeAll(() => {
     material = selfSigned();
   });
@@ -158,6 +162,41 @@ describe('with TLS', () => {
     const client = await connectTo(port, material.cert);
     client.send(Buffer.from('PING\r\n'));
     await until(() => client.text === '+OK\r\n');
+  });
+
+  it(
+    'counts unfinished handshakes as clients',
+    async () => {
+      const { listener, port } = await listen(echoHandler(), { tls: material, maxClients: 2 });
+      const [silent] = [await connectTo(port), await connectTo(port)];
+      const refused = await connectTo(port, material.cert);
+      await until(() => refused.closed);
+      expect(refused.text).toBe('-ERR max number of clients reached\r\n');
+      silent.destroy();
+      await until(() => listener.traffic.failedHandshakes === 1);
+      const client = await connectTo(port, material.cert);
+      client.send(Buffer.from('PING\r\n'));
+      await until(() => client.text === '+OK\r\n');
+    },
+    BELOW_HANDSHAKE_TIMEOUT_MS,
+  );
+
+  it('closes connections beyond the margin for refusals before their handshake', async () => {
+    const { port } = await listen(echoHandler(), { tls: material, maxClients: 1 });
+    const waiting = await Promise.all(Array.from({ length: 257 }, () => connectTo(port)));
+    const extra = await connectTo(port);
+    await until(() => extra.closed);
+    expect(waiting.filter((peer) => peer.closed)).toEqual([]);
+  });
+
+  it('ends a handshake at its timeout, even while bytes trickle in', async () => {
+    const { listener, port } = await listen(echoHandler(), { tls: { ...material, handshakeTimeoutMs: 100 } });
+    const slow = await connectTo(port);
+    // The header of a 16 KB handshake record, whose body then arrives byte by byte.
+    slow.send(Uint8Array.of(0x16, 3, 1, 0x3f, 0xff));
+    const timer = setInterval(() => slow.send(Uint8Array.of(1)), 10);
+    await until(() => slow.closed).finally(() => clearInterval(timer));
+    expect(listener.traffic.failedHandshakes).toBe(1);
   });
 
   it('wants a certificate where an authority is given', async () => {
@@ -232,7 +271,9 @@ describe('RespListener', () => {
   });
 
   it('says what to do when the address is not of this machine', async () => {
-    await expect(listen(echoHandler(), { host: '192.0.2.1' })).rejects.toThrow('is no address of this machine');
+    await expect(listen(echoHandler(), { addresses: [{ host: '192.0.2.1' }] })).rejects.toThrow(
+      'is no address of this machine',
+    );
   });
 
   it('closes connections that are idle for too long, and only those', async () => {

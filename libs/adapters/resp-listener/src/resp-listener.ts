@@ -1,17 +1,14 @@
-import net from 'node:net';
-import tls from 'node:tls';
+import type net from 'node:net';
 import { performance } from 'node:perf_hooks';
-import { ListenError } from './listen-error.js';
 import type { ListenerTraffic, ListenerTuning, RespListenerOptions } from './listener-options.js';
 import { RespConnection } from './resp-connection.js';
 import { SharedReader, withSharedReads } from './shared-reads.js';
+import { SocketServer, type TlsCredentials } from './socket-server.js';
 import { type ListenerState, TcpClientSocket } from './tcp-client-socket.js';
 
 const REFUSAL = Buffer.from('-ERR max number of clients reached\r\n');
 /** Connections beyond `maxClients` that are being told so at one time; what comes on top is closed unheard. */
 const MAX_REFUSALS = 256;
-const BACKLOG = 4_096;
-const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** How often connections that are to be ended after their last reply are looked at. */
 const FINISH_CHECK_MS = 20;
 /** How long commands may still be at work after a client has ended its side (`printf 'PING\r\n' | nc`). */
@@ -32,9 +29,9 @@ export class RespListener<Session> {
     failedAccepts: 0,
   };
   private readonly state: ListenerState = { traffic: this.traffic, tick: 0 };
-  private readonly server: net.Server;
+  private readonly server: SocketServer;
   private readonly connections = new Set<RespConnection<Session>>();
-  /** Every accepted socket, handshakes and refusals included. */
+  /** The sockets that read into the shared buffer. The server knows only the sockets that they replaced. */
   private readonly sockets = new Set<net.Socket>();
   /** Connections that are to be ended once they are idle. */
   private readonly finishing = new Set<RespConnection<Session>>();
@@ -45,9 +42,15 @@ export class RespListener<Session> {
   private isTuned = false;
 
   constructor(private options: RespListenerOptions<Session>) {
-    this.server = options.tls ? this.tlsServer(options.tls) : net.createServer(this.socketOptions(), this.acceptPlain);
-    this.server.on('connection', this.track);
-    this.server.maxConnections = options.maxClients + MAX_REFUSALS;
+    this.server = new SocketServer({
+      addresses: options.addresses,
+      port: options.port,
+      socket: this.socketOptions(),
+      tls: options.tls,
+      hasRoom: () => this.server.openSockets < this.options.maxClients + MAX_REFUSALS,
+      onSocket: options.tls ? this.accept : this.acceptPlain,
+      counters: this.traffic,
+    });
   }
 
   /** The number of connections that have a session. */
@@ -62,27 +65,23 @@ export class RespListener<Session> {
   tune({ maxClients, keepAliveMs, idleTimeoutMs }: ListenerTuning): void {
     this.options = { ...this.options, maxClients, keepAliveMs };
     this.isTuned = true;
-    this.server.maxConnections = maxClients + MAX_REFUSALS;
     if (idleTimeoutMs === this.options.idleTimeoutMs) return;
     this.options = { ...this.options, idleTimeoutMs };
     clearInterval(this.sweepTimer);
     for (const { client } of this.connections) client.lastTick = this.state.tick;
-    if (this.server.listening) this.startSweeps();
+    if (this.server.isListening) this.startSweeps();
   }
 
-  /** Starts listening and resolves with the port. Rejects with a {@link ListenError}. */
-  start(): Promise<number> {
-    const { host, port } = this.options;
-    return new Promise((resolve, reject) => {
-      const onError = (error: NodeJS.ErrnoException): void => reject(new ListenError(host, port, error));
-      this.server.once('error', onError);
-      this.server.listen({ host, port, backlog: BACKLOG }, () => {
-        this.server.off('error', onError);
-        this.server.on('error', () => this.traffic.failedAccepts++);
-        this.startSweeps();
-        resolve((this.server.address() as net.AddressInfo).port);
-      });
-    });
+  /** Starts listening and resolves with the port. Rejects with a ListenError. */
+  async start(): Promise<number> {
+    const port = await this.server.start();
+    this.startSweeps();
+    return port;
+  }
+
+  /** Uses other TLS credentials for new connections. */
+  setCredentials(credentials: TlsCredentials): void {
+    this.server.setCredentials(credentials);
   }
 
   /**
@@ -91,7 +90,7 @@ export class RespListener<Session> {
    */
   async close({ graceMs }: { readonly graceMs: number }): Promise<void> {
     clearInterval(this.sweepTimer);
-    const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
+    const closed = this.server.close();
     for (const connection of this.connections) this.finish(connection, graceMs);
     const cutOff = setTimeout(() => this.destroyAll(), graceMs);
     await closed;
@@ -109,17 +108,6 @@ export class RespListener<Session> {
     };
   }
 
-  private tlsServer({ key, cert, clientCa }: NonNullable<RespListenerOptions<Session>['tls']>): net.Server {
-    const clientAuthentication = clientCa ? { ca: clientCa, requestCert: true, rejectUnauthorized: true } : {};
-    const options = { ...this.socketOptions(), key, cert, handshakeTimeout: HANDSHAKE_TIMEOUT_MS };
-    const server = tls.createServer({ ...options, ...clientAuthentication }, (socket) => this.accept(socket));
-    server.on('tlsClientError', (_error, socket) => {
-      this.traffic.failedHandshakes++;
-      socket.destroy();
-    });
-    return server;
-  }
-
   private readonly track = (socket: net.Socket): void => {
     this.sockets.add(socket);
     socket.on('close', () => this.sockets.delete(socket));
@@ -135,7 +123,9 @@ export class RespListener<Session> {
 
   private readonly accept = (socket: net.Socket, reader?: SharedReader): void => {
     socket.on('error', ignoreBecauseCloseFollows);
-    if (this.connections.size >= this.options.maxClients) return this.refuse(socket);
+    // A handshake can finish after `close`.
+    if (!this.server.isListening) return void socket.destroy();
+    if (this.connections.size + this.server.pendingHandshakes >= this.options.maxClients) return this.refuse(socket);
     if (this.isTuned) socket.setKeepAlive(this.options.keepAliveMs > 0, this.options.keepAliveMs);
     this.traffic.accepted++;
     try {
@@ -191,6 +181,7 @@ export class RespListener<Session> {
   private destroyAll(): void {
     for (const connection of this.connections) connection.client.destroy();
     for (const socket of this.sockets) socket.destroy();
+    this.server.destroySockets();
   }
 
   /**

@@ -12,6 +12,7 @@ import { RepairConfig } from './repair-config.js';
 import { SecurityConfig } from './security-config.js';
 import { ListSetting, SectionOf } from './setting-types.js';
 import { defaultStore, StoreConfig, type StoreDefaults } from './stores-config.js';
+import { TlsConfig } from './tls-config.js';
 import type { Layer } from './layer.js';
 
 export const ROLES = ['gateway', 'storage-node', 'coordinator', 'standalone'] as const;
@@ -44,6 +45,9 @@ export class HyperCacheConfig {
 
   @SectionOf(SecurityConfig, 'Authentication at the gateway')
   security = new SecurityConfig();
+
+  @SectionOf(TlsConfig, 'TLS for clients of the gateway')
+  tls = new TlsConfig();
 
   @ListSetting(StoreConfig, {
     doc: 'The stores. A store named `default` is added if it is not listed.',

@@ -12,6 +12,7 @@ export { DebugConfig, effectiveLogLevels, type LogLevels } from './debug-config.
 export type { Environment } from './environment-source.js';
 export { HyperCacheConfig, ROLES, storeDefaults, type ConfigOrigin, type Role } from './hypercache-config.js';
 export { clientOutputBytes, LimitsConfig } from './limits-config.js';
+export { hostAndPort, isLoopback, isWildcard, listenAddresses, type ListenAddress } from './listen-addresses.js';
 export { DEFAULT_CONFIG_FILE, loadConfig, type ConfigSources } from './load-config.js';
 export { machineMemoryBytes, nodeMemoryBytes } from './machine-memory.js';
 export { NatsConfig, NatsTlsConfig } from './nats-config.js';
@@ -32,3 +33,5 @@ export { CHANGED_ORIGIN, RuntimeConfig } from './runtime-config.js';
 export { SecurityConfig, UserConfig } from './security-config.js';
 export { defaultStore, StoreConfig, storeDefinition, type StoreDefaults } from './stores-config.js';
 export { errorCode, reasonOf } from './system-error.js';
+export { clientAuthOf, ListenerTlsConfig, TlsConfig } from './tls-config.js';
+export { isMissingAddress, usableAddresses } from './usable-addresses.js';

@@ -1,14 +1,20 @@
-import { BooleanSetting, PortSetting, TextSetting } from './setting-types.js';
+import { parseHostList } from './listen-addresses.js';
+import { BooleanSetting, PortSetting } from './setting-types.js';
+import { settingDecorator } from './setting.js';
 
 /** Where the node listens. Port 0 takes any free port. */
 export class NetworkConfig {
-  @TextSetting({
-    doc: 'Address to listen on. Use `0.0.0.0` (all interfaces) only with a password or on a trusted network.',
-    env: ['HC_HOST'],
-    flag: 'host',
-    pattern: /^[^\s/]{1,255}$/,
-    allowed: 'a host name or an address, such as 127.0.0.1 or 0.0.0.0',
-  })
+  @settingDecorator(
+    { allowed: 'a host name or an address, such as 127.0.0.1 or 0.0.0.0', parse: parseHostList },
+    {
+      doc:
+        'Addresses to listen on: one, a list, or several separated by commas, such as `127.0.0.1,::1`. A leading `-` ' +
+        'skips an address that the machine does not have. `0.0.0.0` or `*` is every IPv4 address and `::*` every IPv6 ' +
+        'address; use them only with a password or on a trusted network.',
+      env: ['HC_HOST'],
+      flag: 'host',
+    },
+  )
   host = '127.0.0.1';
 
   @PortSetting({ doc: "Port of Redis's protocol (gateway).", env: ['HC_RESP_PORT'], flag: 'resp-port' })

@@ -5,6 +5,7 @@ import type { Fault, OriginOf } from './fault.js';
 import type { HyperCacheConfig } from './hypercache-config.js';
 import { replicationRelations } from './replication-relations.js';
 import { storeRelations } from './store-relations.js';
+import { tlsRelations } from './tls-config.js';
 import { formatBytes } from './values.js';
 
 export function checkRelations(config: HyperCacheConfig, originOf: OriginOf): readonly string[] {
@@ -17,6 +18,7 @@ export function checkRelations(config: HyperCacheConfig, originOf: OriginOf): re
     ...limitRelations(config, fault),
     ...memoryRelations(config, fault),
     ...natsRelations(config),
+    ...tlsRelations(config.tls),
     ...duplicates('stores', config.stores, fault),
     ...storeRelations(config, fault, originOf),
     ...replicationRelations(config, fault),

@@ -1,8 +1,18 @@
 /** Chooses the ports to listen on, checks that they are free, and builds the error message if they are not. */
 import { randomInt } from 'node:crypto';
-import { createServer, type AddressInfo } from 'node:net';
+import { ListenError, SocketServer } from '#libs/adapters/resp-listener';
 import type { Endpoints } from '#libs/control/cluster';
-import { errorCode, reasonOf, resolveAdvertiseHost, type HyperCacheConfig, type Role } from '#libs/server/config';
+import {
+  errorCode,
+  hostAndPort,
+  isMissingAddress,
+  reasonOf,
+  resolveAdvertiseHost,
+  usableAddresses,
+  type HyperCacheConfig,
+  type ListenAddress,
+  type Role,
+} from '#libs/server/config';
 
 /**
  * Where free ports are looked for first: below those that systems give to outgoing connections, since one of these may be taken again
@@ -18,14 +28,26 @@ export class StartError extends Error {
 
 export type PortSetting = 'resp_port' | 'http_port' | 'admin_port';
 
+/** Returns the addresses to listen on. Rejects with a StartError if there is none. */
+export async function chooseAddresses({ network }: HyperCacheConfig): Promise<readonly ListenAddress[]> {
+  const addresses = await usableAddresses(network.host);
+  if (addresses.length > 0) return addresses;
+  throw new StartError(`network.host: this machine has none of the optional addresses ${network.host}`);
+}
+
 /**
  * Endpoints of a service, with a free port in place of each 0: members announce their ports before they listen on
  * them. Another process may take such a port in between, which the listener then reports.
  */
-export async function chooseEndpoints(config: HyperCacheConfig, role: Role): Promise<Endpoints> {
-  const { host, respPort, httpPort, adminPort } = config.network;
+export async function chooseEndpoints(
+  config: HyperCacheConfig,
+  role: Role,
+  addresses: readonly ListenAddress[],
+): Promise<Endpoints> {
+  const { respPort, httpPort, adminPort } = config.network;
   const isGateway = role === 'gateway' || role === 'standalone';
-  const choose = (port: number, isUsed: boolean): Promise<number> | number => (isUsed ? port || freePort(host) : 0);
+  const choose = (port: number, isUsed: boolean): Promise<number> | number =>
+    isUsed ? port || freePort(addresses) : 0;
   return {
     host: resolveAdvertiseHost(config),
     respPort: await choose(respPort, isGateway && config.protocols.respEnabled),
@@ -34,43 +56,39 @@ export async function chooseEndpoints(config: HyperCacheConfig, role: Role): Pro
   };
 }
 
-async function freePort(host: string): Promise<number> {
+async function freePort(addresses: readonly ListenAddress[]): Promise<number> {
   for (let tries = 0; tries < QUIET_TRIES; tries++) {
     const port = randomInt(QUIET_PORTS.first, QUIET_PORTS.end);
-    const found = await listenBriefly(host, port).catch(() => undefined);
+    const found = await listenBriefly(addresses, port).catch(() => undefined);
     if (found !== undefined) return found;
   }
-  return listenBriefly(host, 0);
+  return listenBriefly(addresses, 0);
 }
 
-/** Answers the port; 0 lets the system choose. */
-function listenBriefly(host: string, wanted: number): Promise<number> {
-  const server = createServer();
-  return new Promise((resolve, reject) => {
-    server.once('error', (error) => reject(listenError('admin_port', host, wanted, error)));
-    server.listen({ host, port: wanted }, () => {
-      const { port } = server.address() as AddressInfo;
-      server.close(() => resolve(port));
-    });
-  });
+/** Returns the port. 0 lets the system choose one. */
+async function listenBriefly(addresses: readonly ListenAddress[], wanted: number): Promise<number> {
+  const server = new SocketServer({ addresses, port: wanted, socket: {}, hasRoom: () => false, onSocket: () => {} });
+  const port = await server.start().catch((error: unknown) => Promise.reject(listenError('admin_port', error)));
+  await server.close();
+  return port;
 }
 
-/** `network.resp_port: port 6379 is in use on 127.0.0.1; …` for what listening failed with. */
-export function listenError(setting: PortSetting, host: string, port: number, cause: unknown): StartError {
-  return new StartError(advice(setting, host, port, cause), { cause });
+/** Converts a ListenError to a StartError that names the setting to change. Other errors are returned unchanged. */
+export function listenError(setting: PortSetting, error: unknown): unknown {
+  return error instanceof ListenError ? new StartError(advice(setting, error), { cause: error.cause }) : error;
 }
 
-function advice(setting: PortSetting, host: string, port: number, cause: unknown): string {
+function advice(setting: PortSetting, { host, port, cause }: ListenError): string {
+  if (isMissingAddress(cause)) {
+    return `network.host: ${host} is no address of this machine; choose another with HC_HOST or --host, 0.0.0.0 for all`;
+  }
   const how = `HC_${setting.toUpperCase()} or --${setting.replace('_', '-')}`;
   switch (errorCode(cause)) {
     case 'EADDRINUSE':
       return `network.${setting}: port ${port} is in use on ${host}; stop the program that has it, or choose another port with ${how}`;
     case 'EACCES':
       return `network.${setting}: port ${port} needs more rights; choose one above 1023 with ${how}`;
-    case 'EADDRNOTAVAIL':
-    case 'ENOTFOUND':
-      return `network.host: ${host} is no address of this machine; choose another with HC_HOST or --host, 0.0.0.0 for all`;
     default:
-      return `network.${setting}: cannot listen on ${host}:${port}: ${reasonOf(cause)}`;
+      return `network.${setting}: cannot listen on ${hostAndPort(host, port)}: ${reasonOf(cause)}`;
   }
 }

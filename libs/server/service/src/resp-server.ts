@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { HyperCacheConfig } from '#libs/server/config';
 import { GatewayHost, type GatewaySession } from '#libs/hosts/gateway-host';
 import { METRICS, type MetricsRegistry } from '#libs/adapters/metrics-prom';
-import { ListenError, RespListener, type ListenerTraffic, type ListenerTuning } from '#libs/adapters/resp-listener';
+import { RespListener, type ListenerTraffic, type ListenerTuning } from '#libs/adapters/resp-listener';
 import { listenError } from './ports.js';
 import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
 import { whenReady } from './when-ready.js';
@@ -24,15 +24,19 @@ export class RespServer {
     lifecycle.onStart('open-listeners', 'RESP', () => this.open(listener));
     // Replies get half of the time; the other half is for what comes after.
     const graceMs = config.limits.shutdownTimeoutMs / 2;
-    lifecycle.onStop('close-listeners', 'RESP', () => listener.close({ graceMs }));
+    lifecycle.onStop('close-listeners', 'RESP', () => {
+      context.tls.resp?.stop();
+      return listener.close({ graceMs });
+    });
     addListenerMetrics(metrics, listener.traffic);
   }
 
   private makeListener(gateway: GatewayHost): RespListener<GatewaySession> {
-    const { config, endpoints, logger } = this.context;
+    const { config, addresses, endpoints, logger, tls } = this.context;
     return new RespListener({
-      host: config.network.host,
+      addresses,
       port: endpoints.respPort,
+      tls: tls.resp?.serverOptions,
       handler: gateway.sockets,
       ...listenerTuning(config),
       highWaterBytes: HIGH_WATER_BYTES,
@@ -48,15 +52,11 @@ export class RespServer {
   }
 
   private async open(listener: RespListener<GatewaySession>): Promise<void> {
-    const { config, endpoints, health } = this.context;
+    const { config, health, tls } = this.context;
     // Who waits for the port may write at once. Where a cluster does not serve yet, commands say so.
     await whenReady(health, config.limits.requestTimeoutMs);
-    try {
-      await listener.start();
-    } catch (error) {
-      const cause = error instanceof ListenError ? error.cause : error;
-      throw listenError('resp_port', config.network.host, endpoints.respPort, cause);
-    }
+    await listener.start().catch((error: unknown) => Promise.reject(listenError('resp_port', error)));
+    tls.resp?.watch((credentials) => listener.setCredentials(credentials));
   }
 }
 

@@ -93,7 +93,8 @@ async function announce(
   service: RunningService,
 ): Promise<void> {
   const { report } = service;
-  logger.log('INFO', 'LIFECYCLE', 'listening', { details: { ...report } });
+  const hosts = service.context.addresses.map(({ host: address }) => address).join(', ');
+  logger.log('INFO', 'LIFECYCLE', 'listening', { details: { ...report, hosts } });
   await service.whenReady();
   const startMs = performance.now();
   logger.log('INFO', 'LIFECYCLE', 'ready', { durationMs: startMs, details: { ...report } });

@@ -1,7 +1,7 @@
 /** The dependencies shared by all parts of a service. Created once per process before Nest starts, then injected. */
 import type { CompressingBus } from '#libs/hosts/bus-compression';
 import type { Endpoints } from '#libs/control/cluster';
-import type { HyperCacheConfig, Role, RuntimeConfig } from '#libs/server/config';
+import type { HyperCacheConfig, ListenAddress, Role, RuntimeConfig } from '#libs/server/config';
 import type { MetricsRegistry } from '#libs/adapters/metrics-prom';
 import type {
   Bus,
@@ -14,6 +14,7 @@ import type {
   Telemetry,
   Timers,
 } from '#libs/foundation/ports';
+import type { ListenerTls, TlsProtocol } from './listener-tls.js';
 import type { ServiceHealth } from './service-health.js';
 import type { ServiceLifecycle } from './service-lifecycle.js';
 
@@ -27,6 +28,10 @@ export interface ServiceContext {
   readonly softwareVersion: string;
   /** The addresses at which other nodes reach this process. Ports configured as 0 are resolved; unused ports are 0. */
   readonly endpoints: Endpoints;
+  /** The addresses that every port of this process listens on. */
+  readonly addresses: readonly ListenAddress[];
+  /** Undefined for a protocol that is served without TLS or not at all. */
+  readonly tls: Readonly<Record<TlsProtocol, ListenerTls | undefined>>;
   readonly control: Bus;
   readonly data: Bus;
   /** The data bus, if it supports compressed frames. It must be notified of each cluster table. */

@@ -22,7 +22,9 @@ import { addCompressionMetrics, compressingBus } from './compression.js';
 import { lockDataFolder } from './data-folder-lock.js';
 import { endWithoutBus } from './end-without-bus.js';
 import { followSettings } from './follow-settings.js';
-import { chooseEndpoints, listenError, type PortSetting } from './ports.js';
+import { HttpListener } from './http-listener.js';
+import { ListenerTls } from './listener-tls.js';
+import { chooseAddresses, chooseEndpoints } from './ports.js';
 import { readyReport, type ReadyReport } from './ready-report.js';
 import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
 import { ServiceHealth } from './service-health.js';
@@ -67,7 +69,12 @@ export async function startService(
   nodeId: string = resolveNodeId(config, definition.role),
   signal: AbortSignal = new AbortController().signal,
 ): Promise<RunningService> {
-  const endpoints = await chooseEndpoints(config, definition.role);
+  const addresses = await chooseAddresses(config);
+  const endpoints = await chooseEndpoints(config, definition.role, addresses);
+  const tls = {
+    resp: endpoints.respPort === 0 ? undefined : await ListenerTls.load('resp', config.tls, logger),
+    rest: endpoints.httpPort === 0 ? undefined : await ListenerTls.load('rest', config.tls, logger),
+  };
   const settings = new RuntimeConfig(config);
   const timers = new SystemTimers();
   const telemetry = await startTelemetry(definition.role, config, nodeId);
@@ -81,6 +88,8 @@ export async function startService(
     nodeId,
     softwareVersion: SOFTWARE_VERSION,
     endpoints,
+    addresses,
+    tls,
     control: buses.control,
     data: compression ?? buses.data,
     compression,
@@ -103,11 +112,11 @@ export async function startService(
   endWithoutBus(context);
   context.lifecycle.onStop('disconnect', 'ordered stores', async () => ordered?.close());
   if (keepsData(context)) lockWhileRunning(context);
-  const apps: NestExpressApplication[] = [];
+  const listeners: HttpListener[] = [];
   try {
-    await startApps(definition, context, apps);
+    await startApps(definition, context, listeners);
   } catch (error) {
-    await stopAll(context, apps);
+    await stopAll(context, listeners);
     throw error;
   }
   let stopped: Promise<void> | undefined;
@@ -115,7 +124,7 @@ export async function startService(
     context,
     report: readyReport(context, process.pid),
     whenReady: () => whenReady(context.health),
-    stop: () => (stopped ??= stopAll(context, apps)),
+    stop: () => (stopped ??= stopAll(context, listeners)),
   };
 }
 
@@ -167,25 +176,27 @@ function lockWhileRunning({ role, lifecycle, config, timers, health }: ServiceCo
 async function startApps(
   definition: ServiceDefinition,
   context: ServiceContext,
-  apps: NestExpressApplication[],
+  listeners: HttpListener[],
 ): Promise<void> {
   const { config, endpoints, control, logger, lifecycle } = context;
   const admin = await createApp(ServiceModule.register(context, ...definition.modules), context);
-  apps.push(admin);
+  const adminListener = new HttpListener(admin, 'admin_port', context);
+  listeners.push(adminListener);
   if (definition.hasBusControllers) {
     const { BusTransport } = await import('./bus-transport.js');
     admin.connectMicroservice({ strategy: new BusTransport(control, subjectsOf(config.cluster.name), logger) });
     await admin.startAllMicroservices();
   }
-  await listen(admin, 'admin_port', config.network.host, endpoints.adminPort);
+  await adminListener.open();
   await lifecycle.start();
   if (definition.api === undefined || endpoints.httpPort === 0) return;
   const api = await createApp(await definition.api(admin.get<ServiceContext>(SERVICE_CONTEXT), admin), context);
-  apps.push(api);
+  const apiListener = new HttpListener(api, 'http_port', context);
+  listeners.push(apiListener);
   definition.setUpApi?.(api);
   // Half of the time, as for Redis clients; the other half is for what comes after.
-  lifecycle.onStop('close-listeners', 'HTTP', () => closeWithin(api, config.limits.shutdownTimeoutMs / 2));
-  await listen(api, 'http_port', config.network.host, endpoints.httpPort);
+  lifecycle.onStop('close-listeners', 'HTTP', () => apiListener.close(config.limits.shutdownTimeoutMs / 2));
+  await apiListener.open();
 }
 
 /** Nothing parses bodies unasked: the admin port takes none, and REST stores them as they come. */
@@ -205,35 +216,11 @@ class RoutineAsDebug extends NestLoggerAdapter {
   override log(message: unknown, ...rest: unknown[]): void {
     this.debug(message, ...rest);
   }
-
-  /** A port in use is reported by the service itself, in one line. */
-  override error(message: unknown, ...rest: unknown[]): void {
-    if (rest.at(-1) === 'NestApplication') this.debug(message, ...rest);
-    else super.error(message, ...rest);
-  }
-}
-
-async function listen(app: INestApplication, setting: PortSetting, host: string, port: number): Promise<void> {
-  try {
-    await app.listen(port, host);
-  } catch (error) {
-    throw listenError(setting, host, port, error);
-  }
 }
 
 /** The admin port goes last: it answers that the service is alive and not ready until the end. */
-async function stopAll(context: ServiceContext, apps: readonly NestExpressApplication[]): Promise<void> {
+async function stopAll(context: ServiceContext, listeners: readonly HttpListener[]): Promise<void> {
   context.health.beginShutdown();
   await context.lifecycle.stop();
-  await Promise.all(apps.map((app) => closeWithin(app, LAST_ANSWERS_MS).catch(() => undefined)));
-}
-
-/** Closing waits for requests under way, and also for connections on which nobody has ever asked anything: both are cut off in the end. */
-async function closeWithin(app: NestExpressApplication, limitMs: number): Promise<void> {
-  const limit = setTimeout(() => app.getHttpServer().closeAllConnections(), limitMs);
-  try {
-    await app.close();
-  } finally {
-    clearTimeout(limit);
-  }
+  await Promise.all(listeners.map((listener) => listener.close(LAST_ANSWERS_MS).catch(() => undefined)));
 }
