@@ -96,6 +96,16 @@ describe('the whole keyspace', () => {
     expect(bench.run(`SCAN 0 MATCH ${long}`)).toBe('-ERR syntax error\r\n');
   });
 
+  it('limits the length of a pattern from its first wildcard', () => {
+    const key = 'a'.repeat(60_000);
+    bench.run(`SET ${key} v`);
+    const refused = '-ERR pattern exceeds 1024 bytes from its first * or [\r\n';
+    expect(bench.run(`KEYS *${'a'.repeat(20_000)}b`)).toBe(refused);
+    expect(bench.run(`SCAN 0 MATCH [${'a'.repeat(1023)}]`)).toBe(refused);
+    expect(bench.run(`KEYS *${'a'.repeat(1022)}b`)).toBe('*0\r\n');
+    expect(bench.run(`KEYS ${'a'.repeat(20_000)}*`)).toContain(key);
+  });
+
   it('lists, counts, picks and clears', () => {
     expect(bench.run('RANDOMKEY')).toBe('$-1\r\n');
     bench.run('MSET a 1 "" 2');

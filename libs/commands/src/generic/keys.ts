@@ -1,9 +1,9 @@
 import { globMatch } from '#libs/protocol/resp';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { fail, moveHeaderBefore } from '../context/replies.js';
+import { failWith, moveHeaderBefore } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { isPatternTooLong, patternArgument } from './pattern-argument.js';
+import { patternArgument, patternError } from './pattern-argument.js';
 
 /** KEYS pattern: every matching key of the database, in no order. */
 export const keys = defineStorageCommand({
@@ -25,7 +25,8 @@ export const keys = defineStorageCommand({
 
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply } = context;
-  if (isPatternTooLong(context.request, 1)) return fail(context, 'SYNTAX');
+  const error = patternError(context.request, 1);
+  if (error !== undefined) return failWith(context, error);
   const pattern = patternArgument(context.request, 1);
   const start = reply.length;
   let found = 0;

@@ -1,4 +1,5 @@
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, errorText } from '#libs/foundation/kernel';
+import { fixedPrefixBytes } from '#libs/protocol/resp';
 import { argumentBytes } from '../arguments/request.js';
 import type { Request } from '../arguments/request.js';
 
@@ -10,7 +11,11 @@ export function patternArgument(request: Request, index: number): Uint8Array | u
   return argumentBytes(request, index);
 }
 
-/** A longer pattern is refused: each key costs a walk over it, and no key is longer than this. */
-export function isPatternTooLong(request: Request, index: number): boolean {
-  return request.lengths[index] > BOUNDS.maxKeyBytes;
+/** Returns the error for a pattern that is too expensive to match against every key, or undefined. */
+export function patternError(request: Request, index: number): string | undefined {
+  const length = request.lengths[index];
+  if (length > BOUNDS.maxKeyBytes) return errorText('SYNTAX');
+  if (length <= BOUNDS.maxWildcardBytes) return undefined;
+  if (length - fixedPrefixBytes(argumentBytes(request, index)) <= BOUNDS.maxWildcardBytes) return undefined;
+  return `ERR pattern exceeds ${BOUNDS.maxWildcardBytes} bytes from its first * or [`;
 }

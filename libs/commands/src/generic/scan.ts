@@ -1,13 +1,14 @@
+import { errorText } from '#libs/foundation/kernel';
 import { globMatch, parseInteger } from '#libs/protocol/resp';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { integerArgument } from '../arguments/number-arguments.js';
-import { fail, failWith, moveHeaderBefore } from '../context/replies.js';
+import { failWith, moveHeaderBefore } from '../context/replies.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
 import type { Request } from '../arguments/request.js';
 import { VALUE_TYPES } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { isPatternTooLong, patternArgument } from './pattern-argument.js';
+import { patternArgument, patternError } from './pattern-argument.js';
 
 /** SCAN cursor [MATCH pattern] [COUNT n] [TYPE type]: the next cursor (0 at the end) and some keys. */
 export const scan = defineStorageCommand({
@@ -49,7 +50,7 @@ function execute(context: StorageContext): Outcome {
   if (cursor === undefined || cursor < 0) return failWith(context, 'ERR invalid cursor');
   const options: ScanOptions = { pattern: undefined, count: DEFAULT_SCAN_COUNT, type: undefined };
   const error = parseOptions(request, options);
-  if (error !== undefined) return fail(context, error);
+  if (error !== undefined) return failWith(context, error);
   const { pattern, type } = options;
   const start = reply.length;
   let found = 0;
@@ -67,21 +68,23 @@ function execute(context: StorageContext): Outcome {
   return 'done';
 }
 
-function parseOptions(request: Request, options: ScanOptions): 'SYNTAX' | 'NOT_AN_INTEGER' | undefined {
+/** Returns the text of an error, or undefined. */
+function parseOptions(request: Request, options: ScanOptions): string | undefined {
   for (let i = 2; i < request.count; i += 2) {
-    if (i + 1 >= request.count) return 'SYNTAX';
+    if (i + 1 >= request.count) return errorText('SYNTAX');
     if (argumentIs(request, i, 'count')) {
       const count = integerArgument(request, i + 1);
-      if (count === undefined) return 'NOT_AN_INTEGER';
-      if (count < 1) return 'SYNTAX';
+      if (count === undefined) return errorText('NOT_AN_INTEGER');
+      if (count < 1) return errorText('SYNTAX');
       options.count = Math.min(count, MAX_COUNT);
     } else if (argumentIs(request, i, 'match')) {
-      if (isPatternTooLong(request, i + 1)) return 'SYNTAX';
+      const error = patternError(request, i + 1);
+      if (error !== undefined) return error;
       options.pattern = patternArgument(request, i + 1);
     } else if (argumentIs(request, i, 'type')) {
       options.type = typeIndex(argumentText(request, i + 1));
     } else {
-      return 'SYNTAX';
+      return errorText('SYNTAX');
     }
   }
   return undefined;

@@ -3,7 +3,7 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { isPatternTooLong, patternArgument } from '../generic/pattern-argument.js';
+import { patternArgument, patternError } from '../generic/pattern-argument.js';
 import { fail, failWith } from '../context/replies.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
 import { FUTURE, MAX_AHEAD_MS, NO_TIME } from './no-history.js';
@@ -33,11 +33,13 @@ export const restoreTo = defineGatewayCommand({
 function run(context: GatewayContext): void {
   const { request, session } = context;
   const isDryRun = request.count === 5 && argumentIs(request, 4, 'dryrun');
-  const isSound = argumentIs(request, 2, 'match') && (request.count === 4 || isDryRun) && !isPatternTooLong(request, 3);
+  const isSound = argumentIs(request, 2, 'match') && (request.count === 4 || isDryRun);
   if (!isSound) return void fail(context, 'SYNTAX');
   const time = argumentText(request, 1);
   if (parseTime(time, 0) === undefined) return void failWith(context, NO_TIME);
   const { store, database } = session;
+  const error = patternError(request, 3);
+  if (error !== undefined) return void failWith(context, error);
   const pattern = patternArgument(request, 3);
   context.restoreTo({ store, database, atMs: (nowMs) => pastTime(time, nowMs), pattern, isDryRun }, replyOutcome);
 }

@@ -1,7 +1,7 @@
 import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { isPatternTooLong, patternArgument } from '../generic/pattern-argument.js';
+import { patternArgument, patternError } from '../generic/pattern-argument.js';
 import { failWith } from '../context/replies.js';
 import { quotedText } from '../arguments/request.js';
 import type { SubscriptionKind } from './channels.js';
@@ -18,9 +18,11 @@ export function writeActiveNames(context: GatewayContext, kind: SubscriptionKind
   }
   let names = [...channels.names(kind)];
   if (request.count === 3) {
-    if (isPatternTooLong(request, 2)) {
+    if (request.lengths[2] > BOUNDS.maxKeyBytes) {
       return void failWith(context, `ERR pattern exceeds ${BOUNDS.maxKeyBytes} bytes`);
     }
+    const error = patternError(request, 2);
+    if (error !== undefined) return void failWith(context, error);
     const pattern = patternArgument(request, 2);
     if (pattern !== undefined) names = names.filter((name) => globMatch(pattern, latin1Bytes(name)));
   }

@@ -80,6 +80,8 @@ export const BOUNDS = {
   maxNearFilterNotes: 4 * KIB,
   /** Maximum channel name length. A keyspace notification channel contains the key, so this exceeds the key limit. */
   maxChannelBytes: 65 * KIB,
+  /** Maximum length of a key pattern from its first `*` or `[`. Matching time grows with this part. */
+  maxWildcardBytes: KIB,
   /** Maximum pattern length. Every message is matched against each pattern. */
   maxChannelPatternBytes: KIB,
   /** Maximum distinct patterns that the clients of one gateway subscribe to. */

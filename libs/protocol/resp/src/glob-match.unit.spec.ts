@@ -1,5 +1,6 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
 import fc from 'fast-check';
+import { automatonMatch } from './glob-automaton.js';
 import { globMatch } from './glob-match.js';
 
 const matches = (pattern: string, text: string) => globMatch(latin1Bytes(pattern), latin1Bytes(text));
@@ -67,6 +68,36 @@ describe('globMatch', () => {
   it('matches a range of a buffer', () => {
     expect(globMatch(latin1Bytes('b*'), latin1Bytes('abcd'), 1, 2)).toBe(true);
     expect(globMatch(latin1Bytes('*d'), latin1Bytes('abcd'), 1, 2)).toBe(false);
+  });
+
+  it('gives the same result with the automaton', () => {
+    const pattern = fc.string({ unit: fc.constantFrom(...'aab**?[]^-\\'), maxLength: 8 });
+    const text = fc.string({ unit: fc.constantFrom(...'aaab]-\\'), minLength: 1, maxLength: 5 });
+    const prefix = fc.nat(70).map((length) => 'x'.repeat(length));
+    fc.assert(
+      fc.property(prefix, pattern, text, (start, glob, rest) => {
+        expect(automatonMatch(latin1Bytes(start + glob), latin1Bytes(start + rest))).toBe(matches(glob, rest));
+      }),
+      { numRuns: 5000 },
+    );
+  });
+
+  it.each([
+    ['literals', `*${'a'.repeat(1000)}b`],
+    ['wildcards', `*${'a?'.repeat(500)}b*`],
+    ['a long class', `*[${'c'.repeat(1000)}b]`],
+  ])('reads a pattern of %s a bounded number of times per byte of text', (_, glob) => {
+    let reads = 0;
+    const bytes = latin1Bytes(glob);
+    const counted = new Proxy(bytes, {
+      get: (target, name) => {
+        reads++;
+        return name === 'subarray' ? target.subarray.bind(target) : Reflect.get(target, name);
+      },
+    });
+    expect(globMatch(counted, latin1Bytes('a'.repeat(3000)))).toBe(false);
+    expect(reads).toBeLessThan(200 * 3000);
+    expect(matches(glob, `${'a'.repeat(3000)}b`)).toBe(true);
   });
 
   it('does not blow up on many stars', () => {

@@ -1,0 +1,72 @@
+/** The elements of a glob pattern. An element is a literal, `?` or a class, and matches exactly one byte. */
+export const STAR = 0x2a;
+const QUESTION = 0x3f;
+const OPEN = 0x5b;
+const BACKSLASH = 0x5c;
+const CLOSE = 0x5d;
+const CARET = 0x5e;
+const DASH = 0x2d;
+
+export const NO_MATCH = -1;
+
+export function skipStars(pattern: Uint8Array, from: number): number {
+  let at = from;
+  while (at < pattern.length && pattern[at] === STAR) at++;
+  return at;
+}
+
+/** Returns the offset after the element at `at` if it matches `byte`, or NO_MATCH. */
+export function matchByte(pattern: Uint8Array, at: number, byte: number): number {
+  const first = pattern[at];
+  if (first === QUESTION) return at + 1;
+  if (first === OPEN) return matchClass(pattern, at + 1, byte);
+  const literal = first === BACKSLASH && at + 1 < pattern.length ? at + 1 : at;
+  return pattern[literal] === byte ? literal + 1 : NO_MATCH;
+}
+
+/** Returns the offset after the element at `at`. */
+export function elementEnd(pattern: Uint8Array, at: number): number {
+  const end = pattern.length;
+  if (pattern[at] !== OPEN) return pattern[at] === BACKSLASH && at + 1 < end ? at + 2 : at + 1;
+  let next = pattern[at + 1] === CARET ? at + 2 : at + 1;
+  while (next < end && pattern[next] !== CLOSE) {
+    if (pattern[next] === BACKSLASH && next + 1 < end) next += 2;
+    else next += next + 2 < end && pattern[next + 1] === DASH ? 3 : 1;
+  }
+  return Math.min(end, next + 1);
+}
+
+/** Returns the length of the pattern's prefix before its first star or class. Matching never backtracks into it. */
+export function fixedPrefixBytes(pattern: Uint8Array): number {
+  let at = 0;
+  while (at < pattern.length && pattern[at] !== STAR && pattern[at] !== OPEN) at = elementEnd(pattern, at);
+  return at;
+}
+
+function matchClass(pattern: Uint8Array, from: number, byte: number): number {
+  const end = pattern.length;
+  const isNegated = from < end && pattern[from] === CARET;
+  let at = isNegated ? from + 1 : from;
+  let isMember = false;
+  while (at < end && pattern[at] !== CLOSE) {
+    if (pattern[at] === BACKSLASH && at + 1 < end) {
+      at++;
+      isMember ||= pattern[at] === byte;
+    } else if (at + 2 < end && pattern[at + 1] === DASH) {
+      isMember ||= isBetween(byte, pattern[at], pattern[at + 2]);
+      at += 2;
+    } else {
+      isMember ||= pattern[at] === byte;
+    }
+    at++;
+  }
+  return isMember === isNegated ? NO_MATCH : Math.min(end, at + 1);
+}
+
+/** C's char is signed where Redis mostly runs. */
+function isBetween(byte: number, oneEnd: number, otherEnd: number): boolean {
+  const value = (byte << 24) >> 24;
+  const a = (oneEnd << 24) >> 24;
+  const b = (otherEnd << 24) >> 24;
+  return value >= Math.min(a, b) && value <= Math.max(a, b);
+}
