@@ -36,6 +36,8 @@ export class PolicyRun {
   private keepsTimes: boolean;
   /** The latest time that the engine has heard of. */
   private heardMs = 0;
+  /** The time that the engine was given last. Changes get this time, even if it is earlier than `heardMs`, as in a replay. */
+  private changeMs = 0;
 
   constructor({ partitions, limitBytes, policy, segmentBytes = 4096, keepsTimes = false }: RunOptions) {
     this.partitions = partitions;
@@ -76,7 +78,7 @@ export class PolicyRun {
     const stored = this.engine.applySet(this.partitionOf(key), 1, writer.buffer, 0, length, this.nowMs);
     this.hear();
     const old = this.model.get(key);
-    const times = { createdAtMs: old?.createdAtMs ?? this.heardMs, modifiedAtMs: this.heardMs };
+    const times = { createdAtMs: old?.createdAtMs ?? this.changeMs, modifiedAtMs: this.changeMs };
     const isTimed = old?.isTimed ?? this.keepsTimes;
     if (stored) this.model.set(key, { value, expiresAtMs, ...times, isTimed });
     return stored;
@@ -121,7 +123,7 @@ export class PolicyRun {
   expire(key: string, expiresAtMs: number): void {
     const ref = this.find(key);
     if (ref === ABSENT || !this.engine.applyExpiry(this.partitionOf(key), ref, 2, expiresAtMs)) return;
-    Object.assign(this.model.get(key)!, { expiresAtMs, modifiedAtMs: this.heardMs });
+    Object.assign(this.model.get(key)!, { expiresAtMs, modifiedAtMs: this.changeMs });
   }
 
   changePolicy(policy: PolicyOptions, keepsTimes: boolean): void {
@@ -242,6 +244,7 @@ export class PolicyRun {
 
   private hear(): void {
     this.heardMs = Math.max(this.heardMs, this.nowMs);
+    this.changeMs = this.nowMs;
   }
 
   /** Removes everything; nothing may be left in the accounts. */
