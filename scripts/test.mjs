@@ -87,8 +87,7 @@ async function runSpecs(suites, paths) {
     await runSuites('jest', { ...ofSuites(suites), paths });
     return;
   }
-  await runSuites('explore', UNCOVERED);
-  const { lineCoverage } = await runSuites('jest', COVERED);
+  const [{ lineCoverage }] = await Promise.all([runSuites('jest', COVERED), runSuites('explore', UNCOVERED)]);
   const ok = lineCoverage >= MIN_LINE_COVERAGE_PERCENT;
   const limits = `line coverage ${lineCoverage} %, at least ${MIN_LINE_COVERAGE_PERCENT} % is needed`;
   console.log(`${ok ? 'ok  ' : 'FAIL'} coverage  ${limits}${ok ? '' : `\n${leastCovered()}`}`);

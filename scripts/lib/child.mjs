@@ -1,7 +1,7 @@
 // Runs other programs with their output collected, so that it can be shown when, and only when, they fail.
 // Children never outlive the script: a SIGINT, SIGTERM or SIGHUP goes to all of them before the script ends.
 import { spawn } from 'node:child_process';
-import { constants } from 'node:os';
+import { constants, setPriority } from 'node:os';
 import { ROOT } from './paths.mjs';
 
 const MAX_OUTPUT_CHARS = 400_000;
@@ -35,7 +35,7 @@ function untrack(child) {
  * Runs a program to its end; never rejects.
  * @param {string} command
  * @param {string[]} args
- * @param {{ env?: NodeJS.ProcessEnv, timeoutMs?: number }} [options]
+ * @param {{ env?: NodeJS.ProcessEnv, timeoutMs?: number, priority?: number }} [options]
  * @returns {Promise<{ ok: boolean, code: number, output: string }>} output: both streams, at most the last 400,000 characters
  */
 export function run(command, args, options = {}) {
@@ -48,6 +48,7 @@ export function run(command, args, options = {}) {
       stdio: ['ignore', 'pipe', 'pipe'],
       shell: process.platform === 'win32',
     });
+    if (options.priority !== undefined && child.pid !== undefined) setPriority(child.pid, options.priority);
     track(child);
     const collect = (chunk) => {
       output += chunk;

@@ -1,6 +1,7 @@
 // The steps of `npm test`, each a function that says whether it passed and what to show when not. The checks do not depend
-// on each other and run side by side; the jest run comes last, alone: it needs the build, and uses both cores itself.
+// on each other and run side by side; the jest runs come last, because they need the build.
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { build } from './build.mjs';
 import { run } from './child.mjs';
@@ -49,14 +50,15 @@ export const CHECKS = {
   lint: () => node('oxlint/bin/oxlint'),
 };
 
-const JEST_RESULTS = join(CACHE_DIR, 'jest-results.json');
+const resultsFile = ({ background }) => join(CACHE_DIR, background ? 'explore-results.json' : 'jest-results.json');
 const COVERAGE_SUMMARY = inRoot('coverage', 'coverage-summary.json');
 /** Tests start hundreds of services; Node keeps their compiled modules here, which saves a fifth of each start. */
 const COMPILED_MODULES = join(CACHE_DIR, 'compiled');
 
 /**
- * Random exploration, simulation, and specs that fill stores: they run by themselves where coverage is collected, since marking the same
- * lines in millions of turns takes half of the time and shows nothing new.
+ * Random exploration, simulation, and specs that fill stores: they run without coverage, since marking the same lines in
+ * millions of turns takes half of the time and shows nothing new. They only compute, so they run at a low priority beside the
+ * other specs and use the time in which those wait for servers.
  */
 const EXPLORATIONS = ['.sim.spec.ts', '.property.unit.spec.ts', '.load.unit.spec.ts'];
 
@@ -65,16 +67,17 @@ export const COVERED = {
   coverage: true,
   ignored: EXPLORATIONS.map((ending) => `${ending.replaceAll('.', '\\.')}$`),
 };
-export const UNCOVERED = { coverage: false, matched: EXPLORATIONS.map((ending) => `**/*${ending}`) };
+export const UNCOVERED = { coverage: false, background: true, matched: EXPLORATIONS.map((ending) => `**/*${ending}`) };
 
 /** Specs of some suites alone. */
 export function ofSuites(suites) {
   return { coverage: false, matched: suites.map((suite) => `**/*.${suite}.spec.ts`) };
 }
 
-function jestArguments({ matched = [], ignored = [], paths = [], coverage }) {
+function jestArguments({ matched = [], ignored = [], paths = [], coverage, background }) {
   const args = [inRoot('node_modules/jest/bin/jest.js'), '--ci', `--maxWorkers=${JEST_WORKERS}`];
-  args.push('--json', `--outputFile=${JEST_RESULTS}`);
+  args.push('--json', `--outputFile=${resultsFile({ background })}`);
+  if (background) args.push(`--testTimeout=${JEST_TIMEOUT_MS}`);
   if (coverage) args.push('--coverage', '--coverageReporters=json-summary', '--coverageDirectory=coverage');
   for (const pattern of matched) args.push(`--testMatch=${pattern}`);
   args.push('--testPathIgnorePatterns', '/node_modules/', '/dist/', ...ignored);
@@ -84,20 +87,21 @@ function jestArguments({ matched = [], ignored = [], paths = [], coverage }) {
 
 /**
  * Runs specs.
- * @param {{ matched?: string[], ignored?: string[], paths?: string[], coverage: boolean }} selection globs of files, patterns of paths
+ * @param {{ matched?: string[], ignored?: string[], paths?: string[], coverage: boolean, background?: boolean }} selection globs of files, patterns of paths
  * @returns {Promise<{ ok: boolean, output: string, passed: number, failed: number, lineCoverage?: number }>}
  *   failed: failing tests, plus files that could not be run at all; lineCoverage: per cent
  */
 export async function runJest(selection) {
   mkdirSync(CACHE_DIR, { recursive: true });
-  rmSync(JEST_RESULTS, { force: true });
-  rmSync(COVERAGE_SUMMARY, { force: true });
+  rmSync(resultsFile(selection), { force: true });
+  if (selection.coverage) rmSync(COVERAGE_SUMMARY, { force: true });
   const { ok, output } = await run(process.execPath, jestArguments(selection), {
     env: { ...process.env, NODE_COMPILE_CACHE: COMPILED_MODULES },
     timeoutMs: JEST_TIMEOUT_MS,
+    priority: selection.background ? constants.priority.PRIORITY_BELOW_NORMAL : undefined,
   });
-  if (!existsSync(JEST_RESULTS)) return { ok: false, output, passed: 0, failed: 1 };
-  const results = JSON.parse(readFileSync(JEST_RESULTS, 'utf8'));
+  if (!existsSync(resultsFile(selection))) return { ok: false, output, passed: 0, failed: 1 };
+  const results = JSON.parse(readFileSync(resultsFile(selection), 'utf8'));
   const passed = results.numPassedTests;
   const failed = results.numFailedTests + results.numRuntimeErrorTestSuites;
   const tests = { passed, failed: !ok && failed === 0 ? 1 : failed };
