@@ -98,7 +98,8 @@ limits: # Limits on clients, requests and buffers
 security: # Authentication at the gateway
   # password: '' # Password of the user default, also used by AUTH password. Default: none: no authentication.
   # users: [] # Additional users, each with name and password. Default: none.
-  # rest_tokens: [] # Bearer tokens that REST accepts. If there are none, REST is open to anyone who can reach its port. Default: none: no authentication.
+  # rest_tokens: [] # Bearer tokens that REST accepts, each with all rights. If there are any, every REST request needs a login. Default: none.
+  rest_open: false # Serves REST requests without credentials as the user default, even if that user needs a password. Cannot be combined with security.rest_tokens.
 
 tls: # TLS for clients of the gateway
   handshake_timeout_ms: 10000 # Time that a client has to complete the handshake.

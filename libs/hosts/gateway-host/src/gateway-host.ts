@@ -105,6 +105,11 @@ export class GatewayHost {
     return this.parts.stores();
   }
 
+  /** True while the user `default` needs a password or is disabled. */
+  get requiresLogin(): boolean {
+    return !this.parts.connections.users.isOpen;
+  }
+
   /** Changes options at run time. */
   tune(tuning: Partial<GatewayTuning>): void {
     Object.assign(this.parts.options, tuning);

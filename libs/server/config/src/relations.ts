@@ -23,6 +23,9 @@ export function checkRelations(config: HyperCacheConfig, originOf: OriginOf): re
     ...storeRelations(config, fault, originOf),
     ...replicationRelations(config, fault),
     ...duplicates('security.users', config.security.users, fault),
+    ...(config.security.restOpen && config.security.restTokens.length > 0
+      ? ['security.rest_open and security.rest_tokens: set only one, because tokens require a login']
+      : []),
   ];
 }
 

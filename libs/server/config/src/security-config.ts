@@ -1,4 +1,4 @@
-import { ListSetting, TextListSetting, TextSetting } from './setting-types.js';
+import { BooleanSetting, ListSetting, TextListSetting, TextSetting } from './setting-types.js';
 
 /** A user of `AUTH user password`. */
 export class UserConfig {
@@ -30,8 +30,8 @@ export class SecurityConfig {
   users: readonly UserConfig[] = [];
 
   @TextListSetting({
-    doc: 'Bearer tokens that REST accepts. If there are none, REST is open to anyone who can reach its port.',
-    defaultText: 'none: no authentication',
+    doc: 'Bearer tokens that REST accepts, each with all rights. If there are any, every REST request needs a login.',
+    defaultText: 'none',
     env: ['HC_REST_TOKENS'],
     flag: 'rest-tokens',
     secret: true,
@@ -39,4 +39,13 @@ export class SecurityConfig {
     allowed: 'a list of tokens of 8 to 512 printable characters without spaces',
   })
   restTokens: readonly string[] = [];
+
+  @BooleanSetting({
+    doc:
+      'Serves REST requests without credentials as the user `default`, even if that user needs a password. ' +
+      'Cannot be combined with `security.rest_tokens`.',
+    env: ['HC_REST_OPEN'],
+    flag: 'rest-open',
+  })
+  restOpen = false;
 }

@@ -20,6 +20,8 @@ import type { RepairAsked } from '#libs/durability/replication';
 /** The only interface through which the REST API uses a gateway. */
 export interface RestGateway {
   readonly view: ClusterView;
+  /** True while the user `default` needs a password or is disabled. It can change at run time. */
+  readonly requiresLogin: boolean;
   /** Undefined until the gateway has received a cluster table. */
   readonly routing: RoutingTable | undefined;
   /** Empty until the gateway has received a cluster table. */

@@ -5,8 +5,10 @@ import type { RestGateway } from './rest-gateway.js';
 /** The dependencies and settings of the REST API, provided by the app. */
 export interface RestOptions {
   readonly gateway: RestGateway;
-  /** The accepted bearer tokens. If the list is empty, no authentication is required. */
+  /** The accepted bearer tokens. */
   readonly tokens: readonly string[];
+  /** Serves requests without credentials even if the user `default` needs a password (`security.rest_open`). */
+  readonly isOpen: boolean;
   /** The maximum value length (`limits.max_value_bytes`). */
   readonly maxValueBytes: number;
   /** The version that the documentation shows. */
@@ -16,6 +18,11 @@ export interface RestOptions {
   readonly logger: Logger;
   /** Returns whether untraced requests are also logged, at DEBUG. The result can change at run time. */
   readonly logsEveryRequest: () => boolean;
+}
+
+/** Whether requests need credentials at the moment. The result can change at run time. */
+export function requiresLogin({ gateway, tokens, isOpen }: RestOptions): boolean {
+  return tokens.length > 0 || (gateway.requiresLogin && !isOpen);
 }
 
 /** DI token of {@link RestOptions}. */

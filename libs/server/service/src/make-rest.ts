@@ -10,6 +10,7 @@ export function makeRest(context: ServiceContext, app: INestApplication): Dynami
   return RestModule.register({
     gateway: restGateway(app.get<GatewayHost>(GatewayHost, { strict: false }), settings),
     tokens: config.security.restTokens,
+    isOpen: config.security.restOpen,
     maxValueBytes: config.limits.maxValueBytes,
     softwareVersion,
     clock,
@@ -24,6 +25,9 @@ function restGateway(host: GatewayHost, settings: RuntimeConfig): RestGateway {
   return {
     settings,
     view: host.view,
+    get requiresLogin() {
+      return host.requiresLogin;
+    },
     get routing() {
       return host.routing;
     },

@@ -62,6 +62,7 @@ export class FakeGateway implements RestGateway {
   /** In place of what the next changes come to. */
   readonly outcomes: ChangeOutcome[] = [];
   readonly asked: ClusterChange[] = [];
+  requiresLogin = false;
   moves: readonly MoveView[] = [];
   readonly view: ClusterView = {
     ...VIEW,

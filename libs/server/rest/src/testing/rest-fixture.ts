@@ -102,6 +102,7 @@ export class RestFixture {
       telemetry,
       clock,
       tokens: [],
+      isOpen: false,
       maxValueBytes: 100_000,
       softwareVersion: '0.1.0',
       logsEveryRequest: () => false,
