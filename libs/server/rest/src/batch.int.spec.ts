@@ -121,6 +121,17 @@ describe('batches', () => {
     }
   });
 
+  it.each(['default/batch/set', '', 'default/restore'])('names the nesting limit at stores/%s', async (path) => {
+    const reply = await rest.post(`/api/v1/stores/${path}`, JSON.parse('['.repeat(33) + ']'.repeat(33)));
+    expect(reply.body).toMatchObject({ status: 400, detail: 'the body is nested more than 32 levels deep' });
+  });
+
+  it('does not repeat a long unknown field name in full', async () => {
+    const reply = await rest.post(`${BATCH}/get`, { ['n'.repeat(100_000)]: 1 });
+    expect(reply.status).toBe(400);
+    expect(JSON.stringify(reply.body).length).toBeLessThan(2_000);
+  });
+
   it('is not led astray by __proto__', async () => {
     const text = '{"entries":[{"key":"k","__proto__":{"encoding":"base64"}}]}';
     const init = { method: 'POST', body: text, headers: { 'Content-Type': 'application/json' } };

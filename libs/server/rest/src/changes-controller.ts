@@ -42,6 +42,7 @@ export class ChangesController {
       'Cache-Control': 'no-store',
       'X-Accel-Buffering': 'no',
     });
+    if (request.method === 'HEAD') return void response.end();
     response.write(': following\n\n');
     while (outcome.ok && !response.destroyed) {
       const [part] = outcome.parts;

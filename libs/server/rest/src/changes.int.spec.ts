@@ -58,6 +58,13 @@ describe('the changes of a store over REST', () => {
     expect(text).toMatch(/event: trimmed\ndata: \{"first":"9-1"\}\n\n$/);
   });
 
+  it('returns only the headers for HEAD, and does not follow the feed', async () => {
+    rest.gateway.feedOutcomes.push(changes('a'), changes('b'));
+    const response = await rest.fetch('/api/v1/stores/web/changes', { method: 'HEAD' });
+    expect([response.status, response.headers.get('content-type')]).toEqual([200, 'text/event-stream']);
+    expect(rest.gateway.feedRequests).toHaveLength(1);
+  });
+
   it('names the header that does not read', async () => {
     const refused = await rest.fetch('/api/v1/stores/web/changes', { headers: { 'last-event-id': 'garbage' } });
     expect([refused.status, await refused.text()]).toEqual([400, expect.stringContaining('"Last-Event-ID"')]);

@@ -1,14 +1,22 @@
 import { Controller, Delete, Get, Head, Inject, Param, Put, Req, Res, UseGuards } from '@nestjs/common';
 import type { Response } from 'express';
-import type { RespValue } from '#libs/protocol/resp';
 import { BearerGuard } from './bearer-guard.js';
 import { type CommandTarget, CommandRunner } from './command-runner.js';
+import { writeConditionally } from './conditional/conditional-write.js';
+import { quotedTag } from './conditional/entity-tags.js';
+import {
+  evaluate,
+  NO_VALIDATORS,
+  preconditionFailed,
+  preconditionsOf,
+  type Preconditions,
+  type Validators,
+} from './conditional/preconditions.js';
 import { type Entry, entryOf, writtenOf } from './entry.js';
-import { namesTag, quotedTag, writeCondition, type WriteCondition } from './entity-tags.js';
 import { CREATED_HEADER, expiryArguments, expiryOf, TTL_HEADER } from './expiry.js';
 import { GetQuery, KeyQuery, PutQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
-import { failure, invalidField } from './problem.js';
+import { failure } from './problem.js';
 import { BodyReader } from './request-body.js';
 import type { RestRequest } from './request-context.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from './rest-options.js';
@@ -35,15 +43,17 @@ export class KeysController {
   @Get()
   async get(@Param('store') store: string, @Req() request: RestRequest, @Res() response: Response): Promise<void> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, GetQuery);
-    if (query.at !== undefined) return sendBytes(response, BYTES_TYPE, await this.valueAt(target, key, query.at));
-    const entry = entryOf(await this.commands.run(target, ['HC.GET', key, 'TIMES']));
+    if (query.at !== undefined) {
+      const value = await this.valueAt(target, key, query.at);
+      if (this.isNotModified(request, NO_VALIDATORS)) return void response.status(304).end();
+      return sendBytes(response, BYTES_TYPE, value);
+    }
+    const entry = await this.read(target, key);
     if (entry === undefined) throw noSuchKey();
-    const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = request.headers;
-    if (ifMatch !== undefined && !namesTag(ifMatch, entry.etag)) throw preconditionFailed();
+    const isNotModified = this.isNotModified(request, entry);
     describeEntry(response, entry);
-    if (ifNoneMatch !== undefined && namesTag(ifNoneMatch, entry.etag)) {
-      response.statusCode = 304;
-      response.end();
+    if (isNotModified) {
+      response.status(304).end();
     } else if (request.accepts([BYTES_TYPE, JSON_TYPE]) === JSON_TYPE) {
       sendBytes(response, JSON_TYPE, jsonOf(key, entry));
     } else {
@@ -60,12 +70,13 @@ export class KeysController {
   @Put()
   async put(@Param('store') store: string, @Req() request: RestRequest, @Res() response: Response): Promise<void> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, PutQuery);
-    const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch, 'x-ttl-ms': ttlHeader } = request.headers;
-    const condition = writeCondition(ifMatch, ifNoneMatch);
+    const ttlHeader = request.headers['x-ttl-ms'];
     const expiry = expiryArguments(expiryOf(query, typeof ttlHeader === 'string' ? ttlHeader : undefined));
     const value = await this.bodies.read(request, this.options.maxValueBytes);
-    const words = [...expiry, ...conditionArguments(condition)];
-    const written = writtenOf(await this.commands.run(target, ['HC.SET', key, value, ...words]));
+    const written = await writeConditionally(this.preconditions(request), {
+      read: () => this.readPrimary(target, key),
+      write: async (guard) => writtenOf(await this.commands.run(target, ['HC.SET', key, value, ...expiry, ...guard])),
+    });
     response.statusCode = written.created ? 201 : 204;
     response.setHeader('ETag', quotedTag(written.etag));
     response.end();
@@ -74,28 +85,39 @@ export class KeysController {
   @Delete()
   async delete(@Param('store') store: string, @Req() request: RestRequest, @Res() response: Response): Promise<void> {
     const { target, key } = keyRequestOf(this.commands, store, request, KeyQuery);
-    const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = request.headers;
-    const condition = writeCondition(ifMatch, ifNoneMatch);
-    if (condition.kind === 'absent')
-      throw invalidField('If-None-Match', ifNoneMatch, 'nothing; use If-Match to delete');
-    const words = condition.kind === 'tag' ? ['IFTAG', condition.tag] : [];
-    const deleted: RespValue = await this.commands.run(target, ['HC.DEL', key, ...words]);
-    if (deleted !== 1) throw condition.kind === 'present' ? preconditionFailed() : noSuchKey();
+    await writeConditionally(this.preconditions(request), {
+      read: () => this.readPrimary(target, key),
+      write: async (guard) => {
+        // HC.DEL has only IFTAG. A delete on the condition that the key is absent deletes nothing either way.
+        if (guard[0] === 'IFABSENT') {
+          throw (await this.readPrimary(target, key)) ? preconditionFailed('the entry exists') : noSuchKey();
+        }
+        const deleted = await this.commands.run(target, ['HC.DEL', key, ...(guard[0] === 'IFTAG' ? guard : [])]);
+        if (deleted !== 1)
+          throw guard[0] === 'IFPRESENT' ? preconditionFailed('the entry does not exist') : noSuchKey();
+      },
+    });
     response.statusCode = 204;
     response.end();
   }
-}
 
-function conditionArguments(condition: WriteCondition): string[] {
-  switch (condition.kind) {
-    case 'none':
-      return [];
-    case 'absent':
-      return ['IFABSENT'];
-    case 'present':
-      return ['IFPRESENT'];
-    case 'tag':
-      return ['IFTAG', condition.tag];
+  private async read(target: CommandTarget, key: Uint8Array): Promise<Entry | undefined> {
+    return entryOf(await this.commands.run(target, ['HC.GET', key, 'TIMES']));
+  }
+
+  /** An explicit level of `one` would allow a stale replica to reply. */
+  private readPrimary(target: CommandTarget, key: Uint8Array): Promise<Entry | undefined> {
+    return this.read(target.consistency === 'one' ? { ...target, consistency: undefined } : target, key);
+  }
+
+  private preconditions(request: RestRequest): Preconditions | undefined {
+    return preconditionsOf(request, this.options.clock.wallMs());
+  }
+
+  /** Throws a 412 if a precondition fails. */
+  private isNotModified(request: RestRequest, current: Validators): boolean {
+    const conditions = this.preconditions(request);
+    return conditions !== undefined && evaluate(conditions, current) === 'not-modified';
   }
 }
 
@@ -103,7 +125,7 @@ function conditionArguments(condition: WriteCondition): string[] {
 function describeEntry(response: Response, entry: Entry): void {
   response.setHeader('ETag', quotedTag(entry.etag));
   response.setHeader('Cache-Control', 'private, no-cache');
-  response.setHeader('Vary', 'Accept, Authorization');
+  response.vary('Accept, Authorization');
   if (entry.ttlMs !== null) response.setHeader(TTL_HEADER, entry.ttlMs);
   if (entry.createdAtMs !== null) response.setHeader(CREATED_HEADER, entry.createdAtMs);
   if (entry.modifiedAtMs !== null) response.setHeader('Last-Modified', new Date(entry.modifiedAtMs).toUTCString());
@@ -141,8 +163,4 @@ function base64(bytes: Uint8Array): string {
 
 function noSuchKey(): Error {
   return failure('NO_SUCH_KEY', 'the store has no entry under this key');
-}
-
-function preconditionFailed(): Error {
-  return failure('PRECONDITION_FAILED', 'the entry is not the version that If-Match names');
 }

@@ -219,11 +219,11 @@ describe('entries over REST', () => {
     });
 
     it.each([
-      ['PUT', { 'If-None-Match': '"tag"' }, 400],
+      ['PUT', { 'If-None-Match': '"tag"' }, 201],
       ['PUT', { 'If-Match': 'bare' }, 400],
-      ['PUT', { 'If-Match': '"a", "b"' }, 400],
-      ['PUT', { 'If-Match': '*', 'If-None-Match': '*' }, 400],
-      ['DELETE', { 'If-None-Match': '*' }, 400],
+      ['PUT', { 'If-Match': '"a", "b"' }, 412],
+      ['PUT', { 'If-Match': '*', 'If-None-Match': '*' }, 412],
+      ['DELETE', { 'If-None-Match': '*' }, 404],
       ['PUT', { 'If-Match': 'W/"0001-00000000000000aa"' }, 412],
     ])('%s with %j answers %i', async (method, headers, status) => {
       const body = method === 'PUT' ? 'v' : null;

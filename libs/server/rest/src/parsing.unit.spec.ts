@@ -1,10 +1,9 @@
 import fc from 'fast-check';
 import { RespError } from '#libs/protocol/resp';
 import { bytesOf, textOfBytes } from './batch-text.js';
-import { namesTag, writeCondition } from './entity-tags.js';
 import { entryOf, writtenOf } from './entry.js';
 import { decodeBase64, decodeBase64Url, percentDecode } from './percent-decoding.js';
-import { ProblemException, shortened } from './problem.js';
+import { shortened } from './problem.js';
 import { problemOfReply } from './reply-problem.js';
 import { runBounded } from './run-bounded.js';
 
@@ -56,28 +55,6 @@ describe('bytes in JSON', () => {
         expect(Buffer.from(bytesOf(value, encoding) ?? [])).toEqual(Buffer.from(bytes));
       }),
     );
-  });
-});
-
-describe('conditions', () => {
-  it('of writes are one tag, any version, or none', () => {
-    expect(writeCondition(undefined, undefined)).toEqual({ kind: 'none' });
-    expect(writeCondition(' * ', undefined)).toEqual({ kind: 'present' });
-    expect(writeCondition(undefined, '*')).toEqual({ kind: 'absent' });
-    expect(writeCondition('"a-1"', undefined)).toEqual({ kind: 'tag', tag: 'a-1' });
-  });
-
-  it('of reads are lists of tags', () => {
-    expect(namesTag('"x", W/"a-1"', 'a-1')).toBe(true);
-    expect(namesTag('"A-1"', 'a-1')).toBe(true);
-    expect(namesTag('a-1', 'a-1')).toBe(false);
-    expect(namesTag('', 'a-1')).toBe(false);
-  });
-
-  it('cost no more than their length', () => {
-    const hostile = 'W/"'.repeat(5_000);
-    expect(namesTag(hostile, 'a-1')).toBe(false);
-    expect(() => writeCondition(hostile, undefined)).toThrow(ProblemException);
   });
 });
 

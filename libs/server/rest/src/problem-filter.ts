@@ -6,6 +6,7 @@
 import { type ArgumentsHost, Catch, HttpException, Inject, Injectable } from '@nestjs/common';
 import { BaseExceptionFilter, HttpAdapterHost } from '@nestjs/core';
 import type { Response } from 'express';
+import { NotModified } from './conditional/precondition-interceptor.js';
 import { failure, type Problem, problem, PROBLEM_CONTENT_TYPE, ProblemException, problemOfStatus } from './problem.js';
 import { contextOf, type RestRequest } from './request-context.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from './rest-options.js';
@@ -24,6 +25,7 @@ export class ProblemFilter extends BaseExceptionFilter {
   override catch(error: unknown, host: ArgumentsHost): void {
     const request = host.switchToHttp().getRequest<RestRequest>();
     const response = host.switchToHttp().getResponse<Response>();
+    if (error instanceof NotModified) return void response.status(304).end();
     if (isLeftToNest(error, request)) return super.catch(error, host);
     const failed = this.problemOf(error, request);
     if (response.headersSent) {

@@ -6,6 +6,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { Inject, Injectable } from '@nestjs/common';
+import { checkJsonBounds } from './json-bounds.js';
 import { failure, ProblemException } from './problem.js';
 import { REST_BOUNDS, REST_OPTIONS, type RestOptions } from './rest-options.js';
 
@@ -23,6 +24,12 @@ export class BodyReader {
 
   async read(request: IncomingMessage, maxBytes: number): Promise<Uint8Array> {
     refuseEncodedBody(request);
+    if (request.method === 'PUT' && request.headers['content-range'] !== undefined) {
+      throw this.drop(
+        request,
+        failure('INVALID_REQUEST', 'Content-Range is not allowed: PUT replaces the whole value'),
+      );
+    }
     if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw this.drop(request, tooLarge(maxBytes));
     const chunks: Buffer[] = [];
     let length = 0;
@@ -51,6 +58,7 @@ export class BodyReader {
       throw this.drop(request, failure('UNSUPPORTED_MEDIA_TYPE', 'the body must be application/json'));
     }
     const body = await this.read(request, maxBytes);
+    checkJsonBounds(body);
     try {
       return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body)) as unknown;
     } catch (error) {

@@ -1,4 +1,4 @@
-import { type DynamicModule, Module } from '@nestjs/common';
+import { type DynamicModule, Module, UseInterceptors } from '@nestjs/common';
 import { APP_FILTER } from '@nestjs/core';
 import { BatchController } from './batch-controller.js';
 import { BearerGuard } from './bearer-guard.js';
@@ -6,6 +6,7 @@ import { ChangesController } from './changes-controller.js';
 import { ClusterController } from './cluster-controller.js';
 import { ClusterOperationsController } from './cluster-operations-controller.js';
 import { CommandRunner } from './command-runner.js';
+import { PreconditionInterceptor } from './conditional/precondition-interceptor.js';
 import { ConfigController } from './config-controller.js';
 import { HistoryController } from './history-controller.js';
 import { KeysController } from './keys-controller.js';
@@ -15,23 +16,30 @@ import { REST_OPTIONS, type RestOptions } from './rest-options.js';
 import { PoliciesController } from './policies-controller.js';
 import { StoresController } from './stores-controller.js';
 
+const CONTROLLERS = [
+  StoresController,
+  ChangesController,
+  KeysController,
+  HistoryController,
+  BatchController,
+  ClusterController,
+  ClusterOperationsController,
+  PoliciesController,
+  ConfigController,
+];
+
+// Entries have validators, so their controller evaluates preconditions itself.
+for (const controller of CONTROLLERS) {
+  if (controller !== KeysController) UseInterceptors(PreconditionInterceptor)(controller);
+}
+
 /** The REST controllers. `setUpRest` installs the middleware that must run before Nest's router. */
 @Module({})
 export class RestModule {
   static register(options: RestOptions): DynamicModule {
     return {
       module: RestModule,
-      controllers: [
-        StoresController,
-        ChangesController,
-        KeysController,
-        HistoryController,
-        BatchController,
-        ClusterController,
-        ClusterOperationsController,
-        PoliciesController,
-        ConfigController,
-      ],
+      controllers: CONTROLLERS,
       providers: [
         { provide: REST_OPTIONS, useValue: options },
         CommandRunner,

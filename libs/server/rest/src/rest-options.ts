@@ -43,6 +43,12 @@ export const REST_BOUNDS = {
   maxStoreBodyBytes: 64 * 1024,
   /** Body of a change of settings. */
   maxConfigBodyBytes: 64 * 1024,
+  /** Levels of nested arrays and objects in a JSON body. */
+  maxJsonDepth: 32,
+  /** Values in a JSON body. The largest valid batch has about 6,000. */
+  maxJsonValues: 20_000,
+  /** Times that a conditional write reads and checks an entry that other clients keep changing. */
+  conditionalWriteAttempts: 8,
   /** Values that one batch answers; those beyond get an error of their own. */
   maxBatchReplyBytes: 16 * MIB,
   /** Operations of one batch that run at the same time. */

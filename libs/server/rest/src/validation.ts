@@ -11,6 +11,8 @@ type Dto = object;
 type DtoClass<T extends Dto> = new () => T;
 
 const MAX_FAULTS = 10;
+/** The name of an unknown field is repeated in the error only up to this length. */
+const MAX_NAME_CHARS = 128;
 const ENTRIES_PER_TURN = 64;
 const validator = new Validator();
 const fieldsOfClass = new Map<DtoClass<Dto>, readonly string[]>();
@@ -49,7 +51,7 @@ function checked<T extends Dto>(dtoClass: DtoClass<T>, input: unknown, path: str
   const fields = fieldsOf(dtoClass);
   const instance = new dtoClass();
   for (const [name, value] of Object.entries(input)) {
-    const field = path === '' ? name : `${path}.${name}`;
+    const field = `${path === '' ? '' : `${path}.`}${name.slice(0, MAX_NAME_CHARS)}`;
     if (fields.includes(name)) Reflect.set(instance, name, value);
     else if (faults.length < MAX_FAULTS) {
       faults.push({ field, value: shortened(value), allowed: `only the fields ${fields.join(', ')}` });

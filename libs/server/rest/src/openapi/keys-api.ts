@@ -8,6 +8,7 @@ import { dataHeaders, DATA_PROBLEMS, describe, header, problemResponses, query, 
 import { KEY_PATH_ENCODING_SCHEMA, ref } from './schemas.js';
 
 const ETAG = '"0001-9f86d081884c7d65"';
+const DATE = 'Fri, 02 Jan 2026 03:00:07 GMT';
 const BYTES = { schema: { type: 'string', format: 'binary', example: 'hello' } } as const;
 const JSON_ENTRY = {
   schema: ref('Entry'),
@@ -30,7 +31,7 @@ const ENTRY_HEADERS = {
     'When it was created, since 1970; missing where the store keeps no timestamps.',
     1_767_322_800_123,
   ),
-  'Last-Modified': header('When it was changed last; missing as above.', 'Fri, 02 Jan 2026 03:00:07 GMT'),
+  'Last-Modified': header('When it was changed last; missing as above.', DATE),
 };
 
 const INVALID_KEY = ['INVALID_REQUEST', 'key is "%zz"; allowed: percent-encoded bytes, such as %2F'] as const;
@@ -75,14 +76,32 @@ function readInputs(): MethodDecorator[] {
   return [
     ...keyInputs(),
     query('at', 'Read the value as of a time, as its bytes alone; needs a history.', { type: 'string' }, '-10m'),
-    requestHeader('If-None-Match', 'Versions that the client has: 304 where one is still the current one.', ETAG),
-    requestHeader('If-Match', 'Versions that the client expects: 412 where it is another one.', ETAG),
+    requestHeader('If-Match', '412 unless one of these strong tags is current.', ETAG),
+    requestHeader('If-Unmodified-Since', '412 if the entry changed later. Needs a store with timestamps.', DATE),
+    requestHeader('If-None-Match', '304 if one of these tags is current, or with `*`.', ETAG),
+    requestHeader('If-Modified-Since', '304 unless the entry changed later. Needs a store with timestamps.', DATE),
     ApiResponse({
       status: 304,
       description: 'The client’s version is the current one',
       headers: { ETag: ENTRY_HEADERS.ETag },
     }),
     ...problemResponses(INVALID_KEY, MISSING, STALE, WRONG_TYPE, ...HISTORY_PROBLEMS, LATE, ...DATA_PROBLEMS),
+  ];
+}
+
+function writeConditions(): MethodDecorator[] {
+  return [
+    requestHeader(
+      'If-Match',
+      '412 unless one of these strong tags is current; with `*`, unless the entry exists.',
+      ETAG,
+    ),
+    requestHeader(
+      'If-Unmodified-Since',
+      '412 if the entry changed later. On a store without timestamps, 412 for any past date if the entry exists.',
+      DATE,
+    ),
+    requestHeader('If-None-Match', '412 if one of these tags is current; with `*`, if the entry exists.', '*'),
   ];
 }
 
@@ -128,7 +147,8 @@ function describeWrites(): void {
     ApiOperation({
       operationId: 'putEntry',
       summary: 'Write an entry',
-      description: 'The body is the value: its bytes are stored as they come, whatever their content type.',
+      description:
+        'The body is the value: its bytes are stored as they come, whatever their content type. `Content-Range` is rejected.',
     }),
     ApiConsumes('application/octet-stream'),
     ApiBody({ description: 'The value, up to limits.max_value_bytes', ...BYTES, required: true }),
@@ -137,8 +157,7 @@ function describeWrites(): void {
     query('ttl_ms', 'Time to live in milliseconds.', INTEGER, 60_000),
     query('keep_ttl', 'Leave the time to live as it is.', { type: 'boolean', default: false }, true),
     requestHeader(TTL_HEADER, 'Time to live in milliseconds.', '60000'),
-    requestHeader('If-Match', 'Replace only this version; `*` for any, but do not create.', ETAG),
-    requestHeader('If-None-Match', 'Only `*`: create, but do not replace.', '*'),
+    ...writeConditions(),
     ApiResponse({ status: 201, description: 'The entry was created', headers: { ETag: ENTRY_HEADERS.ETag } }),
     ApiResponse({ status: 204, description: 'The entry was replaced', headers: { ETag: ENTRY_HEADERS.ETag } }),
     ...problemResponses(
@@ -160,7 +179,7 @@ function describeWrites(): void {
     'delete',
     ApiOperation({ operationId: 'deleteEntry', summary: 'Delete an entry' }),
     ...keyInputs(),
-    requestHeader('If-Match', 'Delete only this version; `*` for any.', ETAG),
+    ...writeConditions(),
     ApiResponse({ status: 204, description: 'The entry was deleted' }),
     ...problemResponses(INVALID_KEY, MISSING, STALE, WRONG_TYPE, ...DATA_PROBLEMS),
   );
