@@ -12,6 +12,7 @@ import {
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { until } from './until.js';
 
 /**
  * A real nats-server on a loopback port, for tests. It writes to a temporary folder only and dies with the test
@@ -214,4 +215,24 @@ function areAllThreadsStopped(pid: number): boolean {
   const tasks = `/proc/${pid}/task`;
   if (!existsSync(tasks)) return true;
   return readdirSync(tasks).every((task) => /\) [Tt] /.test(readFileSync(`${tasks}/${task}/stat`, 'latin1')));
+}
+
+/** Starts clustered servers and waits until each has a route to all the others. */
+export async function startNatsCluster(count: number, config = ''): Promise<NatsServer[]> {
+  const servers: NatsServer[] = [];
+  try {
+    for (let index = 0; index < count; index++) {
+      const seed = /Listening for route connections on (\S+)/.exec(servers[0]?.log() ?? '')?.[1];
+      const routes = seed === undefined ? '' : `routes: ["nats://${seed}"]`;
+      const cluster = `cluster { name: test, listen: "127.0.0.1:-1", ${routes} }`;
+      servers.push(await startNatsServer({ config: `${config}\n${cluster}` }));
+      await until('the route port is open', () => servers[index].log().includes('Listening for route connections'));
+    }
+    const routesOf = (server: NatsServer): number => server.log().split('Route connection created').length - 1;
+    await until('the routes exist', () => servers.every((server) => routesOf(server) >= count - 1));
+  } catch (error) {
+    await Promise.all(servers.map((server) => server.stop()));
+    throw error;
+  }
+  return servers;
 }

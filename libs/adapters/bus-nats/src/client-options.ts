@@ -29,6 +29,7 @@ export function clientOptions(options: NatsOptions): NodeConnectionOptions {
     // A server that refuses the credentials for a while (its own restart, a rotation) must not end the process's bus.
     ignoreAuthErrorAbort: true,
     noAsyncTraces: true,
+    inboxPrefix: options.inboxPrefix ?? NATS_DEFAULTS.inboxPrefix,
   };
   if (credentials !== undefined) result.authenticator = authenticatorOf(credentials);
   if (options.tls !== undefined) {

@@ -22,7 +22,7 @@ export async function connectNats(options: NatsOptions): Promise<NatsBus> {
     while (!ended.aborted) {
       try {
         const connection = await unlessAborted(connect({ ...client }), ended);
-        if (connection !== undefined) return await wrap(connection, options);
+        if (connection !== undefined) return await wrap(connection, options, client);
       } catch (error) {
         const isFirst = lastError === undefined;
         lastError = error;
@@ -41,9 +41,12 @@ export async function connectNats(options: NatsOptions): Promise<NatsBus> {
   throw unreachable(options, timeoutMs, lastError);
 }
 
-async function wrap(connection: NatsConnection, options: NatsOptions): Promise<NatsBus> {
+async function wrap(connection: NatsConnection, options: NatsOptions, client: NodeConnectionOptions): Promise<NatsBus> {
   try {
-    return new NatsBus(connection, options);
+    const bus = new NatsBus(connection, options, client);
+    // No permission can have been denied yet, so a fault is a max_payload below the minimum.
+    if (bus.fault !== undefined) throw new Error(bus.fault);
+    return bus;
   } catch (error) {
     await connection.close();
     throw new NatsConnectError('configuration', messageOf(error), { cause: error });

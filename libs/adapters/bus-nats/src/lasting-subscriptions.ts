@@ -1,93 +1,156 @@
-import {
-  errors,
-  type Msg,
-  type NatsConnection,
-  type Subscription,
-  type SubscriptionOptions,
-} from '@nats-io/transport-node';
-import type { BusSubscription } from '#libs/foundation/ports';
-
 /**
- * Subscriptions that outlast a refusal. The client library makes them again after a reconnect, but drops for good what the server has refused
- * once, for instance because permissions were too narrow for a minute. Here they are made again until whoever subscribed ends them.
+ * Subscriptions that survive a rejection by the server and a move to another server. The client library renews
+ * subscriptions after a reconnect, but permanently drops one that the server has rejected, for example because
+ * permissions were too narrow for a minute.
  */
+import { errors, type Msg, type NatsConnection, type Subscription } from '@nats-io/transport-node';
+import type { BusSubscription } from '#libs/foundation/ports';
+import { OverlapFilter } from './overlap-filter.js';
+
+interface SubscriptionParts {
+  readonly subject: string;
+  readonly queue: string | undefined;
+  onMessage(connection: NatsConnection, received: Msg): void;
+  onEnd(): void;
+}
+
 export class LastingSubscriptions {
   private readonly wanted = new Set<LastingSubscription>();
+  private lastId = 0;
+  /** The connection that is being replaced, until it is drained. */
+  private previous: NatsConnection | undefined;
+  private filter: OverlapFilter | undefined;
 
-  /** `refusedWaitMs` passes before each further attempt. */
+  /** `refusedWaitMs` is the delay before a rejected subscription is retried. */
   constructor(
-    private readonly connection: NatsConnection,
+    private connection: NatsConnection,
     private readonly refusedWaitMs: number,
   ) {}
 
   add(subject: string, queue: string | undefined, onMessage: (received: Msg) => void): BusSubscription {
-    const options: SubscriptionOptions = {
-      ...(queue === undefined ? {} : { queue }),
-      // An error is the server's refusal, of which `onError` hears too.
-      callback: (error, received) => {
-        if (error === null) onMessage(received);
+    const id = ++this.lastId;
+    const subscription: LastingSubscription = new LastingSubscription({
+      subject,
+      queue,
+      onEnd: () => this.wanted.delete(subscription),
+      onMessage: (connection, received) => {
+        if (this.filter === undefined) onMessage(received);
+        else this.merge(id, connection, received, { subscription, onMessage });
       },
-    };
-    const subscription = new LastingSubscription(this.connection, subject, options, () =>
-      this.wanted.delete(subscription),
-    );
+    });
+    if (this.previous !== undefined && isOpen(this.previous)) subscription.openOn(this.previous);
+    subscription.openOn(this.connection);
     this.wanted.add(subscription);
     return subscription;
   }
 
-  /** For every error that the server has sent. */
+  /** Repeats all subscriptions on `next`. The current connection keeps delivering until {@link endOverlap}. */
+  beginOverlap(next: NatsConnection): void {
+    this.previous = this.connection;
+    this.connection = next;
+    this.filter = new OverlapFilter();
+    for (const subscription of this.wanted) subscription.openOn(next);
+  }
+
+  /** Call this once the previous connection is closed. */
+  endOverlap(): void {
+    this.previous = undefined;
+    for (const subscription of this.wanted) subscription.forgetPrevious();
+    this.filter?.release();
+  }
+
+  /** Call this once no copy of a message from the overlap can arrive any more. */
+  stopFiltering(): void {
+    this.filter = undefined;
+  }
+
+  /** Takes every error that the server has sent. */
   onError(error: unknown): void {
     if (!(error instanceof errors.PermissionViolationError) || error.operation !== 'subscription') return;
     for (const subscription of this.wanted) {
-      if (subscription.isRefusedBy(error)) subscription.renewAfter(this.refusedWaitMs);
+      if (subscription.isRefusedBy(error)) subscription.renewAfter(this.refusedWaitMs, this.connection);
     }
   }
 
-  /** No further attempts. */
+  /** Stops retrying rejected subscriptions. */
   close(): void {
     for (const subscription of this.wanted) subscription.stopRenewal();
     this.wanted.clear();
   }
+
+  private merge(
+    id: number,
+    connection: NatsConnection,
+    received: Msg,
+    receiver: { readonly subscription: LastingSubscription; onMessage(received: Msg): void },
+  ): void {
+    const deliver = (): void => {
+      if (!receiver.subscription.isEnded) receiver.onMessage(received);
+    };
+    if (connection === this.connection) this.filter?.onNew(id, received, deliver);
+    else this.filter?.onOld(id, received, deliver);
+  }
 }
 
 class LastingSubscription implements BusSubscription {
-  private current: Subscription;
+  isEnded = false;
+  private current: Subscription | undefined;
+  private previous: Subscription | undefined;
   private renewal: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(
-    private readonly connection: NatsConnection,
-    readonly subject: string,
-    private readonly options: SubscriptionOptions,
-    private readonly onEnd: () => void,
-  ) {
-    this.current = connection.subscribe(subject, options);
+  constructor(private readonly parts: SubscriptionParts) {}
+
+  get subject(): string {
+    return this.parts.subject;
+  }
+
+  openOn(connection: NatsConnection): void {
+    const { subject, queue, onMessage } = this.parts;
+    this.stopRenewal();
+    this.previous = this.current;
+    this.current = connection.subscribe(subject, {
+      ...(queue === undefined ? {} : { queue }),
+      // An error is the server's rejection, which also reaches `onError`.
+      callback: (error, received) => {
+        if (error === null) onMessage(connection, received);
+      },
+    });
+  }
+
+  forgetPrevious(): void {
+    this.previous = undefined;
   }
 
   unsubscribe(): void {
-    this.onEnd();
+    this.isEnded = true;
+    this.parts.onEnd();
     this.stopRenewal();
-    this.current.unsubscribe();
+    this.previous?.unsubscribe();
+    this.current?.unsubscribe();
   }
 
   /**
-   * The client library closes what it takes a refusal for. It does not recognize members of a queue group whose permissions change while they
-   * are subscribed: the server then names a number in place of the group.
+   * The client library closes the subscription that a rejection names. It does not recognize a member of a queue group
+   * whose permissions change while it is subscribed, because the server then names its id instead of the group.
    */
   isRefusedBy(refusal: Error): boolean {
-    if (this.renewal !== undefined) return false;
+    if (this.renewal !== undefined || this.current === undefined) return false;
     return this.current.isClosed() || refusal.message.includes(`(sid "${this.current.getID()}")`);
   }
 
-  renewAfter(waitMs: number): void {
-    this.current.unsubscribe();
+  renewAfter(waitMs: number, connection: NatsConnection): void {
+    this.current?.unsubscribe();
     this.renewal = setTimeout(() => {
-      this.renewal = undefined;
-      if (this.connection.isClosed() || this.connection.isDraining()) return;
-      this.current = this.connection.subscribe(this.subject, this.options);
+      if (isOpen(connection)) this.openOn(connection);
     }, waitMs);
   }
 
   stopRenewal(): void {
     clearTimeout(this.renewal);
+    this.renewal = undefined;
   }
+}
+
+export function isOpen(connection: NatsConnection): boolean {
+  return !connection.isClosed() && !connection.isDraining();
 }

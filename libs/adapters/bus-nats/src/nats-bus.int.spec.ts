@@ -185,6 +185,13 @@ describe('nats bus: a server that goes away', () => {
 });
 
 describe('nats bus: the first connection', () => {
+  it('refuses a server whose max_payload is below the minimum', async () => {
+    const server = await start('max_payload: 64KB');
+    const error = await failureOf({ servers: [server.url], minPayloadBytes: 131_072 });
+    expect(error.reason).toBe('configuration');
+    expect(error.message).toContain('max_payload of 65536 bytes; at least 131072 are required');
+  });
+
   it('fails after its timeout with an error that names the servers, without their passwords', async () => {
     const server = await start();
     const port = server.port;
@@ -401,6 +408,62 @@ describe('nats bus: credentials', () => {
       return outcomes.slice(1).some((outcome) => outcome.ok);
     }, 'an answer');
     expect(bus.status).toBe('connected');
+  });
+});
+
+describe('nats bus: permissions and sizes', () => {
+  it('has a fault for as long as a needed subject is denied', async () => {
+    const config = join(temporaryFolder(), 'nats.conf');
+    const deny = (subject: string): void =>
+      writeFileSync(
+        config,
+        `authorization { users: [ { user: u, password: p, permissions: { publish: { deny: "${subject}" } } } ] }`,
+      );
+    deny('*.denied');
+    const server = await startNatsServer({ args: ['-c', config] });
+    cleanups.push(() => server.stop());
+    const isOwn = (subject: string): boolean => subject.startsWith('own.');
+    const { bus, errors } = await open(server, {
+      credentials: { kind: 'user', user: 'u', password: 'p' },
+      neededSubjects: { probed: ['own.denied'], includes: isOwn, mayProbe: isOwn },
+      refusedWaitMs: 100,
+    });
+    const received: BusMessage[] = [];
+    bus.subscribe('own.denied', (message) => received.push(message));
+    bus.publish('foreign.denied', EMPTY);
+    await until(() => errors.length >= 6, 'the repeated probes');
+    expect(errors.slice(0, 2).map(({ subject }) => subject)).toEqual(['own.denied', 'foreign.denied']);
+    expect(bus.fault).toBe('NATS denies permission to publish to own.denied');
+    deny('nothing');
+    process.kill(server.pid, 'SIGHUP');
+    await until(() => bus.fault === undefined, 'the end of the fault');
+    expect(received).toEqual([]);
+  });
+
+  it('drops a message whose reply subject is not allowed', async () => {
+    const { bus, errors } = await open(shared, { isReplyAllowed: (_subject, replyTo) => replyTo === 'good' });
+    const received: BusMessage[] = [];
+    bus.subscribe('asked', (message) => received.push(message));
+    for (const replyTo of ['bad', 'good']) bus.publish('asked', EMPTY, { replyTo });
+    await bus.flush();
+    expect(received.map(({ replyTo }) => replyTo)).toEqual(['good']);
+    expect(errors).toMatchObject([{ kind: 'reply-subject', subject: 'asked' }]);
+  });
+
+  it('splits requests and replies that exceed max_payload, and reports what is too large for that', async () => {
+    const server = await start('max_payload: 10000');
+    const { bus, errors } = await open(server, { maxSplitBytes: 100_000 });
+    bus.subscribe('echo', ({ payload, replyTo }) => bus.publish(replyTo ?? '', payload));
+    const ask = (subject: string, payload: Uint8Array) =>
+      new Promise<RequestOutcome>((done) => bus.request(subject, payload, 5_000, done));
+    for (const length of [10_000, 10_001, 2 * 9_872, 100_000]) {
+      const payload = Uint8Array.from({ length }, (_, index) => index % 251);
+      const outcome = await ask('echo', payload);
+      expect(outcome.ok && Buffer.from(outcome.message.payload).equals(payload)).toBe(true);
+    }
+    expect(await ask('nobody', new Uint8Array(50_000))).toEqual({ ok: false, reason: 'no-responders' });
+    expect(await ask('echo', new Uint8Array(100_001))).toEqual({ ok: false, reason: 'payload-too-large' });
+    expect(errors).toMatchObject([{ kind: 'too-large', subject: 'echo' }]);
   });
 });
 

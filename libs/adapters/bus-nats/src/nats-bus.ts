@@ -1,9 +1,10 @@
-import {
-  errors,
-  nuid,
-  type NatsConnection,
-  type PublishOptions as ClientPublishOptions,
-} from '@nats-io/transport-node';
+/**
+ * The bus over a NATS connection. While it is disconnected, `publish` returns false; but see `reconnectGraceMs`.
+ * Subscriptions survive a reconnect and a rejection by the server. A request sent before the connection broke stays
+ * pending until its deadline, because the reply may still arrive. The failure reason `disconnected` therefore always
+ * means that the request was not sent.
+ */
+import { errors, nuid, type Msg, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
 import type {
   Bus,
   BusErrorReason,
@@ -16,56 +17,74 @@ import type {
   RequestOutcome,
   SubscribeOptions,
 } from '#libs/foundation/ports';
-import { clientInternals, pendingBytes, type ClientInternals } from './client-internals.js';
+import { FRAGMENT_HEADER, FragmentJoiner } from './fragments.js';
 import { LastingSubscriptions } from './lasting-subscriptions.js';
-import { encodeHeaders, NatsMessage } from './nats-message.js';
+import { NatsMessage } from './nats-message.js';
 import { NATS_DEFAULTS, type NatsErrorKind, type NatsOptions } from './nats-options.js';
+import { Outbox } from './outbox.js';
 import { PendingRequests } from './pending-requests.js';
+import { PermissionWatch, PROBE_HEADER } from './permission-watch.js';
+import { ServerMove, within } from './server-move.js';
 import { watchStatus } from './watch-status.js';
 
 const PATTERN = /^(?:[^\s.>]+\.)*(?:[^\s.>]+|>)$/;
 const WILDCARD = /(?:^|\.)(?:\*|>)(?:\.|$)/;
+const NO_BYTES = new Uint8Array(0);
+/** The request kind of the subject on which a bus sends markers to itself while it moves to another server. */
+const MARKER_KIND = 'move';
 
-/**
- * The bus over a NATS connection. Nothing is buffered while disconnected: `publish` returns false. Subscriptions
- * survive a reconnect and a rejection by the server. A request sent before the connection broke stays pending until its
- * deadline, because the reply may still arrive. `disconnected` therefore always means that the request was not sent.
- */
 export class NatsBus implements Bus {
   readonly traffic: BusTraffic = { messagesIn: 0, messagesOut: 0, bytesIn: 0, bytesOut: 0, dropped: 0 };
-  private readonly internals: ClientInternals;
-  private readonly maxPendingBytes: number;
-  private readonly maxPendingRequests: number;
+  readonly maxSplitBytes: number;
+  private readonly outbox: Outbox;
   private readonly requests = new PendingRequests((subject, callback) => this.guard(subject, callback));
   private readonly subscriptions: LastingSubscriptions;
+  private readonly permissions: PermissionWatch;
+  private readonly move: ServerMove;
+  /** Reply subjects are `<inbox><request kind>.<token>`. */
   private readonly inbox: string;
   private inboxOpen = false;
   private readonly listeners = new Set<(status: BusStatus) => void>();
   private currentStatus: BusStatus = 'connected';
-  private currentMaxPayloadBytes = 0;
+  private graceTimer: ReturnType<typeof setTimeout> | undefined;
   private errorsSoFar = 0;
   private closing: Promise<void> | undefined;
-  /** One object for all publishes: the client library reads it before it returns and keeps nothing of it. */
-  private readonly publishOptions: ClientPublishOptions = { reply: '' };
 
-  /** Called by `connectNats`. `connection` is public so that other code, such as Nest's transport, can share it. */
+  /** Called by `connectNats`. `client` holds the options with which `connection` was opened. */
   constructor(
-    readonly connection: NatsConnection,
+    connection: NatsConnection,
     private readonly options: NatsOptions,
+    client: NodeConnectionOptions,
   ) {
-    this.internals = clientInternals(connection);
-    this.maxPendingBytes = options.maxPendingBytes ?? NATS_DEFAULTS.maxPendingBytes;
-    this.maxPendingRequests = options.maxPendingRequests ?? NATS_DEFAULTS.maxPendingRequests;
-    this.subscriptions = new LastingSubscriptions(connection, options.refusedWaitMs ?? NATS_DEFAULTS.refusedWaitMs);
+    const refusedWaitMs = options.refusedWaitMs ?? NATS_DEFAULTS.refusedWaitMs;
+    this.maxSplitBytes = options.maxSplitBytes ?? 0;
     this.inbox = `${options.inboxPrefix ?? NATS_DEFAULTS.inboxPrefix}.${nuid.next()}.`;
-    this.readServerLimits();
-    watchStatus(connection, {
-      onStatus: (status) => this.changeStatus(status),
-      onError: (kind, error) => {
-        this.subscriptions.onError(error);
-        this.report(kind, error);
-      },
+    this.outbox = new Outbox(connection, {
+      traffic: this.traffic,
+      maxPendingBytes: options.maxPendingBytes ?? NATS_DEFAULTS.maxPendingBytes,
+      maxSplitBytes: this.maxSplitBytes,
+      refusalWhileDisconnected: () => this.refusalWhileDisconnected(),
+      report: (kind, error, subject) => this.report(kind, error, subject),
     });
+    this.subscriptions = new LastingSubscriptions(connection, refusedWaitMs);
+    this.permissions = new PermissionWatch(options.neededSubjects, refusedWaitMs, (subject) => {
+      this.outbox.send(subject, NO_BYTES, undefined, { [PROBE_HEADER]: '1' });
+    });
+    this.move = new ServerMove({
+      client,
+      outbox: this.outbox,
+      subscriptions: this.subscriptions,
+      markerSubject: `${this.inbox}${MARKER_KIND}.0`,
+      onOpened: (next) => this.watch(next),
+      onSwitched: () => this.onMoved(),
+    });
+    this.watch(connection);
+    this.permissions.probeAll();
+  }
+
+  /** The current connection. The bus replaces it when its server announces a shutdown. */
+  get connection(): NatsConnection {
+    return this.outbox.connection;
   }
 
   get status(): BusStatus {
@@ -74,17 +93,28 @@ export class NatsBus implements Bus {
 
   /** The limit announced by the current server, or by the last server while disconnected. */
   get maxPayloadBytes(): number {
-    return this.currentMaxPayloadBytes;
+    return this.outbox.maxPayloadBytes;
   }
 
-  /** The client library copies pending payloads into one buffer before it writes them to the socket. */
   get isDrained(): boolean {
-    return this.internals.outbound.size() === 0;
+    return this.outbox.isDrained;
   }
 
   /** Bytes published and not yet taken by the operating system. */
   get pendingBytes(): number {
-    return pendingBytes(this.internals);
+    return this.outbox.pendingBytes;
+  }
+
+  /** Describes a server setting that keeps this bus from working, if there is one. */
+  get fault(): string | undefined {
+    const { minPayloadBytes = 0 } = this.options;
+    if (this.maxPayloadBytes < minPayloadBytes) {
+      const server = this.connection.getServer();
+      return `NATS at ${server} has a max_payload of ${this.maxPayloadBytes} bytes; at least ${minPayloadBytes} are required`;
+    }
+    const [first, ...others] = this.permissions.missing;
+    if (first === undefined) return undefined;
+    return `NATS denies permission to ${first}${others.length > 0 ? ` (and ${others.length} more)` : ''}`;
   }
 
   /** The number of errors reported through `onError`, for metrics. */
@@ -93,7 +123,7 @@ export class NatsBus implements Bus {
   }
 
   publish(subject: string, payload: Uint8Array, options?: PublishOptions): boolean {
-    return this.send(subject, payload, options?.replyTo, options?.headers) === undefined;
+    return this.outbox.send(subject, payload, options?.replyTo, options?.headers) === undefined;
   }
 
   /** Throws on a malformed subject, and after close. */
@@ -101,10 +131,10 @@ export class NatsBus implements Bus {
     if (!PATTERN.test(subject)) throw new Error(`invalid subject to subscribe to: '${subject}'`);
     if (this.closing !== undefined || this.currentStatus === 'closed') throw new Error('the bus is closed');
     const exactSubject = WILDCARD.test(subject) ? undefined : subject;
+    const joiner = new FragmentJoiner(this.maxSplitBytes);
     return this.subscriptions.add(subject, options?.queue, (received) => {
-      const message = new NatsMessage(received, exactSubject);
-      this.traffic.messagesIn++;
-      this.traffic.bytesIn += message.payload.length;
+      const message = this.admit(received, exactSubject, joiner);
+      if (message === undefined) return;
       try {
         handler(message);
       } catch (thrown) {
@@ -121,9 +151,10 @@ export class NatsBus implements Bus {
     onOutcome: (outcome: RequestOutcome) => void,
     headers?: BusHeaders,
   ): void {
-    const refusal = this.requests.size >= this.maxPendingRequests ? 'disconnected' : this.openInbox();
-    const token = this.requests.nextToken();
-    const reason = refusal ?? this.send(subject, payload, this.inbox + token, headers);
+    const { maxPendingRequests = NATS_DEFAULTS.maxPendingRequests, requestKindOf } = this.options;
+    const refusal = this.requests.size >= maxPendingRequests ? 'disconnected' : this.openInbox();
+    const token = `${requestKindOf?.(subject) ?? 'any'}.${this.requests.nextToken()}`;
+    const reason = refusal ?? this.outbox.send(subject, payload, this.inbox + token, headers);
     if (reason === undefined) this.requests.add(token, subject, deadlineMs, onOutcome);
     else queueMicrotask(() => this.guard(subject, () => onOutcome({ ok: false, reason })));
   }
@@ -147,11 +178,22 @@ export class NatsBus implements Bus {
     return this.closing;
   }
 
+  /** Runs a callback and reports what it throws. */
+  guard(subject: string, callback: () => void): void {
+    try {
+      callback();
+    } catch (error) {
+      this.report('handler', error, subject);
+    }
+  }
+
   private async drainAndClose(): Promise<void> {
     this.requests.failAll('closed');
+    await this.move.stop();
     this.subscriptions.close();
     try {
-      if (this.internals.connected) await this.drain(this.options.closeTimeoutMs ?? NATS_DEFAULTS.closeTimeoutMs);
+      const limitMs = this.options.closeTimeoutMs ?? NATS_DEFAULTS.closeTimeoutMs;
+      if (this.outbox.isConnected) await within(this.connection.drain(), limitMs);
     } catch (error) {
       this.report('close', error);
     }
@@ -159,104 +201,99 @@ export class NatsBus implements Bus {
     this.changeStatus('closed');
   }
 
-  private async drain(limitMs: number): Promise<void> {
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const limit = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error(`not drained after ${limitMs} ms`)), limitMs);
-    });
-    try {
-      await Promise.race([this.connection.drain(), limit]);
-    } finally {
-      clearTimeout(timer);
-    }
-  }
-
-  /** Publishes; answers why not otherwise. */
-  private send(
-    subject: string,
-    payload: Uint8Array,
-    replyTo: string | undefined,
-    headers: BusHeaders | undefined,
-  ): BusErrorReason | undefined {
-    const reason = this.refusalOf(payload) ?? this.hand(subject, payload, replyTo, headers);
-    if (reason !== undefined) {
-      this.traffic.dropped++;
-      return reason;
-    }
-    this.traffic.messagesOut++;
-    this.traffic.bytesOut += payload.length;
-    return undefined;
-  }
-
-  private refusalOf(payload: Uint8Array): BusErrorReason | undefined {
-    if (!this.internals.connected) return this.currentStatus === 'closed' ? 'closed' : 'disconnected';
-    if (payload.length > this.currentMaxPayloadBytes) return 'payload-too-large';
-    if (pendingBytes(this.internals) + payload.length > this.maxPendingBytes) return 'disconnected';
-    return undefined;
-  }
-
-  private hand(
-    subject: string,
-    payload: Uint8Array,
-    replyTo: string | undefined,
-    headers: BusHeaders | undefined,
-  ): BusErrorReason | undefined {
-    try {
-      if (headers === undefined) {
-        this.publishOptions.reply = replyTo ?? '';
-        this.connection.publish(subject, payload, this.publishOptions);
-      } else {
-        this.connection.publish(subject, payload, { reply: replyTo ?? '', headers: encodeHeaders(headers) });
-      }
+  /** Returns the message for the handler. Returns undefined for a probe, a leading fragment or a rejected message. */
+  private admit(received: Msg, exactSubject: string | undefined, joiner: FragmentJoiner): BusMessage | undefined {
+    const message = new NatsMessage(received, exactSubject);
+    const { headers, replyTo } = message;
+    this.traffic.messagesIn++;
+    this.traffic.bytesIn += message.payload.length;
+    if (replyTo !== undefined && this.options.isReplyAllowed?.(message.subject, replyTo) === false) {
+      this.report('reply-subject', new Error(`dropped a message with the reply subject ${replyTo}`), message.subject);
       return undefined;
-    } catch (error) {
-      return this.reasonOf(error, subject);
     }
+    if (headers === undefined) return message;
+    if (FRAGMENT_HEADER in headers) return joiner.accept(message, headers[FRAGMENT_HEADER]);
+    return PROBE_HEADER in headers ? undefined : message;
   }
 
-  private reasonOf(error: unknown, subject: string): BusErrorReason {
-    if (error instanceof errors.ClosedConnectionError || error instanceof errors.DrainingConnectionError) {
-      return 'closed';
-    }
-    // The only other limit that the client library checks: payload and headers together.
-    if (error instanceof Error && error.message.includes('max_payload')) return 'payload-too-large';
-    this.report('publish', error, subject);
-    return 'no-responders';
-  }
-
-  /** Subscribes for answers at the first request. */
+  /** Subscribes to replies at the first request. */
   private openInbox(): BusErrorReason | undefined {
     if (this.closing !== undefined || this.currentStatus === 'closed') return 'closed';
     if (this.inboxOpen) return undefined;
     const prefixLength = this.inbox.length;
-    this.subscribe(`${this.inbox}*`, (message) => {
+    this.subscribe(`${this.inbox}*.*`, (message) => {
       this.requests.onReply(message.subject.slice(prefixLength), message);
     });
     this.inboxOpen = true;
     return undefined;
   }
 
+  private watch(connection: NatsConnection): void {
+    watchStatus(connection, {
+      onStatus: (status, server) => {
+        if (status !== 'connected') this.move.onDisconnect(connection);
+        if (connection !== this.connection) return;
+        if (status === 'closed') return this.changeStatus(status);
+        this.options.onServerEvent?.({ kind: status === 'connected' ? 'reconnected' : 'lost', server });
+        if (status === 'connected') this.onReconnect();
+        else this.onDisconnect();
+      },
+      onLameDuck: (server) => {
+        this.options.onServerEvent?.({ kind: 'lame-duck', server });
+        this.move.onLameDuck(connection).catch((error: unknown) => this.report('server', error));
+      },
+      onError: (kind, error) => {
+        this.subscriptions.onError(error);
+        this.permissions.onError(error);
+        this.report(kind, error, error instanceof errors.PermissionViolationError ? error.subject : undefined);
+      },
+    });
+  }
+
+  /** The grace period applies only if there is another server to reconnect to. */
+  private get graceMs(): number {
+    const isClustered = !this.connection.isClosed() && this.connection.getServers().length > 1;
+    return isClustered ? (this.options.reconnectGraceMs ?? 0) : 0;
+  }
+
+  private refusalWhileDisconnected(): BusErrorReason | undefined {
+    if (this.currentStatus !== 'connected') return this.currentStatus;
+    return this.graceMs > 0 ? undefined : 'disconnected';
+  }
+
+  private onDisconnect(): void {
+    if (this.graceMs === 0) this.changeStatus('disconnected');
+    else this.graceTimer ??= setTimeout(() => this.changeStatus('disconnected'), this.graceMs);
+  }
+
+  private onReconnect(): void {
+    this.outbox.resume();
+    this.permissions.probeAll();
+    this.changeStatus('connected');
+  }
+
+  /** Either connection may have been lost during the move. */
+  private onMoved(): void {
+    if (this.connection.isClosed()) return this.changeStatus('closed');
+    if (!this.outbox.isConnected) return this.onDisconnect();
+    this.options.onServerEvent?.({ kind: 'moved', server: this.connection.getServer() });
+    if (this.graceTimer !== undefined || this.currentStatus !== 'connected') this.onReconnect();
+    else this.permissions.probeAll();
+  }
+
+  /** Listeners hear `connected` after every reconnect, also after one within the grace period. */
   private changeStatus(status: BusStatus): void {
-    if (status === this.currentStatus || this.currentStatus === 'closed') return;
+    clearTimeout(this.graceTimer);
+    this.graceTimer = undefined;
+    if (this.currentStatus === 'closed' || (status === 'disconnected' && status === this.currentStatus)) return;
     this.currentStatus = status;
-    if (status === 'connected') this.readServerLimits();
+    if (status !== 'connected') this.outbox.discard();
     if (status === 'closed') {
       this.requests.failAll('closed');
       this.subscriptions.close();
+      this.permissions.stop();
     }
     for (const listener of this.listeners) this.guard('', () => listener(status));
-  }
-
-  private readServerLimits(): void {
-    this.currentMaxPayloadBytes = this.connection.info?.max_payload ?? this.currentMaxPayloadBytes;
-  }
-
-  private guard(subject: string, callback: () => void): void {
-    try {
-      callback();
-    } catch (error) {
-      this.report('handler', error, subject);
-    }
   }
 
   private report(kind: NatsErrorKind, error: unknown, subject?: string): void {

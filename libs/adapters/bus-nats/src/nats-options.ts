@@ -38,6 +38,10 @@ export type NatsErrorKind =
   | 'server'
   /** A message that could not be sent because of its subject or headers. */
   | 'publish'
+  /** A message that could not be sent because of its size. */
+  | 'too-large'
+  /** A received message that was dropped because of its reply subject. */
+  | 'reply-subject'
   /** A handler or callback threw. */
   | 'handler'
   /** The first attempt to connect failed; further ones follow and are not reported. */
@@ -51,6 +55,22 @@ export interface NatsBusError {
   readonly error: unknown;
   /** The affected subject, if known. */
   readonly subject?: string;
+}
+
+/** A change of the server that a connection uses. */
+export interface NatsServerEvent {
+  /** `lame-duck`: the server has announced its shutdown. `moved`: the bus has left such a server for this one. */
+  readonly kind: 'lost' | 'reconnected' | 'lame-duck' | 'moved';
+  readonly server: string;
+}
+
+/** The subjects that a process must be allowed to publish to. */
+export interface NeededSubjects {
+  /** Subjects without subscribers, which are probed on every connect. */
+  readonly probed: readonly string[];
+  includes(subject: string): boolean;
+  /** Whether an empty message to the subject is harmless, so that a denied permission can be checked again. */
+  mayProbe(subject: string): boolean;
 }
 
 export interface NatsOptions {
@@ -86,6 +106,21 @@ export interface NatsOptions {
   readonly maxPendingRequests?: number;
   /** The prefix of reply subjects. NATS permissions may require a separate prefix per user. */
   readonly inboxPrefix?: string;
+  /** Returns a subject token that becomes part of a request's reply subject, so that permissions can refer to it. */
+  readonly requestKindOf?: (subject: string) => string;
+  /** A received message is dropped if this returns false. */
+  readonly isReplyAllowed?: (subject: string, replyTo: string) => boolean;
+  readonly neededSubjects?: NeededSubjects;
+  /** The first connection fails if the server's `max_payload` is lower. */
+  readonly minPayloadBytes?: number;
+  /** Messages without headers are sent in fragments if they exceed `max_payload`, up to this size. */
+  readonly maxSplitBytes?: number;
+  /**
+   * How long the bus holds outgoing messages and still counts as connected after it loses one of several servers. The
+   * messages are dropped if it has not reconnected by then.
+   */
+  readonly reconnectGraceMs?: number;
+  readonly onServerEvent?: (event: NatsServerEvent) => void;
   readonly onError?: (error: NatsBusError) => void;
 }
 

@@ -6,7 +6,7 @@ interface PendingRequest {
   readonly timer: ReturnType<typeof setTimeout>;
 }
 
-/** Requests that wait for their answer, by the last token of the reply subject. */
+/** Requests that wait for their answer, by the end of the reply subject. */
 export class PendingRequests {
   private readonly byToken = new Map<string, PendingRequest>();
   private started = 0;

@@ -3,24 +3,29 @@ import type { BusStatus } from '#libs/foundation/ports';
 import type { NatsErrorKind } from './nats-options.js';
 
 export interface StatusListener {
-  onStatus(status: BusStatus): void;
+  onStatus(status: BusStatus, server: string): void;
+  /** The server has announced that it will shut down. */
+  onLameDuck(server: string): void;
   onError(kind: NatsErrorKind, error: unknown): void;
 }
 
 /** Follows the connection until it is closed, and says what it does in the port's words. */
 export function watchStatus(connection: NatsConnection, listener: StatusListener): void {
   void follow(connection, listener);
-  void connection.closed().then(() => listener.onStatus('closed'));
+  void connection.closed().then(() => listener.onStatus('closed', ''));
 }
 
 async function follow(connection: NatsConnection, listener: StatusListener): Promise<void> {
   for await (const status of connection.status()) {
     switch (status.type) {
       case 'disconnect':
-        listener.onStatus('disconnected');
+        listener.onStatus('disconnected', status.server);
         break;
       case 'reconnect':
-        listener.onStatus('connected');
+        listener.onStatus('connected', status.server);
+        break;
+      case 'ldm':
+        listener.onLameDuck(status.server);
         break;
       case 'staleConnection':
         listener.onError('stale-connection', new Error('the server does not answer pings'));

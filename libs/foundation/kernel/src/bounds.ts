@@ -32,6 +32,8 @@ export const BOUNDS = {
   maxInlineBytes: 64 * KIB,
   /** Maximum size of a bus message. The NATS default max_payload is 1 MiB, and headers count towards it. */
   maxFrameBytes: 960 * KIB,
+  /** The lowest NATS max_payload with which a service starts. A keyspace notification with the longest key must fit. */
+  minPayloadBytes: 128 * KIB,
   /** A batch of operations or replies is sent early when it reaches this size. */
   flushFrameBytes: 256 * KIB,
   /** Payload size of one PART frame. */
@@ -96,6 +98,7 @@ export const BOUNDS = {
   maxReconnectBufferBytes: 8 * MIB,
 } as const;
 
+assert(BOUNDS.maxChannelBytes < BOUNDS.minPayloadBytes, 'a keyspace notification must fit any bus message');
 assert(BOUNDS.partBytes < BOUNDS.maxFrameBytes, 'a part must fit a frame');
 assert(BOUNDS.flushFrameBytes < BOUNDS.maxFrameBytes, 'a batch is flushed before it exceeds a frame');
 assert(BOUNDS.maxFrameBytes < BOUNDS.linkCreditBytes, 'a link must be able to send one frame');

@@ -40,8 +40,13 @@ export type BusStatus = 'connected' | 'disconnected' | 'closed';
 
 export interface Bus {
   readonly status: BusStatus;
-  /** The largest payload that `publish` accepts, in bytes. */
+  /** The largest payload that travels as one message, in bytes. Senders that can choose a size stay within it. */
   readonly maxPayloadBytes: number;
+  /**
+   * If set, the bus also accepts larger payloads without headers, up to this size. It splits them, and only another
+   * HyperCache process can join them.
+   */
+  readonly maxSplitBytes?: number | undefined;
   /**
    * Whether the bus and all handlers in this process have finished reading every published payload, so that the memory
    * can be reused. A bus that cannot determine this reports false.
@@ -61,7 +66,10 @@ export interface Bus {
     onOutcome: (outcome: RequestOutcome) => void,
     headers?: BusHeaders,
   ): void;
-  /** Registers a listener for status changes. Returns a function that removes it. */
+  /**
+   * Registers a listener for status changes. Returns a function that removes it. `connected` follows every reconnect,
+   * even one so quick that `disconnected` was not reported, and means that messages may have been lost.
+   */
   onStatus(listener: (status: BusStatus) => void): () => void;
   /** Cumulative message and byte counts, for metrics. */
   readonly traffic: BusTraffic;
@@ -74,4 +82,9 @@ export interface BusTraffic {
   bytesOut: number;
   /** Messages that publish refused or that the client library dropped for a slow consumer. */
   dropped: number;
+}
+
+/** Returns the largest payload that the bus delivers to another HyperCache process, whole or split. */
+export function largestMessageBytes({ maxPayloadBytes, maxSplitBytes = 0 }: Bus): number {
+  return Math.max(maxPayloadBytes, maxSplitBytes);
 }

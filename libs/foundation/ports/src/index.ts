@@ -13,6 +13,7 @@ export type {
   RequestOutcome,
   SubscribeOptions,
 } from './bus.js';
+export { largestMessageBytes } from './bus.js';
 export type { ClientSocket, ClientSocketHandler } from './client-socket.js';
 export {
   DiskError,
@@ -37,6 +38,7 @@ export type {
 export type { ProcessUsage } from './process-usage.js';
 export type { Rng } from './rng.js';
 export type { SettingChange, SettingFault, SettingView } from './settings.js';
+export type { StreamFault, StreamLimits, StreamOutcome, Streams, StreamTail } from './streams.js';
 export {
   SPANS,
   type Span,

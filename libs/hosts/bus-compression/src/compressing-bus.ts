@@ -62,6 +62,10 @@ export class CompressingBus implements Bus {
     return this.bus.maxPayloadBytes;
   }
 
+  get maxSplitBytes(): number | undefined {
+    return this.bus.maxSplitBytes;
+  }
+
   get isDrained(): boolean {
     return this.bus.isDrained;
   }

@@ -36,6 +36,7 @@ import {
   subjectsOf,
 } from '#libs/protocol/wire';
 import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from './index.js';
+import { FakeJetStream } from './subscribers/change-feed/fake-jetstream.support.spec.js';
 
 export const SUBJECTS = subjectsOf('t');
 export const MIB = 1024 * 1024;
@@ -73,6 +74,10 @@ export interface TestOperation {
 export class StorageBench {
   readonly network: ManualNetwork;
   readonly logger = new CollectingLogger();
+  readonly jetStream = new FakeJetStream(
+    () => this.time.wallMs(),
+    (action) => void this.time.after(0, action),
+  );
   readonly telemetry = new CollectingTelemetry();
   readonly hosts = new Map<string, StorageHost>();
   readonly buses = new Map<string, ManualBus>();
@@ -131,6 +136,7 @@ export class StorageBench {
     const ports = {
       control,
       data,
+      streams: this.jetStream.through(data),
       clock: time,
       timers,
       rng,

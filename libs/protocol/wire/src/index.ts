@@ -55,7 +55,8 @@ export {
   REPLY_HEADER_BYTES,
   REPLY_STATUS,
 } from './replies-frame.js';
-export { frameWayOf, isSubjectToken, subjectsOf, type FrameWay, type Subjects } from './subjects.js';
+export { ReplySubjects } from './reply-subjects.js';
+export { frameWayOf, isSubjectToken, subjectPrefixOf, subjectsOf, type FrameWay, type Subjects } from './subjects.js';
 export { bytesOf, type Frame, ownBytes, SplitFrame } from './split-frame.js';
 export {
   beginMoveFrame,

@@ -89,11 +89,16 @@ export function storeToken(store: string): string {
   return store.replaceAll('.', '%2E');
 }
 
-export function subjectsOf(cluster: string): Subjects {
+/** Returns the tokens that all subjects of a cluster start with. */
+export function subjectPrefixOf(cluster: string): string {
   if (!isSubjectToken(cluster)) {
     throw new RangeError(`cluster name "${cluster}": use 1 to 64 letters, digits, "-" and "_"`);
   }
-  const prefix = `hc.${cluster}.v1`;
+  return `hc.${cluster}.v1`;
+}
+
+export function subjectsOf(cluster: string): Subjects {
+  const prefix = subjectPrefixOf(cluster);
   return {
     heartbeat: `${prefix}.ctl.heartbeat`,
     table: `${prefix}.ctl.table`,

@@ -1,17 +1,24 @@
 /** The two bus connections of a service, over NATS or in-process. Each adapter is loaded only when it is used. */
-import type { HyperCacheConfig } from '#libs/server/config';
+import type { HyperCacheConfig, Role } from '#libs/server/config';
 import { BOUNDS } from '#libs/foundation/kernel';
-import type { Bus, Logger, Timers } from '#libs/foundation/ports';
+import type { Bus, Logger, Streams, Timers } from '#libs/foundation/ports';
+import { NatsLog } from './nats-log.js';
+import { protocolOptions } from './nats-protocol.js';
 
 export interface Buses {
   readonly control: Bus;
   readonly data: Bus;
+  /** JetStream, over the data connection. */
+  readonly streams?: Streams;
+  /** Describes a setting of the bus, such as a missing permission, that keeps the service from working. */
+  fault?(): string | undefined;
   /** Sends pending messages and closes both connections. */
   close(): Promise<void>;
 }
 
 export interface BusNeeds {
   readonly config: HyperCacheConfig;
+  readonly role: Role;
   readonly nodeId: string;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -22,22 +29,28 @@ export interface BusNeeds {
 export type ConnectBuses = (needs: BusNeeds) => Promise<Buses>;
 
 /** Connects to NATS. Rejects with a NatsConnectError whose message names the servers. */
-export const natsBuses: ConnectBuses = async ({ config: { nats }, nodeId, logger, signal }) => {
-  const [{ NatsConnections }, { natsOptions }] = await Promise.all([
+export const natsBuses: ConnectBuses = async ({ config: { nats, cluster }, role, nodeId, logger, signal }) => {
+  const [{ NatsConnections, NatsStreams }, { natsOptions }] = await Promise.all([
     import('#libs/adapters/bus-nats'),
     import('./nats-settings.js'),
   ]);
-  return NatsConnections.open({
+  const log = new NatsLog(logger);
+  const connections = await NatsConnections.open({
     ...natsOptions(nats),
+    ...protocolOptions(cluster.name, role),
     name: nodeId,
     signal,
-    onError: ({ kind, error, subject }) => {
-      logger.log('WARN', 'EVENT_BUS', `NATS: ${kind}`, {
-        error,
-        ...(subject !== undefined && { details: { subject } }),
-      });
-    },
+    onError: (error) => log.onError(error),
+    onServerEvent: (event) => log.onServerEvent(event),
   });
+  const { control, data } = connections;
+  return {
+    control,
+    data,
+    streams: new NatsStreams(data),
+    fault: () => control.fault ?? data.fault,
+    close: () => connections.close(),
+  };
 };
 
 export const inProcessBuses: ConnectBuses = async ({ timers, logger }) => {

@@ -11,6 +11,7 @@ import type {
   OrderedStores,
   ProcessUsage,
   Rng,
+  Streams,
   Telemetry,
   Timers,
 } from '#libs/foundation/ports';
@@ -34,6 +35,8 @@ export interface ServiceContext {
   readonly tls: Readonly<Record<TlsProtocol, ListenerTls | undefined>>;
   readonly control: Bus;
   readonly data: Bus;
+  /** JetStream. Absent if the bus is not NATS. */
+  readonly streams?: Streams;
   /** The data bus, if it supports compressed frames. It must be notified of each cluster table. */
   readonly compression: CompressingBus | undefined;
   readonly disk: Disk;

@@ -78,7 +78,7 @@ export async function startService(
   const settings = new RuntimeConfig(config);
   const timers = new SystemTimers();
   const telemetry = await startTelemetry(definition.role, config, nodeId);
-  const buses = await definition.connectBuses({ config, nodeId, timers, logger, signal });
+  const buses = await definition.connectBuses({ config, role: definition.role, nodeId, timers, logger, signal });
   const compression = compressingBus(definition.role, buses.data, settings, logger);
   const ordered = config.persistence.enabled ? new LevelOrderedStores(config.persistence.dataDir) : undefined;
   const context: ServiceContext = {
@@ -93,6 +93,7 @@ export async function startService(
     control: buses.control,
     data: compression ?? buses.data,
     compression,
+    ...(buses.streams !== undefined && { streams: buses.streams }),
     disk: new FilesDisk(config.persistence.dataDir),
     ...(ordered !== undefined && { ordered }),
     clock: new SystemClock(),
@@ -144,6 +145,7 @@ function registerLastSteps(
 ): void {
   health.addCheck(() => (control.status === 'connected' ? undefined : `the control connection is ${control.status}`));
   health.addCheck(() => (data.status === 'connected' ? undefined : `the data connection is ${data.status}`));
+  health.addCheck(() => buses.fault?.());
   lifecycle.onStop('flush', 'tracing', () => telemetry.shutdown());
   lifecycle.onStop('disconnect', 'bus', () => buses.close());
 }

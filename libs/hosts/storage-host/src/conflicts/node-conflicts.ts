@@ -5,7 +5,7 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { Position } from '#libs/durability/ownership';
-import type { BusSubscription } from '#libs/foundation/ports';
+import { largestMessageBytes, type BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { DivergenceResolver, NodeReplication } from '../replication/node-replication.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -70,7 +70,8 @@ export class NodeConflicts implements DivergenceResolver {
     const { ports, options, subjects, stores, replication } = this.parts;
     const { records } = replication;
     const { data } = ports;
-    const sender = new SuffixSender({ positions: stores.positions, maxPayloadBytes: data.maxPayloadBytes, records });
+    const maxPayloadBytes = largestMessageBytes(data);
+    const sender = new SuffixSender({ positions: stores.positions, maxPayloadBytes, records });
     return data.subscribe(subjects.suffixOf(options.nodeId), ({ payload, replyTo }) => {
       if (replyTo === undefined) return;
       replication.handleMessage(() => sender.answer(payload, (frame) => data.publish(replyTo, frame)));

@@ -1,3 +1,4 @@
+import type { StreamLimits } from '#libs/foundation/ports';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import { REPLICATION_BOUNDS } from '#libs/durability/replication';
 import { PRESSURE_LEVELS, type PressureLevels } from './pressure-levels.js';
@@ -66,13 +67,6 @@ export interface ChangeOptions {
   readonly publish: boolean;
   /** If set, changes are published to a JetStream stream with these limits. */
   readonly stream: StreamLimits | undefined;
-}
-
-/** Retention limits and replication factor of the JetStream stream. */
-export interface StreamLimits {
-  readonly maxBytes: number;
-  readonly maxAgeMs: number;
-  readonly replicas: number;
 }
 
 /** The settings of the WAL and its checkpoints. */

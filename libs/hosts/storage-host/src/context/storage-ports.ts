@@ -6,6 +6,7 @@ import type {
   OrderedStores,
   ProcessUsage,
   Rng,
+  Streams,
   Telemetry,
   Timers,
 } from '#libs/foundation/ports';
@@ -14,6 +15,8 @@ import type {
 export interface StoragePorts {
   readonly control: Bus;
   readonly data: Bus;
+  /** JetStream. Absent if the bus is not NATS. */
+  readonly streams?: Streams;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly rng: Rng;

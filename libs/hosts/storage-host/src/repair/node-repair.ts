@@ -4,7 +4,7 @@
  * a fault: of memory, of a disk, of this program. Other nodes' passes are answered here as well.
  */
 import { DecodeError } from '#libs/foundation/kernel';
-import type { BusMessage, BusSubscription, TimerHandle } from '#libs/foundation/ports';
+import { largestMessageBytes, type BusMessage, type BusSubscription, type TimerHandle } from '#libs/foundation/ports';
 import {
   addFigures,
   decodeRepairAsked,
@@ -81,7 +81,7 @@ export class NodeRepair {
 
   constructor(private readonly parts: NodeRepairParts) {
     const { ports, stores, options, hybridClock } = parts;
-    this.own = new LocalReplicas(stores, ports.data.maxPayloadBytes - ENVELOPE_BYTES);
+    this.own = new LocalReplicas(stores, largestMessageBytes(ports.data) - ENVELOPE_BYTES);
     this.healer = new EntryHealer(stores, () => hybridClock.wallMs);
     this.nextAtMs = ports.clock.monotonicMs() + options.intervalMs;
     this.nextUsedAtMs = ports.clock.monotonicMs() + USED_EVERY_MS;

@@ -3,7 +3,6 @@ import { NODES, ReplicatedBench } from '../../replication/replicated-bench.suppo
 import { type ChangesAnswer, decodeChangesAnswer, encodeChangesAsked, FIRST_ID } from '#libs/data/change-feed';
 import { utf8Text } from '#libs/foundation/kernel';
 import { MIB, SUBJECTS } from '../../storage-bench.support.spec.js';
-import { FakeJetStream } from './fake-jetstream.support.spec.js';
 import { FeedFollower } from './feed-follower.support.spec.js';
 
 const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
@@ -22,7 +21,7 @@ const keysFrom = (first: number, count: number): string[] => Array.from({ length
 function published() {
   const stream = { maxBytes: 0, maxAgeMs: 0, replicas: 1 };
   const rig = new ReplicatedBench({ changes: { publish: true, stream } }, { changes: 'keys' });
-  const jetStream = new FakeJetStream(rig.bench);
+  const { jetStream } = rig.bench;
   rig.lead('s2');
   write(rig, 's2', keysFrom(0, 8));
   rig.wait(1_000);
@@ -216,7 +215,7 @@ describe('the changes of a store with copies', () => {
     const stream = { maxBytes: 0, maxAgeMs: 0, replicas: 1 };
     const rig = new ReplicatedBench({ changes: { publish: true, stream } }, { changes: 'keys' });
     const { bench } = rig;
-    const jetStream = new FakeJetStream(bench);
+    const { jetStream } = bench;
     rig.lead('s2');
     write(rig, 's2', keysFrom(0, 8));
     rig.wait(1_000);

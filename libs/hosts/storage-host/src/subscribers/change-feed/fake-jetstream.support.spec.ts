@@ -1,84 +1,97 @@
-/** JetStream as far as publishers of changes see it, on the bus of a bench: it keeps what comes in the order that is demanded. */
-import { utf8Bytes, utf8Text } from '#libs/foundation/kernel';
-import type { BusMessage } from '#libs/foundation/ports';
-import { SUBJECTS, type StorageBench } from '../../storage-bench.support.spec.js';
-
-/** Of no message. */
-const NEVER = '0001-01-01T00:00:00Z';
-const API = '$JS.API.STREAM';
-const NO_MESSAGE = { error: { code: 404, err_code: 10_037 } };
-const NO_STREAM = { error: { code: 404, err_code: 10_059 } };
-const WRONG_SEQUENCE = { error: { code: 400, err_code: 10_071 } };
+/** One in-memory stream for specs in simulated time. streams-contract.int.spec.ts holds it to the real server's replies. */
+import { utf8Text } from '#libs/foundation/kernel';
+import type { Bus, StreamFault, StreamLimits, StreamOutcome, Streams, StreamTail } from '#libs/foundation/ports';
 
 interface KeptMessage {
   readonly subject: string;
-  readonly text: string;
+  readonly payload: Uint8Array;
   readonly sequence: number;
-  readonly ts: string;
+  readonly storedMs: number;
 }
 
-export class FakeJetStream {
+const failure = (fault: StreamFault) => ({ ok: false, fault, reason: fault }) as const;
+
+export class FakeJetStream implements Streams {
   private messages: KeptMessage[] = [];
   private lastSequence = 0;
-  private lastTs = NEVER;
-  private hasStream = true;
-  /** Nobody gets an answer. */
+  private lastStoredMs = 0;
+  private hasStream = false;
+  /** While true, every call fails without an effect. */
   isAway = false;
-  private readonly bus = this.bench.network.bus();
+  /** The fates of the next calls: `unheard` takes effect but reports a failure, and `lost` has no effect. */
+  fates: ('kept' | 'unheard' | 'lost')[] = [];
 
-  constructor(private readonly bench: StorageBench) {
-    const answer = (subject: string, reply: (message: BusMessage) => object): void =>
-      void this.bus.subscribe(subject, (message) => {
-        if (message.replyTo === undefined || this.isAway) return;
-        this.bus.publish(message.replyTo, utf8Bytes(JSON.stringify(reply(message))));
-      });
-    answer(`${API}.CREATE.*`, () => {
-      this.hasStream = true;
-      return {};
-    });
-    answer(`${API}.INFO.*`, () =>
-      this.hasStream ? { created: '2026-01-01T00:00:00Z', state: this.state } : NO_STREAM,
-    );
-    answer(`${API}.MSG.GET.*`, ({ payload }) => this.last(JSON.parse(utf8Text(payload)).last_by_subj));
-    answer(SUBJECTS.allChanges, (message) => this.keep(message));
+  constructor(
+    private readonly wallMs: () => number,
+    private readonly defer: (action: () => void) => void = (action) => action(),
+  ) {}
+
+  get texts(): string[] {
+    return this.messages.map(({ payload }) => utf8Text(payload));
   }
 
-  /** Keys of all changes, by partition in the order in which they came. */
+  /** The keys of all changes, in the order in which they were stored. */
   get keys(): string[] {
-    const lines = this.messages.flatMap(({ text }) => text.trimEnd().split('\n'));
-    return lines.map((line) => JSON.parse(line).key as string);
+    return this.texts.flatMap((text) => text.trimEnd().split('\n')).map((line) => JSON.parse(line).key as string);
   }
 
-  /** As an operator does it. */
+  /** The stream as a node sees it. Its calls fail while its bus is not connected. */
+  through(bus: Bus): Streams {
+    const away = new FakeJetStream(this.wallMs, this.defer);
+    away.isAway = true;
+    const reached = (): Streams => (bus.status === 'connected' ? this : away);
+    return {
+      open: (...all) => reached().open(...all),
+      last: (...all) => reached().last(...all),
+      append: (...all) => reached().append(...all),
+    };
+  }
+
   removeStream(): void {
     this.hasStream = false;
     this.messages = [];
     this.lastSequence = 0;
-    this.lastTs = NEVER;
   }
 
-  /** Removes the oldest messages, as for others that need their space. */
+  /** Removes the oldest messages, as a retention limit or a purge does. */
   discard(count: number): void {
     this.messages.splice(0, count);
   }
 
-  private get state(): object {
-    const { messages, lastSequence, lastTs } = this;
-    const [first = { sequence: lastSequence + 1, ts: NEVER }] = messages;
-    return { messages: messages.length, first_seq: first.sequence, first_ts: first.ts, last_ts: lastTs };
+  open(_stream: string, _subjects: string, _limits: StreamLimits, done: (outcome: StreamOutcome<void>) => void): void {
+    this.call(done, () => {
+      this.hasStream = true;
+      return { ok: true, value: undefined };
+    });
   }
 
-  private last(subject: string): object {
-    const found = this.messages.findLast((message) => message.subject === subject);
-    return found === undefined ? NO_MESSAGE : { message: { subject, seq: found.sequence, data: btoa(found.text) } };
+  last(_stream: string, subject: string, done: (outcome: StreamOutcome<StreamTail>) => void): void {
+    this.call(done, () => {
+      if (!this.hasStream) return failure('no-stream');
+      const { sequence = 0, payload = new Uint8Array(0) } = this.lastOf(subject) ?? {};
+      const hasDiscarded = sequence === 0 && this.messages.length < this.lastSequence;
+      const discardedMs = hasDiscarded ? (this.messages[0]?.storedMs ?? this.lastStoredMs) : undefined;
+      return { ok: true, value: { sequence, payload, discardedMs } };
+    });
   }
 
-  private keep({ subject, payload, headers = {} }: BusMessage): object {
-    if (!this.hasStream) return NO_STREAM;
-    const last = this.messages.findLast((message) => message.subject === subject)?.sequence ?? 0;
-    if (Number(headers['Nats-Expected-Last-Subject-Sequence']) !== last) return WRONG_SEQUENCE;
-    this.lastTs = new Date(this.bench.time.wallMs()).toISOString();
-    this.messages.push({ subject, text: utf8Text(payload), sequence: ++this.lastSequence, ts: this.lastTs });
-    return { stream: 's', seq: this.lastSequence };
+  append(subject: string, payload: Uint8Array, expected: number, done: (outcome: StreamOutcome<number>) => void): void {
+    this.call(done, () => {
+      if (!this.hasStream) return failure('no-stream');
+      if (expected !== (this.lastOf(subject)?.sequence ?? 0)) return failure('conflict');
+      this.lastStoredMs = this.wallMs();
+      this.messages.push({ subject, payload, sequence: ++this.lastSequence, storedMs: this.lastStoredMs });
+      return { ok: true, value: this.lastSequence };
+    });
+  }
+
+  private lastOf(subject: string): KeptMessage | undefined {
+    return this.messages.findLast((message) => message.subject === subject);
+  }
+
+  private call<T>(done: (outcome: StreamOutcome<T>) => void, execute: () => StreamOutcome<T>): void {
+    const fate = this.isAway ? 'lost' : (this.fates.shift() ?? 'kept');
+    const outcome = fate === 'lost' ? undefined : execute();
+    this.defer(() => done(fate === 'kept' && outcome !== undefined ? outcome : failure('unavailable')));
   }
 }

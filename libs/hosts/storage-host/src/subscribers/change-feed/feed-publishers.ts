@@ -1,20 +1,25 @@
 /** Who brings the changes of this node's stores to the bus: at once to whoever listens, or durably to JetStream. */
 import { type ChangeId, type ChangesAnswer, type ChangesAsked, FIRST_ID, idText } from '#libs/data/change-feed';
 import type { RoutingTable, TableStore } from '#libs/control/cluster';
-import type { Bus, BusSubscription, Logger, Timers } from '#libs/foundation/ports';
+import type { Bus, BusSubscription, Clock, Logger, StreamLimits, Streams, Timers } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { Arrival } from '../../persistence/foreign-spans.js';
-import type { StreamLimits } from '../../context/options.js';
-import { JetStreamApi } from './jetstream-api.js';
+import { ChangeStream } from './change-stream.js';
 import type { ChangeSink } from './group-outlet.js';
 import { linesByPartition, PartitionPublisher } from './partition-publisher.js';
 import { PublishedPositions } from './published-positions.js';
 import { StreamPublisher } from './stream-publisher.js';
 
 const REOPEN_MS = 5_000;
+/** The minimum interval between two log lines about a failing stream. */
+const FAULT_LOG_MS = 60_000;
+/** The bytes of a message that are reserved for its headers. */
+const HEADER_BYTES = 256;
 
 export interface FeedPublishersParts {
   readonly data: Bus;
+  readonly streams: Streams;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly subjects: Subjects;
@@ -29,16 +34,19 @@ export interface FeedPublishersParts {
 }
 
 export class FeedPublishers {
-  private readonly api: JetStreamApi;
+  private readonly api: ChangeStream;
   private readonly publishers = new Map<number, StreamPublisher>();
   private readonly positions: PublishedPositions;
   private stores: readonly TableStore[] = [];
   private state: 'closed' | 'opening' | 'open' | 'stopped' = 'closed';
-  private isFaultLogged = false;
+  private faultLoggedAtMs = -Infinity;
 
   constructor(private readonly parts: FeedPublishersParts) {
-    this.api = new JetStreamApi(parts.data, `HC_${parts.cluster}_changes`, () => {
-      if (this.state === 'open') this.open();
+    this.api = new ChangeStream(parts.streams, `HC_${parts.cluster}_changes`, {
+      onMissing: () => {
+        if (this.state === 'open') this.open();
+      },
+      onFault: (reason) => this.logFault(reason),
     });
     const positionOf = (storeId: number): ChangeId => this.publishers.get(storeId)?.position ?? FIRST_ID;
     this.positions = new PublishedPositions({ ...parts, positionOf });
@@ -61,11 +69,16 @@ export class FeedPublishers {
   /** For a partition of a store with copies: who begins to lead it goes on behind what the stream has. */
   sinkOf({ name }: TableStore, partition: number): ChangeSink {
     const { subjects, closed } = this.parts;
-    const publisher = new PartitionPublisher(this.api, subjects.changes(name, partition), closed());
+    const publisher = new PartitionPublisher(
+      this.api,
+      subjects.changes(name, partition),
+      closed(),
+      this.maxMessageBytes,
+    );
     return {
       begin: (done) => publisher.lastId(done),
       take: (changes, done) => {
-        const lines = linesByPartition(changes, name, this.maxLineBytes).get(partition) ?? [];
+        const lines = linesByPartition(changes, name, this.maxMessageBytes).get(partition) ?? [];
         publisher.publish(lines, done);
       },
       onLost: (first) => this.logLost(name, first),
@@ -87,8 +100,7 @@ export class FeedPublishers {
         this.state = 'open';
         return this.adjust();
       }
-      if (!this.isFaultLogged) this.warn(`changes wait for JetStream: ${fault}`);
-      this.isFaultLogged = true;
+      this.logFault(fault);
       timers.after(REOPEN_MS, () => {
         if (this.state !== 'stopped') this.open();
       });
@@ -121,7 +133,7 @@ export class FeedPublishers {
       storeId: id,
       store: name,
       since: closed(),
-      maxLineBytes: this.maxLineBytes,
+      maxMessageBytes: this.maxMessageBytes,
       subjectOf: (partition) => subjects.changes(name, partition),
       onLost: (first) => this.logLost(name, first),
     });
@@ -132,8 +144,15 @@ export class FeedPublishers {
     this.positions.whenPublished(nodeId, storeId, until, () => this.whenPublished(others, storeId, until, done));
   }
 
-  private get maxLineBytes(): number {
-    return Math.floor(this.parts.data.maxPayloadBytes / 2);
+  private get maxMessageBytes(): number {
+    return this.parts.data.maxPayloadBytes - HEADER_BYTES;
+  }
+
+  private logFault(reason: string): void {
+    const nowMs = this.parts.clock.monotonicMs();
+    if (this.state === 'stopped' || nowMs - this.faultLoggedAtMs < FAULT_LOG_MS) return;
+    this.faultLoggedAtMs = nowMs;
+    this.warn(`changes wait for JetStream: ${reason}`);
   }
 
   private logLost(store: string, first: ChangeId): void {

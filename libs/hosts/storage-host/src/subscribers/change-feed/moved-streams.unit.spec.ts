@@ -1,5 +1,4 @@
 import { DEFAULT_STORE, StorageBench } from '../../storage-bench.support.spec.js';
-import { FakeJetStream } from './fake-jetstream.support.spec.js';
 
 const stream = { maxBytes: 0, maxAgeMs: 0, replicas: 1 };
 const PARTITION = 2;
@@ -7,7 +6,7 @@ const PARTITION = 2;
 /** Two nodes and a store of one copy, whose changes go to JetStream. */
 function withStream() {
   const bench = new StorageBench(4);
-  const jetStream = new FakeJetStream(bench);
+  const { jetStream } = bench;
   for (const node of ['s1', 's2']) bench.node(node, { changes: { publish: true, stream } });
   bench.stores = [{ ...DEFAULT_STORE, replicas: 1, changes: 'keys' }];
   bench.publishTable();

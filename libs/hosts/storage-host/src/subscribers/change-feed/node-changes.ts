@@ -80,11 +80,21 @@ export class NodeChanges implements LogFollower {
   constructor(private readonly parts: NodeChangesParts) {
     const { ports, subjects, options } = parts;
     const { publish, stream: limits } = options.changes;
-    if (limits !== undefined) {
+    const { streams } = ports;
+    if (limits !== undefined && streams !== undefined) {
       const read = this.read.bind(this);
       const nextArrival = (last: Arrival): Arrival | undefined => this.spans.nextArrival(last);
       const closed = (): ChangeId => this.now();
-      this.publishers = new FeedPublishers({ ...ports, ...options, subjects, limits, read, closed, nextArrival });
+      this.publishers = new FeedPublishers({
+        ...ports,
+        ...options,
+        streams,
+        subjects,
+        limits,
+        read,
+        closed,
+        nextArrival,
+      });
     } else if (publish) {
       const publisher = new BusPublisher(ports.data, subjects, (storeId) => this.names.get(storeId));
       this.publisher = publisher;

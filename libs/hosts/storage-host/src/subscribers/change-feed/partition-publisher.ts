@@ -10,7 +10,7 @@ import {
   laterId,
 } from '#libs/data/change-feed';
 import { concatBytes } from '#libs/foundation/kernel';
-import type { JetStreamApi, LastMessage } from './jetstream-api.js';
+import type { ChangeStream, LastMessage } from './change-stream.js';
 
 export interface WaitingLine {
   readonly id: ChangeId;
@@ -34,19 +34,22 @@ export function linesByPartition(
   return found;
 }
 
-/** Lines of one message together. */
+/** The target size of a message with several lines. */
 const MESSAGE_BYTES = 256 * 1024;
 
 export class PartitionPublisher {
   private last: LastMessage | undefined;
   /** The last change that the stream is known to have had. */
   private published = FIRST_ID;
+  /** Halved after each failure, because the stream's own limits may allow only smaller messages. */
+  private batchBytes = MESSAGE_BYTES;
 
   constructor(
-    private readonly api: JetStreamApi,
+    private readonly api: ChangeStream,
     private readonly subject: string,
     /** Nobody else publishes later changes than that: this node has taken over then, or was started. */
     private readonly since: ChangeId,
+    private readonly maxMessageBytes = MESSAGE_BYTES,
   ) {}
 
   /** Another node may have published meanwhile: the stream is asked again. */
@@ -74,14 +77,16 @@ export class PartitionPublisher {
     }
     const left = lines.filter(({ id }) => compareIds(id, last.id) > 0);
     if (left.length === 0) return done(true);
-    const count = countOf(left);
+    const count = countOf(left, Math.min(this.batchBytes, this.maxMessageBytes));
     const payload = concatBytes(left.slice(0, count).map(({ line }) => line));
     this.api.publish(this.subject, payload, last.sequence, (sequence) => {
-      // Refused, or nobody knows: what the stream has next time says it.
+      // The next attempt reads the stream's last message, which shows whether this one was stored.
       if (sequence === undefined) {
         this.last = undefined;
+        if (count > 1) this.batchBytes = payload.length / 2;
         return done(false);
       }
+      if (count === left.length) this.batchBytes = MESSAGE_BYTES;
       this.note({ sequence, id: left[count - 1].id });
       this.publish(left.slice(count), done);
     });
@@ -98,9 +103,9 @@ export class PartitionPublisher {
   }
 }
 
-function countOf(lines: readonly WaitingLine[]): number {
+function countOf(lines: readonly WaitingLine[], maxBytes: number): number {
   let bytes = lines[0].line.length;
   let count = 1;
-  while (count < lines.length && bytes + lines[count].line.length <= MESSAGE_BYTES) bytes += lines[count++].line.length;
+  while (count < lines.length && bytes + lines[count].line.length <= maxBytes) bytes += lines[count++].line.length;
   return count;
 }

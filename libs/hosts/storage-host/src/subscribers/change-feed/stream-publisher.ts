@@ -13,20 +13,20 @@ import {
 } from '#libs/data/change-feed';
 import type { Timers } from '#libs/foundation/ports';
 import { type Arrival, NO_ARRIVAL } from '../../persistence/foreign-spans.js';
-import type { JetStreamApi } from './jetstream-api.js';
+import type { ChangeStream } from './change-stream.js';
 import { linesByPartition, PartitionPublisher } from './partition-publisher.js';
 
 const IDLE_MS = 10;
 const RETRY_MS = 500;
 
 export interface StreamPublisherParts {
-  readonly api: JetStreamApi;
+  readonly api: ChangeStream;
   readonly timers: Timers;
   readonly storeId: number;
   readonly store: string;
   /** What is later than that was published by nobody before. */
   readonly since: ChangeId;
-  readonly maxLineBytes: number;
+  readonly maxMessageBytes: number;
   subjectOf(partition: number): string;
   read(asked: ChangesAsked, done: (answer: ChangesAnswer) => void): void;
   /** The first partitions behind `last` that came from other nodes. */
@@ -85,8 +85,8 @@ export class StreamPublisher {
 
   /** Publishes those of the changes that are not later than `end`. */
   private publish(changes: Uint8Array, end: ChangeId, done: () => void): void {
-    const { store, maxLineBytes, timers } = this.parts;
-    const byPartition = linesByPartition(changes, store, maxLineBytes);
+    const { store, maxMessageBytes, timers } = this.parts;
+    const byPartition = linesByPartition(changes, store, maxMessageBytes);
     let left = byPartition.size;
     let isDone = true;
     const finish = (): void => {
@@ -107,8 +107,8 @@ export class StreamPublisher {
   private publisherOf(partition: number): PartitionPublisher {
     const known = this.partitions.get(partition);
     if (known !== undefined) return known;
-    const { api, subjectOf, since } = this.parts;
-    const made = new PartitionPublisher(api, subjectOf(partition), since);
+    const { api, subjectOf, since, maxMessageBytes } = this.parts;
+    const made = new PartitionPublisher(api, subjectOf(partition), since, maxMessageBytes);
     this.partitions.set(partition, made);
     return made;
   }

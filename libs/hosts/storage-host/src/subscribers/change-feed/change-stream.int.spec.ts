@@ -1,8 +1,8 @@
 // nats-server 2.9, as Debian has it, ends when it is asked for a message of a stream that is only half made.
-import { connectNats, type NatsBus } from '#libs/adapters/bus-nats';
+import { connectNats, type NatsBus, NatsStreams } from '#libs/adapters/bus-nats';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import { type NatsServer, startNatsServer } from '../../../../../../test/support/nats-server.js';
-import { JetStreamApi, type LastMessage, NO_LAST_MESSAGE } from './jetstream-api.js';
+import { ChangeStream, type LastMessage, NO_LAST_MESSAGE } from './change-stream.js';
 
 const NODES = 3;
 /** That each node leads. */
@@ -29,7 +29,7 @@ describe('JetStream', () => {
   it('outlives storage nodes that ask what a stream has while they make it', async () => {
     for (let stream = 0; stream < STREAMS; stream++) {
       const nodes = buses.map(async (bus) => {
-        const api = new JetStreamApi(bus, `s${stream}`);
+        const api = new ChangeStream(new NatsStreams(bus), `s${stream}`);
         const asked = Array.from({ length: PARTITIONS }, (_, partition) => lastOf(api, `s${stream}.${partition}`));
         const fault = await new Promise((done) => api.open(`s${stream}.>`, LIMITS, done));
         return { fault, last: new Set(await Promise.all(asked)) };
@@ -43,7 +43,7 @@ describe('JetStream', () => {
   it('tells when somebody has removed the stream', async () => {
     const [bus] = buses;
     let missing = 0;
-    const api = new JetStreamApi(bus, 's', () => missing++);
+    const api = new ChangeStream(new NatsStreams(bus), 's', { onMissing: () => missing++ });
     await new Promise((done) => api.open('s.>', LIMITS, done));
     expect(await lastOf(api, 's.1')).toEqual(NO_LAST_MESSAGE);
     expect(missing).toBe(0);
@@ -54,7 +54,7 @@ describe('JetStream', () => {
 
   it('tells when what it has discarded was published', async () => {
     const [bus] = buses;
-    const api = new JetStreamApi(bus, 's');
+    const api = new ChangeStream(new NatsStreams(bus), 's');
     await new Promise((done) => api.open('s.>', LIMITS, done));
     const beforeMs = Date.now();
     for (const subject of ['s.1', 's.2']) await new Promise((done) => api.publish(subject, utf8Bytes('x'), 0, done));
@@ -69,7 +69,7 @@ describe('JetStream', () => {
   });
 
   /** Asks until it is told. */
-  async function lastOf(api: JetStreamApi, subject: string): Promise<LastMessage> {
+  async function lastOf(api: ChangeStream, subject: string): Promise<LastMessage> {
     for (;;) {
       const last = await new Promise<LastMessage | undefined>((done) => api.last(subject, done));
       if (last !== undefined) return last;

@@ -1,0 +1,72 @@
+/**
+ * Merges what two connections receive while both have the same subscriptions, so that each message is delivered once and
+ * in order. The old connection delivers until it is drained. Messages that only the new one has received wait until then.
+ *
+ * Messages have no ids, so copies are matched by content. A message that is identical to one that arrived just before the
+ * new subscription took effect can be mistaken for its copy and dropped. No message is delivered twice.
+ */
+import type { Msg } from '@nats-io/transport-node';
+import { crc32 } from '#libs/foundation/kernel';
+
+/** Maximum bytes that wait for the old connection. Above this, they are delivered although order may be lost. */
+const MAX_WAITING_BYTES = 64 * 1024 * 1024;
+
+interface WaitingMessage {
+  readonly bytes: number;
+  readonly deliver: () => void;
+}
+
+export class OverlapFilter {
+  /** By fingerprint: how many more copies the old connection has received than the new one. Negative if fewer. */
+  private readonly lead = new Map<string, number>();
+  /** In order of arrival. */
+  private readonly waiting = new Set<WaitingMessage>();
+  private readonly waitingByFingerprint = new Map<string, WaitingMessage[]>();
+  private waitingBytes = 0;
+  private isReleased = false;
+
+  onOld(subscriptionId: number, message: Msg, deliver: () => void): void {
+    const fingerprint = fingerprintOf(subscriptionId, message);
+    const isCopy = this.count(fingerprint, 1) <= 0;
+    const waiting = isCopy ? this.waitingByFingerprint.get(fingerprint)?.shift() : undefined;
+    if (waiting !== undefined) {
+      this.waiting.delete(waiting);
+      this.waitingBytes -= waiting.bytes;
+    }
+    if (!isCopy || waiting !== undefined) deliver();
+  }
+
+  onNew(subscriptionId: number, message: Msg, deliver: () => void): void {
+    const fingerprint = fingerprintOf(subscriptionId, message);
+    if (this.count(fingerprint, -1) >= 0) return;
+    if (this.isReleased) return deliver();
+    const waiting = { bytes: message.data.length, deliver };
+    const same = this.waitingByFingerprint.get(fingerprint);
+    if (same === undefined) this.waitingByFingerprint.set(fingerprint, [waiting]);
+    else same.push(waiting);
+    this.waiting.add(waiting);
+    this.waitingBytes += waiting.bytes;
+    if (this.waitingBytes > MAX_WAITING_BYTES) this.release();
+  }
+
+  /** Delivers the waiting messages. Copies that arrive later are still dropped. */
+  release(): void {
+    const waiting = [...this.waiting];
+    this.isReleased = true;
+    this.waiting.clear();
+    this.waitingByFingerprint.clear();
+    this.waitingBytes = 0;
+    for (const { deliver } of waiting) deliver();
+  }
+
+  private count(fingerprint: string, step: number): number {
+    const lead = (this.lead.get(fingerprint) ?? 0) + step;
+    if (lead === 0) this.lead.delete(fingerprint);
+    else this.lead.set(fingerprint, lead);
+    return lead;
+  }
+}
+
+function fingerprintOf(subscriptionId: number, { subject, reply, data, headers }: Msg): string {
+  return `${subscriptionId} ${subject} ${reply ?? ''} ${data.length} ${crc32(data)} ${headers?.toString() ?? ''}`;
+}
