@@ -1,6 +1,7 @@
 import { ChangesConfig } from './changes-config.js';
 import { ClusterConfig } from './cluster-config.js';
 import { DebugConfig } from './debug-config.js';
+import { HttpConfig } from './http-config.js';
 import { LimitsConfig } from './limits-config.js';
 import { NatsConfig } from './nats-config.js';
 import { NetworkConfig, ProtocolsConfig } from './network-config.js';
@@ -45,6 +46,9 @@ export class HyperCacheConfig {
 
   @SectionOf(SecurityConfig, 'Authentication at the gateway')
   security = new SecurityConfig();
+
+  @SectionOf(HttpConfig, 'Browser access to the HTTP ports')
+  http = new HttpConfig();
 
   @SectionOf(TlsConfig, 'TLS for clients of the gateway')
   tls = new TlsConfig();

@@ -1,5 +1,7 @@
 // The REST API of the gateway, as a Nest module.
 
+export { browserGuard } from './browser-guard.js';
+export type { BrowserPolicy } from './browser-policy.js';
 export { RestModule } from './rest-module.js';
 export { REST_OPTIONS, type RestOptions } from './rest-options.js';
 export type { ExecuteOptions, RestGateway } from './rest-gateway.js';

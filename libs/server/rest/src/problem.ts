@@ -34,6 +34,8 @@ const HTTP_PROBLEMS = {
     title: 'The body has a type or an encoding that is not taken',
     retriable: false,
   },
+  ORIGIN_NOT_ALLOWED: { status: 403, title: 'Requests from this origin are not allowed', retriable: false },
+  HOST_NOT_ALLOWED: { status: 403, title: 'Requests for this host are not allowed', retriable: false },
   HTTP_ERROR: { status: 400, title: 'The request failed', retriable: false },
 } as const satisfies Record<string, HttpProblemRow>;
 

@@ -1,5 +1,6 @@
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Clock, Logger, Telemetry } from '#libs/foundation/ports';
+import type { BrowserPolicy } from './browser-policy.js';
 import type { RestGateway } from './rest-gateway.js';
 
 /** The dependencies and settings of the REST API, provided by the app. */
@@ -13,6 +14,7 @@ export interface RestOptions {
   readonly maxValueBytes: number;
   /** The version that the documentation shows. */
   readonly softwareVersion: string;
+  readonly browsers: BrowserPolicy;
   readonly clock: Clock;
   readonly telemetry: Telemetry;
   readonly logger: Logger;

@@ -1,14 +1,16 @@
 /**
- * The middleware that runs before Nest's router: security headers, the request context and the API documentation. Nest
- * must not parse bodies, because a value is stored exactly as received, regardless of its content type.
+ * The middleware that runs before Nest's router: security headers, the request context, the rules for browsers and the
+ * API documentation. Nest must not parse bodies, because a value is stored exactly as received, regardless of its
+ * content type.
  */
 import type { NestApplicationOptions } from '@nestjs/common';
 import type { NestExpressApplication } from '@nestjs/platform-express';
 import helmet from 'helmet';
 import { answerBadRequests } from './bad-requests.js';
+import { browserGuard } from './browser-guard.js';
 import { documentation } from './openapi/documentation.js';
 import { requestContext } from './request-context.js';
-import { REST_OPTIONS, type RestOptions } from './rest-options.js';
+import { requiresLogin, REST_OPTIONS, type RestOptions } from './rest-options.js';
 
 /** The options for creating an application that imports RestModule. */
 export const REST_APPLICATION_OPTIONS = { bodyParser: false } as const satisfies NestApplicationOptions;
@@ -20,13 +22,14 @@ export function setUpRest(app: NestExpressApplication): void {
   app.set('etag', false);
   app.use(helmet(SECURITY_HEADERS));
   app.use(requestContext(options));
+  app.use(browserGuard(options.browsers, () => requiresLogin(options)));
   app.use(documentation(app, options.softwareVersion));
   answerBadRequests(app.getHttpServer());
 }
 
 /**
- * The gateway speaks plain HTTP, with TLS left to a proxy in front of it: so neither HSTS nor an upgrade of the
- * documentation's own files to HTTPS.
+ * HSTS is off because it applies to every port of a host name, including the plain admin port. Requests are not
+ * upgraded to HTTPS, because TLS is optional.
  */
 const SECURITY_HEADERS = {
   strictTransportSecurity: false,

@@ -2,6 +2,7 @@ import type { DynamicModule, INestApplication } from '@nestjs/common';
 import type { RuntimeConfig } from '#libs/server/config';
 import { GatewayHost } from '#libs/hosts/gateway-host';
 import { RestModule, type RestGateway } from '#libs/server/rest';
+import { browserPolicy } from './browser-policy.js';
 import type { ServiceContext } from './service-context.js';
 
 /** Creates the REST module for the gateway host of `app`. */
@@ -13,6 +14,7 @@ export function makeRest(context: ServiceContext, app: INestApplication): Dynami
     isOpen: config.security.restOpen,
     maxValueBytes: config.limits.maxValueBytes,
     softwareVersion,
+    browsers: browserPolicy(config, 'rest'),
     clock,
     telemetry,
     logger,

@@ -11,11 +11,12 @@ import { FilesDisk } from '#libs/adapters/disk-files';
 import { NestLoggerAdapter, type PinoLogger } from '#libs/adapters/logger-pino';
 import { LevelOrderedStores } from '#libs/adapters/ordered-level';
 import { MetricsRegistry } from '#libs/adapters/metrics-prom';
-import { REST_APPLICATION_OPTIONS } from '#libs/server/rest';
+import { browserGuard, REST_APPLICATION_OPTIONS } from '#libs/server/rest';
 import { SystemClock, SystemProcessUsage, SystemRng, SystemTimers } from '#libs/adapters/runtime-node';
 import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry-otel';
 import { subjectsOf } from '#libs/protocol/wire';
 import { keepBallast, releaseBallast } from './ballast.js';
+import { browserPolicy } from './browser-policy.js';
 import { addBusMetrics } from './bus-metrics.js';
 import type { Buses, ConnectBuses } from './buses.js';
 import { addCompressionMetrics, compressingBus } from './compression.js';
@@ -182,6 +183,7 @@ async function startApps(
 ): Promise<void> {
   const { config, endpoints, control, logger, lifecycle } = context;
   const admin = await createApp(ServiceModule.register(context, ...definition.modules), context);
+  admin.use(browserGuard(browserPolicy(config, 'admin'), () => false));
   const adminListener = new HttpListener(admin, 'admin_port', context);
   listeners.push(adminListener);
   if (definition.hasBusControllers) {

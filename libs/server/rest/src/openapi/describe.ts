@@ -62,6 +62,8 @@ export function problemResponses(...rows: readonly ProblemExample[]): MethodDeco
 /** What every operation may answer. */
 export const COMMON_PROBLEMS = [
   ['UNAUTHORIZED', 'send a token in the header Authorization: Bearer'],
+  ['ORIGIN_NOT_ALLOWED', 'the origin "http://other.example" may not use this port; for REST, see http.allowed_origins'],
+  ['HOST_NOT_ALLOWED', 'the host "other.example" is not in http.allowed_hosts'],
   ['INTERNAL', 'see the gateway’s log for this correlation id'],
 ] as const satisfies readonly ProblemExample[];
 

@@ -106,6 +106,7 @@ export class RestFixture {
       maxValueBytes: 100_000,
       softwareVersion: '0.1.0',
       logsEveryRequest: () => false,
+      browsers: { allowedOrigins: [], knownHosts: [], checksHostOn: () => true },
     };
     const module = RestModule.register({ ...defaults, ...options });
     const app = await NestFactory.create<NestExpressApplication>(module, {
