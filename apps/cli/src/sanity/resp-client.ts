@@ -1,5 +1,6 @@
 /** A minimal pipelining RESP2 client. Every error message starts with the server's address. */
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { decodeReply, encodeCommand, replyLength, RespError } from '#libs/protocol/resp';
 import type { Address, SanityOptions } from './sanity-options.js';
 
@@ -21,9 +22,13 @@ export class RespClient {
   private readonly pending: PendingCommand[] = [];
   private unread: Buffer = Buffer.alloc(0);
 
-  constructor(readonly address: Address) {
-    this.name = `${address.host}:${address.port}`;
-    this.socket = connect({ ...address, noDelay: true });
+  constructor(
+    readonly address: Address,
+    tls?: ConnectionOptions,
+  ) {
+    const { host, port } = address;
+    this.name = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+    this.socket = (tls === undefined ? connect(port, host) : connectTls(port, host, tls)).setNoDelay();
     this.socket.on('data', (chunk: Buffer) => this.onData(chunk));
     this.socket.on('error', (error) => this.rejectPending(error.message));
     this.socket.on('close', () => this.rejectPending('the connection was closed'));
@@ -60,7 +65,7 @@ export class RespClient {
       const timeout = setTimeout(() => fail(`no connection within ${CONNECT_LIMIT_MS / 1000} s`), CONNECT_LIMIT_MS);
       this.socket.once('error', (error: NodeJS.ErrnoException) => fail(error.message || error.code));
       this.socket.once('close', () => fail('the connection was closed'));
-      this.socket.once('connect', () => {
+      this.socket.once(this.socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => {
         clearTimeout(timeout);
         resolve();
       });

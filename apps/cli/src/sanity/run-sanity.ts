@@ -9,7 +9,7 @@ export async function runSanity(options: SanityOptions): Promise<number> {
     options,
     gateways: [],
     connect: async (address) => {
-      const client = new RespClient(address);
+      const client = new RespClient(address, options.tls);
       opened.push(client);
       await client.open(options);
       return client;
