@@ -101,6 +101,10 @@ security: # Authentication at the gateway
   # rest_tokens: [] # Bearer tokens that REST accepts, each with all rights. If there are any, every REST request needs a login. Default: none.
   rest_open: false # Serves REST requests without credentials as the user default, even if that user needs a password. Cannot be combined with security.rest_tokens.
 
+http: # Browser access to the HTTP ports
+  # allowed_origins: [] # Origins of web pages that may call REST. They get CORS headers; other origins are refused. Default: none.
+  # allowed_hosts: [] # Additional names that the Host header may have where no login is required, or * for any. The header is checked when listening on loopback; if this is set, REST checks it on every address. Default: none: only addresses, localhost and the names of this node.
+
 tls: # TLS for clients of the gateway
   handshake_timeout_ms: 10000 # Time that a client has to complete the handshake.
   reload_interval_ms: 1000 # Interval at which the certificate, key and CA files are checked for changes.
