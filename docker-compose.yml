@@ -2,7 +2,7 @@
 #   docker compose up --build                          redis-cli -p 6379, Jaeger on 16686, Prometheus on 9090, Grafana on 3000
 #   docker compose up -d --scale storage-node=5        grows the cluster; partitions move by themselves
 # Written for docker-compose 1.29 and for Compose v2. Ports are published on the loopback interface; HC_BIND=0.0.0.0 opens
-# them, which wants HC_PASSWORD. docs/deployment-guide.md says more.
+# them, which needs HC_PASSWORD, and HC_ADVERTISE_HOST for cluster clients. See docs/deployment-guide.md.
 
 x-service: &service
   restart: unless-stopped
@@ -40,6 +40,10 @@ x-gateway: &gateway
   environment: &gateway-environment
     <<: *environment
     HC_NODE_ID: gateway-1
+    # Cluster clients connect to the announced address, so it must be one that they can reach: the published port.
+    HC_ADVERTISE_HOST: ${HC_ADVERTISE_HOST:-127.0.0.1}
+    HC_ADVERTISE_RESP_PORT: ${HC_RESP_PORT:-6379}
+    HC_ADVERTISE_HTTP_PORT: ${HC_HTTP_PORT:-8080}
     HC_PASSWORD: ${HC_PASSWORD:-}
     HC_REST_TOKENS: ${HC_REST_TOKENS:-}
   depends_on:
@@ -112,6 +116,8 @@ services:
     environment:
       <<: *gateway-environment
       HC_NODE_ID: gateway-2
+      HC_ADVERTISE_RESP_PORT: ${HC_RESP_PORT_2:-6380}
+      HC_ADVERTISE_HTTP_PORT: ${HC_HTTP_PORT_2:-8081}
     ports:
       - '${HC_BIND:-127.0.0.1}:${HC_RESP_PORT_2:-6380}:6379'
       - '${HC_BIND:-127.0.0.1}:${HC_HTTP_PORT_2:-8081}:8080'

@@ -32,6 +32,7 @@ export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } fr
 export type {
   ClientSession,
   AbsentMember,
+  AnnouncedShard,
   ClusterNodeView,
   NodeReport,
   ClusterView,
@@ -48,7 +49,6 @@ export type {
   NearFilterFigures,
   SettingsPlan,
   ServerInfo,
-  SlotRange,
 } from './context/gateway-context.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
 export { removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';

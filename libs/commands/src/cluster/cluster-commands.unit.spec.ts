@@ -10,11 +10,6 @@ let bench: GatewayBench;
 beforeEach(() => {
   bench = new GatewayBench();
   bench.nodes = [A, B, gatewayNode('c', { state: 'down' }), gatewayNode('s', { role: 'storage-node' })];
-  bench.ranges = [
-    { first: 0, last: 99, gateway: A, otherGateways: [B] },
-    { first: 100, last: 100, gateway: B, otherGateways: [] },
-    { first: 101, last: 16383, gateway: A, otherGateways: [] },
-  ];
 });
 
 describe('CLUSTER', () => {
@@ -26,25 +21,22 @@ describe('CLUSTER', () => {
     expect(bench.run('CLUSTER HELP')).toMatch(/^\*38\r\n\+CLUSTER <subcommand>/);
   });
 
-  it('SLOTS gives each range with the gateways to ask', () => {
+  it('SLOTS gives one range with the primary and the replicas that are not down', () => {
     bench.mode = 'cluster';
     const nodeA = `*4\r\n$8\r\n10.0.0.1\r\n:6379\r\n${ID_A}*0\r\n`;
     const nodeB = `*4\r\n$8\r\n10.0.0.2\r\n:6379\r\n${ID_B}*0\r\n`;
-    expect(bench.run('CLUSTER SLOTS')).toBe(
-      `*3\r\n*4\r\n:0\r\n:99\r\n${nodeA}${nodeB}*3\r\n:100\r\n:100\r\n${nodeB}*3\r\n:101\r\n:16383\r\n${nodeA}`,
-    );
+    expect(bench.run('CLUSTER SLOTS')).toBe(`*1\r\n*4\r\n:0\r\n:16383\r\n${nodeA}${nodeB}`);
     bench.session.protocol = 3;
     expect(bench.run('CLUSTER SLOTS')).toContain(`${ID_A}%0\r\n`);
   });
 
-  it('SHARDS gives each gateway once, with all its ranges', () => {
+  it('SHARDS gives one shard with each gateway once', () => {
     bench.mode = 'cluster';
     const reply = bench.run('CLUSTER SHARDS');
-    expect(reply).toMatch(
-      /^\*2\r\n\*4\r\n\$5\r\nslots\r\n\*4\r\n:0\r\n:99\r\n:101\r\n:16383\r\n\$5\r\nnodes\r\n\*1\r\n\*14\r\n/,
+    expect(reply).toMatch(/^\*1\r\n\*4\r\n\$5\r\nslots\r\n\*2\r\n:0\r\n:16383\r\n\$5\r\nnodes\r\n\*3\r\n\*14\r\n/);
+    expect(reply.match(/master|replica\b|online|failed/g)?.join(' ')).toBe(
+      'master online replica online replica failed',
     );
-    expect(reply.match(/\$2\r\nid\r\n/g)).toHaveLength(2);
-    expect(reply.match(/\$6\r\nonline\r\n/g)).toHaveLength(2);
     expect(reply).toContain(ID_B);
   });
 
@@ -52,9 +44,9 @@ describe('CLUSTER', () => {
     bench.mode = 'cluster';
     const reply = bench.run('CLUSTER NODES');
     expect(reply.split('\r\n')[1]).toBe(
-      `${A.redisId} 10.0.0.1:6379@0 myself,master - 0 0 9 connected 0-99 101-16383\n` +
-        `${B.redisId} 10.0.0.2:6379@0 master,fail? - 0 0 9 connected 100\n` +
-        `${'c'.padEnd(40, '0')} 10.0.0.1:6379@0 master,fail - 0 0 9 disconnected\n`,
+      `${A.redisId} 10.0.0.1:6379@0 myself,master - 0 0 9 connected 0-16383\n` +
+        `${B.redisId} 10.0.0.2:6379@0 slave,fail? ${A.redisId} 0 0 9 connected\n` +
+        `${'c'.padEnd(40, '0')} 10.0.0.1:6379@0 slave,fail ${A.redisId} 0 0 9 disconnected\n`,
     );
   });
 
@@ -106,7 +98,7 @@ describe('CLUSTER', () => {
     const reply = bench.run('CLUSTER INFO');
     expect(reply).toContain('cluster_state:ok\r\ncluster_slots_assigned:16384\r\n');
     expect(reply).toContain(
-      'cluster_slots_fail:0\r\ncluster_known_nodes:4\r\ncluster_size:3\r\ncluster_current_epoch:9\r\n',
+      'cluster_slots_fail:0\r\ncluster_known_nodes:3\r\ncluster_size:1\r\ncluster_current_epoch:9\r\n',
     );
     expect(reply).toContain('hypercache_partitions:256\r\n');
     expect(reply).not.toContain('hypercache_copies');

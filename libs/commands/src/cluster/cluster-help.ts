@@ -34,7 +34,7 @@ export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', gr
   'RING',
   '    Return how evenly the partitions lie on the storage nodes, and what is still to move.',
   'SHARDS',
-  '    Return the slots with the gateways that serve them.',
+  '    Return one shard of all slots, with the gateways as its primary and replicas.',
   'SLOTS',
-  '    Return the slot ranges with the gateways that serve them.',
+  '    Return one range of all slots, with the gateways as its primary and replicas.',
 ]);

@@ -46,18 +46,16 @@ function coordinatorFields(cluster: ClusterView): readonly (readonly [string, st
 }
 
 function renderClusterInfo(cluster: ClusterView): string {
-  const assigned = cluster.slotRanges().reduce((sum, range) => sum + range.last - range.first + 1, 0);
-  // A slot is well where a gateway answers for it and every store is served in it.
-  const { state, slots, refusedStores } = cluster.coverage();
-  const ok = Math.min(assigned, slots);
+  // A slot is ok if every store is served in it.
+  const { state, slots: ok, refusedStores } = cluster.coverage();
   const fields: readonly (readonly [string, string | number])[] = [
     ['cluster_state', state],
-    ['cluster_slots_assigned', assigned],
+    ['cluster_slots_assigned', SLOT_COUNT],
     ['cluster_slots_ok', ok],
     ['cluster_slots_pfail', 0],
     ['cluster_slots_fail', SLOT_COUNT - ok],
-    ['cluster_known_nodes', cluster.nodes.length],
-    ['cluster_size', cluster.nodes.filter((node) => node.role === 'gateway').length],
+    ['cluster_known_nodes', 1 + cluster.announcedShard().replicas.length + cluster.absent.length],
+    ['cluster_size', 1],
     ['cluster_current_epoch', cluster.currentEpoch],
     ['cluster_my_epoch', cluster.currentEpoch],
     ['cluster_stats_messages_sent', 0],
@@ -67,6 +65,7 @@ function renderClusterInfo(cluster: ClusterView): string {
     ['hypercache_partitions', cluster.partitionCount],
     ['hypercache_table_version', cluster.tableVersion],
     ['hypercache_feature_level', cluster.featureLevel],
+    ['hypercache_members', cluster.nodes.length],
     ['hypercache_absent_members', cluster.absent.length],
     [
       'hypercache_held_back_ms',

@@ -1,18 +1,11 @@
-import { latin1Bytes } from '#libs/foundation/kernel';
+import { latin1Bytes, SLOT_COUNT } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type {
-  AbsentMember,
-  ClusterNodeView,
-  ClusterView,
-  GatewayContext,
-  SlotRange,
-} from '../context/gateway-context.js';
+import type { AbsentMember, ClusterNodeView, ClusterView, GatewayContext } from '../context/gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';
-import { rangesByGateway } from './ranges-by-gateway.js';
 
 /**
- * CLUSTER NODES: the gateways as masters, a line each; the other roles speak no RESP, so clients do not see them. Members
- * that are configured and have not joined have a line without an address, whatever they are.
+ * CLUSTER NODES: one line per gateway. The other roles do not speak RESP, so they are not listed. A configured member
+ * that has not joined has a line without an address, because its role is unknown.
  */
 export const clusterNodes = defineGatewayCommand({
   id: 205,
@@ -21,7 +14,7 @@ export const clusterNodes = defineGatewayCommand({
   flags: ['stale'],
   group: 'cluster',
   since: '3.0.0',
-  summary: 'Returns the gateways and their slots.',
+  summary: 'Returns the gateways: one as the primary of all slots, and the others as replicas.',
   complexity: 'O(N) where N is the number of nodes.',
   tips: ['nondeterministic_output'],
   run,
@@ -32,20 +25,18 @@ function run(context: GatewayContext): void {
 }
 
 function renderNodes(cluster: ClusterView): string {
-  const grouped = rangesByGateway(cluster.slotRanges());
-  return cluster.nodes
-    .filter((node) => node.role === 'gateway')
-    .map((node) => nodeLine(node, cluster.currentEpoch, grouped.get(node.redisId) ?? []))
-    .concat(cluster.absent.map(absentLine))
-    .join('');
+  const { primary, replicas } = cluster.announcedShard();
+  const lines = [primary, ...replicas].map((node) => nodeLine(node, primary, cluster.currentEpoch));
+  return [...lines, ...cluster.absent.map(absentLine)].join('');
 }
 
-/** Id, address with the bus port (there is none), flags, master, last ping and pong, epoch, link, slots. */
-function nodeLine(node: ClusterNodeView, epoch: number, ranges: readonly SlotRange[]): string {
-  const flags = (node.isSelf ? 'myself,' : '') + STATE_FLAGS[node.state];
+/** Id, address with the bus port (there is none), flags, primary, last ping and pong, epoch, link, slots. */
+function nodeLine(node: ClusterNodeView, primary: ClusterNodeView, epoch: number): string {
+  const isPrimary = node === primary;
+  const flags = `${node.isSelf ? 'myself,' : ''}${isPrimary ? 'master' : 'slave'}${STATE_FLAGS[node.state]}`;
   const link = node.state === 'down' ? 'disconnected' : 'connected';
-  const slots = ranges.map(({ first, last }) => (first === last ? ` ${first}` : ` ${first}-${last}`)).join('');
-  return `${node.redisId} ${node.host}:${node.respPort}@0 ${flags} - 0 0 ${epoch} ${link}${slots}\n`;
+  const [follows, slots] = isPrimary ? ['-', ` 0-${SLOT_COUNT - 1}`] : [primary.redisId, ''];
+  return `${node.redisId} ${node.host}:${node.respPort}@0 ${flags} ${follows} 0 0 ${epoch} ${link}${slots}\n`;
 }
 
 /** As Redis shows a node that it knows of and has not met: clients pass it over. */
@@ -53,4 +44,4 @@ function absentLine({ redisId }: AbsentMember): string {
   return `${redisId} :0@0 handshake,noaddr - 0 0 0 disconnected\n`;
 }
 
-const STATE_FLAGS = { up: 'master', suspect: 'master,fail?', down: 'master,fail' } as const;
+const STATE_FLAGS = { up: '', suspect: ',fail?', down: ',fail' } as const;

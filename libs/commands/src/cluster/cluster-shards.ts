@@ -1,13 +1,10 @@
+import { SLOT_COUNT } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type { ClusterNodeView, GatewayContext, SlotRange } from '../context/gateway-context.js';
+import type { ClusterNodeView, GatewayContext } from '../context/gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';
-import { rangesByGateway } from './ranges-by-gateway.js';
 
-/**
- * CLUSTER SHARDS: each gateway with the slots that it is asked for first. A node may stand in one shard only, so the
- * other gateways that serve the same slots are left out here.
- */
+/** CLUSTER SHARDS: one shard of all slots, with the primary gateway and its replicas. */
 export const clusterShards = defineGatewayCommand({
   id: 204,
   name: 'cluster|shards',
@@ -15,8 +12,8 @@ export const clusterShards = defineGatewayCommand({
   flags: ['stale'],
   group: 'cluster',
   since: '7.0.0',
-  summary: 'Returns the gateways with the slots that they serve.',
-  complexity: 'O(N) where N is the number of slot ranges.',
+  summary: 'Returns one shard of all slots, with one gateway as its primary and the others as replicas.',
+  complexity: 'O(N) where N is the number of gateways.',
   tips: ['nondeterministic_output'],
   run,
 });
@@ -24,25 +21,20 @@ export const clusterShards = defineGatewayCommand({
 function run(context: GatewayContext): void {
   const { reply } = context;
   if (!isClusterMode(context)) return;
-  const shards = rangesByGateway(context.cluster.slotRanges());
-  reply.arrayHeader(shards.size);
-  for (const ranges of shards.values()) writeShard(reply, ranges);
-}
-
-function writeShard(reply: ReplyWriter, ranges: readonly SlotRange[]): void {
+  const { primary, replicas } = context.cluster.announcedShard();
+  reply.arrayHeader(1);
   reply.mapHeader(2);
   reply.bulkText('slots');
-  reply.arrayHeader(ranges.length * 2);
-  for (const range of ranges) {
-    reply.integer(range.first);
-    reply.integer(range.last);
-  }
+  reply.arrayHeader(2);
+  reply.integer(0);
+  reply.integer(SLOT_COUNT - 1);
   reply.bulkText('nodes');
-  reply.arrayHeader(1);
-  writeNode(reply, ranges[0].gateway);
+  reply.arrayHeader(1 + replicas.length);
+  writeNode(reply, primary, 'master');
+  for (const replica of replicas) writeNode(reply, replica, 'replica');
 }
 
-function writeNode(reply: ReplyWriter, node: ClusterNodeView): void {
+function writeNode(reply: ReplyWriter, node: ClusterNodeView, role: 'master' | 'replica'): void {
   reply.mapHeader(7);
   reply.bulkText('id');
   reply.bulkText(node.redisId);
@@ -53,7 +45,7 @@ function writeNode(reply: ReplyWriter, node: ClusterNodeView): void {
   reply.bulkText('endpoint');
   reply.bulkText(node.host);
   reply.bulkText('role');
-  reply.bulkText('master');
+  reply.bulkText(role);
   reply.bulkText('replication-offset');
   reply.integer(0);
   reply.bulkText('health');

@@ -1,9 +1,10 @@
+import { SLOT_COUNT } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { ClusterNodeView, GatewayContext } from '../context/gateway-context.js';
 import { isClusterMode } from './cluster-mode.js';
 
-/** CLUSTER SLOTS: slot ranges, each with the gateway to ask and then others that serve it as well. */
+/** CLUSTER SLOTS: one range of all slots, with the primary gateway and then the other gateways that are not down. */
 export const clusterSlots = defineGatewayCommand({
   id: 203,
   name: 'cluster|slots',
@@ -11,8 +12,8 @@ export const clusterSlots = defineGatewayCommand({
   flags: ['stale'],
   group: 'cluster',
   since: '3.0.0',
-  summary: 'Returns the slot ranges and the gateways that serve them.',
-  complexity: 'O(N) where N is the number of slot ranges.',
+  summary: 'Returns one range of all slots, with one gateway as its primary and the others as replicas.',
+  complexity: 'O(N) where N is the number of gateways.',
   deprecated: { since: '7.0.0', replacedBy: '`CLUSTER SHARDS`' },
   tips: ['nondeterministic_output'],
   run,
@@ -21,15 +22,13 @@ export const clusterSlots = defineGatewayCommand({
 function run(context: GatewayContext): void {
   const { reply } = context;
   if (!isClusterMode(context)) return;
-  const ranges = context.cluster.slotRanges();
-  reply.arrayHeader(ranges.length);
-  for (const range of ranges) {
-    reply.arrayHeader(3 + range.otherGateways.length);
-    reply.integer(range.first);
-    reply.integer(range.last);
-    writeNode(reply, range.gateway);
-    for (const gateway of range.otherGateways) writeNode(reply, gateway);
-  }
+  const { primary, replicas } = context.cluster.announcedShard();
+  const nodes = [primary, ...replicas.filter(({ state }) => state !== 'down')];
+  reply.arrayHeader(1);
+  reply.arrayHeader(2 + nodes.length);
+  reply.integer(0);
+  reply.integer(SLOT_COUNT - 1);
+  for (const node of nodes) writeNode(reply, node);
 }
 
 /** Host, port, id, and a map of further addresses, of which there are none. */

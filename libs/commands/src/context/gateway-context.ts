@@ -93,12 +93,14 @@ export interface LeaderlessView {
   readonly term: number;
 }
 
-/** A range of slots and the gateway to which Redis Cluster clients are directed for it. */
-export interface SlotRange {
-  readonly first: number;
-  readonly last: number;
-  readonly gateway: ClusterNodeView;
-  readonly otherGateways: readonly ClusterNodeView[];
+/**
+ * The gateways as Redis Cluster clients see them: one shard with all slots. Every gateway serves the whole keyspace, so
+ * a second primary would make clients count each key twice.
+ */
+export interface AnnouncedShard {
+  readonly primary: ClusterNodeView;
+  /** The other gateways that have a RESP port, including those that are down. */
+  readonly replicas: readonly ClusterNodeView[];
 }
 
 /** A partition that is being transferred to a new owner. */
@@ -158,7 +160,7 @@ export interface ClusterView {
   reportOf(nodeId: string): NodeReport | undefined;
   /** Computes the coverage by checking every partition. */
   coverage(): CoverageView;
-  slotRanges(): readonly SlotRange[];
+  announcedShard(): AnnouncedShard;
   /** Returns undefined if no leader was heard from recently. */
   leader(): LeaderView | undefined;
   /** Returns undefined while there is a leader. */

@@ -27,7 +27,6 @@ import type {
   LeaderView,
   MoveView,
   RepairView,
-  SlotRange,
 } from '../context/gateway-context.js';
 import { PlainChannels } from './plain-channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
@@ -102,7 +101,6 @@ export class GatewayBench {
   rebalanceStopped = false;
   heldBack: readonly HeldBack[] = [];
   defaultReplicas = 1;
-  ranges: readonly SlotRange[] = [];
   replication: ReplicationReport | undefined;
   ring: RingReport | undefined;
   statisticsResets = 0;
@@ -187,7 +185,10 @@ export class GatewayBench {
           const { servedSlots: slots, refusedStores } = this;
           return { state: 'ok', partitions: slots / 64, slots, refusedStores };
         },
-        slotRanges: () => this.ranges,
+        announcedShard: () => {
+          const [primary, ...replicas] = this.nodes.filter(({ role }) => role === 'gateway');
+          return { primary, replicas };
+        },
         moves: () => this.moves,
         replication: () => this.replication,
         laggingPartitions: () => 5,

@@ -289,21 +289,24 @@ describe('what clients are told of the cluster', () => {
     const bench = new GatewayBench();
     bench.otherGateways = Array.from({ length: count - 1 }, (_, i) => `g${i + 2}`);
     bench.publishTable();
-    const ranges = bench.gateway.view.slotRanges();
-    expect(ranges).toHaveLength(count);
-    expect(ranges[0].first).toBe(0);
-    expect(ranges.at(-1)?.last).toBe(SLOT_COUNT - 1);
-    for (const [i, range] of ranges.entries()) {
-      if (i > 0) expect(range.first).toBe(ranges[i - 1].last + 1);
-      expect(range.otherGateways.map(({ id }) => id)).not.toContain(range.gateway.id);
-      expect(range.otherGateways).toHaveLength(count - 1);
-    }
-    expect(
-      bench
-        .client()
-        .call('cluster slots')
-        .match(/10\.0\.0\.1/g)?.length,
-    ).toBe(count);
+    const { primary, replicas } = bench.gateway.view.announcedShard();
+    expect([primary, ...replicas].map(({ id }) => id)).toEqual(['g1', ...bench.otherGateways]);
+    const slots = bench.client().call('cluster slots');
+    expect(slots.startsWith(`*1\r\n*${2 + count}\r\n:0\r\n:${SLOT_COUNT - 1}\r\n`)).toBe(true);
+    expect(slots.match(/10\.0\.0\.1|host-g\d/g)).toHaveLength(count);
+  });
+
+  it.each([
+    ['draining', 'up', 'g2'],
+    ['down', 'suspect', 'g2'],
+    ['draining', 'suspect', 'g1'],
+    ['down', 'left', 'g1'],
+  ] as const)('with g1 %s and g2 %s, announces %s as the primary', (first, second, id) => {
+    const bench = new GatewayBench();
+    bench.otherGateways = ['g2'];
+    bench.statuses.set('g1', first).set('g2', second);
+    bench.publishTable();
+    expect(bench.gateway.view.announcedShard().primary.id).toBe(id);
   });
 
   it('leaves out gateways that are down, and knows what the nodes are', () => {
@@ -313,7 +316,12 @@ describe('what clients are told of the cluster', () => {
     bench.epochs[2] = 9;
     bench.publishTable();
     const { view } = bench.gateway;
-    expect(view.slotRanges().map(({ gateway }) => gateway.id)).toEqual(['g1', 'g3']);
+    expect(
+      bench
+        .client()
+        .call('cluster slots')
+        .match(/10\.0\.0\.1|host-g\d/g),
+    ).toEqual(['10.0.0.1', 'host-g3']);
     expect(view).toMatchObject({
       mode: 'cluster',
       clusterId: 'id-1',
@@ -392,7 +400,7 @@ describe('what clients are told of the cluster', () => {
     const { view } = bench.gateway;
     expect(view).toMatchObject({ clusterId: '', tableVersion: 0, partitionCount: 0, currentEpoch: 0 });
     expect(view.coverage()).toEqual({ state: 'fail', partitions: 0, slots: 0, refusedStores: [] });
-    expect(view.slotRanges()).toHaveLength(1);
+    expect(view.announcedShard()).toEqual({ primary: view.self, replicas: [] });
     expect(bench.client().call('info')).toContain('redis_version');
   });
 });

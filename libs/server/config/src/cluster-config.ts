@@ -64,6 +64,26 @@ export class ClusterConfig {
   })
   advertiseHost = '';
 
+  @IntegerSetting({
+    doc: 'RESP port that a gateway announces to cluster clients, if it differs from `network.resp_port`.',
+    defaultText: '0: `network.resp_port`',
+    env: ['HC_ADVERTISE_RESP_PORT'],
+    flag: 'advertise-resp-port',
+    min: 0,
+    max: 65_535,
+  })
+  advertiseRespPort = 0;
+
+  @IntegerSetting({
+    doc: 'REST port that a gateway reports in the list of members, if it differs from `network.http_port`.',
+    defaultText: '0: `network.http_port`',
+    env: ['HC_ADVERTISE_HTTP_PORT'],
+    flag: 'advertise-http-port',
+    min: 0,
+    max: 65_535,
+  })
+  advertiseHttpPort = 0;
+
   @TextSetting({
     doc: 'Failure zone of this node (rack, availability zone).',
     defaultText: 'none',

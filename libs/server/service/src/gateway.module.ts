@@ -50,7 +50,8 @@ function gatewayOptions(context: ServiceContext): GatewayOptions {
     softwareVersion: context.softwareVersion,
     featureLevel: cluster.featureLevel,
     capabilities: capabilitiesOf(context),
-    advertise: context.endpoints,
+    advertise: advertisedEndpoints(context),
+    listenPort: context.endpoints.respPort,
     zone: cluster.zone,
     members: cluster.members,
     replicationFactor: cluster.replicationFactor,
@@ -61,6 +62,16 @@ function gatewayOptions(context: ServiceContext): GatewayOptions {
     maxArguments: BOUNDS.maxArguments,
     maxInlineBytes: BOUNDS.maxInlineBytes,
     users: usersOf(security),
+  };
+}
+
+/** A port that is not served stays 0, whatever is configured for it. */
+function advertisedEndpoints({ endpoints, config: { cluster } }: ServiceContext): GatewayOptions['advertise'] {
+  const advertised = (listening: number, configured: number): number => (listening === 0 ? 0 : configured || listening);
+  return {
+    ...endpoints,
+    respPort: advertised(endpoints.respPort, cluster.advertiseRespPort),
+    httpPort: advertised(endpoints.httpPort, cluster.advertiseHttpPort),
   };
 }
 

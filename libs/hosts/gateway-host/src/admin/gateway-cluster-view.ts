@@ -1,6 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import type {
   AbsentMember,
+  AnnouncedShard,
   ClusterNodeView,
   ClusterView,
   CoverageView,
@@ -8,7 +9,6 @@ import type {
   LeaderView,
   MoveView,
   NodeReport,
-  SlotRange,
 } from '#libs/commands';
 import {
   coverageOf,
@@ -24,16 +24,14 @@ import {
 import { hexText, SLOT_COUNT, utf8Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { ringReport, type RingReport } from '#libs/control/ring';
+import { announcedShard } from './announced-shard.js';
 import { LeaderReport, MISSED_HEARTBEATS } from './leader-report.js';
 import { MovesUnderWay } from './moves-under-way.js';
 import { NodeReports } from './node-reports.js';
 import type { GatewayOptions } from '../context/options.js';
 import { UnservedPartitions } from './unserved-partitions.js';
 
-/**
- * The cluster as it is reported to clients. Any gateway serves any key, so Redis Cluster clients see only the gateways,
- * each with a share of the slots. They spread their load and are never redirected.
- */
+/** The cluster as it is reported to clients, from the cluster table and the members' heartbeats. */
 export class GatewayClusterView implements ClusterView {
   private routing: RoutingTable | undefined;
   nodes: readonly ClusterNodeView[] = [];
@@ -158,16 +156,10 @@ export class GatewayClusterView implements ClusterView {
     this.nodes = [self, ...others.filter((node) => node.role !== 'gateway' || node.id !== self.id)];
   }
 
-  slotRanges(): readonly SlotRange[] {
-    const gateways = this.nodes
-      .filter((node) => node.role === 'gateway' && node.state !== 'down' && node.respPort > 0)
-      .toSorted((a, b) => (a.id < b.id ? -1 : 1));
-    return gateways.map((gateway, index) => ({
-      first: Math.floor((index * SLOT_COUNT) / gateways.length),
-      last: Math.floor(((index + 1) * SLOT_COUNT) / gateways.length) - 1,
-      gateway,
-      otherGateways: gateways.filter((other) => other !== gateway),
-    }));
+  /** Without a leading coordinator the table does not record failures, so a silent gateway counts as down. */
+  announcedShard(): AnnouncedShard {
+    const isLed = this.leaderReport.current !== undefined;
+    return announcedShard(this.routing?.nodes ?? [], this.nodes, (nodeId) => !isLed && this.reports.isSilent(nodeId));
   }
 
   leader(): LeaderView | undefined {

@@ -37,8 +37,11 @@ export class GatewaySettings implements RuntimeSettings {
       ['bind', options.advertise.host],
       ['cluster-enabled', options.mode === 'cluster' ? 'yes' : 'no'],
       ['databases', String(DATABASE_COUNT)],
-      ['port', String(options.advertise.respPort)],
+      ['port', String(options.listenPort ?? options.advertise.respPort)],
       ['proto-max-bulk-len', String(options.maxValueBytes)],
+      // A gateway that is announced as a replica accepts writes. Some clients check this before they send one.
+      ['replica-read-only', 'no'],
+      ['slave-read-only', 'no'],
       ['save', ''],
     ]);
   }

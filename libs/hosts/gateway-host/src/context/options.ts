@@ -26,6 +26,8 @@ export interface GatewayOptions {
     readonly httpPort: number;
     readonly adminPort: number;
   };
+  /** The port of the RESP listener. Defaults to the advertised port. */
+  readonly listenPort?: number;
   readonly zone: string;
   /** The node ids of a statically configured cluster. Empty if any node may join. */
   readonly members: readonly string[];
