@@ -8,6 +8,8 @@ cluster: # Node identity, cluster formation and membership
   # node_id: '' # Name of this node, unique in the cluster. Default: derived from role and host name, then kept in <data_dir>/node-id.
   # coordinators: [] # Names of all coordinators (three or five), the same list on each. The first one founds the Raft group once it has heard from the others. A coordinator added later must list at least one existing member. Default: this coordinator alone.
   # advertise_host: '' # Address at which clients and other nodes reach this node, if it differs from network.host. Default: network.host, or the first external address if that is a wildcard.
+  # advertise_resp_port: 0 # RESP port that a gateway announces to cluster clients, if it differs from network.resp_port. Default: 0: network.resp_port.
+  # advertise_http_port: 0 # REST port that a gateway reports in the list of members, if it differs from network.http_port. Default: 0: network.http_port.
   # zone: '' # Failure zone of this node (rack, availability zone). Default: none.
   weight: 1 # This storage node’s share of the partitions, relative to the other nodes.
   # members: [] # Node ids allowed to join, besides coordinators. If unset, any node that announces itself may join. Default: none.

@@ -1,7 +1,10 @@
 // Real clients against a cluster: two gateways and three storage nodes over a real nats-server.
+import { Cluster } from 'ioredis';
+import { createCluster } from 'redis';
 import { allCases, CASES_ENVIRONMENT } from './client-cases/all-cases.js';
 import { PASSWORD, type Guarded, type Target } from './client-cases/target.js';
 import { startCluster, type HyperCacheCluster } from './support/hypercache.js';
+import { eventually } from './support/until.js';
 
 let cluster: HyperCacheCluster;
 let target: Target;
@@ -21,4 +24,42 @@ async function startGuarded(): Promise<Guarded> {
 
 describe('a cluster', () => {
   allCases(() => target);
+});
+
+// This kills a gateway, so it comes last.
+describe('cluster clients', () => {
+  it('see one primary, and recover when it is killed', async () => {
+    const [port] = target.respPorts;
+    const io = new Cluster([{ host: '127.0.0.1', port }]);
+    const node = createCluster({
+      rootNodes: [{ url: `redis://127.0.0.1:${port}` }],
+      // The default is 5 s.
+      topologyRefreshOnReconnectionAttemptStrategy: 100,
+    });
+    io.on('error', () => undefined);
+    node.on('error', () => undefined);
+    try {
+      await node.connect();
+      await io.flushall();
+      await Promise.all(Array.from({ length: 100 }, (_, i) => node.set(`key:${i}`, 'v')));
+      expect(node.masters).toHaveLength(1);
+      expect(await (await node.nodeClient(node.masters[0])).dbSize()).toBe(100);
+      const killed = node.masters[0].port;
+      const survivor = target.respPorts.find((each) => each !== killed);
+      await cluster.gateways.find(({ ports }) => ports.respPort === killed)?.kill();
+      await eventually(
+        'both clients use the other gateway',
+        async () => {
+          expect(await io.get('key:1')).toBe('v');
+          expect(io.nodes('master').map(({ options }) => options.port)).toEqual([survivor]);
+          expect(node.masters.map((master) => master.port)).toEqual([survivor]);
+          expect(await node.get('key:1')).toBe('v');
+        },
+        40_000,
+      );
+    } finally {
+      io.disconnect();
+      node.destroy();
+    }
+  }, 60_000);
 });

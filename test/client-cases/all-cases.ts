@@ -6,6 +6,7 @@ import { ioredisCases } from './ioredis-cases.js';
 import { nodeRedisCases } from './node-redis-cases.js';
 import { passwordCases } from './password-cases.js';
 import { redisToolsCases } from './redis-tools-cases.js';
+import { serverCases } from './server-cases.js';
 import { sizeCases } from './size-cases.js';
 import { withRaw, type AskTarget } from './target.js';
 
@@ -26,6 +27,7 @@ export function allCases(target: AskTarget): void {
   ioredisCases(target);
   nodeRedisCases(target);
   redisToolsCases(target);
+  serverCases(target);
   sizeCases(target);
   passwordCases(target);
 }

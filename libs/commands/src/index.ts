@@ -67,7 +67,6 @@ export type { Channels, SubscriptionKind, Subscriptions } from './pubsub/channel
 export { isForListeners, notForListenersText } from './pubsub/listener-commands.js';
 export { argumentBytes, argumentIs, argumentText, tailRequest } from './arguments/request.js';
 export type { Request } from './arguments/request.js';
-export { renderInfo } from './server/info.js';
 export { inOptionWords } from './store/option-words.js';
 export { policyRows, type PolicyRow } from './store/store-policies.js';
 export { definitionFields, type Field, type FieldValue } from './store/definition-reply.js';
@@ -83,4 +82,6 @@ export {
 export { StoreSummary, summariesOf } from './store/store-summary.js';
 export { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE, VALUE_TYPES } from './context/storage-context.js';
 export type { EntryRef, EntryView, Keyspace, RemovalCause, StorageContext } from './context/storage-context.js';
+export type { SaveProgress } from './context/checkpoints.js';
+export { hcNodestats } from './hypercache/hc-nodestats.js';
 export { DEFAULT_SCAN_COUNT } from './generic/scan.js';

@@ -1,7 +1,19 @@
-import { memoryUsage, resourceUsage } from 'node:process';
-import type { ProcessUsage } from '#libs/foundation/ports';
+import { machine, release, type } from 'node:os';
+import { arch, memoryUsage, pid, resourceUsage } from 'node:process';
+import type { ProcessInfo } from '#libs/foundation/ports';
 
-export class SystemProcessUsage implements ProcessUsage {
+const ARCHITECTURES_32_BIT: readonly string[] = ['arm', 'ia32', 'mips', 'mipsel', 'ppc', 's390'];
+
+export class SystemProcessUsage implements ProcessInfo {
+  readonly processId = pid;
+  readonly os = `${type()} ${release()} ${machine()}`;
+  readonly archBits = ARCHITECTURES_32_BIT.includes(arch) ? 32 : 64;
+
+  cpuSeconds(): { readonly user: number; readonly system: number } {
+    const { userCPUTime, systemCPUTime } = resourceUsage();
+    return { user: userCPUTime / 1e6, system: systemCPUTime / 1e6 };
+  }
+
   rssBytes(): number {
     return memoryUsage.rss();
   }

@@ -209,6 +209,8 @@ export interface ServerInfo {
   readonly sections: readonly string[];
   /** Sections that a plain INFO prints. */
   readonly defaultSections: readonly string[];
+  /** Sections with figures from storage nodes. See {@link GatewayContext.currentInfo}. */
+  readonly storageSections: readonly string[];
   render(section: string): readonly (readonly [field: string, value: string])[];
 }
 
@@ -281,6 +283,13 @@ export interface GatewayContext {
    * reply as {@link changeCluster} does.
    */
   runCommand(words: readonly string[], answer: (reply: ReplyWriter, value: RespValue) => void): void;
+  /**
+   * Asks the storage nodes for their statistics, after the client's earlier commands. A node that does not reply soon
+   * is reported from its last heartbeat. Defers the reply as {@link changeCluster} does.
+   */
+  currentInfo(answer: (reply: ReplyWriter, info: ServerInfo) => void): void;
+  /** Writes checkpoints that include the client's earlier writes. Defers the reply until they are durable or one fails. */
+  save(answer: (reply: ReplyWriter, error: string | undefined) => void): void;
   /** Reads change feeds, blocking if the request asks for it. Defers the reply as {@link changeCluster} does. */
   readFeeds(request: FeedRequest, answer: (reply: ReplyWriter, outcome: FeedOutcome) => void): void;
   /** Runs a request on a consumer group of a change feed. Defers the reply as {@link changeCluster} does. */

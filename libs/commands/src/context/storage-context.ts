@@ -1,3 +1,4 @@
+import type { MemberStats } from '#libs/control/cluster';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { EntryHistory } from '../history/entry-history.js';
 import type { Checkpoints } from './checkpoints.js';
@@ -133,6 +134,8 @@ export interface StorageContext {
   readonly nodeId: string;
   /** Builds this node's report on each store. */
   readonly storeReports: () => readonly StoreReport[];
+  /** Builds this node's statistics, as for a heartbeat. */
+  readonly nodeStats: () => MemberStats;
   /** Resets this node's statistics for commands, keys, stores and filters. */
   readonly resetStatistics: () => void;
   /** The checkpoints of this node. */

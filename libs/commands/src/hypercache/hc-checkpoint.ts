@@ -1,7 +1,8 @@
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { fail, failWith } from '../context/replies.js';
+import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { CHECKPOINT_ERRORS } from './checkpoint-errors.js';
 
 /** HC.CHECKPOINT: BGSAVE's part at the storage nodes: how many begin a checkpoint, those left out that write one already. */
 export const hcCheckpoint = defineStorageCommand({
@@ -18,14 +19,9 @@ export const hcCheckpoint = defineStorageCommand({
   execute,
 });
 
-const LACKS_ENTRIES =
-  'ERR a checkpoint would lose entries that found no room in memory: raise memory.node_limit, and restart the storage node';
-
 function execute(context: StorageContext): Outcome {
   const answer = context.checkpoints.request();
-  if (answer === 'off') return failWith(context, 'ERR nothing is kept on disk: persistence.enabled is false');
-  if (answer === 'refused') return fail(context, 'LOG_REFUSES');
-  if (answer === 'lacks entries') return failWith(context, LACKS_ENTRIES);
+  if (answer !== 'begun' && answer !== 'under way') return failWith(context, CHECKPOINT_ERRORS[answer]);
   context.reply.integer(answer === 'begun' ? 1 : 0);
   return 'done';
 }

@@ -6,7 +6,9 @@ import { hcDel } from './hc-del.js';
 import { hcFiltercopy } from './hc-filtercopy.js';
 import { hcGet } from './hc-get.js';
 import { hcLastcheckpoint } from './hc-lastcheckpoint.js';
+import { hcNodestats } from './hc-nodestats.js';
 import { hcResetstat } from './hc-resetstat.js';
+import { hcSave } from './hc-save.js';
 import { hcSet } from './hc-set.js';
 import { hcStorereport } from './hc-storereport.js';
 import { hentry } from './hentry.js';
@@ -32,4 +34,6 @@ export const HYPERCACHE_COMMANDS: readonly Command[] = [
   hcFiltercopy,
   hcCheckpoint,
   hcLastcheckpoint,
+  hcSave,
+  hcNodestats,
 ];

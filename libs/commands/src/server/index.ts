@@ -19,6 +19,7 @@ import { flushall } from './flushall.js';
 import { flushdb } from './flushdb.js';
 import { info } from './info.js';
 import { lastsave } from './lastsave.js';
+import { save } from './save.js';
 import { time } from './time.js';
 
 /** Commands that inspect and administer the server. */
@@ -41,6 +42,7 @@ export const SERVER_COMMANDS: readonly Command[] = [
   dbsize,
   flushdb,
   flushall,
+  save,
   bgsave,
   bgrewriteaof,
   lastsave,

@@ -1,4 +1,5 @@
 import { utf8Bytes } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext, ServerInfo } from '../context/gateway-context.js';
 import { argumentText } from '../arguments/request.js';
@@ -12,7 +13,7 @@ export const info = defineGatewayCommand({
   group: 'server',
   since: '1.0.0',
   summary: 'Returns information and statistics about the server.',
-  complexity: 'O(1)',
+  complexity: 'O(N) where N is the number of storage nodes.',
   arguments: [{ name: 'section', type: 'string', optional: true, multiple: true }],
   categories: ['dangerous'],
   tips: ['nondeterministic_output'],
@@ -27,18 +28,19 @@ function run(context: GatewayContext): void {
   for (let i = 1; i < Math.min(request.count, MAX_SECTION_ARGUMENTS + 1); i++) {
     names.push(argumentText(request, i).toLowerCase());
   }
-  reply.verbatim('txt', utf8Bytes(renderInfo(context.info, names)));
+  const sections = selectSections(context.info, names);
+  const answer = (writer: ReplyWriter, source: ServerInfo): void =>
+    writer.verbatim('txt', utf8Bytes(sections.map((section) => renderSection(source, section)).join('\r\n')));
+  if (sections.some((section) => context.info.storageSections.includes(section))) context.currentInfo(answer);
+  else answer(reply, context.info);
 }
 
-/** Renders the named INFO sections in the server's order. `default`, `all` and `everything` each select several. */
-export function renderInfo(source: ServerInfo, names: readonly string[]): string {
+/** Returns the named sections in the server's order. `default`, `all` and `everything` each select several. */
+function selectSections(source: ServerInfo, names: readonly string[]): readonly string[] {
   const wanted = new Set(names);
   const everything = wanted.has('all') || wanted.has('everything');
   const defaults = new Set(wanted.size === 0 || wanted.has('default') ? source.defaultSections : []);
-  return source.sections
-    .filter((section) => everything || defaults.has(section) || wanted.has(section.toLowerCase()))
-    .map((section) => renderSection(source, section))
-    .join('\r\n');
+  return source.sections.filter((section) => everything || defaults.has(section) || wanted.has(section.toLowerCase()));
 }
 
 function renderSection(source: ServerInfo, section: string): string {

@@ -76,6 +76,13 @@ export function clientSession(id: number): Mutable<ClientSession> {
   };
 }
 
+const INFO: GatewayContext['info'] = {
+  sections: ['server', 'memory', 'CPU'],
+  defaultSections: ['server', 'memory'],
+  storageSections: ['memory'],
+  render: (section) => [['section', section]],
+};
+
 /** A gateway in plain values: runs its commands by text and answers their RESP bytes as Latin-1 text. */
 export class GatewayBench {
   readonly table: CommandTable;
@@ -205,11 +212,9 @@ export class GatewayBench {
         rewrite: () => this.rewriteFault,
         resetStatistics: () => void this.statisticsResets++,
       },
-      info: {
-        sections: ['server', 'memory', 'CPU'],
-        defaultSections: ['server', 'memory'],
-        render: (section) => [['section', section]],
-      },
+      info: INFO,
+      currentInfo: (answer) => answer(this.reply, INFO),
+      save: (answer) => answer(this.reply, undefined),
       table: this.table,
       channels: this.channels,
       serverVersion: '7.4.0',

@@ -3,7 +3,7 @@ import { EVENT_KINDS, type EventBatch, EventReader, readKeyedBody, REMOVAL_CAUSE
 import { assert, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
 import { ALL_COMMANDS } from '../all-commands.js';
-import type { CheckpointAnswer } from '../context/checkpoints.js';
+import type { CheckpointAnswer, SaveProgress } from '../context/checkpoints.js';
 import { type Keyspace, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
 import type { StoreReport } from '../store/store-report.js';
 import { unknownCommandText, wrongArityText } from '../table/command-errors.js';
@@ -28,6 +28,7 @@ export class StorageBench {
   maxValueBytes = 1024 * 1024;
   storeReports: readonly StoreReport[] = [];
   statisticsResets = 0;
+  saveProgress: SaveProgress = 'saved';
   checkpointAnswer: CheckpointAnswer = 'begun';
   /** The changes that the node has recorded, such as `set k`, `expiry k`, `deleted k` and `expired k`. */
   readonly events: string[] = [];
@@ -114,8 +115,9 @@ export class StorageBench {
       nodeId,
       limits: { maxValueBytes: this.maxValueBytes },
       storeReports: () => this.storeReports,
+      nodeStats: context.nodeStats,
       resetStatistics: () => void this.statisticsResets++,
-      checkpoints: { savedAtMs: nowMs, request: () => this.checkpointAnswer },
+      checkpoints: { savedAtMs: nowMs, request: () => this.checkpointAnswer, save: () => this.saveProgress },
       awaitReplicas: (count, timeoutMs) => reply.integer(Math.min(count, timeoutMs)),
       // A reused scratch buffer holds old bytes, so a command must not rely on zeros.
       scratch: (bytes) => context.scratch(bytes).fill(0x58, 0, bytes),

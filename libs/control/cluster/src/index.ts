@@ -18,6 +18,7 @@ export {
   type TableNode,
   type TablePartition,
 } from './table/cluster-table.js';
+export { decodeMemberStats, encodeMemberStats } from './codec/member-stats-codec.js';
 export { decodeHeartbeat, encodeHeartbeat } from './codec/heartbeat-codec.js';
 export {
   NO_STATS,
@@ -25,6 +26,8 @@ export {
   type Heartbeat,
   type LaggingPartition,
   type MemberStats,
+  type PersistenceStats,
+  type StorageDetails,
   type MoveProgress,
   type HeldBack,
   type RaftReport,

@@ -35,7 +35,7 @@ export type {
   OrderedStores,
   OrderedWrite,
 } from './ordered-store.js';
-export type { ProcessUsage } from './process-usage.js';
+export type { ProcessInfo, ProcessUsage } from './process-usage.js';
 export type { Rng } from './rng.js';
 export type { SettingChange, SettingFault, SettingView } from './settings.js';
 export type { StreamFault, StreamLimits, StreamOutcome, Streams, StreamTail } from './streams.js';

@@ -5,3 +5,13 @@ export interface ProcessUsage {
   /** CPU time of the process so far, user and system, in whole milliseconds. */
   cpuMs(): number;
 }
+
+/** What INFO reports about this process, in addition to its usage. */
+export interface ProcessInfo extends ProcessUsage {
+  readonly processId: number;
+  /** The operating system's name, release and machine type, as `uname -srm` prints them. */
+  readonly os: string;
+  readonly archBits: 32 | 64;
+  /** CPU time of the process so far, in seconds. */
+  cpuSeconds(): { readonly user: number; readonly system: number };
+}

@@ -152,10 +152,11 @@ export class GatewayHost {
    * connections.
    */
   stop(onStopped: () => void): void {
-    const { feeds, restores, retries, member, turn } = this.parts;
+    const { feeds, restores, saves, retries, member, turn } = this.parts;
     this.lifecycle.isStopping = true;
     feeds.stop();
     restores.stop();
+    saves.stop();
     this.onIdle = () => {
       this.onIdle = undefined;
       retries.cancel();
@@ -210,6 +211,7 @@ export class GatewayHost {
     const { router, nearFilters, waits, connections } = this.parts;
     const { isStopping } = this.lifecycle;
     router.sweep(nowMs);
+    this.info.tick(nowMs);
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
     connections.resumeStalled();
@@ -233,6 +235,7 @@ export class GatewayHost {
    */
   private endTurn(): void {
     const { nested, router, pubsub, connections, changes, questions, waits } = this.parts;
+    this.statistics.localTimes.endTurn(this.parts.ports.clock, this.parts.turn.nowMs);
     nested.run(this);
     router.flush();
     pubsub.flush();

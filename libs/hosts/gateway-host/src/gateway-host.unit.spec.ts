@@ -473,7 +473,7 @@ describe('INFO', () => {
     const client = bench.client();
     expect(client.call('config get maxmemory')).toContain(bulk('52428800'));
     const text = client.call('info memory');
-    expect(text).toContain('\r\nmaxmemory:52428800\r\nmaxmemory_policy:allkeys-lru\r\n');
+    expect(text).toContain('\r\nmaxmemory:52428800\r\nmaxmemory_human:50.00M\r\nmaxmemory_policy:allkeys-lru\r\n');
     expect(text).toContain('\r\nstorage_memory_limit:1048576000\r\n');
   });
 

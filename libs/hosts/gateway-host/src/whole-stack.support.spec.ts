@@ -1,7 +1,7 @@
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import type { StoreDefinition } from '#libs/control/cluster';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
-import { MemoryDisk } from '#libs/testing/disk-memory';
+import { type DiskFault, MemoryDisk } from '#libs/testing/disk-memory';
 import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
 import type { Bus } from '#libs/foundation/ports';
 import { encodeCommand } from '#libs/protocol/resp';
@@ -29,9 +29,13 @@ export class Cluster {
   readonly telemetry = new CollectingTelemetry();
   readonly storage = new Map<string, { readonly host: StorageHost; readonly buses: readonly ManualBus[] }>();
   readonly gateways = new Map<string, GatewayHost>();
+  /** Injects faults into the disks of all storage nodes. */
+  diskFault: DiskFault = () => undefined;
   private readonly disks = new Map<string, { readonly disk: MemoryDisk; readonly ordered: MemoryOrderedStores }>();
   /** Storage nodes whose disks are full. */
   readonly fullDisks = new Set<string>();
+  private readonly gatewayBuses = new Map<string, readonly ManualBus[]>();
+  private readonly coordinatorBus: ManualBus;
   private readonly rng = new SeededRng();
   private readonly isKept: boolean;
   private readonly connect: (bus: ManualBus) => Bus;
@@ -49,8 +53,9 @@ export class Cluster {
     this.connect = connect;
     this.network = new ManualNetwork(undefined, maxPayloadBytes);
     const { time } = this.network;
+    this.coordinatorBus = this.network.bus();
     const coordinator = new CoordinatorHost({
-      bus: this.network.bus(),
+      bus: this.coordinatorBus,
       disk: new MemoryDisk({ runLater: (callback) => time.endOfTurn(callback) }),
       clock: time,
       timers: time,
@@ -95,7 +100,8 @@ export class Cluster {
     const disks = this.disks.get(nodeId) ?? {
       disk: new MemoryDisk({
         runLater,
-        fault: (operation) => (this.fullDisks.has(nodeId) && NEED_SPACE.has(operation) ? 'no-space' : undefined),
+        fault: (operation, path) =>
+          this.fullDisks.has(nodeId) && NEED_SPACE.has(operation) ? 'no-space' : this.diskFault(operation, path),
       }),
       ordered: new MemoryOrderedStores({ runLater }),
     };
@@ -114,7 +120,8 @@ export class Cluster {
   }
 
   addGateway(nodeId = 'g1', options: Partial<GatewayOptions> = {}): GatewayHost {
-    const { ports } = this.ports();
+    const { ports, buses } = this.ports();
+    this.gatewayBuses.set(nodeId, buses);
     const identity = {
       cluster: 't',
       nodeId,
@@ -162,9 +169,11 @@ export class Cluster {
     });
   }
 
-  /** Breaks or restores a storage node's connections. */
+  /** Breaks or restores the connections of a storage node, a gateway or the coordinator `c1`. */
   cutOff(nodeId: string, isCut: boolean): void {
-    for (const bus of this.storage.get(nodeId)?.buses ?? []) bus.setStatus(isCut ? 'disconnected' : 'connected');
+    const buses =
+      nodeId === 'c1' ? [this.coordinatorBus] : (this.storage.get(nodeId)?.buses ?? this.gatewayBuses.get(nodeId));
+    for (const bus of buses ?? []) bus.setStatus(isCut ? 'disconnected' : 'connected');
   }
 }
 

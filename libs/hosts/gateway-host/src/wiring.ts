@@ -24,7 +24,10 @@ import { ClusterQuestions } from './admin/cluster-questions.js';
 import { GatewayClusterView } from './admin/gateway-cluster-view.js';
 import { GatewayInfo } from './admin/gateway-info.js';
 import { GatewaySettings } from './admin/gateway-settings.js';
+import { NodeStatsRequests } from './admin/node-stats-requests.js';
 import { Restores } from './admin/restores.js';
+import { Saves } from './admin/saves.js';
+import { StorageReports } from './admin/storage-reports.js';
 import { GatewayFeeds, type GatewayFeedsParts } from './change-feed/gateway-feeds.js';
 import type { GatewayPorts } from './context/gateway-ports.js';
 import type { GatewayOptions } from './context/options.js';
@@ -96,6 +99,7 @@ interface Admin {
   readonly view: GatewayClusterView;
   readonly settings: GatewaySettings;
   readonly info: GatewayInfo;
+  readonly nodeStats: NodeStatsRequests;
   readonly changes: ClusterChanges;
   readonly questions: ClusterQuestions;
   /** Requests cluster changes, then opens a turn so that the reply is flushed. */
@@ -106,6 +110,7 @@ interface Admin {
 interface LongRunning {
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
+  readonly saves: Saves;
 }
 
 interface Runners {
@@ -177,7 +182,7 @@ function wireDataPath(base: Base): DataPath {
 }
 
 function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin {
-  const { ports, options, subjects, statistics, turn, member, routing, stores } = base;
+  const { ports, options, commands, subjects, statistics, turn, member, routing, stores, guard } = base;
   const { control, data, clock, timers, rng } = ports;
   const view = new GatewayClusterView(options, clock);
   const onResetStatistics = (): void => {
@@ -186,9 +191,25 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin
     nearFilters.resetCounters();
   };
   const defaultStore = (): TableStore | undefined => routing()?.table.stores.find(({ id }) => id === DEFAULT_STORE_ID);
-  const settings = new GatewaySettings(options, ports.settings ?? NO_SETTINGS, onResetStatistics, defaultStore);
+  const reports = new StorageReports(clock, routing);
+  const source = ports.settings ?? NO_SETTINGS;
+  const settings = new GatewaySettings(options, source, onResetStatistics, defaultStore, () => reports.logging());
   const inFlight = (): number => router.operations.count;
-  const info = new GatewayInfo(options, statistics, view, settings, clock, inFlight, stores, pubsub.listeners);
+  const info = new GatewayInfo({
+    options,
+    commands,
+    statistics,
+    view,
+    reports,
+    settings,
+    clock,
+    inFlight,
+    stores,
+    process: ports.processUsage,
+    listeners: pubsub.listeners,
+  });
+  const isSilent = (nodeId: string): boolean => view.isSilent(nodeId);
+  const nodeStats = new NodeStatsRequests({ router, reports, clock, timers, isSilent, guard });
   const changes = new ClusterChanges({
     bus: control,
     clock,
@@ -206,7 +227,7 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin
       onOutcome(outcome);
       turn.open();
     });
-  return { view, settings, info, changes, questions, change };
+  return { view, settings, info, nodeStats, changes, questions, change };
 }
 
 function wireLongRunning(base: Base, { change }: Admin): LongRunning {
@@ -224,7 +245,14 @@ function wireLongRunning(base: Base, { change }: Admin): LongRunning {
     change,
     onAnswer: () => turn.open(),
   };
-  return { feeds: new GatewayFeeds(parts), restores: new Restores(parts) };
+  const { clock, timers, rng } = ports;
+  const saves = new Saves({
+    clock,
+    timers,
+    rng,
+    run: (words, onValue) => nested.add(DEFAULT_STORE_NAME, words, onValue),
+  });
+  return { feeds: new GatewayFeeds(parts), restores: new Restores(parts), saves };
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
@@ -252,13 +280,15 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
 function deferredReplies(
   { turn, nested }: Base,
   { connections, waits }: DataPath,
-  { change, questions }: Admin,
-  { feeds, restores }: LongRunning,
+  { change, questions, info, nodeStats }: Admin,
+  { feeds, restores, saves }: LongRunning,
 ): LaterAnswers {
   return {
     feeds,
     restores,
     change,
+    info: (onInfo) => nodeStats.fetch((stats) => onInfo(info.withStats(stats))),
+    save: (onDone) => saves.begin(onDone),
     events: questions.events,
     repairs: questions.repairs,
     run: (words, onValue) => nested.add(DEFAULT_STORE_NAME, words, onValue),

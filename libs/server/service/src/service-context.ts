@@ -9,7 +9,7 @@ import type {
   Disk,
   Logger,
   OrderedStores,
-  ProcessUsage,
+  ProcessInfo,
   Rng,
   Streams,
   Telemetry,
@@ -45,7 +45,7 @@ export interface ServiceContext {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly rng: Rng;
-  readonly processUsage: ProcessUsage;
+  readonly processUsage: ProcessInfo;
   readonly logger: Logger;
   readonly telemetry: Telemetry;
   readonly metrics: MetricsRegistry;

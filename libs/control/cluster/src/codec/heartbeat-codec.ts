@@ -5,20 +5,12 @@ import { fromEndpoints } from './endpoints-codec.js';
 import {
   HeartbeatSchema,
   type Heartbeat as HeartbeatMessage,
-  type MemberStats as StatsMessage,
   type RaftReport as RaftMessage,
-  type StoreStats as StoreMessage,
 } from '../generated/hypercache/control/v1/heartbeat_pb.js';
-import {
-  NO_STATS,
-  type Heartbeat,
-  type MemberStats,
-  type RaftReport,
-  type ReplicationStatus,
-  type StoreStats,
-} from '../messages/heartbeat.js';
+import { NO_STATS, type Heartbeat, type RaftReport, type ReplicationStatus } from '../messages/heartbeat.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { MEMBER_ROLES, REPORTED_STATES } from '../table/member.js';
+import { fromStats, toCount, toStats } from './member-stats-codec.js';
 import { sharing } from './shared-decoding.js';
 import { FORMAT_VERSION } from '../versions.js';
 
@@ -32,7 +24,6 @@ const BOUNDS_OF_HEARTBEAT = {
 };
 
 export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
-  const { stats } = heartbeat;
   return toBinary(
     HeartbeatSchema,
     create(HeartbeatSchema, {
@@ -42,29 +33,7 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
       state: REPORTED_STATES.indexOf(heartbeat.state),
       incarnation: BigInt(heartbeat.incarnation),
       tableVersion: BigInt(heartbeat.tableVersion),
-      stats: {
-        keys: toCount(stats.keys),
-        expiringKeys: toCount(stats.expiringKeys),
-        usedBytes: toCount(stats.usedBytes),
-        limitBytes: toCount(stats.limitBytes),
-        databaseKeys: stats.databaseKeys.map(toCount),
-        hits: toCount(stats.hits),
-        misses: toCount(stats.misses),
-        operations: toCount(stats.operations),
-        evicted: toCount(stats.evicted),
-        expired: toCount(stats.expired),
-        connections: toCount(stats.connections),
-        cpuMs: toCount(stats.cpuMs),
-        rssBytes: toCount(stats.rssBytes),
-        stores: stats.stores.map((store) => ({
-          storeId: store.storeId,
-          keys: toCount(store.keys),
-          expiringKeys: toCount(store.expiringKeys),
-          usedBytes: toCount(store.usedBytes),
-          limitBytes: toCount(store.limitBytes),
-        })),
-        logRefuses: stats.logRefuses,
-      },
+      stats: fromStats(heartbeat.stats),
       moves: heartbeat.moves.map((move) => ({
         partition: move.partition,
         bytesCopied: toCount(move.bytesCopied),
@@ -158,41 +127,4 @@ function toRaftReport({ raftId, term, isLeader, coordinators, heldBack }: RaftMe
       ? {}
       : { heldBack: heldBack.map(({ nodeId, forMs }) => ({ nodeId: toToken(nodeId, 'node id'), forMs })) }),
   };
-}
-
-function toStats(message: StatsMessage): MemberStats {
-  check(message.stores.length <= CLUSTER_LIMITS.maxStores, 'statistics of too many stores');
-  check(message.databaseKeys.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
-  return {
-    keys: toNumber(message.keys, 'keys'),
-    expiringKeys: toNumber(message.expiringKeys, 'expiring keys'),
-    usedBytes: toNumber(message.usedBytes, 'used bytes'),
-    limitBytes: toNumber(message.limitBytes, 'limit bytes'),
-    databaseKeys: message.databaseKeys.map((keys) => toNumber(keys, 'keys of a database')),
-    hits: toNumber(message.hits, 'hits'),
-    misses: toNumber(message.misses, 'misses'),
-    operations: toNumber(message.operations, 'operations'),
-    evicted: toNumber(message.evicted, 'evicted'),
-    expired: toNumber(message.expired, 'expired'),
-    connections: toNumber(message.connections, 'connections'),
-    cpuMs: toNumber(message.cpuMs, 'CPU time'),
-    rssBytes: toNumber(message.rssBytes, 'resident bytes'),
-    stores: message.stores.map(toStoreStats),
-    logRefuses: message.logRefuses,
-  };
-}
-
-function toStoreStats(message: StoreMessage): StoreStats {
-  return {
-    storeId: message.storeId,
-    keys: toNumber(message.keys, 'keys of a store'),
-    expiringKeys: toNumber(message.expiringKeys, 'expiring keys of a store'),
-    usedBytes: toNumber(message.usedBytes, 'used bytes of a store'),
-    limitBytes: toNumber(message.limitBytes, 'limit bytes of a store'),
-  };
-}
-
-/** Statistics never stop a heartbeat: what is no count goes out as the nearest one. */
-function toCount(value: number): bigint {
-  return value > 0 && value <= Number.MAX_SAFE_INTEGER ? BigInt(Math.floor(value)) : 0n;
 }

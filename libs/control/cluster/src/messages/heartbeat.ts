@@ -105,6 +105,37 @@ export interface MemberStats {
   readonly stores: readonly StoreStats[];
   /** Whether the node rejects writes because its log cannot be written. */
   readonly logRefuses: boolean;
+  /** Absent for other roles, and for storage nodes of release 0.1.0. */
+  readonly details?: StorageDetails;
+}
+
+/** The state of a storage node's log and checkpoints. */
+export interface PersistenceStats {
+  /** Whether the node has persistence. */
+  readonly isLogging: boolean;
+  /** The size of the log since the last checkpoint. */
+  readonly logBytes: number;
+  readonly checkpointBytes: number;
+  /** Wall-clock time at which the last checkpoint, or recovery, completed. 0 without persistence. */
+  readonly savedAtMs: number;
+  /** The event records that the node has produced since its last complete checkpoint began. */
+  readonly unsavedChanges: number;
+  /** The number of checkpoints completed since the process started, and the duration of the last one. */
+  readonly saves: number;
+  readonly lastSaveMs: number;
+  /** Whether a checkpoint is requested or being written. */
+  readonly isSaving: boolean;
+  readonly lastSaveFailed: boolean;
+}
+
+/** Further statistics of a storage node, for INFO. */
+export interface StorageDetails extends PersistenceStats {
+  /** The keys in the partitions that the node serves as their primary. Summed over all nodes, each key counts once. */
+  readonly served: readonly Pick<StoreStats, 'storeId' | 'keys' | 'expiringKeys'>[];
+  /** How many of {@link MemberStats.databaseKeys} have an expiry. */
+  readonly databaseExpiringKeys: readonly number[];
+  /** The sum of the log sequences of the partitions that the node serves. */
+  readonly servedSequences: number;
 }
 
 /** A storage node's statistics for one store. */

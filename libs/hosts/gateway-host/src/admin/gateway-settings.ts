@@ -12,6 +12,8 @@ import { inOptionWords, type RuntimeSettings, type SettingsPlan } from '#libs/co
 import { DATABASE_COUNT, RESET_SETTING } from '#libs/foundation/kernel';
 import type { SettingChange } from '#libs/foundation/ports';
 import type { GatewayOptions } from '../context/options.js';
+import { PERSISTENCE_SETTINGS } from './persistence-settings.js';
+import type { LoggingNodes } from './storage-reports.js';
 import { DEFAULT_STORE_SETTINGS, REDIS_ALIASES, SettingRefusal } from './redis-settings.js';
 import type { SettingsSource } from '../context/settings-source.js';
 
@@ -27,11 +29,12 @@ export class GatewaySettings implements RuntimeSettings {
   private readonly fixed: ReadonlyMap<string, string>;
 
   constructor(
-    options: GatewayOptions,
+    private readonly options: GatewayOptions,
     private readonly source: SettingsSource,
     private readonly onReset: () => void,
     /** Returns undefined until the first cluster table arrives. */
     private readonly defaultStore: () => StoreDefinition | undefined,
+    private readonly reportedLogging: () => LoggingNodes = () => 'unknown',
   ) {
     this.fixed = new Map([
       ['bind', options.advertise.host],
@@ -54,6 +57,9 @@ export class GatewaySettings implements RuntimeSettings {
       const value = views.get(path);
       if (value !== undefined) rows.push([name, toRedis(value)]);
     }
+    const reported = this.reportedLogging();
+    const logging = reported === 'unknown' ? this.configuredLogging() : reported;
+    if (logging !== 'unknown') rows.push(['appendonly', logging === 'all' ? 'yes' : 'no']);
     for (const [name, row] of DEFAULT_STORE_SETTINGS) rows.push([name, row.read(store)]);
     return new Map(rows.toSorted(([a], [b]) => (a < b ? -1 : 1)));
   }
@@ -62,6 +68,9 @@ export class GatewaySettings implements RuntimeSettings {
     const settings = new Map<string, SettingChange & { readonly name: string }>();
     const stores: StoreChanges[] = [];
     for (const [name, value] of wanted) {
+      const refusal = PERSISTENCE_SETTINGS.get(name)?.(value, this.confirmedLogging());
+      if (refusal !== undefined) return { ok: false, name, reason: refusal.reason };
+      if (PERSISTENCE_SETTINGS.has(name)) continue;
       const row = DEFAULT_STORE_SETTINGS.get(name);
       if (row !== undefined && isTakenBack(value)) return { ok: false, name, reason: row.noWayBack };
       const ofStore = row?.parse(value);
@@ -92,6 +101,18 @@ export class GatewaySettings implements RuntimeSettings {
 
   resetStatistics(): void {
     this.onReset();
+  }
+
+  /** In a cluster, this process's configuration need not be that of the storage nodes, so only their reports count. */
+  private confirmedLogging(): LoggingNodes {
+    const reported = this.reportedLogging();
+    return reported === 'unknown' && this.options.mode === 'standalone' ? this.configuredLogging() : reported;
+  }
+
+  private configuredLogging(): LoggingNodes {
+    const view = this.source.views().find(({ path }) => path === 'persistence.enabled');
+    if (view === undefined) return 'unknown';
+    return view.value === 'true' ? 'all' : 'none';
   }
 
   private faultOfStore(changes: StoreChanges): string | undefined {

@@ -59,7 +59,9 @@ describe('reading', () => {
       port: '7000',
       'proto-max-bulk-len': String(GATEWAY_DEFAULTS.maxValueBytes),
       'request-timeout-ms': '2000',
+      'replica-read-only': 'no',
       save: '',
+      'slave-read-only': 'no',
       'tcp-keepalive': '300',
       timeout: '2',
     });

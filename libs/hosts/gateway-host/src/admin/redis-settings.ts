@@ -71,14 +71,6 @@ export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, Alia
   ['timeout', seconds('limits.client_idle_timeout_ms')],
   ['appendfsync', { path: 'persistence.appendfsync', toRedis: same, fromRedis: (value) => value.toLowerCase() }],
   [
-    'appendonly',
-    {
-      path: 'persistence.enabled',
-      toRedis: (value) => (value === 'true' ? 'yes' : 'no'),
-      fromRedis: (value) => (/^(?:yes|no)$/i.test(value) ? String(/^yes$/i.test(value)) : oneOf(['yes', 'no'])),
-    },
-  ],
-  [
     'notify-keyspace-events',
     {
       path: 'changes.notify_keyspace_events',

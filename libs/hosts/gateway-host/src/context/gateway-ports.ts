@@ -1,4 +1,4 @@
-import type { Bus, Clock, Logger, Rng, Telemetry, Timers } from '#libs/foundation/ports';
+import type { Bus, Clock, Logger, ProcessInfo, Rng, Telemetry, Timers } from '#libs/foundation/ports';
 import type { SettingsSource } from './settings-source.js';
 
 /** The ports through which a gateway performs I/O and reads time and randomness. */
@@ -12,6 +12,8 @@ export interface GatewayPorts {
   readonly rng: Rng;
   readonly logger: Logger;
   readonly telemetry: Telemetry;
+  /** Without it, INFO omits the fields that describe the process. */
+  readonly processUsage?: ProcessInfo;
   /** The configuration for CONFIG GET and CONFIG SET. Without it, only the Redis parameter names are available. */
   readonly settings?: SettingsSource;
 }

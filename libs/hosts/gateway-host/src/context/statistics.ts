@@ -1,3 +1,6 @@
+import { ErrorCounts } from './error-counts.js';
+import { LocalTimes } from './local-times.js';
+
 /** The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts all larger values. */
 export const LATENCY_BUCKETS_SECONDS = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5,
@@ -13,6 +16,10 @@ const BOUNDS_MS = Float64Array.from(LATENCY_BUCKETS_SECONDS, (seconds) => second
 export class GatewayStatistics {
   readonly requests: Float64Array;
   readonly errors: Float64Array;
+  /** The errors of commands that were refused before they ran. They are also counted in `errors`. */
+  readonly rejected: Float64Array;
+  readonly errorReplies = new ErrorCounts();
+  readonly localTimes: LocalTimes;
   /** The latency histogram of commands that storage nodes executed: one row per command id, one column per bucket. */
   readonly latencyCounts: Float64Array;
   readonly latencySumSeconds: Float64Array;
@@ -36,6 +43,8 @@ export class GatewayStatistics {
   constructor(readonly commandIds: number) {
     this.requests = new Float64Array(commandIds);
     this.errors = new Float64Array(commandIds);
+    this.rejected = new Float64Array(commandIds);
+    this.localTimes = new LocalTimes(commandIds);
     this.latencyCounts = new Float64Array(commandIds * BUCKETS);
     this.latencySumSeconds = new Float64Array(commandIds);
   }
@@ -57,6 +66,9 @@ export class GatewayStatistics {
   reset(): void {
     this.requests.fill(0);
     this.errors.fill(0);
+    this.rejected.fill(0);
+    this.errorReplies.reset();
+    this.localTimes.sumSeconds.fill(0);
     this.latencyCounts.fill(0);
     this.latencySumSeconds.fill(0);
     this.connectionsOpened = 0;

@@ -93,6 +93,7 @@ export class ClientConnections implements ClientRegistry {
     const wallMs = Math.floor(this.parts.clock.wallMs());
     return new GatewaySession(++this.lastId, socket, wallMs, this.users.isOpen, DEFAULT_STORE, this.buffers, {
       onOutput: (session) => this.markDirty(session),
+      onError: (buffer, offset, length) => this.parts.statistics.errorReplies.add(buffer, offset, length),
     });
   }
 

@@ -52,6 +52,8 @@ export interface LaterAnswers {
   events(request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void;
   repairs(begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void;
   run(words: readonly string[], onValue: (value: RespValue) => void): void;
+  info(onInfo: (info: ServerInfo) => void): void;
+  save(onDone: (error: string | undefined) => void): void;
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
   awaitReplicas(
@@ -172,6 +174,14 @@ export class CommandContext implements GatewayContext {
 
   runCommand(words: readonly string[], answer: (reply: ReplyWriter, value: RespValue) => void): void {
     this.deferred = (finish) => this.later.run(words, (value) => finish((reply) => answer(reply, value)));
+  }
+
+  currentInfo(answer: (reply: ReplyWriter, info: ServerInfo) => void): void {
+    this.deferred = (finish) => this.later.info((info) => finish((reply) => answer(reply, info)));
+  }
+
+  save(answer: (reply: ReplyWriter, error: string | undefined) => void): void {
+    this.deferred = (finish) => this.later.save((error) => finish((reply) => answer(reply, error)));
   }
 
   readFeeds(request: FeedRequest, answer: (reply: ReplyWriter, outcome: FeedOutcome) => void): void {

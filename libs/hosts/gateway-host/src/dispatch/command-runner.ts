@@ -120,7 +120,10 @@ export class CommandRunner {
   /** Answers an error, in the command's place. */
   refuse(session: GatewaySession, text: string, command: Command | undefined): void {
     const { reply, statistics } = this.parts;
-    if (command !== undefined) statistics.errors[command.id]++;
+    if (command !== undefined) {
+      statistics.errors[command.id]++;
+      statistics.rejected[command.id]++;
+    }
     if (session.replyMode !== 'on') {
       if (session.replyMode === 'skip') session.replyMode = 'on';
       return;
@@ -133,6 +136,7 @@ export class CommandRunner {
   private runHere(session: GatewaySession, command: Command): void {
     const { context, scanner, reply, clock, statistics } = this.parts;
     const modeBefore = session.replyMode;
+    statistics.localTimes.add(command.id);
     context.bind(session, scanner, clock.wallMs());
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));

@@ -11,6 +11,8 @@ import type { SessionReads } from './session-reads.js';
 import { type Login, WITHOUT_PASSWORD } from './user-directory.js';
 import { WrittenPartitions } from './written-partitions.js';
 
+const MINUS = 0x2d;
+
 export type ReplyMode = 'on' | 'off' | 'skip';
 
 /** A command that must not execute until all earlier commands of its client have been answered. */
@@ -24,6 +26,8 @@ export interface LateCommand {
 export interface SessionEvents {
   /** Called when the session has bytes to send at the end of the turn. */
   onOutput(session: GatewaySession): void;
+  /** Called with each error reply. The range is valid during the call only. */
+  onError(buffer: Uint8Array, offset: number, length: number): void;
 }
 
 /**
@@ -181,6 +185,7 @@ export class GatewaySession implements ClientSession, ReplySink {
 
   onReply(position: number, buffer: Uint8Array, offset: number, length: number): void {
     if (this.isClosed) return;
+    if (length > 0 && buffer[offset] === MINUS) this.events.onError(buffer, offset, length);
     if (position !== this.headPosition) {
       const end = offset + length;
       this.early.set(position, length > BOUNDS.largeBytes ? buffer.subarray(offset, end) : buffer.slice(offset, end));

@@ -44,7 +44,7 @@ export class NodeStores {
 
   constructor(
     readonly events: EventBatch,
-    private readonly statistics: StorageStatistics,
+    readonly statistics: StorageStatistics,
     private readonly options: StorageOptions,
     private readonly logger: Logger,
   ) {

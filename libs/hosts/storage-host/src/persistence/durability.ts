@@ -3,6 +3,7 @@
  * The host hands replies over as they are made, and the turn's events at its end; replies leave once the log has the events.
  */
 import type { Checkpoints } from '#libs/commands';
+import type { PersistenceStats } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { ErrorCode } from '#libs/foundation/kernel';
 import type { Frame } from '#libs/protocol/wire';
@@ -13,6 +14,11 @@ export interface FrameTarget {
   send(frame: Frame): unknown;
 }
 
+export interface ReportedCheckpoints extends Checkpoints {
+  /** `events` is the number of event records that the node has produced so far. */
+  stats(events: number): PersistenceStats;
+}
+
 export interface Durability {
   /** Why writes are refused just now. */
   readonly refusal: ErrorCode | undefined;
@@ -20,7 +26,7 @@ export interface Durability {
   readonly lacksChanges: boolean;
   /** Whether so much waits to be durable that nothing more is taken in. */
   readonly isFull: boolean;
-  readonly checkpoints: Checkpoints;
+  readonly checkpoints: ReportedCheckpoints;
   /** Whether it takes a large value of so many bytes just now. */
   hasCapacityFor(bytes: number): boolean;
   /** A frame of replies to a gateway, whose operations are told where the log fails. */
@@ -39,12 +45,29 @@ export interface Durability {
   findTail(group: number, wallMs: number, done: (start: LoggedStart | undefined) => void): void;
 }
 
+const NO_CHECKPOINTS: ReportedCheckpoints = {
+  savedAtMs: 0,
+  request: () => 'off',
+  save: () => 'off',
+  stats: (events) => ({
+    isLogging: false,
+    logBytes: 0,
+    checkpointBytes: 0,
+    savedAtMs: 0,
+    unsavedChanges: events,
+    saves: 0,
+    lastSaveMs: 0,
+    isSaving: false,
+    lastSaveFailed: false,
+  }),
+};
+
 /** Nothing is kept, so nothing is waited for. */
 export const NO_LOG: Durability = {
   refusal: undefined,
   lacksChanges: false,
   isFull: false,
-  checkpoints: { savedAtMs: 0, request: () => 'off' },
+  checkpoints: NO_CHECKPOINTS,
   hasCapacityFor: () => true,
   reply: (target, frame) => target.send(frame),
   acknowledge: (target, frame) => target.send(frame),

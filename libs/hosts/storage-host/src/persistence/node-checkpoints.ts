@@ -1,5 +1,6 @@
 /** When a storage node writes a checkpoint: once its log makes one due, or somebody asks for one. One at a time. */
-import type { CheckpointAnswer, Checkpoints } from '#libs/commands';
+import type { CheckpointAnswer, Checkpoints, SaveProgress } from '#libs/commands';
+import type { PersistenceStats } from '#libs/control/cluster';
 import type { EventLog } from '#libs/durability/event-log';
 import type { Clock, DiskError, Logger, TimerHandle, Timers } from '#libs/foundation/ports';
 import type { NodeStores } from '../node/node-stores.js';
@@ -12,6 +13,9 @@ import type { LeftOutGroups } from './left-out.js';
  */
 const FIRST_PAUSE_MS = 5_000;
 const LAST_PAUSE_MS = 60_000;
+
+/** The number of SAVE tokens that a node remembers. A gateway uses one at a time, so this exceeds the number in use. */
+const MAX_SAVE_TOKENS = 1_024;
 
 const NO_MEMORY_AT_START =
   'entries that found no room in memory are only in the log, which grows: raise memory.node_limit, and restart this node';
@@ -38,6 +42,15 @@ export class NodeCheckpoints implements Checkpoints {
   private unreadable: DiskError | undefined;
   private pauseMs = 0;
   private pause: TimerHandle | undefined;
+  /** Checkpoints are numbered as they begin. These are the last that began, the last that ended and the last that succeeded. */
+  private lastBegun = 0;
+  private lastEnded = 0;
+  private lastSaved = 0;
+  /** The number of the checkpoint that each SAVE token waits for, oldest token first. */
+  private readonly awaited = new Map<string, number>();
+  /** The node's event count when the last successful checkpoint began. */
+  private savedEvents = 0;
+  private lastSaveMs = 0;
 
   constructor(private readonly parts: NodeCheckpointsParts) {}
 
@@ -67,6 +80,36 @@ export class NodeCheckpoints implements Checkpoints {
     return 'begun';
   }
 
+  save(token: string): SaveProgress {
+    const { log, awaited } = this;
+    if (log === undefined) return 'off';
+    const number = awaited.get(token);
+    if (number !== undefined && number <= this.lastEnded) return number <= this.lastSaved ? 'saved' : 'failed';
+    if (log.state === 'refusing') return 'refused';
+    if (number !== undefined) return 'pending';
+    if (this.leftOut?.isAny === true) return 'lacks entries';
+    // A checkpoint that is being written may lack the caller's writes, so wait for the next one.
+    this.isWanted = true;
+    awaited.set(token, this.lastBegun + 1);
+    if (awaited.size > MAX_SAVE_TOKENS) awaited.delete(awaited.keys().next().value as string);
+    return 'pending';
+  }
+
+  stats(events: number): PersistenceStats {
+    const { log } = this;
+    return {
+      isLogging: true,
+      logBytes: log?.logBytes ?? 0,
+      checkpointBytes: log?.checkpoint.bytes ?? 0,
+      savedAtMs: this.savedAtMs,
+      unsavedChanges: events - this.savedEvents,
+      saves: log?.statistics.checkpoints ?? 0,
+      lastSaveMs: this.lastSaveMs,
+      isSaving: this.isWanted || this.walk !== undefined,
+      lastSaveFailed: this.lastEnded > this.lastSaved,
+    };
+  }
+
   /** To be called several times a second. */
   tick(): void {
     const { log } = this;
@@ -86,18 +129,23 @@ export class NodeCheckpoints implements Checkpoints {
 
   private begin(log: EventLog): void {
     const { stores, timers, wallClock } = this.parts;
+    const [beganAtMs, events] = [wallClock.monotonicMs(), stores.statistics.events];
     const writer = log.beginCheckpoint(
       () => this.walk?.resume(),
       (error) => {
         const unreadable = this.walk?.unreadable;
         this.walk?.stop();
         this.walk = undefined;
+        this.lastEnded = this.lastBegun;
         // Where the node stops, what was under way is given up.
         if (this.log === undefined) return;
         if (unreadable !== undefined) this.waitFor(unreadable);
         if (error !== undefined) return this.logLine('WARN', 'a checkpoint could not be written', { error });
         this.unreadable = undefined;
         this.pauseMs = 0;
+        this.lastSaved = this.lastBegun;
+        this.savedEvents = events;
+        this.lastSaveMs = wallClock.monotonicMs() - beganAtMs;
         this.savedAtMs = wallClock.wallMs();
         this.endLeftOut();
         this.logLine('INFO', 'a checkpoint is complete', { details: { ...log.checkpoint } });
@@ -105,6 +153,7 @@ export class NodeCheckpoints implements Checkpoints {
     );
     if (writer === undefined) return;
     this.isWanted = false;
+    this.lastBegun++;
     this.walk = new CheckpointWalk(writer, stores, timers);
   }
 

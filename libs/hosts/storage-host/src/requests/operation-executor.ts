@@ -9,6 +9,7 @@ import {
   type StorageContext,
   type StoreReport,
 } from '#libs/commands';
+import type { MemberStats } from '#libs/control/cluster';
 import { DecodeError, type ErrorCode, errorText, hexText } from '#libs/foundation/kernel';
 import type { Logger, Span, Telemetry } from '#libs/foundation/ports';
 import { SPANS } from '#libs/foundation/ports';
@@ -38,6 +39,7 @@ export interface OperationExecutorParts {
   readonly logger: Logger;
   readonly durability: Durability;
   readonly shardClock: ShardClock;
+  readonly nodeStats: () => MemberStats;
 }
 
 /** Creates a scanner for the commands in operations, with the node's size limits. */
@@ -56,6 +58,7 @@ export class OperationExecutor implements StorageContext {
   readonly limits: { readonly maxValueBytes: number };
   readonly keyspace: StorageKeyspace;
   readonly reply: ReplyWriter;
+  readonly nodeStats: () => MemberStats;
   readonly storeReports = (): readonly StoreReport[] => storeReports(this.nodeStores.byId.values());
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
   private readonly commands: CommandTable;
@@ -73,6 +76,7 @@ export class OperationExecutor implements StorageContext {
   constructor(parts: OperationExecutorParts) {
     this.keyspace = parts.keyspace;
     this.reply = parts.reply;
+    this.nodeStats = parts.nodeStats;
     this.commands = parts.commands;
     this.options = parts.options;
     this.nodeStores = parts.nodeStores;

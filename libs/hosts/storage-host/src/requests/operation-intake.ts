@@ -18,6 +18,7 @@ import { reassembleFrame } from './frame-reassembly.js';
 import { FrameSequencer } from './frame-sequencer.js';
 import { LookAhead } from './look-ahead.js';
 import { MalformedFrames } from './malformed-frames.js';
+import { memberStats } from './member-stats.js';
 import { OperationAdmission } from './operation-admission.js';
 import { createScanner, OperationExecutor } from './operation-executor.js';
 import { OperationRunner } from './operation-runner.js';
@@ -70,7 +71,7 @@ export class OperationIntake {
     const { memory } = nodeStores;
     const { table } = this;
     const reply = new ReplyWriter(BOUNDS.flushFrameBytes);
-    const executor = createExecutor(parts, reply, table.ownership);
+    const executor = createExecutor(parts, reply, table.ownership, () => this.links.size);
     const waiting = new WaitingOperations(commands, createScanner(options), () =>
       maxWaitingBytes(options.maxValueBytes, memory.limitBytes),
     );
@@ -173,9 +174,10 @@ function createExecutor(
   parts: OperationIntakeParts,
   reply: ReplyWriter,
   ownership: PartitionOwnership,
+  gatewayCount: () => number,
 ): OperationExecutor {
   const { ports, options, commands, events, nodeStores, statistics, durability, shardClock } = parts;
-  const { rng, telemetry, logger } = ports;
+  const { rng, telemetry, logger, processUsage } = ports;
   const { remover, pressured } = nodeStores;
   const keyspace = new StorageKeyspace({ events, reply, ownership, rng, statistics, remover, pressured });
   return new OperationExecutor({
@@ -189,5 +191,13 @@ function createExecutor(
     logger,
     durability,
     shardClock,
+    nodeStats: () =>
+      memberStats({
+        stores: nodeStores,
+        ownership: keyspace.scope.ownership,
+        durability,
+        processUsage,
+        connections: gatewayCount(),
+      }),
   });
 }

@@ -8,16 +8,14 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import type { NodePersistence } from '../persistence/node-persistence.js';
 import type { NodeReplication } from '../replication/node-replication.js';
-import type { StorageStatistics } from '../stats/statistics.js';
+import { memberStats } from '../requests/member-stats.js';
 import type { Drain } from './drain.js';
-import { memberStats } from './member-stats.js';
 import type { TableIntake } from './table-intake.js';
 
 export interface HeartbeatReportParts {
   readonly ports: StoragePorts;
   readonly state: NodeState;
   readonly stores: NodeStores;
-  readonly statistics: StorageStatistics;
   readonly gateways: GatewayLinks;
   readonly persistence: NodePersistence | undefined;
   readonly durability: Durability;
@@ -45,9 +43,9 @@ export class HeartbeatReport {
   }
 
   stats(): MemberStats {
-    const { ports, state, stores, statistics, gateways, durability } = this.parts;
+    const { ports, state, stores, gateways, durability } = this.parts;
     const { ownership } = state;
-    return memberStats({ stores, ownership }, statistics, gateways.size, ports.processUsage, durability);
+    return memberStats({ stores, ownership, durability, processUsage: ports.processUsage, connections: gateways.size });
   }
 
   moves(): readonly MoveProgress[] {

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/heartbeat.proto.
  */
 export const file_hypercache_control_v1_heartbeat: GenFile = /*@__PURE__*/
-  fileDesc("CiVoeXBlcmNhY2hlL2NvbnRyb2wvdjEvaGVhcnRiZWF0LnByb3RvEhVoeXBlcmNhY2hlLmNvbnRyb2wudjEi5gUKCUhlYXJ0YmVhdBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg1mZWF0dXJlX2xldmVsGAIgASgNEg8KB2NsdXN0ZXIYAyABKAkSDwoHbm9kZV9pZBgEIAEoCRIvCgRyb2xlGAUgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YBiABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgHIAEoCRIzCgllbmRwb2ludHMYCCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYCSABKAkSDgoGd2VpZ2h0GAogASgNEhUKDXRhYmxlX3ZlcnNpb24YCyABKAQSEgoKY2x1c3Rlcl9pZBgMIAEoCRIzCgVzdGF0ZRgNIAEoDjIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBvcnRlZFN0YXRlEjEKBXN0YXRzGA4gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclN0YXRzEjIKBW1vdmVzGA8gAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcm9ncmVzcxIvCgRyYWZ0GBAgASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhZnRSZXBvcnQSFAoMY2FwYWJpbGl0aWVzGBEgAygJEhUKDWxhZ2dpbmdfY291bnQYEiABKA0SOAoHbGFnZ2luZxgTIAMoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5MYWdnaW5nUGFydGl0aW9uEhwKD2tlcHRfY2x1c3Rlcl9pZBgUIAEoCUgAiAEBEhsKDmNsb2NrX2Vycm9yX21zGBUgASgSSAGIAQESFAoMcHJlZGVjZXNzb3JzGBYgAygGQhIKEF9rZXB0X2NsdXN0ZXJfaWRCEQoPX2Nsb2NrX2Vycm9yX21zIkQKEExhZ2dpbmdQYXJ0aXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg0KBWVwb2NoGAIgASgNEg4KBm93bmVycxgDIAEoDSKIAQoKUmFmdFJlcG9ydBIPCgdyYWZ0X2lkGAEgASgNEgwKBHRlcm0YAiABKAQSEQoJaXNfbGVhZGVyGAMgASgIEhQKDGNvb3JkaW5hdG9ycxgEIAMoCRIyCgloZWxkX2JhY2sYBSADKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuSGVsZEJhY2siKwoISGVsZEJhY2sSDwoHbm9kZV9pZBgBIAEoCRIOCgZmb3JfbXMYAiABKA0ixgIKC01lbWJlclN0YXRzEgwKBGtleXMYASABKAQSFQoNZXhwaXJpbmdfa2V5cxgCIAEoBBISCgp1c2VkX2J5dGVzGAMgASgEEhMKC2xpbWl0X2J5dGVzGAQgASgEEhUKDWRhdGFiYXNlX2tleXMYBSADKAQSDAoEaGl0cxgGIAEoBBIOCgZtaXNzZXMYByABKAQSEgoKb3BlcmF0aW9ucxgIIAEoBBIPCgdldmljdGVkGAkgASgEEg8KB2V4cGlyZWQYCiABKAQSEwoLY29ubmVjdGlvbnMYCyABKAQSDgoGY3B1X21zGAwgASgEEhEKCXJzc19ieXRlcxgNIAEoBBIxCgZzdG9yZXMYDiADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVTdGF0cxITCgtsb2dfcmVmdXNlcxgPIAEoCCJsCgpTdG9yZVN0YXRzEhAKCHN0b3JlX2lkGAEgASgNEgwKBGtleXMYAiABKAQSFQoNZXhwaXJpbmdfa2V5cxgDIAEoBBISCgp1c2VkX2J5dGVzGAQgASgEEhMKC2xpbWl0X2J5dGVzGAUgASgEIjcKDE1vdmVQcm9ncmVzcxIRCglwYXJ0aXRpb24YASABKA0SFAoMYnl0ZXNfY29waWVkGAIgASgEKoMBCg1SZXBvcnRlZFN0YXRlEh4KGlJFUE9SVEVEX1NUQVRFX1VOU1BFQ0lGSUVEEAASGwoXUkVQT1JURURfU1RBVEVfU1RBUlRJTkcQARIYChRSRVBPUlRFRF9TVEFURV9SRUFEWRACEhsKF1JFUE9SVEVEX1NUQVRFX0RSQUlOSU5HEANiBnByb3RvMw", [file_hypercache_control_v1_member]);
+  fileDesc("CiVoeXBlcmNhY2hlL2NvbnRyb2wvdjEvaGVhcnRiZWF0LnByb3RvEhVoeXBlcmNhY2hlLmNvbnRyb2wudjEi5gUKCUhlYXJ0YmVhdBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg1mZWF0dXJlX2xldmVsGAIgASgNEg8KB2NsdXN0ZXIYAyABKAkSDwoHbm9kZV9pZBgEIAEoCRIvCgRyb2xlGAUgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YBiABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgHIAEoCRIzCgllbmRwb2ludHMYCCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYCSABKAkSDgoGd2VpZ2h0GAogASgNEhUKDXRhYmxlX3ZlcnNpb24YCyABKAQSEgoKY2x1c3Rlcl9pZBgMIAEoCRIzCgVzdGF0ZRgNIAEoDjIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBvcnRlZFN0YXRlEjEKBXN0YXRzGA4gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclN0YXRzEjIKBW1vdmVzGA8gAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcm9ncmVzcxIvCgRyYWZ0GBAgASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhZnRSZXBvcnQSFAoMY2FwYWJpbGl0aWVzGBEgAygJEhUKDWxhZ2dpbmdfY291bnQYEiABKA0SOAoHbGFnZ2luZxgTIAMoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5MYWdnaW5nUGFydGl0aW9uEhwKD2tlcHRfY2x1c3Rlcl9pZBgUIAEoCUgAiAEBEhsKDmNsb2NrX2Vycm9yX21zGBUgASgSSAGIAQESFAoMcHJlZGVjZXNzb3JzGBYgAygGQhIKEF9rZXB0X2NsdXN0ZXJfaWRCEQoPX2Nsb2NrX2Vycm9yX21zIkQKEExhZ2dpbmdQYXJ0aXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg0KBWVwb2NoGAIgASgNEg4KBm93bmVycxgDIAEoDSKIAQoKUmFmdFJlcG9ydBIPCgdyYWZ0X2lkGAEgASgNEgwKBHRlcm0YAiABKAQSEQoJaXNfbGVhZGVyGAMgASgIEhQKDGNvb3JkaW5hdG9ycxgEIAMoCRIyCgloZWxkX2JhY2sYBSADKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuSGVsZEJhY2siKwoISGVsZEJhY2sSDwoHbm9kZV9pZBgBIAEoCRIOCgZmb3JfbXMYAiABKA0i/gIKC01lbWJlclN0YXRzEgwKBGtleXMYASABKAQSFQoNZXhwaXJpbmdfa2V5cxgCIAEoBBISCgp1c2VkX2J5dGVzGAMgASgEEhMKC2xpbWl0X2J5dGVzGAQgASgEEhUKDWRhdGFiYXNlX2tleXMYBSADKAQSDAoEaGl0cxgGIAEoBBIOCgZtaXNzZXMYByABKAQSEgoKb3BlcmF0aW9ucxgIIAEoBBIPCgdldmljdGVkGAkgASgEEg8KB2V4cGlyZWQYCiABKAQSEwoLY29ubmVjdGlvbnMYCyABKAQSDgoGY3B1X21zGAwgASgEEhEKCXJzc19ieXRlcxgNIAEoBBIxCgZzdG9yZXMYDiADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVTdGF0cxITCgtsb2dfcmVmdXNlcxgPIAEoCBI2CgdkZXRhaWxzGBAgASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JhZ2VEZXRhaWxzIr4CCg5TdG9yYWdlRGV0YWlscxIxCgZzZXJ2ZWQYASADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU2VydmVkS2V5cxIeChZkYXRhYmFzZV9leHBpcmluZ19rZXlzGAIgAygEEhgKEHNlcnZlZF9zZXF1ZW5jZXMYAyABKAQSEgoKaXNfbG9nZ2luZxgEIAEoCBIRCglsb2dfYnl0ZXMYBSABKAQSGAoQY2hlY2twb2ludF9ieXRlcxgGIAEoBBITCgtzYXZlZF9hdF9tcxgHIAEoBBIXCg91bnNhdmVkX2NoYW5nZXMYCCABKAQSDQoFc2F2ZXMYCSABKAQSFAoMbGFzdF9zYXZlX21zGAogASgEEhEKCWlzX3NhdmluZxgLIAEoCBIYChBsYXN0X3NhdmVfZmFpbGVkGAwgASgIIkMKClNlcnZlZEtleXMSEAoIc3RvcmVfaWQYASABKA0SDAoEa2V5cxgCIAEoBBIVCg1leHBpcmluZ19rZXlzGAMgASgEImwKClN0b3JlU3RhdHMSEAoIc3RvcmVfaWQYASABKA0SDAoEa2V5cxgCIAEoBBIVCg1leHBpcmluZ19rZXlzGAMgASgEEhIKCnVzZWRfYnl0ZXMYBCABKAQSEwoLbGltaXRfYnl0ZXMYBSABKAQiNwoMTW92ZVByb2dyZXNzEhEKCXBhcnRpdGlvbhgBIAEoDRIUCgxieXRlc19jb3BpZWQYAiABKAQqgwEKDVJlcG9ydGVkU3RhdGUSHgoaUkVQT1JURURfU1RBVEVfVU5TUEVDSUZJRUQQABIbChdSRVBPUlRFRF9TVEFURV9TVEFSVElORxABEhgKFFJFUE9SVEVEX1NUQVRFX1JFQURZEAISGwoXUkVQT1JURURfU1RBVEVfRFJBSU5JTkcQA2IGcHJvdG8z", [file_hypercache_control_v1_member]);
 
 /**
  * Every member publishes one each heartbeat interval; the first one announces it.
@@ -353,6 +353,13 @@ export type MemberStats = Message<"hypercache.control.v1.MemberStats"> & {
    * @generated from field: bool log_refuses = 15;
    */
   logRefuses: boolean;
+
+  /**
+   * Absent for other roles, and for storage nodes of release 0.1.0.
+   *
+   * @generated from field: hypercache.control.v1.StorageDetails details = 16;
+   */
+  details?: StorageDetails | undefined;
 };
 
 /**
@@ -361,6 +368,123 @@ export type MemberStats = Message<"hypercache.control.v1.MemberStats"> & {
  */
 export const MemberStatsSchema: GenMessage<MemberStats> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_heartbeat, 4);
+
+/**
+ * Further statistics of a storage node, for INFO.
+ *
+ * @generated from message hypercache.control.v1.StorageDetails
+ */
+export type StorageDetails = Message<"hypercache.control.v1.StorageDetails"> & {
+  /**
+   * The keys in the partitions that the node serves as their primary, by store.
+   *
+   * @generated from field: repeated hypercache.control.v1.ServedKeys served = 1;
+   */
+  served: ServedKeys[];
+
+  /**
+   * How many of `database_keys` have an expiry.
+   *
+   * @generated from field: repeated uint64 database_expiring_keys = 2;
+   */
+  databaseExpiringKeys: bigint[];
+
+  /**
+   * The sum of the log sequences of the partitions that the node serves.
+   *
+   * @generated from field: uint64 served_sequences = 3;
+   */
+  servedSequences: bigint;
+
+  /**
+   * Whether the node has persistence.
+   *
+   * @generated from field: bool is_logging = 4;
+   */
+  isLogging: boolean;
+
+  /**
+   * The size of the log since the last checkpoint, and of that checkpoint.
+   *
+   * @generated from field: uint64 log_bytes = 5;
+   */
+  logBytes: bigint;
+
+  /**
+   * @generated from field: uint64 checkpoint_bytes = 6;
+   */
+  checkpointBytes: bigint;
+
+  /**
+   * Unix time at which the last checkpoint or the recovery completed.
+   *
+   * @generated from field: uint64 saved_at_ms = 7;
+   */
+  savedAtMs: bigint;
+
+  /**
+   * Event records that the node has produced since the last complete checkpoint began.
+   *
+   * @generated from field: uint64 unsaved_changes = 8;
+   */
+  unsavedChanges: bigint;
+
+  /**
+   * Checkpoints completed since the process started, and the duration of the last one.
+   *
+   * @generated from field: uint64 saves = 9;
+   */
+  saves: bigint;
+
+  /**
+   * @generated from field: uint64 last_save_ms = 10;
+   */
+  lastSaveMs: bigint;
+
+  /**
+   * @generated from field: bool is_saving = 11;
+   */
+  isSaving: boolean;
+
+  /**
+   * @generated from field: bool last_save_failed = 12;
+   */
+  lastSaveFailed: boolean;
+};
+
+/**
+ * Describes the message hypercache.control.v1.StorageDetails.
+ * Use `create(StorageDetailsSchema)` to create a new message.
+ */
+export const StorageDetailsSchema: GenMessage<StorageDetails> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_heartbeat, 5);
+
+/**
+ * @generated from message hypercache.control.v1.ServedKeys
+ */
+export type ServedKeys = Message<"hypercache.control.v1.ServedKeys"> & {
+  /**
+   * @generated from field: uint32 store_id = 1;
+   */
+  storeId: number;
+
+  /**
+   * @generated from field: uint64 keys = 2;
+   */
+  keys: bigint;
+
+  /**
+   * @generated from field: uint64 expiring_keys = 3;
+   */
+  expiringKeys: bigint;
+};
+
+/**
+ * Describes the message hypercache.control.v1.ServedKeys.
+ * Use `create(ServedKeysSchema)` to create a new message.
+ */
+export const ServedKeysSchema: GenMessage<ServedKeys> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_heartbeat, 6);
 
 /**
  * What a storage node holds of a store.
@@ -399,7 +523,7 @@ export type StoreStats = Message<"hypercache.control.v1.StoreStats"> & {
  * Use `create(StoreStatsSchema)` to create a new message.
  */
 export const StoreStatsSchema: GenMessage<StoreStats> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 5);
+  messageDesc(file_hypercache_control_v1_heartbeat, 7);
 
 /**
  * @generated from message hypercache.control.v1.MoveProgress
@@ -421,7 +545,7 @@ export type MoveProgress = Message<"hypercache.control.v1.MoveProgress"> & {
  * Use `create(MoveProgressSchema)` to create a new message.
  */
 export const MoveProgressSchema: GenMessage<MoveProgress> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 6);
+  messageDesc(file_hypercache_control_v1_heartbeat, 8);
 
 /**
  * What a member says of itself.

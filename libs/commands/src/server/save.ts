@@ -1,0 +1,14 @@
+import { defineGatewayCommand } from '../table/define-command.js';
+
+/** SAVE: unlike in Redis, other clients are served while the checkpoints are written. */
+export const save = defineGatewayCommand({
+  id: 163,
+  name: 'save',
+  arity: 1,
+  flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
+  group: 'server',
+  since: '1.0.0',
+  summary: 'Writes a checkpoint on the storage nodes, and returns when all of them are durable.',
+  complexity: 'O(N) where N is the number of entries.',
+  run: (context) => context.save((reply, error) => (error === undefined ? reply.ok() : reply.error(error))),
+});

@@ -1,0 +1,123 @@
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { ErrorCounts } from '../context/error-counts.js';
+import { GatewayBench } from '../gateway-bench.support.spec.js';
+import { formed, manyKeys } from '../whole-stack.support.spec.js';
+
+const field = (text: string, name: string): number => Number(new RegExp(`^${name}:(.*)`, 'm').exec(text)?.[1]);
+const sets = (count: number, value = 'v'): string[][] => manyKeys(count).map((key) => ['set', key, value]);
+
+describe('INFO keyspace', () => {
+  it('reflects the commands before it in a pipeline, and none after it', () => {
+    const { call } = formed().client();
+    const text = call('set a 1', 'set b 1 ex 100', 'select 1', 'set c 1', 'info keyspace', 'flushall');
+    expect(text).toContain('db0:keys=2,expires=1,avg_ttl=0\r\ndb1:keys=1,expires=0,avg_ttl=0\r\n');
+    expect(call('info keyspace')).not.toContain('db');
+  });
+
+  it('counts each key of a replicated store once, also after a failover', () => {
+    const cluster = formed();
+    const { call } = cluster.client();
+    call('store create web replicas 3');
+    cluster.advance(3_000);
+    call('select web', ...sets(60));
+    expect(call('info keyspace')).toContain('store_web:keys=60,');
+    cluster.advance(600);
+    cluster.cutOff('s1', true);
+    cluster.advance(6_000);
+    expect(call('info keyspace')).toContain('store_web:keys=60,');
+  });
+
+  it('does not wait long for a node that has just failed, nor at all once that is known', () => {
+    const cluster = formed();
+    const { call, socket } = cluster.client();
+    call(...sets(60));
+    cluster.advance(600);
+    cluster.cutOff('s1', true);
+    const atOnce = call('info');
+    cluster.advance(500);
+    expect(atOnce + socket.take()).toContain('db0:keys=60,');
+    cluster.advance(1_500);
+    expect(call('info')).toContain('loading:0');
+  });
+
+  it('ignores the error of a node that lacks the command, and a malformed reply', () => {
+    const bench = new GatewayBench();
+    bench.answerAll((_, nodeId) => (nodeId === 's1' ? '-ERR unknown\r\n' : '*2\r\n$2\r\ns2\r\n$1\r\n\xff\r\n'));
+    expect(bench.client().call('info keyspace')).toBe('$12\r\n# Keyspace\r\n\r\n');
+    expect(bench.gateway.statistics.malformedFrames).toBe(1);
+  });
+});
+
+describe('INFO memory', () => {
+  it('describes the fullest node while maxmemory is set, and keeps the peak', () => {
+    const cluster = formed();
+    const { call } = cluster.client();
+    expect(call('config set maxmemory 4mb maxmemory-policy allkeys-lru')).toBe('+OK\r\n');
+    for (const command of sets(500, 'x'.repeat(32_768))) call(command);
+    const full = call('info memory');
+    const share = field(full, 'used_memory') / field(full, 'maxmemory');
+    expect(share).toBeGreaterThan(0.5);
+    expect(share).toBeLessThanOrEqual(1);
+    expect(field(full, 'storage_memory_used')).toBeGreaterThan(field(full, 'maxmemory'));
+    call('flushall');
+    cluster.advance(2_000);
+    expect(field(call('info memory'), 'used_memory_peak')).toBeGreaterThanOrEqual(field(full, 'used_memory'));
+    call('config resetstat');
+    expect(field(call('info memory'), 'used_memory_peak')).toBeLessThan(field(full, 'used_memory'));
+  });
+});
+
+describe('INFO about commands', () => {
+  it('counts calls, rejections, failures and time until CONFIG RESETSTAT', () => {
+    const bench = new GatewayBench();
+    const client = bench.client();
+    client.call('get a', 'get', 'nosuch');
+    bench.time.advance(3);
+    for (const node of bench.nodes.values()) for (const each of node.take()) node.reply(each, '-WRONGTYPE no\r\n');
+    bench.answerAll(() => '+OK\r\n');
+    bench.network.settle();
+    const text = client.call('info commandstats errorstats stats');
+    expect(text).toContain('cmdstat_get:calls=1,usec=3000,usec_per_call=3000.00,rejected_calls=1,failed_calls=1\r\n');
+    expect(text).toContain('errorstat_ERR:count=2\r\nerrorstat_WRONGTYPE:count=1\r\n');
+    expect(text).toContain('total_error_replies:3\r\n');
+    expect(client.call('info')).not.toContain('cmdstat_');
+    client.call('config resetstat');
+    expect(client.call('info all')).not.toMatch(/cmdstat_get|errorstat_|total_error_replies:[^0]/);
+  });
+
+  it('times the commands of the gateway by turn', () => {
+    const { gateway, time } = new GatewayBench();
+    const { localTimes } = gateway.statistics;
+    for (const id of [1, 2, 1]) localTimes.add(id);
+    for (let turn = 0; turn < 2; turn++) localTimes.endTurn(time, time.monotonicMs() - 500);
+    expect([...localTimes.sumSeconds.subarray(0, 4)]).toEqual([0, 1, 0.5, 0]);
+  });
+
+  it('keeps a bounded number of error codes', () => {
+    const counts = new ErrorCounts();
+    for (let i = 0; i < 400; i++) {
+      const reply = latin1Bytes(`-E${i % 200}\r\n`);
+      counts.add(reply, 0, reply.length);
+    }
+    expect(counts.total).toBe(400);
+    expect(counts.all().map(({ count }) => count)).toEqual(new Array(128).fill(2));
+  });
+
+  it('reports the recent rate of commands', () => {
+    const cluster = formed({ nodes: 1 });
+    const { call } = cluster.client();
+    for (let i = 0; i < 30; i++) {
+      call(...new Array<string>(50).fill('ping'));
+      cluster.advance(100);
+    }
+    expect(field(call('info stats'), 'instantaneous_ops_per_sec') / 500).toBeCloseTo(1, 1);
+    cluster.advance(3_000);
+    expect(field(call('info stats'), 'instantaneous_ops_per_sec')).toBeLessThanOrEqual(1);
+  });
+
+  it('advances the replication offset by one per change', () => {
+    const { call } = formed().client();
+    const before = field(call('info replication'), 'master_repl_offset');
+    expect(field(call(...sets(7), 'info replication'), 'master_repl_offset')).toBe(before + 7);
+  });
+});

@@ -1,0 +1,73 @@
+/**
+ * INFO memory. Tools divide `used_memory` by `maxmemory`, so both must have the same scope. `maxmemory` limits the store
+ * `default` on each storage node; while it is set, the figures describe the node on which that store is largest.
+ * Without a limit, they describe all stores on all nodes.
+ */
+import { DEFAULT_STORE_ID, type MemberStats, redisPolicyName, type TableStore } from '#libs/control/cluster';
+import { type Rows, sumOf } from './rows.js';
+
+const UNITS = ['K', 'M', 'G', 'T', 'P'];
+
+export class MemorySection {
+  /** The highest usage seen in each of the two scopes. */
+  private peakOfDefault = 0;
+  private peakOfAll = 0;
+
+  observe(nodes: readonly MemberStats[]): void {
+    this.peakOfDefault = Math.max(this.peakOfDefault, ...nodes.map((node) => bytesOf(node, DEFAULT_STORE_ID)));
+    this.peakOfAll = Math.max(this.peakOfAll, usedBy(nodes));
+  }
+
+  resetPeaks(): void {
+    this.peakOfDefault = 0;
+    this.peakOfAll = 0;
+  }
+
+  render(nodes: readonly MemberStats[], stores: readonly TableStore[]): Rows {
+    this.observe(nodes);
+    const store = stores.find(({ id }) => id === DEFAULT_STORE_ID) as TableStore;
+    const isLimited = store.memoryLimitBytes > 0;
+    const ofDefault = (node: MemberStats): number => bytesOf(node, DEFAULT_STORE_ID);
+    const scope = isLimited ? nodes.toSorted((a, b) => ofDefault(b) - ofDefault(a)).slice(0, 1) : nodes;
+    const used = isLimited ? sumOf(scope, ofDefault) : usedBy(scope);
+    const peak = isLimited ? this.peakOfDefault : this.peakOfAll;
+    const rss = sumOf(scope, ({ rssBytes }) => rssBytes);
+    return [
+      ...withHuman('used_memory', used),
+      ...withHuman('used_memory_rss', rss),
+      ...withHuman('used_memory_peak', peak),
+      ['used_memory_peak_perc', `${ratio(100 * used, peak)}%`],
+      ...withHuman('maxmemory', store.memoryLimitBytes),
+      ['maxmemory_policy', redisPolicyName(store)],
+      ['mem_fragmentation_ratio', ratio(rss, usedBy(scope))],
+      ['storage_memory_used', usedBy(nodes)],
+      ['storage_memory_limit', sumOf(nodes, ({ limitBytes }) => limitBytes)],
+      ['storage_memory_rss', sumOf(nodes, ({ rssBytes }) => rssBytes)],
+      ...stores.map(
+        ({ id, name }) => [`used_memory_store_${name}`, sumOf(nodes, (node) => bytesOf(node, id))] as const,
+      ),
+    ];
+  }
+}
+
+function usedBy(nodes: readonly MemberStats[]): number {
+  return sumOf(nodes, ({ usedBytes }) => usedBytes);
+}
+
+function bytesOf({ stores }: MemberStats, id: number): number {
+  return stores.find(({ storeId }) => storeId === id)?.usedBytes ?? 0;
+}
+
+function ratio(part: number, whole: number): string {
+  return (whole === 0 ? 0 : part / whole).toFixed(2);
+}
+
+/** A byte count, followed by the same count in Redis's short form, such as `1.50M`. */
+function withHuman(field: string, bytes: number): Rows {
+  const power = UNITS.findLastIndex((_, index) => bytes >= 1024 ** (index + 1)) + 1;
+  const human = power === 0 ? `${bytes}B` : `${(bytes / 1024 ** power).toFixed(2)}${UNITS[power - 1]}`;
+  return [
+    [field, bytes],
+    [`${field}_human`, human],
+  ];
+}

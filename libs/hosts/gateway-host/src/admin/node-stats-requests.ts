@@ -1,0 +1,95 @@
+/**
+ * Fetches current statistics from the storage nodes, for INFO. The request travels on the same link as the clients'
+ * operations, so a node's reply reflects all that were sent to it before. Clients use INFO as a readiness check, so a
+ * node that is known to be unreachable is not asked, and a slow one is not awaited for long.
+ */
+import { hcNodestats } from '#libs/commands';
+import { decodeMemberStats, DEFAULT_STORE_ID, isLive, type MemberStats } from '#libs/control/cluster';
+import { latin1Text } from '#libs/foundation/kernel';
+import type { Clock, Timers } from '#libs/foundation/ports';
+import { decodeReply, encodeCommand } from '#libs/protocol/resp';
+import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
+import type { OperationRouter } from '../routing/operation-router.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
+import type { NodeStats, StorageReports } from './storage-reports.js';
+
+const MAX_WAIT_MS = 500;
+/** The nodes are not asked while more than this share of the gateway's operation slots is in use. */
+const MAX_SHARE_IN_FLIGHT = 3 / 4;
+
+const COMMAND = encodeCommand([hcNodestats.name]);
+const FIELDS = {
+  commandId: hcNodestats.id,
+  flags: consistencyFlags(CONSISTENCY.one),
+  database: 0,
+  storeId: DEFAULT_STORE_ID,
+  trace: undefined,
+  buffer: COMMAND,
+  offset: 0,
+  length: COMMAND.length,
+};
+
+export interface NodeStatsRequestsParts {
+  readonly router: OperationRouter;
+  readonly reports: StorageReports;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  isSilent(nodeId: string): boolean;
+  /** Runs an action that decodes a bus message, and drops a malformed one. */
+  guard(action: () => void): void;
+}
+
+export class NodeStatsRequests {
+  constructor(private readonly parts: NodeStatsRequestsParts) {}
+
+  /** Calls back once, possibly before it returns. A node that has not replied is reported from its last heartbeat. */
+  fetch(onStats: (stats: NodeStats) => void): void {
+    const { router, reports, clock, timers, guard } = this.parts;
+    const partitions = this.partitionsToAsk();
+    const { count, capacity } = router.operations;
+    const isBusy = count + partitions.length > capacity * MAX_SHARE_IN_FLIGHT;
+    if (partitions.length === 0 || isBusy) return onStats(reports.current());
+    const fresh = new Map<string, MemberStats>();
+    let missing = partitions.length;
+    const finish = (): void => {
+      missing = 0;
+      timer.cancel();
+      onStats(new Map([...reports.current(), ...fresh]));
+    };
+    const timer = timers.after(MAX_WAIT_MS, finish);
+    const sink: ReplySink = {
+      onReply: (_position, buffer, offset, length) => {
+        if (missing === 0) return;
+        guard(() => addReply(fresh, buffer.subarray(offset, offset + length)));
+        if (--missing === 0) finish();
+      },
+    };
+    const nowMs = clock.monotonicMs();
+    for (const partition of partitions) {
+      Object.assign(router.fields, FIELDS);
+      router.send(sink, 0, partition, nowMs);
+    }
+  }
+
+  /** Returns one partition of each node that can reply now. Nodes of release 0.1.0 lack the command. */
+  private partitionsToAsk(): readonly number[] {
+    const { router, reports, isSilent } = this.parts;
+    const { routing, routes } = router;
+    if (routing === undefined) return [];
+    const known = reports.current();
+    return routing.nodes.flatMap(({ nodeId, status }, index) => {
+      const isOld = known.has(nodeId) && known.get(nodeId)?.details === undefined;
+      if (!isLive(status) || isOld || isSilent(nodeId)) return [];
+      return routing.partitionsOf(index).find((partition) => !routes.isHeld(partition)) ?? [];
+    });
+  }
+}
+
+/** Ignores an error reply. */
+function addReply(stats: Map<string, MemberStats>, reply: Uint8Array): void {
+  const value = decodeReply(reply);
+  const [nodeId, encoded] = Array.isArray(value) ? value : [];
+  if (nodeId instanceof Uint8Array && encoded instanceof Uint8Array) {
+    stats.set(latin1Text(nodeId, 0, nodeId.length), decodeMemberStats(encoded));
+  }
+}

@@ -1,0 +1,58 @@
+/** The storage nodes' statistics from their latest heartbeats, so up to one heartbeat interval old. */
+import type { MemberStats, RoutingTable } from '#libs/control/cluster';
+import type { Clock } from '#libs/foundation/ports';
+
+/** The statistics of a node expire after this time without a heartbeat. */
+const STATS_VALID_MS = 10_000;
+/** Expired statistics are removed once more than this many nodes are tracked. */
+const KEPT_NODES = 64;
+
+/** Statistics by node id. */
+export type NodeStats = ReadonlyMap<string, MemberStats>;
+
+/** Whether the storage nodes have persistence. `unknown` if one has not said so, as those of release 0.1.0 do not. */
+export type LoggingNodes = 'all' | 'some' | 'none' | 'unknown';
+
+export class StorageReports {
+  private readonly byId = new Map<string, { readonly stats: MemberStats; readonly atMs: number }>();
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly routing: () => RoutingTable | undefined,
+  ) {}
+
+  heard(nodeId: string, stats: MemberStats): void {
+    const atMs = this.clock.monotonicMs();
+    this.byId.set(nodeId, { stats, atMs });
+    if (this.byId.size <= KEPT_NODES) return;
+    for (const [id, known] of this.byId) if (atMs - known.atMs >= STATS_VALID_MS) this.byId.delete(id);
+  }
+
+  /** Leaves out the nodes that are down, because their successors report the same keys. */
+  current(): NodeStats {
+    const nowMs = this.clock.monotonicMs();
+    const valid = [...this.byId].filter(([id, { atMs }]) => nowMs - atMs < STATS_VALID_MS && !this.isDown(id));
+    return new Map(valid.map(([id, { stats }]) => [id, stats]));
+  }
+
+  logging(): LoggingNodes {
+    const members = this.routing()?.nodes.filter(({ role, nodeId }) => role === 'storage-node' && !this.isDown(nodeId));
+    const states = (members ?? []).map(({ nodeId }) => this.byId.get(nodeId)?.stats.details?.isLogging);
+    if (states.length === 0 || states.includes(undefined)) return 'unknown';
+    if (!states.includes(false)) return 'all';
+    return states.includes(true) ? 'some' : 'none';
+  }
+
+  /** Zeroes the cached counters after the storage nodes have reset theirs. The next heartbeats replace them. */
+  resetCounters(): void {
+    for (const [id, { stats, atMs }] of this.byId) {
+      this.byId.set(id, { stats: { ...stats, hits: 0, misses: 0, expired: 0, evicted: 0 }, atMs });
+    }
+  }
+
+  private isDown(nodeId: string): boolean {
+    const routing = this.routing();
+    const status = routing?.nodes[routing.nodeIndexOf(nodeId)]?.status;
+    return status === 'down' || status === 'left';
+  }
+}

@@ -1,0 +1,107 @@
+/** Builds the statistics that a storage node reports in heartbeats and in the reply to HC.NODESTATS. */
+import { DEFAULT_STORE_ID, type MemberStats, type StorageDetails, type StoreStats } from '#libs/control/cluster';
+import { groupOf } from '#libs/durability/replication';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
+import type { ProcessUsage } from '#libs/foundation/ports';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
+import type { NodeStores } from '../node/node-stores.js';
+import type { Durability } from '../persistence/durability.js';
+import type { StoreShards } from '../stores/store-shards.js';
+
+export interface MemberStatsParts {
+  readonly stores: NodeStores;
+  readonly ownership: PartitionOwnership;
+  readonly durability: Durability;
+  readonly processUsage: ProcessUsage | undefined;
+  /** The number of connected gateways. */
+  readonly connections: number;
+}
+
+export function memberStats({
+  stores,
+  ownership,
+  durability,
+  processUsage,
+  connections,
+}: MemberStatsParts): MemberStats {
+  const { statistics } = stores;
+  const all = [...stores.byId.values()];
+  const perStore = all.map(storeStats);
+  const sum = (pick: (store: StoreStats) => number): number => perStore.reduce((total, each) => total + pick(each), 0);
+  const databases = countDatabases(stores.byId.get(DEFAULT_STORE_ID), ownership);
+  return {
+    keys: sum(({ keys }) => keys),
+    expiringKeys: sum(({ expiringKeys }) => expiringKeys),
+    usedBytes: sum(({ usedBytes }) => usedBytes),
+    limitBytes: stores.memory.limitBytes,
+    databaseKeys: databases.keys,
+    hits: statistics.hits,
+    misses: statistics.misses,
+    operations: statistics.totalOperations(),
+    evicted: statistics.evicted,
+    expired: statistics.expired,
+    connections,
+    cpuMs: processUsage?.cpuMs() ?? 0,
+    rssBytes: processUsage?.rssBytes() ?? 0,
+    stores: perStore,
+    logRefuses: durability.refusal !== undefined,
+    details: {
+      ...durability.checkpoints.stats(statistics.events + stores.events.count),
+      served: all.map((store) => servedKeys(store, ownership)),
+      databaseExpiringKeys: databases.expiring,
+      servedSequences: servedSequences(stores, ownership),
+    },
+  };
+}
+
+function storeStats({ definition, engine }: StoreShards): StoreStats {
+  const { entries: keys, expiring: expiringKeys, usedBytes, limitBytes } = engine.stats();
+  return { storeId: definition.id, keys, expiringKeys, usedBytes, limitBytes };
+}
+
+function servedKeys(store: StoreShards, ownership: PartitionOwnership): StorageDetails['served'][number] {
+  let keys = 0;
+  let expiringKeys = 0;
+  for (let partition = 0; partition < ownership.partitionCount; partition++) {
+    if (!ownership.decides(partition, store.factor)) continue;
+    keys += store.count(partition);
+    expiringKeys += expiringCount(store, partition);
+  }
+  return { storeId: store.definition.id, keys, expiringKeys };
+}
+
+/**
+ * Counts the served keys by database. The engine counts expiries per shard, so each database gets a share in proportion
+ * to its keys. The result is exact for a shard whose keys are in one database.
+ */
+function countDatabases(
+  store: StoreShards | undefined,
+  ownership: PartitionOwnership,
+): Record<'keys' | 'expiring', number[]> {
+  const keys = new Array<number>(DATABASE_COUNT).fill(0);
+  const expiring = new Array<number>(DATABASE_COUNT).fill(0);
+  for (let partition = 0; store !== undefined && partition < ownership.partitionCount; partition++) {
+    if (!ownership.decides(partition, store.factor) || store.count(partition) === 0) continue;
+    const share = expiringCount(store, partition) / store.count(partition);
+    for (let database = 0; database < DATABASE_COUNT; database++) {
+      const count = store.count(partition, database);
+      keys[database] += count;
+      expiring[database] += count * share;
+    }
+  }
+  return { keys, expiring: expiring.map(Math.round) };
+}
+
+function expiringCount({ engine, tier }: StoreShards, partition: number): number {
+  return engine.expiringCount(partition) + (tier?.keys.expiringCount(partition) ?? 0);
+}
+
+function servedSequences(stores: NodeStores, ownership: PartitionOwnership): number {
+  let total = 0;
+  for (const factor of stores.factorsInUse()) {
+    for (let partition = 0; partition < ownership.partitionCount; partition++) {
+      if (ownership.decides(partition, factor)) total += stores.positions.sequences[groupOf(partition, factor)];
+    }
+  }
+  return total;
+}

@@ -1,0 +1,134 @@
+// What dashboards, backup scripts and cluster clients ask of the server as a whole.
+import { Cluster, Redis } from 'ioredis';
+import type { RawConnection } from '../support/raw-connection.js';
+import { eventually, until } from '../support/until.js';
+import { withRaw, type AskTarget } from './target.js';
+
+const KEYS = Array.from({ length: 100 }, (_, i) => `total:${i}`);
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+async function infoOf(raw: RawConnection, ...sections: string[]): Promise<Record<string, string>> {
+  const lines = String(await raw.run('INFO', ...sections)).matchAll(/^([^:#\r\n]+):(.*)$/gm);
+  return Object.fromEntries([...lines].map(([, field, value]) => [field, value]));
+}
+
+export function serverCases(target: AskTarget): void {
+  const connected = (body: (raw: RawConnection) => Promise<void>): Promise<void> =>
+    withRaw(target().respPorts[0], body);
+
+  /** Runs a body with a connection to each primary that a cluster client would use. */
+  async function atPrimaries(body: (primaries: Redis[], client: Redis | Cluster) => Promise<void>): Promise<void> {
+    const port = target().respPorts.at(-1) as number;
+    const client = target().mode === 'cluster' ? new Cluster([{ host: '127.0.0.1', port }]) : new Redis(port);
+    try {
+      await client.ping();
+      await body(client instanceof Cluster ? client.nodes('master') : [client], client);
+    } finally {
+      client.disconnect();
+    }
+  }
+
+  describe('over all primaries', () => {
+    it('ioredis counts each key once', () =>
+      atPrimaries(async (primaries, client) => {
+        await Promise.all(KEYS.map((key) => client.set(key, 'v')));
+        expect(sum(await Promise.all(primaries.map((node) => node.dbsize())))).toBe(100);
+        expect((await Promise.all(primaries.map((node) => node.keys('*')))).flat().sort()).toEqual(KEYS.toSorted());
+      }));
+
+    it('each expiry is heard once', () =>
+      atPrimaries(async (primaries, client) => {
+        const listeners = primaries.map(({ options }) => new Redis(options.port as number));
+        const heard: string[] = [];
+        try {
+          for (const listener of listeners) {
+            await listener.config('SET', 'notify-keyspace-events', 'Ex');
+            await listener.subscribe('__keyevent@0__:expired');
+            listener.on('message', (_, key: string) => heard.push(key));
+          }
+          // Storage nodes learn of the setting and of the listeners shortly after the gateway.
+          await until('a probe expires', async () => {
+            await client.set('probe', 'v', 'PX', 1, 'NX');
+            return heard.includes('probe');
+          });
+          const keys = KEYS.slice(0, 10).map((key) => `{probe}${key}`);
+          await Promise.all(keys.map((key) => client.set(key, 'v', 'PX', 50)));
+          await until('all keys expire', () => keys.every((key) => heard.includes(key)));
+          await Promise.all(listeners.map((listener) => listener.ping()));
+          expect(heard.filter((key) => key !== 'probe').sort()).toEqual(keys.toSorted());
+        } finally {
+          for (const listener of listeners) listener.disconnect();
+          await primaries[0].config('SET', 'notify-keyspace-events', '');
+        }
+      }));
+  });
+
+  describe('SCAN', () => {
+    it('lists a few keys in one call', () =>
+      connected(async (raw) => {
+        await raw.run('MSET', 'a', '1', 'b', '2', 'c', '3');
+        const [cursor, keys] = (await raw.run('SCAN', '0', 'COUNT', '1000')) as [string, string[]];
+        expect([cursor, keys.toSorted()]).toEqual(['0', ['a', 'b', 'c']]);
+      }));
+  });
+
+  describe('INFO', () => {
+    it('counts keys right after they are written', () =>
+      connected(async (raw) => {
+        await raw.run('SET', 'a', '1');
+        await raw.run('SET', 'b', '1', 'EX', '1000');
+        expect((await infoOf(raw, 'keyspace'))['db0']).toBe('keys=2,expires=1,avg_ttl=0');
+      }));
+
+    it('has the fields that dashboards read', () =>
+      connected(async (raw) => {
+        await raw.run('SET', 'k', 'v');
+        await raw.run('INCR', 'k');
+        const info = await infoOf(raw, 'all');
+        const positive =
+          `process_id used_memory_peak mem_fragmentation_ratio used_cpu_sys used_cpu_user total_error_replies
+          rdb_last_save_time rdb_changes_since_last_save aof_current_size master_repl_offset`.split(/\s+/);
+        expect(positive.filter((field) => !(Number(info[field]) > 0))).toEqual([]);
+        expect(info).toMatchObject({
+          os: expect.stringMatching(/^\S+ \S+ \S+$/),
+          arch_bits: '64',
+          used_memory_peak_human: expect.stringMatching(/^[\d.]+[BKMG]$/),
+          maxmemory_human: expect.stringMatching(/^[\d.]+[BKMG]$/),
+          instantaneous_ops_per_sec: expect.stringMatching(/^\d+$/),
+          rdb_last_bgsave_status: 'ok',
+          cmdstat_set: expect.stringMatching(/^calls=[1-9]\d*,usec=[1-9]\d*,usec_per_call=/),
+          errorstat_ERR: expect.stringMatching(/^count=[1-9]/),
+        });
+      }));
+
+    it('shows a full cache within maxmemory', () =>
+      connected(async (raw) => {
+        const before = (await raw.run('CONFIG', 'GET', 'maxmemory', 'maxmemory-policy')) as string[];
+        try {
+          expect(await raw.run('CONFIG', 'SET', 'maxmemory', '8mb', 'maxmemory-policy', 'allkeys-lru')).toBe('OK');
+          for (let i = 0; i < 300; i++) await raw.run('SET', `full:${i}`, 'x'.repeat(32_768));
+          await eventually('the cache is about full', async () => {
+            const info = await infoOf(raw, 'memory');
+            expect(info['maxmemory']).toBe('8388608');
+            expect(Number(info['used_memory'])).toBeGreaterThan(4 * 2 ** 20);
+            expect(Number(info['used_memory'])).toBeLessThanOrEqual(8 * 2 ** 20);
+          });
+        } finally {
+          await raw.run('CONFIG', 'SET', ...before);
+        }
+      }));
+  });
+
+  describe('SAVE', () => {
+    it('returns once the checkpoints are complete', () =>
+      connected(async (raw) => {
+        const before = Number((await infoOf(raw, 'persistence'))['rdb_saves']);
+        expect(await raw.run('CONFIG', 'SET', 'save', '', 'appendonly', 'yes')).toBe('OK');
+        await raw.run('SET', 'k', 'v');
+        expect(await raw.run('SAVE')).toBe('OK');
+        const info = await infoOf(raw, 'persistence');
+        expect(Number(info['rdb_saves'])).toBeGreaterThan(before);
+        expect(info['rdb_changes_since_last_save']).toBe('0');
+      }));
+  });
+}
