@@ -78,6 +78,7 @@ describe('hypercache', () => {
     [['cluster', '--storage'], "cluster: option '--storage <n>' argument missing"],
     [['cluster', 'three', '--', '--partitions', '8'], "cluster: unexpected argument 'three'"],
     [['sanity', '--clients', '0'], 'sanity: --clients 0: allowed is an integer from 1 to 1000'],
+    [['cluster', '--password=hunter2'], "cluster: unknown option '--password';"],
     [['config'], 'Usage: hypercache config'],
     [['config', 'check', 'a', 'b'], 'too many arguments'],
   ])('rejects %j with exit code 2', (args, message) => {
@@ -86,7 +87,11 @@ describe('hypercache', () => {
 
   it('checks the default configuration file of the working directory', () => {
     const file = join(folder, 'configs/hypercache.yaml');
-    expect(run('config', 'check')).toMatchObject({ status: 1, stderr: expect.stringContaining(file) });
+    expect(run('config', 'check', file)).toMatchObject({ status: 1, stderr: expect.stringContaining(file) });
+    expect(run('config', 'check')).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/^defaults and environment: ok\n/),
+    });
     mkdirSync(join(folder, 'configs'));
     writeFileSync(file, 'stores:\n  - {name: mine}\n');
     expect(run('config', 'check')).toMatchObject({ status: 0, stdout: expect.stringContaining('store mine:') });

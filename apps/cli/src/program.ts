@@ -39,13 +39,13 @@ function createProgram(invocation: Invocation): Command {
 }
 
 /** The lines that explain invalid arguments. Rethrows any other error. */
-function usageProblems(error: unknown): readonly string[] {
+async function usageProblems(error: unknown): Promise<readonly string[]> {
   if (error instanceof UsageError) return error.problems;
   if (!(error instanceof CommanderError)) throw error;
   // A missing subcommand has already been answered with the help text.
   if (error.code === 'commander.help') return [];
-  const message = error.message.replace(/^error: /, '').replace(/\.$/, '');
-  return [`${message.replaceAll('\n', ' ')}; --help shows the usage`];
+  const { usageMessage } = await import('#libs/server/config');
+  return [`${usageMessage(error).replace(/\.$/, '')}; --help shows the usage`];
 }
 
 /** Runs the command and returns its exit code. `npmScript` names the npm script that called it, if any. */
@@ -64,7 +64,7 @@ export async function runProgram(args: readonly string[], npmScript?: string): P
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
     const subcommand = program.commands.find((command) => command.name() === args[0]);
     const prefix = npmScript ?? (subcommand ?? program).name();
-    for (const problem of usageProblems(error)) console.error(`${prefix}: ${problem}`);
+    for (const problem of await usageProblems(error)) console.error(`${prefix}: ${problem}`);
     return USAGE_EXIT_CODE;
   }
 }

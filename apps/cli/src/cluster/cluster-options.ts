@@ -68,7 +68,7 @@ export function parseClusterOptions(flags: ClusterFlags, context: ClusterContext
     natsPort: integer('--nats-port', flags.natsPort, PORTS) ?? PRESETS.natsPort,
     host: flags.host ?? PRESETS.host,
     name: flags.name ?? PRESETS.name,
-    logLevel: (flags.logLevel ?? PRESETS.logLevel).toUpperCase(),
+    logLevel: (flags.logLevel ?? PRESETS.logLevel).toUpperCase().replace(/^WARNING$/, 'WARN'),
     dataDir: flags.dataDir === undefined ? defaultDataDir : resolve(flags.dataDir),
     restart: flags.restart === true,
   };

@@ -7,6 +7,7 @@ export { encodeCommand } from './encode-command.js';
 export { formatDouble } from './format-double.js';
 export { fixedPrefixBytes } from './glob-elements.js';
 export { globMatch } from './glob-match.js';
+export { InlineSplitter } from './inline-splitter.js';
 export { parseDouble } from './parse-double.js';
 export { parseInt64, parseInteger } from './parse-integer.js';
 export { MAX_REPLY_DEPTH, replyLength } from './reply-length.js';

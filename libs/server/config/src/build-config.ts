@@ -7,7 +7,8 @@ import { HyperCacheConfig, type ConfigOrigin } from './hypercache-config.js';
 import { toElements } from './list-elements.js';
 import { checkRelations } from './relations.js';
 import { SETTINGS } from './schema.js';
-import { settingsOf, snakeCase } from './setting.js';
+import { HIDDEN, settingAt } from './secrets.js';
+import { snakeCase } from './setting.js';
 import { soundRelations } from './sound-relations.js';
 import { defaultStore } from './stores-config.js';
 import { originOf, type Layer } from './layer.js';
@@ -25,7 +26,9 @@ export function buildConfig(
   const faults = [...errors];
   const config = plainToInstance(HyperCacheConfig, toTree(values, faults), { exposeDefaultValues: true });
   const invalid = new Validator().validateSync(config, { forbidUnknownValues: false });
-  faults.push(...invalid.flatMap((error) => describe(error, '', values)));
+  // A value that its source has already refused needs no second line.
+  const isNew = (line: string): boolean => !errors.some((known) => known.startsWith(`${line.split(': ', 1)[0]}: `));
+  faults.push(...invalid.flatMap((error) => describe(error, '', values)).filter(isNew));
   for (const error of invalid) putDefaults(error);
   const relations = checkRelations(config, (path) => originOf(values, path));
   faults.push(...soundRelations(relations, faults));
@@ -66,13 +69,7 @@ function describe(error: ValidationError, prefix: string, values: Layer): string
   const inner = (error.children ?? []).flatMap((child) => describe(child, path, values));
   const allowed = Object.values(error.constraints ?? {})[0];
   if (allowed === undefined || inner.length > 0) return inner;
-  return [notAllowed(path, isSecret(path) ? '***' : error.value, allowed, originOf(values, path))];
-}
-
-function isSecret(path: string): boolean {
-  const [listPath, elementKey] = path.split(/\[\d+\]\./);
-  const setting = SETTINGS.find((row) => row.path === listPath)?.setting;
-  if (setting === undefined) return false;
-  if (elementKey === undefined || setting.element === undefined) return setting.notes.secret === true;
-  return settingsOf(setting.element).find((row) => row.key === elementKey)?.notes.secret === true;
+  return [
+    notAllowed(path, settingAt(path)?.notes.secret === true ? HIDDEN : error.value, allowed, originOf(values, path)),
+  ];
 }

@@ -29,14 +29,19 @@ export function notAllowed(path: string, value: unknown, allowed: string, origin
 }
 
 const MAX_SHOWN_LENGTH = 80;
+/** Wrong indentation or quoting can make a secret part of the value of another setting. */
+const MISPLACED_SECRET = /(?:pass|password|tokens?|secret|users)"?[:=\s]/i;
+/** The password in an invalid address may contain any character, so everything before the last `@` is hidden. */
+const USER_INFO = /^(\[?"?(?:[a-z]+:\/\/)?).*@/is;
 
 function show(value: unknown): string {
   // JSON has no numbers like .nan and .inf, and would say null.
-  const text = withoutCredentials(typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? String(value)));
+  const json = typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? String(value));
+  const text = MISPLACED_SECRET.test(json) ? '"***"' : json.replace(USER_INFO, '$1***@');
   return text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
 }
 
 /** Addresses may carry a user and a password: `nats://joe:secret@host` as `nats://***@host`. */
 export function withoutCredentials(text: string): string {
-  return text.replace(/(^|[\s,"]|\/\/)[^/@\s,"]+@/g, '$1***@');
+  return text.replace(/(^|[\s,"]|\/\/)[^/\s,"]+@/g, '$1***@');
 }

@@ -1,40 +1,63 @@
-/** Settings from environment variables: `HC_<SECTION>_<KEY>` for each, and short names for the frequent ones. */
-import { parse } from 'yaml';
-import { SETTINGS } from './schema.js';
+/**
+ * Settings from environment variables: `HC_<SECTION>_<KEY>` for each, and short names for the frequent ones. A secret can
+ * also come from the file that `<variable>_FILE` names.
+ */
+import { readFileText } from './file-text.js';
+import { SourceBuilder, type Source } from './layer.js';
+import { SETTINGS, type SettingRow } from './schema.js';
 import { suggestionText } from './suggestion.js';
-import type { Layer, LayerValue } from './layer.js';
+import { reasonOf } from './system-error.js';
+import { addText } from './text-value.js';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Variables that begin like settings and are something else. */
 export const OTHER_VARIABLES: readonly string[] = ['HC_CONFIG', 'HC_READY_FILE'];
 
+const KNOWN = [...SETTINGS.flatMap((row) => [...row.variables, ...row.fileVariables]), ...OTHER_VARIABLES];
+
+/** Kubernetes sets these variables in every pod for each service of the namespace, such as one named `hc` or `hc-resp`. */
+const LINK_NAME = /_SERVICE_(?:HOST|PORT(?:_\w+)?)$|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_PROTO|_PORT|_ADDR)?$/;
+const LINK_ADDRESS = /^(?:tcp|udp|sctp):\/\/\S+:\d+$/;
+
 /** An empty variable counts as not set, because compose files write `${NAME:-}`. */
-export function readEnvironmentLayer(environment: Environment): Layer {
-  const layer = new Map<string, LayerValue>();
+export function readEnvironment(environment: Environment): Source {
+  const variables = new Map(
+    Object.entries(environment).flatMap(([name, text = '']) => (isServiceLink(name, text) ? [] : [[name, text]])),
+  );
+  const source = new SourceBuilder();
+  const isSet = (name: string): boolean => (variables.get(name) ?? '') !== '';
   for (const row of SETTINGS) {
-    const name = row.variables.find((variable) => (environment[variable] ?? '') !== '');
-    if (name === undefined) continue;
-    const text = environment[name] ?? '';
-    layer.set(row.path, { value: row.setting.element === undefined ? text : parseStructure(text), origin: name });
+    const direct = row.variables.find(isSet);
+    const indirect = row.fileVariables.find(isSet);
+    if (direct !== undefined && indirect !== undefined) {
+      source.errors.push(`${row.path}: both ${direct} and ${indirect} are set; use one`);
+    } else if (direct !== undefined) addText(source, row, variables.get(direct) ?? '', direct);
+    else if (indirect !== undefined) addSecretFile(source, row, variables.get(indirect) ?? '', indirect);
   }
-  return layer;
+  // These are only warnings, because other programs may use the prefix too.
+  for (const name of [...variables.keys()].filter((key) => key.startsWith('HC_') && !KNOWN.includes(key)).sort()) {
+    source.warnings.push(`the environment variable ${name} is no setting${suggestionText(name, KNOWN)}`);
+  }
+  return source;
 }
 
-/** Variables that were most likely meant as settings: a warning each, because others may use the prefix as well. */
-export function environmentWarnings(environment: Environment): readonly string[] {
-  const known = [...SETTINGS.flatMap((row) => row.variables), ...OTHER_VARIABLES];
-  return Object.keys(environment)
-    .filter((name) => name.startsWith('HC_') && !known.includes(name))
-    .sort()
-    .map((name) => `the environment variable ${name} is no setting${suggestionText(name, known)}`);
+function isServiceLink(name: string, text: string): boolean {
+  return name.endsWith('_PORT') && LINK_ADDRESS.test(text) ? true : LINK_NAME.test(name) && !KNOWN.includes(name);
 }
 
-/** Lists of mappings come as YAML or JSON; what is neither stays a text, which the schema then refuses. */
-export function parseStructure(text: string): unknown {
+/** Messages omit the file name, in case the variable holds the secret itself by mistake. */
+function addSecretFile(source: SourceBuilder, row: SettingRow, file: string, variable: string): void {
+  const refuse = (reason: string): void => void source.errors.push(`${row.path}: the file in ${variable} ${reason}`);
+  let text: string;
   try {
-    return parse(text);
-  } catch {
-    return text;
+    text = readFileText(file).text.replace(/(?<![\r\n])[\r\n]+$/, '');
+  } catch (error) {
+    return refuse(`cannot be read: ${reasonOf(error)}`);
   }
+  const isTextList = Array.isArray(row.defaultValue) && row.setting.element === undefined;
+  if (isTextList) text = text.replace(/\r?\n/g, ',');
+  if ((isTextList ? /^[\s,]*$/ : /^\s*$/).test(text)) return refuse('is empty');
+  if (text.includes('\uFFFD')) return refuse('is not valid UTF-8');
+  addText(source, row, text, variable);
 }

@@ -1,4 +1,4 @@
-// The configuration schema. It loads and validates settings from defaults, YAML, the environment and flags, applies
+// The configuration schema. It loads and validates settings from defaults, a file, the environment and flags, applies
 // run-time changes and generates the configuration reference.
 
 import 'reflect-metadata';
@@ -32,6 +32,7 @@ export { SettingsFile } from './settings-file.js';
 export { CHANGED_ORIGIN, RuntimeConfig } from './runtime-config.js';
 export { SecurityConfig, UserConfig } from './security-config.js';
 export { defaultStore, StoreConfig, storeDefinition, type StoreDefaults } from './stores-config.js';
+export { usageMessage } from './usage-message.js';
 export { errorCode, reasonOf } from './system-error.js';
 export { clientAuthOf, ListenerTlsConfig, TlsConfig } from './tls-config.js';
 export { isMissingAddress, usableAddresses } from './usable-addresses.js';

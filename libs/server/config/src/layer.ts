@@ -11,6 +11,19 @@ export interface LayerValue {
   readonly innerOrigins?: ReadonlyMap<string, string>;
 }
 
+/** The settings of one source, with the problems found while reading it. */
+export interface Source {
+  readonly layer: Layer;
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export class SourceBuilder implements Source {
+  readonly layer = new Map<string, LayerValue>();
+  readonly errors: string[] = [];
+  readonly warnings: string[] = [];
+}
+
 /**
  * Where a path was set: at its own place, else at that of the nearest list or mapping around it; undefined where no layer
  * has it.

@@ -1,8 +1,9 @@
 /** The elements of list settings: from trees as files and variables give them to what class-transformer takes. */
 import { notAllowed } from './config-error.js';
+import { HIDDEN, shownKey } from './secrets.js';
 import { sectionsOf, settingsOf, type SectionClass } from './setting.js';
 import { suggestionText } from './suggestion.js';
-import { isTree } from './yaml-source.js';
+import { isTree } from './yaml-values.js';
 
 export interface ListReading {
   /** Collects one line per unknown key, and per list or element that is none. */
@@ -14,7 +15,7 @@ export interface ListReading {
 /** The list's elements with the names of properties in place of keys; none where the value is no list, which is an error. */
 export function toElements(element: SectionClass, value: unknown, path: string, reading: ListReading): object[] {
   if (!Array.isArray(value)) {
-    const shown = reading.isSecret ? '***' : value;
+    const shown = reading.isSecret ? HIDDEN : value;
     reading.errors.push(notAllowed(path, shown, 'a list of mappings', reading.originAt(path)));
     return [];
   }
@@ -23,7 +24,7 @@ export function toElements(element: SectionClass, value: unknown, path: string, 
 
 function toProperties(type: SectionClass, item: unknown, path: string, reading: ListReading): object {
   if (!isTree(item)) {
-    const shown = reading.isSecret ? '***' : item;
+    const shown = reading.isSecret ? HIDDEN : item;
     reading.errors.push(notAllowed(path, shown, 'a mapping of settings', reading.originAt(path)));
     return new type();
   }
@@ -35,7 +36,9 @@ function toProperties(type: SectionClass, item: unknown, path: string, reading: 
     if (setting === undefined && section === undefined) {
       const known = [...settingsOf(type), ...sectionsOf(type)].map((row) => row.key);
       const origin = reading.originAt(innerPath);
-      reading.errors.push(`${innerPath}: no such setting${suggestionText(key, known)} (${origin})`);
+      reading.errors.push(
+        `${path}.${shownKey(key, value, type)}: no such setting${suggestionText(key, known)} (${origin})`,
+      );
     } else if (value !== null && section !== undefined) {
       properties[section.property] = toProperties(section.type, value, innerPath, reading);
     } else if (value !== null && setting !== undefined) {

@@ -2,17 +2,20 @@
  * Loads the configuration from defaults, file, environment and flags. Later layers override earlier ones per setting.
  * All errors are collected and reported together.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildConfig } from './build-config.js';
 import { readCommandLine } from './command-line-source.js';
 import { ConfigError } from './config-error.js';
-import { environmentWarnings, readEnvironmentLayer, type Environment } from './environment-source.js';
+import { readEnvironment, type Environment } from './environment-source.js';
+import { formatOf } from './file-format.js';
+import { readFileText } from './file-text.js';
 import type { HyperCacheConfig, Role } from './hypercache-config.js';
+import { SourceBuilder, type Layer, type LayerValue } from './layer.js';
 import { memoryWarnings } from './machine-memory.js';
+import { combineSources } from './redis/combine.js';
+import type { RedisSource } from './redis/directives.js';
 import { reasonOf } from './system-error.js';
-import type { Layer, LayerValue } from './layer.js';
-import { readYamlLayer, type YamlLayer } from './yaml-source.js';
 
 export interface ConfigSources {
   /** Arguments after the script's name. */
@@ -25,15 +28,17 @@ export interface ConfigSources {
 
 export const DEFAULT_CONFIG_FILE = 'configs/hypercache.yaml';
 
-/** Throws ConfigError with all errors, or HelpRequested for `--help`. Reads only the YAML file. */
+/** Throws ConfigError with all errors, or HelpRequested for `--help`. */
 export function loadConfig({ argv, env, role, commandName }: ConfigSources): HyperCacheConfig {
   const commandLine = readCommandLine(argv, role, commandName);
   const file = commandLine.configFile ?? (env['HC_CONFIG'] || undefined) ?? defaultFile();
-  const yaml = file === undefined ? { layer: new Map(), errors: [] } : readFile(file);
-  const layers = [roleDefaults(role), yaml.layer, readEnvironmentLayer(env), commandLine.layer];
-  const config = buildConfig(layers, { file, warnings: [] }, yaml.errors);
-  const warnings = [...environmentWarnings(env), ...memoryWarnings(config)];
-  config.origin = { ...config.origin, warnings };
+  const { layer, errors, warnings } = combineSources({
+    file: file === undefined ? { ...new SourceBuilder(), directives: [] } : readFile(file),
+    environment: readEnvironment(env),
+    flags: commandLine,
+  });
+  const config = buildConfig([roleDefaults(role), layer], { file, warnings: [] }, errors);
+  config.origin = { ...config.origin, warnings: [...warnings, ...memoryWarnings(config)] };
   return config;
 }
 
@@ -51,12 +56,12 @@ function defaultFile(): string | undefined {
   return existsSync(DEFAULT_CONFIG_FILE) ? DEFAULT_CONFIG_FILE : undefined;
 }
 
-function readFile(file: string): YamlLayer {
+function readFile(file: string): RedisSource {
   let text: string;
   try {
-    text = readFileSync(file, 'utf8');
+    text = readFileText(file).text;
   } catch (error) {
     throw new ConfigError([`${file}: the file cannot be read: ${reasonOf(error)}`]);
   }
-  return readYamlLayer(text, file);
+  return formatOf(text, file).read(text, file);
 }

@@ -1,4 +1,5 @@
 /** Generates the configuration reference and the default YAML file from the schema. */
+import { REDIS_DIRECTIVES, SYNTAX } from './reference-prose.js';
 import { SECTIONS, type SectionRow, type SettingRow } from './schema.js';
 import { sectionsOf, settingsOf, type SectionClass, type Setting } from './setting.js';
 import { settingText } from './setting-text.js';
@@ -16,10 +17,13 @@ const INTRODUCTION = `# Configuration
 
 Generated from the schema in \`libs/server/config\` by \`npm run docs\`.
 
-Every service reads the same settings. Later sources override earlier ones: defaults, a YAML file, environment variables,
-flags. The file is named by \`--config\` or \`HC_CONFIG\`; otherwise it is \`configs/hypercache.yaml\`, if that exists. An empty
-variable counts as unset. If settings are invalid, the service prints one line per error to stderr, with the path, the value
-and the allowed values, and exits with code 1.
+Every service reads the same settings. Later sources override earlier ones: defaults, a file, environment variables, flags.
+The file is YAML or a [redis.conf](#redis-directives). It is named by the first argument, \`--config\` or \`HC_CONFIG\`; otherwise it
+is \`configs/hypercache.yaml\`, if that exists. An empty variable counts as unset.
+
+If settings are invalid, the service prints one line per error to stderr, with the path, the value and the allowed values, and
+exits with code 1. Secrets are never printed. \`hypercache config check [FILE]\` validates a file without the environment; if there
+is no file, it validates the defaults and the environment.
 
 A setting marked "run time" can be [changed on all nodes without a restart](#changes-at-run-time).
 
@@ -49,7 +53,8 @@ read-only.
 
 A node skips and logs a change that contradicts its own settings or comes from a later release.
 
-\`CONFIG REWRITE\` writes the overrides to the gateway's YAML file and keeps its comments. It fails if there is no file. It never
+\`CONFIG REWRITE\` writes the overrides to the gateway's file and keeps its comments, encoding and line ends. In a redis.conf, a
+setting that no Redis directive can express is written under its own path. It never writes a secret, and fails if there is no file. It never
 changes the bundled \`configs/hypercache.yaml\`: it writes a copy to the gateway's data folder instead
 (\`data/standalone/hypercache.yaml\` after \`npm start\`), for use with \`--config\`. Stores are not written, because the
 coordinators keep them.
@@ -57,7 +62,7 @@ coordinators keep them.
 
 /** Renders docs/reference/configuration.md. */
 export function renderConfigurationReference(): string {
-  return [INTRODUCTION, ...SECTIONS.map(renderSection), RUN_TIME].join('\n');
+  return [INTRODUCTION, SYNTAX, ...SECTIONS.map(renderSection), REDIS_DIRECTIVES, RUN_TIME].join('\n');
 }
 
 function renderSection(section: SectionRow): string {
@@ -76,7 +81,7 @@ function renderSection(section: SectionRow): string {
 }
 
 function renderRow(row: SettingRow): string {
-  const variables = row.variables.map((name) => `\`${name}\``).join(', ');
+  const variables = [...row.variables, ...row.fileVariables].map((name) => `\`${name}\``).join(', ');
   const { allowed, notes } = row.setting;
   const runtime = notes.runtime === true ? 'yes' : '';
   return tableRow([`\`${row.path}\``, notes.doc, allowed, defaultText(row), runtime, variables, `\`--${row.flag}\``]);

@@ -5,18 +5,17 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { TableSetting } from '#libs/control/cluster';
-import { Document, isMap, isNode, isScalar, isSeq, parseDocument, type Node, type Pair, type YAMLMap } from 'yaml';
+import { Document, isAlias, isMap, isNode, isScalar, isSeq, visit, type Node, type Pair, type YAMLMap } from 'yaml';
 import { SETTINGS } from './schema.js';
+import { parseYaml, PRINT_OPTIONS, printYaml } from './yaml-document.js';
 
 /** What a setting is to be in the file. */
 export interface FileChange {
   readonly path: string;
-  /** Its value as YAML on one line; undefined takes the setting out. */
+  /** Its text in the file's format, on one line; undefined takes the setting out. */
   readonly source: string | undefined;
 }
 
-type Root = ReturnType<typeof parseDocument>;
-const PRINTED = { lineWidth: 0, flowCollectionPadding: false } as const;
 const INDENT = '  ';
 
 /** Converts a setting from the cluster table to a file change. Numbers, booleans and lists get their YAML types. */
@@ -40,9 +39,9 @@ export function rewriteText(text: string, changes: readonly FileChange[]): strin
   return changes.reduce(withChange, text);
 }
 
-function parsed(text: string): Root {
-  const document = parseDocument(text);
-  if (document.errors.length > 0) throw new Error(document.errors[0].message.split('\n')[0]);
+function parsed(text: string): Document {
+  const { document, errors } = parseYaml(text, 'line');
+  if (errors.length > 0) throw new Error(errors[0]);
   if (document.contents !== null && !isMap(document.contents))
     throw new Error('the file must be a mapping of sections');
   return document;
@@ -51,20 +50,50 @@ function parsed(text: string): Root {
 function withChange(text: string, { path, source }: FileChange): string {
   const document = parsed(text);
   const keys = path.split('.');
-  const wanted: unknown = source === undefined ? undefined : parseDocument(source).toJS();
+  const wanted: unknown = source === undefined ? undefined : parseYaml(source, path).document.toJS();
   if (isDeepStrictEqual(valueAt(document, keys) ?? undefined, wanted)) return text;
+  if (expandAliases(document, keys)) return withChange(printYaml(document), { path, source });
   const edited =
     source === undefined ? withoutSetting(text, document, keys) : withSetting(text, document, keys, source);
   if (source === undefined) document.deleteIn(keys);
   else {
     for (let i = 1; i < keys.length; i++) makeSection(document, keys.slice(0, i));
-    document.setIn(keys, wanted);
+    document.setIn(keys, replacement(document, keys, wanted));
   }
-  return edited !== undefined && saysSame(edited, document) ? edited : document.toString(PRINTED);
+  return edited !== undefined && saysSame(edited, document) ? edited : printYaml(document);
+}
+
+/**
+ * Replaces with copies the aliases that lead to the setting or share its value, so that a change affects no other setting.
+ * Returns whether there were any.
+ */
+function expandAliases(document: Document, keys: readonly string[]): boolean {
+  const shared = new Set<unknown>(keys.map((_, i) => document.getIn(keys.slice(0, i + 1), true)));
+  const value = document.getIn(keys, true);
+  if (isNode(value)) visit(value, { Node: (_, node) => void shared.add(node) });
+  let found = false;
+  visit(document, {
+    Alias: (_, alias) => {
+      const target = alias.resolve(document);
+      if (target === undefined || !(shared.has(alias) || shared.has(target))) return undefined;
+      const copy = target.clone() as Node;
+      visit(copy, { Node: (_key, node) => void (isAlias(node) || delete node.anchor) });
+      found = true;
+      return Object.assign(copy, { comment: alias.comment ?? null, commentBefore: alias.commentBefore ?? null });
+    },
+  });
+  return found;
+}
+
+/** A node for the new value that keeps the comments of the old one. */
+function replacement(document: Document, keys: readonly string[], value: unknown): Node {
+  const node = document.createNode(value) as Node;
+  const old = document.getIn(keys, true);
+  return isNode(old) ? Object.assign(node, { comment: old.comment, commentBefore: old.commentBefore }) : node;
 }
 
 /** The text with the value put where it belongs; undefined where the layout is none that lines can be put into. */
-function withSetting(text: string, document: Root, keys: readonly string[], source: string): string | undefined {
+function withSetting(text: string, document: Document, keys: readonly string[], source: string): string | undefined {
   let map = document.contents;
   for (let depth = 0; isMap(map); depth++) {
     const pair = pairOf(map, keys[depth]);
@@ -97,7 +126,7 @@ function withValue(text: string, { key, value }: Pair, source: string): string |
 }
 
 /** The text without the lines of the setting. */
-function withoutSetting(text: string, document: Root, keys: readonly string[]): string | undefined {
+function withoutSetting(text: string, document: Document, keys: readonly string[]): string | undefined {
   const map = document.getIn(keys.slice(0, -1), true);
   const pair = isMap(map) && map.flow !== true ? pairOf(map, keys[keys.length - 1]) : undefined;
   if (pair === undefined) return undefined;
@@ -163,7 +192,7 @@ function lineBreak(text: string): string {
   return text.includes('\r\n') ? '\r\n' : '\n';
 }
 
-function valueAt(document: Root, keys: readonly string[]): unknown {
+function valueAt(document: Document, keys: readonly string[]): unknown {
   const node: unknown = document.getIn(keys, true);
   return isNode(node) ? node.toJS(document) : node;
 }
@@ -171,12 +200,12 @@ function valueAt(document: Root, keys: readonly string[]): unknown {
 function sourceOf(value: unknown): string {
   const document = new Document(value, { aliasDuplicateObjects: false });
   if (isMap(document.contents) || isSeq(document.contents)) document.contents.flow = true;
-  return document.toString({ ...PRINTED, blockQuote: false }).trimEnd();
+  return document.toString({ ...PRINT_OPTIONS, blockQuote: false }).trimEnd();
 }
 
 /** Whether a text means what the document does; sections without settings count as absent. */
-function saysSame(text: string, document: Root): boolean {
-  const found = parseDocument(text);
+function saysSame(text: string, document: Document): boolean {
+  const found = parseYaml(text, '').document;
   return found.errors.length === 0 && isDeepStrictEqual(settled(found.toJS()), settled(document.toJS()));
 }
 
@@ -190,7 +219,7 @@ function settled(tree: unknown): unknown {
 }
 
 /** A section that is only a heading, or is not there, becomes one that can take settings. */
-function makeSection(document: Root, keys: readonly string[]): void {
+function makeSection(document: Document, keys: readonly string[]): void {
   const node = document.getIn(keys, true);
   if (isMap(node)) return;
   const section = document.createNode({}) as Node;

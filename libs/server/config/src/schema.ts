@@ -11,6 +11,8 @@ export interface SettingRow {
   readonly defaultValue: unknown;
   /** Environment variables that set it, strongest first. */
   readonly variables: readonly string[];
+  /** For a secret, the variables that name a file with its value. */
+  readonly fileVariables: readonly string[];
   /** Without the dashes. */
   readonly flag: string;
 }
@@ -47,12 +49,14 @@ function walk(
 ): SectionRow[] {
   const own = settingsOf(type).map((setting): SettingRow => {
     const path = [...keys, setting.key];
+    const variables = [...new Set([`HC_${path.join('_').toUpperCase()}`, ...(setting.notes.env ?? [])])];
     return {
       path: path.join('.'),
       properties: [...properties, setting.property],
       setting,
       defaultValue: Reflect.get(defaults, setting.property),
-      variables: [...new Set([`HC_${path.join('_').toUpperCase()}`, ...(setting.notes.env ?? [])])],
+      variables,
+      fileVariables: setting.notes.secret === true ? variables.map((name) => `${name}_FILE`) : [],
       flag: setting.notes.flag ?? path.join('-').replaceAll('_', '-'),
     };
   });

@@ -27,7 +27,7 @@ export function PortSetting(notes: SettingNotes): PropertyDecorator {
   return IntegerSetting({ ...notes, min: 0, max: 65_535 });
 }
 
-/** A number of bytes, or a text such as `256mb` (units of 1024, as Redis's). */
+/** A number of bytes, or a text such as `256mb` or `256Mi`. */
 export function BytesSetting(notes: SettingNotes & Range): PropertyDecorator {
   const { min, max } = notes;
   const parse = (raw: unknown): number | undefined => within(parseBytes(raw), min, max);
@@ -55,7 +55,7 @@ export function TextSetting(
     if (typeof text !== 'string' || text.length > MAX_TEXT_LENGTH) return undefined;
     return pattern === undefined || pattern.test(text) ? text : undefined;
   };
-  return settingDecorator({ allowed: notes.allowed ?? 'a text', parse }, notes);
+  return settingDecorator({ allowed: notes.allowed ?? 'a text', isText: true, parse }, notes);
 }
 
 /** A name that is one token of a bus subject; empty where `optional`. */
@@ -65,12 +65,12 @@ export function TokenSetting(notes: SettingNotes & { readonly optional?: boolean
     const text = typeof raw === 'number' ? String(raw) : raw;
     return typeof text === 'string' && ((optional && text === '') || isSubjectToken(text)) ? text : undefined;
   };
-  return settingDecorator({ allowed: '1 to 64 letters, digits, "-" and "_"', parse }, notes);
+  return settingDecorator({ allowed: '1 to 64 letters, digits, "-" and "_"', isText: true, parse }, notes);
 }
 
 export function ChoiceSetting(notes: SettingNotes & { readonly choices: readonly string[] }): PropertyDecorator {
   const parse = (raw: unknown): string | undefined =>
-    typeof raw === 'string' ? notes.choices.find((choice) => choice.toLowerCase() === raw.toLowerCase()) : undefined;
+    typeof raw === 'string' ? notes.choices.find((choice) => choice.toUpperCase() === choiceName(raw)) : undefined;
   return settingDecorator({ allowed: `one of ${notes.choices.join(', ')}`, parse }, notes);
 }
 
@@ -83,7 +83,7 @@ export function TextListSetting(
     if (list === undefined || list.length < (notes.minLength ?? 0)) return undefined;
     return list.every((text) => text.length <= MAX_TEXT_LENGTH && notes.pattern.test(text)) ? list : undefined;
   };
-  return settingDecorator({ allowed: notes.allowed, parse }, notes);
+  return settingDecorator({ allowed: notes.allowed, isText: true, parse }, notes);
 }
 
 /** Levels of components: a mapping, or one text such as `RAFT=DEBUG,GATEWAY=TRACE`. */
@@ -94,7 +94,7 @@ export function LevelsSetting(
   const parse = (raw: unknown): Readonly<Record<string, string>> | undefined => {
     const pairs = levelPairs(raw);
     if (pairs === undefined) return undefined;
-    const upper = pairs.map(([component, level]) => [component.toUpperCase(), String(level).toUpperCase()] as const);
+    const upper = pairs.map(([component, level]) => [component.toUpperCase(), choiceName(String(level))] as const);
     const valid = upper.every(([component, level]) => components.includes(component) && levels.includes(level));
     return valid ? Object.fromEntries(upper) : undefined;
   };
@@ -121,6 +121,12 @@ export function SectionOf(type: SectionClass, doc: string): PropertyDecorator {
     Type(() => type)(target, String(property));
     ValidateNested()(target, property);
   };
+}
+
+/** Choices ignore case. Redis, syslog and Python call the log level WARN `warning`. */
+function choiceName(text: string): string {
+  const name = text.toUpperCase();
+  return name === 'WARNING' ? 'WARN' : name;
 }
 
 function within(value: unknown, min: number, max: number): number | undefined {

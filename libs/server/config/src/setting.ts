@@ -11,6 +11,8 @@ import { ValidateBy } from '#libs/server/validation';
 export interface ValueRule {
   /** Completes the sentence "use …". */
   readonly allowed: string;
+  /** The value is a text or a list of texts, so YAML must not read it as a number or a boolean. */
+  readonly isText?: boolean;
   parse(raw: unknown): unknown;
 }
 
@@ -20,7 +22,7 @@ export interface SettingNotes {
   readonly env?: readonly string[];
   /** Flag in place of the one that follows from the path, without the dashes. */
   readonly flag?: string;
-  /** Never printed. */
+  /** Never printed. Each of its variables also has a `_FILE` form. */
   readonly secret?: boolean;
   /** The default where it is not a fixed value. */
   readonly defaultText?: string;
@@ -38,6 +40,8 @@ export interface Setting {
   readonly notes: SettingNotes;
   /** Of single values: from text, file or JSON to the value, undefined for what is not allowed. */
   readonly parse?: (raw: unknown) => unknown;
+  /** See {@link ValueRule.isText}. Every secret that is not a list of mappings is text. */
+  readonly isText?: boolean;
   /** Class of a list's elements. */
   readonly element?: SectionClass;
 }
@@ -87,7 +91,8 @@ export function settingDecorator(rule: ValueRule, notes: SettingNotes): Property
   const isAllowed = (value: unknown): boolean =>
     rule.parse(value) !== undefined || (value === undefined && notes.omittable === true);
   return (target, property) => {
-    addSetting(target, property, { allowed: rule.allowed, notes, parse: (raw) => rule.parse(raw) });
+    const isText = rule.isText === true || notes.secret === true;
+    addSetting(target, property, { allowed: rule.allowed, notes, isText, parse: (raw) => rule.parse(raw) });
     Transform(({ value }) => rule.parse(value) ?? value)(target, String(property));
     ValidateBy({
       name: 'allowed',

@@ -1,10 +1,9 @@
-/** Implements CONFIG REWRITE: writes settings that were changed at run time to a YAML file. */
+/** Implements CONFIG REWRITE: writes settings that were changed at run time to the configuration file. */
 import {
   closeSync,
   fsyncSync,
   mkdirSync,
   openSync,
-  readFileSync,
   realpathSync,
   renameSync,
   rmSync,
@@ -12,28 +11,34 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { TableSetting } from '#libs/control/cluster';
-import { changeOf, rewriteText, sourceAt } from './rewrite.js';
+import { formatOf, type FileFormat } from './file-format.js';
+import { readFileText } from './file-text.js';
+import type { FileChange } from './rewrite.js';
+import { SETTINGS_BY_PATH } from './schema.js';
 
 export class SettingsFile {
-  /** What the file said of the settings that were written into it, before; undefined: nothing. */
+  /** The file's original text for each setting that was written into it; undefined if it had none. */
   private readonly before = new Map<string, string | undefined>();
 
   constructor(private readonly name: string) {}
 
   /**
    * Writes the settings. A setting that an earlier call wrote and that is now absent was reset, so its original value
-   * is restored. Throws if the file cannot be read, is not a mapping or cannot be written.
+   * is restored. Throws if the file cannot be read, parsed or written.
    */
   rewrite(settings: readonly TableSetting[]): void {
     const file = realpathSync(this.name);
-    const text = readFileSync(file, 'utf8');
+    const { editable: text, encode } = readFileText(file);
+    const format = formatOf(text, this.name);
     const isKept = (path: string): boolean => settings.some((setting) => setting.path === path);
     const takenBack = [...this.before].filter(([path]) => !isKept(path)).map(([path, source]) => ({ path, source }));
-    const rewritten = rewriteText(text, [...takenBack, ...settings.map(changeOf)]);
-    if (rewritten !== text) replaceFile(file, rewritten, statSync(file).mode);
+    const changes = changesOf(format, settings);
+    const rewritten = edited(format, text, [...takenBack, ...changes]);
+    if (rewritten !== text) replaceFile(file, encode(rewritten), statSync(file).mode);
     for (const { path } of takenBack) this.before.delete(path);
-    for (const { path } of settings) if (!this.before.has(path)) this.before.set(path, sourceAt(text, path));
+    for (const { path } of changes) if (!this.before.has(path)) this.before.set(path, format.sourceAt(text, path));
   }
 }
 
@@ -46,17 +51,38 @@ export class SettingsCopy {
 
   /** Writes the original with the settings in place of an earlier copy. Throws as {@link SettingsFile.rewrite} does. */
   rewrite(settings: readonly TableSetting[]): void {
-    const text = rewriteText(readFileSync(this.original, 'utf8'), settings.map(changeOf));
+    const { editable: text, encode } = readFileText(this.original);
+    const format = formatOf(text, this.original);
+    const rewritten = edited(format, text, changesOf(format, settings));
     mkdirSync(dirname(this.copy), { recursive: true });
-    replaceFile(this.copy, text, statSync(this.original).mode);
+    replaceFile(this.copy, encode(rewritten), statSync(this.original).mode);
   }
 }
 
+/** Omits secrets, and the settings of a later release, which would stop this release from loading the file. */
+function changesOf(format: FileFormat, settings: readonly TableSetting[]): FileChange[] {
+  return settings
+    .filter(({ path }) => SETTINGS_BY_PATH.has(path) && SETTINGS_BY_PATH.get(path)?.setting.notes.secret !== true)
+    .map(format.changeOf);
+}
+
+/** Applies the changes, and throws if that would alter any other setting. */
+function edited(format: FileFormat, text: string, changes: readonly FileChange[]): string {
+  const others = (source: string): Map<string, unknown> => {
+    const values = new Map([...format.read(source, '').layer].map(([path, { value }]) => [path, value]));
+    for (const { path } of changes) values.delete(path);
+    return values;
+  };
+  const result = format.rewrite(text, changes);
+  if (!isDeepStrictEqual(others(result), others(text))) throw new Error('the edit would change other settings');
+  return result;
+}
+
 /** Writes beside the file, syncs and renames, so that a crash leaves the old file or the new one. */
-function replaceFile(file: string, text: string, mode: number): void {
+function replaceFile(file: string, bytes: Buffer, mode: number): void {
   const temporary = `${file}.${process.pid}.tmp`;
   try {
-    writeSynced(temporary, text, mode);
+    writeSynced(temporary, bytes, mode);
     renameSync(temporary, file);
   } catch (error) {
     rmSync(temporary, { force: true });
@@ -65,10 +91,9 @@ function replaceFile(file: string, text: string, mode: number): void {
   syncFolder(dirname(file));
 }
 
-function writeSynced(file: string, text: string, mode: number): void {
+function writeSynced(file: string, bytes: Buffer, mode: number): void {
   const descriptor = openSync(file, 'w', mode);
   try {
-    const bytes = Buffer.from(text);
     for (let written = 0; written < bytes.length;) written += writeSync(descriptor, bytes, written);
     fsyncSync(descriptor);
   } finally {

@@ -3,21 +3,29 @@ import { parseByteSize } from '#libs/foundation/kernel';
 
 const UNITS = { kb: 2 ** 10, mb: 2 ** 20, gb: 2 ** 30, tb: 2 ** 40 } as const;
 
-export function parseInteger(raw: unknown): number | undefined {
+/** Removes the quotes that `docker run --env-file` and the list form of Compose's `environment` leave in a value. */
+function unquoted(raw: unknown): unknown {
+  return typeof raw === 'string' ? raw.trim().replace(/^(["'])(.*)\1$/, '$2') : raw;
+}
+
+export function parseInteger(given: unknown): number | undefined {
+  const raw = unquoted(given);
   const value = typeof raw === 'string' && /^\s*[+-]?\d{1,16}\s*$/.test(raw) ? Number(raw) : raw;
   return typeof value === 'number' && Number.isSafeInteger(value) ? value : undefined;
 }
 
 /** A decimal number: `0.01`, `1e-4`. */
-export function parseNumber(raw: unknown): number | undefined {
+export function parseNumber(given: unknown): number | undefined {
+  const raw = unquoted(given);
   const isDecimal = typeof raw === 'string' && /^\s*[+-]?\d{1,16}(?:\.\d{1,16})?(?:e[+-]?\d{1,3})?\s*$/i.test(raw);
   const value = isDecimal ? Number(raw) : raw;
   return typeof value === 'number' && Number.isFinite(value) ? value : undefined;
 }
 
-/** Bytes of `256mb`, `1.5gb` or a plain number. */
-export function parseBytes(raw: unknown): number | undefined {
-  return typeof raw === 'string' ? parseByteSize(raw) : parseInteger(raw);
+/** Bytes of `256mb`, `1.5gb`, `256Mi`, `256MiB` or a plain number. */
+export function parseBytes(given: unknown): number | undefined {
+  const raw = unquoted(given);
+  return typeof raw === 'string' ? parseByteSize(raw.replace(/([kmgt])ib?$/i, '$1b')) : parseInteger(raw);
 }
 
 /** The shortest exact text of a size: 268435456 as `256mb`. */
@@ -30,7 +38,7 @@ export function formatBytes(bytes: number): string {
 
 export function parseBoolean(raw: unknown): boolean | undefined {
   if (typeof raw === 'boolean') return raw;
-  const text = String(raw).toLowerCase();
+  const text = String(unquoted(raw)).toLowerCase();
   if (['true', 'yes', 'on', '1'].includes(text)) return true;
   return ['false', 'no', 'off', '0'].includes(text) ? false : undefined;
 }

@@ -1,0 +1,38 @@
+/** `maxmemory` and `maxmemory-policy` configure the store `default`, as they do in CONFIG SET. */
+import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import { parseBytes } from '../values.js';
+import { isTree } from '../yaml-values.js';
+import type { Merge } from './merge.js';
+
+const KEYS = [
+  ['maxmemory', 'memory_limit'],
+  ['maxmemory-policy', 'policy'],
+] as const;
+
+export function applyDefaultStore(merge: Merge): void {
+  const given = KEYS.flatMap(([name, key]) => {
+    const directive = merge.last(name);
+    return directive === undefined ? [] : [{ directive, key }];
+  });
+  const listed = merge.layer.get('stores');
+  const list: unknown = listed?.value ?? [];
+  if (given.length === 0 || !Array.isArray(list)) return;
+  const found = list.findIndex((item) => isTree(item) && (item['name'] ?? DEFAULT_STORE_NAME) === DEFAULT_STORE_NAME);
+  const at = found < 0 ? list.length : found;
+  const store: Record<string, unknown> = { ...list[at] };
+  const innerOrigins = new Map(listed?.innerOrigins);
+  for (const { directive, key } of given) {
+    if ((store[key] ?? null) !== null && merge.yields(directive, 'stores')) continue;
+    store[key] = directive.words[0];
+    innerOrigins.set(`stores[${at}].${key}`, directive.origin);
+    // A Redis policy includes its scope.
+    if (key === 'policy') delete store['eviction_scope'];
+  }
+  const origin = listed?.origin ?? given[0].directive.origin;
+  merge.layer.set('stores', { value: list.toSpliced(at, 1, store), origin, innerOrigins });
+  if (store['policy'] === undefined && (parseBytes(store['memory_limit']) ?? 0) > 0) {
+    merge.warnings.push(
+      'maxmemory: keys are evicted at the limit; for the Redis default, set maxmemory-policy noeviction',
+    );
+  }
+}

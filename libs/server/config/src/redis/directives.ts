@@ -1,0 +1,64 @@
+/** Validates Redis directives, from a redis.conf or from flags, and converts those that are one setting each. */
+import { SourceBuilder, type Source } from '../layer.js';
+import { SETTINGS_BY_PATH, type SettingRow } from '../schema.js';
+import { suggestionText } from '../suggestion.js';
+import { addText } from '../text-value.js';
+import { ALIASES, COMBINED, DIRECTIVE_NAMES, isIgnored, MULTI_WORD, refusalOf } from './names.js';
+
+export interface Directive {
+  /** In lower case. */
+  readonly name: string;
+  readonly words: readonly string[];
+  /** `<file>:<line>` or the flag. */
+  readonly origin: string;
+}
+
+export interface RedisSource extends Source {
+  /** The valid directives, in order. */
+  readonly directives: readonly Directive[];
+}
+
+export function readDirectives(given: readonly Directive[]): RedisSource {
+  const source = new SourceBuilder();
+  const directives: Directive[] = [];
+  for (const directive of given) {
+    const { name, words, origin } = directive;
+    const problem = problemOf(directive);
+    if (problem !== undefined) {
+      source.errors.push(`${problem} (${origin})`);
+      continue;
+    }
+    directives.push(directive);
+    const row = settingOf(name);
+    const text = words.join(' ');
+    if (row !== undefined) addText(source, row, ALIASES.get(name)?.read?.(text) ?? text, origin);
+  }
+  return { ...source, directives };
+}
+
+/** Returns the setting that a directive gives. As in CONFIG SET, a setting's own path is also a valid name. */
+export function settingOf(name: string): SettingRow | undefined {
+  return SETTINGS_BY_PATH.get(ALIASES.get(name)?.path ?? name);
+}
+
+/** Never quotes a value or an unknown name, because either may be a password. */
+function problemOf({ name, words }: Directive): string | undefined {
+  const refusal = refusalOf(name);
+  if (refusal !== undefined) return `${name}: is not supported and cannot be ignored safely; ${refusal}`;
+  if (isIgnored(name)) return undefined;
+  if (settingOf(name) === undefined && !COMBINED.includes(name)) {
+    return `unknown directive${suggestionText(name, [...DIRECTIVE_NAMES, ...SETTINGS_BY_PATH.keys()])}`;
+  }
+  if (name === 'save') {
+    return /^(?:\d+ +\d+(?: +|$))*$/.test(words.join(' '))
+      ? undefined
+      : 'save: use pairs of seconds and changes, or ""';
+  }
+  if (words.length === 0) return `${name}: needs a value`;
+  if (words.length > 1 && !MULTI_WORD.includes(name)) {
+    return `${name}: takes one value; put a value with spaces in quotes, and a comment on a line of its own`;
+  }
+  if (words.some((word) => word.includes('\uFFFD'))) return `${name}: is not valid UTF-8`;
+  const isSwitch = name === 'appendonly' || name === 'protected-mode';
+  return isSwitch && !/^(?:yes|no)$/i.test(words[0]) ? `${name}: use yes or no` : undefined;
+}

@@ -1,0 +1,152 @@
+// redis-server's flags and redis.conf.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ConfigFolder, type GivenConfig } from '../../../../../test/support/config-folder.js';
+import { loadConfig, RuntimeConfig } from '../index.js';
+
+const folder = new ConfigFolder();
+const conf = (text: string, more: GivenConfig = {}): GivenConfig => ({ name: 'redis.conf', text, ...more });
+const flags = (line: string): string[] => line.split(' ').map((word) => (word === '""' ? '' : word));
+const DIRECTIVES = [
+  'bind 127.0.0.1 -::1',
+  'port 7000',
+  'dir /data',
+  'requirepass #012',
+  'maxmemory 100m',
+  'maxmemory-policy allkeys-lru',
+  'appendfsync always',
+  'save ""',
+  'timeout 30',
+  'loglevel notice',
+];
+const EXPECTED = {
+  network: { host: '127.0.0.1,-::1', respPort: 7000 },
+  persistence: { dataDir: '/data', enabled: false, appendfsync: 'always' },
+  security: { password: '#012' },
+  stores: [{ name: 'default', memoryLimit: 100_000_000, policy: 'allkeys-lru' }],
+  limits: { clientIdleTimeoutMs: 30_000 },
+  logging: { level: 'INFO' },
+  origin: { warnings: [] },
+};
+
+describe('Redis directives', () => {
+  it('mean the same in a file, a first argument and flags', () => {
+    const text = `# cache\n\n${DIRECTIVES.join('\n')}\n`;
+    expect(folder.load(conf(text))).toMatchObject(EXPECTED);
+    expect(loadConfig({ argv: [folder.write('6379', text)], env: {}, role: 'standalone' })).toMatchObject(EXPECTED);
+    expect(folder.load({ argv: DIRECTIVES.flatMap((line) => flags(`--${line}`)) })).toMatchObject(EXPECTED);
+  });
+
+  it('are not expected in a .conf file that holds YAML', () => {
+    expect(folder.load(conf('network :\n  resp_port: 1\n')).network.respPort).toBe(1);
+  });
+
+  it.each([
+    ['REQUIREPASS "a b\\x41\\n\\""', 'a bA\n"'],
+    ["  requirepass\t'it\\'s \\n'", "it's \\n"],
+    ['requirepass a\nrequirepass pä55', 'pä55'],
+  ])('follow the quoting rules in %j', (text, password) => {
+    expect(folder.load(conf(text)).security.password).toBe(password);
+  });
+
+  it('follow the order of sources, and of flags', () => {
+    const port = (given: GivenConfig): number => folder.load(conf('port 1', given)).network.respPort;
+    expect(port({ env: { HC_RESP_PORT: '2' } })).toBe(2);
+    expect(port({ env: { HC_RESP_PORT: '2' }, argv: ['--port=3'] })).toBe(3);
+    expect(port({ argv: flags('--port 3 --resp-port 4') })).toBe(4);
+    expect(port({ argv: ['--resp-port', '4', '--port 3'] })).toBe(3);
+    expect(port({ argv: flags('--password --port') })).toBe(1);
+  });
+
+  it.each([
+    ['appendonly no', '', true],
+    ['appendonly no\nsave ""', '', false],
+    ['appendonly yes', '--save ""', true],
+    ['save ""\nsave 60 1', '', true],
+    ['save ""', '--save 3600 1 300 100', true],
+    ['save 60 1', '--save --appendonly no', false],
+    ['save ""', '--persistence true', true],
+  ])('persist data if Redis would: %j %s', (text, line, enabled) => {
+    expect(folder.load(conf(text, { argv: line === '' ? [] : flags(line) })).persistence.enabled).toBe(enabled);
+  });
+
+  it('change only the limit and policy of the default store', () => {
+    const text =
+      'stores:\n  - {name: a}\n  - {name: default, memory_limit: 2mb, eviction_scope: all, timestamps: true}\n';
+    expect(folder.load({ text, argv: flags('--maxmemory 4mb --maxmemory-policy volatile-lru') }).stores).toMatchObject([
+      expect.not.objectContaining({ memoryLimit: expect.anything() }),
+      { memoryLimit: 4 * 2 ** 20, policy: 'volatile-lru', timestamps: true },
+    ]);
+    const env = { HC_STORES: '[{name: default, memory_limit: 2mb}]' };
+    expect(folder.load(conf('maxmemory 4mb\nmaxmemory-policy noeviction', { env })).stores).toMatchObject([
+      { memoryLimit: 2 * 2 ** 20, policy: 'noeviction' },
+    ]);
+  });
+
+  it('turn on TLS for RESP and REST', () => {
+    const text = 'tls-port 7000\ntls-cert-file c\ntls-key-file k\ntls-ca-cert-file ca\ntls-protocols "TLSv1.3"';
+    const tls = { certFile: 'c', keyFile: 'k', caFile: 'ca', clientAuth: 'yes', minVersion: 'TLSv1.3' };
+    expect(folder.load(conf(text, { argv: flags('--port 0') }))).toMatchObject({
+      network: { respPort: 7000 },
+      tls: { resp: tls, rest: tls },
+    });
+  });
+
+  it('are named in one warning if ignored', () => {
+    const given = conf('daemonize yes\nhz 10\nhz 20\nprotected-mode yes', { argv: flags('--repl-timeout 5') });
+    expect(folder.warnings(given)).toEqual(['these Redis directives are ignored: daemonize, hz, repl-timeout']);
+  });
+
+  it('warn where the result differs from Redis', () => {
+    folder.write('dump.rdb', '');
+    expect(folder.warnings(conf(`appendonly no\nmaxmemory 8mb\ndir ${folder.path}`))).toEqual([
+      expect.stringContaining('does not turn persistence off'),
+      expect.stringContaining('keys are evicted'),
+      expect.stringContaining('(dump.rdb) is not loaded'),
+    ]);
+  });
+
+  it.each([
+    ['aclfile users.acl', 'cannot be ignored safely'],
+    ['rename-command FLUSHALL ""', 'cannot be ignored safely'],
+    ['include other.conf', 'cannot be ignored safely'],
+    ['replicaof primary 6379', 'cannot be ignored safely'],
+    ['tls-ciphers HIGH', 'cannot be ignored safely'],
+    ['tls-port 7000', 'needs tls-cert-file'],
+    ['tls-cert-file c', 'no effect without a tls-port'],
+    ['port 0\nunixsocket redis.sock', 'allows no TCP port'],
+    ['protected-mode yes\nbind * -::*', 'without a password'],
+    ['save 60', 'pairs of seconds and changes'],
+    ['cluster-nme main', 'unknown'],
+    ['appendonly maybe', 'use yes or no'],
+    ['port 1 # ours', 'takes one value'],
+    ['maxmemory lots', '"lots" is not allowed'],
+    ['maxmemory-polcy noeviction', 'unknown'],
+  ])('refuse %j', (text, error) => {
+    expect(folder.errors(conf(text))).toContain(error);
+    expect(folder.errors({ argv: text.split('\n').flatMap((line) => flags(`--${line}`)) })).toContain(error);
+  });
+
+  it('are rewritten in place, and restored after a reset', () => {
+    const text = '# maxclients 1\nmaxclients 2\nMAXCLIENTS "3"\nrequirepass "a b"\nloglevel notice\n';
+    const read = (): string => readFileSync(join(folder.path, 'redis.conf'), 'utf8');
+    const config = new RuntimeConfig(folder.load(conf(text)));
+    config.follow([
+      { path: 'limits.max_clients', value: '7' },
+      { path: 'logging.level', value: 'trace' },
+      { path: 'limits.client_idle_timeout_ms', value: '2000' },
+      { path: 'limits.tcp_keep_alive_ms', value: '1500' },
+      { path: 'changes.notify_keyspace_events', value: '' },
+    ]);
+    expect(config.rewrite()).toBeUndefined();
+    expect(read()).toBe(
+      '# maxclients 1\nmaxclients 2\nmaxclients 7\nrequirepass "a b"\nlogging.level TRACE\ntimeout 2\n' +
+        'limits.tcp_keep_alive_ms 1500\nnotify-keyspace-events ""\n',
+    );
+    const { limits, logging } = config.current;
+    expect(folder.load(conf(read()))).toMatchObject({ limits, logging });
+    config.follow([]);
+    expect(config.rewrite()).toBeUndefined();
+    expect(read()).toBe(text);
+  });
+});

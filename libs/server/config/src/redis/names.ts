@@ -1,0 +1,118 @@
+/** The directives of redis.conf, grouped by how HyperCache treats them. A name that is in no group is an error. */
+
+/** A directive that is one setting under another name. */
+export interface Alias {
+  readonly path: string;
+  /** Converts the directive's value. A value that it does not recognize is left for the setting to reject. */
+  readonly read?: (text: string) => string;
+  /** Converts the setting's value; undefined if the directive cannot express it. */
+  readonly write?: (text: string) => string | undefined;
+}
+
+const LOG_LEVELS: ReadonlyMap<string, string> = new Map([
+  ['debug', 'DEBUG'],
+  ['verbose', 'DEBUG'],
+  ['notice', 'INFO'],
+  ['warning', 'WARN'],
+  ['nothing', 'ERROR'],
+]);
+
+function seconds(path: string): Alias {
+  return {
+    path,
+    read: (text) => (/^\d+$/.test(text) ? String(Number(text) * 1_000) : text),
+    write: (text) => (Number(text) % 1_000 === 0 ? String(Number(text) / 1_000) : undefined),
+  };
+}
+
+export const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
+  ['port', { path: 'network.resp_port' }],
+  ['bind', { path: 'network.host' }],
+  ['dir', { path: 'persistence.data_dir' }],
+  ['requirepass', { path: 'security.password' }],
+  ['appendfsync', { path: 'persistence.appendfsync' }],
+  ['maxclients', { path: 'limits.max_clients' }],
+  ['timeout', seconds('limits.client_idle_timeout_ms')],
+  ['tcp-keepalive', seconds('limits.tcp_keep_alive_ms')],
+  ['notify-keyspace-events', { path: 'changes.notify_keyspace_events' }],
+  [
+    'loglevel',
+    {
+      path: 'logging.level',
+      read: (text) => LOG_LEVELS.get(text.toLowerCase()) ?? text,
+      write: (text) => [...LOG_LEVELS].find(([name, level]) => level === text && name !== 'nothing')?.[0],
+    },
+  ],
+]);
+
+/** The TLS directives that name a setting of `tls.resp` and `tls.rest`. */
+export const TLS_KEYS: ReadonlyMap<string, string> = new Map([
+  ['tls-cert-file', 'cert_file'],
+  ['tls-key-file', 'key_file'],
+  ['tls-key-file-pass', 'key_passphrase'],
+  ['tls-ca-cert-file', 'ca_file'],
+  ['tls-auth-clients', 'client_auth'],
+  ['tls-protocols', 'min_version'],
+]);
+
+/** Directives whose meaning depends on other directives or settings. */
+export const COMBINED: readonly string[] = [
+  'appendonly',
+  'save',
+  'maxmemory',
+  'maxmemory-policy',
+  'protected-mode',
+  'tls-port',
+  ...TLS_KEYS.keys(),
+];
+
+/** Directives that take several words. On the command line these may also be one argument. */
+export const MULTI_WORD: readonly string[] = ['bind', 'save', 'tls-protocols', 'user'];
+
+const NO_REPLICA = 'HyperCache cannot replicate from Redis, and would accept writes instead';
+
+/** Directives that cannot be ignored safely, each with what to do instead. */
+const REFUSED: ReadonlyMap<string, string> = new Map([
+  ['user', 'define users in security.users'],
+  ['aclfile', 'define users in security.users'],
+  ['rename-command', 'deny the command with ACL rules'],
+  ['include', 'copy the included directives into this file'],
+  ['loadmodule', 'HyperCache has no modules'],
+  ['replicaof', NO_REPLICA],
+  ['slaveof', NO_REPLICA],
+]);
+
+/** Tuning, process management, and features that HyperCache has in another form or not at all. */
+const IGNORED_PREFIXES: readonly string[] =
+  `active- aof- aof_ auto-aof- crash- hash-max- io-threads latency- lazyfree- lfu-
+  list- max-new- min-replicas- min-slaves- oom-score- rdb- repl- replica- set-max- shutdown-on- slave- slowlog- stream-node-
+  syslog- tls-session- zset-max- cluster-allow- cluster-announce- cluster-replica- cluster-slave-`.split(/\s+/);
+const IGNORED: ReadonlySet<string> = new Set(
+  `acl-pubsub-default acllog-max-len activedefrag activerehashing always-show-logo appenddirname appendfilename
+  bgsave-cpulist bgsave_cpulist bind-source-addr bio-cpulist bio_cpulist busy-reply-threshold client-output-buffer-limit
+  client-query-buffer-limit daemonize databases dbfilename disable-thp dynamic-hz enable-debug-command
+  enable-module-command enable-protected-configs hide-user-data-from-log hll-sparse-max-bytes hz ignore-warnings
+  jemalloc-bg-thread locale-collate logfile lua-time-limit masterauth masteruser maxmemory-clients
+  maxmemory-eviction-tenacity maxmemory-samples no-appendfsync-on-rewrite pidfile proc-title-template
+  propagation-error-behavior proto-max-bulk-len rdbchecksum rdbcompression sanitize-dump-payload server-cpulist
+  server_cpulist set-proc-title socket-mark-id stop-writes-on-bgsave-error supervised tcp-backlog
+  tls-prefer-server-ciphers tracking-table-max-keys unixsocket unixsocketperm shutdown-timeout
+  cluster-config-file cluster-enabled cluster-link-sendbuf-limit cluster-migration-barrier cluster-node-timeout
+  cluster-port cluster-preferred-endpoint-type cluster-require-full-coverage`.split(/\s+/),
+);
+
+export const DIRECTIVE_NAMES: readonly string[] = [...ALIASES.keys(), ...COMBINED, ...REFUSED.keys(), ...IGNORED];
+
+export function isIgnored(name: string): boolean {
+  return IGNORED.has(name) || (/^[a-z_-]+$/.test(name) && IGNORED_PREFIXES.some((prefix) => name.startsWith(prefix)));
+}
+
+/** Returns what to do instead of a directive that is refused, or undefined for any other name. */
+export function refusalOf(name: string): string | undefined {
+  const isOtherTls = /^tls-[a-z-]+$/.test(name) && !COMBINED.includes(name) && !isIgnored(name);
+  return isOtherTls ? 'see the tls settings for what is supported' : REFUSED.get(name);
+}
+
+export function isDirective(name: string): boolean {
+  return DIRECTIVE_NAMES.includes(name) || isIgnored(name) || refusalOf(name) !== undefined;
+}

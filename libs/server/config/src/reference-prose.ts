@@ -1,0 +1,47 @@
+/** The sections of the configuration reference that describe input formats. */
+
+export const SYNTAX = `## Writing values
+
+| Kind | Forms |
+|---|---|
+| Size | \`65536\`; \`256mb\`, \`256Mi\` or \`256MiB\` (units of 1024); \`256m\` (units of 1000, as in Redis) |
+| Boolean | \`true\`, \`yes\`, \`on\`, \`1\`; \`false\`, \`no\`, \`off\`, \`0\` |
+| Log level | Any case; \`warning\` means \`WARN\` |
+| Text | Taken as typed: \`012345\` and \`1e5\` are not numbers |
+| List of texts | A YAML list, or one text with commas |
+| List of mappings | YAML or JSON, also in a variable or a flag |
+
+Numbers, sizes and booleans may be quoted. Files may be UTF-8 or UTF-16, with LF, CRLF or CR line ends. A YAML file holds one
+document without duplicate keys, and may use anchors, aliases and merge keys.
+
+Put a secret in single quotes. YAML reads an unquoted \`!abc\`, \`&abc\`, \`*abc\` or \`#abc\` as syntax, so the service refuses to start.
+It warns of a secret without a value, and of \`\${NAME}\`, which it does not expand.
+
+Each variable of a secret has a \`_FILE\` form, such as \`HC_PASSWORD_FILE=/run/secrets/password\`. Trailing line breaks are removed,
+and a file of tokens may hold one per line. A missing, unreadable or empty file is an error, and so is setting both forms.
+
+The variables that Kubernetes sets for services are ignored, such as \`HC_RESP_PORT=tcp://10.0.0.1:6379\` and \`HC_SERVICE_HOST\`.
+`;
+
+export const REDIS_DIRECTIVES = `## Redis directives
+
+A redis.conf is recognized by its content and follows Redis's quoting rules. Each directive is also a flag, as in
+\`--save 60 1000\`. The file may also give any setting by its path, as in \`network.http_port 8081\`.
+
+| Directive | Effect |
+|---|---|
+| port | Sets \`network.resp_port\`; 0 picks a free port. Port 6380 needs another \`network.admin_port\` |
+| bind | Sets \`network.host\` |
+| dir | Sets \`persistence.data_dir\`. RDB and AOF files are not loaded |
+| requirepass | Sets \`security.password\` |
+| maxmemory, maxmemory-policy | Set the limit and the policy of the store \`default\` when it is created. Without a policy, the store evicts, unlike Redis |
+| appendonly, save | Persistence is on with \`appendonly yes\` or any save point, and off with \`save ""\` otherwise. \`appendonly no\` alone changes nothing. The save intervals are not used |
+| appendfsync, maxclients, timeout, tcp-keepalive, loglevel, notify-keyspace-events | As in \`CONFIG SET\` |
+| tls-port | Replaces \`port\`, and turns on TLS for both RESP and REST |
+| tls-cert-file, tls-key-file, tls-key-file-pass, tls-ca-cert-file, tls-auth-clients, tls-protocols | Set \`tls.resp\` and \`tls.rest\`; need \`tls-port\` |
+| protected-mode | With \`yes\`, the service refuses to start on a non-loopback address without a password |
+| user, aclfile, rename-command, include, loadmodule, replicaof, slaveof, other TLS restrictions, unixsocket with port 0 | Refused, because ignoring them would weaken security |
+| Other Redis directives | Ignored, and named in one warning |
+
+An unknown directive is an error.
+`;
