@@ -34,6 +34,16 @@ export {
   type ReplicationStatus,
   type StoreStats,
 } from './messages/heartbeat.js';
+export { decodeLogReports, encodeLogReports } from './codec/log-reports-codec.js';
+export {
+  type FolderPosition,
+  isLaterReport,
+  isRolledBack,
+  type LogOffset,
+  type LogReport,
+  type LogReports,
+  type Rollback,
+} from './messages/log-reports.js';
 export { CLUSTER_LIMITS } from './limits.js';
 export { shareDecodedMessages } from './codec/shared-decoding.js';
 export {

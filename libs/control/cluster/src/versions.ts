@@ -34,6 +34,8 @@ export const FEATURES = {
   userRules: 3,
   /** entryCreated records in the log and in replication, not only in snapshots. */
   creationEvents: 3,
+  /** Storage nodes report their log positions, and the coordinators detect data folders that were rolled back. */
+  logReports: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -174,6 +174,21 @@ export class EventLog {
     return this.opened.segments.end;
   }
 
+  /**
+   * The positions that recovery will reach after a process crash (`written`) and after a power loss (`synced`).
+   * Undefined unless the log is writing.
+   */
+  get progress(): { readonly written: LogPosition; readonly synced: LogPosition } | undefined {
+    if (this.state !== 'writing') return undefined;
+    const { acknowledged, durable } = this.opened.writer;
+    return { written: acknowledged, synced: durable };
+  }
+
+  /** Syncs all batches appended so far, regardless of the policy, and calls back with the result. */
+  whenSynced(done: (error: Error | undefined) => void): void {
+    this.opened.writer.whenSynced(done);
+  }
+
   /** The oldest segment that is kept. */
   get firstSegment(): number {
     return this.opened.segments.first;

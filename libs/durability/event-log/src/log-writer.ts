@@ -109,6 +109,11 @@ export class LogWriter {
     return this.wholeTo;
   }
 
+  /** Up to here the log holds the batches that have been reported as durable under the sync policy. */
+  get acknowledged(): LogPosition {
+    return this.policy === 'always' ? this.durable : this.parts.segments.end;
+  }
+
   /** Up to here what was written is synced, whatever is missing before. */
   get syncedTo(): LogPosition {
     return this.sync.durable;

@@ -95,11 +95,6 @@ export class GroupPositions {
     this.incomplete[group] = 0;
   }
 
-  /** Whether any group is lost. */
-  get hasLost(): boolean {
-    return this.incomplete.some((isPart, group) => isPart === 1 && this.isLost(group));
-  }
-
   /** Returns the position that a log must reach to contain everything that this node acknowledged. */
   floor(group: number): Position {
     if (this.incomplete[group] === 0) return this.last(group);

@@ -16,6 +16,7 @@ import {
   type MoveProgress,
   type ReplicationStatus,
   type ReportedState,
+  type Rollback,
   RoutingTable,
   TableDecoder,
 } from '#libs/control/cluster';
@@ -59,6 +60,8 @@ export interface ClusterMemberHost {
   replication?(): ReplicationStatus;
   /** The state of the data folder. Only storage nodes with persistence provide it. */
   folder?(): FolderReport;
+  /** Called when the coordinators refuse this process because its data folder was rolled back. May be repeated. */
+  onRolledBack?(rollback: Rollback, reason: string): void;
   /** Only storage nodes provide it. See {@link PingReply.turnMs}. */
   turnMs?(): number;
   /** Called with each newer cluster table. */
@@ -270,8 +273,10 @@ export class ClusterMember {
 
   private onRefused(payload: Uint8Array): void {
     try {
-      const { incarnation, reason } = decodeRefused(payload);
-      if (incarnation === this.incarnation && !this.wasCounted) this.waitFor(reason);
+      const { incarnation, reason, rollback } = decodeRefused(payload);
+      if (incarnation !== this.incarnation || this.wasCounted) return;
+      if (rollback === undefined) this.waitFor(reason);
+      else this.host.onRolledBack?.(rollback, reason);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.log('WARN', `malformed refusal ignored: ${error.message}`);

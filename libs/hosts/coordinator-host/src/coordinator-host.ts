@@ -99,7 +99,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
    * a group calls back once it is the leader. Any other coordinator calls back without waiting for a group or a leader.
    */
   start(onReady: (error?: Error) => void): void {
-    const { ports, group, stateManager, founding } = this.parts;
+    const { ports, group, stateManager, founding, positions } = this.parts;
     const onLoaded = (error?: Error): void => {
       if (error !== undefined) {
         ports.logger.log('ERROR', 'COORDINATOR', error.message, { error });
@@ -109,10 +109,13 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
       if (group.member?.isAlone !== true || stateManager.isLeading) onReady();
       else this.onFirstLead = onReady;
     };
-    group.load((error) => {
-      if (error === undefined && group.isBlank && founding.isImmediate) group.found(onLoaded);
-      else onLoaded(error);
-    });
+    // The log reports are read first, so that this coordinator cannot admit a node without them.
+    positions.load(() =>
+      group.load((error) => {
+        if (error === undefined && group.isBlank && founding.isImmediate) group.found(onLoaded);
+        else onLoaded(error);
+      }),
+    );
   }
 
   /** Changes the failure detection settings at run time. The caller must have validated them together. */
@@ -123,13 +126,13 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
 
   /** Stops without leaving the cluster. Waits for a disk write in progress. */
   stop(onStopped: () => void): void {
-    const { probes, waiting, group } = this.parts;
+    const { probes, waiting, group, positions } = this.parts;
     this.ticker?.cancel();
     this.stopListening?.();
     probes.stop();
     waiting.clear();
     for (const subscription of this.subscriptions.splice(0)) subscription.unsubscribe();
-    group.stop(onStopped);
+    group.stop(() => positions.close(this.nowMs(), onStopped));
   }
 
   /**
@@ -307,6 +310,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
 
   private onHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
     const { levels, leaderWatch, group, stateManager, admission, registry } = this.parts;
+    this.parts.positions.heard(heartbeat, nowMs);
     levels.heard(heartbeat, nowMs);
     leaderWatch.heard(heartbeat, nowMs);
     if (group.isBlank) this.observeFounders(heartbeat, nowMs);
@@ -346,6 +350,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     if (group.isBlank && founding.isDue(nowMs)) group.found((error) => error === undefined || this.fail(error));
     if (group.isBlank) founding.report(nowMs, log);
     leaderWatch.tick(ports.bus.status === 'connected', this.options.downAfterMs, nowMs);
+    this.parts.positions.tick(nowMs);
     if (!stateManager.isLeading) return;
     this.coordinators.reconcile();
     duties.tick(nowMs);

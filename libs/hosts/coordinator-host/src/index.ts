@@ -13,3 +13,4 @@ export { DEFAULT_RAFT_OPTIONS, type RaftOptions } from './raft/raft-timing.js';
 export type { RaftMember } from './raft/raft-member.js';
 export { decodeCommand, type ReplicatedCommand } from './state/commands.js';
 export { COORDINATOR_SUBJECTS, type CoordinatorSubject } from './inbox/coordinator-subjects.js';
+export { loadLogReports } from './members/log-reports-file.js';

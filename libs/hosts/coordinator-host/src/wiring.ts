@@ -20,6 +20,7 @@ import { WaitingChanges } from './leader/waiting-changes.js';
 import { Admission } from './members/admission.js';
 import { FailureWatch } from './members/failure-watch.js';
 import { FeatureLevels } from './members/feature-levels.js';
+import { LogPositions } from './members/log-positions.js';
 import { MemberRegistry } from './members/member-registry.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
 import { raftTiming } from './raft/raft-timing.js';
@@ -66,6 +67,7 @@ interface Membership {
   readonly probes: ProbeResponder;
   readonly monitor: MemberMonitor;
   readonly registry: MemberRegistry;
+  readonly positions: LogPositions;
   readonly admission: Admission;
   readonly levels: FeatureLevels;
   readonly duties: LeaderDuties;
@@ -124,7 +126,7 @@ function wireConsensus(ports: RaftMemberPorts, options: CoordinatorOptions, even
 
 function wireMembership(consensus: Consensus): Membership {
   const { options, incarnation, log, publisher, stateManager, group, coordinators, refusals } = consensus;
-  const { bus, clock, rng } = consensus.ports;
+  const { bus, clock, disk, rng } = consensus.ports;
   const { cluster, nodeId } = options;
   const probes = new ProbeResponder(bus, clock, { cluster, nodeId, incarnation });
   const monitor = new MemberMonitor(monitorOptions(options), rng);
@@ -138,7 +140,16 @@ function wireMembership(consensus: Consensus): Membership {
     nowMs: () => clock.monotonicMs(),
     apply: stateManager.apply.bind(stateManager),
   });
-  const admission = new Admission(options, rng, stateManager, group, coordinators, log, failures, {
+  const positions = new LogPositions({
+    bus,
+    disk,
+    log,
+    subject: consensus.subjects.logReports,
+    isStandalone: options.isStandalone,
+    table: () => stateManager.state.table,
+    clusterId: () => group.groupId,
+  });
+  const admission = new Admission(options, rng, stateManager, group, coordinators, log, failures, positions, {
     onMemberHeard: (heartbeat, nowMs) => duties.heard(heartbeat, nowMs),
     onRefused: (note) => refusals.report(group.groupId, note),
   });
@@ -153,10 +164,10 @@ function wireMembership(consensus: Consensus): Membership {
     failures,
     log,
   });
-  return { probes, monitor, registry, admission, levels, duties };
+  return { probes, monitor, registry, positions, admission, levels, duties };
 }
 
-function wireRequests(consensus: Consensus, { duties }: Membership, events: CoordinatorEvents): Requests {
+function wireRequests(consensus: Consensus, { duties, positions }: Membership, events: CoordinatorEvents): Requests {
   const { log, publisher, stateManager, group } = consensus;
   const { clock, timers } = consensus.ports;
   const isLeaderless = (): boolean => group.isLeaderless;
@@ -164,6 +175,7 @@ function wireRequests(consensus: Consensus, { duties }: Membership, events: Coor
     onHeartbeat: events.onHeartbeat,
     takesChanges: () => stateManager.isLeading || group.isLeaderless,
     onLeave: (leave) => duties.left(leave, clock.monotonicMs()),
+    onLogReports: (reports) => positions.receive(reports, clock.monotonicMs()),
     onPromotionsFailed: (reports) => duties.promotionsFailed(reports, clock.monotonicMs()),
     change: events.onChangeRequest,
   });

@@ -203,6 +203,8 @@ export class StorageHost {
     moveSource.clusterId = routing.table.clusterId;
     state.isMember = state.isListedIn(routing);
     this.replicated ??= this.startReplication();
+    const hasLostSeals = this.persistence?.follow(routing.table, state.isMember) === true;
+    if (hasLostSeals) this.replication?.leadership.restoreSeals(routing);
     roles.apply(routing);
     changes.onTable(routing);
     history?.follow(routing);

@@ -140,6 +140,7 @@ export function wireReplication(parts: StorageParts, seals: Seals): ReplicationP
     hybridClock,
     durability: parts.durability,
     shardTimeMs: parts.shardTimeMs,
+    isUnverified: () => parts.persistence?.rollback.isUnverified === true,
     budget: parts.snapshotBudget,
     replyFrames: intake.links.frames,
     guard: (action) => intake.guard(action),
@@ -224,6 +225,8 @@ function wirePersistence(parts: CoreParts & PartitionParts, listener: NodeListen
     ports: { ...ports, disk: stores.tier?.paced(disk) ?? disk },
     nodeId: state.nodeId,
     incarnation: state.incarnation,
+    state,
+    reportSubject: parts.subjects.logReports,
     settings: options.persistence,
     stores,
     hybridClock,
@@ -294,8 +297,10 @@ function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listen
     moves: () => heartbeat.moves(),
     replication: () => heartbeat.replicationStatus(),
     folder: () => heartbeat.folder(),
+    onRolledBack: (rollback, reason) => persistence?.rollback.onRolledBack(rollback, reason, () => member.announce()),
     onTable: (routing) => tables.take(routing),
     onIdLost: listener.onIdLost,
   };
-  return { tables, drain, heartbeat, member: storageMember(ports, options, host, incarnation, parts.hybridClock) };
+  const member = storageMember(ports, options, host, incarnation, parts.hybridClock);
+  return { tables, drain, heartbeat, member };
 }

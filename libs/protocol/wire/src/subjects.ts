@@ -13,6 +13,8 @@ export interface Subjects {
   readonly moveFinished: string;
   /** Request: a storage node reports epochs that it serves under, or has failed to begin. */
   readonly epochReports: string;
+  /** Storage nodes report their log positions to the coordinators, which also pass them on to each other. */
+  readonly logReports: string;
   /** Request: a gateway asks the coordinator to change stores or settings. */
   readonly change: string;
   /** Request: the cluster events that the coordinators retain. */
@@ -105,6 +107,7 @@ export function subjectsOf(cluster: string): Subjects {
     tableRequest: `${prefix}.ctl.table.get`,
     moveFinished: `${prefix}.ctl.move.finished`,
     epochReports: `${prefix}.ctl.epochs`,
+    logReports: `${prefix}.ctl.logs`,
     change: `${prefix}.ctl.change`,
     events: `${prefix}.ctl.events`,
     leave: `${prefix}.ctl.leave`,

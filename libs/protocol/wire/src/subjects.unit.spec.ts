@@ -36,6 +36,7 @@ describe('subjects', () => {
       events: 'hc.prod-1.v1.ctl.events',
       moveFinished: 'hc.prod-1.v1.ctl.move.finished',
       epochReports: 'hc.prod-1.v1.ctl.epochs',
+      logReports: 'hc.prod-1.v1.ctl.logs',
       change: 'hc.prod-1.v1.ctl.change',
       leave: 'hc.prod-1.v1.ctl.leave',
       raft: 'hc.prod-1.v1.raft.4294967295',

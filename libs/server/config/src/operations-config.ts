@@ -115,4 +115,12 @@ export class PersistenceConfig {
       'forgotten.',
   })
   acceptLoss = false;
+
+  @BooleanSetting({
+    doc:
+      'Whether a storage node trusts a data folder that is older than what it had acknowledged. If false, the node ' +
+      'catches up from other owners before it votes or leads. Set it for one start after restoring most nodes from ' +
+      'backups. Writes made after the backups are then lost.',
+  })
+  acceptRollback = false;
 }

@@ -9,6 +9,7 @@ import {
   STORAGE_DEFAULTS,
   StorageHost,
 } from '#libs/hosts/storage-host';
+import { readBootId } from './boot-id.js';
 import { watchBufferGarbage } from './buffer-garbage.js';
 import { capabilitiesOf } from './compression.js';
 import { endWithoutId } from './end-without-id.js';
@@ -119,5 +120,14 @@ function repairOf({ repair }: HyperCacheConfig): RepairOptions {
 function persistenceOf({ persistence }: HyperCacheConfig): PersistenceOptions {
   const { appendfsync, segmentBytes, checkpointBytes, retentionBytes, onDamage, acceptLoss } = persistence;
   const healsDamage = onDamage === 'heal';
-  return { sync: appendfsync, segmentBytes, checkpointBytes, retentionBytes, healsDamage, acceptsLoss: acceptLoss };
+  return {
+    sync: appendfsync,
+    segmentBytes,
+    checkpointBytes,
+    retentionBytes,
+    healsDamage,
+    acceptsLoss: acceptLoss,
+    acceptsRollback: persistence.acceptRollback,
+    bootId: readBootId(),
+  };
 }

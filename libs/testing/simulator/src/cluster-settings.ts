@@ -159,7 +159,11 @@ export function coordinatorSettings(
   };
 }
 
-export function storageSettings(settings: ClusterSettings, nodeId: string): StorageOptions {
+export function storageSettings(
+  settings: ClusterSettings,
+  nodeId: string,
+  overrides: Partial<PersistenceOptions> = {},
+): StorageOptions {
   const { storageSync: sync, tuning } = settings;
   const { checkpointBytes, retentionBytes, backlogBytes } = tuning;
   return {
@@ -180,7 +184,7 @@ export function storageSettings(settings: ClusterSettings, nodeId: string): Stor
     backlogBytes,
     repair: { isEnabled: true, intervalMs: REPAIR_EVERY_MS, bytesPerSecond: 1e9 },
     ...(sync !== undefined && {
-      persistence: { sync, segmentBytes: SEGMENT_BYTES, checkpointBytes, retentionBytes },
+      persistence: { sync, segmentBytes: SEGMENT_BYTES, checkpointBytes, retentionBytes, ...overrides },
     }),
   };
 }

@@ -15,6 +15,7 @@ import { NEAR_SCENARIOS } from './near-scenarios.js';
 import { REPAIR_SCENARIOS } from './repair-scenarios.js';
 import { REPLICA_READ_SCENARIOS } from './replica-read-scenarios.js';
 import type { Scenario, Stage } from './stage.js';
+import { ROLLBACK_SCENARIOS } from './rollback-scenarios.js';
 import { UPGRADE_SCENARIOS } from './upgrade-scenarios.js';
 
 const subjects = subjectsOf(CLUSTER_NAME);
@@ -263,6 +264,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...LOST_MAJORITY_SCENARIOS,
   ...MEMBERSHIP_SCENARIOS,
   ...FOLDER_SCENARIOS,
+  ...ROLLBACK_SCENARIOS,
   ...MEMORY_SCENARIOS,
   ...DRAIN_SCENARIOS,
   ...COORDINATOR_SCENARIOS,

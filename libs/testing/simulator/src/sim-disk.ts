@@ -31,6 +31,9 @@ export type DiskOperationName =
 /** Called before each operation. Returning an error code makes the operation fail. */
 export type DiskFaults = (operation: DiskOperationName, path: string) => DiskErrorCode | undefined;
 
+/** The contents of a data folder, by path. */
+export type FolderCopy = ReadonlyMap<string, Uint8Array>;
+
 /** The contents and fault settings of a disk. They survive the processes that use it. */
 export class SimStorage {
   readonly files = new Map<string, SimInode>();
@@ -86,6 +89,22 @@ export class SimStorage {
     const offset = Math.floor(at * inode.followedLength);
     inode.flip(offset);
     return `byte ${offset} of ${path}`;
+  }
+
+  /** Returns what a copy of the folder made at this instant would hold, including unsynced data. */
+  copy(): FolderCopy {
+    return new Map([...this.files].map(([path, inode]) => [path, inode.read(0, inode.length)]));
+  }
+
+  /** Replaces the folder's contents. No process may be running. */
+  restore(copy: FolderCopy): void {
+    this.files.clear();
+    for (const [path, bytes] of copy) {
+      const inode = new SimInode();
+      inode.append(bytes);
+      inode.sync();
+      this.files.set(path, inode);
+    }
   }
 
   folders(): Set<string> {

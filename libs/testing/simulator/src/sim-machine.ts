@@ -69,6 +69,10 @@ export class SimMachine {
   incarnations = 0;
   /** The highest that its next process works at. */
   featureLevel = FEATURE_LEVEL;
+  /** Whether its next process starts with `persistence.accept_rollback`. */
+  acceptsRollback = false;
+  /** Changes with each power loss. */
+  private bootId = 1;
   /** It has been asked to stop. */
   private stopping: SimProcess | undefined;
   private buses: SimBus[] = [];
@@ -112,8 +116,10 @@ export class SimMachine {
     this.record('crashes');
     this.process.kill();
     for (const bus of this.buses) bus.crash();
-    if (power === 'lost') this.storage.losePower();
-    else this.storage.crash();
+    if (power === 'lost') {
+      this.storage.losePower();
+      this.bootId++;
+    } else this.storage.crash();
     this.process = undefined;
     this.coordinator = undefined;
     this.storageNode = undefined;
@@ -171,7 +177,8 @@ export class SimMachine {
       gateway.onIdLost = () => world.queue.after(0, () => this.gateway === gateway && world.onIdLost(this));
       gateway.start();
     } else if (role === 'storage-node') {
-      const options = { ...storageSettings(world.settings, name), featureLevel };
+      const { bootId, acceptsRollback } = this;
+      const options = { ...storageSettings(world.settings, name, { bootId, acceptsRollback }), featureLevel };
       this.startStorageNode(new StorageHost({ ...ports, disk }, options, COMMANDS));
     } else {
       const options = { ...coordinatorSettings(world.settings, name), featureLevel };

@@ -9,6 +9,7 @@ import {
 } from '../generated/hypercache/control/v1/heartbeat_pb.js';
 import { NO_STATS, type Heartbeat, type RaftReport, type ReplicationStatus } from '../messages/heartbeat.js';
 import { CLUSTER_LIMITS } from '../limits.js';
+import { fromFolderPosition, toFolderPosition } from './log-reports-codec.js';
 import { MEMBER_ROLES, REPORTED_STATES } from '../table/member.js';
 import { fromStats, toCount, toStats } from './member-stats-codec.js';
 import { sharing } from './shared-decoding.js';
@@ -41,6 +42,7 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
       capabilities: [...heartbeat.capabilities],
       ...(heartbeat.keptClusterId === undefined ? {} : { keptClusterId: heartbeat.keptClusterId }),
       predecessors: heartbeat.predecessors?.map(BigInt) ?? [],
+      folderPosition: heartbeat.folderPosition && fromFolderPosition(heartbeat.folderPosition),
       laggingCount: heartbeat.replication === undefined ? 0 : heartbeat.replication.laggingCount + 1,
       lagging:
         heartbeat.replication?.lagging.slice(0, CLUSTER_LIMITS.maxReportedLagging).map((each) => ({ ...each })) ?? [],
@@ -93,6 +95,7 @@ function toHeartbeat(bytes: Uint8Array): Heartbeat {
       ? {}
       : { keptClusterId: message.keptClusterId === '' ? '' : toToken(message.keptClusterId, 'kept cluster id') }),
     ...(message.predecessors.length === 0 ? {} : { predecessors: toPredecessors(message.predecessors) }),
+    ...(message.folderPosition === undefined ? {} : { folderPosition: toFolderPosition(message.folderPosition) }),
   };
 }
 

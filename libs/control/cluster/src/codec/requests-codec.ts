@@ -15,6 +15,7 @@ import {
   TableRequestSchema,
 } from '../generated/hypercache/control/v1/requests_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
+import { ROLLBACKS } from '../messages/log-reports.js';
 import {
   PROMOTION_FAILURES,
   type EpochReports,
@@ -168,15 +169,24 @@ export function decodeLeave(bytes: Uint8Array): Leave {
   };
 }
 
-export function encodeRefused({ incarnation, reason }: Refused): Uint8Array {
-  const message = { formatVersion: FORMAT_VERSION, incarnation: BigInt(incarnation), reason: shortened(reason) };
+export function encodeRefused({ incarnation, reason, rollback }: Refused): Uint8Array {
+  const message = {
+    formatVersion: FORMAT_VERSION,
+    incarnation: BigInt(incarnation),
+    reason: shortened(reason),
+    rollback: ROLLBACKS.indexOf(rollback ?? 'unspecified'),
+  };
   return toBinary(RefusedSchema, create(RefusedSchema, message));
 }
 
 export function decodeRefused(bytes: Uint8Array): Refused {
   const message = decodeMessage(RefusedSchema, bytes, BOUNDS_OF_REQUEST);
   checkFormatVersion('Refused', message.formatVersion);
-  return { incarnation: toNumber(message.incarnation, 'incarnation'), reason: shortened(message.reason) };
+  return {
+    incarnation: toNumber(message.incarnation, 'incarnation'),
+    reason: shortened(message.reason),
+    ...(message.rollback === 0 ? {} : { rollback: toName(ROLLBACKS, message.rollback, 'rollback') }),
+  };
 }
 
 export function encodeIdLost({ incarnation }: IdLost): Uint8Array {

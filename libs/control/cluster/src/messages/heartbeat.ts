@@ -1,4 +1,5 @@
 import type { Endpoints, MemberRole, ReportedState } from '../table/member.js';
+import type { FolderPosition } from './log-reports.js';
 
 /** The message that every member publishes once per heartbeat interval. The first one announces the member. */
 export interface Heartbeat {
@@ -36,10 +37,12 @@ export interface Heartbeat {
   readonly keptClusterId?: string;
   /** If `keptClusterId` is empty: incarnations of earlier processes that used this data folder but saved no table. */
   readonly predecessors?: readonly number[];
+  /** Sent by a storage node until it is admitted, unless it already knows that its folder lacks data. */
+  readonly folderPosition?: FolderPosition;
 }
 
 /** What a storage node found in its data folder at startup. */
-export type FolderReport = Pick<Heartbeat, 'keptClusterId' | 'predecessors'>;
+export type FolderReport = Pick<Heartbeat, 'keptClusterId' | 'predecessors' | 'folderPosition'>;
 
 /**
  * The replication status of the partitions of which a storage node is the current or designated primary, under the

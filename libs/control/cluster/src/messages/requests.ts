@@ -1,3 +1,5 @@
+import type { Rollback } from './log-reports.js';
+
 /** Asks a coordinator for the table. */
 export interface TableRequest {
   readonly nodeId: string;
@@ -81,6 +83,8 @@ export interface Leave {
 export interface Refused {
   readonly incarnation: number;
   readonly reason: string;
+  /** Set if the storage node's data folder is older than its last log report. */
+  readonly rollback?: Rollback | undefined;
 }
 
 /** Tells the process with this incarnation to stop, because another process now holds its node id. */

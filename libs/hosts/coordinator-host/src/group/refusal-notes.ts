@@ -2,7 +2,7 @@
  * Tells processes that are refused why, so that their own logs say it too, and ends those that the group has forgotten or whose place
  * another one has. A note for a coordinator: kind u8, length of the group's id u8, the id, the reason; texts in UTF-8.
  */
-import { encodeIdLost, encodeRefused } from '#libs/control/cluster';
+import { encodeIdLost, encodeRefused, type Rollback } from '#libs/control/cluster';
 import { utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
@@ -18,6 +18,7 @@ export interface RefusalNote {
   /** Of a coordinator. */
   readonly raftId: number | undefined;
   readonly reason: string;
+  readonly rollback?: Rollback | undefined;
   /** It was a member, and this process will be none any more. */
   readonly isToEnd: boolean;
 }
@@ -32,10 +33,10 @@ export class RefusalNotes {
     private readonly log: LimitedLog,
   ) {}
 
-  report(groupId: string, { nodeId, incarnation, raftId, reason, isToEnd }: RefusalNote): void {
+  report(groupId: string, { nodeId, incarnation, raftId, reason, rollback, isToEnd }: RefusalNote): void {
     if (raftId === undefined) {
       if (isToEnd) this.bus.publish(this.subjects.idLost(nodeId), encodeIdLost({ incarnation }));
-      else this.bus.publish(this.subjects.refused(nodeId), encodeRefused({ incarnation, reason }));
+      else this.bus.publish(this.subjects.refused(nodeId), encodeRefused({ incarnation, reason, rollback }));
       return;
     }
     const id = utf8Bytes(groupId);

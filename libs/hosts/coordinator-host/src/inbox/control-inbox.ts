@@ -5,6 +5,7 @@ import {
   decodeEventsRequest,
   decodeHeartbeat,
   decodeLeave,
+  decodeLogReports,
   decodeMoveFinished,
   decodeTableRequest,
   encodeChangeReply,
@@ -16,6 +17,7 @@ import {
   type EpochReports,
   type Heartbeat,
   type Leave,
+  type LogReports,
   type MoveFinished,
 } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
@@ -27,6 +29,7 @@ import type { StateManager } from '../state/state-manager.js';
 export interface ControlInboxHandlers {
   onHeartbeat(heartbeat: Heartbeat): void;
   onLeave(leave: Leave): void;
+  onLogReports(reports: LogReports): void;
   /**
    * Returns whether this coordinator handles change requests. A follower that knows a leader leaves them to that
    * leader.
@@ -60,6 +63,12 @@ export class ControlInbox {
     if (heartbeat === undefined) return;
     this.count.heartbeats++;
     this.handlers.onHeartbeat(heartbeat);
+  }
+
+  onLogReports(bytes: Uint8Array): void {
+    if (this.isClosed) return;
+    const reports = this.decoded(decodeLogReports, bytes);
+    if (reports !== undefined) this.handlers.onLogReports(reports);
   }
 
   onLeave(bytes: Uint8Array): void {

@@ -10,12 +10,14 @@ import {
   wantedOwners,
   type ClusterTable,
   type Heartbeat,
+  type Refused,
   type TableNode,
 } from '#libs/control/cluster';
 import type { Rng } from '#libs/foundation/ports';
 import { place } from '#libs/control/ring';
 import { Formation } from './formation.js';
 import type { HolderState } from './id-holders.js';
+import type { LogPositions } from './log-positions.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { CoordinatorOptions } from '../context/options.js';
 import type { CoordinatorGroup } from '../group/coordinator-group.js';
@@ -44,6 +46,9 @@ export interface MemberHealth {
   replaced(nodeId: string, nowMs: number): void;
 }
 
+/** Why a process is not admitted. */
+type Refusal = Omit<Refused, 'incarnation'>;
+
 /** Where this coordinator leads. */
 export class Admission {
   /** Heartbeats refused so far. */
@@ -58,6 +63,7 @@ export class Admission {
     private readonly coordinators: GroupMembers,
     private readonly log: LimitedLog,
     private readonly memberHealth: MemberHealth,
+    private readonly positions: LogPositions,
     private readonly listener: AdmissionListener,
   ) {
     this.formation = new Formation(options);
@@ -67,11 +73,12 @@ export class Admission {
     const refusal = this.whyUnlisted(heartbeat) ?? this.whyStranger(heartbeat) ?? this.admit(heartbeat, nowMs);
     if (refusal === undefined) return;
     this.refused++;
+    const { reason, rollback }: Refusal = typeof refusal === 'string' ? { reason: refusal } : refusal;
     const { nodeId, incarnation, role } = heartbeat;
     const details = { role, incarnation };
-    this.log.log('WARN', 'MEMBERSHIP', `a heartbeat was refused: ${refusal}`, { nodeId, details });
+    this.log.log('WARN', 'MEMBERSHIP', `a heartbeat was refused: ${reason}`, { nodeId, details });
     const isToEnd = this.isSuperseded(heartbeat) || this.coordinators.hasForgotten(heartbeat);
-    this.listener.onRefused({ nodeId, incarnation, raftId: heartbeat.raft?.raftId, reason: refusal, isToEnd });
+    this.listener.onRefused({ nodeId, incarnation, raftId: heartbeat.raft?.raftId, reason, rollback, isToEnd });
   }
 
   /**
@@ -160,7 +167,7 @@ export class Admission {
   }
 
   /** Answers why the member is refused, or undefined. */
-  private admit(heartbeat: Heartbeat, nowMs: number): string | undefined {
+  private admit(heartbeat: Heartbeat, nowMs: number): string | Refusal | undefined {
     const { table } = this.stateManager.state;
     if (heartbeat.role === 'coordinator' && !this.coordinators.includes(heartbeat)) return undefined;
     if (table === undefined) {
@@ -178,6 +185,8 @@ export class Admission {
       if (holder === 'alive') return idTakenText(known);
     }
     if (!isCurrent && lacksFolder(table, heartbeat.nodeId, heartbeat)) return emptyFolderText(heartbeat.nodeId);
+    const rolledBack = isCurrent ? undefined : this.positions.check(table, heartbeat);
+    if (rolledBack !== undefined) return rolledBack;
     if (known !== undefined && isReturning(known, isCurrent) && this.memberHealth.isHeld(known.nodeId, nowMs)) {
       if (isCurrent) this.listener.onMemberHeard(heartbeat, nowMs);
       return 'it has come and gone too often, and is held back for a while';

@@ -92,6 +92,13 @@ export class NodeStores {
     return held.length > 0 && held.every((group) => incomplete[group] === 1 || epochs[group] >= epoch);
   }
 
+  /** Whether a group of an existing store still waits for a snapshot, after the log was damaged or rolled back. */
+  get hasLostGroups(): boolean {
+    const { positions } = this;
+    const factors = this.factorsInUse();
+    return positions.incomplete.some((_, group) => positions.isLost(group) && factors.has(factorOf(group)));
+  }
+
   /** Returns the stores whose events belong to the group. */
   ofGroup(group: number): readonly StoreShards[] {
     return [...this.byId.values()].filter(({ factor }) => factor === factorOf(group));

@@ -1,11 +1,13 @@
 /**
- * A file beside the log that says that the log was damaged and has been cut there. As long as it is there the node knows that it may lack what it
- * has acknowledged, whatever it finds in the log: it is written before the log is changed, and goes once all has been copied anew.
+ * A file that records that the log was damaged or rolled back. While it exists, the node assumes that it lacks writes
+ * that it acknowledged. It is written before the log is changed, and removed once all replicas have been copied again.
  */
 import { utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
 
 const MARK_FILE = 'damaged.log.txt';
+/** Begins the file of a folder that was rolled back. */
+const ROLLBACK_PREFIX = 'rolled back: ';
 
 export class DamageMark {
   /** What was damaged; undefined where nothing is. */
@@ -13,6 +15,15 @@ export class DamageMark {
   private isGoing = false;
 
   constructor(private readonly disk: Disk) {}
+
+  get isRollback(): boolean {
+    return this.problem?.startsWith(ROLLBACK_PREFIX) === true;
+  }
+
+  /** The problem, without the prefix of a rollback. */
+  get detail(): string {
+    return (this.problem ?? '').slice(this.isRollback ? ROLLBACK_PREFIX.length : 0).trim();
+  }
 
   load(done: (error: Error | undefined) => void): void {
     this.disk.readFile(MARK_FILE, (error, bytes) => {
@@ -24,6 +35,17 @@ export class DamageMark {
   set(problem: string, done: (error: Error | undefined) => void): void {
     this.problem = problem;
     this.disk.writeFileAtomic(MARK_FILE, utf8Bytes(`${problem}\n`), done);
+  }
+
+  setRollback(reason: string, done: (error: Error | undefined) => void): void {
+    this.set(`${ROLLBACK_PREFIX}${reason}`, done);
+  }
+
+  /** Removes the mark of a rollback, which the operator has accepted. The mark of a damaged log stays. */
+  acceptRollback(done: (error: Error | undefined) => void): void {
+    if (!this.isRollback) return done(undefined);
+    this.problem = undefined;
+    this.disk.remove(MARK_FILE, done);
   }
 
   /** Where the disk does not take it, the next call tries again. */

@@ -7,6 +7,7 @@ import {
   type EventLogError,
   type EventLogOptions,
   type LogCut,
+  type LogPosition,
   type OnDamage,
   type RecoveryReport,
 } from '#libs/durability/event-log';
@@ -39,6 +40,8 @@ export interface LogOpeningParts {
   readonly healsDamage: boolean;
   /** Whether the node goes on with what is left of a damaged log, also where nobody has the rest. */
   readonly acceptsLoss: boolean;
+  /** Whether the node trusts a data folder that was rolled back. */
+  readonly acceptsRollback: boolean;
   readonly stores: NodeStores;
   readonly hybridClock: HybridClock;
   shardTimeMs(): number;
@@ -49,6 +52,10 @@ export interface LogOpeningParts {
 export class LogOpening {
   /** Whether the log is gone, or has been cut where it held more than a write that was under way. */
   lacksChanges = false;
+  /** The saved table; undefined if the node has never been in a cluster. */
+  table: ClusterTable | undefined;
+  /** Where the recovered log ends; undefined if it is new, or was gone or damaged. */
+  end: LogPosition | undefined;
   private percent = 0;
   private beganAtMs = 0;
   private reportAtMs = 0;
@@ -63,13 +70,15 @@ export class LogOpening {
   run(done: (error: Error | undefined) => void): void {
     this.beganAtMs = this.parts.clock.monotonicMs();
     this.reportAtMs = this.beganAtMs + REPORT_EVERY_MS;
-    const { savedTable, mark } = this.parts;
+    const { savedTable, mark, acceptsRollback } = this.parts;
     savedTable.load((error, table) => {
       if (error !== undefined) return done(error);
-      mark.load((markError) => {
-        if (markError !== undefined) done(markError);
-        else this.open(table, 'refuse', done);
-      });
+      this.table = table;
+      const open = (markError: Error | undefined): void =>
+        markError === undefined ? this.open(table, 'refuse', done) : done(markError);
+      mark.load((markError) =>
+        markError === undefined && acceptsRollback ? mark.acceptRollback(open) : open(markError),
+      );
     });
   }
 
@@ -95,11 +104,15 @@ export class LogOpening {
       this.parts.hybridClock.witness(report.latest.wallMs, report.latest.logical);
       nodeLog.use(log);
       this.logLine(restorer, report);
-      this.lacksChanges ||= report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
+      // A folder that was copied before its first table was saved passes for that of the known process.
+      const isEarlyCopy = table === undefined && savedTable.predecessors.length > 0 && !this.parts.acceptsLoss;
+      this.end = isEarlyCopy ? report.end : table && endOf(report);
+      this.lacksChanges ||= mark.isRollback || report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
       if (restorer.short.size > 0) this.spareShort(restorer);
       // What has made way would come back with the next start.
       else if (stores.remover.unrecorded > 0) nodeLog.checkpoints.request();
-      if (mark.problem !== undefined && ownership !== undefined) this.distrust(ownership, mark.problem);
+      if (mark.problem !== undefined && !mark.isRollback && ownership !== undefined)
+        this.distrust(ownership, mark.problem);
       done(undefined);
     });
   }
@@ -222,6 +235,12 @@ export class LogOpening {
     const message = `the log is damaged, and changes behind the damage are lost here: ${place}, ${bytes} bytes were left out${kept}`;
     logger.log('WARN', 'PERSISTENCE', message, { nodeId, details: { problem } });
   }
+}
+
+/** If no batch follows the checkpoint, the log ends at the start of the checkpoint's first segment. */
+function endOf({ isNew, lost, end }: RecoveryReport): LogPosition | undefined {
+  if (isNew || lost !== undefined) return undefined;
+  return end.bytes === 0 ? { segment: end.segment + 1, bytes: 0 } : end;
 }
 
 /** What becomes of the entries of a checkpoint that could not be used. */

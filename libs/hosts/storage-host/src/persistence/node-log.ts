@@ -40,6 +40,8 @@ export interface NodeLogParts {
   readonly wallClock: Clock;
   /** Times of the node's batches. */
   readonly clock: HybridClock;
+  /** Called when more of the log is durable, before the replies that waited for it are sent. */
+  onAdvanced?(): void;
 }
 
 /** Statistics of the WAL. The counters start at zero when the process starts. */
@@ -197,6 +199,7 @@ export class NodeLog implements Durability, LogListener {
 
   onDurable(ticket: Ticket): void {
     this.durableTicket = ticket;
+    this.parts.onAdvanced?.();
     this.held.onDurable(ticket);
     this.follower?.onKept(ticket);
     const { waiting } = this;

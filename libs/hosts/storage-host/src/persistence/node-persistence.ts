@@ -1,18 +1,22 @@
 /** What a storage node keeps on its disk: the table of its stores, and the log of what happened to their entries. */
 import { type ChangeId, latestId } from '#libs/data/change-feed';
-import { type ClusterTable, type FolderReport, mayReturnEmpty, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, type FolderReport, isUsed, mayReturnEmpty, type RoutingTable } from '#libs/control/cluster';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
-import type { Clock, Disk, Logger, Rng, Timers } from '#libs/foundation/ports';
+import type { Bus, Clock, Disk, Logger, Rng, Timers } from '#libs/foundation/ports';
 import { KeptSpans } from './kept-spans.js';
 import type { NodeStores } from '../node/node-stores.js';
+import type { NodeState } from '../context/node-state.js';
 import type { PersistenceOptions } from '../context/options.js';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import { DamageMark } from './damage-mark.js';
+import { FolderGeneration } from './folder-generation.js';
 import type { HybridClock } from './hybrid-clock.js';
 import { KeptTime } from './kept-time.js';
 import { LogOpening } from './log-opening.js';
+import { LogReporter } from './log-reporter.js';
 import { NodeLog } from './node-log.js';
+import { RollbackGuard } from './rollback-guard.js';
 import { SavedTable } from './saved-table.js';
 import { TableSaver } from './table-saver.js';
 
@@ -21,6 +25,7 @@ const LOG_FOLDER = 'events';
 
 export interface NodePersistenceParts {
   readonly ports: {
+    readonly control: Bus;
     readonly disk: Disk;
     readonly clock: Clock;
     readonly timers: Timers;
@@ -29,6 +34,9 @@ export interface NodePersistenceParts {
   };
   readonly nodeId: string;
   readonly incarnation: number;
+  readonly state: NodeState;
+  /** The subject of log reports. */
+  readonly reportSubject: string;
   readonly settings: PersistenceOptions;
   readonly stores: NodeStores;
   /** Times of the node's batches: it goes on behind what the log holds. */
@@ -54,11 +62,15 @@ export class NodePersistence {
   recoveryMs: number | undefined;
   /** Whose changes the log has, beside this node's own. */
   readonly foreign: KeptSpans;
+  readonly rollback: RollbackGuard;
+  private readonly generation: FolderGeneration;
+  private readonly reporter: LogReporter;
   private readonly savedTable: SavedTable;
   private readonly tables: TableSaver;
   private readonly mark: DamageMark;
   private readonly time: KeptTime;
   private opening: LogOpening | undefined;
+  private isClearingMark = false;
 
   constructor(private readonly parts: NodePersistenceParts) {
     const { ports, nodeId, stores, hybridClock } = parts;
@@ -68,16 +80,33 @@ export class NodePersistence {
     this.foreign = new KeptSpans(ports.disk);
     const { timers, logger, clock: wallClock } = ports;
     this.tables = new TableSaver({ savedTable: this.savedTable, clock: wallClock, logger, nodeId });
-    this.log = new NodeLog({ stores, timers, logger, nodeId, wallClock, clock: hybridClock });
+    this.log = new NodeLog({
+      stores,
+      timers,
+      logger,
+      nodeId,
+      wallClock,
+      clock: hybridClock,
+      onAdvanced: () => this.reporter.report(),
+    });
+    this.generation = new FolderGeneration(ports.disk);
+    const { log, mark, generation } = this;
+    const { state, reportSubject: subject } = parts;
+    const { bootId = 0, acceptsRollback = false } = parts.settings;
+    this.reporter = new LogReporter({ bus: ports.control, clock: wallClock, subject, nodeId, bootId, log, generation });
+    const onChangesLost = (): void => this.foreign.lose(stores.positions.partitionCount, this.now());
+    this.rollback = new RollbackGuard({ state, stores, mark, logger, bootId, acceptsRollback, onChangesLost });
   }
 
   /** What was here at the start; nothing is said where that does not matter, as far as the newest table tells. */
   folder(table: ClusterTable | undefined): FolderReport {
     const { settings, nodeId } = this.parts;
     const { clusterId: keptClusterId, predecessors } = this.savedTable;
-    const report = { keptClusterId, predecessors };
+    const { position } = this.rollback;
+    const checked = position === undefined ? {} : { folderPosition: position };
+    const report = { keptClusterId, predecessors, ...checked };
     if (settings.acceptsLoss !== true) return report;
-    return keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId)) ? {} : report;
+    return keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId)) ? checked : report;
   }
 
   /** What is being read; undefined once it is. */
@@ -106,6 +135,7 @@ export class NodePersistence {
       mark,
       healsDamage: settings.healsDamage ?? true,
       acceptsLoss: settings.acceptsLoss ?? false,
+      acceptsRollback: settings.acceptsRollback ?? false,
       nodeLog,
       logOptions,
       stores,
@@ -115,7 +145,7 @@ export class NodePersistence {
     });
     const beganAtMs = clock.monotonicMs();
     const { opening } = this;
-    opening.run((error) => {
+    const onOpened = (error: Error | undefined): void => {
       if (error !== undefined) return done(error);
       this.time.load(() => {
         const latestMs = this.time.latestMs(hybridClock.wallMs);
@@ -125,10 +155,27 @@ export class NodePersistence {
         this.recoveryMs = clock.monotonicMs() - beganAtMs;
         this.foreign.load(() => {
           if (opening.lacksChanges) this.foreign.lose(stores.positions.partitionCount, this.now());
+          this.rollback.onRecovered({ table: opening.table, end: opening.end, generation: this.generation.saved });
           savedTable.noteStart(this.parts.incarnation, () => done(undefined));
         });
       });
-    });
+    };
+    this.generation.load((error) => (error === undefined ? opening.run(onOpened) : done(error)));
+  }
+
+  /**
+   * Call this with each table before it is applied. Returns true, once, if this process has just been admitted and may
+   * have forgotten epochs that it sealed.
+   */
+  follow(table: ClusterTable, isMember: boolean): boolean {
+    const { rollback } = this;
+    rollback.onTable(table);
+    if (!isMember) return false;
+    if (isUsed('logReports', table.featureLevel)) {
+      this.generation.advance(table.tableVersion, this.parts.ports.clock.monotonicMs());
+      this.reporter.start(table.clusterId);
+    }
+    return !rollback.isAdmitted && rollback.onAdmitted(table);
   }
 
   /** Behind all changes that an earlier process may have told of. */
@@ -140,28 +187,40 @@ export class NodePersistence {
 
   /** What people should know of the log. */
   notices(): readonly string[] {
-    const { problem } = this.mark;
+    const { problem, isRollback, detail } = this.mark;
+    const resync = isRollback
+      ? `catching up from other owners, since ${detail}`
+      : `copied anew from other owners, since the log was damaged: ${problem}`;
     const { notice } = this.log.checkpoints;
-    return [
-      ...(problem === undefined ? [] : [`copied anew from other owners, since the log was damaged: ${problem}`]),
-      ...(notice === undefined ? [] : [notice]),
-    ];
+    return [...(problem === undefined ? [] : [resync]), ...(notice === undefined ? [] : [notice])];
   }
 
   /** To be called several times a second. */
   tick(nowMs: number): void {
-    const { log, mark, parts } = this;
-    log.tick(nowMs);
+    const { log, parts, rollback } = this;
+    // Only a log that is being checked must stay unchanged.
+    if (!rollback.isUnverified || rollback.position === undefined) log.tick(nowMs);
+    this.generation.tick(nowMs);
+    this.reporter.report();
     this.tables.tick(nowMs);
     this.foreign.tick();
     this.time.tick(parts.shardClock.nowMs(), parts.hybridClock.wallMs);
-    if (mark.problem === undefined || parts.stores.positions.hasLost) return;
-    log.whenDurable(() =>
-      mark.clear(() => {
-        const { ports, nodeId } = parts;
-        ports.logger.log('INFO', 'PERSISTENCE', 'all that a damaged log held has been copied anew', { nodeId });
-      }),
-    );
+    if (this.mark.problem !== undefined && !rollback.isUnverified && !parts.stores.hasLostGroups) this.clearMark();
+  }
+
+  /** The copied replicas are synced first. Otherwise a power loss could bring the old ones back, without the mark. */
+  private clearMark(): void {
+    const { mark, log, parts } = this;
+    if (this.isClearingMark || log.events?.state !== 'writing') return;
+    this.isClearingMark = true;
+    const message = mark.isRollback
+      ? 'this node has caught up after the rollback of its data folder'
+      : 'all that a damaged log held has been copied anew';
+    log.events.whenSynced((error) => {
+      this.isClearingMark = false;
+      if (error === undefined)
+        mark.clear(() => parts.ports.logger.log('INFO', 'PERSISTENCE', message, { nodeId: parts.nodeId }));
+    });
   }
 
   /** See {@link TableSaver.save}. */

@@ -18,7 +18,8 @@ export function dropReplicas(
   const { positions } = stores;
   for (const factor of stores.factorsInUse()) {
     const group = groupOf(partition, factor);
-    if (positions.sequences[group] === 0 || holdsGroup(routing, partition, factor, nodeId)) continue;
+    const isEmpty = positions.sequences[group] === 0 && !positions.isLost(group);
+    if (isEmpty || holdsGroup(routing, partition, factor, nodeId)) continue;
     if (before !== undefined && !holdsGroup(before, partition, factor, nodeId)) continue;
     for (const store of stores.ofGroup(group)) store.entries.clear(partitionOf(group));
     positions.forgetGroup(group);

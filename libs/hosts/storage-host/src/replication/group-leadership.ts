@@ -17,9 +17,9 @@ import {
   type TailTransfer,
   type TailRequest,
 } from '#libs/durability/ownership';
-import { CommitTracker, type GroupPositions, partitionOf } from '#libs/durability/replication';
+import { CommitTracker, groupOf, type GroupPositions, partitionOf } from '#libs/durability/replication';
 import type { NodeStores } from '../node/node-stores.js';
-import { assignmentOf, isStillThere } from './group-roles.js';
+import { assignmentOf, isShared, isStillThere } from './group-roles.js';
 import { NodeNumbers } from './node-numbers.js';
 import type { Seals } from '../persistence/seals.js';
 
@@ -30,6 +30,8 @@ export interface GroupLeadershipParts {
   nowMs(): number;
   /** Whether this process is, or is to be, an owner of the partition. */
   holds(partition: number): boolean;
+  /** Whether the data folder may still turn out to be an old copy. */
+  isUnverified(): boolean;
   /** Puts a frame on the bus for another owner. */
   send(to: string, frame: Uint8Array): void;
   /** Seals could not be saved: what waits for them goes on waiting, and they are saved again. */
@@ -101,6 +103,18 @@ export class GroupLeadership implements ShardLog {
       if (known?.epoch === epoch && this.tracker.leads(group) && this.node.stateOf(group, epoch) !== undefined) {
         this.tracker.configure(group, this.numbersOf(owners), this.numbersOf(outgoing));
       }
+    }
+  }
+
+  /**
+   * Seals the table's epochs, which are at least as high as any that this node sealed in a folder that it has lost. A
+   * deposed primary then gets no leases from this node, and this node cannot begin one of these epochs a second time.
+   */
+  restoreSeals(routing: RoutingTable): void {
+    const factors = new Set(routing.table.stores.map(({ replicas }) => replicas));
+    for (let partition = 0; partition < routing.partitionCount; partition++) {
+      if (!isShared(routing, partition)) continue;
+      for (const factor of factors) this.node.admits(groupOf(partition, factor), routing.epochOf[partition]);
     }
   }
 
@@ -191,8 +205,9 @@ export class GroupLeadership implements ShardLog {
     return this.parts.isAwaited(group);
   }
 
-  /** What a start has found in the log counts before a table names the process. */
+  /** What recovery found in the log counts before a table lists this process, unless the folder is being checked. */
   isHeld(group: number): boolean {
+    if (this.parts.isUnverified()) return false;
     const { epochs, incomplete } = this.positions;
     return epochs[group] > 0 || incomplete[group] === 1 || this.parts.holds(partitionOf(group));
   }

@@ -53,6 +53,8 @@ export interface NodeReplicationParts {
   readonly budget: CatchUpBudget;
   readonly replyFrames: ReplyFrames;
   shardTimeMs(): number;
+  /** Whether the data folder may still turn out to be an old copy. */
+  isUnverified(): boolean;
   /** Runs an action that decodes a message from another node. A malformed message is dropped and counted. */
   guard(action: () => void): void;
   /** Called when this node starts or stops serving a group of the partition. */
@@ -368,6 +370,7 @@ export class NodeReplication {
       nodeId: state.nodeId,
       stores,
       seals,
+      isUnverified: parts.isUnverified,
       holds: (partition) => state.ownership.isOwner(partition),
       nowMs: () => this.nowMs,
       send: (to, frame) => ports.control.publish(subjects.ownership(to), frame),

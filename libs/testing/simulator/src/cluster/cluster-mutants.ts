@@ -11,6 +11,7 @@ import {
 import { SimDisk } from '../sim-disk.js';
 import {
   appliesDuplicates,
+  hidesRollback,
   ignoresSyncErrors,
   keepsDivergentSuffix,
   readsWithoutLease,
@@ -114,6 +115,12 @@ export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
     description: 'drops some of the entries that it receives as a replica',
     copies: 3,
     make: () => ({ storageNode: forgetsEntries }),
+  },
+  {
+    name: 'rollback-undetected',
+    description: 'votes with an old copy of its data folder',
+    copies: 3,
+    make: () => ({ storageNode: hidesRollback }),
   },
   {
     name: 'duplicates-applied',

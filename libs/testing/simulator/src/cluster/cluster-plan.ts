@@ -42,6 +42,17 @@ export type ClusterStep = { readonly atMs: number } & (
   | { readonly kind: 'rot'; readonly machine: string; readonly at: number }
   /** The disk is lost: the coordinator comes back under its name with nothing, and is taken in once it was forgotten. */
   | { readonly kind: 'wipe'; readonly machine: string }
+  /**
+   * A storage node returns without writes that it acknowledged. `lagging` is down while they are made and returns with
+   * it, and the other storage nodes pause for `forMs` then, so that these two could form a majority.
+   */
+  | {
+      readonly kind: 'folder';
+      readonly fault: FolderFault;
+      readonly machine: string;
+      readonly lagging: string;
+      readonly forMs: number;
+    }
   /** A machine that has not run yet is started. */
   | { readonly kind: 'start'; readonly machine: string }
   /** The coordinator is taken out of the group for good: stopped, forgotten, its disk emptied. */
@@ -49,6 +60,9 @@ export type ClusterStep = { readonly atMs: number } & (
   /** An operator asks a gateway. */
   | { readonly kind: 'ask'; readonly gateway: string; readonly change: NodeChange | StoreWish }
 );
+
+/** The data folder is replaced by an older copy, loses its log, or is lost altogether. */
+export type FolderFault = 'rolled-back' | 'emptied' | 'lost';
 
 /** A store is created, or dropped where it is there. */
 export interface StoreWish {

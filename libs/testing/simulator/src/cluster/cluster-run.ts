@@ -97,7 +97,10 @@ class ClusterRun {
       sabotage: mutation.make(),
       onMachineTurn: (machine) => this.checks.onTurn(machine),
       onEvents: (records, length) => this.follower.record.add(records, length),
-      ...(logLine !== undefined && { onLogLine: (line) => logLine(formatLogLine(line)) }),
+      onLogLine: (line) => {
+        logLine?.(formatLogLine(line));
+        this.steps.folders.onLogLine(line);
+      },
     });
     const { network, rng } = this.cluster;
     network.onPublished = (...message) => this.checks.onPublished(...message);
@@ -218,6 +221,7 @@ class ClusterRun {
       if (coordinator?.strayBatches === undefined) continue;
       if (coordinator.raft?.status.commit !== leader.raft.status.commit) return `${name} is behind the leader`;
     }
+    if (this.steps.folders.isBusy) return 'a storage node has not recovered from the fault of its folder';
     const moving = table.partitions.findIndex(({ moveId }) => moveId !== 0);
     return moving < 0 ? this.whyUnserved(table) : `partition ${moving} is still moving`;
   }

@@ -6,6 +6,7 @@ import type { DiskOperationName } from '../sim-disk.js';
 import type { SimMachine } from '../sim-machine.js';
 import { CALM, WHOEVER_LEADS, type ClusterStep, type ClusterWeather } from './cluster-plan.js';
 import type { ClusterOperator } from './cluster-operator.js';
+import { FolderFaults } from './folder-faults.js';
 
 const LATE_MS = 150;
 const FASTEST_DISK_MS = 0.05;
@@ -13,12 +14,14 @@ const FASTEST_DISK_MS = 0.05;
 const POLL_MS = 50;
 
 export class ClusterSteps {
+  readonly folders: FolderFaults;
   private weather: ClusterWeather = CALM;
 
   constructor(
     private readonly cluster: SimCluster,
     private readonly operator: ClusterOperator,
   ) {
+    this.folders = new FolderFaults(cluster, operator);
     for (const { storage } of this.disks) {
       storage.tearsFailedAppends = true;
       storage.forgetsSyncErrors = true;
@@ -43,6 +46,8 @@ export class ClusterSteps {
         return operator.wipe(step.machine);
       case 'remove':
         return operator.remove(step.machine);
+      case 'folder':
+        return this.folders.run(step);
       case 'ask':
         return operator.ask(step.gateway, step.change);
       default: {
@@ -56,6 +61,7 @@ export class ClusterSteps {
   heal(): void {
     const { cluster } = this;
     this.setWeather(CALM);
+    this.folders.heal();
     cluster.network.healAll();
     for (const machine of cluster.machines.values()) {
       machine.storage.faults = () => undefined;
@@ -101,6 +107,7 @@ export class ClusterSteps {
       case 'rot':
       case 'wipe':
       case 'remove':
+      case 'folder':
         return;
       default:
         return assertNever(step);

@@ -10,7 +10,7 @@ import {
   type StoreWish,
   WHOEVER_LEADS,
 } from './cluster-plan.js';
-import { drawProfile, SIDES } from './replicated-profiles.js';
+import { drawProfile, SIDES, withFolderFaults } from './replicated-profiles.js';
 
 export const DEFAULT_SECONDS = 20;
 /** Shorter runs leave no time for faults. */
@@ -124,7 +124,7 @@ export function drawClusterPlan(seed: number, seconds = DEFAULT_SECONDS, copies 
   const isKept = owners > 1 || rng.fork('kept').chance(PERSISTENT_RUNS);
   const tuning = drawTuning(rng.fork('tuning'));
   const plan = { seed, copies: owners, isKept, hasSingleStore, hasReaders: false, sync, tuning, ...size, steps, endMs };
-  return sorted(owners > 1 ? withReplicaFaults(plan, cast) : plan);
+  return sorted(owners > 1 ? withFolderFaults(withReplicaFaults(plan, cast)) : plan);
 }
 
 function sorted(plan: ClusterPlan): ClusterPlan {

@@ -3,8 +3,8 @@
  * rarely reach. Each profile generates steps that lead to such a state, and thins out the other steps, which would
  * interfere.
  */
-import { gatewayName } from '../cluster-settings.js';
-import type { SimRng } from '../sim-rng.js';
+import { gatewayName, storageName } from '../cluster-settings.js';
+import { SimRng } from '../sim-rng.js';
 import type { ClusterPlan, ClusterStep } from './cluster-plan.js';
 
 /** Of a split cluster: each has a gateway then. */
@@ -29,6 +29,30 @@ const PROFILES: readonly CopiedProfile[] = [
   { share: 0.2, others: 0.2, hasReaders: true, draw: drawStrandedReaders },
   { share: 0.2, others: 0.2, hasReaders: false, sync: 'always', draw: drawLostSyncs },
 ];
+
+/** Share of the replicated runs without an unreplicated store in which storage nodes lose data from their folders. */
+const FOLDER_RUNS = 0.6;
+const FOLDER_FAULT_EVERY_MS = 2_000;
+
+/** Such runs forget no other storage node, because that gives up a second replica. */
+export function withFolderFaults(plan: ClusterPlan): ClusterPlan {
+  const rng = new SimRng(plan.seed).fork('folder faults');
+  if (plan.hasSingleStore || !rng.chance(FOLDER_RUNS)) return plan;
+  const nodes = Array.from({ length: plan.storageNodes }, (_, i) => storageName(i));
+  const steps = plan.steps.filter((step) => step.kind !== 'ask' || step.change.type !== 'ForgetNode');
+  for (let fromMs = 0; fromMs + FOLDER_FAULT_EVERY_MS < plan.endMs; fromMs += FOLDER_FAULT_EVERY_MS) {
+    const machine = rng.pick(nodes);
+    steps.push({
+      atMs: Math.round(fromMs + rng.between(0, FOLDER_FAULT_EVERY_MS)),
+      kind: 'folder',
+      fault: rng.pick(['rolled-back', 'rolled-back', 'emptied', 'lost'] as const),
+      machine,
+      lagging: rng.pick(nodes.filter((name) => name !== machine)),
+      forMs: rng.between(200, 3_000),
+    });
+  }
+  return { ...plan, steps };
+}
 
 export function drawProfile(rng: SimRng): CopiedProfile {
   let at = rng.fraction();

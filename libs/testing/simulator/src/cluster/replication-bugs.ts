@@ -48,6 +48,11 @@ export function keepsDivergentSuffix(host: StorageHost): void {
   });
 }
 
+/** The node does not tell the coordinators where its log ended at startup. */
+export function hidesRollback({ persistence }: StorageHost): void {
+  if (persistence !== undefined) persistence.rollback.onRecovered = () => undefined;
+}
+
 /** Frames of operations that come again are executed again. */
 export function appliesDuplicates(host: StorageHost): void {
   const { links } = host['parts'].intake;

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/requests.proto.
  */
 export const file_hypercache_control_v1_requests: GenFile = /*@__PURE__*/
-  fileDesc("CiRoeXBlcmNhY2hlL2NvbnRyb2wvdjEvcmVxdWVzdHMucHJvdG8SFWh5cGVyY2FjaGUuY29udHJvbC52MSJiCgxUYWJsZVJlcXVlc3QSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SDwoHbm9kZV9pZBgCIAEoCRIVCg10YWJsZV92ZXJzaW9uGAMgASgEEhIKCmNsdXN0ZXJfaWQYBCABKAki2gEKDE1vdmVGaW5pc2hlZBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRISCgpjbHVzdGVyX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRINCgVlcG9jaBgEIAEoDRIOCgZzb3VyY2UYBSABKAkSDgoGdGFyZ2V0GAYgASgJEgoKAm9rGAcgASgIEg4KBnJlYXNvbhgIIAEoCRITCgtpbmNhcm5hdGlvbhgJIAEoBBIPCgdtb3ZlX2lkGAogASgEEhoKEnRhcmdldF9pbmNhcm5hdGlvbhgLIAEoBCJkChFNb3ZlRmluaXNoZWRSZXBseRIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIQCghhY2NlcHRlZBgCIAEoCBIOCgZyZWFzb24YAyABKAkSFQoNdGFibGVfdmVyc2lvbhgEIAEoBCLMAQoMRXBvY2hSZXBvcnRzEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhIKCmNsdXN0ZXJfaWQYAiABKAkSDwoHbm9kZV9pZBgDIAEoCRITCgtpbmNhcm5hdGlvbhgEIAEoBBIyCgZzZXJ2ZWQYBSADKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRXBvY2hTZXJ2ZWQSNgoGZmFpbGVkGAYgAygLMiYuaHlwZXJjYWNoZS5jb250cm9sLnYxLlByb21vdGlvbkZhaWxlZCIvCgtFcG9jaFNlcnZlZBIRCglwYXJ0aXRpb24YASABKA0SDQoFZXBvY2gYAiABKA0ibAoPUHJvbW90aW9uRmFpbGVkEhEKCXBhcnRpdGlvbhgBIAEoDRINCgVlcG9jaBgCIAEoDRI3CgZyZWFzb24YAyABKA4yJy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUHJvbW90aW9uRmFpbHVyZSJCChFFcG9jaFJlcG9ydHNSZXBseRIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg10YWJsZV92ZXJzaW9uGAIgASgEIlYKBUxlYXZlEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEg8KB2NsdXN0ZXIYAiABKAkSDwoHbm9kZV9pZBgDIAEoCRITCgtpbmNhcm5hdGlvbhgEIAEoBCJGCgdSZWZ1c2VkEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhMKC2luY2FybmF0aW9uGAIgASgEEg4KBnJlYXNvbhgDIAEoCSI1CgZJZExvc3QSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SEwoLaW5jYXJuYXRpb24YAiABKAQqtwEKEFByb21vdGlvbkZhaWx1cmUSIQodUFJPTU9USU9OX0ZBSUxVUkVfVU5TUEVDSUZJRUQQABIhCh1QUk9NT1RJT05fRkFJTFVSRV9OT19NQUpPUklUWRABEh0KGVBST01PVElPTl9GQUlMVVJFX05PX1RBSUwQAhIhCh1QUk9NT1RJT05fRkFJTFVSRV9OT1RfU1RBUlRFRBADEhsKF1BST01PVElPTl9GQUlMVVJFX1NQRU5UEARiBnByb3RvMw");
+  fileDesc("CiRoeXBlcmNhY2hlL2NvbnRyb2wvdjEvcmVxdWVzdHMucHJvdG8SFWh5cGVyY2FjaGUuY29udHJvbC52MSJiCgxUYWJsZVJlcXVlc3QSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SDwoHbm9kZV9pZBgCIAEoCRIVCg10YWJsZV92ZXJzaW9uGAMgASgEEhIKCmNsdXN0ZXJfaWQYBCABKAki2gEKDE1vdmVGaW5pc2hlZBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRISCgpjbHVzdGVyX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRINCgVlcG9jaBgEIAEoDRIOCgZzb3VyY2UYBSABKAkSDgoGdGFyZ2V0GAYgASgJEgoKAm9rGAcgASgIEg4KBnJlYXNvbhgIIAEoCRITCgtpbmNhcm5hdGlvbhgJIAEoBBIPCgdtb3ZlX2lkGAogASgEEhoKEnRhcmdldF9pbmNhcm5hdGlvbhgLIAEoBCJkChFNb3ZlRmluaXNoZWRSZXBseRIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIQCghhY2NlcHRlZBgCIAEoCBIOCgZyZWFzb24YAyABKAkSFQoNdGFibGVfdmVyc2lvbhgEIAEoBCLMAQoMRXBvY2hSZXBvcnRzEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhIKCmNsdXN0ZXJfaWQYAiABKAkSDwoHbm9kZV9pZBgDIAEoCRITCgtpbmNhcm5hdGlvbhgEIAEoBBIyCgZzZXJ2ZWQYBSADKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRXBvY2hTZXJ2ZWQSNgoGZmFpbGVkGAYgAygLMiYuaHlwZXJjYWNoZS5jb250cm9sLnYxLlByb21vdGlvbkZhaWxlZCIvCgtFcG9jaFNlcnZlZBIRCglwYXJ0aXRpb24YASABKA0SDQoFZXBvY2gYAiABKA0ibAoPUHJvbW90aW9uRmFpbGVkEhEKCXBhcnRpdGlvbhgBIAEoDRINCgVlcG9jaBgCIAEoDRI3CgZyZWFzb24YAyABKA4yJy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUHJvbW90aW9uRmFpbHVyZSJCChFFcG9jaFJlcG9ydHNSZXBseRIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg10YWJsZV92ZXJzaW9uGAIgASgEIlYKBUxlYXZlEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEg8KB2NsdXN0ZXIYAiABKAkSDwoHbm9kZV9pZBgDIAEoCRITCgtpbmNhcm5hdGlvbhgEIAEoBCJ5CgdSZWZ1c2VkEhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhMKC2luY2FybmF0aW9uGAIgASgEEg4KBnJlYXNvbhgDIAEoCRIxCghyb2xsYmFjaxgEIAEoDjIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Sb2xsYmFjayI1CgZJZExvc3QSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SEwoLaW5jYXJuYXRpb24YAiABKAQqtwEKEFByb21vdGlvbkZhaWx1cmUSIQodUFJPTU9USU9OX0ZBSUxVUkVfVU5TUEVDSUZJRUQQABIhCh1QUk9NT1RJT05fRkFJTFVSRV9OT19NQUpPUklUWRABEh0KGVBST01PVElPTl9GQUlMVVJFX05PX1RBSUwQAhIhCh1QUk9NT1RJT05fRkFJTFVSRV9OT1RfU1RBUlRFRBADEhsKF1BST01PVElPTl9GQUlMVVJFX1NQRU5UEAQqWAoIUm9sbGJhY2sSGAoUUk9MTEJBQ0tfVU5TUEVDSUZJRUQQABIXChNST0xMQkFDS19SRVBMSUNBVEVEEAESGQoVUk9MTEJBQ0tfVU5SRVBMSUNBVEVEEAJiBnByb3RvMw");
 
 /**
  * Asks a coordinator for the table. The answer is a ClusterTable, or empty while no cluster has been formed.
@@ -345,6 +345,13 @@ export type Refused = Message<"hypercache.control.v1.Refused"> & {
    * @generated from field: string reason = 3;
    */
   reason: string;
+
+  /**
+   * Set if the storage node's data folder is older than its last log report.
+   *
+   * @generated from field: hypercache.control.v1.Rollback rollback = 4;
+   */
+  rollback: Rollback;
 };
 
 /**
@@ -421,4 +428,34 @@ export enum PromotionFailure {
  */
 export const PromotionFailureSchema: GenEnum<PromotionFailure> = /*@__PURE__*/
   enumDesc(file_hypercache_control_v1_requests, 0);
+
+/**
+ * @generated from enum hypercache.control.v1.Rollback
+ */
+export enum Rollback {
+  /**
+   * @generated from enum value: ROLLBACK_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * The node shares partitions with other owners.
+   *
+   * @generated from enum value: ROLLBACK_REPLICATED = 1;
+   */
+  REPLICATED = 1,
+
+  /**
+   * The node is the only owner of its partitions.
+   *
+   * @generated from enum value: ROLLBACK_UNREPLICATED = 2;
+   */
+  UNREPLICATED = 2,
+}
+
+/**
+ * Describes the enum hypercache.control.v1.Rollback.
+ */
+export const RollbackSchema: GenEnum<Rollback> = /*@__PURE__*/
+  enumDesc(file_hypercache_control_v1_requests, 1);
 
