@@ -1,0 +1,128 @@
+/** The backend for HyperCache: stores, consistency levels, conditional writes and failover between gateways. */
+import type { Backend, BackendEntry, BackendListener, BackendSwap } from '../backend.js';
+import { addressesOf, type Config } from '../config.js';
+import { BackendUnavailableError } from '../errors.js';
+import type { CallOptions } from '../options.js';
+import { ChangeFeed } from './change-feed.js';
+import { Endpoints, type RunOptions } from './connection.js';
+import { isReply, RespDialer, type Word } from './resp-client.js';
+import { expiryWords, REPEATABLE, RespPool } from './resp-pool.js';
+import type { SubscriptionParts } from './subscription.js';
+
+const DEFAULT_PORT = 6379;
+const DEFAULT_STORE = 'default';
+
+export class HyperCacheBackend implements Backend {
+  readonly name = 'hypercache';
+  private readonly store: string;
+  private readonly parts: SubscriptionParts;
+  private readonly pool: RespPool;
+  private readonly closing = new AbortController();
+  private feed: ChangeFeed | undefined;
+
+  constructor(
+    private readonly config: Config,
+    timeoutMs: number,
+  ) {
+    this.store = config.store ?? DEFAULT_STORE;
+    const endpoints = new Endpoints(addressesOf(config, DEFAULT_PORT));
+    const dial = new RespDialer(this.name, config).single(this.store === DEFAULT_STORE ? undefined : this.store);
+    this.parts = { endpoints, dial, timeoutMs, signal: this.closing.signal };
+    this.pool = new RespPool(endpoints, dial, config.poolSize ?? 1, timeoutMs);
+  }
+
+  async get(keys: readonly string[], options: CallOptions): Promise<(Buffer | undefined)[]> {
+    const values = await this.send<Buffer | null>(
+      keys.map((key) => ['get', key]),
+      options,
+      REPEATABLE,
+    );
+    return values.map((value) => value ?? undefined);
+  }
+
+  set(entries: readonly BackendEntry[], options: CallOptions): Promise<void> {
+    return this.write(
+      entries.map(({ key, value, ttl }) => ['set', key, value, ...expiryWords(ttl)]),
+      options,
+    );
+  }
+
+  async delete(keys: readonly string[], options: CallOptions): Promise<number> {
+    const counts = await this.send<number>(
+      keys.map((key) => ['del', key]),
+      options,
+      REPEATABLE,
+    );
+    return counts.reduce((sum, count) => sum + count, 0);
+  }
+
+  async swap({ key, expected, value, ttl }: BackendSwap, options: CallOptions): Promise<boolean> {
+    let condition: Word[] = ['IFABSENT'];
+    if (expected !== undefined) {
+      const [entry] = await this.send<[value: Buffer, tag: Buffer] | null>([['hc.get', key]], options, REPEATABLE);
+      if (entry === null || !entry[0].equals(expected)) return false;
+      condition = ['IFTAG', entry[1]];
+    }
+    try {
+      if (value === undefined) await this.send([['hc.del', key, ...condition]], options);
+      else await this.write([['hc.set', key, value, ...expiryWords(ttl), ...condition]], options);
+      return true;
+    } catch (error) {
+      if (isReply(error, /^PRECONDITION/)) return false;
+      throw error;
+    }
+  }
+
+  keys(prefix: string): AsyncIterable<string[]> {
+    return this.pool.scan(prefix);
+  }
+
+  publish(channel: string, message: string): Promise<void> {
+    return this.pool.publish(`${channel}@${this.store}`, message);
+  }
+
+  subscribe(channel: string, listener: BackendListener): void {
+    this.feed = new ChangeFeed(this.parts, this.store, `${channel}@${this.store}`, listener);
+  }
+
+  /** A gateway replies to `PING` even without storage nodes, so this reads a key. */
+  async ping(): Promise<void> {
+    await this.get(['hc:ping'], {});
+  }
+
+  close(): void {
+    this.closing.abort();
+    this.pool.close();
+  }
+
+  /** Sends commands that each cause one `set` change in the feed. */
+  private async write(commands: readonly Command[], options: CallOptions): Promise<void> {
+    const ownWrites = this.feed?.isFollowing ? this.feed.ownWrites : undefined;
+    for (const [, key] of commands) ownWrites?.expect(key);
+    try {
+      await this.send(commands, options);
+    } catch (error) {
+      for (const [, key] of commands) ownWrites?.cancel(key);
+      throw error;
+    }
+  }
+
+  private async send<R>(commands: readonly Command[], options: CallOptions, run?: RunOptions): Promise<R[]> {
+    const level = options.consistency ?? this.config.consistency;
+    const prefix = level === undefined ? [] : ['consistency', level];
+    try {
+      return await this.pool.each<R>(
+        commands.map((words) => ({ key: words[1], words: [...prefix, ...words] })),
+        run,
+      );
+    } catch (error) {
+      // A connection whose store was dropped must select it again, even if a new store has the same name.
+      if (isReply(error, /^ERR unknown store/)) {
+        for (const [, key] of commands) this.pool.of(key).reset(new BackendUnavailableError('The store was dropped'));
+      }
+      throw error;
+    }
+  }
+}
+
+type Command = readonly [name: string, key: string, ...words: Word[]];

@@ -1,0 +1,66 @@
+/** The pool of pipelined connections of the Redis and HyperCache backends. */
+import { groupBy } from '../lists.js';
+import { Connection, type Dial, type Endpoints, type RunOptions } from './connection.js';
+import { hash } from './hash.js';
+import { call, type RespClient, type Word } from './resp-client.js';
+
+const SCAN_COUNT = 1000;
+export const REPEATABLE: RunOptions = { isRepeatable: true };
+
+export class RespPool {
+  private readonly connections: Connection<RespClient>[];
+
+  constructor(endpoints: Endpoints, dial: Dial<RespClient>, size: number, timeoutMs: number) {
+    this.connections = Array.from({ length: size }, () => new Connection(endpoints, dial, timeoutMs));
+  }
+
+  /** A key always uses the same connection, so its commands keep their order. */
+  of(key: string): Connection<RespClient> {
+    const { connections } = this;
+    return connections[connections.length === 1 ? 0 : hash(key) % connections.length];
+  }
+
+  /** Sends one pipelined command per item, and returns the replies in the order of the items. */
+  async each<R>(commands: readonly KeyCommand[], options?: RunOptions): Promise<R[]> {
+    const replies = new Array<R>(commands.length);
+    const groups = groupBy([...commands.keys()], (at) => this.of(commands[at].key));
+    const send = (client: RespClient, indexes: number[]): Promise<unknown> =>
+      Promise.all(indexes.map(async (at) => (replies[at] = await call<R>(client, commands[at].words))));
+    await Promise.all(
+      [...groups].map(([connection, indexes]) => connection.run((client) => send(client, indexes), options)),
+    );
+    return replies;
+  }
+
+  /** Lists keys page by page. `nodeOf` chooses the server of a cluster. */
+  async *scan(prefix: string, nodeOf = (client: RespClient): RespClient => client): AsyncGenerator<string[]> {
+    const pattern = `${prefix.replace(/[*?[\]\\]/g, '\\$&')}*`;
+    let cursor = '0';
+    do {
+      const words = ['scan', cursor, 'MATCH', pattern, 'COUNT', SCAN_COUNT];
+      const [next, keys] = await this.of('').run(
+        (client) => call<[Buffer, Buffer[]]>(nodeOf(client), words),
+        REPEATABLE,
+      );
+      cursor = next.toString();
+      yield keys.map(String);
+    } while (cursor !== '0');
+  }
+
+  async publish(channel: string, message: string): Promise<void> {
+    await this.each([{ key: channel, words: ['publish', channel, message] }], REPEATABLE);
+  }
+
+  close(): void {
+    for (const connection of this.connections) connection.close();
+  }
+}
+
+export interface KeyCommand {
+  readonly key: string;
+  readonly words: readonly Word[];
+}
+
+export function expiryWords(ttl: number): Word[] {
+  return ttl === Infinity ? [] : ['PX', ttl];
+}

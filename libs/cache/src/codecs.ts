@@ -1,0 +1,69 @@
+/** Codecs convert values to the bytes that a backend stores. */
+import { CodecError, InvalidArgumentError, ValueTooLargeError } from './errors.js';
+
+/** Both methods are synchronous. What they throw becomes the `cause` of a {@link CodecError}. */
+export interface Codec<V = unknown> {
+  /** A returned string is stored as UTF-8. */
+  encode(value: V): string | Uint8Array;
+  decode(bytes: Buffer): V;
+}
+
+/** The default codec. It follows `JSON.stringify`: a `Date` comes back as a string, and a `BigInt` or a cycle fails. */
+export const jsonCodec: Codec = {
+  encode: (value) => JSON.stringify(value),
+  decode: (bytes) => JSON.parse(bytes.toString()),
+};
+
+/** Stores a `Uint8Array` or `Buffer` unchanged and returns a `Buffer`. */
+export const bytesCodec: Codec<Uint8Array> = {
+  encode(value) {
+    if (!(value instanceof Uint8Array)) throw new TypeError('The bytes codec accepts only a Uint8Array');
+    return value;
+  },
+  decode: (bytes) => Buffer.from(bytes),
+};
+
+/** Applies a codec with the size limit and the typed errors of the cache. */
+export class Serializer {
+  constructor(
+    private readonly codec: Codec,
+    readonly maxValueBytes: number,
+  ) {}
+
+  /** Returns a string or a private copy, so later changes to `value` do not affect the result. */
+  encode(value: unknown): string | Buffer {
+    if (value === undefined) throw new InvalidArgumentError('undefined cannot be stored; store null or delete the key');
+    let encoded: unknown;
+    try {
+      encoded = this.codec.encode(value);
+    } catch (cause) {
+      throw new CodecError('The value cannot be encoded', { cause });
+    }
+    if (typeof encoded !== 'string' && !(encoded instanceof Uint8Array)) {
+      throw new CodecError('The value cannot be encoded: the codec returned neither a string nor bytes');
+    }
+    if (this.maxValueBytes !== Infinity) this.checkSize(Buffer.byteLength(encoded));
+    return typeof encoded === 'string' ? encoded : Buffer.from(encoded);
+  }
+
+  decode(encoded: string | Buffer): unknown {
+    try {
+      if (typeof encoded !== 'string') return this.codec.decode(encoded);
+      return this.codec === jsonCodec ? JSON.parse(encoded) : this.codec.decode(Buffer.from(encoded));
+    } catch (cause) {
+      throw new CodecError('The value cannot be decoded', { cause });
+    }
+  }
+
+  /** True for immutable values that the codec would return unchanged, so that memory can skip the codec. */
+  preserves(value: unknown): boolean {
+    if (this.codec !== jsonCodec || this.maxValueBytes !== Infinity) return false;
+    if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
+    return typeof value === 'string' || typeof value === 'boolean' || value === null;
+  }
+
+  private checkSize(bytes: number): void {
+    if (bytes <= this.maxValueBytes) return;
+    throw new ValueTooLargeError(`The value has ${bytes} bytes, and the limit is ${this.maxValueBytes}`);
+  }
+}

@@ -1,0 +1,201 @@
+/**
+ * The entries in memory, for the memory backend and for L1. Each namespace has its own map, so a hit needs no key
+ * concatenation. One list orders the entries of all namespaces by use.
+ */
+import type { Serializer } from '../codecs.js';
+import type { Change } from '../namespace.js';
+import type { MemoryLimits, MemoryOptions } from '../options.js';
+import { Encoded, type MemoryEntry, type Packed, type Space } from './entry.js';
+
+const DEFAULT_MAX_ITEMS = 10_000;
+const DEFAULT_CLEANUP_INTERVAL_MS = 1000;
+/** How many entries one step of the cleanup examines. */
+const CLEANUP_STEP_ITEMS = 10_000;
+/** The size of a number, a boolean or null. */
+const SCALAR_BYTES = 8;
+
+export const NO_ENTRIES: ReadonlyMap<string, MemoryEntry> = new Map();
+
+export class Lru {
+  items = 0;
+  bytes = 0;
+  evictions = 0;
+  expirations = 0;
+  maxBytes = Infinity;
+  private maxItems = DEFAULT_MAX_ITEMS;
+  private readonly values: MemoryOptions['values'];
+  private readonly spaces = new Map<string, Space>();
+  private newest: MemoryEntry | undefined = undefined;
+  private oldest: MemoryEntry | undefined = undefined;
+  private cursor: Iterator<MemoryEntry, void> | undefined = undefined;
+  private readonly timer: NodeJS.Timeout;
+
+  constructor(
+    options: MemoryOptions,
+    private readonly serializer: Serializer,
+  ) {
+    this.values = options.values ?? 'snapshot';
+    this.resize(options);
+    this.timer = startCleanup(new WeakRef(this), options.cleanupInterval ?? DEFAULT_CLEANUP_INTERVAL_MS);
+  }
+
+  /** Prepares a value that is being written. `encoded` saves encoding it again. */
+  pack(value: unknown, encoded?: string | Buffer): Packed {
+    const { serializer } = this;
+    if (serializer.preserves(value)) {
+      return { value, bytes: typeof value === 'string' ? Buffer.byteLength(value) : SCALAR_BYTES };
+    }
+    if (this.values !== 'reference') return this.unpack(encoded ?? serializer.encode(value));
+    const needsEncoding = value === undefined || this.maxBytes !== Infinity || serializer.maxValueBytes !== Infinity;
+    return { value, bytes: Buffer.byteLength(encoded ?? (needsEncoding ? serializer.encode(value) : '')) };
+  }
+
+  /** Prepares an encoded value. It is decoded in any case, so that a later hit cannot fail. */
+  unpack(encoded: string | Buffer): Packed {
+    const value = this.serializer.decode(encoded);
+    const bytes = Buffer.byteLength(encoded);
+    if (this.values !== 'copy') return { value, bytes };
+    // A Buffer from a socket can be a view that keeps a much larger one alive.
+    return { value: new Encoded(typeof encoded === 'string' ? encoded : Buffer.from(encoded), this.serializer), bytes };
+  }
+
+  entriesOf(prefix: string): ReadonlyMap<string, MemoryEntry> {
+    return this.spaces.get(prefix)?.entries ?? NO_ENTRIES;
+  }
+
+  /** Returns the entry, even if it is stale, and marks it as used. */
+  get(prefix: string, key: string): MemoryEntry | undefined {
+    const entry = this.entriesOf(prefix).get(key);
+    if (entry === undefined || this.expire(entry, Date.now())) return undefined;
+    this.touch(entry);
+    return entry;
+  }
+
+  touch(entry: MemoryEntry): void {
+    if (entry === this.newest) return;
+    this.unlink(entry);
+    this.link(entry);
+  }
+
+  /** Replaces the entry of the same key. An entry above `maxBytes` is not kept, and evicts nothing else. */
+  put(prefix: string, entry: MemoryEntry): void {
+    let space = this.spaces.get(prefix);
+    const previous = space?.entries.get(entry.key);
+    if (entry.bytes > this.maxBytes) return previous && this.remove(previous);
+    if (previous !== undefined) this.detach(previous);
+    if (space === undefined) this.spaces.set(prefix, (space = { prefix, entries: new Map(), tagged: new Map() }));
+    entry.space = space;
+    space.entries.set(entry.key, entry);
+    for (const tag of entry.tags) space.tagged.set(tag, (space.tagged.get(tag) ?? new Set<MemoryEntry>()).add(entry));
+    this.link(entry);
+    this.items++;
+    this.bytes += entry.bytes;
+    this.evict();
+  }
+
+  /** Removes the entries that a change affects. */
+  invalidate({ kind, prefix, names }: Change): void {
+    if (kind === 'clear') {
+      for (const space of this.spaces.values()) {
+        if (space.prefix.startsWith(prefix)) space.entries.forEach((entry) => this.remove(entry));
+      }
+      return;
+    }
+    const space = this.spaces.get(prefix);
+    for (const name of names) {
+      const entries = kind === 'tags' ? space?.tagged.get(name) : [space?.entries.get(name)];
+      for (const entry of entries ?? []) if (entry !== undefined) this.remove(entry);
+    }
+  }
+
+  resize({ maxItems = this.maxItems, maxBytes = this.maxBytes }: MemoryLimits): void {
+    this.maxItems = maxItems;
+    this.maxBytes = maxBytes;
+    this.evict();
+  }
+
+  /** Removes the expired entries among the next ones. Returns true if so many had expired that another step is due. */
+  cleanUp(): boolean {
+    const now = Date.now();
+    let removed = 0;
+    this.cursor ??= this.all();
+    for (let examined = 0; examined < CLEANUP_STEP_ITEMS; examined++) {
+      const next = this.cursor.next();
+      if (next.done) {
+        this.cursor = undefined;
+        return false;
+      }
+      if (this.expire(next.value, now)) removed++;
+    }
+    return removed > CLEANUP_STEP_ITEMS / 4;
+  }
+
+  close(): void {
+    clearInterval(this.timer);
+    this.invalidate({ kind: 'clear', prefix: '', names: [] });
+  }
+
+  private *all(): Generator<MemoryEntry, void> {
+    for (const space of this.spaces.values()) yield* space.entries.values();
+  }
+
+  private expire(entry: MemoryEntry, now: number): boolean {
+    if (entry.keepUntil > now) return false;
+    this.remove(entry);
+    this.expirations++;
+    return true;
+  }
+
+  private evict(): void {
+    while (this.oldest !== undefined && (this.items > this.maxItems || this.bytes > this.maxBytes)) {
+      this.remove(this.oldest);
+      this.evictions++;
+    }
+  }
+
+  private remove(entry: MemoryEntry): void {
+    const space = entry.space!;
+    this.detach(entry);
+    space.entries.delete(entry.key);
+    if (space.entries.size === 0) this.spaces.delete(space.prefix);
+  }
+
+  /** Removes the entry from everything but the map of its namespace. */
+  private detach(entry: MemoryEntry): void {
+    const { tagged } = entry.space!;
+    for (const tag of entry.tags) {
+      const entries = tagged.get(tag);
+      if (entries?.delete(entry) && entries.size === 0) tagged.delete(tag);
+    }
+    this.unlink(entry);
+    entry.newer = entry.older = undefined;
+    this.items--;
+    this.bytes -= entry.bytes;
+  }
+
+  private link(entry: MemoryEntry): void {
+    entry.newer = undefined;
+    entry.older = this.newest;
+    if (this.newest === undefined) this.oldest = entry;
+    else this.newest.newer = entry;
+    this.newest = entry;
+  }
+
+  private unlink({ newer, older }: MemoryEntry): void {
+    if (newer === undefined) this.newest = older;
+    else newer.older = older;
+    if (older === undefined) this.oldest = newer;
+    else older.newer = newer;
+  }
+}
+
+/** The timer holds the cache weakly, so a cache that was never closed can still be collected. */
+function startCleanup(reference: WeakRef<Lru>, intervalMs: number): NodeJS.Timeout {
+  const step = (): void => {
+    const lru = reference.deref();
+    if (lru === undefined) clearInterval(timer);
+    else if (lru.cleanUp()) setTimeout(step).unref();
+  };
+  const timer = setInterval(step, intervalMs).unref();
+  return timer;
+}

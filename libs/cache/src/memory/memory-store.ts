@@ -1,0 +1,81 @@
+/** The memory backend. Every operation takes effect synchronously, so concurrent calls cannot interleave. */
+import { ValueTooLargeError } from '../errors.js';
+import type { Change, Namespace } from '../namespace.js';
+import type { CacheHealth, CircuitState } from '../observer.js';
+import { lifetimeOf, type Policy } from '../policy.js';
+import type { Claim, Found, LoadRequest, Lookup, Store, Write } from '../store.js';
+import type { Watches } from '../watches.js';
+import { MemoryEntry } from './entry.js';
+import type { Lru } from './lru.js';
+
+export class MemoryStore implements Store {
+  readonly circuit: CircuitState = 'closed';
+
+  constructor(
+    private readonly lru: Lru,
+    private readonly watches: Watches,
+  ) {}
+
+  async read({ prefix }: Namespace, keys: readonly string[]): Promise<Lookup[]> {
+    return keys.map((key) => ({ found: this.lru.get(prefix, key) }));
+  }
+
+  set(namespace: Namespace, key: string, value: unknown, policy: Policy): void {
+    this.put(namespace, this.entryOf(key, value, policy));
+  }
+
+  async write(namespace: Namespace, writes: readonly Write[]): Promise<void> {
+    const entries = writes.map(({ key, value, policy }) => this.entryOf(key, value, policy));
+    for (const entry of entries) this.put(namespace, entry);
+  }
+
+  async delete(namespace: Namespace, keys: readonly string[]): Promise<number> {
+    const count = keys.filter((key) => this.lru.get(namespace.prefix, key) !== undefined).length;
+    this.remove(namespace.change('keys', keys));
+    return count;
+  }
+
+  async deleteTags(namespace: Namespace, tags: readonly string[]): Promise<void> {
+    this.remove(namespace.change('tags', tags));
+  }
+
+  async clear(namespace: Namespace): Promise<void> {
+    this.remove(namespace.change('clear'));
+  }
+
+  async claim({ namespace, key, policy }: LoadRequest): Promise<Claim | Found> {
+    const entry = this.lru.get(namespace.prefix, key);
+    if (entry !== undefined && entry.refreshAt > Date.now()) return entry;
+    return {
+      commit: async (value) => {
+        this.lru.put(namespace.prefix, this.entryOf(key, value, policy));
+        return true;
+      },
+      release: async () => {},
+    };
+  }
+
+  async check(): Promise<CacheHealth['status']> {
+    return 'ok';
+  }
+
+  async close(): Promise<void> {
+    this.lru.close();
+  }
+
+  private entryOf(key: string, value: unknown, policy: Policy): MemoryEntry {
+    const entry = new MemoryEntry(key, this.lru.pack(value), lifetimeOf(policy), policy.tags);
+    if (entry.bytes <= this.lru.maxBytes) return entry;
+    throw new ValueTooLargeError(`The entry has ${entry.bytes} bytes, and maxBytes is ${this.lru.maxBytes}`);
+  }
+
+  private put(namespace: Namespace, entry: MemoryEntry): void {
+    if (!this.watches.isEmpty) this.watches.mark(namespace.change('keys', [entry.key]), 'starting');
+    this.lru.put(namespace.prefix, entry);
+  }
+
+  private remove(change: Change): void {
+    this.watches.mark(change, 'starting');
+    this.lru.invalidate(change);
+  }
+}

@@ -1,0 +1,149 @@
+/** Wraps a backend with bounded batches, timeouts, a circuit breaker per shard, typed errors and a graceful close. */
+import type { Backend, BackendEntry, BackendSwap } from '../backend.js';
+import { BackendTimeoutError, BackendUnavailableError, CacheClosedError, CacheError, messageOf } from '../errors.js';
+import { chunksOf, groupBy } from '../lists.js';
+import type { CircuitState, Monitor } from '../observer.js';
+import type { CallOptions, CircuitBreakerOptions } from '../options.js';
+import { withTimeout } from '../timing.js';
+import { CircuitBreaker } from './circuit-breaker.js';
+
+const MAX_BATCH_ITEMS = 500;
+const ONLY_SHARD = '';
+
+export class GuardedBackend {
+  readonly shards: readonly string[];
+  private readonly breakers: Map<string, CircuitBreaker>;
+  private operations = 0;
+  private onIdle: (() => void) | undefined;
+  private isClosed = false;
+
+  constructor(
+    readonly inner: Backend,
+    private readonly monitor: Monitor,
+    readonly timeoutMs: number,
+    breaker: boolean | CircuitBreakerOptions | undefined,
+  ) {
+    this.shards = inner.shards?.names ?? [ONLY_SHARD];
+    this.breakers = new Map(this.shards.map((shard) => [shard, new CircuitBreaker(breaker)]));
+  }
+
+  /** The state of the first circuit that is not closed. */
+  get circuit(): CircuitState {
+    return [...this.breakers.values()].map(({ state }) => state).find((state) => state !== 'closed') ?? 'closed';
+  }
+
+  shardOf(key: string): string {
+    return this.inner.shards?.of(key) ?? ONLY_SHARD;
+  }
+
+  /** Calls `work` with batches of one shard each. Shards run in parallel, and the batches of a shard in order. */
+  async inBatches<T>(
+    items: readonly T[],
+    keyOf: (item: T) => string,
+    work: (batch: T[], shard: string) => Promise<unknown>,
+  ): Promise<void> {
+    const shards = [...groupBy(items, (item) => this.shardOf(keyOf(item)))];
+    const outcomes = await Promise.allSettled(
+      shards.map(async ([shard, group]) => {
+        for (const batch of chunksOf(group, MAX_BATCH_ITEMS)) await work(batch, shard);
+      }),
+    );
+    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  }
+
+  /** Returns the values of the keys that exist. */
+  async get(keys: readonly string[], options: CallOptions): Promise<Map<string, Buffer>> {
+    const values = new Map<string, Buffer>();
+    await this.inBatches([...new Set(keys)], String, (batch, shard) =>
+      this.request(shard, async () => {
+        (await this.inner.get(batch, options)).forEach((bytes, at) => {
+          if (bytes != null) values.set(batch[at], Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
+        });
+      }),
+    );
+    return values;
+  }
+
+  set(entries: readonly BackendEntry[], options: CallOptions): Promise<void> {
+    const keyOf = ({ key }: BackendEntry): string => key;
+    return this.inBatches(entries, keyOf, (batch, shard) => this.request(shard, () => this.inner.set(batch, options)));
+  }
+
+  async delete(keys: readonly string[], options: CallOptions): Promise<number> {
+    let count = 0;
+    await this.inBatches(keys, String, async (batch, shard) => {
+      const deleted = await this.request(shard, () => this.inner.delete(batch, options));
+      count += deleted;
+    });
+    return count;
+  }
+
+  async swap(swap: BackendSwap, options: CallOptions): Promise<boolean> {
+    const { key, expected, value, ttl } = swap;
+    const { inner } = this;
+    if (inner.swap !== undefined) return this.request(this.shardOf(key), () => inner.swap!(swap, options));
+    const current = (await this.get([key], options)).get(key);
+    if (current === undefined || expected === undefined ? current !== expected : !current.equals(expected))
+      return false;
+    await (value === undefined ? this.delete([key], options) : this.set([{ key, value, ttl }], options));
+    return true;
+  }
+
+  /** Sends a request that concerns no particular key. */
+  send<T>(work: () => Promise<T>): Promise<T> {
+    return this.request(this.shards[0], work);
+  }
+
+  /** Bypasses the circuit breakers, and closes them on success. */
+  async ping(): Promise<void> {
+    await this.attempt(async () => void (await (this.inner.ping?.() ?? this.inner.get(['hc:ping'], {}))));
+    for (const breaker of this.breakers.values()) breaker.reset();
+  }
+
+  /** Makes `close` wait for an operation of several requests, until the returned function is called. */
+  hold(): () => void {
+    this.operations++;
+    return () => {
+      if (--this.operations === 0) this.onIdle?.();
+    };
+  }
+
+  async holding<T>(operation: () => Promise<T>): Promise<T> {
+    const release = this.hold();
+    try {
+      return await operation();
+    } finally {
+      release();
+    }
+  }
+
+  async close(): Promise<void> {
+    if (this.operations > 0) {
+      await withTimeout(new Promise<void>((resolve) => (this.onIdle = resolve)), this.timeoutMs, () => {});
+    }
+    const closing = this.attempt(async () => this.inner.close?.());
+    this.isClosed = true;
+    await closing.catch(this.monitor.report);
+  }
+
+  private async request<T>(shard: string, work: () => Promise<T>): Promise<T> {
+    try {
+      return await this.breakers.get(shard)!.run(() => this.attempt(work));
+    } catch (error) {
+      this.monitor.backendErrors++;
+      throw error;
+    }
+  }
+
+  private async attempt<T>(work: () => Promise<T>): Promise<T> {
+    if (this.isClosed) throw new CacheClosedError();
+    try {
+      return await withTimeout(Promise.resolve(work()), this.timeoutMs, () => {
+        throw new BackendTimeoutError(`The backend did not reply within ${this.timeoutMs} ms`);
+      });
+    } catch (cause) {
+      if (cause instanceof CacheError) throw cause;
+      throw new BackendUnavailableError(`The backend failed: ${messageOf(cause)}`, { cause });
+    }
+  }
+}
