@@ -221,6 +221,23 @@ describe('with TLS', () => {
 });
 
 describe('write', () => {
+  it.each(['TCP', 'TLS'])('does not retain the buffers of small replies that wait on %s', async (transport) => {
+    const handler = echoHandler();
+    const material = transport === 'TLS' ? selfSigned() : undefined;
+    const { port } = await listen(handler, { tls: material });
+    const peer = await connectTo(port, material?.cert);
+    await until(() => handler.sessions.length === 1);
+    const [socket] = handler.sessions;
+    let written = 0;
+    do written += 1_000_000;
+    while (socket.write(new Uint8Array(1_000_000)));
+    const reply = Buffer.from('+OK\r\n');
+    expect(socket.write(reply)).toBe(true);
+    reply.fill(0);
+    await until(() => peer.receivedBytes === written + reply.length);
+    expect(peer.text.slice(written)).toBe('+OK\r\n');
+  });
+
   it('answers true for small replies to a client that reads', async () => {
     const handler = echoHandler();
     const { port } = await listen(handler);

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import type { ClientSocket } from '#libs/foundation/ports';
 import type { ListenerTraffic } from './listener-options.js';
 
@@ -7,6 +8,11 @@ const NO_BYTES = Buffer.alloc(0);
 const END_FLUSH_MS = 60_000;
 /** How long it may take to close its side when everything was sent. */
 const LINGER_MS = 1_000;
+/**
+ * A write up to this size is copied if it cannot complete at once. Otherwise the socket would retain the caller's whole
+ * buffer for a few bytes, which no output limit counts.
+ */
+const MAX_COPIED_BYTES = 4_096;
 
 /** What a connection shares with all others of its listener. */
 export interface ListenerState {
@@ -21,7 +27,7 @@ export interface ListenerState {
  * `write` answers true where the bytes are out of the caller's buffer. On a plain socket libuv tries write(2) at once,
  * inside the call; what the kernel took is gone from `writableLength` when the call returns, so zero means: nothing
  * refers to the buffer any more. Otherwise the stream keeps it until the socket has become writable again. TLS
- * completes its writes in a later turn, so it mostly answers false.
+ * completes its writes in a later turn, so small writes are copied and larger ones return false.
  */
 export class TcpClientSocket implements ClientSocket {
   readonly remoteAddress: string;
@@ -29,6 +35,7 @@ export class TcpClientSocket implements ClientSocket {
   /** Input came and nothing has been written since. */
   awaitingReply = false;
   lastTick: number;
+  private readonly isTls: boolean;
   private awaitingDrain = false;
   private ending = false;
   private endTimer: NodeJS.Timeout | undefined;
@@ -41,6 +48,7 @@ export class TcpClientSocket implements ClientSocket {
     this.remoteAddress = addressText(socket.remoteAddress, socket.remotePort);
     this.localAddress = addressText(socket.localAddress, socket.localPort);
     this.lastTick = state.tick;
+    this.isTls = socket instanceof TLSSocket;
   }
 
   /** After `end` or `destroy`, and when the client is gone, bytes are dropped: `onClose` is under way. */
@@ -50,10 +58,11 @@ export class TcpClientSocket implements ClientSocket {
     this.awaitingReply = false;
     this.lastTick = state.tick;
     state.traffic.bytesOut += bytes.length;
-    socket.write(bytes);
+    const isCopied = (this.isTls || this.awaitingDrain) && bytes.length <= MAX_COPIED_BYTES;
+    socket.write(isCopied ? Buffer.from(bytes) : bytes);
     if (socket.writableLength === 0) return true;
     if (!this.awaitingDrain) this.askForDrain();
-    return false;
+    return isCopied;
   }
 
   get queuedBytes(): number {
