@@ -1,6 +1,9 @@
 // npm run sanity: what operators run against a cluster, here a small one that loses a gateway and a storage node.
 import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { makeCertificate } from './support/certificates.js';
 import { startCluster, startStandalone, type HyperCacheCluster } from './support/hypercache.js';
 import { ROOT } from './support/source-tree.js';
 import { eventually } from './support/until.js';
@@ -122,6 +125,30 @@ describe('npm run sanity against a standalone server', () => {
       expect(await withRaw(respPort, (raw) => raw.run('DBSIZE'))).toBe(0);
     } finally {
       await standalone.stop();
+    }
+  }, 60_000);
+});
+
+describe('npm run sanity against a server with mutual TLS', () => {
+  it('passes with a client certificate, and names a wrong flag or an unknown CA', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'hc-sanity-'));
+    const ca = makeCertificate(folder, 'ca');
+    const { cert, key } = makeCertificate(folder, 'node', { issuer: ca });
+    const files = { HC_TLS_RESP_CERT_FILE: cert, HC_TLS_RESP_KEY_FILE: key, HC_TLS_RESP_CA_FILE: ca.cert };
+    const standalone = await startStandalone(files);
+    try {
+      const flags = ['--gateways', `127.0.0.1:${standalone.service.ports.respPort}`, '--increments', '5'];
+      const [passed, untrusted, keyless] = await Promise.all([
+        sanity(...flags, '--cacert', ca.cert, '--cert', cert, '--key', key),
+        sanity(...flags, '--tls'),
+        sanity(...flags, '--cert', cert),
+      ]);
+      expect(passed).toMatchObject({ code: 0, stdout: expect.stringContaining('50 clients x 5 INCR = 250') });
+      expect(untrusted).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL {2}gateways: .*certificate/) });
+      expect(keyless).toMatchObject({ code: 2, stderr: expect.stringContaining('--cert and --key') });
+    } finally {
+      await standalone.stop();
+      rmSync(folder, { recursive: true });
     }
   }, 60_000);
 });
