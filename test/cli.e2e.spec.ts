@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSyn
 import { join } from 'node:path';
 import { NODE_FLAGS, NODE_TUNABLES } from '#libs/server/launcher';
 import { ensureBuilt, temporaryFolder } from './support/hypercache.js';
+import { RawConnection } from './support/raw-connection.js';
 import { readText, ROOT } from './support/source-tree.js';
 import { until } from './support/until.js';
 
@@ -26,9 +27,10 @@ afterEach(() => {
 
 const run = (...args: string[]) => spawnSync(process.execPath, [CLI, ...args], { cwd: folder, encoding: 'utf8' });
 
-async function start() {
+async function start(...args: string[]) {
   const readyFile = join(folder, 'ready.json');
-  const child = spawn(process.execPath, [CLI, 'start', ...FREE_PORTS, '--log-level', 'INFO'], {
+  rmSync(readyFile, { force: true });
+  const child = spawn(process.execPath, [CLI, 'start', ...args, ...FREE_PORTS, '--log-level', 'INFO'], {
     cwd: folder,
     env: { HC_READY_FILE: readyFile },
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -39,8 +41,8 @@ async function start() {
   // The service shares the launcher's stdout, so 'close' waits for both processes.
   const closed = once(child, 'close');
   await until('the service is ready', () => existsSync(readyFile) || child.exitCode !== null, LIMIT_MS);
-  const servicePid: number = JSON.parse(readFileSync(readyFile, 'utf8')).pid;
-  return { child, servicePid, closed, output: () => output };
+  const { pid: servicePid, respPort } = JSON.parse(readFileSync(readyFile, 'utf8'));
+  return { child, servicePid, respPort, closed, output: () => output };
 }
 
 describe('hypercache', () => {
@@ -99,6 +101,33 @@ describe('hypercache', () => {
 });
 
 describe('hypercache start', () => {
+  it(
+    'runs from a redis.conf, rewrites it, and applies Redis flags to existing data',
+    async () => {
+      const file = join(folder, 'redis.conf');
+      writeFileSync(file, 'bind 127.0.0.1 -::1\nrequirepass "a b"\nmaxmemory 100mb\nmaxmemory-policy allkeys-lru\n');
+      const session = async (flags: string[], ...commands: string[]) => {
+        const { child, closed, respPort } = await start('redis.conf', ...flags);
+        const client = await RawConnection.open(respPort);
+        expect(await client.run('PING')).toContain('NOAUTH');
+        await client.run('AUTH', 'a b');
+        const replies = [];
+        for (const command of commands) replies.push(await client.run(...command.split(' ')));
+        client.close();
+        child.kill('SIGINT');
+        await closed;
+        return replies;
+      };
+      const limits = 'CONFIG GET maxmemory maxmemory-policy';
+      const first = await session([], limits, 'SET k v', 'CONFIG SET maxmemory 8m', 'CONFIG REWRITE');
+      expect(first).toEqual([['maxmemory', '104857600', 'maxmemory-policy', 'allkeys-lru'], 'OK', 'OK', 'OK']);
+      expect(readFileSync(file, 'utf8')).toContain('\nmaxmemory 8000000\n');
+      const second = await session(['--maxmemory', '9m', '--maxmemory-policy', 'allkeys-random'], limits, 'GET k');
+      expect(second).toEqual([['maxmemory', '9000000', 'maxmemory-policy', 'allkeys-random'], 'v']);
+    },
+    LIMIT_MS,
+  );
+
   it(
     'tunes the service as npm start does, and stops it gracefully on SIGINT',
     async () => {

@@ -25,7 +25,7 @@ import { ownHeartbeat } from './group/own-heartbeat.js';
 import type { ControlInbox } from './inbox/control-inbox.js';
 import { subscribeCoordinator } from './inbox/coordinator-subjects.js';
 import { carryOut } from './leader/carry-out.js';
-import { addConfiguredStores, warnOfPartitionCount } from './leader/configured-stores.js';
+import { addConfiguredStores, alterDefaultStore, warnOfPartitionCount } from './leader/configured-stores.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
 import { wireCoordinator, type CoordinatorParts } from './wiring.js';
 
@@ -272,6 +272,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     const { table } = stateManager.state;
     if (table !== undefined) {
       this.recordElection(table);
+      alterDefaultStore(this.options.defaultStoreChanges, stateManager, log);
       addConfiguredStores(this.options.stores, stateManager, log);
       warnOfPartitionCount(table, this.options.partitionCount, log);
     }

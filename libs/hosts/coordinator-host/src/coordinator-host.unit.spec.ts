@@ -680,6 +680,14 @@ describe('stores', () => {
     expect(next.logger.matching(/formed with 64 partitions and keeps them/)).toBe(1);
   });
 
+  it('take the changes for the default store at a restart', () => {
+    const world = new World().formed('s1');
+    const stores = [storeFromPreset('general', { name: 'default', memoryLimitBytes: 5 * MIB })];
+    const next = restarted(world, { stores, defaultStoreChanges: { memoryLimitBytes: 5 * MIB } });
+    expect(next.table.stores).toEqual([{ ...world.table.stores[0], memoryLimitBytes: 5 * MIB }]);
+    expect(next.logger.matching(/keeps its own/)).toBe(0);
+  });
+
   it('may be changed at run time in what the settings leave open, and no restart complains', () => {
     const world = new World().formed('s1');
     change(world, 'r1', { type: 'AlterStore', name: 'default', changes: { historyMs: 3_600_000 } });

@@ -89,6 +89,8 @@ export interface ConfigOrigin {
   readonly file: string | undefined;
   /** The explicitly set values by path, each with its source. */
   readonly values: Layer;
+  /** The Redis directives that set the limit or the policy of the store `default`. */
+  readonly storeDirectives?: readonly string[];
   /** Warnings to log, such as an environment variable that looks like a setting but is not one. */
   readonly warnings: readonly string[];
 }

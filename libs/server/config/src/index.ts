@@ -26,6 +26,7 @@ export {
   TracingConfig,
   type FsyncPolicy,
 } from './operations-config.js';
+export { defaultStoreChanges } from './redis/default-store.js';
 export { renderConfigurationReference, renderDefaultFile } from './reference.js';
 export { changeOf, rewriteText } from './rewrite.js';
 export { SettingsFile } from './settings-file.js';

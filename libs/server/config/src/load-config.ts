@@ -32,13 +32,13 @@ export const DEFAULT_CONFIG_FILE = 'configs/hypercache.yaml';
 export function loadConfig({ argv, env, role, commandName }: ConfigSources): HyperCacheConfig {
   const commandLine = readCommandLine(argv, role, commandName);
   const file = commandLine.configFile ?? (env['HC_CONFIG'] || undefined) ?? defaultFile();
-  const { layer, errors, warnings } = combineSources({
+  const { layer, errors, warnings, storeDirectives } = combineSources({
     file: file === undefined ? { ...new SourceBuilder(), directives: [] } : readFile(file),
     environment: readEnvironment(env),
     flags: commandLine,
   });
   const config = buildConfig([roleDefaults(role), layer], { file, warnings: [] }, errors);
-  config.origin = { ...config.origin, warnings: [...warnings, ...memoryWarnings(config)] };
+  config.origin = { ...config.origin, storeDirectives, warnings: [...warnings, ...memoryWarnings(config)] };
   return config;
 }
 

@@ -34,7 +34,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | bind | Sets \`network.host\` |
 | dir | Sets \`persistence.data_dir\`. RDB and AOF files are not loaded |
 | requirepass | Sets \`security.password\` |
-| maxmemory, maxmemory-policy | Set the limit and the policy of the store \`default\` when it is created. Without a policy, the store evicts, unlike Redis |
+| maxmemory, maxmemory-policy | Set the limit and the policy of the store \`default\`: at every start in standalone mode, and in a cluster when the coordinators create it. Without a policy, the store evicts, unlike Redis |
 | appendonly, save | Persistence is on with \`appendonly yes\` or any save point, and off with \`save ""\` otherwise. \`appendonly no\` alone changes nothing. The save intervals are not used |
 | appendfsync, maxclients, timeout, tcp-keepalive, loglevel, notify-keyspace-events | As in \`CONFIG SET\` |
 | tls-port | Replaces \`port\`, and turns on TLS for both RESP and REST |

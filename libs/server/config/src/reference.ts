@@ -57,7 +57,7 @@ A node skips and logs a change that contradicts its own settings or comes from a
 setting that no Redis directive can express is written under its own path. It never writes a secret, and fails if there is no file. It never
 changes the bundled \`configs/hypercache.yaml\`: it writes a copy to the gateway's data folder instead
 (\`data/standalone/hypercache.yaml\` after \`npm start\`), for use with \`--config\`. Stores are not written, because the
-coordinators keep them.
+coordinators keep them; only the \`maxmemory\` and \`maxmemory-policy\` lines of a redis.conf are updated.
 `;
 
 /** Renders docs/reference/configuration.md. */

@@ -66,12 +66,13 @@ export class RuntimeConfig {
   /**
    * Implements CONFIG REWRITE. Writes the overrides to the service's configuration file, or to a copy in the data
    * folder if that file ships with the release. Settings that were written earlier and have since been reset get their
-   * original values back. Returns an error message on failure.
+   * original values back. `defaultStore` holds the current `maxmemory` and `maxmemory-policy`. Returns an error
+   * message on failure.
    */
-  rewrite(): string | undefined {
+  rewrite(defaultStore?: ReadonlyMap<string, string>): string | undefined {
     if (this.file === undefined) return 'The server is running without a config file';
     try {
-      this.file.rewrite(this.overrides);
+      this.file.rewrite(this.overrides, defaultStore);
       return undefined;
     } catch (error) {
       return `Rewriting config file: ${reasonOf(error)}`;

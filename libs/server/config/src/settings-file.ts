@@ -28,14 +28,14 @@ export class SettingsFile {
    * Writes the settings. A setting that an earlier call wrote and that is now absent was reset, so its original value
    * is restored. Throws if the file cannot be read, parsed or written.
    */
-  rewrite(settings: readonly TableSetting[]): void {
+  rewrite(settings: readonly TableSetting[], defaultStore: ReadonlyMap<string, string> = new Map()): void {
     const file = realpathSync(this.name);
     const { editable: text, encode } = readFileText(file);
     const format = formatOf(text, this.name);
     const isKept = (path: string): boolean => settings.some((setting) => setting.path === path);
     const takenBack = [...this.before].filter(([path]) => !isKept(path)).map(([path, source]) => ({ path, source }));
     const changes = changesOf(format, settings);
-    const rewritten = edited(format, text, [...takenBack, ...changes]);
+    const rewritten = format.rewriteStore(edited(format, text, [...takenBack, ...changes]), defaultStore);
     if (rewritten !== text) replaceFile(file, encode(rewritten), statSync(file).mode);
     for (const { path } of takenBack) this.before.delete(path);
     for (const { path } of changes) if (!this.before.has(path)) this.before.set(path, format.sourceAt(text, path));

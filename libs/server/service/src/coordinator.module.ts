@@ -1,5 +1,5 @@
 import { Module } from '@nestjs/common';
-import { storeDefaults, storeDefinition } from '#libs/server/config';
+import { defaultStoreChanges, storeDefaults, storeDefinition } from '#libs/server/config';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { RING_HASHES } from '#libs/control/ring';
 import { atMostEvery } from './at-most-every.js';
@@ -76,6 +76,8 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
       rebalance: rebalance.enabled,
       maxConcurrentMoves: rebalance.maxConcurrentMoves,
       stores: stores.map((store) => storeDefinition(store, storeDefaults(context.config))),
+      // In a cluster, every election would undo the changes made at run time.
+      defaultStoreChanges: context.role === 'standalone' ? defaultStoreChanges(context.config) : undefined,
     },
   });
   host.onFailed = (error) => endFailed(error, timers);

@@ -6,6 +6,7 @@ import {
   storeFaults,
   storeFromPreset,
   type Endpoints,
+  type StoreChanges,
   type StoreDefinition,
 } from '#libs/control/cluster';
 import {
@@ -97,6 +98,8 @@ export interface CoordinatorOptions {
   readonly moveRetryMs: number;
   /** The stores of a new cluster. Any that an existing cluster lacks are added to it. */
   readonly stores: readonly StoreDefinition[];
+  /** Applied to an existing store `default` whenever this coordinator becomes the leader. */
+  readonly defaultStoreChanges?: StoreChanges | undefined;
 }
 
 /** The options that have no default. */

@@ -3,14 +3,30 @@
  * stay as they are, since they may have been changed at run time, and the log says where the settings ask for something else.
  */
 import {
+  DEFAULT_STORE_NAME,
   differingFields,
   storeFromPreset,
   storeSettingName,
   type ClusterTable,
+  type StoreChanges,
   type StoreDefinition,
 } from '#libs/control/cluster';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { StateManager } from '../state/state-manager.js';
+
+export function alterDefaultStore(
+  changes: StoreChanges | undefined,
+  stateManager: StateManager,
+  log: LimitedLog,
+): void {
+  if (changes === undefined) return;
+  const outcome = stateManager.apply({
+    type: 'Change',
+    requestId: '',
+    changes: [{ type: 'AlterStore', name: DEFAULT_STORE_NAME, changes }],
+  });
+  if (!outcome.ok) log.log('ERROR', 'COORDINATOR', `cannot configure store "${DEFAULT_STORE_NAME}": ${outcome.reason}`);
+}
 
 export function addConfiguredStores(
   definitions: readonly StoreDefinition[],

@@ -96,7 +96,10 @@ export class GatewaySettings implements RuntimeSettings {
   }
 
   rewrite(): string | undefined {
-    return this.source.rewrite();
+    const store = this.defaultStore();
+    return this.source.rewrite(
+      store && new Map([...DEFAULT_STORE_SETTINGS].map(([name, row]) => [name, row.read(store)])),
+    );
   }
 
   resetStatistics(): void {

@@ -6,8 +6,11 @@ export interface SettingsSource {
   views(): readonly SettingView[];
   /** Validates changes that are to be applied together. Returns an empty list if they are valid. */
   faultsOf(changes: readonly SettingChange[]): readonly SettingFault[];
-  /** Writes the run-time changes to the configuration file. Returns the reason if that fails. */
-  rewrite(): string | undefined;
+  /**
+   * Writes the run-time changes to the configuration file. `defaultStore` holds the settings of that store by their
+   * Redis names. Returns the reason if that fails.
+   */
+  rewrite(defaultStore?: ReadonlyMap<string, string>): string | undefined;
 }
 
 /** The error that Redis returns for CONFIG REWRITE on a server without a configuration file. */

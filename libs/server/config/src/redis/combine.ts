@@ -1,14 +1,13 @@
 /** Merges the file, the environment and the flags, and applies the Redis directives that depend on each other. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Source } from '../layer.js';
 import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
 import { isIgnored } from './names.js';
 import { checkProtectedMode } from './protected-mode.js';
 import { applyTls } from './tls.js';
 
-export function combineSources(sources: Sources): Source {
+export function combineSources(sources: Sources): Merge {
   const merge = new Merge(sources);
   applyPersistence(merge);
   applyDefaultStore(merge);

@@ -3,6 +3,7 @@ import type { TableSetting } from '#libs/control/cluster';
 import type { FileChange } from '../rewrite.js';
 import { SETTINGS_BY_PATH } from '../schema.js';
 import { settingText } from '../setting-text.js';
+import { parseBytes } from '../values.js';
 import { settingOf } from './directives.js';
 import { ALIASES } from './names.js';
 import { quoteWord, splitWords } from './words.js';
@@ -33,7 +34,18 @@ export function rewriteRedisConf(text: string, changes: readonly FileChange[]): 
   return lines.join('');
 }
 
+/** Updates `maxmemory` and `maxmemory-policy` where the text has them with another value, since they apply at each start. */
+export function rewriteStoreDirectives(text: string, values: ReadonlyMap<string, string>): string {
+  const changes = [...values].flatMap(([name, value]) => {
+    const written = splitWords(directiveAt(text, name) ?? '')?.[1];
+    const isCurrent = written === undefined || String(parseBytes(written) ?? written.toLowerCase()) === value;
+    return isCurrent ? [] : [{ path: name, source: `${name} ${quoteWord(value)}` }];
+  });
+  return rewriteRedisConf(text, changes);
+}
+
+/** `path` is the path of a setting, or the name of a directive that is not one setting. */
 function gives(line: string, path: string): boolean {
-  const name = /^\s*#/.test(line) ? undefined : splitWords(line.trimStart())?.[0];
-  return name !== undefined && settingOf(name.toLowerCase())?.path === path;
+  const name = /^\s*#/.test(line) ? undefined : splitWords(line.trimStart())?.[0]?.toLowerCase();
+  return name !== undefined && (settingOf(name)?.path ?? name) === path;
 }

@@ -1,5 +1,7 @@
 /** `maxmemory` and `maxmemory-policy` configure the store `default`, as they do in CONFIG SET. */
-import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import { DEFAULT_STORE_NAME, isRandom, type StoreChanges } from '#libs/control/cluster';
+import { storeDefaults, type HyperCacheConfig } from '../hypercache-config.js';
+import { storeDefinition } from '../stores-config.js';
 import { parseBytes } from '../values.js';
 import { isTree } from '../yaml-values.js';
 import type { Merge } from './merge.js';
@@ -8,6 +10,19 @@ const KEYS = [
   ['maxmemory', 'memory_limit'],
   ['maxmemory-policy', 'policy'],
 ] as const;
+
+/** Returns the changes that the directives make to a store `default` that already exists. */
+export function defaultStoreChanges(config: HyperCacheConfig): StoreChanges | undefined {
+  const { storeDirectives = [] } = config.origin;
+  const store = config.stores.find(({ name }) => name === DEFAULT_STORE_NAME);
+  if (store === undefined || storeDirectives.length === 0) return undefined;
+  const { memoryLimitBytes, policy, evictionScope } = storeDefinition(store, storeDefaults(config));
+  const eviction = { policy, evictionScope, ...(isRandom(store.policy ?? '') && { standsForRandom: true }) };
+  return {
+    ...(storeDirectives.includes('maxmemory') && { memoryLimitBytes }),
+    ...(storeDirectives.includes('maxmemory-policy') && eviction),
+  };
+}
 
 export function applyDefaultStore(merge: Merge): void {
   const given = KEYS.flatMap(([name, key]) => {
@@ -24,6 +39,7 @@ export function applyDefaultStore(merge: Merge): void {
   for (const { directive, key } of given) {
     if ((store[key] ?? null) !== null && merge.yields(directive, 'stores')) continue;
     store[key] = directive.words[0];
+    merge.storeDirectives.push(directive.name);
     innerOrigins.set(`stores[${at}].${key}`, directive.origin);
     // A Redis policy includes its scope.
     if (key === 'policy') delete store['eviction_scope'];

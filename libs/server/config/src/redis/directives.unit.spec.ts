@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigFolder, type GivenConfig } from '../../../../../test/support/config-folder.js';
-import { loadConfig, RuntimeConfig } from '../index.js';
+import { defaultStoreChanges, loadConfig, RuntimeConfig } from '../index.js';
 
 const folder = new ConfigFolder();
 const conf = (text: string, more: GivenConfig = {}): GivenConfig => ({ name: 'redis.conf', text, ...more });
@@ -81,6 +81,16 @@ describe('Redis directives', () => {
     expect(folder.load(conf('maxmemory 4mb\nmaxmemory-policy noeviction', { env })).stores).toMatchObject([
       { memoryLimit: 2 * 2 ** 20, policy: 'noeviction' },
     ]);
+  });
+
+  it('name the changes to an existing default store, and are updated by a rewrite', () => {
+    expect(defaultStoreChanges(folder.load({ argv: flags('--memory-limit 4mb') }))).toBeUndefined();
+    expect(defaultStoreChanges(folder.load(conf('maxmemory 0')))).toEqual({ memoryLimitBytes: 0 });
+    const config = folder.load(conf('maxmemory 4mb\nmaxmemory-policy volatile-lru\n'));
+    expect(defaultStoreChanges(config)).toMatchObject({ memoryLimitBytes: 4_194_304, evictionScope: 'volatile' });
+    const current = new Map(Object.entries({ maxmemory: '4194304', 'maxmemory-policy': 'noeviction' }));
+    expect(new RuntimeConfig(config).rewrite(current)).toBeUndefined();
+    expect(readFileSync(join(folder.path, 'redis.conf'), 'utf8')).toBe('maxmemory 4mb\nmaxmemory-policy noeviction\n');
   });
 
   it('turn on TLS for RESP and REST', () => {

@@ -10,6 +10,8 @@ export interface Sources {
 
 export class Merge extends SourceBuilder {
   readonly directives: readonly Directive[];
+  /** Those of `maxmemory` and `maxmemory-policy` that are in effect. */
+  readonly storeDirectives: string[] = [];
 
   constructor(private readonly sources: Sources) {
     super();
