@@ -94,6 +94,11 @@ describe('hypercache', () => {
       status: 0,
       stdout: expect.stringMatching(/^defaults and environment: ok\n/),
     });
+    const options = { cwd: folder, encoding: 'utf8', env: { HC_RESP_PORT: 'x' } } as const;
+    expect(spawnSync(process.execPath, [CLI, 'config', 'check'], options)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('(HC_RESP_PORT)'),
+    });
     mkdirSync(join(folder, 'configs'));
     writeFileSync(file, 'stores:\n  - {name: mine}\n');
     expect(run('config', 'check')).toMatchObject({ status: 0, stdout: expect.stringContaining('store mine:') });
