@@ -21,7 +21,7 @@ export function addSanityCommand(program: Command, invocation: Invocation): void
     .description(DESCRIPTION)
     .option('--gateways <host:port,...>', `Redis addresses; other gateways are discovered (${PRESETS.gateways})`)
     .option('--user <name>', 'user to authenticate as')
-    .option('--password <secret>', 'password to authenticate with (HC_PASSWORD)')
+    .option('--password <secret>', 'password to authenticate with (HC_PASSWORD, HC_PASSWORD_FILE)')
     .option('--tls', 'connect with TLS; implied by the next four flags')
     .option('--cacert <file>', "CAs that sign the gateways' certificates (Node's own)")
     .option('--cert <file>', 'client certificate')
@@ -31,7 +31,10 @@ export function addSanityCommand(program: Command, invocation: Invocation): void
     .option('--increments <n>', `increments per client (${PRESETS.increments})`)
     .addHelpText('after', invocation.npmScript === undefined ? FOOTER : CHECKOUT_FOOTER)
     .action(async (flags: SanityFlags) => {
-      const options = parseSanityOptions(flags, process.env);
+      const { env } = process;
+      const usesFile = flags.password === undefined && Boolean(env['HC_PASSWORD_FILE']);
+      const fromFile = usesFile ? { password: (await import('./password-file.js')).passwordFromFile(env) } : {};
+      const options = parseSanityOptions({ ...flags, ...fromFile }, env);
       const { runSanity } = await import('./run-sanity.js');
       invocation.setExitCode(await runSanity(options));
     });

@@ -9,7 +9,7 @@ export { RebalanceConfig } from './rebalance-config.js';
 export { ConfigError, HelpRequested } from './config-error.js';
 export { describeConfig } from './describe-config.js';
 export { DebugConfig, effectiveLogLevels, type LogLevels } from './debug-config.js';
-export type { Environment } from './environment-source.js';
+export { readEnvironment, type Environment } from './environment-source.js';
 export { HyperCacheConfig, ROLES, storeDefaults, type ConfigOrigin, type Role } from './hypercache-config.js';
 export { clientOutputBytes, LimitsConfig } from './limits-config.js';
 export { hostAndPort, isLoopback, isWildcard, listenAddresses, type ListenAddress } from './listen-addresses.js';

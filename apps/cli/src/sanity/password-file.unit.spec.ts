@@ -1,0 +1,11 @@
+import { ConfigFolder } from '../../../../test/support/config-folder.js';
+import { passwordFromFile } from './password-file.js';
+
+const folder = new ConfigFolder();
+
+describe('the password of the sanity check', () => {
+  it('comes from HC_PASSWORD_FILE', () => {
+    expect(passwordFromFile({ HC_PASSWORD_FILE: folder.write('password', 'secret\n') })).toBe('secret');
+    expect(() => passwordFromFile({ HC_PASSWORD_FILE: folder.write('password', '') })).toThrow('is empty');
+  });
+});
