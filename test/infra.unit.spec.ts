@@ -1,5 +1,6 @@
 // What the containers, Prometheus and Grafana are given agrees with the code: names of settings, of metrics and of files.
 import { existsSync } from 'node:fs';
+import { subjectsOf } from '#libs/protocol/wire';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { renderConfigurationReference } from '#libs/server/config';
@@ -21,7 +22,7 @@ interface Dashboard {
   readonly panels: readonly { readonly id: number; readonly targets?: readonly { readonly expr: string }[] }[];
 }
 
-const COMPOSE_FILES = ['docker-compose.yml', 'infra/docker-compose.nats3.yml'];
+const COMPOSE_FILES = ['docker-compose.yml', 'infra/docker-compose.nats3.yml', 'infra/docker-compose.nats-users.yml'];
 const METRIC = /\bhypercache_[a-z_]+/g;
 const HISTOGRAM_SERIES = /_(?:bucket|sum|count)$/;
 
@@ -89,5 +90,18 @@ describe('dashboards and alert rules', () => {
       expect(['warning', 'critical']).toContain(labels.severity);
       expect(annotations.summary).not.toBe('');
     }
+  });
+});
+
+describe('the NATS users', () => {
+  it.each(['publish', 'subscribe'])('include one that may %s to each subject', (operation) => {
+    const lists = readText('infra/nats/nats-users.conf').match(new RegExp(`${operation}: \\[[^\\]]*`, 'g')) ?? [];
+    const patterns = (lists.join().match(/(?<=")hc\.[^"]+/g) ?? []).map(
+      (pattern) => new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll('*', '[^.]+').replace('>', '.+')}$`),
+    );
+    const subjects = Object.values(subjectsOf('a')).map((each) => (typeof each === 'string' ? each : each('x', 'y')));
+    // Only other programs subscribe to changes.
+    const used = subjects.filter((subject) => operation === 'publish' || !subject.includes('.changes.'));
+    expect(used.filter((subject) => !patterns.some((pattern) => pattern.test(subject)))).toEqual([]);
   });
 });

@@ -27,6 +27,16 @@ export function channelCases(target: AskTarget): void {
       }
     });
 
+    it('bring messages that exceed a bus message', async () => {
+      await withRaw(firstPort(), async (raw) => {
+        await raw.run('SUBSCRIBE', 'large');
+        for (const message of ['a'.repeat(2_000_000), 'b'.repeat(5_000_000)]) {
+          await publish('PUBLISH', 'large', message);
+          expect(((await raw.next()) as string[])[2] === message).toBe(true);
+        }
+      });
+    });
+
     it.each([2, 3] as const)('bring messages to node-redis over RESP%i', async (RESP) => {
       const client = createClient({ url: `redis://127.0.0.1:${firstPort()}`, RESP });
       const heard: string[] = [];

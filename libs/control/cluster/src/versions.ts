@@ -30,6 +30,10 @@ export const FEATURES = {
   historyTransfers: 2,
   /** An owner whose log was damaged reports that when it seals. */
   forgottenLogs: 2,
+  /** Pub/Sub messages that exceed one bus message, sent in PART frames. */
+  largePublications: 3,
+  /** Storage nodes report the frames of operations that never reached them: MISSED. */
+  missedFrames: 3,
   /** Users with ACL rules that restrict their commands, keys, channels or stores. */
   userRules: 3,
   /** entryCreated records in the log and in replication, not only in snapshots. */

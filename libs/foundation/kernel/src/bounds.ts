@@ -92,6 +92,11 @@ export const BOUNDS = {
   maxClientSubscriptions: 64 * KIB,
   /** Maximum total size of the channel and pattern names subscribed to at a gateway, counted once per client. */
   maxSubscriptionBytes: 256 * MIB,
+  /**
+   * Maximum bytes of large Pub/Sub messages that a gateway has queued for other gateways, and that it reassembles from
+   * them. One message always fits.
+   */
+  maxLargePublicationBytes: 128 * MIB,
   /** Bytes queued for a Pub/Sub client before its connection is closed (the Redis default). */
   maxSubscriberOutputBytes: 32 * MIB,
   /** Maximum bytes of outgoing messages buffered while NATS reconnects. */

@@ -141,7 +141,8 @@ export class GatewayHost {
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
     );
     data.onStatus((status) => {
-      if (status !== 'connected') router.onDisconnect();
+      if (status === 'connected') router.lost.onReconnect(clock.monotonicMs());
+      else router.onDisconnect();
     });
     this.sweepTimer = timers.every(SWEEP_MS, () => this.sweep(clock.monotonicMs()));
     member.start();

@@ -7,6 +7,7 @@ import {
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   FEATURE_LEVEL,
+  isUsed,
   NO_STATS,
   storeFromPreset,
   type ChangeOutcome,
@@ -154,8 +155,19 @@ function wireBase(inputs: GatewayInputs): Base {
 function wireDataPath(base: Base): DataPath {
   const { ports, options, commands, subjects, statistics, turn, member, scanner, stores, guard } = base;
   const { data, clock, timers, rng, logger } = ports;
-  const { mode } = options;
-  const pubsub = new PubSub({ data, timers, rng, subjects, turn, mode, isAstray: () => member.isAstray, guard });
+  const { mode, maxValueBytes } = options;
+  const pubsub = new PubSub({
+    data,
+    timers,
+    rng,
+    subjects,
+    turn,
+    guard,
+    mode,
+    maxValueBytes,
+    allowsParts: (): boolean => isUsed('largePublications', router.routing?.table.featureLevel ?? 0),
+    isAstray: () => member.isAstray,
+  });
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
   const router: OperationRouter = new OperationRouter(data, clock, rng, subjects, options, statistics, {
     isRead: (commandId) => commands.byId(commandId)?.flags.includes('readonly') === true,

@@ -4,7 +4,7 @@ import type { EventBatch } from '#libs/data/events';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import { OWNERSHIP_BOUNDS } from '#libs/durability/ownership';
 import { errorText } from '#libs/foundation/kernel';
-import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
+import type { Bus, BusStatus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
 import type { ClusterMember, ClusterMemberHost } from '#libs/hosts/cluster-member';
 import type { NodeConflicts } from './conflicts/node-conflicts.js';
 import type { StorageOptions } from './context/options.js';
@@ -157,6 +157,7 @@ export class StorageHost {
     );
     this.handles.push(
       changes.start(),
+      { cancel: data.onStatus((status) => this.onBusStatus(status)) },
       timers.every(options.expirySweepMs, () => this.sweep()),
       timers.every(TICK_MS, () => this.tick()),
     );
@@ -192,6 +193,11 @@ export class StorageHost {
     if (!this.parts.state.isStopping) this.parts.intake.wake(name);
   }
 
+  private onBusStatus(status: BusStatus): void {
+    const { missed, links } = this.parts.intake;
+    if (status === 'connected') missed.onReconnect(links.all());
+  }
+
   private applyTable(routing: RoutingTable): void {
     const { state, events, moveSource, roles, changes, history, intake, pipeline, drain } = this.parts;
     if (state.isStopping) return;
@@ -208,6 +214,7 @@ export class StorageHost {
     roles.apply(routing);
     changes.onTable(routing);
     history?.follow(routing);
+    intake.missed.onTable(routing, state.isMember, this.member.incarnation);
     // Operations that waited for this table resume here, so the roles, the feed and the history must be up to date.
     intake.onTable(state.ownership, state.isMember, routing.tableVersion);
     pipeline.endTurn();

@@ -42,6 +42,7 @@ export const FRAME_TYPES = {
   SEALED: 0x17,
   RENEW: 0x18,
   GRANTED: 0x19,
+  MISSED: 0x1f,
   CHANGES_ASKED: 0x20,
   CHANGES: 0x21,
   RELEASED: 0x1a,

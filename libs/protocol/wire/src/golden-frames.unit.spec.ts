@@ -291,6 +291,7 @@ describe('the envelope', () => {
     expect(FRAME_VERSION).toBe(1);
     expect(FRAME_TYPES).toEqual({
       REPLICATE: 4,
+      MISSED: 31,
       HEARTBEAT: 5,
       ELECTION: 6,
       APPEND: 7,

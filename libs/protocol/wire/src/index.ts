@@ -33,6 +33,7 @@ export {
   type PartitionRoute,
 } from './operations-frame.js';
 export { beginMessage, endMessage, expectEnd, openMessage } from './message-frame.js';
+export { decodeMissed, encodeMissed, type MissedFrames } from './missed-frame.js';
 export { PartAssembler, PartAssemblers } from './part-assembler.js';
 export {
   decodePartAck,

@@ -113,6 +113,14 @@ export class NodeLink {
     return this.sendFrame(frame, writer.written()) ? undefined : frame;
   }
 
+  /** Sends a frame without operations, unless a frame is about to be sent anyway. */
+  sendEmpty(): void {
+    if (this.pending > 0) return;
+    this.finish(this.writer, 0);
+    this.sender.send(this.writer.toBytes());
+    beginOperationsFrame(this.writer);
+  }
+
   private finish(writer: ByteWriter, operations: number): InFlightFrame {
     const frame = this.current;
     this.sequence = (this.sequence + 1) >>> 0 || 1;

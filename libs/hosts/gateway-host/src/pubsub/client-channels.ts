@@ -43,19 +43,28 @@ export class ClientChannels implements Channels {
     const [, channelLength, messageLength] = lengths;
     if (channelLength > BOUNDS.maxChannelBytes)
       return reply.error(`ERR channel exceeds ${BOUNDS.maxChannelBytes} bytes`);
-    if (channelLength + messageLength > pubsub.maxPublicationBytes) {
-      return reply.error(`ERR channel and message exceed ${pubsub.maxPublicationBytes} bytes`);
-    }
     const [, channelOffset, messageOffset] = offsets;
     const publication = { buffer, channelOffset, channelLength, messageOffset, messageLength };
-    if (session.unanswered === 0 || session.replyMode !== 'on') {
-      reply.integer(pubsub.publish(kind, publication));
-      return;
-    }
-    const kept = copyOf(publication);
-    session.answerInTurn({
-      length: kept.buffer.length,
-      execute: () => latin1Bytes(`:${pubsub.publish(kind, kept)}\r\n`),
+    if (session.unanswered > 0 && session.replyMode === 'on') return this.publishInTurn(kind, copyOf(publication));
+    const refusal = pubsub.publishRefusal(publication);
+    if (refusal !== undefined) return reply.error(refusal);
+    const receivers = pubsub.publish(kind, publication);
+    if (session.replyMode !== 'on' || !pubsub.needsParts(publication)) return reply.integer(receivers);
+    // The reply waits for the transfer, so that a publisher cannot outrun the bus.
+    const position = session.takePosition();
+    const line = latin1Bytes(`:${receivers}\r\n`);
+    pubsub.whenSent(kind, publication, () => session.onReply(position, line, 0, line.length));
+  }
+
+  /** Publishes once the client's earlier commands have been answered. */
+  private publishInTurn(kind: 'channels' | 'shardChannels', publication: Publication): void {
+    const { pubsub } = this;
+    this.session.answerInTurn({
+      length: publication.buffer.length,
+      execute: () => {
+        const refusal = pubsub.publishRefusal(publication);
+        return latin1Bytes(refusal === undefined ? `:${pubsub.publish(kind, publication)}\r\n` : `-${refusal}\r\n`);
+      },
     });
   }
 

@@ -9,10 +9,18 @@ export interface Publication {
   readonly messageLength: number;
 }
 
+const NO_PUBLICATION: Publication = {
+  buffer: new Uint8Array(0),
+  channelOffset: 0,
+  channelLength: 0,
+  messageOffset: 0,
+  messageLength: 0,
+};
+
 /** Encodes a message as its listeners get it: once for each version of the protocol that they speak. */
 export class MessageWriter {
   private readonly writers: Readonly<Record<RespVersion, ReplyWriter>> = { 2: new ReplyWriter(), 3: new ReplyWriter() };
-  private publication!: Publication;
+  private publication = NO_PUBLICATION;
   private word = '';
   private pattern: string | undefined;
 
@@ -23,6 +31,11 @@ export class MessageWriter {
     this.pattern = pattern;
     this.writers[2].reset();
     this.writers[3].reset();
+  }
+
+  /** Frees the memory of a large message. */
+  release(): void {
+    this.begin(NO_PUBLICATION, '');
   }
 
   /** The message's bytes, valid until the next `begin`. */

@@ -3,12 +3,14 @@
  * the bus in one batch per turn. Messages are not stored.
  */
 import type { SubscriptionKind } from '#libs/commands';
-import { BOUNDS, ByteWriter, DecodeError, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
 import type { Bus, BusMessage, Rng, Timers } from '#libs/foundation/ports';
 import { globMatch } from '#libs/protocol/resp';
 import {
   beginPublicationsFrame,
+  decodePartAck,
+  encodePartAck,
   finishPublicationsFrame,
   FRAME_TYPES,
   PublicationBatch,
@@ -23,6 +25,8 @@ import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
 import { ListenerIndex } from './listener-index.js';
 import { MessageWriter, type Publication } from './message-writer.js';
+import { PublicationAssemblies } from './publication-assemblies.js';
+import { FRAME_OVERHEAD_BYTES, PublicationSender } from './publication-sender.js';
 import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
 
 /** The approximate memory of a subscription, excluding its name. */
@@ -36,6 +40,9 @@ export interface PubSubParts {
   readonly turn: Turn;
   /** In standalone mode there are no other gateways to publish to. */
   readonly mode: GatewayOptions['mode'];
+  readonly maxValueBytes: number;
+  /** Returns whether all gateways can reassemble a message from parts. */
+  allowsParts(): boolean;
   /** While this returns true, no message is exchanged over the bus. See {@link ClusterMember.isAstray}. */
   isAstray(): boolean;
   /** Runs an action that decodes a message, which may be malformed. */
@@ -52,8 +59,10 @@ export class PubSub {
   delivered = 0;
   private readonly globs = new Map<string, Uint8Array>();
   private readonly interest: BusInterest;
-  /** The outgoing batches, by subject. */
-  private readonly batches = new Map<string, PublicationBatch>();
+  /** By subject. */
+  private readonly senders = new Map<string, PublicationSender>();
+  private readonly senderIds = new Set<number>();
+  private readonly assemblies: PublicationAssemblies;
   private readonly reader = new PublicationsReader();
   private readonly writer = new MessageWriter();
   private readonly maxFrameBytes: number;
@@ -63,6 +72,8 @@ export class PubSub {
   constructor(private readonly parts: PubSubParts) {
     const { data, timers, guard } = parts;
     this.maxFrameBytes = Math.min(data.maxPayloadBytes, BOUNDS.maxFrameBytes);
+    const maxAssembledBytes = parts.maxValueBytes + BOUNDS.maxChannelBytes + FRAME_OVERHEAD_BYTES;
+    this.assemblies = new PublicationAssemblies(timers, maxAssembledBytes);
     const greet = (subject: string): boolean => data.publish(subject, emptyFrame(this.self));
     this.interest = new BusInterest(data, timers, greet, (message) => guard(() => this.receive(message)));
   }
@@ -72,16 +83,29 @@ export class PubSub {
     return (this.incarnation ??= drawIncarnation(this.parts.rng));
   }
 
-  /** The number of messages that the bus rejected. Subscribers on other gateways missed them. */
+  /** The number of messages that were lost between this gateway and others. */
   get dropped(): number {
-    let dropped = 0;
-    for (const batch of this.batches.values()) dropped += batch.dropped;
+    let dropped = this.assemblies.discarded;
+    for (const sender of this.senders.values()) dropped += sender.dropped;
     return dropped;
   }
 
-  /** The maximum combined length of a channel name and its message. */
-  get maxPublicationBytes(): number {
-    return PublicationBatch.maxBytes(this.maxFrameBytes);
+  /** Returns whether a message goes to other gateways in parts. */
+  needsParts({ channelLength, messageLength }: Publication): boolean {
+    return channelLength + messageLength > PublicationBatch.maxBytes(this.maxFrameBytes) && this.isShared;
+  }
+
+  /** Returns the error for a message that cannot be published now. */
+  publishRefusal(publication: Publication): string | undefined {
+    if (!this.needsParts(publication)) return undefined;
+    if (!this.parts.allowsParts()) {
+      const maxBytes = PublicationBatch.maxBytes(this.maxFrameBytes);
+      return `ERR channel and message exceed ${maxBytes} bytes, the limit until all nodes are upgraded`;
+    }
+    let queuedBytes = 0;
+    for (const sender of this.senders.values()) queuedBytes += sender.queuedBytes;
+    const isFull = queuedBytes > 0 && queuedBytes + publication.messageLength > BOUNDS.maxLargePublicationBytes;
+    return isFull ? errorText('BUSY') : undefined;
   }
 
   refusal(session: GatewaySession, kind: SubscriptionKind, names: readonly string[]): string | undefined {
@@ -139,35 +163,61 @@ export class PubSub {
   /** Publishes a message. Returns the number of receivers on this gateway. */
   publish(kind: 'channels' | 'shardChannels', publication: Publication): number {
     const receivers = this.deliver(kind, publication);
-    if (this.parts.mode === 'standalone' || this.parts.isAstray()) return receivers;
-    const { buffer, channelOffset, channelLength, messageOffset, messageLength } = publication;
-    const { publications, shardPublications } = this.parts.subjects;
-    const isShard = kind === 'shardChannels';
-    const subject = isShard ? shardPublications(shardGroupOf(buffer, channelOffset, channelLength)) : publications;
-    const frame = this.batchFor(subject).add(channelLength, messageLength);
-    frame.bytes(buffer, channelOffset, channelLength);
-    frame.bytes(buffer, messageOffset, messageLength);
+    if (!this.isShared) return receivers;
+    this.senderOf(kind, publication).add(publication);
     this.parts.turn.open();
     return receivers;
   }
 
+  /** Calls back once a message that has just been published in parts has left this gateway. */
+  whenSent(kind: 'channels' | 'shardChannels', publication: Publication, done: () => void): void {
+    this.senderOf(kind, publication).whenSent(done);
+  }
+
   /** Sends the messages that were published during this turn. */
   flush(): void {
-    for (const batch of this.batches.values()) batch.flush();
+    for (const sender of this.senders.values()) sender.flush();
   }
 
-  private batchFor(subject: string): PublicationBatch {
-    const known = this.batches.get(subject);
+  private get isShared(): boolean {
+    return this.parts.mode !== 'standalone' && !this.parts.isAstray();
+  }
+
+  private senderOf(kind: 'channels' | 'shardChannels', publication: Publication): PublicationSender {
+    const { buffer, channelOffset, channelLength } = publication;
+    const { data: bus, subjects, rng, guard } = this.parts;
+    const isShard = kind === 'shardChannels';
+    const subject = isShard
+      ? subjects.shardPublications(shardGroupOf(buffer, channelOffset, channelLength))
+      : subjects.publications;
+    const known = this.senders.get(subject);
     if (known !== undefined) return known;
-    const { data } = this.parts;
-    const batch = new PublicationBatch(this.self, this.maxFrameBytes, (frame) => data.publish(subject, frame));
-    this.batches.set(subject, batch);
-    return batch;
+    const { self: incarnation, maxFrameBytes } = this;
+    const senderId = rng.nextU32();
+    const sender = new PublicationSender({ bus, subject, incarnation, senderId, maxFrameBytes, guard });
+    this.senders.set(subject, sender);
+    this.senderIds.add(senderId);
+    return sender;
   }
 
-  private receive({ subject, payload }: BusMessage): void {
+  private receive({ subject, payload, replyTo }: BusMessage): void {
+    const frame = readFrameType(payload) === FRAME_TYPES.PART ? this.receivePart(payload, replyTo) : payload;
+    if (frame !== undefined) this.receiveFrame(subject, frame);
+  }
+
+  /** A gateway also acknowledges its own parts, because it may be the only receiver. */
+  private receivePart(part: Uint8Array, replyTo: string | undefined): Uint8Array | undefined {
+    const ack = encodePartAck(part);
+    if (replyTo !== undefined) this.parts.data.publish(replyTo, ack);
+    const senderId = decodePartAck(ack).incarnation;
+    return this.senderIds.has(senderId) ? undefined : this.assemblies.accept(senderId, part);
+  }
+
+  private receiveFrame(subject: string, payload: Uint8Array): void {
     if (readFrameType(payload) !== FRAME_TYPES.PUBLICATIONS) return;
-    const { reader, parts } = this;
+    const { parts } = this;
+    // A reader retains its frame, so a large one gets its own.
+    const reader = payload.length > BOUNDS.maxFrameBytes ? new PublicationsReader() : this.reader;
     reader.open(payload);
     // Local subscribers have already received this gateway's own messages.
     if (reader.incarnation === this.self || parts.isAstray()) return;
@@ -179,6 +229,12 @@ export class PubSub {
   }
 
   private deliver(kind: 'channels' | 'shardChannels', publication: Publication): number {
+    const receivers = this.deliverToMatching(kind, publication);
+    if (publication.messageLength > this.maxFrameBytes) this.writer.release();
+    return receivers;
+  }
+
+  private deliverToMatching(kind: 'channels' | 'shardChannels', publication: Publication): number {
     const { writer, listeners, globs } = this;
     const { buffer, channelOffset, channelLength } = publication;
     let receivers = 0;

@@ -138,9 +138,7 @@ describe('channels', () => {
     expect(client.call(['subscribe', 'ok', long])).toBe('-ERR channel exceeds 66560 bytes\r\n');
     expect(client.call(['psubscribe', longPattern])).toBe('-ERR pattern exceeds 1024 bytes\r\n');
     expect(client.call(['publish', long, 'x'])).toBe('-ERR channel exceeds 66560 bytes\r\n');
-    expect(client.call(['publish', 'c', 'x'.repeat(1_000_000)])).toBe(
-      '-ERR channel and message exceed 983014 bytes\r\n',
-    );
+    expect(client.call(['publish', 'c', 'x'.repeat(1_000_000)])).toBe(':0\r\n');
     const patterns = Array.from({ length: BOUNDS.maxChannelPatterns + 1 }, (_, i) => `p${i}`);
     expect(client.call(['psubscribe', ...patterns])).toMatch(/^-ERR clients of a gateway may listen to 4096 different/);
     const names = Array.from({ length: BOUNDS.maxClientSubscriptions + 1 }, (_, i) => `c${i}`);

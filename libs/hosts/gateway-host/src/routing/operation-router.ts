@@ -4,8 +4,11 @@ import type { Bus, BusMessage, Clock, Rng } from '#libs/foundation/ports';
 import {
   appendOperation,
   appendRerouted,
+  decodeMissed,
+  FRAME_TYPES,
   noFields,
   type PartitionRoute,
+  readFrameType,
   RepliesReader,
   REPLY_STATUS,
   type Subjects,
@@ -19,6 +22,7 @@ import type { GatewayOptions } from '../context/options.js';
 import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
 import { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
+import { LostMessages } from './lost-messages.js';
 import type { RejectedPlan, RouterEvents } from './router-events.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 
@@ -33,6 +37,7 @@ export class OperationRouter {
   readonly operations: InFlightOperations;
   readonly large: LargeOperations;
   readonly reads: ReplicaReads;
+  readonly lost: LostMessages;
   /** Filled by the caller before each send. */
   readonly fields = noFields();
   routing: RoutingTable | undefined;
@@ -58,6 +63,7 @@ export class OperationRouter {
     this.links = new NodeLinks(bus, rng, subjects, options.nodeId);
     this.large = new LargeOperations(this);
     this.reads = new ReplicaReads(this, options.zone, clock, rng);
+    this.lost = new LostMessages(this, (commandId) => events.isRead(commandId));
   }
 
   /** Too much is unanswered: clients are not read until some of it is. */
@@ -123,6 +129,9 @@ export class OperationRouter {
     const { link, token } = this.links.ofSubject(message.subject);
     if (link === undefined) return;
     if (message.noResponders) return this.onNoResponders(link, Number(token));
+    if (readFrameType(message.payload) === FRAME_TYPES.MISSED) {
+      return this.lost.onMissed(link, decodeMissed(message.payload), this.clock.monotonicMs());
+    }
     const frame = link.receive(message.payload, this.clock.monotonicMs());
     if (frame !== undefined) this.onReplies(link, frame);
   }
@@ -176,6 +185,7 @@ export class OperationRouter {
     const { operations } = this;
     for (const link of this.links.all()) link.tick(nowMs);
     this.reads.sweep(nowMs);
+    this.lost.sweep(nowMs);
     let isFlushed = false;
     for (;;) {
       const slot = operations.oldest();
@@ -273,7 +283,7 @@ export class OperationRouter {
   }
 
   /** The operation was definitely not executed: it waits, in its place, to be sent again. */
-  private reject(slot: number, nowMs: number): void {
+  reject(slot: number, nowMs: number): void {
     if (this.reads.takeBack(slot)) return;
     const record = this.records.copyOf(slot);
     this.records.forEachPartition(slot, (each) => this.routes.hold(each, nowMs + this.options.retryMs));

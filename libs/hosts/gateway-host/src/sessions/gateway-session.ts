@@ -147,6 +147,10 @@ export class GatewaySession implements ClientSession, ReplySink {
     return this.unanswered - this.early.size + (this.unwanted?.awaited ?? 0);
   }
 
+  get awaitsOneReply(): boolean {
+    return this.unanswered === 1 && this.unwanted === undefined;
+  }
+
   /** The position of the first unanswered command. */
   get head(): number {
     return this.headPosition;

@@ -3,6 +3,8 @@
  * sink gave along with the operation. The range is valid during the call only.
  */
 export interface ReplySink {
+  /** True if the sink is a client connection with only one command in flight. */
+  readonly awaitsOneReply?: boolean;
   onReply(position: number, buffer: Uint8Array, offset: number, length: number): void;
 }
 

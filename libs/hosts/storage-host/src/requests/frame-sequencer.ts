@@ -1,6 +1,7 @@
 import type { Clock } from '#libs/foundation/ports';
 import { OperationsReader } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
+import type { MissedNotices } from '../gateways/missed-notices.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { MalformedFrames } from './malformed-frames.js';
 import type { OperationRunner } from './operation-runner.js';
@@ -14,6 +15,7 @@ export interface FrameSequencerParts {
   readonly runner: OperationRunner;
   readonly statistics: StorageStatistics;
   readonly malformed: MalformedFrames;
+  readonly missed: MissedNotices;
   requestTable(): void;
 }
 
@@ -31,10 +33,12 @@ export class FrameSequencer {
     const { reader } = this;
     const { table, runner, statistics } = this.parts;
     reader.open(frame);
+    const { incarnation, lastSequence } = link;
     if (!link.accept(reader.incarnation, reader.sequence)) {
       statistics.duplicateFrames++;
       return;
     }
+    if (incarnation === link.incarnation) this.parts.missed.onAccepted(link, lastSequence);
     if (link.parked.length > 0 || reader.tableVersion > table.version) {
       if (this.park(link, frame)) return;
       // The link cannot park more. Its earlier frames must run before this one.

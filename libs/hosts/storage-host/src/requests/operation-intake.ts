@@ -7,6 +7,7 @@ import type { StorageOptions } from '../context/options.js';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import { GatewayLinks } from '../gateways/gateway-links.js';
+import { MissedNotices } from '../gateways/missed-notices.js';
 import { StorageKeyspace } from '../keyspace/keyspace.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
@@ -55,6 +56,7 @@ export interface OperationIntakeParts {
  */
 export class OperationIntake {
   readonly links: GatewayLinks;
+  readonly missed = new MissedNotices();
   private readonly table = new TableView();
   private readonly malformed: MalformedFrames;
   private readonly executor: OperationExecutor;
@@ -107,6 +109,7 @@ export class OperationIntake {
       runner: this.runner,
       statistics,
       malformed: this.malformed,
+      missed: this.missed,
       requestTable: () => parts.requestTable(),
     });
     memory.awaited.onCapacity = (name) => this.wake(name);
