@@ -120,6 +120,7 @@ export const CLUSTER_MUTANTS: readonly ClusterMutant[] = [
     name: 'rollback-undetected',
     description: 'votes with an old copy of its data folder',
     copies: 3,
+    seed: 6,
     make: () => ({ storageNode: hidesRollback }),
   },
   {
