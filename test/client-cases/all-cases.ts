@@ -1,4 +1,5 @@
 // The one list of what every client must be able to do, in both ways of running HyperCache.
+import { aclCases } from './acl-cases.js';
 import { channelCases } from './channel-cases.js';
 import { commandCases } from './command-cases.js';
 import { connectionCases } from './connection-cases.js';
@@ -30,4 +31,5 @@ export function allCases(target: AskTarget): void {
   serverCases(target);
   sizeCases(target);
   passwordCases(target);
+  aclCases(target);
 }

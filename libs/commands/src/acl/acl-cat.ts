@@ -1,4 +1,5 @@
-import { ACL_CATEGORIES, aclCategories } from '../table/acl-categories.js';
+import { aclCategories } from '../table/acl-categories.js';
+import { ACL_CATEGORIES } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';

@@ -1,8 +1,11 @@
+import { ALL_RIGHTS, channelRules, keyRules, type Selector, storeRules } from '#libs/control/cluster';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentText } from '../arguments/request.js';
 
-/** ACL GETUSER name: a map in Redis's form; permissions are the same for everybody. */
+/** ACL GETUSER name: a map in Redis's form. */
 export const aclGetuser = defineGatewayCommand({
   id: 173,
   name: 'acl|getuser',
@@ -10,35 +13,60 @@ export const aclGetuser = defineGatewayCommand({
   flags: ['admin', 'noscript', 'loading', 'stale'],
   group: 'server',
   since: '6.0.0',
-  summary: 'Returns whether a user may log in, and the hashes of the passwords.',
-  complexity: 'O(1)',
+  summary: 'Returns the flags, password hashes and rules of a user.',
+  complexity: 'O(N) where N is the number of rules.',
   arguments: [{ name: 'username', type: 'string' }],
   run,
 });
 
-const PERMISSIONS = [
-  ['commands', '+@all'],
-  ['keys', '~*'],
-  ['channels', '&*'],
-] as const;
+type Field = readonly [name: string, rules: readonly string[]];
 
 function run(context: GatewayContext): void {
   const { reply, request } = context;
   const wanted = argumentText(request, 2);
   const user = context.users().find(({ name }) => name === wanted);
   if (user === undefined) return reply.nullArray();
-  const flags = [user.isEnabled ? 'on' : 'off', ...(user.isOpen ? ['nopass'] : [])];
-  reply.mapHeader(3 + PERMISSIONS.length);
+  const { root, selectors, payloadFlag } = user.rules ?? ALL_RIGHTS;
+  const flags = [
+    user.isEnabled ? 'on' : 'off',
+    ...(user.isOpen ? ['nopass'] : []),
+    ...(payloadFlag ? [payloadFlag] : []),
+  ];
+  const stores = storeFields(root);
+  reply.mapHeader(6 + stores.length);
   reply.bulkText('flags');
   reply.setHeader(flags.length);
   for (const flag of flags) reply.bulkText(flag);
   reply.bulkText('passwords');
   reply.arrayHeader(user.passwordHashes.length);
   for (const hash of user.passwordHashes) reply.bulkText(hash);
-  for (const [name, value] of PERMISSIONS) {
-    reply.bulkText(name);
-    reply.bulkText(value);
-  }
+  writeFields(reply, redisFields(root));
   reply.bulkText('selectors');
-  reply.arrayHeader(0);
+  reply.arrayHeader(selectors.length);
+  for (const selector of selectors) {
+    const fields = [...redisFields(selector), ...storeFields(selector)];
+    reply.mapHeader(fields.length);
+    writeFields(reply, fields);
+  }
+  writeFields(reply, stores);
+}
+
+function redisFields(selector: Selector): readonly Field[] {
+  return [
+    ['commands', selector.commands],
+    ['keys', keyRules(selector)],
+    ['channels', channelRules(selector)],
+  ];
+}
+
+/** The field comes last and only if there is a store rule, because some clients read the reply by position. */
+function storeFields(selector: Selector): readonly Field[] {
+  return selector.stores === 'all' ? [] : [['stores', storeRules(selector)]];
+}
+
+function writeFields(reply: ReplyWriter, fields: readonly Field[]): void {
+  for (const [name, rules] of fields) {
+    reply.bulkText(name);
+    reply.bulk(latin1Bytes(rules.join(' ')));
+  }
 }

@@ -1,4 +1,5 @@
-import type { ClusterUser } from '#libs/control/cluster';
+import { ALL_RIGHTS, type ClusterUser, ruleList } from '#libs/control/cluster';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /** ACL LIST: a line for each user, which ACL SETUSER takes again behind the word `user`. */
@@ -15,11 +16,12 @@ export const aclList = defineGatewayCommand({
     const { reply } = context;
     const all = context.users();
     reply.arrayHeader(all.length);
-    for (const user of all) reply.bulkText(lineOf(user));
+    for (const user of all) reply.bulk(latin1Bytes(lineOf(user)));
   },
 });
 
-function lineOf({ name, isEnabled, isOpen, passwordHashes }: ClusterUser): string {
-  const passwords = isOpen ? ['nopass'] : passwordHashes.map((hash) => `#${hash}`);
-  return ['user', name, isEnabled ? 'on' : 'off', ...passwords, '~* &* +@all'].join(' ');
+function lineOf({ name, isEnabled, isOpen, passwordHashes, rules = ALL_RIGHTS }: ClusterUser): string {
+  const { payloadFlag, ...rights } = rules;
+  const flags = [isEnabled ? 'on' : 'off', ...(isOpen ? ['nopass'] : []), ...(payloadFlag ? [payloadFlag] : [])];
+  return ['user', name, ...flags, ...passwordHashes.map((hash) => `#${hash}`), ...ruleList(rights)].join(' ');
 }

@@ -1,12 +1,13 @@
-import { editedUser, newUser, type UserEdit, userFault } from '#libs/control/cluster';
+import { latin1Text } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
-import { argumentText, MAX_TEXT_BYTES, quotedText } from '../arguments/request.js';
+import { argumentText, MAX_TEXT_BYTES } from '../arguments/request.js';
 import { replyToChange } from '../store/change-reply.js';
-import { editOfRule } from './user-rules.js';
+import { MAX_RULES } from './read-rules.js';
+import { userChange } from './user-change.js';
 
-/** ACL SETUSER name [rule…]: makes a user or changes one, at every gateway. Answered once the cluster has it and this gateway knows. */
+/** ACL SETUSER name [rule…]: creates or changes a user for all gateways. Replies once this gateway has applied the change. */
 export const aclSetuser = defineGatewayCommand({
   id: 171,
   name: 'acl|setuser',
@@ -14,7 +15,7 @@ export const aclSetuser = defineGatewayCommand({
   flags: ['admin', 'noscript', 'loading', 'stale'],
   group: 'server',
   since: '6.0.0',
-  summary: 'Makes a user or changes one, for every gateway.',
+  summary: 'Creates or changes a user and its rules, for every gateway.',
   complexity: 'O(N) where N is the number of rules.',
   arguments: [
     { name: 'username', type: 'string' },
@@ -29,30 +30,14 @@ function run(context: GatewayContext): void {
   const { request } = context;
   const name = argumentText(request, 2);
   if (/[\s\0]/.test(name)) return void failWith(context, BAD_NAME);
-  const known = context.users().find((each) => each.name === name);
-  const edits: UserEdit[] = [];
-  // This gateway's copy only serves to tell faults: it may be out of date.
-  let user = known ?? newUser(name);
+  if (request.count - 3 > MAX_RULES)
+    return void failWith(context, `ERR at most ${MAX_RULES} rules can be given at once`);
+  const words: string[] = [];
   for (let i = 3; i < request.count; i++) {
-    const outcome =
-      request.lengths[i] > MAX_TEXT_BYTES ? { fault: 'it is too long' } : editOfRule(user, argumentText(request, i));
-    if (outcome === undefined) continue;
-    if (typeof outcome !== 'string') {
-      const text = `ERR Error in ACL SETUSER modifier '${quotedRule(context, i)}': ${outcome.fault}`;
-      return void failWith(context, text);
-    }
-    edits.push(outcome);
-    user = editedUser(user, outcome);
+    // One byte more than the limit is enough to refuse a rule as too long.
+    words.push(latin1Text(request.buffer, request.offsets[i], Math.min(request.lengths[i], MAX_TEXT_BYTES + 1)));
   }
-  // A request with such a user would not even be read, and not answered.
-  const fault = userFault(user);
-  if (fault !== undefined) return void failWith(context, `ERR ${fault}`);
-  const initial = known?.isConfigured === true ? known : newUser(name);
-  context.changeCluster([{ type: 'ChangeUser', initial, edits }], replyToChange);
-}
-
-/** Passwords are shown to nobody. */
-function quotedRule({ request }: GatewayContext, index: number): string {
-  const text = quotedText(request, index, 64);
-  return /^[<>]/.test(text) ? `${text[0]}***` : text;
+  const change = userChange(context, name, words);
+  if ('fault' in change) return void failWith(context, `ERR ${change.fault}`);
+  context.changeCluster([change], replyToChange);
 }

@@ -40,6 +40,18 @@ export function argumentIs(request: Request, index: number, lowerCaseWord: strin
   return equalsIgnoreCase(request.buffer, request.offsets[index], request.lengths[index], lowerCaseWord);
 }
 
+/** Builds a request from its arguments, for callers that have no parsed one. */
+export function requestOfWords(words: readonly Uint8Array[]): Request {
+  const lengths = Int32Array.from(words, (word) => word.length);
+  const offsets = new Int32Array(words.length);
+  const buffer = new Uint8Array(lengths.reduce((sum, length) => sum + length, 0));
+  words.forEach((word, i) => {
+    if (i > 0) offsets[i] = offsets[i - 1] + lengths[i - 1];
+    buffer.set(word, offsets[i]);
+  });
+  return { buffer, count: words.length, offsets, lengths };
+}
+
 /** Returns the request that starts at argument `first`. It shares the buffer. */
 export function tailRequest(request: Request, first: number): Request {
   return {

@@ -19,6 +19,7 @@ export const clusterEvents = defineGatewayCommand({
   flags: ['stale'],
   group: 'cluster',
   since: 'hypercache',
+  categories: ['admin', 'dangerous'],
   summary: 'Returns the last events of the cluster, or those from an index on.',
   complexity: 'O(N) where N is the number of events.',
   arguments: [

@@ -3,6 +3,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { knownStore } from '../store/known-store.js';
 import { replyRepairs } from './repair-reply.js';
+import { namedOrAllStores } from '../table/request-uses.js';
 
 /**
  * CLUSTER REPAIR [store]: every storage node compares its copies of what it leads with those of the other owners, from now on, and heals
@@ -15,6 +16,7 @@ export const clusterRepair = defineGatewayCommand({
   flags: ['admin', 'noscript', 'stale'],
   group: 'cluster',
   since: 'hypercache',
+  uses: namedOrAllStores(2),
   summary: 'Has copies of entries compared between their owners now, and what differs healed.',
   complexity: 'O(N) where N is the number of storage nodes; they compare all entries in the background.',
   arguments: [{ name: 'store', type: 'string', optional: true }],

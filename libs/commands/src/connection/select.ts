@@ -4,6 +4,7 @@ import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
+import { argumentText, type Request } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
 import { failUnknownStore } from '../store/known-store.js';
 
@@ -15,6 +16,7 @@ export const select = defineGatewayCommand({
   flags: ['loading', 'stale', 'fast'],
   group: 'connection',
   since: '1.0.0',
+  uses: (request) => [{ kind: 'store', name: storeOf(request) }],
   summary: 'Changes the database, or the store, of the connection.',
   complexity: 'O(1)',
   arguments: [{ name: 'index', type: 'integer' }],
@@ -22,6 +24,10 @@ export const select = defineGatewayCommand({
 });
 
 const MAX_STORE_NAME_BYTES = 256;
+
+function storeOf(request: Request): string {
+  return integerArgument(request, 1) === undefined ? argumentText(request, 1) : DEFAULT_STORE_NAME;
+}
 
 function run(context: GatewayContext): void {
   const { reply, request, session } = context;

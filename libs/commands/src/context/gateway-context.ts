@@ -12,6 +12,7 @@ import type {
 import type { RepairAsked, RepairReport } from '#libs/durability/replication';
 import type { ReplyWriter, RespValue, RespVersion } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
+import type { AclLog } from '../acl/acl-log-entries.js';
 import type { CommandRow } from '../table/command-row.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
 import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
@@ -240,6 +241,10 @@ export interface NearFilterFigures {
 export interface KnownUser extends ClusterUser {
   /** True if the gateway's configuration defines the user, even if it was changed at run time. */
   readonly isConfigured: boolean;
+  /** True if the user is stored without rules, so that `rules` are those of this gateway's configuration. */
+  readonly hasConfiguredRules?: boolean;
+  /** True if the configuration lets the user in without a password. */
+  readonly isConfiguredOpen?: boolean;
 }
 
 /** The input of a gateway command. A command must not retain any part of it. */
@@ -261,7 +266,7 @@ export interface GatewayContext {
   clients(): Iterable<ClientSession>;
   /** Closes a client. The current client is closed after its reply, any other at once. */
   closeClient(id: number): void;
-  /** The stores in this gateway's latest cluster table. */
+  /** The stores in this gateway's latest cluster table that the connection's user may use. */
   stores(): readonly TableStore[];
   /** Returns zeros if this gateway has no near filter for the store. */
   nearFilter(storeId: number): NearFilterFigures;
@@ -305,6 +310,9 @@ export interface GatewayContext {
   selectStore(name: string): boolean;
   /** The users of this gateway, ordered by name. */
   users(): readonly KnownUser[];
+  readonly aclLog: AclLog;
+  /** Returns random bytes that are fit for a password. */
+  secretBytes(count: number): Uint8Array;
   /** Checks a user's password. AUTH without a user name checks the user `default`. */
   verifyPassword(user: string, password: string): boolean;
   /** False if no password is configured. Every connection is then authenticated as `default`. */

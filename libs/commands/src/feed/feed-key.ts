@@ -1,15 +1,15 @@
 import type { TableStore } from '#libs/control/cluster';
-import { utf8Text } from '#libs/foundation/kernel';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
-import { argumentBytes } from '../arguments/request.js';
+import { argumentText, type Request } from '../arguments/request.js';
+import { READS_ALL_KEYS, type Use } from '../table/request-uses.js';
 import { knowsStores } from '../store/known-store.js';
 
 const PREFIX = '__changes__:';
 
 /** The store whose changes the key at `index` names; undefined where there is none, which is answered then. */
 export function feedStore(context: GatewayContext, index: number): TableStore | undefined {
-  const key = utf8Text(argumentBytes(context.request, index));
+  const key = argumentText(context.request, index);
   if (!key.startsWith(PREFIX)) {
     failWith(context, `ERR streams are change feeds alone: use the key ${PREFIX}<store>`);
     return undefined;
@@ -21,6 +21,16 @@ export function feedStore(context: GatewayContext, index: number): TableStore | 
   else if (store.changes !== 'off') return store;
   else failWith(context, `ERR the store has no change feed: STORE ALTER ${name} CHANGES keys`);
   return undefined;
+}
+
+/** A feed shows every key of its store, so a request needs all keys and each store whose feed it names. */
+export function feedUses(request: Request): readonly Use[] {
+  const uses = [READS_ALL_KEYS];
+  for (let index = 1; index < request.count; index++) {
+    const text = argumentText(request, index);
+    if (text.startsWith(PREFIX)) uses.push({ kind: 'store', name: text.slice(PREFIX.length) });
+  }
+  return uses;
 }
 
 export function feedKey(store: TableStore): string {

@@ -4,7 +4,7 @@ import { ONE_KEY } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentBytes, argumentText } from '../arguments/request.js';
-import { feedStore } from './feed-key.js';
+import { feedStore, feedUses } from './feed-key.js';
 import { replyGroupFailure } from './reply-group.js';
 import { INVALID_ID, refuse } from './stream-options.js';
 
@@ -18,6 +18,7 @@ export const xack = defineGatewayCommand({
   keyAccess: [['RW', 'update']],
   group: 'stream',
   since: '5.0.0',
+  uses: feedUses,
   summary: 'Returns how many of the changes were waiting to be acknowledged in the group, and acknowledges them.',
   complexity: 'O(N) where N is the number of changes of the group that are not acknowledged.',
   arguments: [

@@ -4,7 +4,7 @@ import { keyRange } from '../table/command-row.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
-import { feedStore } from './feed-key.js';
+import { feedStore, feedUses } from './feed-key.js';
 import { replyGroupFailure } from './reply-group.js';
 import { INVALID_ID, refuse } from './stream-options.js';
 
@@ -28,6 +28,7 @@ export const xgroupCreate = defineGatewayCommand({
   keyAccess: [['RW', 'insert']],
   group: 'stream',
   since: '5.0.0',
+  uses: feedUses,
   summary: 'Creates a group of consumers that share the changes of a store.',
   complexity: 'O(1)',
   arguments: [
@@ -49,6 +50,7 @@ export const xgroupDestroy = defineGatewayCommand({
   keyAccess: [['RW', 'delete']],
   group: 'stream',
   since: '5.0.0',
+  uses: feedUses,
   summary: 'Removes a group of consumers, with what it has not acknowledged.',
   complexity: 'O(1)',
   arguments: [

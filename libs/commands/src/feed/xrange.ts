@@ -4,7 +4,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
-import { feedStore } from './feed-key.js';
+import { feedStore, feedUses } from './feed-key.js';
 import { replyChanges, replyNoChanges } from './reply-changes.js';
 import { idBeforeStart, idOfEnd, INVALID_ID, MAX_COUNT, refuse } from './stream-options.js';
 
@@ -18,6 +18,7 @@ export const xrange = defineGatewayCommand({
   keyAccess: [['RO', 'access']],
   group: 'stream',
   since: '5.0.0',
+  uses: feedUses,
   summary: 'Returns the changes of a store between two ids.',
   complexity: 'O(N) where N is the number of changes returned, and of those skipped in the log for older ones.',
   arguments: [

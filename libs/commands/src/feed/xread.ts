@@ -3,7 +3,7 @@ import { streamKeys } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { FeedOutcome, FeedRange } from './feed-request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { feedKey } from './feed-key.js';
+import { feedKey, feedUses } from './feed-key.js';
 import { replyChanges, replyNoChanges } from './reply-changes.js';
 import { readOptions, streamRanges } from './stream-options.js';
 
@@ -17,6 +17,7 @@ export const xread = defineGatewayCommand({
   keyAccess: [['RO', 'access']],
   group: 'stream',
   since: '5.0.0',
+  uses: feedUses,
   summary: 'Returns the changes of stores behind the given ids, and waits for them with BLOCK.',
   complexity: 'O(N) where N is the number of changes returned, and of those skipped in the log for older ones.',
   arguments: [

@@ -3,6 +3,7 @@ import { streamKeys } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentBytes, argumentIs } from '../arguments/request.js';
+import { feedUses } from './feed-key.js';
 import { replyGroupFailure } from './reply-group.js';
 import { readOptions, refuse, streamRanges } from './stream-options.js';
 import { replyStreams } from './xread.js';
@@ -17,6 +18,7 @@ export const xreadgroup = defineGatewayCommand({
   keyAccess: [['RO', 'access']],
   group: 'stream',
   since: '5.0.0',
+  uses: feedUses,
   summary: 'Returns changes of a store that no other consumer of the group has got, or those not acknowledged yet.',
   complexity: 'O(N+M) where N is the number of changes returned, and M that of the changes not acknowledged.',
   arguments: [

@@ -15,6 +15,7 @@ export const keys = defineStorageCommand({
   flags: ['readonly'],
   group: 'generic',
   since: '1.0.0',
+  listsKeys: 'array',
   summary: 'Returns all keys that match a pattern.',
   complexity: 'O(N) where N is the number of keys in the database.',
   arguments: [{ name: 'pattern', type: 'pattern' }],

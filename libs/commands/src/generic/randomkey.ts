@@ -2,6 +2,7 @@ import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { READS_ALL_KEYS } from '../table/request-uses.js';
 
 /** RANDOMKEY: any key of the database, nil where it is empty. */
 export const randomkey = defineStorageCommand({
@@ -13,6 +14,7 @@ export const randomkey = defineStorageCommand({
   flags: ['readonly'],
   group: 'generic',
   since: '1.0.0',
+  uses: () => [READS_ALL_KEYS],
   summary: 'Returns a random key of the database.',
   complexity: 'O(1)',
   tips: ['nondeterministic_output'],

@@ -19,6 +19,7 @@ export const scan = defineStorageCommand({
   flags: ['readonly'],
   group: 'generic',
   since: '2.8.0',
+  listsKeys: 'page',
   summary: 'Iterates over the keys of the database, some at a time.',
   complexity: 'O(1) for every call, O(N) for a whole iteration over N keys.',
   arguments: [

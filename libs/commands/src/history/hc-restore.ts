@@ -25,6 +25,8 @@ export const hcRestore = defineStorageCommand({
   notifications: { stored: 'hc.restore' },
   group: 'hypercache',
   since: 'hypercache',
+  uses: () => [{ kind: 'keys', pattern: '*', mode: 'RW' }],
+  categories: ['keyspace', 'dangerous'],
   summary: 'Gives some entries of a partition the state that they had at a time; RESTORE-TO sends it.',
   complexity: 'O(N) where N is the number of versions looked at.',
   arguments: [

@@ -5,9 +5,10 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { patternArgument, patternError } from '../generic/pattern-argument.js';
 import { fail, failWith } from '../context/replies.js';
-import { argumentIs, argumentText } from '../arguments/request.js';
+import { argumentIs, argumentText, type Request } from '../arguments/request.js';
 import { FUTURE, MAX_AHEAD_MS, NO_TIME } from './no-history.js';
 import type { RestoreOutcome } from './restore-request.js';
+import { type Use } from '../table/request-uses.js';
 
 /**
  * RESTORE-TO time MATCH pattern [DRYRUN]: gives every matching key of the connection's database the state that it had. Answers a
@@ -20,6 +21,8 @@ export const restoreTo = defineGatewayCommand({
   flags: ['write'],
   group: 'hypercache',
   since: 'hypercache',
+  uses,
+  categories: ['keyspace', 'dangerous'],
   summary: 'Gives all matching keys the state that they had at a time, where their store keeps a history.',
   complexity: 'O(N) where N is the number of versions in the history.',
   arguments: [
@@ -29,6 +32,11 @@ export const restoreTo = defineGatewayCommand({
   ],
   run,
 });
+
+function uses(request: Request, selectedStore: string): readonly Use[] {
+  const store: Use = { kind: 'store', name: selectedStore };
+  return request.count > 3 ? [store, { kind: 'keys', pattern: argumentText(request, 3), mode: 'RW' }] : [store];
+}
 
 function run(context: GatewayContext): void {
   const { request, session } = context;

@@ -3,6 +3,7 @@ import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { quotedText } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { READS_ALL_KEYS } from '../table/request-uses.js';
 
 const MAX_VERSION_CHARS = 64;
 
@@ -20,6 +21,8 @@ export const hcFiltercopy = defineStorageCommand({
   flags: ['readonly'],
   group: 'store',
   since: 'hypercache',
+  uses: () => [READS_ALL_KEYS],
+  categories: ['dangerous'],
   summary: 'Returns a copy of the filter of a partition: what gateways ask for themselves.',
   complexity: 'O(N) where N is the size of the table.',
   arguments: [{ name: 'version', type: 'string' }],

@@ -3,6 +3,7 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { argumentText } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { STORE_VALUE_NAMES } from '../store/store-report.js';
+import { namedOrAllStores } from '../table/request-uses.js';
 
 /**
  * HC.STOREREPORT [store]: for each storage node its name and, for each store or the one named, name, values and latency
@@ -18,6 +19,7 @@ export const hcStorereport = defineStorageCommand({
   flags: ['readonly'],
   group: 'store',
   since: 'hypercache',
+  uses: namedOrAllStores(1),
   summary: 'Returns what each storage node counts of each store.',
   complexity: 'O(N) where N is the number of stores.',
   arguments: [{ name: 'store', type: 'string', optional: true }],

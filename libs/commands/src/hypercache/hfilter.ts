@@ -4,6 +4,7 @@ import { oneOf, word } from '../table/argument-docs.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
 import { replyToChange } from '../store/change-reply.js';
+import { namedStore } from '../table/request-uses.js';
 
 /** HFILTER store enable|disable: switches a store's filter on every storage node. */
 export const hfilter = defineGatewayCommand({
@@ -13,6 +14,7 @@ export const hfilter = defineGatewayCommand({
   flags: ['admin', 'noscript'],
   group: 'store',
   since: 'hypercache',
+  uses: namedStore(1),
   summary: 'Switches the filter of a store on or off.',
   complexity: 'O(1); a filter that is switched on is built in steps.',
   arguments: [{ name: 'store', type: 'string' }, oneOf('enabled', [word('ENABLE'), word('DISABLE')])],

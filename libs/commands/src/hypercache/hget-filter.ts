@@ -5,6 +5,7 @@ import { filterFields, replyFields, type Field } from '../store/definition-reply
 import { knownStore } from '../store/known-store.js';
 import { filterStatistics, nearFilterStatistics } from '../store/statistics-reply.js';
 import { StoreSummary, summariesOf } from '../store/store-summary.js';
+import { namedStore } from '../table/request-uses.js';
 
 /** HGET_FILTER store: how a store's filter is set, and what it does; the latter only where storage nodes are in reach. */
 export const hgetFilter = defineGatewayCommand({
@@ -14,6 +15,7 @@ export const hgetFilter = defineGatewayCommand({
   flags: [],
   group: 'store',
   since: 'hypercache',
+  uses: namedStore(1),
   summary: 'Returns the settings of the filter of a store, and its statistics over all storage nodes.',
   complexity: 'O(N) where N is the number of storage nodes.',
   arguments: [{ name: 'store', type: 'string' }],

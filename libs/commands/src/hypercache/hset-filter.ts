@@ -7,6 +7,7 @@ import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText, quotedText, type Request } from '../arguments/request.js';
 import { replyToChange } from '../store/change-reply.js';
 import { nearStalenessArgument, rateArgument } from '../store/store-options.js';
+import { namedStore } from '../table/request-uses.js';
 
 /** HSET_FILTER store setting value: changes one setting of a store's filter. */
 export const hsetFilter = defineGatewayCommand({
@@ -16,6 +17,7 @@ export const hsetFilter = defineGatewayCommand({
   flags: ['admin', 'noscript'],
   group: 'store',
   since: 'hypercache',
+  uses: namedStore(1),
   summary: 'Changes a setting of the filter of a store.',
   complexity: 'O(1); the filter is built again in steps.',
   arguments: [

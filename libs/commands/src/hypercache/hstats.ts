@@ -5,6 +5,7 @@ import { filterFields, replyFields } from '../store/definition-reply.js';
 import { knownStore } from '../store/known-store.js';
 import { nearFilterStatistics, statisticsFields } from '../store/statistics-reply.js';
 import { StoreSummary, summariesOf } from '../store/store-summary.js';
+import { namedStore } from '../table/request-uses.js';
 
 /** HSTATS store: a store's statistics, added up over all storage nodes. */
 export const hstats = defineGatewayCommand({
@@ -14,6 +15,7 @@ export const hstats = defineGatewayCommand({
   flags: [],
   group: 'store',
   since: 'hypercache',
+  uses: namedStore(1),
   summary: 'Returns the statistics of a store over all storage nodes.',
   complexity: 'O(N) where N is the number of storage nodes.',
   arguments: [{ name: 'store', type: 'string' }],

@@ -1,5 +1,6 @@
 import { defineGatewayCommand } from '../table/define-command.js';
 import { subscribeAll } from './acknowledge.js';
+import { CHANNEL_PATTERNS } from '../table/request-uses.js';
 
 /** PSUBSCRIBE pattern … */
 export const psubscribe = defineGatewayCommand({
@@ -10,6 +11,7 @@ export const psubscribe = defineGatewayCommand({
   allowedWhileSubscribed: true,
   group: 'pubsub',
   since: '2.0.0',
+  uses: CHANNEL_PATTERNS,
   summary: 'Listens to all channels that match glob patterns.',
   complexity: 'O(N) where N is the number of patterns.',
   arguments: [

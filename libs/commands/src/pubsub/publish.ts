@@ -1,4 +1,5 @@
 import { defineGatewayCommand } from '../table/define-command.js';
+import { ONE_CHANNEL } from '../table/request-uses.js';
 
 /** PUBLISH channel message: how many clients of this gateway got it; those of other gateways get it too. */
 export const publish = defineGatewayCommand({
@@ -8,6 +9,7 @@ export const publish = defineGatewayCommand({
   flags: ['pubsub', 'loading', 'stale', 'fast'],
   group: 'pubsub',
   since: '2.0.0',
+  uses: ONE_CHANNEL,
   summary: 'Sends a message to all who listen to a channel; returns how many of them this gateway serves.',
   complexity: 'O(N+M) where N is the number of listeners and M the number of patterns.',
   arguments: [

@@ -1,5 +1,6 @@
 import { ONE_KEY } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
+import { ONE_CHANNEL } from '../table/request-uses.js';
 
 /** SPUBLISH shardchannel message: as PUBLISH, for those who listen by SSUBSCRIBE. */
 export const spublish = defineGatewayCommand({
@@ -11,6 +12,7 @@ export const spublish = defineGatewayCommand({
   keyAccess: [['not_key']],
   group: 'pubsub',
   since: '7.0.0',
+  uses: ONE_CHANNEL,
   summary: 'Sends a message to all who listen to a shard channel; returns how many of them this gateway serves.',
   complexity: 'O(N+M) where N is the number of listeners and M the number of patterns.',
   arguments: [

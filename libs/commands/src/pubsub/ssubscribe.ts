@@ -1,6 +1,7 @@
 import { ALL_KEYS } from '../table/command-row.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import { subscribeAll } from './acknowledge.js';
+import { ALL_CHANNELS } from '../table/request-uses.js';
 
 /** SSUBSCRIBE shardchannel … */
 export const ssubscribe = defineGatewayCommand({
@@ -13,6 +14,7 @@ export const ssubscribe = defineGatewayCommand({
   allowedWhileSubscribed: true,
   group: 'pubsub',
   since: '7.0.0',
+  uses: ALL_CHANNELS,
   summary: 'Listens to shard channels.',
   complexity: 'O(N) where N is the number of shard channels.',
   arguments: [{ name: 'shardchannel', type: 'string', multiple: true }],

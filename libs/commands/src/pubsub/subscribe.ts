@@ -1,5 +1,6 @@
 import { defineGatewayCommand } from '../table/define-command.js';
 import { subscribeAll } from './acknowledge.js';
+import { ALL_CHANNELS } from '../table/request-uses.js';
 
 /** SUBSCRIBE channel … */
 export const subscribe = defineGatewayCommand({
@@ -10,6 +11,7 @@ export const subscribe = defineGatewayCommand({
   allowedWhileSubscribed: true,
   group: 'pubsub',
   since: '2.0.0',
+  uses: ALL_CHANNELS,
   summary: 'Listens to channels: what is published there comes as messages.',
   complexity: 'O(N) where N is the number of channels.',
   arguments: [{ name: 'channel', type: 'string', multiple: true }],

@@ -1,5 +1,6 @@
 import { latin1Bytes, utf8Bytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
+import { REQUIREPASS, requirepassValue } from '../acl/requirepass.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentText } from '../arguments/request.js';
@@ -26,7 +27,7 @@ function run(context: GatewayContext): void {
   for (let i = 2; i < Math.min(request.count, MAX_PATTERNS + 2); i++) {
     patterns.push(latin1Bytes(argumentText(request, i).toLowerCase()));
   }
-  const matching = [...settings.all()].filter(([name]) => {
+  const matching = [...settings.all(), [REQUIREPASS, requirepassValue(context)]].filter(([name]) => {
     const bytes = utf8Bytes(name);
     return patterns.some((pattern) => globMatch(pattern, bytes, 0, bytes.length));
   });

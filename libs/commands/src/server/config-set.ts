@@ -1,8 +1,10 @@
-import { utf8Text } from '#libs/foundation/kernel';
+import type { ClusterChange } from '#libs/control/cluster';
+import { latin1Text, utf8Text } from '#libs/foundation/kernel';
+import { REQUIREPASS, requirepassChange } from '../acl/requirepass.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { fail, failWith } from '../context/replies.js';
-import { argumentBytes, argumentText, quotedText } from '../arguments/request.js';
+import { argumentBytes, argumentText, MAX_TEXT_BYTES, quotedText } from '../arguments/request.js';
 
 /**
  * CONFIG SET name value…: all of them take effect, or none. Answered once the cluster has the change and this gateway works
@@ -36,8 +38,17 @@ function run(context: GatewayContext): void {
   if (request.count % 2 !== 0) return void fail(context, 'SYNTAX');
   const wanted = new Map<string, string>();
   const known = settings.all();
+  let password: ClusterChange | undefined;
   for (let i = 2; i < request.count; i += 2) {
     const name = argumentText(request, i).toLowerCase();
+    if (name === REQUIREPASS) {
+      if (password !== undefined) return void failWith(context, failure(name, 'duplicate parameter'));
+      const text = latin1Text(request.buffer, request.offsets[i + 1], Math.min(request.lengths[i + 1], MAX_TEXT_BYTES));
+      const change = requirepassChange(context, text);
+      if ('fault' in change) return void failWith(context, failure(name, change.fault));
+      password = change;
+      continue;
+    }
     if (!known.has(name)) {
       return void failWith(
         context,
@@ -49,8 +60,9 @@ function run(context: GatewayContext): void {
   }
   const plan = settings.plan(wanted);
   if (!plan.ok) return void failWith(context, failure(plan.name, plan.reason));
-  if (plan.changes.length === 0) return reply.ok();
-  context.changeCluster(plan.changes, (later, outcome) => {
+  const changes = password === undefined ? plan.changes : [...plan.changes, password];
+  if (changes.length === 0) return reply.ok();
+  context.changeCluster(changes, (later, outcome) => {
     if (outcome.ok) later.ok();
     else later.error(refusal(outcome.code, outcome.reason));
   });

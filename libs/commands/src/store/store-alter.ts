@@ -5,6 +5,7 @@ import { argumentText } from '../arguments/request.js';
 import { replyToChange } from './change-reply.js';
 import { STORE_OPTION_DOCS } from './store-option-docs.js';
 import { storeOptions } from './store-options.js';
+import { namedStore } from '../table/request-uses.js';
 
 /** STORE ALTER name option value …: changes a store on every node while it is in use. */
 export const storeAlter = defineGatewayCommand({
@@ -14,6 +15,7 @@ export const storeAlter = defineGatewayCommand({
   flags: ['admin', 'noscript'],
   group: 'store',
   since: 'hypercache',
+  uses: namedStore(2),
   summary: 'Changes a store; what is not given stays as it is.',
   complexity: 'O(1); a lower limit or another policy takes effect in steps.',
   arguments: [{ name: 'name', type: 'string' }, ...STORE_OPTION_DOCS],

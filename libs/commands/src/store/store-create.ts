@@ -6,6 +6,7 @@ import { argumentText } from '../arguments/request.js';
 import { replyToChange } from './change-reply.js';
 import { STORE_OPTION_DOCS } from './store-option-docs.js';
 import { storeOptions } from './store-options.js';
+import { namedStore } from '../table/request-uses.js';
 
 /** STORE CREATE name [option value …]: a new store on every node. */
 export const storeCreate = defineGatewayCommand({
@@ -15,6 +16,7 @@ export const storeCreate = defineGatewayCommand({
   flags: ['admin', 'noscript'],
   group: 'store',
   since: 'hypercache',
+  uses: namedStore(2),
   summary: 'Creates a store; what is not given follows from its type.',
   complexity: 'O(1)',
   arguments: [{ name: 'name', type: 'string' }, ...STORE_OPTION_DOCS],

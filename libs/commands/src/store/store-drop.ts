@@ -2,6 +2,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentText } from '../arguments/request.js';
 import { replyToChange } from './change-reply.js';
+import { namedStore } from '../table/request-uses.js';
 
 /** STORE DROP name: the store goes, and its entries with it, on every node. */
 export const storeDrop = defineGatewayCommand({
@@ -11,6 +12,7 @@ export const storeDrop = defineGatewayCommand({
   flags: ['admin', 'noscript'],
   group: 'store',
   since: 'hypercache',
+  uses: namedStore(2),
   summary: 'Drops a store and all its entries; `default` cannot be dropped.',
   complexity: 'O(1); memory is given back afterwards.',
   arguments: [{ name: 'name', type: 'string' }],

@@ -5,6 +5,7 @@ import { definitionFields, replyFields, type Field } from './definition-reply.js
 import { knownStore } from './known-store.js';
 import { statisticsFields } from './statistics-reply.js';
 import { StoreSummary, summariesOf } from './store-summary.js';
+import { namedStore } from '../table/request-uses.js';
 
 /** STORE INFO name: definition and statistics; without the latter where storage nodes are out of reach. */
 export const storeInfo = defineGatewayCommand({
@@ -14,6 +15,7 @@ export const storeInfo = defineGatewayCommand({
   flags: [],
   group: 'store',
   since: 'hypercache',
+  uses: namedStore(2),
   summary: 'Returns the definition of a store and its statistics over all storage nodes.',
   complexity: 'O(N) where N is the number of storage nodes.',
   arguments: [{ name: 'name', type: 'string' }],

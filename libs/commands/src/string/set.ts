@@ -1,11 +1,11 @@
 import { expirationDoc, KEY, oneOf, VALUE, word } from '../table/argument-docs.js';
-import { ONE_KEY } from '../table/command-row.js';
-import type { Outcome } from '../table/command.js';
+import { type KeyAccess, ONE_KEY } from '../table/command-row.js';
+import type { Outcome, StorageCommand } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { dropReply, fail } from '../context/replies.js';
 import { ABSENT, STRING_TYPE } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
-import type { Request } from '../arguments/request.js';
+import { argumentIs, type Request } from '../arguments/request.js';
 import { storeValue } from './store-value.js';
 import {
   expiryOfOptions,
@@ -19,7 +19,7 @@ import {
 } from './string-options.js';
 
 /** SET key value [NX | XX] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL]: options in any order. */
-export const set = defineStorageCommand({
+export const set: StorageCommand = defineStorageCommand({
   id: 301,
   name: 'set',
   arity: -3,
@@ -27,6 +27,7 @@ export const set = defineStorageCommand({
   flags: ['write', 'denyoom'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update', 'variable_flags']],
+  keyAccessOf,
   notifications: { stored: 'set', setsExpiry: hasExpiryOption },
   overwritesValue: hasNoOptions,
   group: 'string',
@@ -42,6 +43,14 @@ export const set = defineStorageCommand({
   ],
   execute,
 });
+
+const OVERWRITES: readonly KeyAccess[] = ['OW', 'update'];
+
+/** SET reads the old value only with the GET option. */
+function keyAccessOf(request: Request): readonly KeyAccess[] {
+  for (let i = 3; i < request.count; i++) if (argumentIs(request, i, 'get')) return set.keyAccess[0];
+  return OVERWRITES;
+}
 
 function hasNoOptions(request: Request): boolean {
   return request.count === 3;

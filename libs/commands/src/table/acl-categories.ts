@@ -1,20 +1,4 @@
-import type { AclCategory, CommandGroup, CommandRow } from './command-row.js';
-
-/** All ACL categories, in the order in which Redis prints them. */
-export const ACL_CATEGORIES: readonly AclCategory[] = [
-  'keyspace',
-  'read',
-  'write',
-  'string',
-  'stream',
-  'pubsub',
-  'admin',
-  'fast',
-  'slow',
-  'blocking',
-  'dangerous',
-  'connection',
-];
+import { ACL_CATEGORIES, type AclCategory, type CommandGroup, type CommandRow } from './command-row.js';
 
 const CATEGORY_OF_GROUP: Partial<Record<CommandGroup, AclCategory>> = {
   string: 'string',

@@ -3,6 +3,7 @@
  * notifications, tiering, COMMAND INFO and the reference all follow from it. `command.ts` adds the handler.
  */
 import type { Request } from '../arguments/request.js';
+import type { RequestUses } from './request-uses.js';
 
 /** Redis command flags, as COMMAND INFO prints them. */
 export type CommandFlag =
@@ -91,20 +92,31 @@ export type AbsentReply = 'null' | 'null-array' | 'zero' | 'minus-two' | 'none';
 export type KeyAccess =
   'RO' | 'RW' | 'OW' | 'RM' | 'access' | 'update' | 'insert' | 'delete' | 'variable_flags' | 'not_key';
 
-/** ACL categories, as COMMAND INFO prints them after `@`. */
-export type AclCategory =
-  | 'keyspace'
-  | 'read'
-  | 'write'
-  | 'string'
-  | 'stream'
-  | 'pubsub'
-  | 'admin'
-  | 'fast'
-  | 'slow'
-  | 'blocking'
-  | 'dangerous'
-  | 'connection';
+/** ACL categories, in the order in which Redis prints them. Rules may also name those that have no commands here. */
+export const ACL_CATEGORIES = [
+  'keyspace',
+  'read',
+  'write',
+  'set',
+  'sortedset',
+  'list',
+  'hash',
+  'string',
+  'bitmap',
+  'hyperloglog',
+  'geo',
+  'stream',
+  'pubsub',
+  'admin',
+  'fast',
+  'slow',
+  'blocking',
+  'dangerous',
+  'connection',
+  'transaction',
+  'scripting',
+] as const;
+export type AclCategory = (typeof ACL_CATEGORIES)[number];
 
 /** A property that holds for every request of a command (`true`), or for those that the function accepts. */
 export type RequestCondition = true | ((request: Request) => boolean);
@@ -140,6 +152,15 @@ export interface CommandRow {
    * `numkeys` have one more, which comes last. Empty for a command without keys.
    */
   readonly keyAccess: readonly (readonly KeyAccess[])[];
+  /** For a command with `variable_flags`: what one request does with its keys. ACL rules check this instead. */
+  readonly keyAccessOf?: (request: Request) => readonly KeyAccess[];
+  /**
+   * The stores, channels and sets of keys that ACL rules must allow, in addition to the key arguments. A storage command
+   * also needs the selected store, unless it {@link ignoresEntries}.
+   */
+  readonly uses?: RequestUses;
+  /** The reply lists key names, as an array or as SCAN's page. Keys that the user may not read are removed from it. */
+  readonly listsKeys?: 'array' | 'page';
   readonly route: CommandRoute;
   /** Required for the `split` and `all` routes. */
   readonly merge?: ReplyMerge;

@@ -10,6 +10,7 @@ import {
 import { assert, latin1Text } from '#libs/foundation/kernel';
 import { ReplyWriter, type RespValue } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
+import { AclLog } from '../acl/acl-log-entries.js';
 import { ALL_COMMANDS } from '../all-commands.js';
 import { unknownCommandText, wrongArityText } from '../table/command-errors.js';
 import { arityMatches } from '../table/command-keys.js';
@@ -97,6 +98,8 @@ export class GatewayBench {
     ['appendfsync', 'everysec'],
   ]);
   users: readonly KnownUser[] = [];
+  readonly aclLog = new AclLog();
+  featureLevel = 2;
   readonly passwords = new Map<string, string>();
   mode: 'standalone' | 'cluster' = 'standalone';
   leader: LeaderView | undefined;
@@ -175,7 +178,7 @@ export class GatewayBench {
         mode: this.mode,
         clusterId: 'test',
         tableVersion: 4,
-        featureLevel: 2,
+        featureLevel: this.featureLevel,
         currentEpoch: 9,
         partitionCount: 256,
         defaultReplicas: this.defaultReplicas,
@@ -260,6 +263,8 @@ export class GatewayBench {
         return true;
       },
       users: () => this.users,
+      aclLog: this.aclLog,
+      secretBytes: (count) => new Uint8Array(count).fill(0xab),
       verifyPassword: (user, password) => this.passwords.get(user) === password,
       passwordRequired: this.passwords.has('default'),
       resetSession: () => {

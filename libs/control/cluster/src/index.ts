@@ -120,7 +120,26 @@ export {
   withPlaceOf,
 } from './stores/store-replicas.js';
 export { type ClusterUser, passwordHash, userFault } from './users/user.js';
-export { editedUser, isUserEdit, newUser, type UserEdit } from './users/user-edits.js';
+export { editedUser, isLoginEdit, newUser, type UserEdit } from './users/user-edits.js';
+export {
+  ALL_RIGHTS,
+  CLEARING_RULES,
+  isUnrestricted,
+  NO_RIGHTS,
+  ruleList,
+  rulesInSelector,
+  type UserRules,
+  withRule,
+} from './users/user-rules.js';
+export {
+  channelRules,
+  EMPTY_SELECTOR,
+  type KeyMode,
+  keyRules,
+  type Selector,
+  storeRules,
+  withSelectorRule,
+} from './users/selector.js';
 export {
   CAPABILITIES,
   FEATURE_LEVEL,

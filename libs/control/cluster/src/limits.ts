@@ -32,6 +32,9 @@ export const CLUSTER_LIMITS = {
   maxUsers: 64,
   maxUserNameLength: 128,
   maxPasswords: 4,
+  /** ACL rules as text: of one user, and of all users together, because the table is one message. */
+  maxUserRulesBytes: 4 * KIB,
+  maxUserRulesBytesInAll: 16 * KIB,
   /** The highest store id. Store ids have 16 bits on the wire. */
   maxStoreId: 0xffff,
   /** Changes in one request. */
@@ -99,7 +102,7 @@ const LARGEST_COPY_BYTES = 2;
 const LARGEST_OUTGOING = CLUSTER_LIMITS.maxReplicas + CLUSTER_LIMITS.maxPartitions;
 const LARGEST_STORE_BYTES = 4 * 64 + 96;
 const LARGEST_TTL_PREFIX_BYTES = CLUSTER_LIMITS.maxTtlPrefixBytes + 24;
-const LARGEST_USER_BYTES = CLUSTER_LIMITS.maxUserNameLength + 34 * CLUSTER_LIMITS.maxPasswords + 12;
+const LARGEST_USER_BYTES = CLUSTER_LIMITS.maxUserNameLength + 34 * CLUSTER_LIMITS.maxPasswords + 16;
 const LARGEST_SETTING_BYTES = CLUSTER_LIMITS.maxSettingPathLength + CLUSTER_LIMITS.maxSettingValueBytes + 12;
 
 assert(
@@ -110,6 +113,7 @@ assert(
     CLUSTER_LIMITS.maxStores * LARGEST_STORE_BYTES +
     CLUSTER_LIMITS.maxTtlPrefixesInAll * LARGEST_TTL_PREFIX_BYTES +
     CLUSTER_LIMITS.maxUsers * LARGEST_USER_BYTES +
+    CLUSTER_LIMITS.maxUserRulesBytesInAll +
     CLUSTER_LIMITS.maxSettings * LARGEST_SETTING_BYTES <
     CLUSTER_LIMITS.maxTableBytes,
   'the largest table must fit one bus message',

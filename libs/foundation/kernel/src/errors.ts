@@ -43,6 +43,7 @@ export const ERRORS = {
     retriable: false,
   },
   NO_AUTH: { prefix: 'NOAUTH', text: 'Authentication required.', httpStatus: 401, retriable: false },
+  NO_PERMISSION: { prefix: 'NOPERM', text: 'this user has no permissions', httpStatus: 403, retriable: false },
   WRONG_PASS: {
     prefix: 'WRONGPASS',
     text: 'invalid username-password pair or user is disabled.',

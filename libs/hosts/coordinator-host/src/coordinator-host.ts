@@ -271,6 +271,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     this.sendHeartbeat(nowMs);
     const { table } = stateManager.state;
     if (table !== undefined) {
+      this.raiseStandaloneLevel();
       this.recordElection(table);
       alterDefaultStore(this.options.defaultStoreChanges, stateManager, log);
       addConfiguredStores(this.options.stores, stateManager, log);
@@ -279,6 +280,15 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     waiting.release((request, onDone) => this.change(request, onDone));
     this.onFirstLead?.();
     this.onFirstLead = undefined;
+  }
+
+  /**
+   * All members of a standalone process run this release. The level is raised before they are admitted, so that a folder
+   * of an earlier release is at the new level when the process reports ready.
+   */
+  private raiseStandaloneLevel(): void {
+    const { isStandalone, featureLevel: level } = this.options;
+    if (isStandalone) this.parts.stateManager.apply({ type: 'RaiseFeatureLevel', level });
   }
 
   /**

@@ -21,6 +21,7 @@ import type { GatewayStatistics } from './context/statistics.js';
 import { DirectClient, type ExecuteOptions } from './dispatch/direct-client.js';
 import type { NearFilters } from './near-filter/near-filters.js';
 import type { PubSub } from './pubsub/pubsub.js';
+import { Callers } from './sessions/callers.js';
 import type { GatewaySession } from './sessions/gateway-session.js';
 import { wireGateway, type GatewayParts } from './wiring.js';
 
@@ -51,6 +52,8 @@ export class GatewayHost {
   readonly pubsub: PubSub;
   /** Queries for cluster events and repair progress. */
   readonly questions: ClusterQuestions;
+  /** Logins and permission checks for callers of {@link execute}, which itself applies no ACL rules. */
+  readonly callers: Callers;
   /** The handler that a RESP listener calls for its client connections. */
   readonly sockets: ClientSocketHandler<GatewaySession>;
   /** Called when another process holds this node id. This process should then exit. */
@@ -87,6 +90,7 @@ export class GatewayHost {
     this.pubsub = parts.pubsub;
     this.questions = parts.questions;
     const { connections } = parts;
+    this.callers = new Callers(connections.users, commands, ports.clock);
     this.sockets = {
       onConnect: (socket) => connections.connect(socket),
       onData: (session, chunk) => connections.receive(session, chunk),

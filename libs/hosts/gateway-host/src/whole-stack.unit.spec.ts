@@ -234,7 +234,7 @@ describe('users that are changed at run time', () => {
     cluster.addGateway('g2');
     cluster.advance(1000);
     const [admin, other] = [cluster.client('g1'), cluster.client('g2')];
-    expect(admin.call('acl setuser ann on >secret')).toBe('+OK\r\n');
+    expect(admin.call('acl setuser ann on >secret ~* +@all')).toBe('+OK\r\n');
     cluster.advance(500);
     expect(other.call('auth ann wrong')).toMatch(/^-WRONGPASS /);
     expect(other.call('auth ann secret', 'acl whoami')).toBe('+OK\r\n$3\r\nann\r\n');

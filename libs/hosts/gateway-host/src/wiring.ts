@@ -181,6 +181,7 @@ function wireDataPath(base: Base): DataPath {
   const nearFilters = new NearFilters(commands, scanner, router, clock, logger);
   const connections = new ClientConnections({
     options,
+    commands,
     scanner,
     statistics,
     turn,
@@ -282,6 +283,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     later: deferredReplies(base, dataPath, admin, longRunning),
     near: nearFilters,
     pubsub,
+    rng: base.ports.rng,
   });
   const { nodeId } = options;
   const parts = { nodeId, table, scanner, reply, context, router, planner, statistics, clock, logger, telemetry };

@@ -37,3 +37,4 @@ export { usageMessage } from './usage-message.js';
 export { errorCode, reasonOf } from './system-error.js';
 export { clientAuthOf, ListenerTlsConfig, TlsConfig } from './tls-config.js';
 export { isMissingAddress, usableAddresses } from './usable-addresses.js';
+export { configuredRules } from './user-rules.js';

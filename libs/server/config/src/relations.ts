@@ -7,6 +7,7 @@ import { replicationRelations } from './replication-relations.js';
 import { storeRelations } from './store-relations.js';
 import { tlsRelations } from './tls-config.js';
 import { formatBytes } from './values.js';
+import { configuredRules } from './user-rules.js';
 
 export function checkRelations(config: HyperCacheConfig, originOf: OriginOf): readonly string[] {
   const fault: Fault = (path, value, allowed) => notAllowed(path, value, allowed, originOf(path) ?? BY_DEFAULT);
@@ -23,6 +24,7 @@ export function checkRelations(config: HyperCacheConfig, originOf: OriginOf): re
     ...storeRelations(config, fault, originOf),
     ...replicationRelations(config, fault),
     ...duplicates('security.users', config.security.users, fault),
+    ...configuredRules(config.security.users).errors,
     ...(config.security.restOpen && config.security.restTokens.length > 0
       ? ['security.rest_open and security.rest_tokens: set only one, because tokens require a login']
       : []),

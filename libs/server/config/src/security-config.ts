@@ -7,6 +7,14 @@ export class UserConfig {
 
   @TextSetting({ doc: 'Password of the user.', pattern: /^.{1,512}$/s, allowed: '1 to 512 characters', secret: true })
   password = '';
+
+  @TextSetting({
+    doc: 'ACL rules of the user, as for `ACL SETUSER`, starting from no rights. Example: `~app:* +@read +@connection`.',
+    defaultText: 'none: all rights',
+    pattern: /^[^\0]{0,4096}$/,
+    allowed: 'up to 4096 characters',
+  })
+  rules = '';
 }
 
 /** Authentication for the gateway. Without a password or users, any client that can reach its ports has access. */
@@ -23,7 +31,7 @@ export class SecurityConfig {
   password = '';
 
   @ListSetting(UserConfig, {
-    doc: 'Additional users, each with `name` and `password`.',
+    doc: 'Additional users, each with `name`, `password` and optional `rules`.',
     defaultText: 'none',
     secret: true,
   })

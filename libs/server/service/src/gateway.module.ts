@@ -1,6 +1,6 @@
 import { Module } from '@nestjs/common';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
-import { clientOutputBytes, type HyperCacheConfig, type SecurityConfig } from '#libs/server/config';
+import { clientOutputBytes, configuredRules, type HyperCacheConfig, type SecurityConfig } from '#libs/server/config';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions, type GatewayTuning } from '#libs/hosts/gateway-host';
 import { addGatewayMetrics } from './gateway-metrics.js';
@@ -62,6 +62,7 @@ function gatewayOptions(context: ServiceContext): GatewayOptions {
     maxArguments: BOUNDS.maxArguments,
     maxInlineBytes: BOUNDS.maxInlineBytes,
     users: usersOf(security),
+    userRules: configuredRules(security.users).rules,
   };
 }
 

@@ -1,20 +1,34 @@
 /** Users as protobuf: the same message in tables, in requests for changes and in events. */
 import { create, toBinary } from '@bufbuild/protobuf';
-import { hexBytes, hexText } from '#libs/foundation/kernel';
+import { hexBytes, hexText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { check, decodeMessage } from './decode.js';
 import { TableUserSchema, type TableUser as UserMessage } from '../generated/hypercache/control/v1/cluster_table_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { type ClusterUser, userFault } from '../users/user.js';
+import { parseRulesText } from '../users/user-rules.js';
+import { type ClusterUser, storedRules, userFault } from '../users/user.js';
 
-const BOUNDS = { maxBytes: 1024, maxOccurrences: { 4: CLUSTER_LIMITS.maxPasswords } };
+const BOUNDS = {
+  maxBytes: 1024 + CLUSTER_LIMITS.maxUserRulesBytes,
+  maxOccurrences: { 4: CLUSTER_LIMITS.maxPasswords },
+};
 
-export function fromUser({ passwordHashes, ...user }: ClusterUser) {
-  return { ...user, passwordHashes: passwordHashes.map(hexBytes) };
+export function fromUser(user: ClusterUser) {
+  const { name, isEnabled, isOpen, passwordHashes } = user;
+  return {
+    name,
+    isEnabled,
+    isOpen,
+    passwordHashes: passwordHashes.map(hexBytes),
+    rules: latin1Bytes(storedRules(user)),
+  };
 }
 
 /** Throws DecodeError. */
-export function toUser({ name, isEnabled, isOpen, passwordHashes }: UserMessage): ClusterUser {
-  const user = { name, isEnabled, isOpen, passwordHashes: passwordHashes.map(hexText) };
+export function toUser({ name, isEnabled, isOpen, passwordHashes, rules: text }: UserMessage): ClusterUser {
+  check(text.length <= CLUSTER_LIMITS.maxUserRulesBytes, 'a user: the rules are too long');
+  const rules = text.length === 0 ? undefined : parseRulesText(latin1Text(text, 0, text.length));
+  check(text.length === 0 || rules !== undefined, 'a user: unknown rule');
+  const user = { name, isEnabled, isOpen, passwordHashes: passwordHashes.map(hexText), ...(rules && { rules }) };
   const fault = userFault(user);
   check(fault === undefined, `a user: ${fault}`);
   return user;

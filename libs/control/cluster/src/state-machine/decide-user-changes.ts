@@ -6,7 +6,7 @@ import type { ClusterTable } from '../table/cluster-table.js';
 import { refusedAs as refused } from './decide-parts.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { editedUser } from '../users/user-edits.js';
-import { type ClusterUser, userFault } from '../users/user.js';
+import { type ClusterUser, storedRules, userFault } from '../users/user.js';
 import { isUsed } from '../versions.js';
 
 type UserChange = Extract<ClusterChange, { readonly type: 'ChangeUser' | 'RemoveUser' }>;
@@ -27,15 +27,23 @@ export function decideUserChange(
   const { initial, edits } = change;
   const before = users.find(({ name }) => name === initial.name);
   const user = edits.reduce(editedUser, before ?? initial);
+  if (user.rules !== undefined && !isUsed('userRules', featureLevel)) {
+    return refused('conflict', 'a member of an earlier release would drop ACL rules: update it first');
+  }
   const fault = userFault(user);
   if (fault !== undefined) return refused('invalid', fault);
   if (before === undefined && users.length >= CLUSTER_LIMITS.maxUsers) {
     return refused('full', `${CLUSTER_LIMITS.maxUsers} users have been changed already, and no more are allowed`);
   }
+  const { maxUserRulesBytesInAll } = CLUSTER_LIMITS;
+  const after = [...users.filter((each) => each !== before), user];
+  if (after.reduce((bytes, each) => bytes + storedRules(each).length, 0) > maxUserRulesBytesInAll) {
+    return refused('full', `the rules of all users together have at most ${maxUserRulesBytesInAll} bytes`);
+  }
   return before !== undefined && isSame(before, user) ? undefined : { type: 'UserChanged', user, requestId };
 }
 
 function isSame(a: ClusterUser, b: ClusterUser): boolean {
-  const isAlike = a.isEnabled === b.isEnabled && a.isOpen === b.isOpen;
+  const isAlike = a.isEnabled === b.isEnabled && a.isOpen === b.isOpen && storedRules(a) === storedRules(b);
   return isAlike && a.passwordHashes.join() === b.passwordHashes.join();
 }

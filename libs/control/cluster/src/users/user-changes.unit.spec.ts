@@ -2,6 +2,8 @@ import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ClusterChange } from '../messages/cluster-change.js';
 import type { ClusterState } from '../state-machine/cluster-state.js';
 import { decodeClusterTable, encodeClusterTable } from '../codec/cluster-table-codec.js';
+import { decodeClusterState, encodeClusterState } from '../index.js';
+import { decodeUser, encodeUser } from '../codec/user-codec.js';
 import { decideChanges } from '../state-machine/decide-changes.js';
 import { evolveAll } from '../state-machine/evolve.js';
 import { CLUSTER_LIMITS } from '../limits.js';
@@ -71,5 +73,45 @@ describe('users of the cluster', () => {
     const many = Array.from({ length: CLUSTER_LIMITS.maxUsers }, (_, i) => change({ ...ANN, name: `u${i}` }));
     expect(decide(after(...many), change(ANN))).toMatchObject({ ok: false, code: 'full' });
     expect(decide(formed, change(ANN))).toMatchObject({ ok: false, code: 'conflict' });
+  });
+});
+
+describe('the rules of users', () => {
+  const AT_LEVEL = evolveAll(formed, [{ type: 'FeatureLevelRaised', level: FEATURES.userRules }]);
+  const RULES = [
+    '-@all',
+    '+get',
+    'resetkeys',
+    '%RW~*',
+    '%R~\xff)',
+    'resetchannels',
+    '&a|b',
+    'store=s*',
+    '(~x) +set resetstores)',
+  ];
+
+  it('are refused until every member would keep them', () => {
+    expect(decide(STATE, change(ANN, '-get'))).toMatchObject({ ok: false, code: 'conflict' });
+  });
+
+  it('survive events, tables and snapshots', () => {
+    const decision = decide(AT_LEVEL, change(ANN, ...RULES, 'skip-sanitize-payload'));
+    const state = evolveAll(AT_LEVEL, decision.ok ? decision.events : []);
+    const [user] = state.table!.users!;
+    expect(user.rules).toMatchObject({
+      root: { commands: ['-@all', '+get'], stores: ['s*'] },
+      selectors: [{ stores: [] }],
+    });
+    expect(decodeUser(encodeUser(user))).toEqual(user);
+    expect(decodeClusterTable(encodeClusterTable(state.table!)).users).toEqual([user]);
+    expect(decodeClusterState(encodeClusterState(state)).table?.users).toEqual([user]);
+  });
+
+  it('are bounded for all users together', () => {
+    const large = Array.from({ length: 5 }, (_, i) =>
+      change({ ...ANN, name: `u${i}` }, 'resetkeys', `~${'k'.repeat(4000)}`),
+    );
+    expect(decide(AT_LEVEL, ...large.slice(1))).toMatchObject({ ok: true });
+    expect(decide(AT_LEVEL, ...large)).toMatchObject({ ok: false, code: 'full' });
   });
 });

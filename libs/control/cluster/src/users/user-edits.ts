@@ -1,26 +1,40 @@
 /** Edits to a user. Coordinators apply them to the user's current state, so that concurrent changes all take effect. */
+import { ALL_RIGHTS, NO_RIGHTS, withRule } from './user-rules.js';
 import { type ClusterUser, isPasswordHash } from './user.js';
 
-const WORDS = ['on', 'off', 'nopass', 'resetpass', 'reset'] as const;
+const LOGIN_WORDS: ReadonlySet<string> = new Set(['on', 'off', 'nopass', 'resetpass', 'reset']);
 
-/** An edit in ACL SETUSER syntax: `#` adds a password hash and `!` removes one. */
-export type UserEdit = (typeof WORDS)[number] | `#${string}` | `!${string}`;
+/**
+ * An edit in ACL SETUSER syntax: a login edit or a rule. Passwords appear only as hashes: `#` adds one and `!` removes
+ * one. `reset` resets only the login, as in releases without rules; gateways send the rules that complete it.
+ */
+export type UserEdit = string;
 
-export function isUserEdit(text: string): text is UserEdit {
-  return /^[#!]/.test(text) ? isPasswordHash(text.slice(1)) : WORDS.some((word) => word === text);
+/** Whether the edit changes how the user logs in. Feature level 2 supports only these edits. */
+export function isLoginEdit(text: string): boolean {
+  return /^[#!]/.test(text) ? isPasswordHash(text.slice(1)) : LOGIN_WORDS.has(text);
 }
 
-/** Returns a disabled user without a password. */
+export function isUserEdit(text: string): boolean {
+  return isLoginEdit(text) || withRule(NO_RIGHTS, text) !== undefined;
+}
+
+/** Returns a disabled user without a password and without rules. */
 export function newUser(name: string): ClusterUser {
   return { name, isEnabled: false, isOpen: false, passwordHashes: [] };
 }
 
 export function editedUser(user: ClusterUser, edit: UserEdit): ClusterUser {
+  if (!isLoginEdit(edit)) {
+    const rules = withRule(user.rules ?? ALL_RIGHTS, edit);
+    return rules === undefined ? user : { ...user, rules };
+  }
   if (edit === 'on' || edit === 'off') return { ...user, isEnabled: edit === 'on' };
   if (edit === 'nopass' || edit === 'resetpass') return { ...user, isOpen: edit === 'nopass', passwordHashes: [] };
-  if (edit === 'reset') return newUser(user.name);
+  if (edit === 'reset') return { ...user, ...newUser(user.name) };
   const hash = edit.slice(1);
   const others = user.passwordHashes.filter((each) => each !== hash);
   if (edit.startsWith('!')) return { ...user, passwordHashes: others };
+  if (user.passwordHashes.includes(hash)) return user;
   return { ...user, isOpen: false, passwordHashes: [...others, hash] };
 }

@@ -5,8 +5,8 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexText } from '#libs/foundation/kernel';
 import { CLUSTER_LIMITS } from '../limits.js';
+import { rulesText, type UserRules } from './user-rules.js';
 
-/** A user with full access. There are no per-command or per-key permissions. */
 export interface ClusterUser {
   readonly name: string;
   /** A disabled user cannot authenticate. Connections that are already authenticated stay so. */
@@ -15,6 +15,8 @@ export interface ClusterUser {
   readonly isOpen: boolean;
   /** The SHA-256 of each password in lower-case hexadecimal, as in Redis. */
   readonly passwordHashes: readonly string[];
+  /** Omitted for a user that has never been given rules. Such a user has all rights. */
+  readonly rules?: UserRules;
 }
 
 const HASH = /^[0-9a-f]{64}$/;
@@ -28,12 +30,20 @@ export function isPasswordHash(text: string): boolean {
   return HASH.test(text);
 }
 
+/** Returns the user's rules in their stored form, with one character per byte. Empty for a user without rules. */
+export function storedRules({ rules }: ClusterUser): string {
+  return rules === undefined ? '' : rulesText(rules);
+}
+
 /** Returns a human-readable reason why a user is invalid, or undefined if it is valid. */
-export function userFault({ name, passwordHashes }: ClusterUser): string | undefined {
-  const { maxUserNameLength, maxPasswords } = CLUSTER_LIMITS;
+export function userFault(user: ClusterUser): string | undefined {
+  const { name, passwordHashes } = user;
+  const { maxUserNameLength, maxPasswords, maxUserRulesBytes } = CLUSTER_LIMITS;
   if (name.length > maxUserNameLength || !NAME.test(name)) {
     return `the name of a user has 1 to ${maxUserNameLength} visible characters of ASCII`;
   }
   if (passwordHashes.length > maxPasswords) return `a user has at most ${maxPasswords} passwords`;
+  if (storedRules(user).length > maxUserRulesBytes)
+    return `the rules of a user have at most ${maxUserRulesBytes} bytes`;
   return passwordHashes.every(isPasswordHash) ? undefined : 'a password is kept as its SHA-256';
 }

@@ -1,4 +1,4 @@
-import { DEFAULT_REPLICATION_FACTOR } from '#libs/control/cluster';
+import { DEFAULT_REPLICATION_FACTOR, type UserRules } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 
 /**
@@ -65,6 +65,8 @@ export interface GatewayOptions {
   readonly maxClients: number;
   /** Passwords by user name. Empty if the configuration requires no authentication. */
   readonly users: ReadonlyMap<string, string>;
+  /** The ACL rules of configured users, by name. A user without rules has all rights. */
+  readonly userRules?: ReadonlyMap<string, UserRules>;
 }
 
 /** The options that can change at run time. */

@@ -1,3 +1,4 @@
+import type { CommandDirectory } from '#libs/commands';
 import { DEFAULT_STORE_ID, DEFAULT_STORE_NAME, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { ClientSocket, Clock, Logger } from '#libs/foundation/ports';
@@ -17,6 +18,7 @@ const DEFAULT_STORE = { name: DEFAULT_STORE_NAME, id: DEFAULT_STORE_ID };
 
 export interface ClientConnectionsParts {
   readonly options: GatewayOptions;
+  readonly commands: CommandDirectory;
   readonly scanner: RequestScanner;
   readonly statistics: GatewayStatistics;
   readonly turn: Turn;
@@ -47,21 +49,31 @@ export class ClientConnections implements ClientRegistry {
   private current: GatewaySession | undefined;
 
   constructor(private readonly parts: ClientConnectionsParts) {
-    this.users = new UserDirectory(parts.options.users);
+    this.users = new UserDirectory(parts.options.users, parts.options.userRules, parts.commands);
   }
 
   /**
-   * As in Redis, users that were removed lose their connections, and those that were switched off keep them. Who came before the
-   * first table was let in by the configuration alone, and is judged again.
+   * As in Redis, a removed user loses its connections, a disabled user keeps them, and a subscriber that has lost one of
+   * its channels is disconnected. Logins before the first table relied on the configuration alone and are checked again.
    */
   onTable({ table }: RoutingTable): void {
     const isFirst = !this.hasTable;
     this.hasTable = true;
     if (!this.users.follow(table.users)) return;
+    if (isFirst) this.warnOfOpenedUsers();
     for (const session of this.open.values()) {
+      session.permissions = this.users.permissionsOf(session.user);
       const isRefused = isFirst && session.login !== undefined && !this.users.admits(session.login);
       if (isRefused) this.close(session);
       else if (session.authenticated && !this.users.has(session.user)) this.dismiss(session);
+      else if (hasLostChannel(session)) this.dismiss(session);
+    }
+  }
+
+  private warnOfOpenedUsers(): void {
+    for (const name of this.users.openedUsers()) {
+      const message = `the user "${name}" needs no password, because a change at run time overrides the configuration: set one with ACL SETUSER`;
+      this.parts.logger.log('WARN', 'GATEWAY', message);
     }
   }
 
@@ -82,13 +94,14 @@ export class ClientConnections implements ClientRegistry {
   connect(socket: ClientSocket): GatewaySession {
     const { statistics } = this.parts;
     const session = this.create(socket);
+    session.permissions = this.users.permissionsOf(session.user);
     this.open.set(session.id, session);
     statistics.connectionsOpened++;
     statistics.connectionsOpen++;
     return session;
   }
 
-  /** A session that is on no list: for callers inside this process. */
+  /** Creates a session for a caller in this process. It is not listed, and no ACL rules apply to it. */
   create(socket: ClientSocket): GatewaySession {
     const wallMs = Math.floor(this.parts.clock.wallMs());
     return new GatewaySession(++this.lastId, socket, wallMs, this.users.isOpen, DEFAULT_STORE, this.buffers, {
@@ -253,4 +266,10 @@ export class ClientConnections implements ClientRegistry {
     session.socket.destroy();
     this.disconnect(session);
   }
+}
+
+function hasLostChannel({ permissions, subscriptions }: GatewaySession): boolean {
+  if (permissions === undefined || subscriptions === undefined) return false;
+  for (const [kind, name] of subscriptions.all()) if (!permissions.allowsSubscription(kind, name)) return true;
+  return false;
 }

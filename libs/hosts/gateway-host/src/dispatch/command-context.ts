@@ -1,4 +1,7 @@
+import { clientLine, denialError } from '#libs/commands';
 import type {
+  AclLog,
+  CommandRow,
   ClientSession,
   ClusterView,
   CommandTable,
@@ -25,6 +28,7 @@ import {
   type TableStore,
 } from '#libs/control/cluster';
 import type { RepairAsked } from '#libs/durability/replication';
+import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
 import type { GatewayFeeds } from '../change-feed/gateway-feeds.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -78,6 +82,7 @@ export interface CommandContextParts {
   readonly later: LaterAnswers;
   readonly near: NearFilters;
   readonly pubsub: PubSub;
+  readonly rng: Rng;
 }
 
 /** The context of commands that the gateway answers itself; one object serves all, see {@link bind}. */
@@ -97,6 +102,7 @@ export class CommandContext implements GatewayContext {
   private readonly later: LaterAnswers;
   private readonly near: NearFilters;
   private readonly pubsub: PubSub;
+  private readonly rng: Rng;
   private target!: GatewaySession;
   private deferred: Deferred | undefined;
 
@@ -111,6 +117,7 @@ export class CommandContext implements GatewayContext {
     this.later = parts.later;
     this.near = parts.near;
     this.pubsub = parts.pubsub;
+    this.rng = parts.rng;
     this.channels = new ClientChannels(parts.pubsub, parts.reply);
   }
 
@@ -120,6 +127,19 @@ export class CommandContext implements GatewayContext {
 
   get passwordRequired(): boolean {
     return !this.registry.users.isOpen;
+  }
+
+  get aclLog(): AclLog {
+    return this.registry.users.log;
+  }
+
+  /** Checks a request against the ACL rules of the session's user. Logs a refusal and returns its error line. */
+  refusalOf(session: GatewaySession, command: CommandRow, request: Request, wallMs: number): string | undefined {
+    const denial = session.permissions?.denial(command, request, session.store);
+    if (denial === undefined) return undefined;
+    const nowMs = Math.floor(wallMs);
+    this.aclLog.add({ ...denial, username: session.user, clientInfo: clientLine(session, nowMs) }, nowMs);
+    return denialError(denial);
   }
 
   bind(session: GatewaySession, request: Request, wallMs: number): void {
@@ -143,7 +163,9 @@ export class CommandContext implements GatewayContext {
   }
 
   stores(): readonly TableStore[] {
-    return this.registry.stores();
+    const { permissions } = this.target;
+    const stores = this.registry.stores();
+    return permissions === undefined ? stores : stores.filter(({ name }) => permissions.allowsStore(name));
   }
 
   nearFilter(storeId: number): NearFilterFigures {
@@ -187,14 +209,16 @@ export class CommandContext implements GatewayContext {
   readFeeds(request: FeedRequest, answer: (reply: ReplyWriter, outcome: FeedOutcome) => void): void {
     const { target } = this;
     const asked = { ...request, isGone: () => target.isClosed };
-    this.deferred = (finish) => this.later.feeds.read(asked, (outcome) => finish((reply) => answer(reply, outcome)));
+    const checked = whileFeedsAllowed(target, request.ranges, answer);
+    this.deferred = (finish) => this.later.feeds.read(asked, (outcome) => finish((reply) => checked(reply, outcome)));
   }
 
   useGroup(request: GroupRequest, answer: (reply: ReplyWriter, outcome: GroupOutcome) => void): void {
     const { target } = this;
     const isGone = (): boolean => target.isClosed;
+    const checked = request.type === 'read' ? whileFeedsAllowed(target, [request], answer) : answer;
     this.deferred = (finish) =>
-      this.later.feeds.useGroup(request, isGone, (outcome) => finish((reply) => answer(reply, outcome)));
+      this.later.feeds.useGroup(request, isGone, (outcome) => finish((reply) => checked(reply, outcome)));
   }
 
   restoreTo(request: RestoreRequest, answer: (reply: ReplyWriter, outcome: RestoreOutcome) => void): void {
@@ -236,9 +260,22 @@ export class CommandContext implements GatewayContext {
 
   verifyPassword(user: string, password: string): boolean {
     const login = loginOf(user, password);
-    if (!this.registry.users.admits(login)) return false;
-    this.target.login = login;
+    const { target, nowMs } = this;
+    const { users } = this.registry;
+    if (!users.admits(login)) {
+      const event = { object: target.lastCommandName, username: user, clientInfo: clientLine(target, nowMs) };
+      users.log.add({ reason: 'auth', ...event }, nowMs);
+      return false;
+    }
+    target.login = login;
+    target.permissions = users.permissionsOf(user);
     return true;
+  }
+
+  secretBytes(count: number): Uint8Array {
+    const bytes = new Uint8Array(count);
+    this.rng.fill(bytes);
+    return bytes;
   }
 
   resetSession(): void {
@@ -248,6 +285,7 @@ export class CommandContext implements GatewayContext {
     target.protocol = 2;
     target.database = 0;
     target.user = DEFAULT_USER;
+    target.permissions = this.registry.users.permissionsOf(DEFAULT_USER);
     target.authenticated = !this.passwordRequired;
     if (target.authenticated) target.login = WITHOUT_PASSWORD;
     target.noEvict = false;
@@ -256,4 +294,16 @@ export class CommandContext implements GatewayContext {
     target.replyMode = 'on';
     this.selectStore(DEFAULT_STORE_NAME);
   }
+}
+
+/** A blocked read of change feeds can outlast its user's rights, so they are checked again before the reply. */
+function whileFeedsAllowed<Outcome>(
+  session: GatewaySession,
+  feeds: readonly { readonly store: TableStore }[],
+  answer: (reply: ReplyWriter, outcome: Outcome) => void,
+): (reply: ReplyWriter, outcome: Outcome) => void {
+  return (reply, outcome) => {
+    if (feeds.every(({ store }) => session.permissions?.showsAllKeys(store.name) !== false)) answer(reply, outcome);
+    else reply.error(denialError({ reason: 'key', object: '*', isPattern: true }));
+  };
 }

@@ -28,6 +28,7 @@ import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import { TracedSink } from './traced-sink.js';
+import { withVisibleKeys } from './visible-keys.js';
 
 const MINUS = 0x2d;
 
@@ -81,6 +82,10 @@ export class CommandRunner {
     if (!arityMatches(command, scanner.count)) return this.refuse(session, wrongArityText(command), command);
     if (!session.authenticated && !command.flags.includes('no_auth')) {
       return this.refuse(session, errorText('NO_AUTH'), command);
+    }
+    if (session.permissions !== undefined) {
+      const refusal = this.parts.context.refusalOf(session, command, scanner, wallMs);
+      if (refusal !== undefined) return this.refuse(session, refusal, command);
     }
     if (session.subscriptions !== undefined && session.protocol === 2 && !isForListeners(command)) {
       return this.refuse(session, notForListenersText(command), command);
@@ -206,6 +211,7 @@ export class CommandRunner {
         router.send(sink, position, partition, turnMs);
       return;
     }
+    if (command.listsKeys !== undefined) sink = withVisibleKeys(sink, session, command.listsKeys);
     const version = session.protocol;
     const writer = isWrite ? session : undefined;
     if (isWrite && session.reads !== undefined) router.reads.beforeWrite(session);

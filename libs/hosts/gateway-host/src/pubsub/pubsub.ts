@@ -23,6 +23,7 @@ import type { GatewayOptions } from '../context/options.js';
 import type { Turn } from '../context/turn.js';
 import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
+import { mayReceive } from './key-notifications.js';
 import { ListenerIndex } from './listener-index.js';
 import { MessageWriter, type Publication } from './message-writer.js';
 import { PublicationAssemblies } from './publication-assemblies.js';
@@ -241,20 +242,21 @@ export class PubSub {
     if (listeners[kind].size > 0) {
       const named = listeners[kind].listenersOf(latin1Text(buffer, channelOffset, channelLength));
       writer.begin(publication, kind === 'channels' ? 'message' : 'smessage');
-      if (named !== undefined) receivers += this.push(named);
+      if (named !== undefined) receivers += this.push(named, publication);
     }
     if (kind === 'shardChannels') return receivers;
     for (const [pattern, glob] of globs) {
       if (!globMatch(glob, buffer, channelOffset, channelLength)) continue;
       writer.begin(publication, 'pmessage', pattern);
-      receivers += this.push(listeners.patterns.listenersOf(pattern) ?? []);
+      receivers += this.push(listeners.patterns.listenersOf(pattern) ?? [], publication);
     }
     return receivers;
   }
 
-  private push(listeners: Iterable<GatewaySession>): number {
+  private push(listeners: Iterable<GatewaySession>, publication: Publication): number {
     let count = 0;
     for (const session of listeners) {
+      if (session.permissions !== undefined && !mayReceive(session.permissions, publication)) continue;
       const { buffer, length } = this.writer.encoded(session.protocol);
       session.push(buffer, length);
       count++;

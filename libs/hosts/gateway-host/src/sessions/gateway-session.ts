@@ -1,5 +1,5 @@
 import type { ConsistencyLevel } from '#libs/control/cluster';
-import type { ClientSession } from '#libs/commands';
+import type { ClientSession, Permissions } from '#libs/commands';
 import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput, type RespVersion } from '#libs/protocol/resp';
@@ -44,6 +44,8 @@ export class GatewaySession implements ClientSession, ReplySink {
   store: string;
   storeId: number;
   user = 'default';
+  /** The permissions of `user`. Undefined if it may do everything. */
+  permissions: Permissions | undefined = undefined;
   /**
    * The last credentials that were accepted. They are kept after a logout, because earlier commands may still be
    * pending.

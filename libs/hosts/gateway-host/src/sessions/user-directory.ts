@@ -1,9 +1,9 @@
 /**
- * Who may use this gateway: the users of its configuration, and those that were changed at run time, which the cluster's table has and which
- * count in their place.
+ * The users of this gateway and their permissions. A user that was changed at run time is in the cluster table and
+ * overrides a configured user of the same name.
  */
-import { type ClusterUser, passwordHash } from '#libs/control/cluster';
-import type { KnownUser } from '#libs/commands';
+import { type ClusterUser, isUnrestricted, NO_RIGHTS, passwordHash, type UserRules } from '#libs/control/cluster';
+import { AclLog, type CommandDirectory, type KnownUser, Permissions } from '#libs/commands';
 import { latin1Bytes, utf8Bytes } from '#libs/foundation/kernel';
 
 export const DEFAULT_USER = 'default';
@@ -25,22 +25,31 @@ export function loginOf(name: string, password: string): Login {
 }
 
 export class UserDirectory {
+  readonly log = new AclLog();
   private readonly configured: ReadonlyMap<string, ClusterUser>;
   private users: ReadonlyMap<string, ClusterUser>;
   private changed = NOBODY;
+  /** The permissions of the users that have connected since the last change, by name. */
+  private readonly permissions = new Map<string, Permissions | undefined>();
+  private readonly watchers = new Set<() => void>();
 
-  /** `passwords` of the configured users, by name. Without any, everybody is `default`. */
-  constructor(passwords: ReadonlyMap<string, string>) {
+  /** `passwords` and `rules` are those of the configured users, by name. Without passwords, every client is `default`. */
+  constructor(
+    passwords: ReadonlyMap<string, string>,
+    rules: ReadonlyMap<string, UserRules> | undefined,
+    private readonly commands: CommandDirectory,
+  ) {
     const isOpen = passwords.size === 0;
     const everybody = { name: DEFAULT_USER, isEnabled: isOpen, isOpen, passwordHashes: [] };
     const named = Array.from(passwords, ([name, password]) => {
-      return { name, isEnabled: true, isOpen: false, passwordHashes: [passwordHash(utf8Bytes(password))] };
+      const user = { name, isEnabled: true, isOpen: false, passwordHashes: [passwordHash(utf8Bytes(password))] };
+      return withRestrictions(user, rules?.get(name));
     });
     this.configured = new Map([everybody, ...named].map((user) => [user.name, user]));
     this.users = this.configured;
   }
 
-  /** Whether whoever connects is the user `default` without a password. */
+  /** Whether a new connection is the user `default` without a password. */
   get isOpen(): boolean {
     const user = this.users.get(DEFAULT_USER);
     return user?.isEnabled === true && user.isOpen;
@@ -51,6 +60,8 @@ export class UserDirectory {
     return Array.from(this.users.values(), (user) => ({
       ...user,
       isConfigured: this.configured.has(user.name),
+      isConfiguredOpen: this.configured.get(user.name)?.isOpen === true,
+      hasConfiguredRules: user.rules !== undefined && user.rules === this.configured.get(user.name)?.rules,
     })).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -58,12 +69,45 @@ export class UserDirectory {
     return this.users.has(name);
   }
 
-  /** Takes over the users of a table; false where they are those of the last one. */
+  /** Whether the user accepts any password. */
+  needsNoPassword(name: string): boolean {
+    return this.users.get(name)?.isOpen === true;
+  }
+
+  /** Returns undefined for a user that may do everything. An unknown user may do nothing. */
+  permissionsOf(name: string): Permissions | undefined {
+    const user = this.users.get(name);
+    if (user === undefined) return Permissions.of(NO_RIGHTS, this.commands);
+    if (!this.permissions.has(name)) this.permissions.set(name, Permissions.of(user.rules, this.commands));
+    return this.permissions.get(name);
+  }
+
+  /** Applies the users of a cluster table. Returns false if they are the same as in the previous table. */
   follow(changed = NOBODY): boolean {
     if (changed === this.changed) return false;
     this.changed = changed;
-    this.users = new Map([...this.configured, ...changed.map((user) => [user.name, user] as const)]);
+    // A user that was stored before rules existed must not lift the rules in the configuration.
+    const stored = changed.map((user) =>
+      user.rules ? user : withRestrictions(user, this.configured.get(user.name)?.rules),
+    );
+    this.users = new Map([...this.configured, ...stored.map((user) => [user.name, user] as const)]);
+    this.permissions.clear();
+    for (const watcher of this.watchers) watcher();
     return true;
+  }
+
+  /** Calls `onChange` whenever users may have changed, until the returned function is called. */
+  watch(onChange: () => void): () => void {
+    this.watchers.add(onChange);
+    return () => void this.watchers.delete(onChange);
+  }
+
+  /** The users that have a password in the configuration, but that the cluster lets in without one. */
+  openedUsers(): readonly string[] {
+    const opened = this.changed.filter(
+      ({ name, isEnabled, isOpen }) => isEnabled && isOpen && this.configured.get(name)?.isOpen === false,
+    );
+    return opened.map(({ name }) => name);
   }
 
   admits({ name, hash: given }: Login): boolean {
@@ -71,6 +115,10 @@ export class UserDirectory {
     if (user === undefined || !user.isEnabled) return false;
     return user.isOpen || user.passwordHashes.some((hash) => equalInConstantTime(hash, given));
   }
+}
+
+function withRestrictions(user: ClusterUser, rules: UserRules | undefined): ClusterUser {
+  return rules === undefined || isUnrestricted(rules) ? user : { ...user, rules };
 }
 
 /** Takes as long for a text that differs at its start as for one that differs at its end. */

@@ -35,7 +35,7 @@ describe('a user that removes itself', () => {
   it('is answered, and executes nothing more', () => {
     const cluster = formed();
     const client = cluster.client('g1');
-    client.call('acl setuser p on >x', 'auth p x');
+    client.call('acl setuser p on >x ~* +@all', 'auth p x');
     expect(client.call('acl deluser p', 'set a 1')).toBe(':1\r\n');
     expect(client.socket.isEnded).toBe(true);
     expect(cluster.client('g1').call('get a')).toBe('$-1\r\n');
@@ -57,10 +57,16 @@ describe('changes of one user at two gateways at once', () => {
   }
 
   it('both take effect', () => {
-    expect(userAfter('acl setuser u off', 'acl setuser u >new')).toMatch(/user u off #\w+ #\w+ ~/);
+    expect(userAfter('acl setuser u off', 'acl setuser u >new')).toMatch(/user u off #\w+ #\w+ resetchannels/);
+  });
+
+  it('both take effect on its rules', () => {
+    expect(userAfter('acl setuser u ~a +get', 'acl setuser u ~b +set')).toContain(
+      ' ~a ~b resetchannels -@all +get +set',
+    );
   });
 
   it('do not bring back what a removed user was', () => {
-    expect(userAfter('acl deluser u', 'acl setuser u >new')).toMatch(/user u off #\w+ ~/);
+    expect(userAfter('acl deluser u', 'acl setuser u >new')).toMatch(/user u off #\w+ resetchannels/);
   });
 });

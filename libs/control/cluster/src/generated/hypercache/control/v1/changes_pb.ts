@@ -165,7 +165,7 @@ export type UserEdits = Message<"hypercache.control.v1.UserEdits"> & {
   initial?: TableUser | undefined;
 
   /**
-   * In order: on, off, nopass, resetpass, reset, #<hash>, !<hash>.
+   * In order: on, off, nopass, resetpass, reset, #<hash>, !<hash>; from feature level 3 also ACL rules.
    *
    * @generated from field: repeated string edits = 2;
    */

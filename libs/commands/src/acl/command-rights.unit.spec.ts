@@ -1,0 +1,43 @@
+/** Properties of all command rows that ACL rules rely on. A new command that breaks one would bypass the rules. */
+import { ALL_COMMANDS } from '../all-commands.js';
+import { aclCategories } from '../table/acl-categories.js';
+import { hasKeys } from '../table/command-keys.js';
+import type { CommandRow } from '../table/command-row.js';
+
+const namesOf = (test: (row: CommandRow) => boolean): string[] =>
+  ALL_COMMANDS.filter(test)
+    .map(({ name }) => name)
+    .toSorted();
+
+describe('the rows of commands', () => {
+  it('state what they use if they read or write without key arguments, unless they show no key', () => {
+    const isUnchecked = (row: CommandRow): boolean =>
+      row.flags.some((flag) => flag === 'readonly' || flag === 'write') && !hasKeys(row) && !row.uses && !row.listsKeys;
+    expect(namesOf(isUnchecked)).toEqual(['dbsize', 'flushall', 'flushdb', 'hc.awaitreplicas', 'hc.lastcheckpoint']);
+  });
+
+  it('state what they use if they take a store, a channel or a feed', () => {
+    const takesName = (row: CommandRow): boolean =>
+      (row.group === 'stream' && hasKeys(row)) ||
+      /^[ps]?(subscribe|publish)$/.test(row.name) ||
+      row.arguments.some(({ name }) => name === 'store' || (name === 'name' && row.group === 'store'));
+    expect(namesOf((row) => takesName(row) && row.uses === undefined)).toEqual([]);
+  });
+
+  it('say what a request does with its keys if that varies', () => {
+    expect(namesOf((row) => row.keyAccess.flat().includes('variable_flags') && !row.keyAccessOf)).toEqual([]);
+  });
+
+  it.each(
+    `store|create store|alter store|drop hfilter hset_filter hc.resetstat hc.checkpoint cluster|drain cluster|forget
+    cluster|failover cluster|rebalance cluster|repair cluster|events acl|log acl|dryrun`.split(/\s+/),
+  )('put %s into @admin and @dangerous', (name) => {
+    const row = ALL_COMMANDS.find((each) => each.name === name);
+    expect(aclCategories(row!)).toEqual(expect.arrayContaining(['admin', 'dangerous']));
+  });
+
+  it('put every command that writes or copies a whole store into @dangerous', () => {
+    const wide = ['flushall', 'flushdb', 'hc.filtercopy', 'hc.restore', 'restore-to'];
+    expect(namesOf((row) => wide.includes(row.name) && aclCategories(row).includes('dangerous'))).toEqual(wide);
+  });
+});

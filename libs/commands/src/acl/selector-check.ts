@@ -1,0 +1,133 @@
+/** One selector, prepared for checking requests. */
+import type { KeyMode, Selector } from '#libs/control/cluster';
+import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { globMatch } from '#libs/protocol/resp';
+import { argumentText, type Request } from '../arguments/request.js';
+import type { CommandDirectory } from '../context/gateway-context.js';
+import { hasKeys, keyIndexes } from '../table/command-keys.js';
+import type { CommandRow, KeyAccess } from '../table/command-row.js';
+import type { Use } from '../table/request-uses.js';
+import { AllowedCommands } from './allowed-commands.js';
+import type { Denial } from './denial.js';
+
+/** What a request needs of a key pattern. Commands such as EXISTS need a matching pattern of any mode. */
+type NeededMode = KeyMode | '';
+
+/** Characters of a store name that an error repeats. Valid names are no longer. */
+const MAX_STORE_CHARS = 64;
+/** A pattern that is a literal prefix followed by one star. */
+const PREFIX_PATTERN = /^[^*?[\\]*\*$/;
+
+/** Holds the key indexes of most requests. A request with more keys gets its own array. */
+const INDEXES = new Int32Array(64);
+
+export class SelectorCheck {
+  private readonly commands: AllowedCommands;
+  private readonly keyGlobs: readonly { readonly glob: Uint8Array; readonly mode: KeyMode }[];
+  private readonly channelGlobs: readonly Uint8Array[];
+  private readonly storeGlobs: readonly Uint8Array[];
+
+  constructor(
+    private readonly selector: Selector,
+    table: CommandDirectory,
+  ) {
+    const { commands, keys, channels, stores } = selector;
+    this.commands = new AllowedCommands(commands, table);
+    this.keyGlobs = keys === 'all' ? [] : keys.map(({ pattern, mode }) => ({ glob: latin1Bytes(pattern), mode }));
+    this.channelGlobs = channels === 'all' ? [] : channels.map(latin1Bytes);
+    this.storeGlobs = stores === 'all' ? [] : stores.map(latin1Bytes);
+  }
+
+  denial(command: CommandRow, request: Request, store: string): Denial | undefined {
+    if (!this.commands.allows(command, request)) return { reason: 'command', object: command.name };
+    const usesEntries = command.route !== 'gateway' && command.ignoresEntries !== true;
+    if (usesEntries && !this.allowsStore(store)) return { reason: 'store', object: store };
+    if (command.uses !== undefined) {
+      for (const use of command.uses(request, store)) {
+        const denial = this.denialOfUse(use, request);
+        if (denial !== undefined) return denial;
+      }
+    }
+    return this.selector.keys !== 'all' && hasKeys(command) ? this.denialOfKeys(command, request) : undefined;
+  }
+
+  allowsStore(name: string): boolean {
+    if (this.selector.stores === 'all') return true;
+    const bytes = latin1Bytes(name);
+    return this.storeGlobs.some((glob) => globMatch(glob, bytes));
+  }
+
+  allowsKey(mode: NeededMode, buffer: Uint8Array, offset: number, length: number): boolean {
+    if (this.selector.keys === 'all') return true;
+    for (const each of this.keyGlobs) {
+      if (each.mode.includes(mode) && globMatch(each.glob, buffer, offset, length)) return true;
+    }
+    return false;
+  }
+
+  /** Whether one rule covers every key that `wanted` matches: it is the same pattern, or a prefix of it with a star. */
+  allowsAllKeysOf(wanted: string, neededMode: KeyMode): boolean {
+    const { keys } = this.selector;
+    if (keys === 'all') return true;
+    const covers = (pattern: string): boolean =>
+      pattern === wanted || (PREFIX_PATTERN.test(pattern) && wanted.startsWith(pattern.slice(0, -1)));
+    return keys.some(({ pattern, mode }) => mode.includes(neededMode) && covers(pattern));
+  }
+
+  /** As in Redis, a subscription to a pattern needs a rule with exactly that pattern. */
+  allowsChannel(isPattern: boolean, buffer: Uint8Array, offset: number, length: number): boolean {
+    const { channels } = this.selector;
+    if (channels === 'all') return true;
+    if (!isPattern) return this.channelGlobs.some((glob) => globMatch(glob, buffer, offset, length));
+    return channels.some((pattern) => pattern.length === length && pattern === latin1Text(buffer, offset, length));
+  }
+
+  private denialOfUse(use: Use, request: Request): Denial | undefined {
+    switch (use.kind) {
+      case 'store':
+        return this.allowsStore(use.name) ? undefined : { reason: 'store', object: use.name.slice(0, MAX_STORE_CHARS) };
+      case 'all-stores':
+        return this.selector.stores === 'all' ? undefined : { reason: 'store', object: '*', isPattern: true };
+      case 'keys':
+        if (this.allowsAllKeysOf(use.pattern, use.mode)) return undefined;
+        return { reason: 'key', object: use.pattern, isPattern: true };
+      case 'channels':
+      case 'channel-patterns': {
+        const { buffer, offsets, lengths } = request;
+        for (let index = 1; index < use.end; index++) {
+          if (this.allowsChannel(use.kind === 'channel-patterns', buffer, offsets[index], lengths[index])) continue;
+          return { reason: 'channel', object: argumentText(request, index) };
+        }
+        return undefined;
+      }
+    }
+  }
+
+  private denialOfKeys(command: CommandRow, request: Request): Denial | undefined {
+    const count = keyIndexes(command, request, INDEXES);
+    const indexes = count > INDEXES.length ? new Int32Array(count) : INDEXES;
+    if (indexes !== INDEXES) keyIndexes(command, request, indexes);
+    const ofRequest = command.keyAccessOf?.(request);
+    for (let nth = 0; nth < count; nth++) {
+      const index = indexes[nth];
+      const access = ofRequest ?? accessOfKey(command, nth, index);
+      if (access.includes('not_key')) continue;
+      if (this.allowsKey(modeOf(access), request.buffer, request.offsets[index], request.lengths[index])) continue;
+      return { reason: 'key', object: argumentText(request, index) };
+    }
+    return undefined;
+  }
+}
+
+/** Returns the key specification of the request's `nth` key, which is argument `index`. See `CommandRow.keyAccess`. */
+function accessOfKey({ keys, keyAccess }: CommandRow, nth: number, index: number): readonly KeyAccess[] {
+  const last = keyAccess.length - 1;
+  if (keys.numkeysIndex === 0) return keyAccess[Math.min(nth, last)];
+  return keyAccess[index > keys.numkeysIndex ? last : Math.min(nth, last - 1)];
+}
+
+function modeOf(access: readonly KeyAccess[]): NeededMode {
+  const writes = access.includes('update') || access.includes('insert') || access.includes('delete');
+  if (access.includes('access')) return writes ? 'RW' : 'R';
+  return writes ? 'W' : '';
+}

@@ -1,0 +1,31 @@
+/** What a request uses besides its key arguments. A command states it in its row, and ACL rules are checked against it. */
+import type { KeyMode } from '#libs/control/cluster';
+import { argumentText, type Request } from '../arguments/request.js';
+
+export type Use =
+  | { readonly kind: 'store'; readonly name: string }
+  | { readonly kind: 'all-stores' }
+  /** Every key that matches a glob pattern. */
+  | { readonly kind: 'keys'; readonly pattern: string; readonly mode: KeyMode }
+  /** The channels, or channel patterns, in the arguments from 1 to before `end`. */
+  | { readonly kind: 'channels' | 'channel-patterns'; readonly end: number };
+
+/** The function must accept a request that lacks arguments, because REST checks a command before it reads the body. */
+export type RequestUses = (request: Request, selectedStore: string) => readonly Use[];
+
+export const READS_ALL_KEYS: Use = { kind: 'keys', pattern: '*', mode: 'R' };
+
+/** The store that an argument names. */
+export function namedStore(index: number): RequestUses {
+  return (request) => (index < request.count ? [{ kind: 'store', name: argumentText(request, index) }] : []);
+}
+
+/** The store that an optional argument names, or all stores without it. */
+export function namedOrAllStores(index: number): RequestUses {
+  return (request, selected) =>
+    index < request.count ? namedStore(index)(request, selected) : [{ kind: 'all-stores' }];
+}
+
+export const ONE_CHANNEL: RequestUses = () => [{ kind: 'channels', end: 2 }];
+export const ALL_CHANNELS: RequestUses = (request) => [{ kind: 'channels', end: request.count }];
+export const CHANNEL_PATTERNS: RequestUses = (request) => [{ kind: 'channel-patterns', end: request.count }];

@@ -1,0 +1,68 @@
+/** The ACL rules of a user: what it may do, apart from how it logs in. */
+import { allowsEverything, EMPTY_SELECTOR, type Selector, selectorRules, withSelectorRule } from './selector.js';
+
+const PAYLOAD_FLAGS = ['sanitize-payload', 'skip-sanitize-payload'] as const;
+
+/** A request is allowed if `root` or one of `selectors` allows all of it. */
+export interface UserRules {
+  readonly root: Selector;
+  readonly selectors: readonly Selector[];
+  /** Kept so that Redis's rules can be replayed. It has no effect, because there is no RESTORE command. */
+  readonly payloadFlag?: (typeof PAYLOAD_FLAGS)[number];
+}
+
+export const NO_RIGHTS: UserRules = { root: EMPTY_SELECTOR, selectors: [] };
+export const ALL_RIGHTS: UserRules = {
+  root: { commands: ['+@all'], keys: 'all', channels: 'all', stores: 'all' },
+  selectors: [],
+};
+
+/** The rules that turn any rules into {@link NO_RIGHTS}, apart from the payload flag. */
+export const CLEARING_RULES = ['resetkeys', 'resetchannels', 'allstores', '-@all', 'clearselectors'] as const;
+
+/** Applies one rule, which may be a whole selector in parentheses. Returns undefined if the text is not a rule. */
+export function withRule(rules: UserRules, rule: string): UserRules | undefined {
+  const lowerCase = rule.toLowerCase();
+  const payloadFlag = PAYLOAD_FLAGS.find((flag) => flag === lowerCase);
+  if (payloadFlag !== undefined) return { ...rules, payloadFlag };
+  if (lowerCase === 'clearselectors') return { ...rules, selectors: [] };
+  const inner = rulesInSelector(rule);
+  if (inner === undefined) {
+    const root = withSelectorRule(rules.root, rule);
+    return root && { ...rules, root };
+  }
+  const selector = inner.reduce<Selector | undefined>((at, each) => at && withSelectorRule(at, each), EMPTY_SELECTOR);
+  return selector && { ...rules, selectors: [...rules.selectors, selector] };
+}
+
+/** Returns the rules between the parentheses, or undefined if the rule is not a selector. */
+export function rulesInSelector(rule: string): readonly string[] | undefined {
+  if (!rule.startsWith('(') || !rule.endsWith(')')) return undefined;
+  return rule
+    .slice(1, -1)
+    .split(' ')
+    .filter((word) => word !== '');
+}
+
+/** Returns the rules that build `rules` from {@link NO_RIGHTS}. Each selector is one rule. */
+export function ruleList({ root, selectors, payloadFlag }: UserRules): readonly string[] {
+  return [
+    ...(payloadFlag === undefined ? [] : [payloadFlag]),
+    ...selectorRules(root),
+    ...selectors.map((selector) => `(${selectorRules(selector).join(' ')})`),
+  ];
+}
+
+/** The stored form: one rule per line. It is never empty. */
+export function rulesText(rules: UserRules): string {
+  return ruleList(rules).join('\n');
+}
+
+/** Reads the stored form. Returns undefined if a line is not a rule. */
+export function parseRulesText(text: string): UserRules | undefined {
+  return text.split('\n').reduce<UserRules | undefined>((rules, rule) => rules && withRule(rules, rule), NO_RIGHTS);
+}
+
+export function isUnrestricted(rules: UserRules | undefined): boolean {
+  return rules === undefined || allowsEverything(rules.root);
+}

@@ -1,0 +1,77 @@
+/** Logins and permission checks for callers without a RESP connection, such as REST requests. */
+import { type CommandDirectory, denialError, requestOfWords } from '#libs/commands';
+import { assert } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import { DEFAULT_USER, type Login, loginOf, type UserDirectory } from './user-directory.js';
+
+/** A user on whose behalf a request runs. Every member reflects the user's current state. */
+export interface Caller {
+  /** False once the credentials that were shown are no longer accepted. */
+  isAdmitted(): boolean;
+  isRestricted(): boolean;
+  /** Returns the NOPERM error line if the user may not run the command in the store, and logs the refusal. */
+  refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
+  allowsStore(name: string): boolean;
+}
+
+/** `client` describes the caller in ACL LOG. Names and passwords have one character per byte. */
+export class Callers {
+  constructor(
+    private readonly users: UserDirectory,
+    private readonly commands: CommandDirectory,
+    private readonly clock: Clock,
+  ) {}
+
+  has(name: string): boolean {
+    return this.users.has(name);
+  }
+
+  needsNoPassword(name: string): boolean {
+    return this.users.needsNoPassword(name);
+  }
+
+  /** Returns undefined, and logs the attempt, if the user or the password is wrong. */
+  logIn(name: string, password: string, client: string): Caller | undefined {
+    const login = loginOf(name, password);
+    if (this.users.admits(login)) return this.caller(name, login, client);
+    this.users.log.add({ reason: 'auth', object: 'auth', username: name, clientInfo: client }, this.nowMs());
+    return undefined;
+  }
+
+  /** Returns a caller with the rules of `default`, whether or not that user needs a password. */
+  anonymous(client: string): Caller {
+    return this.caller(DEFAULT_USER, undefined, client);
+  }
+
+  /** Calls `onChange` whenever users may have changed, until the returned function is called. */
+  watch(onChange: () => void): () => void {
+    return this.users.watch(onChange);
+  }
+
+  private caller(name: string, login: Login | undefined, client: string): Caller {
+    const { users } = this;
+    return {
+      isAdmitted: () => login === undefined || users.admits(login),
+      isRestricted: () => users.permissionsOf(name) !== undefined,
+      allowsStore: (store) => users.permissionsOf(name)?.allowsStore(store) !== false,
+      refusalOf: (words, store) => {
+        const permissions = users.permissionsOf(name);
+        if (permissions === undefined) return undefined;
+        const request = requestOfWords(words);
+        const command = this.commands.lookup(request);
+        assert(command !== undefined, 'a caller asks only about commands that exist');
+        const denial = permissions.denial(command, request, store);
+        if (denial === undefined) return undefined;
+        users.log.add(
+          { ...denial, username: name, clientInfo: `${client} cmd=${command.name} user=${name}` },
+          this.nowMs(),
+        );
+        return denialError(denial);
+      },
+    };
+  }
+
+  private nowMs(): number {
+    return Math.floor(this.clock.wallMs());
+  }
+}
