@@ -1,8 +1,8 @@
-import { Controller, HttpCode, Inject, Param, Post, Req, UseGuards } from '@nestjs/common';
+import { Controller, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { BOUNDS } from '#libs/foundation/kernel';
+import { authorize } from './access/authorize.js';
 import { BatchBody, GetEntry, KeyEntry, SetEntry, type TextEncoding } from './batch-entries.js';
 import { bytesOf, textOfBytes } from './batch-text.js';
-import { BearerGuard } from './bearer-guard.js';
 import { type CommandTarget, CommandRunner } from './command-runner.js';
 import { consistencyOf } from './consistency.js';
 import { databaseOf } from './database.js';
@@ -44,7 +44,6 @@ const NOT_FOUND: Outcome = { status: 404 };
  * and one failure leaves the others alone. Input that is not valid is refused as a whole, before anything is executed.
  */
 @Controller(`${API_PREFIX}/stores/:store/batch`)
-@UseGuards(BearerGuard)
 export class BatchController {
   constructor(
     @Inject(CommandRunner) private readonly commands: CommandRunner,
@@ -56,6 +55,7 @@ export class BatchController {
   get(@Param('store') store: string, @Req() request: RestRequest): Promise<BatchReply> {
     let replyBytes = 0;
     return this.batch(store, request, GetEntry, async (target, key, entry) => {
+      authorize(request, ['GET', key], store);
       if (replyBytes > REST_BOUNDS.maxBatchReplyBytes) throw replyTooLarge();
       const found = entryOf(await this.commands.run(target, ['HC.GET', key, 'TIMES']));
       if (found === undefined) return NOT_FOUND;
@@ -78,6 +78,7 @@ export class BatchController {
       request,
       SetEntry,
       async (target, key, entry, index) => {
+        authorize(request, ['SET', key], store);
         const expiry = entry.ttl_ms == null ? [] : ['PX', String(entry.ttl_ms)];
         const written = writtenOf(await this.commands.run(target, ['HC.SET', key, values[index], ...expiry]));
         return { status: written.created ? 201 : 204, etag: written.etag };
@@ -90,6 +91,7 @@ export class BatchController {
   @HttpCode(200)
   delete(@Param('store') store: string, @Req() request: RestRequest): Promise<BatchReply> {
     return this.batch(store, request, KeyEntry, async (target, key) => {
+      authorize(request, ['DEL', key], store);
       const deleted = await this.commands.run(target, ['HC.DEL', key]);
       return deleted === 1 ? { status: 204 } : NOT_FOUND;
     });

@@ -1,10 +1,11 @@
 /** The changes of a store as server-sent events: what browsers' EventSource and `curl -N` follow. */
-import { Controller, Get, Inject, Param, Query, Req, Res, UseGuards } from '@nestjs/common';
+import { Controller, Get, Inject, Param, Query, Req, Res } from '@nestjs/common';
 import type { Response } from 'express';
 import { type ChangeId, ChangeReader, idText, parseId, readableChange } from '#libs/data/change-feed';
 import type { TableStore } from '#libs/control/cluster';
 import type { FeedOutcome } from '#libs/commands';
-import { BearerGuard } from './bearer-guard.js';
+import { authorize, forbidden } from './access/authorize.js';
+import { feedCommand } from './access/route-commands.js';
 import { CommandRunner } from './command-runner.js';
 import { failure, invalidField } from './problem.js';
 import type { RestRequest } from './request-context.js';
@@ -16,14 +17,13 @@ const PIECE = 1_000;
 const HEARTBEAT_MS = 15_000;
 
 @Controller(`${API_PREFIX}/stores`)
-@UseGuards(BearerGuard)
 export class ChangesController {
   constructor(
     @Inject(CommandRunner) private readonly commands: CommandRunner,
     @Inject(REST_OPTIONS) private readonly options: RestOptions,
   ) {}
 
-  /** Ends when the client goes, when the gateway stops, and where changes are no longer kept. */
+  /** Ends when the client disconnects, its user loses the right, the gateway stops or changes are no longer kept. */
   @Get(':store/changes')
   async follow(
     @Param('store') name: string,
@@ -37,6 +37,7 @@ export class ChangesController {
     // Whether there is anything to follow is said by the status, before the first event.
     let outcome = await this.read(store, after, undefined, response);
     if (!outcome.ok) throw refusalOf(outcome);
+    authorize(request, feedCommand(name), name);
     response.writeHead(200, {
       'Content-Type': 'text/event-stream',
       'Cache-Control': 'no-store',
@@ -44,17 +45,29 @@ export class ChangesController {
     });
     if (request.method === 'HEAD') return void response.end();
     response.write(': following\n\n');
-    while (outcome.ok && !response.destroyed) {
+    this.endWhenForbidden(request, response, name);
+    while (outcome.ok && !isOver(response)) {
       const [part] = outcome.parts;
       after = part?.upTo ?? after;
       const text = part === undefined || part.count === 0 ? nothingUpTo(after) : eventsOf(part.changes, name);
       if (!response.write(text)) await drained(response);
       outcome = await this.read(store, after, HEARTBEAT_MS, response);
     }
+    if (isOver(response)) return;
     if (!outcome.ok && outcome.reason === 'trimmed') {
       response.write(`event: trimmed\ndata: ${JSON.stringify({ first: idText(outcome.first) })}\n\n`);
     }
     response.end();
+  }
+
+  private endWhenForbidden(request: RestRequest, response: Response, store: string): void {
+    if (isOver(response)) return;
+    const stopWatching = this.options.gateway.callers.watch(() => {
+      if (forbidden(request, feedCommand(store), store) === undefined) return;
+      stopWatching();
+      response.end();
+    });
+    response.once('close', stopWatching);
   }
 
   private read(
@@ -63,9 +76,13 @@ export class ChangesController {
     blockMs: number | undefined,
     response: Response,
   ): Promise<FeedOutcome> {
-    const asked = { ranges: [{ store, after }], count: PIECE, blockMs, isGone: () => response.destroyed };
+    const asked = { ranges: [{ store, after }], count: PIECE, blockMs, isGone: () => isOver(response) };
     return new Promise((resolve) => this.options.gateway.readFeeds(asked, resolve));
   }
+}
+
+function isOver(response: Response): boolean {
+  return response.destroyed || response.writableEnded;
 }
 
 function startOf(text: string | undefined, field: string): ChangeId | undefined {

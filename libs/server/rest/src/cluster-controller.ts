@@ -1,5 +1,4 @@
-import { Controller, Get, Inject, UseGuards } from '@nestjs/common';
-import { BearerGuard } from './bearer-guard.js';
+import { Controller, Get, Inject } from '@nestjs/common';
 import {
   clusterReply,
   leaderReply,
@@ -21,7 +20,6 @@ interface PartitionsReply {
 
 /** The cluster as this gateway sees it. */
 @Controller(`${API_PREFIX}/cluster`)
-@UseGuards(BearerGuard)
 export class ClusterController {
   constructor(@Inject(REST_OPTIONS) private readonly options: RestOptions) {}
 

@@ -1,7 +1,6 @@
-import { Controller, Delete, Get, HttpCode, Inject, Param, Post, Query, UseGuards } from '@nestjs/common';
+import { Controller, Delete, Get, HttpCode, Inject, Param, Post, Query } from '@nestjs/common';
 import { CLUSTER_LIMITS } from '#libs/control/cluster';
 import type { RepairAsked } from '#libs/durability/replication';
-import { BearerGuard } from './bearer-guard.js';
 import {
   eventsReply,
   moveReply,
@@ -23,7 +22,6 @@ const PARTITION = /^[0-9]{1,5}$/;
 
 /** What operators do to the cluster. An answer says that it has begun: moving partitions takes its time. */
 @Controller(`${API_PREFIX}/cluster`)
-@UseGuards(BearerGuard)
 export class ClusterOperationsController {
   constructor(
     @Inject(CommandRunner) private readonly commands: CommandRunner,

@@ -1,7 +1,6 @@
-import { Controller, Get, HttpCode, Inject, Patch, Req, UseGuards } from '@nestjs/common';
+import { Controller, Get, HttpCode, Inject, Patch, Req } from '@nestjs/common';
 import { CLUSTER_LIMITS, DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { RESET_SETTING } from '#libs/foundation/kernel';
-import { BearerGuard } from './bearer-guard.js';
 import { CommandRunner } from './command-runner.js';
 import { type FieldFault, invalid, invalidField, problem, ProblemException, shortened } from './problem.js';
 import { BodyReader } from './request-body.js';
@@ -25,7 +24,6 @@ export interface SettingsReply {
 
 /** Settings: those of the gateway that answers, and changes of every node's. */
 @Controller(`${API_PREFIX}/config`)
-@UseGuards(BearerGuard)
 export class ConfigController {
   constructor(
     @Inject(CommandRunner) private readonly commands: CommandRunner,

@@ -1,8 +1,8 @@
-import { Controller, Get, HttpCode, Inject, Param, Post, Req, UseGuards } from '@nestjs/common';
+import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { assert, utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { IsBoolean, IsOptional, IsString } from '#libs/server/validation';
-import { BearerGuard } from './bearer-guard.js';
+import { authorize } from './access/authorize.js';
 import { CommandRunner } from './command-runner.js';
 import { databaseOf } from './database.js';
 import { DatabaseQuery, HistoryQuery } from './key-queries.js';
@@ -30,7 +30,6 @@ export type VersionReply = Readonly<Record<string, string | number | null>>;
 
 /** What entries were, and the way back to it. */
 @Controller(`${API_PREFIX}/stores/:store`)
-@UseGuards(BearerGuard)
 export class HistoryController {
   constructor(
     @Inject(CommandRunner) private readonly commands: CommandRunner,
@@ -57,6 +56,7 @@ export class HistoryController {
     const json = await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes);
     const { to, match, dry_run: isDryRun } = validated(RestoreBody, json);
     const words = ['RESTORE-TO', to, 'MATCH', match, ...(isDryRun === true ? ['DRYRUN'] : [])];
+    authorize(request, words, store);
     return fieldsOf(await this.commands.run({ store, database, trace: contextOf(request).trace }, words));
   }
 }

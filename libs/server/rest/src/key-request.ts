@@ -23,16 +23,23 @@ export function keyRequestOf<Q extends KeyQuery>(
   queryClass: new () => Q,
 ): KeyRequest<Q> {
   commands.store(store);
-  const { encodedKey, trace } = contextOf(request);
+  const { trace } = contextOf(request);
   const query = validated(queryClass, request.query);
   const database = databaseOf(store, query.database);
   const target = { store, database, consistency: consistencyOf(request.headers), trace };
-  return { target, key: decodedKey(encodedKey ?? '', query.encoding), query };
+  return { target, key: decodedKey(request, query.encoding), query };
 }
 
-function decodedKey(text: string, encoding: KeyPathEncoding = 'percent'): Uint8Array {
-  const key = encoding === 'base64url' ? decodeBase64Url(text) : percentDecode(text);
+/** Returns the key in the request's path, or undefined if it cannot be decoded. */
+export function keyOfPath(request: RestRequest): Uint8Array | undefined {
+  const text = contextOf(request).encodedKey ?? '';
+  return request.query['encoding'] === 'base64url' ? decodeBase64Url(text) : percentDecode(text);
+}
+
+function decodedKey(request: RestRequest, encoding: KeyPathEncoding = 'percent'): Uint8Array {
+  const key = keyOfPath(request);
   if (key === undefined) {
+    const text = contextOf(request).encodedKey ?? '';
     throw invalidField('key', text, encoding === 'base64url' ? 'base64url' : 'percent-encoded bytes, such as %2F');
   }
   if (key.length > BOUNDS.maxKeyBytes) {

@@ -1,6 +1,5 @@
-import { Controller, Delete, Get, Head, Inject, Param, Put, Req, Res, UseGuards } from '@nestjs/common';
+import { Controller, Delete, Get, Head, Inject, Param, Put, Req, Res } from '@nestjs/common';
 import type { Response } from 'express';
-import { BearerGuard } from './bearer-guard.js';
 import { type CommandTarget, CommandRunner } from './command-runner.js';
 import { writeConditionally } from './conditional/conditional-write.js';
 import { quotedTag } from './conditional/entity-tags.js';
@@ -26,7 +25,6 @@ const JSON_TYPE = 'application/json';
 
 /** One entry of a store: its value is the body, and all else stands in headers. */
 @Controller(`${API_PREFIX}/stores/:store/keys/:key`)
-@UseGuards(BearerGuard)
 export class KeysController {
   constructor(
     @Inject(CommandRunner) private readonly commands: CommandRunner,

@@ -1,6 +1,5 @@
-import { Controller, Get, UseGuards } from '@nestjs/common';
+import { Controller, Get } from '@nestjs/common';
 import { policyRows } from '#libs/commands';
-import { BearerGuard } from './bearer-guard.js';
 import { API_PREFIX } from './rest-options.js';
 
 interface PolicyReply {
@@ -14,7 +13,6 @@ interface PolicyReply {
 
 /** The eviction policies that stores may have. */
 @Controller(`${API_PREFIX}/policies`)
-@UseGuards(BearerGuard)
 export class PoliciesController {
   @Get()
   list(): { readonly policies: readonly PolicyReply[] } {

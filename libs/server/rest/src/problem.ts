@@ -18,7 +18,7 @@ interface HttpProblemRow {
 const HTTP_PROBLEMS = {
   INVALID_REQUEST: { status: 400, title: 'The request is not valid', retriable: false },
   MALFORMED_JSON: { status: 400, title: 'The body is not JSON', retriable: false },
-  UNAUTHORIZED: { status: 401, title: 'A valid bearer token is required', retriable: false },
+  UNAUTHORIZED: { status: 401, title: 'A valid login is required', retriable: false },
   UNKNOWN_ROUTE: { status: 404, title: 'There is nothing at this path', retriable: false },
   UNKNOWN_NODE: { status: 404, title: 'There is no such node', retriable: false },
   CHANGES_TRIMMED: { status: 410, title: 'Changes behind this id are no longer kept', retriable: false },
@@ -41,6 +41,7 @@ const HTTP_PROBLEMS = {
 
 /** What the kernel's table calls by its RESP text, for people who read HTTP. */
 const TITLES: Partial<Record<ErrorCode, string>> = {
+  NO_PERMISSION: 'The user may not do this',
   UNKNOWN_STORE: 'There is no such store',
   NO_SUCH_KEY: 'There is no such key',
   PRECONDITION_FAILED: 'The entry is not the expected version',

@@ -7,6 +7,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { NextFunction, Request, Response } from 'express';
 import { SPANS, type Span, type TraceContext } from '#libs/foundation/ports';
 import { parseTraceparent } from '#libs/adapters/telemetry-otel';
+import type { RestCaller } from './rest-gateway.js';
 import { API_PREFIX, REST_BOUNDS, type RestOptions } from './rest-options.js';
 
 export interface RequestContext {
@@ -19,6 +20,8 @@ export interface RequestContext {
 
 export interface RestRequest extends Request {
   rest?: RequestContext;
+  /** Set by the access guard. */
+  caller?: RestCaller;
 }
 
 export const CORRELATION_HEADER = 'X-Request-Id';
@@ -113,7 +116,7 @@ function logWithResponse(
 }
 
 /** The pattern that matched, so that keys do not make up names of their own. */
-function routeOf(request: RestRequest): string {
+export function routeOf(request: RestRequest): string {
   const route = request.route as { path?: unknown } | undefined;
   return typeof route?.path === 'string' ? route.path : 'none';
 }

@@ -22,6 +22,7 @@ export interface RestGateway {
   readonly view: ClusterView;
   /** True while the user `default` needs a password or is disabled. It can change at run time. */
   readonly requiresLogin: boolean;
+  readonly callers: RestCallers;
   /** Undefined until the gateway has received a cluster table. */
   readonly routing: RoutingTable | undefined;
   /** Empty until the gateway has received a cluster table. */
@@ -38,10 +39,32 @@ export interface RestGateway {
   readFeeds(request: FeedRequest, onOutcome: (outcome: FeedOutcome) => void): void;
   readonly settings: RestSettings;
   /**
-   * Runs one RESP command. `onReply` is called exactly once, no later than the gateway's deadline, with a complete
+   * Runs one RESP command without applying ACL rules. `onReply` is called exactly once, no later than the gateway's deadline, with a complete
    * RESP3 reply. The reply's bytes are valid only during that call.
    */
   execute(command: Uint8Array, options: ExecuteOptions, onReply: (reply: Uint8Array) => void): void;
+}
+
+/** The gateway's users. Names and passwords have one character per byte, and `client` describes the request in ACL LOG. */
+export interface RestCallers {
+  has(name: string): boolean;
+  needsNoPassword(name: string): boolean;
+  /** Returns undefined if the user or the password is wrong. */
+  logIn(name: string, password: string, client: string): RestCaller | undefined;
+  /** Returns a caller with the rules of `default`, whether or not that user needs a password. */
+  anonymous(client: string): RestCaller;
+  /** Calls `onChange` whenever users may have changed, until the returned function is called. */
+  watch(onChange: () => void): () => void;
+}
+
+/** The user of a request. Every member reflects the user's current state. */
+export interface RestCaller {
+  /** False once the credentials are no longer accepted. */
+  isAdmitted(): boolean;
+  isRestricted(): boolean;
+  /** Returns the NOPERM error line if the user may not run the command in the store. */
+  refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
+  allowsStore(name: string): boolean;
 }
 
 export interface ExecuteOptions {

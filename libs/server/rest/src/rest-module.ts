@@ -1,7 +1,7 @@
-import { type DynamicModule, Module, UseInterceptors } from '@nestjs/common';
+import { type DynamicModule, Module, UseGuards, UseInterceptors } from '@nestjs/common';
 import { APP_FILTER } from '@nestjs/core';
+import { AccessGuard } from './access/access-guard.js';
 import { BatchController } from './batch-controller.js';
-import { BearerGuard } from './bearer-guard.js';
 import { ChangesController } from './changes-controller.js';
 import { ClusterController } from './cluster-controller.js';
 import { ClusterOperationsController } from './cluster-operations-controller.js';
@@ -28,8 +28,9 @@ const CONTROLLERS = [
   ConfigController,
 ];
 
-// Entries have validators, so their controller evaluates preconditions itself.
 for (const controller of CONTROLLERS) {
+  UseGuards(AccessGuard)(controller);
+  // Entries have validators, so their controller evaluates preconditions itself.
   if (controller !== KeysController) UseInterceptors(PreconditionInterceptor)(controller);
 }
 
@@ -44,7 +45,7 @@ export class RestModule {
         { provide: REST_OPTIONS, useValue: options },
         CommandRunner,
         BodyReader,
-        BearerGuard,
+        AccessGuard,
         { provide: APP_FILTER, useClass: ProblemFilter },
       ],
       exports: [REST_OPTIONS],

@@ -1,22 +1,9 @@
-import {
-  Controller,
-  Delete,
-  Get,
-  HttpCode,
-  Inject,
-  Param,
-  Patch,
-  Post,
-  Put,
-  Req,
-  Res,
-  UseGuards,
-} from '@nestjs/common';
+import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
 import type { Response } from 'express';
 import { DEFAULT_STORE_NAME, replicasOfNew, storeFromPreset } from '#libs/control/cluster';
 import { StoreSummary, summariesOf } from '#libs/commands';
 import type { TraceContext } from '#libs/foundation/ports';
-import { BearerGuard } from './bearer-guard.js';
+import { authorize, callerOf } from './access/authorize.js';
 import { CommandRunner } from './command-runner.js';
 import { ProblemException } from './problem.js';
 import { BodyReader } from './request-body.js';
@@ -49,7 +36,6 @@ interface StoreDetailReply extends StoreReply {
 
 /** The stores: how they are defined, how that changes, and how full they are. */
 @Controller(`${API_PREFIX}/stores`)
-@UseGuards(BearerGuard)
 export class StoresController {
   constructor(
     @Inject(CommandRunner) private readonly commands: CommandRunner,
@@ -58,13 +44,16 @@ export class StoresController {
   ) {}
 
   @Get()
-  list(): { readonly stores: readonly StoreReply[] } {
-    return { stores: this.options.gateway.stores().map(storeReply) };
+  list(@Req() request: RestRequest): { readonly stores: readonly StoreReply[] } {
+    const caller = callerOf(request);
+    const stores = this.options.gateway.stores().filter(({ name }) => caller.allowsStore(name));
+    return { stores: stores.map(storeReply) };
   }
 
   @Post()
   async create(@Req() request: RestRequest, @Res({ passthrough: true }) response: Response): Promise<StoreReply> {
     const body = validated(StoreBody, await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes));
+    authorize(request, ['STORE', 'CREATE', body.name], DEFAULT_STORE_NAME);
     const { type = 'general', filter, ...given } = changesOf(body);
     const replicas = replicasOfNew(given, this.options.gateway.view.defaultReplicas);
     const preset = storeFromPreset(type, { ...given, replicas, name: body.name });

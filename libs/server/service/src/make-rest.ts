@@ -27,6 +27,7 @@ function restGateway(host: GatewayHost, settings: RuntimeConfig): RestGateway {
   return {
     settings,
     view: host.view,
+    callers: host.callers,
     get requiresLogin() {
       return host.requiresLogin;
     },

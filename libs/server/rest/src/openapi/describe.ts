@@ -4,6 +4,7 @@
  */
 import { ApiHeader, ApiQuery, ApiResponse } from '@nestjs/swagger';
 import { CONSISTENCY_LEVELS } from '#libs/control/cluster';
+import { NO_CREDENTIALS } from '../access/credentials.js';
 import { problem, PROBLEM_CONTENT_TYPE, type ProblemCode } from '../problem.js';
 import { CONSISTENCY_HEADER } from '../consistency.js';
 import { CORRELATION_HEADER } from '../request-context.js';
@@ -61,7 +62,8 @@ export function problemResponses(...rows: readonly ProblemExample[]): MethodDeco
 
 /** What every operation may answer. */
 export const COMMON_PROBLEMS = [
-  ['UNAUTHORIZED', 'send a token in the header Authorization: Bearer'],
+  ['UNAUTHORIZED', NO_CREDENTIALS],
+  ['NO_PERMISSION', "this user has no permissions to run the 'set' command"],
   ['ORIGIN_NOT_ALLOWED', 'the origin "http://other.example" may not use this port; for REST, see http.allowed_origins'],
   ['HOST_NOT_ALLOWED', 'the host "other.example" is not in http.allowed_hosts'],
   ['INTERNAL', 'see the gateway’s log for this correlation id'],

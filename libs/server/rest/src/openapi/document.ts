@@ -14,11 +14,12 @@ import { SCHEMAS } from './schemas.js';
 const DESCRIPTION = [
   'Entries, stores and the cluster of HyperCache over HTTP.',
   'Values and keys are bytes; every failure is a problem document (RFC 9457) with a `code` for programs and',
-  '`retriable` where nothing was executed. Where tokens are configured (`security.rest_tokens`), requests carry one as',
-  '`Authorization: Bearer`.',
+  '`retriable` where nothing was executed. If the user `default` needs a password or `security.rest_tokens` is set,',
+  'requests log in with a user (Basic) or a token (Bearer). The ACL rules of the user apply.',
 ].join('\n');
 
-const SECURITY_SCHEME = 'token';
+const TOKEN_SCHEME = 'token';
+const USER_SCHEME = 'user';
 
 let isDescribed = false;
 
@@ -36,8 +37,10 @@ export function createDocument(app: INestApplication, version: string): OpenAPIO
     .addTag('stores', 'Stores: how they are defined, and how full they are')
     .addTag('cluster', 'Nodes and partitions')
     .addTag('config', 'Settings')
-    .addBearerAuth({ type: 'http', scheme: 'bearer', description: 'One of security.rest_tokens' }, SECURITY_SCHEME)
-    .addSecurityRequirements(SECURITY_SCHEME)
+    .addBearerAuth({ type: 'http', scheme: 'bearer', description: 'One of security.rest_tokens' }, TOKEN_SCHEME)
+    .addBasicAuth({ type: 'http', scheme: 'basic', description: 'A user and its password, as for AUTH' }, USER_SCHEME)
+    .addSecurityRequirements(TOKEN_SCHEME)
+    .addSecurityRequirements(USER_SCHEME)
     .build();
   const document = SwaggerModule.createDocument(app, config, { include: [RestModule], autoTagControllers: false });
   document.components = { ...document.components, schemas: { ...SCHEMAS } };

@@ -31,7 +31,8 @@ import type { RepairAsked } from '#libs/durability/replication';
 import { decodeReply, ReplyWriter } from '#libs/protocol/resp';
 import type { SettingView } from '#libs/foundation/ports';
 import { ringReport } from '#libs/control/ring';
-import type { ExecuteOptions, RestGateway, RestSettings } from '../rest-gateway.js';
+import { ALL_RIGHTS } from '../access/credentials.js';
+import type { ExecuteOptions, RestCallers, RestGateway, RestSettings } from '../rest-gateway.js';
 
 /** What is wrong with values that no setting takes. */
 const FAULTS: ReadonlyMap<string, string> = new Map([
@@ -63,6 +64,14 @@ export class FakeGateway implements RestGateway {
   readonly outcomes: ChangeOutcome[] = [];
   readonly asked: ClusterChange[] = [];
   requiresLogin = false;
+  /** Knows only `default`, with all rights. Specs of users and rules use a real gateway. */
+  readonly callers: RestCallers = {
+    has: () => false,
+    needsNoPassword: () => false,
+    logIn: () => undefined,
+    anonymous: () => ALL_RIGHTS,
+    watch: () => () => undefined,
+  };
   moves: readonly MoveView[] = [];
   readonly view: ClusterView = {
     ...VIEW,

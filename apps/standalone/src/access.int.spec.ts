@@ -1,0 +1,218 @@
+/** Logins and ACL rules over REST, against a whole standalone service in this process. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createLogger } from '#libs/adapters/logger-pino';
+import { loadConfig } from '#libs/server/config';
+import { setUpRest } from '#libs/server/rest';
+import { inProcessBuses, type RunningService, startService } from '#libs/server/service';
+import { RawConnection } from '../../../test/support/raw-connection.js';
+import { makeApi } from './api.js';
+import { StandaloneAppModule } from './standalone.module.js';
+
+const KEYS = 'stores/default/keys';
+const TOKEN = 'token-of-tests';
+
+let folder: string;
+let service: RunningService | undefined;
+let admin: RawConnection;
+
+async function stop(): Promise<void> {
+  admin?.close();
+  await service?.stop();
+  service = undefined;
+}
+
+/** Starts a service on the folder of the previous one. */
+async function restart(more: Record<string, string> = {}, argv: string[] = []): Promise<void> {
+  await stop();
+  const env = {
+    HC_RESP_PORT: '0',
+    HC_HTTP_PORT: '0',
+    HC_ADMIN_PORT: '0',
+    HC_DATA_DIR: folder,
+    HC_PARTITIONS: '4',
+    ...more,
+  };
+  service = await startService(
+    {
+      role: 'standalone',
+      connectBuses: inProcessBuses,
+      modules: [StandaloneAppModule],
+      hasBusControllers: true,
+      api: makeApi,
+      setUpApi: setUpRest,
+    },
+    loadConfig({ argv, env, role: 'standalone' }),
+    createLogger({ level: 'ERROR', bindings: { nodeId: 'test' } }),
+  );
+  await service.whenReady();
+  admin = await RawConnection.open(service.report.respPort);
+  if ('HC_PASSWORD' in more) await run(`AUTH ${Buffer.from(more['HC_PASSWORD']).toString('latin1')}`);
+}
+
+async function run(line: string): Promise<void> {
+  expect([line, await admin.run(...line.split(' '))]).toEqual([line, expect.not.stringMatching(/^-/)]);
+}
+
+const url = (path: string): string => `http://127.0.0.1:${service?.report.httpPort}${path}`;
+
+/** `login` is `user:password` or a token. `route` is a method and a path below /api/v1. */
+function send(login: string | undefined, route: string, body?: unknown, more = {}): Promise<Response> {
+  const [method, path] = route.split(' ');
+  const authorization = login?.includes(':') ? `Basic ${Buffer.from(login).toString('base64')}` : `Bearer ${login}`;
+  const headers = { 'content-type': 'application/json', ...(login !== undefined && { authorization }), ...more };
+  return fetch(url(`/api/v1/${path}`), { method, headers, ...(body !== undefined && { body: JSON.stringify(body) }) });
+}
+
+async function status(...request: Parameters<typeof send>): Promise<number> {
+  const response = await send(...request);
+  await response.body?.cancel();
+  return response.status;
+}
+
+async function allRoutes(): Promise<string[]> {
+  const { paths } = (await (await fetch(url('/docs-json'))).json()) as { paths: Record<string, object> };
+  return Object.entries(paths).flatMap(([path, methods]) =>
+    Object.keys(methods).map(
+      (method) => `${method.toUpperCase()} ${path.slice('/api/v1/'.length).replaceAll(/{\w+}/g, 'x')}`,
+    ),
+  );
+}
+
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'hc-access-'));
+});
+afterAll(async () => {
+  await stop();
+  rmSync(folder, { recursive: true });
+});
+
+describe('a standalone service on a folder of feature level 2', () => {
+  it('accepts rules as soon as it is ready, and its stored users keep their rights', async () => {
+    await restart({ HC_FEATURE_LEVEL: '2' });
+    await run('ACL SETUSER old on >pw');
+    await restart({ HC_PASSWORD: 'pässword' });
+    await run('ACL SETUSER app on >pw store=default store=app-* ~a* %W~w* +@all -@admin +store|create');
+    expect(await admin.run('ACL', 'DRYRUN', 'old', 'FLUSHALL')).toBe('OK');
+  }, 30_000);
+});
+
+describe('REST with a password', () => {
+  it('needs a login on every route, and rights on every route', async () => {
+    await run('ACL SETUSER nobody on >pw');
+    const routes = await allRoutes();
+    expect(routes.length).toBeGreaterThan(30);
+    for (const route of routes) {
+      const statuses = [
+        await status(undefined, route),
+        await status('nobody:wrong', route),
+        await status('nobody:pw', route),
+      ];
+      expect([route, statuses]).toEqual([route, [401, 401, 403]]);
+    }
+  }, 30_000);
+
+  it('serves a user with all rights on every route', async () => {
+    for (const route of await allRoutes())
+      expect([route, [401, 403].includes(await status('old:pw', route))]).toEqual([route, false]);
+  }, 30_000);
+
+  it('asks for Basic, takes the password of default, and leaves health checks open', async () => {
+    expect((await send(undefined, 'GET stores')).headers.get('www-authenticate')).toMatch(/^Basic realm=/);
+    for (const login of ['default:pässword', ':pässword']) expect(await status(login, 'GET stores')).toBe(200);
+    for (const path of ['/healthz', '/readyz']) expect((await fetch(url(path))).status).toBe(200);
+  });
+
+  it('applies key patterns, however the key is written', async () => {
+    expect(await status('app:pw', `PUT ${KEYS}/a1`, 1)).toBe(201);
+    expect(await status('app:pw', `GET ${KEYS}/%611`)).toBe(200);
+    expect(await status('app:pw', `PUT ${KEYS}/w1`, 1)).toBe(201);
+    // In base64url, `aGk` is the key `hi`.
+    for (const route of [
+      `GET ${KEYS}/w1`,
+      `HEAD ${KEYS}/b`,
+      `DELETE ${KEYS}/b`,
+      `GET ${KEYS}/aGk?encoding=base64url`,
+      `GET ${KEYS}/b?at=-1s`,
+      'GET stores/default/history/b',
+      'GET stores/default/changes',
+    ]) {
+      expect([route, await status('app:pw', route)]).toEqual([route, 403]);
+    }
+    expect(await status('app:pw', 'POST stores/default/restore', { to: '-1s', match: '*' })).toBe(403);
+    expect(JSON.stringify(await admin.run('ACL', 'LOG', '1'))).toMatch(/name=rest cmd=restore-to user=app/);
+  });
+
+  it.each([
+    ['set', { value: 'v' }, 201],
+    ['get', {}, 200],
+    ['delete', {}, 204],
+  ])('checks each entry of batch/%s', async (kind, fields, allowed) => {
+    const entries = ['a2', 'b2'].map((key) => ({ key, ...fields }));
+    const reply = await (await send('app:pw', `POST stores/default/batch/${kind}`, { entries })).json();
+    expect(reply).toMatchObject({ results: [{ status: allowed }, { status: 403, error: { code: 'NO_PERMISSION' } }] });
+    expect(await admin.run('EXISTS', 'b2')).toBe(0);
+  });
+
+  it('applies store rules', async () => {
+    await run('STORE CREATE other');
+    expect(await status('app:pw', 'POST stores', { name: 'mine' })).toBe(403);
+    expect(await status('app:pw', 'POST stores', { name: 'app-1' })).toBe(201);
+    for (const route of ['GET stores/other', 'GET stores/other/stats', 'GET stores/other/keys/a1']) {
+      expect([route, await status('app:pw', route)]).toEqual([route, 403]);
+    }
+    expect(await (await send('app:pw', 'GET stores')).json()).toMatchObject({
+      stores: [{ name: 'default' }, { name: 'app-1' }],
+    });
+  });
+
+  it('needs CONSISTENCY for the consistency header', async () => {
+    await run('ACL SETUSER getter on >pw ~* +get');
+    expect(await status('getter:pw', `GET ${KEYS}/a1`)).toBe(200);
+    expect(await status('getter:pw', `GET ${KEYS}/a1`, undefined, { 'x-consistency': 'one' })).toBe(403);
+  });
+
+  it.each(['DELUSER feed', 'SETUSER feed -xread', 'SETUSER feed resetkeys ~a*', 'SETUSER feed off'])(
+    'ends a stream of changes after ACL %s',
+    async (change) => {
+      await run('STORE ALTER other CHANGES values');
+      await run('ACL SETUSER feed reset on >pw %R~* +xread');
+      const response = await send('feed:pw', 'GET stores/other/changes');
+      expect(response.status).toBe(200);
+      await run(`ACL ${change}`);
+      expect(await status('old:pw', 'PUT stores/other/keys/later', 1)).toBeLessThan(300);
+      expect(await response.text()).not.toContain('later');
+    },
+  );
+});
+
+describe('REST after a restart', () => {
+  it('keeps stored rules, applies configured ones, and is open with security.rest_open', async () => {
+    const file = join(folder, 'users.yaml');
+    writeFileSync(file, "security:\n  users:\n    - { name: conf, password: pw, rules: '~c* +get' }\n");
+    await restart({ HC_PASSWORD: 'secret', HC_REST_OPEN: 'true' }, ['--config', file]);
+    expect(await status(undefined, `GET ${KEYS}/w1`)).toBe(200);
+    expect(await status('proxy:user', `GET ${KEYS}/w1`)).toBe(200);
+    expect(await status('app:pw', `GET ${KEYS}/w1`)).toBe(403);
+    expect([await status('conf:pw', `GET ${KEYS}/c1`), await status('conf:pw', `GET ${KEYS}/a1`)]).toEqual([404, 403]);
+  }, 30_000);
+
+  it('follows the user default at run time', async () => {
+    await restart();
+    const stream = await send(undefined, 'GET stores/other/changes');
+    await run('CONFIG SET requirepass pw');
+    expect(await stream.text()).toContain(': following');
+    expect([await status(undefined, 'GET stores'), await status(':pw', 'GET stores')]).toEqual([401, 200]);
+    await run('CONFIG SET requirepass ');
+    expect(await status(undefined, 'GET stores')).toBe(200);
+    await run('ACL SETUSER default -store|drop');
+    expect(await status(undefined, 'DELETE stores/other')).toBe(403);
+  }, 30_000);
+
+  it('takes tokens and users, but no user without a password instead of a token', async () => {
+    await restart({ HC_REST_TOKENS: TOKEN });
+    const logins = [undefined, 'default:any', TOKEN, 'old:pw'];
+    expect(await Promise.all(logins.map((login) => status(login, 'GET config')))).toEqual([401, 401, 200, 200]);
+  }, 30_000);
+});

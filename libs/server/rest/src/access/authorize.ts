@@ -1,0 +1,30 @@
+/** Checks commands against the rights of a request's user. */
+import { assert, utf8Bytes } from '#libs/foundation/kernel';
+import { failure, type ProblemException } from '../problem.js';
+import type { RestRequest } from '../request-context.js';
+import type { RestCaller } from '../rest-gateway.js';
+import type { Words } from './route-commands.js';
+
+/** The caller of a request that has passed the guard. */
+export function callerOf({ caller }: RestRequest): RestCaller {
+  assert(caller !== undefined, 'the access guard runs before every controller');
+  return caller;
+}
+
+/** Returns the 403 if the request's user may not run the command in the store, or may no longer log in. */
+export function forbidden(request: RestRequest, words: Words, store: string): ProblemException | undefined {
+  const caller = callerOf(request);
+  if (!caller.isAdmitted()) return failure('NO_PERMISSION', 'the credentials of this request are no longer accepted');
+  if (!caller.isRestricted()) return undefined;
+  const line = caller.refusalOf(
+    words.map((word) => (typeof word === 'string' ? utf8Bytes(word) : word)),
+    store,
+  );
+  return line === undefined ? undefined : failure('NO_PERMISSION', line.slice(line.indexOf(' ') + 1));
+}
+
+/** Throws what {@link forbidden} returns. */
+export function authorize(request: RestRequest, words: Words, store: string): void {
+  const refusal = forbidden(request, words, store);
+  if (refusal !== undefined) throw refusal;
+}

@@ -1,0 +1,75 @@
+/**
+ * The command that each route is equivalent to. A request needs the rights for that command, in the store of its path.
+ * A route that is not listed here is refused. Where a key, pattern or store is in the body, the command here lacks that
+ * argument, and the controller checks the complete command once it has read the body.
+ */
+import { keyOfPath } from '../key-request.js';
+import type { RestRequest } from '../request-context.js';
+import { API_PREFIX } from '../rest-options.js';
+
+export type Words = readonly (string | Uint8Array)[];
+export type RouteCommand = (request: RestRequest, store: string) => Words;
+
+const plain =
+  (...words: string[]): RouteCommand =>
+  () =>
+    words;
+const withStore =
+  (...words: string[]): RouteCommand =>
+  (_, store) => [...words, store];
+
+/** A key that cannot be decoded is left out. The controller refuses the request anyway. */
+function withKey(name: string, request: RestRequest): Words {
+  const key = keyOfPath(request);
+  return key === undefined ? [name] : [name, key];
+}
+
+export function feedCommand(store: string): Words {
+  return ['XREAD', 'STREAMS', `__changes__:${store}`, '$'];
+}
+
+const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string, RouteCommand>([
+  ['GET stores', plain('STORE', 'LIST')],
+  ['POST stores', plain('STORE', 'CREATE')],
+  ['GET stores/:store', withStore('STORE', 'INFO')],
+  ['PATCH stores/:store', withStore('STORE', 'ALTER')],
+  ['DELETE stores/:store', withStore('STORE', 'DROP')],
+  ['GET stores/:store/stats', withStore('HSTATS')],
+  ['GET stores/:store/filter', withStore('HGET_FILTER')],
+  ['PUT stores/:store/filter', withStore('HSET_FILTER')],
+  ['GET stores/:store/changes', (_, store) => feedCommand(store)],
+  ['GET stores/:store/keys/:key', (request) => withKey(request.query['at'] === undefined ? 'GET' : 'GETAT', request)],
+  ['PUT stores/:store/keys/:key', (request) => withKey('SET', request)],
+  ['DELETE stores/:store/keys/:key', (request) => withKey('DEL', request)],
+  ['GET stores/:store/history/:key', (request) => withKey('HISTORY', request)],
+  ['POST stores/:store/restore', plain('RESTORE-TO')],
+  ['POST stores/:store/batch/get', plain('GET')],
+  ['POST stores/:store/batch/set', plain('SET')],
+  ['POST stores/:store/batch/delete', plain('DEL')],
+  ['GET policies', plain('STORE', 'POLICIES')],
+  ['GET config', plain('CONFIG', 'GET')],
+  ['PATCH config', plain('CONFIG', 'SET')],
+  ['GET cluster', plain('CLUSTER', 'NODES')],
+  ['GET cluster/leader', plain('CLUSTER', 'LEADER')],
+  ['GET cluster/ring', plain('CLUSTER', 'RING')],
+  ['GET cluster/partitions', plain('CLUSTER', 'RING')],
+  ['POST cluster/partitions/:partition/failover', plain('CLUSTER', 'FAILOVER')],
+  ['POST cluster/nodes/:node/failover', plain('CLUSTER', 'FAILOVER')],
+  ['POST cluster/nodes/:node/drain', plain('CLUSTER', 'DRAIN')],
+  ['DELETE cluster/nodes/:node/drain', plain('CLUSTER', 'DRAIN')],
+  ['DELETE cluster/nodes/:node', plain('CLUSTER', 'FORGET')],
+  ['POST cluster/rebalance', plain('CLUSTER', 'REBALANCE')],
+  ['DELETE cluster/rebalance', plain('CLUSTER', 'REBALANCE')],
+  ['GET cluster/moves', plain('CLUSTER', 'MOVES')],
+  [
+    'POST cluster/repair',
+    ({ query: { store } }) => ['CLUSTER', 'REPAIR', ...(typeof store === 'string' ? [store] : [])],
+  ],
+  ['GET cluster/repair', plain('CLUSTER', 'REPAIRS')],
+  ['GET cluster/events', plain('CLUSTER', 'EVENTS')],
+]);
+
+/** `path` is the pattern of the route, such as `/api/v1/stores/:store`. HEAD needs the same rights as GET. */
+export function routeCommand(method: string, path: string): RouteCommand | undefined {
+  return ROUTE_COMMANDS.get(`${method === 'HEAD' ? 'GET' : method} ${path.slice(API_PREFIX.length + 2)}`);
+}
