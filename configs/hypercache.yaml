@@ -92,8 +92,8 @@ limits: # Limits on clients, requests and buffers
   tcp_keep_alive_ms: 300000 # Idle time before TCP keepalive probes start; 0 to disable.
   max_pipelined_commands: 65536 # Unfinished commands per client at which the gateway stops reading from it.
   max_in_flight_operations: 65536 # Maximum operations in flight per gateway, over all clients.
-  pause_client_output_bytes: 4mb # Queued reply bytes per client at which the gateway stops reading from it.
-  max_client_output_bytes: 256mb # Queued reply bytes per client at which it is disconnected. A single value always fits.
+  pause_client_output_bytes: 4mb # Queued reply bytes per client at which the gateway stops executing its commands.
+  max_client_output_bytes: 256mb # Reply bytes at which a client is disconnected: in one reply, or owed to a client that has stopped reading. A single value always fits.
   link_credit_bytes: 16mb # Unacknowledged bytes per storage node at which the gateway stops sending to it.
   max_held_bytes: 64mb # Maximum bytes of operations that a gateway holds while their partitions change owners.
 

@@ -60,6 +60,26 @@ export function sizeCases(target: AskTarget): void {
         expect(await raw.run('DBSIZE')).toBe(997);
       }));
 
+    it('a pipeline that is written whole before the first read is answered', () =>
+      withRaw(port(), async (raw) => {
+        const [key, value, count] = ['k'.repeat(1_000), 'v'.repeat(1_000), 30_000];
+        await raw.run('SET', key, value);
+        raw.socket.pause();
+        const pipeline = Buffer.concat(new Array(count).fill(encoded(['GET', key])));
+        await new Promise((resolve) => raw.socket.write(pipeline, resolve));
+        raw.socket.resume();
+        const replies = await raw.replies(count, 60_000);
+        const expected = Buffer.from(`$1000\r\n${value}\r\n`);
+        expect(replies.filter((reply) => expected.equals(reply))).toHaveLength(count);
+      }));
+
+    it('a reply above the output limit ends the connection with an error', () =>
+      withRaw(port(), async (raw) => {
+        await raw.run('SET', 'large', Buffer.alloc(8 * MIB));
+        raw.send('MGET', ...new Array(400).fill('large'));
+        expect(await raw.untilEnd()).toBe('-ERR the reply exceeds limits.max_client_output_bytes\r\n');
+      }));
+
     it('a client that has closed its side still gets its replies', () =>
       withRaw(port(), async (raw) => {
         const count = 1_000;

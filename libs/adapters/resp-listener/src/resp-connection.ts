@@ -14,6 +14,7 @@ export class RespConnection<Session> {
   private readonly session: Session;
   private quietChecks = 0;
   private closed = false;
+  private seenWrittenBytes = 0;
 
   constructor(
     socket: Socket,
@@ -60,6 +61,14 @@ export class RespConnection<Session> {
     const { isIdle, isListening } = this.options;
     if (isListening?.(this.session) === true) return true;
     return isIdle !== undefined && this.client.queuedBytes === 0 && !isIdle(this.session);
+  }
+
+  /** Whether replies wait for the client, or have been written since the last call. */
+  isSending(): boolean {
+    const { writtenBytes, queuedBytes } = this.client;
+    const hasWritten = writtenBytes !== this.seenWrittenBytes;
+    this.seenWrittenBytes = writtenBytes;
+    return hasWritten || queuedBytes > 0;
   }
 
   /** The hot path: no closure, no allocation. A try block costs nothing until something is thrown. */

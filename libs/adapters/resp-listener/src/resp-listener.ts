@@ -173,6 +173,8 @@ export class RespListener<Session> {
   };
 
   private isFinished(connection: RespConnection<Session>, nowMs: number): boolean {
+    // The replies to a half-closed client's pipeline are paced by its reading. A listener that closes has its own limit.
+    if (connection.isSending()) connection.finishByMs = Math.max(connection.finishByMs, nowMs + HALF_CLOSED_MS);
     if (nowMs >= connection.finishByMs) connection.client.destroy();
     else if (connection.isAnswered()) connection.client.end();
     return connection.client.isEnding;

@@ -13,6 +13,8 @@ const LINGER_MS = 1_000;
  * buffer for a few bytes, which no output limit counts.
  */
 const MAX_COPIED_BYTES = 4_096;
+/** The most that is handed to the stream at once. It reports progress only when a whole write has been sent. */
+const PIECE_BYTES = 512 * 1024;
 
 /** What a connection shares with all others of its listener. */
 export interface ListenerState {
@@ -35,7 +37,11 @@ export class TcpClientSocket implements ClientSocket {
   /** Input came and nothing has been written since. */
   awaitingReply = false;
   lastTick: number;
+  writtenBytes = 0;
   private readonly isTls: boolean;
+  /** The bytes that wait until the stream has sent its current write. */
+  private readonly backlog: Uint8Array[] = [];
+  private backlogBytes = 0;
   private awaitingDrain = false;
   private ending = false;
   private endTimer: NodeJS.Timeout | undefined;
@@ -57,16 +63,47 @@ export class TcpClientSocket implements ClientSocket {
     if (this.ending || socket.destroyed || bytes.length === 0) return true;
     this.awaitingReply = false;
     this.lastTick = state.tick;
+    this.writtenBytes += bytes.length;
     state.traffic.bytesOut += bytes.length;
-    const isCopied = (this.isTls || this.awaitingDrain) && bytes.length <= MAX_COPIED_BYTES;
+    if (this.awaitingDrain || bytes.length > PIECE_BYTES) return this.enqueue(bytes);
+    const isCopied = this.isTls && bytes.length <= MAX_COPIED_BYTES;
     socket.write(isCopied ? Buffer.from(bytes) : bytes);
     if (socket.writableLength === 0) return true;
-    if (!this.awaitingDrain) this.askForDrain();
+    this.askForDrain();
     return isCopied;
   }
 
+  private enqueue(bytes: Uint8Array): boolean {
+    const isCopied = bytes.length <= MAX_COPIED_BYTES;
+    this.backlog.push(isCopied ? Buffer.from(bytes) : bytes);
+    this.backlogBytes += bytes.length;
+    if (!this.awaitingDrain) this.sendBacklog();
+    return isCopied || this.queuedBytes === 0;
+  }
+
+  /** Writes pieces of the backlog for as long as the operating system takes them at once. */
+  private sendBacklog(): void {
+    const { socket, backlog } = this;
+    while (backlog.length > 0 && socket.writableLength === 0 && !socket.destroyed) {
+      let room = PIECE_BYTES;
+      let whole = 0;
+      socket.cork();
+      while (room > 0 && whole < backlog.length) {
+        const piece = backlog[whole].subarray(0, room);
+        if (piece.length === backlog[whole].length) whole++;
+        else backlog[whole] = backlog[whole].subarray(room);
+        room -= piece.length;
+        socket.write(piece);
+      }
+      backlog.splice(0, whole);
+      this.backlogBytes -= PIECE_BYTES - room;
+      socket.uncork();
+    }
+    if (socket.writableLength > 0) this.askForDrain();
+  }
+
   get queuedBytes(): number {
-    return this.socket.writableLength;
+    return this.socket.writableLength + this.backlogBytes;
   }
 
   pauseReading(): void {
@@ -81,6 +118,8 @@ export class TcpClientSocket implements ClientSocket {
   end(): void {
     if (this.ending || this.socket.destroyed) return;
     this.ending = true;
+    for (const bytes of this.backlog.splice(0)) this.socket.write(bytes);
+    this.backlogBytes = 0;
     this.socket.resume();
     this.destroyWithin(END_FLUSH_MS);
     this.socket.once('close', () => clearTimeout(this.endTimer));
@@ -110,8 +149,9 @@ export class TcpClientSocket implements ClientSocket {
   private readonly onFlushed = (error?: Error | null): void => {
     this.awaitingDrain = false;
     if (error || this.socket.destroyed) return;
-    if (this.socket.writableLength > 0) this.askForDrain();
-    else if (!this.ending) this.onDrain();
+    if (this.ending) return;
+    this.sendBacklog();
+    if (this.queuedBytes === 0) this.onDrain();
   };
 
   private destroyWithin(ms: number): void {

@@ -5,6 +5,11 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { ABSENT, STRING_TYPE } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
 
+/** Once a reply is this long, the rest is measured first. It is then allocated once, or refused before it is built. */
+const MEASURE_FROM_BYTES = 1024 * 1024;
+/** The most that RESP adds to a value. */
+const FRAMING_BYTES = 16;
+
 /** MGET key…: the values in the order of the keys; nil where a key is absent or holds no string. */
 export const mget = defineStorageCommand({
   id: 310,
@@ -26,11 +31,26 @@ export const mget = defineStorageCommand({
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
   reply.arrayHeader(request.count - 1);
+  let measureAt = reply.length + MEASURE_FROM_BYTES;
   for (let i = 1; i < request.count; i++) {
+    if (reply.length >= measureAt) {
+      reply.reserve(replyBytesFrom(context, i));
+      measureAt = Infinity;
+    }
     const ref = keyspace.lookup(i);
     const view = ref === ABSENT ? undefined : keyspace.view(ref);
     if (view === undefined || view.type !== STRING_TYPE) reply.nullBulk();
     else reply.bulk(view.buffer, view.valueOffset, view.valueLength);
   }
   return 'done';
+}
+
+function replyBytesFrom({ keyspace, request, database }: StorageContext, first: number): number {
+  let bytes = 0;
+  for (let i = first; i < request.count; i++) {
+    const ref = keyspace.lookupInDatabase(i, database);
+    const view = ref === ABSENT ? undefined : keyspace.view(ref);
+    bytes += FRAMING_BYTES + (view?.type === STRING_TYPE ? view.valueLength : 0);
+  }
+  return bytes;
 }

@@ -40,6 +40,8 @@ export const FEATURES = {
   creationEvents: 3,
   /** Storage nodes report their log positions, and the coordinators detect data folders that were rolled back. */
   logReports: 3,
+  /** Flow control of replies: flows in operations, deferred operations and RECEIPT frames. */
+  replyFlows: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -46,6 +46,12 @@ export const BOUNDS = {
   maxLinkQueueBytes: 256 * MIB,
   /** Unacknowledged bytes per storage node, averaged over the nodes, at which the gateway stops sending to a node. */
   linkCreditBytes: 16 * MIB,
+  /** Reply bytes in flight from one storage node to one gateway at which the node defers long replies. */
+  linkReplyBytes: 16 * MIB,
+  /** A reply of at most this length is never deferred. */
+  smallReplyBytes: KIB,
+  /** A gateway sends a receipt to a storage node after this many reply bytes. */
+  receiptBytes: 256 * KIB,
   /** Maximum messages that one receiver reassembles from parts at a time, and the maximum size of each. */
   maxAssemblies: 4,
   maxAssemblyBytes: 640 * MIB,
@@ -55,8 +61,12 @@ export const BOUNDS = {
   maxHeldBytes: 64 * MIB,
   /** Reply bytes queued for one slow client before its connection is closed. */
   maxClientOutputBytes: 256 * MIB,
-  /** Reply bytes queued for one client before its requests are no longer read. */
+  /** Reply bytes queued for one client before its commands are no longer executed. */
   pauseClientOutputBytes: 4 * MIB,
+  /** Input that is buffered for a client that writes a pipeline before it reads the replies. */
+  maxReadAheadBytes: 64 * MIB,
+  /** Change feed reads that one client may have in progress. Its later commands wait. */
+  maxClientFeedReads: 4,
   /** Unfinished pipelined commands of one client before its requests are no longer read. */
   maxPipelinedCommands: 64 * KIB,
   /** Bytes a client may send while blocked by WAIT or a cluster change before the gateway stops reading from it. */

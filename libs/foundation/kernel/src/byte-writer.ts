@@ -19,6 +19,8 @@ export class ByteWriter {
   /** A large zero-copy piece that is sent from its own memory. It belongs at offset {@link zeroCopyAt} of the output. */
   zeroCopyPiece = NO_BYTES;
   zeroCopyAt = 0;
+  /** Called with the required length before the buffer grows. It may throw to enforce a limit. */
+  beforeGrowth: ((length: number) => void) | undefined = undefined;
 
   constructor(capacityBytes = MIN_CAPACITY_BYTES) {
     this.buffer = new Uint8Array(Math.max(capacityBytes, MIN_CAPACITY_BYTES));
@@ -35,6 +37,7 @@ export class ByteWriter {
   reserve(extra: number): void {
     if (this.length + extra <= this.buffer.length) return;
     const needed = this.length + extra;
+    this.beforeGrowth?.(needed);
     this.replaceBuffer(Math.max(this.buffer.length * 2, Math.ceil(needed * SPARE_FACTOR)));
   }
 

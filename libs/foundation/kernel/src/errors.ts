@@ -138,6 +138,12 @@ export const ERRORS = {
     httpStatus: 503,
     retriable: true,
   },
+  REPLY_OVER_LIMIT: {
+    prefix: 'ERR',
+    text: 'the reply exceeds limits.max_client_output_bytes',
+    httpStatus: 413,
+    retriable: false,
+  },
   NO_REPLICAS: { prefix: 'NOREPLICAS', text: 'Not enough good replicas', httpStatus: 503, retriable: false },
   NO_HISTORY: { prefix: 'ERR', text: 'the store keeps no history', httpStatus: 409, retriable: false },
   HISTORY_TRIMMED: {

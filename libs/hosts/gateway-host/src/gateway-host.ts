@@ -94,7 +94,7 @@ export class GatewayHost {
     this.sockets = {
       onConnect: (socket) => connections.connect(socket),
       onData: (session, chunk) => connections.receive(session, chunk),
-      onDrain: (session) => connections.resume(session),
+      onDrain: (session) => connections.onDrain(session),
       onClose: (session) => connections.disconnect(session),
     };
   }
@@ -219,7 +219,7 @@ export class GatewayHost {
     this.info.tick(nowMs);
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
-    connections.resumeStalled();
+    connections.sweep(nowMs);
   }
 
   private onReplies(message: BusMessage): void {
@@ -246,7 +246,7 @@ export class GatewayHost {
     pubsub.flush();
     connections.flush();
     connections.resumeStalled();
-    const inFlight = router.operations.count + changes.count + questions.count + waits.count;
+    const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
     if (inFlight === 0) this.onIdle?.();
   }
 

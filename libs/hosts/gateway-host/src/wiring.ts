@@ -46,6 +46,7 @@ import { NearFilters } from './near-filter/near-filters.js';
 import { PubSub } from './pubsub/pubsub.js';
 import { OperationRouter } from './routing/operation-router.js';
 import { RetryTimer } from './routing/retry-timer.js';
+import { OutputBudget } from './sessions/output-budget.js';
 
 const INITIAL_REPLY_BYTES = 4096;
 
@@ -168,6 +169,7 @@ function wireDataPath(base: Base): DataPath {
     allowsParts: (): boolean => isUsed('largePublications', router.routing?.table.featureLevel ?? 0),
     isAstray: () => member.isAstray,
   });
+  const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
   const router: OperationRouter = new OperationRouter(data, clock, rng, subjects, options, statistics, {
     isRead: (commandId) => commands.byId(commandId)?.flags.includes('readonly') === true,
@@ -175,6 +177,8 @@ function wireDataPath(base: Base): DataPath {
     onMultiRejected: (plan) => planner.replan(plan),
     onHeld: retries.arm,
     onNewerTable: () => member.requestTable(),
+    isOutputFull: () => budget.isFull,
+    onWriteResent: (storeId, partitions): void => nearFilters.noteAny(storeId, partitions),
   });
   const planner = new CommandPlanner(router, commands, rng, mode === 'standalone', requestLimits(options));
   const waits = new ReplicaWaits(router, planner, clock, options);
@@ -188,7 +192,9 @@ function wireDataPath(base: Base): DataPath {
     clock,
     logger,
     stores,
+    budget,
     isSaturated: () => router.isSaturated,
+    resendDeferred: () => router.deferred.step(),
     onListenerGone: (session) => pubsub.unsubscribeAll(session),
   });
   return { pubsub, router, retries, planner, waits, nearFilters, connections };

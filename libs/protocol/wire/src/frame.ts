@@ -47,6 +47,7 @@ export const FRAME_TYPES = {
   CHANGES: 0x21,
   RELEASED: 0x1a,
   FETCH: 0x1b,
+  RECEIPT: 0x1c,
   COMPARE: 0x24,
   COMPARED: 0x25,
   REPAIR: 0x26,

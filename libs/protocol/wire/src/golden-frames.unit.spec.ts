@@ -22,6 +22,7 @@ import {
   OperationsReader,
 } from './operations-frame.js';
 import { decodePartAck, encodePartAck, PartSender } from './parts.js';
+import { decodeReceipt, encodeReceipt } from './receipt-frame.js';
 import { PublicationBatch } from './publication-batch.js';
 import { PublicationsReader } from './publications-frame.js';
 import {
@@ -286,6 +287,27 @@ describe('a COMPRESSED frame', () => {
   });
 });
 
+describe('flow control', () => {
+  it('puts the flow behind the header of an operation', () => {
+    const writer = new ByteWriter();
+    const flow = { id: 7, maxReplyBytes: 0x10000000 };
+    const fields = { commandId: 300, flags: OPERATION_FLAGS.outputFull, database: 0, storeId: 0, trace: undefined };
+    appendOperation(writer, { ...fields, flow, buffer: GET, offset: 0, length: GET.length }, 1, 2, 3, 4, 5);
+    expect(hex(writer.written())).toBe(
+      golden(`38000000 01000000 2c01 c0 00 0000 0200 03000000 04000000 05000000 07000000 00000010 ${hex(GET)}`),
+    );
+    const reader = new OperationsReader();
+    reader.openRecord(writer.written(), 0);
+    expect(reader).toMatchObject({ flowId: 7, maxReplyBytes: 0x10000000, commandLength: GET.length });
+  });
+
+  it('has a receipt', () => {
+    expect(hex(encodeReceipt(0x40000))).toBe(golden('48595043 01 1c 04000000 00000400'));
+    expect(decodeReceipt(encodeReceipt(0x40000))).toBe(0x40000);
+    expect(() => decodeReceipt(new Uint8Array(13))).toThrow('wrong length');
+  });
+});
+
 describe('the envelope', () => {
   it('has numbers that never change', () => {
     expect(FRAME_VERSION).toBe(1);
@@ -310,6 +332,7 @@ describe('the envelope', () => {
       FETCH: 27,
       CHANGES_ASKED: 32,
       CHANGES: 33,
+      RECEIPT: 28,
       COMPARE: 36,
       COMPARED: 37,
       REPAIR: 38,

@@ -18,6 +18,7 @@ export {
   CONSISTENCY,
   consistencyFlags,
   consistencyOf,
+  fieldsOfRecord,
   finishOperationsFrame,
   OPERATION_FLAGS,
   OPERATION_HEADER_BYTES,
@@ -30,6 +31,7 @@ export {
   TRACE_BYTES,
   type Consistency,
   type OperationFields,
+  type OperationFlow,
   type PartitionRoute,
 } from './operations-frame.js';
 export { beginMessage, endMessage, expectEnd, openMessage } from './message-frame.js';
@@ -56,6 +58,7 @@ export {
   REPLY_HEADER_BYTES,
   REPLY_STATUS,
 } from './replies-frame.js';
+export { countedReplyBytes, decodeReceipt, encodeReceipt } from './receipt-frame.js';
 export { ReplySubjects } from './reply-subjects.js';
 export { frameWayOf, isSubjectToken, subjectPrefixOf, subjectsOf, type FrameWay, type Subjects } from './subjects.js';
 export { bytesOf, type Frame, ownBytes, SplitFrame } from './split-frame.js';

@@ -25,7 +25,8 @@ import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
  * | 16 | epoch u32 of that partition |
  * | 20 | route generation u32 of that partition: the fence that preserves pipeline order across retries |
  * | 24 | remaining deadline in ms u32 |
- * | 28 | if traced: trace id (16 bytes), parent span id (8 bytes) |
+ * | 28 | if flow: flow id u32 (not 0), maximum reply length u32 |
+ * | | if traced: trace id (16 bytes), parent span id (8 bytes) |
  * | | if multi: count u16, then per additional partition: partition u16, epoch u32, generation u32 |
  * | | the command as a RESP multibulk, to the end of the record |
  */
@@ -35,6 +36,10 @@ export const OPERATION_FLAGS = {
   multi: 4,
   /** A replica read. The replica serves it only if it knows that its lag is within the limit. */
   replica: 32,
+  /** The operation belongs to a flow, so the node may defer it. */
+  flow: 64,
+  /** The gateway has no room for long replies. */
+  outputFull: 128,
 } as const;
 
 /** The consistency level of an operation, stored in two bits of its flags. `store` means the store's default. */
@@ -54,6 +59,7 @@ export function consistencyOf(flags: number): Consistency {
 
 export const OPERATIONS_HEADER_BYTES = FRAME_HEADER_BYTES + 16;
 export const OPERATION_HEADER_BYTES = 28;
+const FLOW_BYTES = 8;
 export const TRACE_BYTES = 24;
 export const PARTITION_ROUTE_BYTES = 10;
 
@@ -106,6 +112,9 @@ export class OperationsReader {
   epoch = 0;
   generation = 0;
   deadlineMs = 0;
+  /** Both are 0 if the operation has no flow. */
+  flowId = 0;
+  maxReplyBytes = 0;
   /** The offset of the trace ids, or -1 if the operation is not traced. */
   traceOffset = -1;
   /** The offset and the count of the additional partition routes. */
@@ -191,6 +200,13 @@ export class OperationsReader {
     let at = start;
     this.traceOffset = -1;
     this.routeCount = 0;
+    this.flowId = this.maxReplyBytes = 0;
+    if (this.flags & OPERATION_FLAGS.flow) {
+      if (at + FLOW_BYTES > end) throw new DecodeError('operation header exceeds its record');
+      this.flowId = this.view.getUint32(at, true);
+      this.maxReplyBytes = this.view.getUint32(at + 4, true);
+      at += FLOW_BYTES;
+    }
     if (this.flags & OPERATION_FLAGS.traced) {
       this.traceOffset = at;
       at += TRACE_BYTES;
@@ -214,12 +230,19 @@ export interface PartitionRoute {
   readonly generation: number;
 }
 
+/** A sequence of one client's operations, which a storage node may defer from any point on. */
+export interface OperationFlow {
+  readonly id: number;
+  readonly maxReplyBytes: number;
+}
+
 /** The fields of an operation record other than its route. One object is reused for many operations. */
-export interface OperationFields {
+export interface OperationFields<Flow extends OperationFlow = OperationFlow> {
   commandId: number;
   flags: number;
   database: number;
   storeId: number;
+  flow?: Flow | undefined;
   /** The trace id and parent span id, if the `traced` flag is set. */
   trace: Uint8Array | undefined;
   /** The command as a RESP multibulk. */
@@ -229,17 +252,35 @@ export interface OperationFields {
 }
 
 /** Returns empty fields for the caller to fill in. */
-export function noFields(): OperationFields {
+export function noFields<Flow extends OperationFlow>(): OperationFields<Flow> {
   return {
     commandId: 0,
     flags: 0,
     database: 0,
     storeId: 0,
+    flow: undefined,
     trace: undefined,
     buffer: EMPTY,
     offset: 0,
     length: 0,
   };
+}
+
+/** Flags that describe one transmission of an operation. */
+const TRANSMISSION_FLAGS =
+  OPERATION_FLAGS.traced | OPERATION_FLAGS.multi | OPERATION_FLAGS.flow | OPERATION_FLAGS.outputFull;
+
+/** Fills `fields` from the reader's record, to send its operation again. The trace and the flow are cleared. */
+export function fieldsOfRecord(reader: OperationsReader, fields: OperationFields): void {
+  fields.commandId = reader.commandId;
+  fields.flags = reader.flags & ~TRANSMISSION_FLAGS;
+  fields.database = reader.database;
+  fields.storeId = reader.storeId;
+  fields.flow = undefined;
+  fields.trace = undefined;
+  fields.buffer = reader.buffer;
+  fields.offset = reader.commandOffset;
+  fields.length = reader.commandLength;
 }
 
 const NO_ROUTES: readonly PartitionRoute[] = [];
@@ -258,7 +299,9 @@ export function appendOperation(
   const at = writer.length;
   const traceBytes = fields.trace === undefined ? 0 : TRACE_BYTES;
   const routeBytes = routes.length === 0 ? 0 : 2 + routes.length * PARTITION_ROUTE_BYTES;
-  const headerBytes = OPERATION_HEADER_BYTES + traceBytes + routeBytes;
+  const { flow } = fields;
+  const flowBytes = flow === undefined ? 0 : FLOW_BYTES;
+  const headerBytes = OPERATION_HEADER_BYTES + flowBytes + traceBytes + routeBytes;
   writer.reserve(headerBytes + fields.length);
   const { view, buffer } = writer;
   view.setUint32(at, headerBytes + fields.length, true);
@@ -272,7 +315,12 @@ export function appendOperation(
   view.setUint32(at + 16, epoch, true);
   view.setUint32(at + 20, generation, true);
   view.setUint32(at + 24, deadlineMs, true);
-  writer.length = at + OPERATION_HEADER_BYTES;
+  if (flow !== undefined) {
+    buffer[at + FLAGS_AT] |= OPERATION_FLAGS.flow;
+    view.setUint32(at + OPERATION_HEADER_BYTES, flow.id, true);
+    view.setUint32(at + OPERATION_HEADER_BYTES + 4, flow.maxReplyBytes, true);
+  }
+  writer.length = at + OPERATION_HEADER_BYTES + flowBytes;
   if (fields.trace !== undefined) writer.bytes(fields.trace, 0, TRACE_BYTES);
   if (routes.length > 0) appendRoutes(writer, routes);
   writer.bytes(fields.buffer, fields.offset, fields.length);
@@ -324,7 +372,8 @@ function rewriteRoute(
 
 /**
  * Builds the record of a large single-partition command in place, by writing the header before the command. Copies the
- * command first if its buffer has no headroom. {@link frameAround} writes the route later.
+ * command first if its buffer has no headroom. {@link frameAround} writes the route later. The record has no flow,
+ * because a large command is its client's only operation in flight.
  */
 export function recordAround(fields: OperationFields, partition: number): Uint8Array {
   const { buffer, offset, length } = fields;
@@ -338,7 +387,7 @@ export function recordAround(fields: OperationFields, partition: number): Uint8A
   const record = new Uint8Array(buffer.buffer, buffer.byteOffset + offset - headerBytes, headerBytes + length);
   const writer = new ByteWriter();
   writer.moveTo(record, 0);
-  appendOperation(writer, { ...fields, length: 0 }, 0, partition, 0, 0, 0);
+  appendOperation(writer, { ...fields, flow: undefined, length: 0 }, 0, partition, 0, 0, 0);
   writer.view.setUint32(0, record.length, true);
   return record;
 }

@@ -57,6 +57,11 @@ export class PartSender {
     return this.queued;
   }
 
+  /** True while a frame is being sent in parts. */
+  get isBusy(): boolean {
+    return this.current !== undefined;
+  }
+
   /** Returns false if the frame or one of its parts was rejected immediately. The frame then never arrives whole. */
   send(frame: Frame): boolean {
     const isNext = this.queue.length === 0 || !this.isOrdered;

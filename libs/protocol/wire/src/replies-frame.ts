@@ -25,6 +25,10 @@ export const REPLY_STATUS = {
   stale: 1,
   /** Not executed: the partition is moving; the same route may serve it soon. */
   moving: 2,
+  /** Not executed: too many reply bytes are in flight, or the operation's flow is fenced. */
+  deferred: 3,
+  /** A read whose reply exceeds the limit of its flow. The RESP bytes are an error. */
+  tooLarge: 4,
 } as const;
 
 export const REPLIES_HEADER_BYTES = FRAME_HEADER_BYTES + 12;

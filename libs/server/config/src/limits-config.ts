@@ -80,7 +80,7 @@ export class LimitsConfig {
   maxInFlightOperations: number = BOUNDS.maxInFlightOperations;
 
   @BytesSetting({
-    doc: 'Queued reply bytes per client at which the gateway stops reading from it.',
+    doc: 'Queued reply bytes per client at which the gateway stops executing its commands.',
     min: 16 * KIB,
     max: GIB,
     runtime: true,
@@ -88,7 +88,7 @@ export class LimitsConfig {
   pauseClientOutputBytes: number = BOUNDS.pauseClientOutputBytes;
 
   @BytesSetting({
-    doc: 'Queued reply bytes per client at which it is disconnected. A single value always fits.',
+    doc: 'Reply bytes at which a client is disconnected: in one reply, or owed to a client that has stopped reading. A single value always fits.',
     min: 64 * KIB,
     max: 4 * GIB,
     runtime: true,
@@ -114,7 +114,7 @@ export class LimitsConfig {
 
 /**
  * Returns the output buffer limit of one client. It always fits the longest value on top of the threshold at which the
- * gateway stops reading the client's requests.
+ * gateway stops executing the client's commands.
  */
 export function clientOutputBytes(limits: LimitsConfig): number {
   return Math.max(limits.maxClientOutputBytes, limits.pauseClientOutputBytes + limits.maxValueBytes + KIB);

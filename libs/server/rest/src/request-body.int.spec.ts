@@ -30,6 +30,21 @@ describe('bodies of many requests', () => {
     await until(async () => (await connectionsOf(rest)) <= 1);
     expect(rest.logger.lines).toEqual([]);
   });
+
+  it('are not built for pipelined requests until the client reads the earlier ones', async () => {
+    const headers = { Authorization: 'Bearer token-of-tests' };
+    const path = '/api/v1/stores/default/keys/';
+    await rest.fetch(`${path}large`, { method: 'PUT', headers, body: new Uint8Array(24 * MIB) });
+    const head = 'HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer token-of-tests\r\n';
+    const socket = connect(rest.port, '127.0.0.1');
+    sockets.push(socket);
+    socket.write(`GET ${path}large ${head}\r\nPUT ${path}later ${head}Content-Length: 1\r\n\r\nv`);
+    await new Promise((resolve) => socket.once('readable', resolve));
+    const statusOfLater = async (): Promise<number> => (await rest.fetch(`${path}later`, { headers })).status;
+    expect(await statusOfLater()).toBe(404);
+    socket.resume();
+    await until(async () => (await statusOfLater()) === 200);
+  });
 });
 
 async function until(condition: () => Promise<boolean> | boolean): Promise<void> {

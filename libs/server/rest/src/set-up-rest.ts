@@ -9,6 +9,7 @@ import helmet from 'helmet';
 import { answerBadRequests } from './bad-requests.js';
 import { browserGuard } from './browser-guard.js';
 import { documentation } from './openapi/documentation.js';
+import { inPipelineOrder } from './pipeline-order.js';
 import { requestContext } from './request-context.js';
 import { requiresLogin, REST_OPTIONS, type RestOptions } from './rest-options.js';
 
@@ -20,6 +21,7 @@ export function setUpRest(app: NestExpressApplication): void {
   const options = app.get<RestOptions>(REST_OPTIONS, { strict: false });
   app.disable('x-powered-by');
   app.set('etag', false);
+  app.use(inPipelineOrder);
   app.use(helmet(SECURITY_HEADERS));
   app.use(requestContext(options));
   app.use(browserGuard(options.browsers, () => requiresLogin(options)));

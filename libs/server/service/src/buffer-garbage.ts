@@ -13,6 +13,14 @@ const WORTH_BYTES = 16 * 1024 * 1024;
 const IDLE_SHARE = 0.1;
 const BUSY_CHECKS = 5;
 
+/** Replies that wait for slow clients become garbage by hundreds of megabytes per second, so they are checked often. */
+const SURGE_INTERVAL_MS = 50;
+/** Above this many loose bytes, the heap is collected after each further step, however busy the process is. */
+const SURGE_BYTES = 192 * 1024 * 1024;
+const SURGE_STEP_BYTES = 64 * 1024 * 1024;
+/** The step grows with the buffers in use, so that a process with many of them is not collected all the time. */
+const SURGE_STEP_SHARE = 1 / 4;
+
 export interface BufferRuntime {
   /** Buffers that are not known to be in use. */
   looseBytes(): number;
@@ -40,6 +48,16 @@ export class BufferGarbage {
     this.keptBytes = runtime.looseBytes();
     this.checks = 0;
   }
+
+  checkSurge(): void {
+    const { runtime } = this;
+    const bytes = runtime.looseBytes();
+    this.keptBytes = Math.min(this.keptBytes, bytes);
+    const stepBytes = Math.max(SURGE_STEP_BYTES, this.keptBytes * SURGE_STEP_SHARE);
+    if (bytes < SURGE_BYTES || bytes - this.keptBytes < stepBytes) return;
+    runtime.collect();
+    this.keptBytes = runtime.looseBytes();
+  }
 }
 
 /** Looks from now on; `storeBytes` is what stores have taken. Answers what ends it. */
@@ -55,6 +73,9 @@ export function watchBufferGarbage(storeBytes: () => number): () => void {
     },
     collect: () => collectGarbage(),
   });
-  const timer = setInterval(() => garbage.check(), CHECK_INTERVAL_MS).unref();
-  return () => clearInterval(timer);
+  const timers = [
+    setInterval(() => garbage.check(), CHECK_INTERVAL_MS).unref(),
+    setInterval(() => garbage.checkSurge(), SURGE_INTERVAL_MS).unref(),
+  ];
+  return () => timers.forEach((timer) => clearInterval(timer));
 }

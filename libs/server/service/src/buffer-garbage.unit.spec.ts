@@ -36,6 +36,20 @@ describe('garbage that holds buffers', () => {
     return { runtime, after };
   };
 
+  it('is collected at once in a surge, even if the process is busy', () => {
+    const runtime = new FakeRuntime();
+    const garbage = new BufferGarbage(runtime);
+    runtime.busy = 1;
+    const collectionsWith = (garbageMib: number): number => {
+      runtime.garbageBytes = garbageMib * MIB;
+      garbage.checkSurge();
+      return runtime.collections;
+    };
+    expect([80, 100, 0].map(collectionsWith)).toEqual([0, 1, 1]);
+    runtime.usedBytes = 1000 * MIB;
+    expect([0, 200, 300].map(collectionsWith)).toEqual([2, 2, 3]);
+  });
+
   it('is collected at the next look of an idle process, once', () => {
     const { runtime, after } = setUp();
     runtime.garbageBytes = 20 * MIB;

@@ -4,6 +4,7 @@ import { clientOutputBytes, configuredRules, type HyperCacheConfig, type Securit
 import { BOUNDS } from '#libs/foundation/kernel';
 import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions, type GatewayTuning } from '#libs/hosts/gateway-host';
 import { addGatewayMetrics } from './gateway-metrics.js';
+import { watchBufferGarbage } from './buffer-garbage.js';
 import { capabilitiesOf } from './compression.js';
 import { endWithoutId } from './end-without-id.js';
 import { memberId } from './member-id.js';
@@ -33,6 +34,11 @@ function makeGateway(context: ServiceContext): GatewayHost {
   // Connections close once their replies are there: those that wait for changes get theirs now.
   lifecycle.onStop('close-listeners', 'change feeds', async () => host.feeds.stop());
   lifecycle.onStop('stop-gateway', 'gateway', () => stopHost(host));
+  // In standalone mode, the storage node watches the process.
+  if (context.role === 'gateway') {
+    const endWatch = watchBufferGarbage(() => 0);
+    lifecycle.onStop('stop-gateway', 'garbage', async () => endWatch());
+  }
   health.addCheck(() => host.unreadyReasons()[0]);
   addGatewayMetrics(metrics, host, commands);
   addTableVersionMetric(context, 'gateway', () => host.view.tableVersion);

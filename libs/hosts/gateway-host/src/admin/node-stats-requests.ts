@@ -23,6 +23,7 @@ const FIELDS = {
   flags: consistencyFlags(CONSISTENCY.one),
   database: 0,
   storeId: DEFAULT_STORE_ID,
+  flow: undefined,
   trace: undefined,
   buffer: COMMAND,
   offset: 0,

@@ -6,6 +6,8 @@ import { type RangeOutcome, type ReadingPorts, readRange } from './range-reading
 
 /** Requests at once, those that wait included. */
 export const MAX_FEED_REQUESTS = 4_096;
+/** Once a reply has this many bytes of changes, its remaining streams are left for the next read. */
+const MAX_REPLY_BYTES = 32 * 1024 * 1024;
 /** Whoever has gone is noticed so soon. */
 const GONE_CHECK_MS = 1_000;
 
@@ -89,12 +91,15 @@ export class ChangeFeeds {
   private readAll(request: FeedRequest, positions: readonly ChangeId[], done: (outcome: FeedOutcome) => void): void {
     const { ranges, count } = request;
     const parts: FeedPart[] = [];
+    let bytes = 0;
     const next = (outcome: RangeOutcome): void => {
       if (outcome === undefined) return done({ ok: false, reason: 'unavailable' });
       const { until, isSeen } = ranges[parts.length];
       if (!('first' in outcome)) parts.push(outcome);
       else if (until !== undefined && isSeen === true) parts.push(goneAt(until));
       else return done({ ok: false, reason: 'trimmed', first: outcome.first });
+      bytes += parts[parts.length - 1].changes.length;
+      if (bytes >= MAX_REPLY_BYTES) for (const upTo of positions.slice(parts.length)) parts.push(nothingAt(upTo));
       if (parts.length === ranges.length) done({ ok: true, parts });
       else readRange(this.ports, ranges[parts.length], positions[parts.length], count, next);
     };
@@ -117,6 +122,10 @@ export class ChangeFeeds {
     };
     resolve();
   }
+}
+
+function nothingAt(upTo: ChangeId): FeedPart {
+  return { upTo, changes: new Uint8Array(0), count: 0 };
 }
 
 function goneAt(id: ChangeId): FeedPart {

@@ -49,7 +49,7 @@ export interface GatewayOptions {
   readonly maxPipelinedCommands: number;
   /** The limit on the bytes of operations that wait while their partition changes owner. */
   readonly maxHeldBytes: number;
-  /** The gateway stops reading from a client that has more reply bytes queued than this. */
+  /** The gateway stops executing the commands of a client that has more reply bytes queued than this. */
   readonly pauseClientOutputBytes: number;
   /** The gateway disconnects a client that has more reply bytes queued than this. */
   readonly maxClientOutputBytes: number;

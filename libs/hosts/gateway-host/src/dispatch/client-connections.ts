@@ -5,14 +5,19 @@ import type { ClientSocket, Clock, Logger } from '#libs/foundation/ports';
 import { feed, type RequestScanner } from '#libs/protocol/resp';
 import type { ClientRegistry } from './command-context.js';
 import type { CommandRunner } from './command-runner.js';
-import { GatewaySession } from '../sessions/gateway-session.js';
+import { GatewaySession, type SessionEvents } from '../sessions/gateway-session.js';
 import type { GatewayOptions } from '../context/options.js';
+import type { OutputBudget } from '../sessions/output-budget.js';
 import { OutputBuffers } from '../sessions/output-buffers.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { Turn } from '../context/turn.js';
 import { UserDirectory } from '../sessions/user-directory.js';
 
 const NOTHING = new Uint8Array(0);
+/** The input of a stalled client goes to separate blocks once its parser holds this much. */
+const MIN_UNREAD_BYTES = 16 * 1024;
+/** No further block of input that was read ahead runs while the client has this many operations in flight. */
+const READ_AHEAD_OPERATIONS = 4096;
 /** What a connection selects, whether the table has arrived or not. */
 const DEFAULT_STORE = { name: DEFAULT_STORE_NAME, id: DEFAULT_STORE_ID };
 
@@ -24,16 +29,19 @@ export interface ClientConnectionsParts {
   readonly turn: Turn;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly budget: OutputBudget;
   stores(): readonly TableStore[];
   /** Too much is unanswered: clients are not read for now. */
   isSaturated(): boolean;
+  /** Sends the deferred operations whose clients have room for the replies. */
+  resendDeferred(): void;
   /** A client that listened to channels has gone. */
   onListenerGone(session: GatewaySession): void;
 }
 
 /**
  * The gateway's client connections: hands their commands to the runner, sends what they are owed once per turn, and stops
- * reading those that have too much unanswered or unsent.
+ * executing the commands of those that have too much unanswered or unsent.
  */
 export class ClientConnections implements ClientRegistry {
   /** Set once, when the host has put its parts together. */
@@ -47,6 +55,12 @@ export class ClientConnections implements ClientRegistry {
   private hasTable = false;
   private lastId = 0;
   private current: GatewaySession | undefined;
+  private readonly sessionEvents: SessionEvents = {
+    onOutput: (session) => this.markDirty(session),
+    onError: (buffer, offset, length) => this.parts.statistics.errorReplies.add(buffer, offset, length),
+    replyRoom: (session) => this.replyRoom(session),
+    onReplyTooLarge: (session) => this.closeOverLimit(session),
+  };
 
   constructor(private readonly parts: ClientConnectionsParts) {
     this.users = new UserDirectory(parts.options.users, parts.options.userRules, parts.commands);
@@ -104,25 +118,40 @@ export class ClientConnections implements ClientRegistry {
   /** Creates a session for a caller in this process. It is not listed, and no ACL rules apply to it. */
   create(socket: ClientSocket): GatewaySession {
     const wallMs = Math.floor(this.parts.clock.wallMs());
-    return new GatewaySession(++this.lastId, socket, wallMs, this.users.isOpen, DEFAULT_STORE, this.buffers, {
-      onOutput: (session) => this.markDirty(session),
-      onError: (buffer, offset, length) => this.parts.statistics.errorReplies.add(buffer, offset, length),
-    });
+    return new GatewaySession(
+      ++this.lastId,
+      socket,
+      wallMs,
+      this.users.isOpen,
+      DEFAULT_STORE,
+      this.buffers,
+      this.sessionEvents,
+    );
   }
 
   disconnect(session: GatewaySession): void {
     if (session.isClosed) return;
     session.close();
+    this.parts.budget.update(session);
     if (session.subscriptions !== undefined) this.parts.onListenerGone(session);
     this.stalled.delete(session);
     if (this.open.delete(session.id)) this.parts.statistics.connectionsOpen--;
   }
 
   receive(session: GatewaySession, chunk: Uint8Array): void {
-    const { statistics, turn, scanner } = this.parts;
-    if (session.isClosed || session.isClosing || this.closing.includes(session)) return;
-    statistics.bytesIn += chunk.length;
+    if (!this.acceptsInput(session)) return;
+    this.parts.statistics.bytesIn += chunk.length;
+    session.receivedBytes += chunk.length;
     if (session.isStalled || this.stallIfNeeded(session)) return this.keepForLater(session, chunk);
+    this.execute(session, chunk);
+  }
+
+  private acceptsInput(session: GatewaySession): boolean {
+    return !session.isClosed && !session.isClosing && !this.closing.includes(session);
+  }
+
+  private execute(session: GatewaySession, chunk: Uint8Array): void {
+    const { turn, scanner } = this.parts;
     turn.open();
     this.current = session;
     scanner.authenticated = session.authenticated;
@@ -142,17 +171,53 @@ export class ClientConnections implements ClientRegistry {
     if (!session.isClosed) this.stalled.add(session);
   }
 
-  resume(session: GatewaySession): void {
+  /** Called when the client's socket has sent everything. */
+  onDrain(session: GatewaySession): void {
+    this.parts.budget.update(session);
+    if (session.flow.isDeferring) this.parts.turn.open();
+    this.resume(session);
+  }
+
+  private resume(session: GatewaySession): void {
     if (!session.isStalled || session.isBlocked || session.isClosed) return;
     this.sendDelayed(session);
-    if (session.isAlone && session.underWay > 0) return;
-    const { pauseClientOutputBytes, maxPipelinedCommands } = this.parts.options;
-    if (this.parts.isSaturated() || session.unanswered > maxPipelinedCommands / 2) return;
-    if (session.queuedReplyBytes > pauseClientOutputBytes / 2) return;
-    session.isStalled = session.isAlone = false;
-    this.stalled.delete(session);
-    this.receive(session, NOTHING);
-    if (!session.isStalled) session.socket.resumeReading();
+    if (this.mayResume(session)) {
+      session.isStalled = session.isAlone = false;
+      this.executeBuffered(session);
+      if (!session.isStalled) this.stalled.delete(session);
+    }
+    this.updateReading(session);
+  }
+
+  /** Input that was read ahead runs in portions, so that it does not take all slots of the gateway in one turn. */
+  private executeBuffered(session: GatewaySession): void {
+    let chunk: Uint8Array | undefined = NOTHING;
+    while (chunk !== undefined && this.acceptsInput(session)) {
+      this.execute(session, chunk);
+      if (session.unread.bytes > 0 && session.underWay >= READ_AHEAD_OPERATIONS) session.isStalled = true;
+      chunk = session.isStalled ? undefined : session.unread.take();
+    }
+  }
+
+  private mayResume(session: GatewaySession): boolean {
+    if (session.unread.bytes > 0 && session.underWay > READ_AHEAD_OPERATIONS / 2) return false;
+    if (session.flow.isDeferring || (session.isAlone && session.underWay > 0)) return false;
+    if (this.parts.isSaturated() || session.unanswered > this.parts.options.maxPipelinedCommands / 2) return false;
+    return session.queuedReplyBytes <= this.pauseBytes(session) / 2;
+  }
+
+  /** The queued reply bytes above which the client's commands are not executed. */
+  private pauseBytes(session: GatewaySession): number {
+    if (this.parts.budget.isFull && session.socket.queuedBytes > 0) return 0;
+    return session.isOverdue ? Infinity : this.parts.options.pauseClientOutputBytes;
+  }
+
+  /** Replies that arrived out of order can leave only after the first deferred operation, so that one is always sent. */
+  private replyRoom(session: GatewaySession): number {
+    if (session.isClosed) return Infinity;
+    const pauseBytes = this.pauseBytes(session);
+    if (session.queuedReplyBytes - session.outOfOrderBytes > pauseBytes) return 0;
+    return session.outOfOrderBytes > pauseBytes ? 1 : Infinity;
   }
 
   /** A client's large command leaves once it is the only one under way. */
@@ -165,6 +230,7 @@ export class ClientConnections implements ClientRegistry {
 
   /** No listener is below this call to catch what a command throws, which must cost its connection and no more. */
   resumeStalled(): void {
+    this.parts.resendDeferred();
     for (const session of this.stalled) {
       try {
         this.resume(session);
@@ -172,6 +238,13 @@ export class ClientConnections implements ClientRegistry {
         this.closeFailed(session, error);
       }
     }
+  }
+
+  /** Call this periodically. Disconnects clients that do not read while the gateway has no room for replies. */
+  sweep(nowMs: number): void {
+    const { budget } = this.parts;
+    for (const session of budget.sweep(nowMs)) if (budget.isFull) this.closeSlow(session);
+    this.resumeStalled();
   }
 
   /** CLIENT KILL and QUIT: another client goes at once, the one whose command is under way after its reply. */
@@ -195,8 +268,15 @@ export class ClientConnections implements ClientRegistry {
       const session = dirty[i];
       session.isDirty = false;
       this.parts.statistics.bytesOut += session.flush();
-      if (session.queuedReplyBytes > this.maxOutputBytes(session)) this.closeSlow(session);
+      if (this.exceedsLimit(session)) this.closeSlow(session);
+      this.parts.budget.update(session);
+      if (session.isStalled) this.updateReading(session);
     }
+  }
+
+  private exceedsLimit(session: GatewaySession): boolean {
+    if (!session.isOverdue) return session.queuedReplyBytes > this.maxOutputBytes(session);
+    return session.heldBytes > this.maxOutputBytes(session) || this.parts.budget.isBoundToOverflow(session);
   }
 
   /** Who listens gets bytes that it has not asked for, so less of them may wait. */
@@ -217,10 +297,31 @@ export class ClientConnections implements ClientRegistry {
     return !this.stallIfNeeded(session);
   };
 
-  /** A blocked client is read on, so that its end is noticed, but not without bound. */
   private keepForLater(session: GatewaySession, chunk: Uint8Array): void {
-    session.input.append(chunk);
-    if (session.isBlocked && session.input.heldBytes > BOUNDS.maxBlockedInputBytes) session.socket.pauseReading();
+    const { input, unread } = session;
+    if (unread.bytes === 0 && input.heldBytes < MIN_UNREAD_BYTES) input.append(chunk);
+    else unread.append(chunk);
+    this.parts.budget.update(session);
+    this.updateReading(session);
+  }
+
+  private updateReading(session: GatewaySession): void {
+    const isPaused = session.isStalled && !this.readsAhead(session);
+    if (isPaused === session.isReadPaused || session.isClosed) return;
+    session.isReadPaused = isPaused;
+    if (isPaused) session.socket.pauseReading();
+    else session.socket.resumeReading();
+  }
+
+  /**
+   * Whether a stalled client is still read. A blocked client is, so that its disconnection is noticed. So is a client
+   * that takes no replies: it may be writing a long pipeline, and read only when all of that has been accepted.
+   */
+  private readsAhead(session: GatewaySession): boolean {
+    const { budget } = this.parts;
+    if (session.isBlocked && session.queuedRequestBytes <= BOUNDS.maxBlockedInputBytes) return true;
+    if (session.socket.queuedBytes === 0 || !session.authenticated || budget.isFull) return false;
+    return session.unread.bytes < budget.readAheadBytes;
   }
 
   /** The client broke the protocol: it is told so, after the replies before, and disconnected. */
@@ -232,15 +333,16 @@ export class ClientConnections implements ClientRegistry {
   }
 
   private stallIfNeeded(session: GatewaySession): boolean {
-    const { pauseClientOutputBytes, maxPipelinedCommands } = this.parts.options;
+    const { maxPipelinedCommands } = this.parts.options;
     const mustWait =
       session.isAlone ||
+      session.flow.isDeferring ||
       this.parts.isSaturated() ||
       session.unanswered >= maxPipelinedCommands ||
-      session.queuedReplyBytes > pauseClientOutputBytes;
+      session.queuedReplyBytes > this.pauseBytes(session);
     if (!mustWait) return false;
     session.isStalled = true;
-    session.socket.pauseReading();
+    this.updateReading(session);
     this.stalled.add(session);
     return true;
   }
@@ -257,6 +359,15 @@ export class ClientConnections implements ClientRegistry {
     this.parts.logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', { error, details });
     this.current = undefined;
     this.close(session);
+  }
+
+  /** The client gets the replies to the commands that have been accepted, so it knows which of them were executed. */
+  private closeOverLimit(session: GatewaySession): void {
+    if (session.isClosed || session.isClosing) return;
+    const { statistics, logger } = this.parts;
+    statistics.slowClientsClosed++;
+    logger.log('WARN', 'RESP_SERVER', `client ${session.remoteAddress} closed: a reply exceeds its output limit`);
+    session.closeAfterReplies();
   }
 
   private closeSlow(session: GatewaySession): void {

@@ -28,6 +28,7 @@ import {
   type TableStore,
 } from '#libs/control/cluster';
 import type { RepairAsked } from '#libs/durability/replication';
+import { BOUNDS } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
 import type { GatewayFeeds } from '../change-feed/gateway-feeds.js';
@@ -210,15 +211,29 @@ export class CommandContext implements GatewayContext {
     const { target } = this;
     const asked = { ...request, isGone: () => target.isClosed };
     const checked = whileFeedsAllowed(target, request.ranges, answer);
-    this.deferred = (finish) => this.later.feeds.read(asked, (outcome) => finish((reply) => checked(reply, outcome)));
+    this.readFeed((done) => this.later.feeds.read(asked, done), checked);
+  }
+
+  /** Each read can return megabytes, so a client's later commands wait while it has several in progress. */
+  private readFeed<T>(
+    begin: (done: (outcome: T) => void) => void,
+    answer: (reply: ReplyWriter, outcome: T) => void,
+  ): void {
+    const { target, registry } = this;
+    this.deferred = (finish) => {
+      if (++target.feedReads === BOUNDS.maxClientFeedReads) registry.block(target);
+      begin((outcome) => {
+        finish((reply) => answer(reply, outcome));
+        if (target.feedReads-- === BOUNDS.maxClientFeedReads) registry.unblock(target);
+      });
+    };
   }
 
   useGroup(request: GroupRequest, answer: (reply: ReplyWriter, outcome: GroupOutcome) => void): void {
     const { target } = this;
     const isGone = (): boolean => target.isClosed;
     const checked = request.type === 'read' ? whileFeedsAllowed(target, [request], answer) : answer;
-    this.deferred = (finish) =>
-      this.later.feeds.useGroup(request, isGone, (outcome) => finish((reply) => checked(reply, outcome)));
+    this.readFeed((done) => this.later.feeds.useGroup(request, isGone, done), checked);
   }
 
   restoreTo(request: RestoreRequest, answer: (reply: ReplyWriter, outcome: RestoreOutcome) => void): void {

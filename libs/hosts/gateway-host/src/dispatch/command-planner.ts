@@ -11,7 +11,7 @@ import {
 } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { parseInteger, RequestScanner, type RespVersion } from '#libs/protocol/resp';
-import { OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
+import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
 import { Gather } from './gather.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { PartitionSet } from '../sessions/partition-set.js';
@@ -78,7 +78,8 @@ export class CommandPlanner {
     reader.openRecord(rejected.record, 0);
     const command = this.table.byId(rejected.commandId);
     assert(command !== undefined && command.route !== 'gateway', 'a rejected operation has a storage command');
-    this.restoreFields(reader);
+    fieldsOfRecord(reader, this.router.fields);
+    this.router.deferred.join(rejected.flow);
     if (command.route === 'all') return this.replanAll(rejected, command, reader);
     const scanner = this.rejectedScanner;
     scanner.scan(reader.buffer, reader.commandOffset, reader.commandOffset + reader.commandLength);
@@ -116,7 +117,7 @@ export class CommandPlanner {
       else elements.push(i);
     }
     if (!this.router.hasCapacity(groups.size)) return answerError(request, 'BUSY');
-    const gather = new Gather(command, version, sink, position, count, this.rng.nextU32());
+    const gather = new Gather(command, version, sink, position, count, this.rng.nextU32(), this.router.fields.flow);
     for (const elements of groups.values()) {
       const partitions = distinctOf(this.partitions, elements.length, elements);
       this.encodeShare(command, scanner, elements);
@@ -142,7 +143,7 @@ export class CommandPlanner {
     if (!this.router.hasCapacity(groups.length)) return answerError(request, 'BUSY');
     if (groups.length === 1 && command.merge !== 'nodes')
       return this.router.sendMulti(sink, position, groups[0], startedMs);
-    const gather = new Gather(command, version, sink, position, 0, this.rng.nextU32());
+    const gather = new Gather(command, version, sink, position, 0, this.rng.nextU32(), this.router.fields.flow);
     for (const partitions of groups) this.router.sendMulti(gather, gather.addPart(), partitions, startedMs);
     gather.seal();
   }
@@ -197,7 +198,7 @@ export class CommandPlanner {
     if (sink instanceof Gather) {
       return { gather: sink, finish: () => sink.dropPart(position), elementsBefore: sink.elementsOf(position) };
     }
-    const gather = new Gather(command, version, sink, position, elementCount, this.rng.nextU32());
+    const gather = new Gather(command, version, sink, position, elementCount, this.rng.nextU32(), rejected.flow);
     return { gather, finish: () => gather.seal(), elementsBefore: undefined };
   }
 
@@ -230,18 +231,6 @@ export class CommandPlanner {
     fields.buffer = writer.buffer;
     fields.offset = 0;
     fields.length = writer.length;
-  }
-
-  private restoreFields(reader: OperationsReader): void {
-    const { fields } = this.router;
-    fields.commandId = reader.commandId;
-    fields.flags = reader.flags & ~(OPERATION_FLAGS.traced | OPERATION_FLAGS.multi);
-    fields.database = reader.database;
-    fields.storeId = reader.storeId;
-    fields.trace = undefined;
-    fields.buffer = reader.buffer;
-    fields.offset = reader.commandOffset;
-    fields.length = reader.commandLength;
   }
 
   private answer({ sink, position }: RejectedPlan, code: ErrorCode): void {

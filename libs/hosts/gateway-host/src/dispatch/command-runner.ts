@@ -238,6 +238,7 @@ export class CommandRunner {
     fields.buffer = scanner.buffer;
     fields.offset = scanner.commandOffset;
     fields.length = scanner.commandLength;
+    router.deferred.join(session.flow);
   }
 
   private partitionOf(routing: RoutingTable, keyIndex: number): number {

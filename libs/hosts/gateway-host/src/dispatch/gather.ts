@@ -1,9 +1,13 @@
 import type { StorageCommand } from '#libs/commands';
-import { assertNever, errorCodeOf, ERRORS, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { assertNever, BOUNDS, errorCodeOf, ERRORS, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { REPLIES, ReplyReader, ReplyWriter, type RespVersion } from '#libs/protocol/resp';
+import type { ClientFlow } from '../sessions/client-flow.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
 const INTERNAL_ERROR = latin1Bytes('-ERR a storage node answered something unexpected\r\n');
+const OVER_LIMIT = latin1Bytes(`-${errorText('REPLY_OVER_LIMIT')}\r\n`);
+/** The most that an array header takes. */
+const HEADER_BYTES = 16;
 const MINUS = 0x2d;
 
 interface Part {
@@ -17,6 +21,7 @@ export class Gather implements ReplySink {
   private readonly parts: Part[] = [];
   private missing = 0;
   private sealed = false;
+  private bytes = 0;
 
   constructor(
     private readonly command: Pick<StorageCommand, 'merge' | 'flags'>,
@@ -26,6 +31,8 @@ export class Gather implements ReplySink {
     /** Elements of a `keyed` reply. */
     private readonly elementCount: number,
     private readonly randomU32: number,
+    /** Limits the length of the whole reply. */
+    private readonly flow?: ClientFlow,
   ) {}
 
   /** Adds a part and answers its position; replies may come before {@link seal} but nothing is handed on until then. */
@@ -55,7 +62,14 @@ export class Gather implements ReplySink {
 
   onReply(part: number, buffer: Uint8Array, offset: number, length: number): void {
     if (this.parts[part].reply !== undefined) return;
-    this.parts[part].reply = buffer.slice(offset, offset + length);
+    this.bytes += length;
+    if (this.flow !== undefined && this.bytes > this.flow.maxReplyBytes) {
+      this.flow.client.onReplyTooLarge();
+      this.parts[part].reply = OVER_LIMIT;
+    } else {
+      const end = offset + length;
+      this.parts[part].reply = length > BOUNDS.largeBytes ? buffer.subarray(offset, end) : buffer.slice(offset, end);
+    }
     this.missing--;
     this.finishIfComplete();
   }
@@ -85,7 +99,7 @@ export class Gather implements ReplySink {
       case 'keyed':
         return this.keyed(answered);
       case 'nodes':
-        return this.nodes(replies);
+        return this.array(replies.length, replies);
       case 'pick':
         return this.pick(replies);
       default:
@@ -117,17 +131,14 @@ export class Gather implements ReplySink {
 
   private concat(replies: readonly Uint8Array[]): Uint8Array {
     const reader = new ReplyReader();
-    const body = this.writer();
+    const bodies: Uint8Array[] = [];
     let count = 0;
     for (const reply of replies) {
       if (!reader.open(reply, 0, reply.length)) return INTERNAL_ERROR;
       count += reader.count;
-      body.bytes(reply, reader.contentOffset, reader.count === 0 ? 0 : reply.length - reader.contentOffset);
+      if (reader.count > 0) bodies.push(reply.subarray(reader.contentOffset));
     }
-    const writer = this.writer();
-    writer.arrayHeader(count);
-    writer.bytes(body.buffer, 0, body.length);
-    return writer.toBytes();
+    return this.array(count, bodies);
   }
 
   private keyed(parts: readonly Part[]): Uint8Array {
@@ -141,17 +152,16 @@ export class Gather implements ReplySink {
         found[element] = bytes.subarray(reader.elementOffset, reader.elementOffset + reader.elementLength);
       }
     }
-    const writer = this.writer();
-    writer.arrayHeader(found.length);
-    for (const element of found) writer.bytes(element);
-    return writer.toBytes();
+    return this.array(found.length, found);
   }
 
-  private nodes(replies: readonly Uint8Array[]): Uint8Array {
+  /** Joins encoded elements into an array, with a single allocation. */
+  private array(count: number, pieces: readonly Uint8Array[]): Uint8Array {
     const writer = this.writer();
-    writer.arrayHeader(replies.length);
-    for (const reply of replies) writer.bytes(reply);
-    return writer.toBytes();
+    writer.reserve(HEADER_BYTES + this.bytes);
+    writer.arrayHeader(count);
+    for (const piece of pieces) writer.bytes(piece);
+    return writer.written();
   }
 
   private pick(replies: readonly Uint8Array[]): Uint8Array {

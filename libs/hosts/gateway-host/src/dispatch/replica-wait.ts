@@ -1,4 +1,5 @@
 import { parseInteger } from '#libs/protocol/resp';
+import type { ClientFlow } from '../sessions/client-flow.js';
 import type { PartitionSet } from '../sessions/partition-set.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
@@ -19,7 +20,8 @@ export class ReplicaWait implements ReplySink {
     readonly stores: readonly (readonly [storeId: number, partitions: PartitionSet | undefined])[],
     readonly replicas: number,
     readonly deadlineMs: number,
-    readonly isGone: () => boolean,
+    /** WAIT is part of its client's flow, so that it cannot overtake a deferred write. */
+    readonly flow: ClientFlow,
     readonly finish: (reached: number) => void,
     private readonly onAnswered: (wait: ReplicaWait) => void,
   ) {}

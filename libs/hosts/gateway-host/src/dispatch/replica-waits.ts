@@ -41,7 +41,7 @@ export class ReplicaWaits {
       this.storesOf(session, asked),
       replicas,
       nowMs + Math.min(timeoutMs === 0 ? Infinity : timeoutMs, BOUNDS.maxReplicaWaitMs),
-      () => session.isClosed,
+      session.flow,
       (reached) => onReached(written === undefined ? reached : written.settle(reached)),
       (answered) => this.onAnswered(answered),
     );
@@ -52,7 +52,7 @@ export class ReplicaWaits {
   /** Asks again where it is time to, and answers those whose time is over, or all where the gateway stops. */
   step(nowMs: number, isStopping: boolean): void {
     for (const wait of this.waits) {
-      if (wait.isGone()) this.waits.delete(wait);
+      if (wait.flow.client.isClosed) this.waits.delete(wait);
       else if (wait.isAsking) continue;
       else if (isStopping || nowMs >= wait.deadlineMs) this.finish(wait);
       else if (nowMs >= wait.askedAtMs + BOUNDS.replicaWaitPauseMs) this.ask(wait, nowMs);
@@ -72,6 +72,7 @@ export class ReplicaWaits {
     const { routing } = router;
     const nodes = routing?.nodes.length ?? 0;
     if (routing === undefined || this.asking * nodes > router.operations.capacity * SHARE_IN_FLIGHT) return;
+    if (wait.flow.isDeferring) return;
     const sliceMs = Math.max(1, Math.floor(Math.min(options.requestTimeoutMs / 2, wait.deadlineMs - nowMs)));
     const command = encodeCommand([hcAwaitreplicas.name, String(wait.replicas), String(sliceMs)]);
     router.flush();
@@ -80,6 +81,7 @@ export class ReplicaWaits {
     wait.stores.forEach(([storeId, partitions], position) => {
       Object.assign(router.fields, { commandId: hcAwaitreplicas.id, flags: 0, database: 0, storeId, trace: undefined });
       Object.assign(router.fields, { buffer: command, offset: 0, length: command.length });
+      router.deferred.join(wait.flow);
       const operation = { command: hcAwaitreplicas, sink: wait, position, writer: undefined };
       planner.planAll({ ...operation, version: 2, startedMs: nowMs }, routing, partitions);
     });

@@ -1,5 +1,6 @@
 import { assert } from '#libs/foundation/kernel';
 import type { InFlightFrame } from './node-link.js';
+import type { ClientFlow } from '../sessions/client-flow.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
 export const OPERATION_STATES = { free: 0, sent: 1, held: 2 } as const;
@@ -36,6 +37,7 @@ export class InFlightOperations {
   /** Where a sent operation's record begins in its frame. */
   readonly recordOffsets: Uint32Array;
   readonly sinks: (ReplySink | undefined)[];
+  readonly flows: (ClientFlow | undefined)[];
   readonly frames: (InFlightFrame | undefined)[];
   /** The record of a held operation. */
   readonly records: (Uint8Array | undefined)[];
@@ -64,6 +66,7 @@ export class InFlightOperations {
     this.ordinals = new Float64Array(capacity);
     this.recordOffsets = new Uint32Array(capacity);
     this.sinks = new Array<ReplySink | undefined>(capacity).fill(undefined);
+    this.flows = new Array<ClientFlow | undefined>(capacity).fill(undefined);
     this.frames = new Array<InFlightFrame | undefined>(capacity).fill(undefined);
     this.records = new Array<Uint8Array | undefined>(capacity).fill(undefined);
     this.renewed = new Uint8Array(capacity);
@@ -92,12 +95,15 @@ export class InFlightOperations {
     partition: number,
     startedMs: number,
     ordinal: number,
+    flow?: ClientFlow,
   ): number {
     const slot = this.freeHead;
     assert(slot !== NONE, 'no room for another operation');
     this.freeHead = this.next[slot];
     this.ids[slot] = (this.ids[slot] + SLOT_MASK + 1) >>> 0;
     this.sinks[slot] = sink;
+    this.flows[slot] = flow;
+    if (flow !== undefined) flow.inFlight++;
     this.positions[slot] = position;
     this.commandIds[slot] = commandId;
     this.partitions[slot] = partition;
@@ -159,6 +165,9 @@ export class InFlightOperations {
   private clear(slot: number): void {
     this.unlink(slot);
     this.state[slot] = OPERATION_STATES.free;
+    const flow = this.flows[slot];
+    if (flow !== undefined) flow.inFlight--;
+    this.flows[slot] = undefined;
     this.sinks[slot] = undefined;
     this.frames[slot] = undefined;
     this.records[slot] = undefined;

@@ -10,12 +10,13 @@ import type { NodeLink } from './node-link.js';
 import type { NodeLinks } from './node-links.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { PartitionRoutes } from './partition-routes.js';
+import type { ClientFlow } from '../sessions/client-flow.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** What the router does for all operations alike. */
 export interface OperationRoutes {
   readonly operations: InFlightOperations;
-  readonly fields: OperationFields;
+  readonly fields: OperationFields<ClientFlow>;
   readonly links: NodeLinks;
   readonly options: GatewayOptions;
   readonly routing: RoutingTable | undefined;

@@ -4,6 +4,7 @@ import {
   beginOperationsFrame,
   decodePartAck,
   encodePartAck,
+  encodeReceipt,
   finishOperationsFrame,
   FRAME_HEADER_BYTES,
   FRAME_TYPES,
@@ -60,6 +61,8 @@ export class NodeLink {
   neededTable = 0;
   readonly frames = new Map<number, InFlightFrame>();
   private sequence = 0;
+  /** Counted reply bytes that have arrived since the last receipt. */
+  private unreportedBytes = 0;
   private readonly sender: PartSender;
   private readonly assembler = new PartAssembler(BOUNDS.maxAssemblyBytes);
 
@@ -94,6 +97,13 @@ export class NodeLink {
 
   noteDelay(ms: number): void {
     this.delayMs += (ms - this.delayMs) * DELAY_SHARE;
+  }
+
+  /** Returns budget to the node for replies that have arrived. */
+  acknowledge(countedBytes: number): void {
+    this.unreportedBytes += countedBytes;
+    if (this.unreportedBytes < BOUNDS.receiptBytes) return;
+    if (this.transmit(encodeReceipt(this.unreportedBytes), NO_FRAME)) this.unreportedBytes = 0;
   }
 
   /** Sends what has been collected; answers the frame where the bus refused it: none of its operations was executed. */

@@ -130,6 +130,11 @@ export class NearFilters {
     };
   }
 
+  /** Tells the partitions' copies, and those being fetched, that they may lack any key. */
+  noteAny(storeId: number, partitions: readonly number[]): void {
+    for (const partition of partitions) this.stores.get(storeId)?.noteAny(partition);
+  }
+
   /** Asks for the copies that are due, a part of them each time, so that all come round in half the time permitted. */
   step(nowMs: number): void {
     const { routing } = this;
@@ -162,6 +167,7 @@ export class NearFilters {
     fields.flags = 0;
     fields.database = 0;
     fields.storeId = store.storeId;
+    fields.flow = undefined;
     fields.trace = undefined;
     fields.buffer = command;
     fields.offset = 0;

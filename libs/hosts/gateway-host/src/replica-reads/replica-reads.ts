@@ -129,7 +129,8 @@ export class ReplicaReads {
   private place(link: NodeLink, sink: ReplySink, position: number, partition: number, startedMs: number): void {
     const { router } = this;
     const { operations, fields, routes, options } = router;
-    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, operations.nextOrdinal());
+    const ordinal = operations.nextOrdinal();
+    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow);
     operations.readPlaces[slot] = READ_PLACES.replica;
     fields.flags |= OPERATION_FLAGS.replica;
     const id = operations.ids[slot];

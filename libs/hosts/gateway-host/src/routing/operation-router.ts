@@ -4,6 +4,7 @@ import type { Bus, BusMessage, Clock, Rng } from '#libs/foundation/ports';
 import {
   appendOperation,
   appendRerouted,
+  countedReplyBytes,
   decodeMissed,
   FRAME_TYPES,
   noFields,
@@ -21,6 +22,8 @@ import { NodeLinks } from '../in-flight/node-links.js';
 import type { GatewayOptions } from '../context/options.js';
 import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
 import { ReplicaReads } from '../replica-reads/replica-reads.js';
+import type { ClientFlow } from '../sessions/client-flow.js';
+import { DeferredOperations } from './deferred-operations.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { LostMessages } from './lost-messages.js';
 import type { RejectedPlan, RouterEvents } from './router-events.js';
@@ -37,9 +40,10 @@ export class OperationRouter {
   readonly operations: InFlightOperations;
   readonly large: LargeOperations;
   readonly reads: ReplicaReads;
+  readonly deferred: DeferredOperations;
   readonly lost: LostMessages;
   /** Filled by the caller before each send. */
-  readonly fields = noFields();
+  readonly fields = noFields<ClientFlow>();
   routing: RoutingTable | undefined;
   routes = new PartitionRoutes(1);
   readonly links: NodeLinks;
@@ -62,6 +66,7 @@ export class OperationRouter {
     this.records = new InFlightRecords(this.operations);
     this.links = new NodeLinks(bus, rng, subjects, options.nodeId);
     this.large = new LargeOperations(this);
+    this.deferred = new DeferredOperations(this, clock, events);
     this.reads = new ReplicaReads(this, options.zone, clock, rng);
     this.lost = new LostMessages(this, (commandId) => events.isRead(commandId));
   }
@@ -79,7 +84,7 @@ export class OperationRouter {
   send(sink: ReplySink, position: number, partition: number, startedMs: number): void {
     const { operations, fields } = this;
     const ordinal = operations.nextOrdinal();
-    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal);
+    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow);
     if (this.routes.isHeld(partition)) return this.hold(slot, this.encodeRecord(partition));
     const link = this.linkFor(partition);
     if (link === undefined) return this.fail(slot, 'CLUSTER_DOWN');
@@ -97,7 +102,8 @@ export class OperationRouter {
     if (partitions.length === 1) return this.send(sink, position, partitions[0], startedMs);
     const { operations, fields } = this;
     const first = partitions[0];
-    const slot = operations.allocate(sink, position, fields.commandId, first, startedMs, operations.nextOrdinal());
+    const ordinal = operations.nextOrdinal();
+    const slot = operations.allocate(sink, position, fields.commandId, first, startedMs, ordinal, fields.flow);
     operations.multi[slot] = 1;
     const link = this.linkFor(first);
     if (link === undefined) return this.fail(slot, 'CLUSTER_DOWN');
@@ -115,7 +121,15 @@ export class OperationRouter {
   holdShare(plan: RejectedPlan, sink: ReplySink, position: number, partition: number): void {
     const { operations } = this;
     if (!this.hasCapacity(1)) return this.answerError(sink, position, 'BUSY');
-    const slot = operations.allocate(sink, position, plan.commandId, partition, plan.startedMs, plan.ordinal);
+    const slot = operations.allocate(
+      sink,
+      position,
+      plan.commandId,
+      partition,
+      plan.startedMs,
+      plan.ordinal,
+      plan.flow,
+    );
     this.routes.hold(partition, this.clock.monotonicMs() + this.options.retryMs);
     this.hold(slot, this.encodeRecord(partition));
   }
@@ -144,6 +158,7 @@ export class OperationRouter {
     this.routing = routing;
     this.links.onTable(routing, before);
     this.reads.onTable(routing);
+    this.deferred.onTable(routing);
     if (before !== undefined) this.giveUpLost(before, routing);
     for (let partition = 0; partition < routing.partitionCount; partition++) {
       if (before === undefined || hasSameRoute(before, routing, partition)) continue;
@@ -250,16 +265,15 @@ export class OperationRouter {
     if (replies.tableVersion > (this.routing?.tableVersion ?? 0)) this.events.onNewerTable();
     const nowMs = this.clock.monotonicMs();
     let startedMs = nowMs;
+    let countedBytes = 0;
     while (replies.advance()) {
+      countedBytes += countedReplyBytes(replies.replyLength);
       const slot = operations.slotOf(replies.operationId);
       const sentIn = slot < 0 ? undefined : operations.frames[slot];
       if (sentIn?.bytes === undefined || sentIn.link !== link) continue;
       startedMs = operations.startedMs[slot];
       if (sentIn.sequence > link.answered) link.answered = sentIn.sequence;
-      if (replies.status !== REPLY_STATUS.executed) {
-        this.reject(slot, nowMs);
-        continue;
-      }
+      if (replies.status !== REPLY_STATUS.executed && !this.onUnusualStatus(slot, replies.status, nowMs)) continue;
       const commandId = operations.commandIds[slot];
       this.statistics.observeLatency(commandId, nowMs - operations.startedMs[slot]);
       if (replies.buffer[replies.replyOffset] === MINUS) this.statistics.errors[commandId]++;
@@ -271,6 +285,25 @@ export class OperationRouter {
       sink.onReply(position, replies.buffer, replies.replyOffset, replies.replyLength);
     }
     link.heard(startedMs, nowMs);
+    if (countedBytes > 0 && this.deferred.isEnabled) link.acknowledge(countedBytes);
+  }
+
+  /** Handles a status other than `executed`. Returns true if the record still holds a reply for the client. */
+  private onUnusualStatus(slot: number, status: number, nowMs: number): boolean {
+    const flow = this.operations.flows[slot];
+    if (status === REPLY_STATUS.tooLarge) {
+      flow?.client.onReplyTooLarge();
+      return true;
+    }
+    if (status !== REPLY_STATUS.deferred || flow === undefined) {
+      this.reject(slot, nowMs);
+      return false;
+    }
+    // Settling can release held operations, which must find the flow fenced.
+    this.deferred.add(slot, flow, this.records.copyOf(slot));
+    this.settle(slot, nowMs);
+    this.operations.release(slot);
+    return false;
   }
 
   /** Nobody listens for that node: the frame, and only that one, was not executed. */
@@ -302,6 +335,7 @@ export class OperationRouter {
       position: operations.positions[slot],
       startedMs: operations.startedMs[slot],
       ordinal: operations.ordinals[slot],
+      flow: operations.flows[slot],
     };
     // A read of a lost node may still be answered.
     operations.retire(slot);
@@ -347,6 +381,12 @@ export class OperationRouter {
     this.heldBytes -= record.length;
     operations.records[slot] = undefined;
     this.statistics.retries++;
+    const flow = operations.flows[slot];
+    if (flow?.isFenced === true) {
+      // A new primary has no fence for the flow, and would execute this operation before the deferred ones.
+      this.deferred.add(slot, flow, record);
+      return operations.release(slot);
+    }
     // Only records of large commands of one key have it: others came the common way, and keep to it.
     if (hasHeadroom(record)) return this.large.place(slot, record, nowMs);
     const { epochOf } = this.routing as RoutingTable;

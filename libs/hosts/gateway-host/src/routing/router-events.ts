@@ -1,3 +1,4 @@
+import type { ClientFlow } from '../sessions/client-flow.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** An operation over several partitions that was sent back: whoever planned it plans it again, partition by partition. */
@@ -8,6 +9,7 @@ export interface RejectedPlan {
   readonly position: number;
   readonly startedMs: number;
   readonly ordinal: number;
+  readonly flow: ClientFlow | undefined;
 }
 
 export interface RouterEvents {
@@ -20,4 +22,8 @@ export interface RouterEvents {
   onHeld(): void;
   /** A node speaks of a newer table than this gateway has. */
   onNewerTable(): void;
+  /** Whether the gateway has no room for long replies. */
+  isOutputFull(): boolean;
+  /** Called before a deferred write is sent again. Operations that were sent in the meantime have overtaken it. */
+  onWriteResent(storeId: number, partitions: readonly number[]): void;
 }

@@ -4,6 +4,8 @@ import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput, type RespVersion } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
+import { ClientFlow, type FlowClient } from './client-flow.js';
+import { UnreadInput } from './unread-input.js';
 import type { OutputBuffers } from './output-buffers.js';
 import type { SessionSubscriptions } from './session-subscriptions.js';
 import { type ReplySink, UnwantedReplies } from './reply-sink.js';
@@ -12,6 +14,8 @@ import { type Login, WITHOUT_PASSWORD } from './user-directory.js';
 import { WrittenPartitions } from './written-partitions.js';
 
 const MINUS = 0x2d;
+/** A reply of this length gets a buffer of its own size, instead of doubling the output buffer. */
+const OWN_BUFFER_BYTES = 64 * 1024;
 
 export type ReplyMode = 'on' | 'off' | 'skip';
 
@@ -28,14 +32,20 @@ export interface SessionEvents {
   onOutput(session: GatewaySession): void;
   /** Called with each error reply. The range is valid during the call only. */
   onError(buffer: Uint8Array, offset: number, length: number): void;
+  /** See {@link FlowClient}. */
+  replyRoom(session: GatewaySession): number;
+  onReplyTooLarge(session: GatewaySession): void;
 }
 
 /**
  * One client connection: the state that commands see, the input not yet executed, and the replies. Replies are sent in
  * command order, regardless of the order in which they arrive. A position is a command's index in that order.
  */
-export class GatewaySession implements ClientSession, ReplySink {
+export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   readonly input = new ConnectionInput();
+  /** The input that follows {@link input}. It is empty unless the session is stalled. */
+  readonly unread = new UnreadInput();
+  readonly flow: ClientFlow = new ClientFlow(this);
   name = '';
   libraryName = '';
   libraryVersion = '';
@@ -80,6 +90,15 @@ export class GatewaySession implements ClientSession, ReplySink {
   sendDelayed: (() => void) | undefined;
   /** True while WAIT or a cluster change blocks the client's later commands. */
   isBlocked = false;
+  /** True while the client's socket is not read. */
+  isReadPaused = false;
+  /** True while the client's commands run although it does not read its replies. See `OutputBudget`. */
+  isOverdue = false;
+  /** The change feed reads in progress. */
+  feedReads = 0;
+  /** The total bytes read from the socket, and written to it. */
+  receivedBytes = 0;
+  writtenBytes = 0;
   isClosed = false;
   isDirty = false;
 
@@ -136,7 +155,35 @@ export class GatewaySession implements ClientSession, ReplySink {
   }
 
   get queuedRequestBytes(): number {
-    return this.input.heldBytes;
+    return this.input.heldBytes + this.unread.bytes;
+  }
+
+  /** The bytes of replies that wait for an earlier reply. */
+  get outOfOrderBytes(): number {
+    return this.earlyBytes;
+  }
+
+  /** The memory that is held because the client's replies are not delivered yet. */
+  get heldBytes(): number {
+    return this.queuedReplyBytes + this.unread.bytes + this.flow.deferredBytes;
+  }
+
+  /** The total reply bytes that the operating system has accepted. */
+  get takenBytes(): number {
+    return this.writtenBytes - this.socket.queuedBytes;
+  }
+
+  /** True if commands wait for backpressure to end. */
+  get hasPendingCommands(): boolean {
+    return this.flow.isDeferring || (this.isStalled && this.queuedRequestBytes > 0);
+  }
+
+  get replyRoom(): number {
+    return this.events.replyRoom(this);
+  }
+
+  onReplyTooLarge(): void {
+    this.events.onReplyTooLarge(this);
   }
 
   /** The number of commands whose replies are not in the output yet. */
@@ -236,6 +283,7 @@ export class GatewaySession implements ClientSession, ReplySink {
   flush(): number {
     const bytes = this.sentBytes + this.sendOutput();
     this.sentBytes = 0;
+    this.writtenBytes += bytes;
     if (this.headPosition === this.closeAt && !this.isClosed) this.socket.end();
     return bytes;
   }
@@ -268,6 +316,7 @@ export class GatewaySession implements ClientSession, ReplySink {
     this.early.clear();
     this.earlyBytes = 0;
     this.input.clear();
+    this.unread.clear();
   }
 
   private appendEarly(): void {
@@ -286,6 +335,7 @@ export class GatewaySession implements ClientSession, ReplySink {
     let output = this.output ?? this.buffers.take();
     if (this.outputLength + length > output.length) {
       if (length > BOUNDS.largeBytes) return this.sendLarge(buffer.subarray(offset, offset + length), output);
+      if (length >= OWN_BUFFER_BYTES) return this.sendLarge(buffer.slice(offset, offset + length), output);
       const grown = new Uint8Array(Math.max(output.length * 2, this.outputLength + length));
       grown.set(output.subarray(0, this.outputLength));
       this.buffers.giveBack(output);

@@ -324,7 +324,7 @@ describe('clients that ask for too much', () => {
     expect(silent.call('client reply on')).toBe('+OK\r\n');
   });
 
-  it('are not read while they do not take their replies, and go on when they do', () => {
+  it('execute nothing while they do not take their replies, and go on when they do', () => {
     const bench = new GatewayBench({ nodes: ['s1'], pauseClientOutputBytes: 1000 });
     bench.answerAll(() => bulk('x'.repeat(600)));
     const client = bench.client();
@@ -332,7 +332,7 @@ describe('clients that ask for too much', () => {
     client.call('get a', 'get b');
     client.post('get c', 'get d');
     bench.network.settle();
-    expect(client.socket.isPaused).toBe(true);
+    expect(client.session.isStalled).toBe(true);
     const { length } = bench.node().received;
     client.post('get e');
     bench.network.settle();

@@ -1,6 +1,7 @@
 import { BOUNDS, FormerIncarnations } from '#libs/foundation/kernel';
 import { type Frame, type OperationsReader, PartAssembler, PartSender } from '#libs/protocol/wire';
 import type { PartitionOwnership, RouteVerdict } from '../context/partition-ownership.js';
+import { ReplyBudget } from './reply-budget.js';
 
 /** Bytes of frames that one gateway may have waiting here for a newer cluster table. */
 const MAX_PARKED_BYTES = 4 * 1024 * 1024;
@@ -16,6 +17,7 @@ export class GatewayLink {
   incarnation = 0;
   lastSequence = 0;
   lastSeenMs = 0;
+  budget = new ReplyBudget();
   readonly sender: PartSender;
   readonly assembler = new PartAssembler(BOUNDS.maxAssemblyBytes);
   /** Frames that wait for a newer cluster table, oldest first, and when the first of them is given up. */
@@ -54,6 +56,7 @@ export class GatewayLink {
     this.incarnation = incarnation;
     this.lastSequence = (sequence - 1) >>> 0;
     this.fence = undefined;
+    this.budget = new ReplyBudget();
     this.parked.length = 0;
     this.parkedBytes = 0;
   }

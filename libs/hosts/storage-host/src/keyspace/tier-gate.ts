@@ -103,12 +103,13 @@ export class TierGate {
 
   /** The operation's keys whose values are not in memory; what has expired goes. */
   private keysOnDisk(lookup: Lookup): readonly KeyOnDisk[] {
-    const wanted: KeyOnDisk[] = [];
+    // A key that is named several times is read once.
+    const wanted = new Map<string, KeyOnDisk>();
     this.forEachKey(lookup, (partition, database, index) => {
       const key = this.keyOnDisk(lookup, partition, database, index);
-      if (key !== undefined) wanted.push(key);
+      if (key !== undefined && !wanted.has(key.name)) wanted.set(key.name, key);
     });
-    return wanted;
+    return [...wanted.values()];
   }
 
   /** What all of the operation's keys are called on disk, wherever they are. */

@@ -133,7 +133,7 @@ export class HeldReplies {
     let count = 0;
     for (; reader.advance(); count++) {
       const at = beginReply(writer);
-      if (reader.status === REPLY_STATUS.executed) writer.error(errorText(code));
+      if (reader.replyLength > 0 || reader.status === REPLY_STATUS.executed) writer.error(errorText(code));
       endReply(writer, at, reader.operationId, reader.status);
     }
     finishRepliesFrame(writer, incarnation, tableVersion, count);

@@ -1,5 +1,5 @@
 import { DecodeError } from '#libs/foundation/kernel';
-import { decodePartAck, encodePartAck, FRAME_TYPES, readFrameType } from '#libs/protocol/wire';
+import { decodePartAck, decodeReceipt, encodePartAck, FRAME_TYPES, readFrameType } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 
@@ -18,6 +18,7 @@ export function reassembleFrame(
   if (type === FRAME_TYPES.OPERATIONS) return message;
   if (type === FRAME_TYPES.PART) return receivePart(link, message);
   if (type === FRAME_TYPES.PART_ACK) receivePartAck(link, message);
+  else if (type === FRAME_TYPES.RECEIPT) link.budget.onReceipt(decodeReceipt(message));
   else statistics.malformedFrames++;
   return undefined;
 }

@@ -10,11 +10,12 @@ import {
   type StoreReport,
 } from '#libs/commands';
 import type { MemberStats } from '#libs/control/cluster';
-import { DecodeError, type ErrorCode, errorText, hexText } from '#libs/foundation/kernel';
+import { BOUNDS, DecodeError, type ErrorCode, errorText, hexText } from '#libs/foundation/kernel';
 import type { Logger, Span, Telemetry } from '#libs/foundation/ports';
 import { SPANS } from '#libs/foundation/ports';
 import { RequestScanner, type ReplyWriter } from '#libs/protocol/resp';
 import { beginReply, endReply, OPERATION_FLAGS, type OperationsReader, REPLY_STATUS } from '#libs/protocol/wire';
+import type { ReplyBudget } from '../gateways/reply-budget.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
@@ -24,9 +25,16 @@ import type { Durability } from '../persistence/durability.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import { storeReports } from '../stores/store-report.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import { ReplyEstimator } from './reply-estimator.js';
 
 const MINUS = 0x2d;
 const SCRATCH_BYTES = 64 * 1024;
+
+/** `deferred`: the operation was not executed, because its link has no budget for the reply. */
+export type Execution = Outcome | 'deferred';
+
+/** Ends a read whose reply has outgrown its limit. */
+class ReplyTooLarge extends Error {}
 
 export interface OperationExecutorParts {
   readonly commands: CommandTable;
@@ -71,6 +79,10 @@ export class OperationExecutor implements StorageContext {
   private readonly shardClock: ShardClock;
   private readonly scanner: RequestScanner;
   private awaited: AwaitedReplicas | undefined;
+  private readonly estimator = new ReplyEstimator();
+  /** The running operation's reader, and the offset of its reply. */
+  private running: OperationsReader | undefined;
+  private bodyAt = 0;
   private readonly scratchBuffer = new Uint8Array(SCRATCH_BYTES);
 
   constructor(parts: OperationExecutorParts) {
@@ -87,6 +99,7 @@ export class OperationExecutor implements StorageContext {
     this.shardClock = parts.shardClock;
     this.limits = { maxValueBytes: parts.options.maxValueBytes };
     this.scanner = createScanner(parts.options);
+    this.reply.beforeGrowth = (length) => this.checkReplyLength(length - this.bodyAt);
   }
 
   get nodeId(): string {
@@ -133,7 +146,7 @@ export class OperationExecutor implements StorageContext {
    * Executes the reader's current operation, whose route the caller has checked. Writes a reply record only if the
    * outcome is `done`. Otherwise the operation must be executed again later.
    */
-  run(reader: OperationsReader, store: StoreShards | undefined, nowMs: number): Outcome {
+  run(reader: OperationsReader, store: StoreShards | undefined, nowMs: number, budget: ReplyBudget): Execution {
     const span = reader.traceOffset >= 0 ? this.startSpan(reader) : undefined;
     const requestId = span === undefined ? '' : requestIdOf(reader);
     const { notes } = this.nodeStores.remover;
@@ -143,27 +156,40 @@ export class OperationExecutor implements StorageContext {
     this.reply.version = reader.flags & OPERATION_FLAGS.resp3 ? 3 : 2;
     this.database = reader.database;
     this.nowMs = nowMs;
-    let outcome: Outcome = 'done';
+    this.running = reader;
+    this.bodyAt = bodyAt;
+    let outcome: Execution = 'done';
+    let status: number = REPLY_STATUS.executed;
     try {
-      outcome = this.execute(reader, store);
+      outcome = this.execute(reader, store, budget);
     } catch (error) {
       this.reply.length = bodyAt;
       this.fail(reader, error);
+      if (error instanceof ReplyTooLarge && reader.flowId !== 0) status = REPLY_STATUS.tooLarge;
     }
+    this.running = undefined;
     if (span !== undefined) notes.trace = undefined;
     if (outcome !== 'done') {
       this.reply.length = at;
       span?.end();
       return outcome;
     }
-    endReply(this.reply, at, reader.operationId, REPLY_STATUS.executed);
+    endReply(this.reply, at, reader.operationId, status);
+    budget.onReply(reader, this.reply.length + this.reply.zeroCopyPiece.length - bodyAt);
     const failed = this.reply.buffer[bodyAt] === MINUS;
     if (failed && reader.commandId < this.statistics.errors.length) this.statistics.errors[reader.commandId]++;
     if (span !== undefined) this.endSpan(span, reader, requestId, failed);
     return outcome;
   }
 
-  private execute(reader: OperationsReader, store: StoreShards | undefined): Outcome {
+  /** Only a read can be ended halfway. An operation without a flow is limited to what a frame can carry. */
+  private checkReplyLength(length: number): void {
+    const { running } = this;
+    if (running === undefined || length <= (running.maxReplyBytes || BOUNDS.maxAssemblyBytes)) return;
+    if (this.commands.byId(running.commandId)?.flags.includes('readonly') === true) throw new ReplyTooLarge();
+  }
+
+  private execute(reader: OperationsReader, store: StoreShards | undefined, budget: ReplyBudget): Execution {
     const command = this.commands.byId(reader.commandId);
     if (command === undefined || command.route === 'gateway') {
       this.reply.error(`ERR command id ${reader.commandId} is unknown to this storage node: is its version older?`);
@@ -198,10 +224,11 @@ export class OperationExecutor implements StorageContext {
         return 'done';
       }
     }
-    this.statistics.operations[reader.commandId]++;
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, reader.partition);
     this.keyspace.bind(store, this.scanner, reader.database, reader.partition, this.nowMs);
     for (let i = 0; i < reader.routeCount; i++) this.keyspace.addPartition(reader.routePartition(i));
+    if (budget.isTight(reader) && !budget.allows(reader, this.estimator.estimate(command, this))) return 'deferred';
+    this.statistics.operations[reader.commandId]++;
     const { keyspaceEvents } = this.nodeStores;
     const outcome = keyspaceEvents === undefined ? command.execute(this) : keyspaceEvents.execute(command, this, store);
     if (!this.keyspace.awaitsMemory) return outcome;
@@ -230,6 +257,7 @@ export class OperationExecutor implements StorageContext {
   }
 
   private fail(reader: OperationsReader, error: unknown): void {
+    if (error instanceof ReplyTooLarge) return this.reply.error(errorText('REPLY_OVER_LIMIT'));
     if (error instanceof DecodeError) {
       this.statistics.malformedFrames++;
       this.reply.error(`ERR malformed operation: ${error.message}`);

@@ -164,6 +164,7 @@ export class OperationIntake {
     for (const link of this.links.all()) {
       this.sequencer.unparkOverdue(link, nowMs);
       link.sender.tick(nowMs, BOUNDS.partAckMs);
+      link.budget.tick(nowMs, link.sender.isBusy);
     }
   }
 

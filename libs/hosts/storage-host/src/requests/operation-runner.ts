@@ -4,7 +4,15 @@ import { type EventBatch, markAwaited } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { beginRepliesFrame, finishRepliesFrame, OPERATION_FLAGS, type OperationsReader } from '#libs/protocol/wire';
+import {
+  beginRepliesFrame,
+  beginReply,
+  endReply,
+  finishRepliesFrame,
+  OPERATION_FLAGS,
+  type OperationsReader,
+  REPLY_STATUS,
+} from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { ReplyFrames } from '../gateways/reply-frames.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -42,8 +50,9 @@ export interface OperationRunnerParts {
 }
 
 /**
- * Runs operations in order and sends their replies. An operation has one of three results: its reply joins the current
- * frame, the reply gate holds its reply until replicas acknowledge, or it enters a wait queue and runs again later.
+ * Runs operations in order and sends their replies. An operation has one of four results: its reply joins the current
+ * frame, the reply gate holds its reply until replicas acknowledge, it enters a wait queue and runs again later, or it
+ * is deferred to the gateway.
  */
 export class OperationRunner {
   private gate: ReplyGate | undefined;
@@ -63,6 +72,7 @@ export class OperationRunner {
     const beginMs = clock.monotonicMs();
     const { incarnation } = reader;
     this.isLogFull = admission.isLogFull(reader.buffer.length);
+    link.budget.beginFrame();
     beginRepliesFrame(reply);
     let count = 0;
     try {
@@ -105,9 +115,10 @@ export class OperationRunner {
     nowMs: number,
     resumed: WaitingOperation | undefined,
   ): boolean {
+    const { budget } = link;
+    if (budget.isFenced(reader)) return this.defer(link, reader);
     if ((reader.flags & OPERATION_FLAGS.replica) !== 0) {
-      this.parts.replicaReads.handle(reader, nowMs);
-      return true;
+      return this.parts.replicaReads.handle(reader, nowMs, budget) || this.defer(link, reader);
     }
     const { admission, waiting, nodeStores, executor, reply, events } = this.parts;
     if (!admission.admit(link, reader, this.isLogFull)) return true;
@@ -116,9 +127,18 @@ export class OperationRunner {
     if (!admission.admitConsistency(reader, store)) return true;
     const replyAt = reply.length;
     const eventsAt = events.length;
-    const outcome = isBlocked ? 'wait-key' : executor.run(reader, store, nowMs);
+    const outcome = isBlocked ? 'wait-key' : executor.run(reader, store, nowMs, budget);
     if (outcome === 'done') return !this.holdReply(link, reader, store, replyAt, eventsAt);
+    if (outcome === 'deferred') return this.defer(link, reader);
     return !this.enqueue(link, reader, outcome, resumed);
+  }
+
+  /** Returns the operation to its gateway unexecuted, and fences its flow. */
+  private defer(link: GatewayLink, reader: OperationsReader): true {
+    const { reply } = this.parts;
+    link.budget.fence(reader, link.lastSeenMs);
+    endReply(reply, beginReply(reply), reader.operationId, REPLY_STATUS.deferred);
+    return true;
   }
 
   /** Moves the reply at `replyAt` from the frame to the gate if it must wait for replicas. Returns whether it did. */

@@ -1,6 +1,7 @@
 import type { CommandTable } from '#libs/commands';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { beginReply, endReply, type OperationsReader, REPLY_STATUS } from '#libs/protocol/wire';
+import type { ReplyBudget } from '../gateways/reply-budget.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { StorageStatistics } from '../stats/statistics.js';
@@ -30,22 +31,25 @@ export class ReplicaReadHandler {
     this.reads = reads;
   }
 
-  /** Always writes exactly one reply. */
-  handle(reader: OperationsReader, nowMs: number): void {
+  /** Writes exactly one reply and returns true, or returns false if the read must be deferred. */
+  handle(reader: OperationsReader, nowMs: number, budget: ReplyBudget): boolean {
     const { table, nodeStores, executor, reply, statistics } = this.parts;
     const store = nodeStores.byId.get(reader.storeId);
     if (table.allows(reader) && store !== undefined && this.mayServe(reader, store)) {
       const { scope } = executor.keyspace;
       const replyAt = reply.length;
       scope.hasMetExpired = false;
-      if (executor.run(reader, store, nowMs) === 'done' && !scope.hasMetExpired) {
+      const outcome = executor.run(reader, store, nowMs, budget);
+      if (outcome === 'deferred') return false;
+      if (outcome === 'done' && !scope.hasMetExpired) {
         statistics.replicaReads++;
-        return;
+        return true;
       }
       reply.length = replyAt;
     }
     statistics.replicaReadsRefused++;
     endReply(reply, beginReply(reply), reader.operationId, REPLY_STATUS.stale);
+    return true;
   }
 
   /** The operation must be read-only, on one partition, and this node must hold a sufficiently fresh replica. */

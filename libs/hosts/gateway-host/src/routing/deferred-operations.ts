@@ -1,0 +1,120 @@
+/**
+ * Takes back the operations that storage nodes have deferred, and sends them again as their clients make room for the
+ * replies. A deferred operation holds no slot and has no deadline, so a client that does not read delays only itself.
+ * See docs/internals/flow-control.md.
+ */
+import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import { BOUNDS, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader, redirectToPrimary } from '#libs/protocol/wire';
+import type { OperationRoutes } from '../in-flight/large-operations.js';
+import type { ClientFlow, DeferredOperation } from '../sessions/client-flow.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
+import type { RouterEvents } from './router-events.js';
+
+/** The longest reply that fits in a frame, with room for the frame's other replies. */
+const MAX_REPLY_BYTES = BOUNDS.maxAssemblyBytes - BOUNDS.maxFrameBytes;
+/** Completes a read whose client has disconnected. Only a span or a gather sees it. */
+const DROPPED = latin1Bytes(`-${errorText('BUSY')}\r\n`);
+
+export interface DeferralRoutes extends OperationRoutes {
+  readonly isSaturated: boolean;
+  sendMulti(sink: ReplySink, position: number, partitions: ArrayLike<number>, startedMs: number): void;
+}
+
+export class DeferredOperations {
+  /** False while the cluster has members that do not know flows. */
+  isEnabled = false;
+  private lastFlowId = 0;
+  private readonly flows = new Set<ClientFlow>();
+  private readonly reader = new OperationsReader();
+
+  constructor(
+    private readonly router: DeferralRoutes,
+    private readonly clock: Clock,
+    private readonly events: RouterEvents,
+  ) {}
+
+  /** The number of clients with deferred operations. */
+  get count(): number {
+    return this.flows.size;
+  }
+
+  onTable({ table }: RoutingTable): void {
+    this.isEnabled = isUsed('replyFlows', table.featureLevel);
+  }
+
+  /** Makes the operation in the router's fields part of a client's flow. Call this after setting its flags. */
+  join(flow: ClientFlow | undefined): void {
+    const { fields, options } = this.router;
+    fields.flow = this.isEnabled ? flow : undefined;
+    if (fields.flow === undefined) return;
+    if (fields.flow.id === 0) fields.flow.id = this.nextFlowId();
+    fields.flow.maxReplyBytes = Math.min(options.maxClientOutputBytes, MAX_REPLY_BYTES);
+    if (this.events.isOutputFull()) fields.flags |= OPERATION_FLAGS.outputFull;
+  }
+
+  /** Moves an operation that was not executed from its slot to its flow. */
+  add(slot: number, flow: ClientFlow, record: Uint8Array): void {
+    const { operations } = this.router;
+    const sink = operations.sinks[slot] as ReplySink;
+    redirectToPrimary(record);
+    flow.defer({ record, sink, position: operations.positions[slot], ordinal: operations.ordinals[slot] });
+    this.flows.add(flow);
+  }
+
+  /** Starts the next round of every flow whose last round has ended. */
+  step(): void {
+    if (this.flows.size === 0) return;
+    const { router } = this;
+    const nowMs = this.clock.monotonicMs();
+    for (const flow of this.flows) {
+      // A round can end at once, if all its operations are dropped or fail.
+      while (flow.inFlight === 0 && !router.isSaturated && this.sendRound(flow, nowMs));
+      if (flow.inFlight > 0 || !flow.isEmpty) continue;
+      flow.finish();
+      this.flows.delete(flow);
+    }
+  }
+
+  /** Returns false if there was nothing to send yet. */
+  private sendRound(flow: ClientFlow, nowMs: number): boolean {
+    if (flow.client.replyRoom === 0) return false;
+    const { capacity, count } = this.router.operations;
+    const round = flow.takeRound(nowMs, Math.min(flow.client.replyRoom, capacity - count));
+    if (round.length > 0) flow.id = this.nextFlowId();
+    for (const operation of round) this.send(flow, operation, nowMs);
+    return round.length > 0;
+  }
+
+  /** The writes of a client that has disconnected are still executed, as they would have been without the deferral. */
+  private send(flow: ClientFlow, { record, sink, position }: DeferredOperation, nowMs: number): void {
+    const { router, reader, events } = this;
+    reader.openRecord(record, 0);
+    const { commandId, storeId } = reader;
+    const isRead = events.isRead(commandId);
+    if ((isRead && flow.client.isClosed) || router.operations.isFull)
+      return sink.onReply(position, DROPPED, 0, DROPPED.length);
+    const partitions = reader.partitions();
+    if (!isRead) events.onWriteResent(storeId, partitions);
+    fieldsOfRecord(reader, router.fields);
+    this.join(flow);
+    if (this.isOneRoute(partitions)) return router.sendMulti(sink, position, partitions, nowMs);
+    const ordinal = router.operations.nextOrdinal();
+    events.onMultiRejected({ record, commandId, sink, position, startedMs: nowMs, ordinal, flow });
+  }
+
+  /** Whether the partitions can still share one operation. */
+  private isOneRoute(partitions: readonly number[]): boolean {
+    const { router } = this;
+    const link = router.linkFor(partitions[0]);
+    const isShared = (partition: number): boolean =>
+      !router.routes.isHeld(partition) && router.linkFor(partition) === link;
+    return partitions.length === 1 || partitions.every(isShared);
+  }
+
+  private nextFlowId(): number {
+    this.lastFlowId = (this.lastFlowId + 1) >>> 0 || 1;
+    return this.lastFlowId;
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * The operations of one client, as flow control sees them. A storage node that has too many reply bytes in flight defers
+ * an operation and all later ones of its flow. They wait here, and are sent again in order, one round at a time, as the
+ * client reads its replies. See docs/internals/flow-control.md.
+ */
+import type { OperationFlow } from '#libs/protocol/wire';
+import type { ReplySink } from './reply-sink.js';
+
+/** An estimate of the memory of a deferred operation, apart from its record. */
+const OPERATION_BYTES = 192;
+/** After rounds in which nothing was executed, the next one waits. The delay doubles between these bounds. */
+const MIN_BACKOFF_MS = 2;
+const MAX_BACKOFF_MS = 64;
+
+/** An operation that was definitely not executed. */
+export interface DeferredOperation {
+  readonly record: Uint8Array;
+  readonly sink: ReplySink;
+  readonly position: number;
+  readonly ordinal: number;
+}
+
+export interface FlowClient {
+  readonly isClosed: boolean;
+  /** The number of deferred operations whose replies the client has room for now. */
+  readonly replyRoom: number;
+  /** Called when a reply was refused because it exceeds the client's output limit. */
+  onReplyTooLarge(): void;
+}
+
+export class ClientFlow implements OperationFlow {
+  /** Identifies the flow at storage nodes. The router assigns it, and replaces it for each round. */
+  id = 0;
+  maxReplyBytes = 0;
+  /** Operations that are sent, or held for their partition. */
+  inFlight = 0;
+  /** True from the first deferral until all deferred operations are answered. No new command may run meanwhile. */
+  isDeferring = false;
+  /** The memory that the deferred operations take. */
+  deferredBytes = 0;
+  /** The operations deferred in this round, in any order. They all precede those in {@link waiting}. */
+  private returned: DeferredOperation[] = [];
+  /** The operations for later rounds, last first. */
+  private readonly waiting: DeferredOperation[] = [];
+  private roundSize = 0;
+  private window = 1;
+  private backoffMs = 0;
+  private nextRoundAtMs = 0;
+
+  constructor(readonly client: FlowClient) {}
+
+  /** True once an operation of this round has been deferred. Later operations must not overtake it. */
+  get isFenced(): boolean {
+    return this.returned.length > 0;
+  }
+
+  get isEmpty(): boolean {
+    return this.returned.length === 0 && this.waiting.length === 0;
+  }
+
+  defer(operation: DeferredOperation): void {
+    this.isDeferring = true;
+    this.returned.push(operation);
+    this.deferredBytes += operation.record.length + OPERATION_BYTES;
+  }
+
+  /** Removes and returns the operations to send now, in order. Call this only while none is in flight. */
+  takeRound(nowMs: number, maxCount: number): readonly DeferredOperation[] {
+    if (this.roundSize > 0 || this.isFenced) this.endRound(nowMs);
+    const count = nowMs < this.nextRoundAtMs ? 0 : Math.min(this.window, maxCount, this.waiting.length);
+    const round = this.waiting.splice(this.waiting.length - count, count).toReversed();
+    for (const { record } of round) this.deferredBytes -= record.length + OPERATION_BYTES;
+    this.roundSize = count;
+    return round;
+  }
+
+  /** Call this when all deferred operations are answered. */
+  finish(): void {
+    this.isDeferring = false;
+    this.roundSize = this.backoffMs = 0;
+  }
+
+  /** Sizes the next round by what this one achieved, so that few operations travel in vain. */
+  private endRound(nowMs: number): void {
+    const executed = Math.max(0, this.roundSize - this.returned.length);
+    const hasFailed = this.roundSize > 0 && executed === 0;
+    this.window = this.isFenced ? executed + 1 : Math.max(this.window, 2 * executed);
+    this.backoffMs = hasFailed ? Math.min(Math.max(2 * this.backoffMs, MIN_BACKOFF_MS), MAX_BACKOFF_MS) : 0;
+    this.nextRoundAtMs = nowMs + this.backoffMs;
+    for (const operation of this.returned.toSorted((a, b) => b.ordinal - a.ordinal)) this.waiting.push(operation);
+    this.returned = [];
+  }
+}
