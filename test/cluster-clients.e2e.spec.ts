@@ -31,16 +31,20 @@ describe('cluster clients', () => {
   it('see one primary, and recover when it is killed', async () => {
     const [port] = target.respPorts;
     const io = new Cluster([{ host: '127.0.0.1', port }]);
+    // Without a periodic refresh, ioredis keeps working through the replica but does not learn that it is the primary.
+    const refreshing = new Cluster([{ host: '127.0.0.1', port }], { slotsRefreshInterval: 200 });
     const node = createCluster({
       rootNodes: [{ url: `redis://127.0.0.1:${port}` }],
       // The default is 5 s.
       topologyRefreshOnReconnectionAttemptStrategy: 100,
     });
     io.on('error', () => undefined);
+    refreshing.on('error', () => undefined);
     node.on('error', () => undefined);
     try {
       await node.connect();
       await io.flushall();
+      await refreshing.ping();
       await Promise.all(Array.from({ length: 100 }, (_, i) => node.set(`key:${i}`, 'v')));
       expect(node.masters).toHaveLength(1);
       expect(await (await node.nodeClient(node.masters[0])).dbSize()).toBe(100);
@@ -48,10 +52,11 @@ describe('cluster clients', () => {
       const survivor = target.respPorts.find((each) => each !== killed);
       await cluster.gateways.find(({ ports }) => ports.respPort === killed)?.kill();
       await eventually(
-        'both clients use the other gateway',
+        'all clients use the other gateway',
         async () => {
           expect(await io.get('key:1')).toBe('v');
-          expect(io.nodes('master').map(({ options }) => options.port)).toEqual([survivor]);
+          expect(await io.set('key:2', 'w')).toBe('OK');
+          expect(refreshing.nodes('master').map(({ options }) => options.port)).toEqual([survivor]);
           expect(node.masters.map((master) => master.port)).toEqual([survivor]);
           expect(await node.get('key:1')).toBe('v');
         },
@@ -59,6 +64,7 @@ describe('cluster clients', () => {
       );
     } finally {
       io.disconnect();
+      refreshing.disconnect();
       node.destroy();
     }
   }, 60_000);

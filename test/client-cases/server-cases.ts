@@ -105,13 +105,13 @@ export function serverCases(target: AskTarget): void {
       connected(async (raw) => {
         const before = (await raw.run('CONFIG', 'GET', 'maxmemory', 'maxmemory-policy')) as string[];
         try {
-          expect(await raw.run('CONFIG', 'SET', 'maxmemory', '8mb', 'maxmemory-policy', 'allkeys-lru')).toBe('OK');
-          for (let i = 0; i < 300; i++) await raw.run('SET', `full:${i}`, 'x'.repeat(32_768));
+          expect(await raw.run('CONFIG', 'SET', 'maxmemory', '4mb', 'maxmemory-policy', 'allkeys-lru')).toBe('OK');
+          for (let i = 0; i < 450; i++) await raw.run('SET', `full:${i}`, 'x'.repeat(32_768));
           await eventually('the cache is about full', async () => {
             const info = await infoOf(raw, 'memory');
-            expect(info['maxmemory']).toBe('8388608');
-            expect(Number(info['used_memory'])).toBeGreaterThan(4 * 2 ** 20);
-            expect(Number(info['used_memory'])).toBeLessThanOrEqual(8 * 2 ** 20);
+            expect(info['maxmemory']).toBe('4194304');
+            expect(Number(info['used_memory'])).toBeGreaterThan(2 * 2 ** 20);
+            expect(Number(info['used_memory'])).toBeLessThanOrEqual(4 * 2 ** 20);
           });
         } finally {
           await raw.run('CONFIG', 'SET', ...before);
