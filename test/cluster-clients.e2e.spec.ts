@@ -34,7 +34,8 @@ describe('cluster clients', () => {
     // Without a periodic refresh, ioredis keeps working through the replica but does not learn that it is the primary.
     const refreshing = new Cluster([{ host: '127.0.0.1', port }], { slotsRefreshInterval: 200 });
     const node = createCluster({
-      rootNodes: [{ url: `redis://127.0.0.1:${port}` }],
+      // Unless it reads from replicas, node-redis asks only primaries and root nodes for the slots.
+      rootNodes: target.respPorts.map((each) => ({ url: `redis://127.0.0.1:${each}` })),
       // The default is 5 s.
       topologyRefreshOnReconnectionAttemptStrategy: 100,
     });
