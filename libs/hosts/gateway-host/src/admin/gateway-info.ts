@@ -50,7 +50,7 @@ export class GatewayInfo implements ServerInfo {
   ]);
   readonly sections = [...this.renderers.keys()];
   readonly defaultSections = this.sections.filter((section) => section !== 'commandstats');
-  readonly storageSections = ['memory', 'persistence', 'stats', 'replication', 'keyspace'];
+  readonly storageSections = ['memory', 'persistence', 'stats', 'replication', 'CPU', 'keyspace'];
   private readonly memory = new MemorySection();
   private readonly rate: RequestRate;
   private readonly startedAtMs: number;
