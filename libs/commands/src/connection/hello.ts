@@ -105,7 +105,7 @@ function writeGreeting(context: GatewayContext): void {
   reply.bulkText('mode');
   reply.bulkText(context.cluster.mode);
   reply.bulkText('role');
-  reply.bulkText(context.cluster.announcedShard().primary.isSelf ? 'master' : 'replica');
+  reply.bulkText('master');
   reply.bulkText('modules');
   reply.arrayHeader(0);
 }

@@ -22,8 +22,8 @@ function expectPrimary(cluster: Cluster, gatewayIds: readonly string[], primaryI
     expect(withoutSelf(id)).toBe(withoutSelf(primaryId));
     expect(withoutSelf(id).match(/\w{40}(?= \S+ master )/g)).toEqual([redisId]);
     expect(ask(id, 'cluster info')).toContain('cluster_known_nodes:3\r\ncluster_size:1\r\n');
-    expect(ask(id, 'info replication')).toContain(id === primaryId ? 'role:master' : 'role:slave');
-    expect(ask(id, 'hello 2')).toContain(id === primaryId ? 'master' : 'replica');
+    expect(ask(id, 'info replication')).toContain('role:master');
+    expect(ask(id, 'hello 2')).toContain('master');
   }
 }
 
@@ -31,8 +31,6 @@ describe('the shard that cluster clients see', () => {
   it('is the same in every command and at every gateway', () => {
     const cluster = withThreeGateways();
     expectPrimary(cluster, ['g1', 'g2', 'g3'], 'g1');
-    expect(cluster.client().call('info replication')).toContain('connected_slaves:2\r\nslave0:ip=127.0.0.1,port=7002,');
-    expect(cluster.client('g3').call('info replication')).toContain('master_host:127.0.0.1\r\nmaster_port:6379\r\n');
   });
 
   it.each([

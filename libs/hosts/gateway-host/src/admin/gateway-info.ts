@@ -40,7 +40,7 @@ export class GatewayInfo implements ServerInfo {
     ['memory', (nodes) => this.memory.render(nodes, this.parts.stores())],
     ['persistence', (nodes) => persistenceSection(nodes, this.parts.settings.all().get('appendonly') === 'yes')],
     ['stats', (nodes) => this.stats(nodes)],
-    ['replication', (nodes) => replicationSection(this.parts.view.announcedShard(), nodes)],
+    ['replication', replicationSection],
     ['CPU', (nodes) => this.cpu(nodes)],
     ['commandstats', () => commandSection(this.parts.commands, this.parts.statistics)],
     ['errorstats', () => errorSection(this.parts.statistics)],
