@@ -1,3 +1,4 @@
+/** The REST module: its controllers, and the guard and interceptor that run before each of them. */
 import { type DynamicModule, Module, UseGuards, UseInterceptors } from '@nestjs/common';
 import { APP_FILTER } from '@nestjs/core';
 import { AccessGuard } from './access/access-guard.js';
