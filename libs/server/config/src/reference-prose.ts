@@ -40,7 +40,8 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | tls-port | Replaces \`port\`, and turns on TLS for both RESP and REST |
 | tls-cert-file, tls-key-file, tls-key-file-pass, tls-ca-cert-file, tls-auth-clients, tls-protocols | Set \`tls.resp\` and \`tls.rest\`; need \`tls-port\` |
 | protected-mode | With \`yes\`, the service refuses to start on a non-loopback address without a password |
-| user, aclfile, rename-command, include, loadmodule, replicaof, slaveof, other TLS restrictions, unixsocket with port 0 | Refused, because ignoring them would weaken security |
+| user | Adds to \`security.users\`. Needs \`on\` and one \`>password\`; other logins are refused |
+| aclfile, rename-command, include, loadmodule, replicaof, slaveof, other TLS restrictions, unixsocket with port 0 | Refused, because ignoring them would weaken security |
 | Other Redis directives | Ignored, and named in one warning |
 
 An unknown directive is an error.

@@ -6,12 +6,14 @@ import { Merge, type Sources } from './merge.js';
 import { isIgnored } from './names.js';
 import { checkProtectedMode } from './protected-mode.js';
 import { applyTls } from './tls.js';
+import { applyUsers } from './users.js';
 
 export function combineSources(sources: Sources): Merge {
   const merge = new Merge(sources);
   applyPersistence(merge);
   applyDefaultStore(merge);
   applyTls(merge);
+  applyUsers(merge);
   checkProtectedMode(merge);
   checkSocketOnly(merge);
   warnOfRedisData(merge);

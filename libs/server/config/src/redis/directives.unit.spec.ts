@@ -93,6 +93,19 @@ describe('Redis directives', () => {
     expect(readFileSync(join(folder.path, 'redis.conf'), 'utf8')).toBe('maxmemory 4mb\nmaxmemory-policy noeviction\n');
   });
 
+  it('define users', () => {
+    const text =
+      'user default on nopass sanitize-payload ~* &* +@all\nuser app on ">a b" ~app:* +@read\n' +
+      'user admin on >b allkeys allchannels +@all\nuser idle on >c';
+    expect(folder.load(conf(text)).security.users).toEqual([
+      { name: 'app', password: 'a b', rules: '~app:* +@read' },
+      { name: 'admin', password: 'b', rules: '' },
+      { name: 'idle', password: 'c', rules: '-@all' },
+    ]);
+    const guarded = conf('protected-mode yes\nbind *\nuser default on >a ~* &* +@all');
+    expect(folder.load(guarded).security.users).toMatchObject([{ name: 'default', password: 'a' }]);
+  });
+
   it('turn on TLS for RESP and REST', () => {
     const text = 'tls-port 7000\ntls-cert-file c\ntls-key-file k\ntls-ca-cert-file ca\ntls-protocols "TLSv1.3"';
     const tls = { certFile: 'c', keyFile: 'k', caFile: 'ca', clientAuth: 'yes', minVersion: 'TLSv1.3' };
@@ -117,6 +130,10 @@ describe('Redis directives', () => {
   });
 
   it.each([
+    ['user default off', 'use ACL SETUSER'],
+    ['user default on nopass ~* +@read', 'use ACL SETUSER'],
+    ['user app on >a >b', 'use ACL SETUSER'],
+    ['user app on >two words', 'use ACL SETUSER'],
     ['aclfile users.acl', 'cannot be ignored safely'],
     ['rename-command FLUSHALL ""', 'cannot be ignored safely'],
     ['include other.conf', 'cannot be ignored safely'],

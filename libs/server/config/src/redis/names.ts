@@ -62,6 +62,7 @@ export const COMBINED: readonly string[] = [
   'maxmemory',
   'maxmemory-policy',
   'protected-mode',
+  'user',
   'tls-port',
   ...TLS_KEYS.keys(),
 ];
@@ -73,7 +74,6 @@ const NO_REPLICA = 'HyperCache cannot replicate from Redis, and would accept wri
 
 /** Directives that cannot be ignored safely, each with what to do instead. */
 const REFUSED: ReadonlyMap<string, string> = new Map([
-  ['user', 'define users in security.users'],
   ['aclfile', 'define users in security.users'],
   ['rename-command', 'deny the command with ACL rules'],
   ['include', 'copy the included directives into this file'],
