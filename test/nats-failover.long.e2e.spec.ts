@@ -1,32 +1,43 @@
-// Measures the requests that fail when one of three NATS servers goes away. docs/deployment-guide.md has the figures.
+// Counts the requests that fail while three NATS servers are restarted in turn. docs/deployment-guide.md has the figures.
 import { withRaw } from './client-cases/target.js';
 import { NatsFailover } from './support/nats-failover.js';
+import { rejoin } from './support/nats-server.js';
+import { usersConfig } from './support/nats-users.js';
 import { until } from './support/until.js';
 
 const CLIENTS = 16;
+const ROUNDS = [0, 1, 2, 0, 1, 2];
 
-describe.each(['SIGUSR2', 'SIGKILL'] as const)('%s to one of three NATS servers', (signal) => {
-  it.each([0, 1, 2])(
+describe.each([
+  { signal: 'SIGUSR2', leaving: 'NATS at', arrived: 'moved to NATS', maxFailedWrites: 0 },
+  { signal: 'SIGKILL', leaving: 'lost the connection', arrived: 'reconnected to NATS', maxFailedWrites: CLIENTS },
+])('$signal to one of three NATS servers', ({ signal, leaving, arrived, maxFailedWrites }) => {
+  let rig: NatsFailover;
+  beforeAll(async () => {
+    rig = await NatsFailover.start({
+      storageNodes: 3,
+      gateways: 2,
+      environment: { HC_CLUSTER_REPLICATION_FACTOR: '3' },
+    });
+    const { respPort } = rig.cluster.gateways[0].ports;
+    expect(await withRaw(respPort, (raw) => raw.run('STORE', 'ALTER', 'default', 'CONSISTENCY', 'quorum'))).toBe('OK');
+  }, 120_000);
+  afterAll(() => rig.stop());
+
+  it.each(ROUNDS)(
     'server %i',
     async (index) => {
-      const environment = { HC_CLUSTER_REPLICATION_FACTOR: '3' };
-      const rig = await NatsFailover.start({ storageNodes: 3, gateways: 2, environment });
-      try {
-        const { respPort } = rig.cluster.gateways[0].ports;
-        expect(await withRaw(respPort, (raw) => raw.run('STORE', 'ALTER', 'default', 'CONSISTENCY', 'quorum'))).toBe(
-          'OK',
-        );
-        const result = await rig.underLoad(CLIENTS, async () => {
-          process.kill(rig.servers[index].pid, signal);
-          const line = signal === 'SIGKILL' ? 'reconnected to NATS' : 'moved to NATS';
-          await until('two services have changed servers', () => rig.logged(line) === 4);
-        });
-        process.stdout.write(`${signal} ${index}: ${JSON.stringify(result)}\n`);
-        expect(result).toMatchObject({ failedReads: [], wrongReplies: [] });
-        expect(result.failedWrites.length).toBeLessThanOrEqual(signal === 'SIGKILL' ? CLIENTS : 0);
-      } finally {
-        await rig.stop();
-      }
+      const server = rig.servers[index];
+      const before = rig.logged(leaving);
+      const result = await rig.underLoad(CLIENTS, async () => {
+        process.kill(server.pid, signal);
+        await until('the services have noticed', () => rig.logged(leaving) > before);
+        await until('they have changed servers', () => rig.logged(arrived) === rig.logged(leaving));
+      });
+      await rejoin(server, rig.servers, usersConfig());
+      process.stdout.write(`${signal} ${index}: ${JSON.stringify(result)}\n`);
+      expect(result).toMatchObject({ failedReads: [], wrongReplies: [] });
+      expect(result.failedWrites.length).toBeLessThanOrEqual(maxFailedWrites);
     },
     120_000,
   );

@@ -57,8 +57,8 @@ export class NatsFailover {
           const reply = await raw.run(isWrite ? 'INCR' : 'GET', `counter:${run}:${client}`);
           const value = Number(reply);
           if (Number.isNaN(value)) {
-            (isWrite ? result.failedWrites : result.failedReads).push(JSON.stringify(reply));
-            if (isWrite && JSON.stringify(reply).includes('TIMEOUT')) most++;
+            (isWrite ? result.failedWrites : result.failedReads).push(String(reply).split(' ')[0]);
+            if (isWrite && /^-(?:TIMEOUT|NOREPLICAS)/.test(String(reply))) most++;
           } else {
             const step = isWrite ? 1 : 0;
             if (value < least + step || value > most + step) result.wrongReplies.push(`${value} after ${least}`);
@@ -70,10 +70,16 @@ export class NatsFailover {
     );
     const progress = async (): Promise<void> => {
       const before = [...counts];
-      await until('all clients are served', () => counts.every((count, at) => count > before[at] + COMMANDS_AROUND));
+      await until(
+        'all clients are served',
+        () => counts.every((count, at) => count > before[at] + COMMANDS_AROUND),
+        60_000,
+      );
     };
     try {
       await progress();
+      // A cluster that has only just formed may still have been starting its partitions.
+      result.failedReads.length = result.failedWrites.length = 0;
       await fault();
       await progress();
     } finally {

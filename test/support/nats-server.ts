@@ -222,17 +222,35 @@ export async function startNatsCluster(count: number, config = ''): Promise<Nats
   const servers: NatsServer[] = [];
   try {
     for (let index = 0; index < count; index++) {
-      const seed = /Listening for route connections on (\S+)/.exec(servers[0]?.log() ?? '')?.[1];
-      const routes = seed === undefined ? '' : `routes: ["nats://${seed}"]`;
-      const cluster = `cluster { name: test, listen: "127.0.0.1:-1", ${routes} }`;
-      servers.push(await startNatsServer({ config: `${config}\n${cluster}` }));
-      await until('the route port is open', () => servers[index].log().includes('Listening for route connections'));
+      const server = await startNatsServer({ config: clusterConfig(config, servers) });
+      servers.push(server);
+      await whenRouted(server, index);
     }
-    const routesOf = (server: NatsServer): number => server.log().split('Route connection created').length - 1;
-    await until('the routes exist', () => servers.every((server) => routesOf(server) >= count - 1));
   } catch (error) {
     await Promise.all(servers.map((server) => server.stop()));
     throw error;
   }
   return servers;
+}
+
+/** Kills a member of a cluster if it still runs, and starts it again. */
+export async function rejoin(server: NatsServer, cluster: readonly NatsServer[], config = ''): Promise<void> {
+  const others = cluster.filter((each) => each !== server);
+  await server.restart(clusterConfig(config, others));
+  await whenRouted(server, others.length);
+}
+
+function routeOf(server: NatsServer): string | undefined {
+  return /Listening for route connections on (\S+)/.exec(server.log())?.[1];
+}
+
+/** The server learns of the other members from the first. */
+function clusterConfig(config: string, [seed]: readonly NatsServer[]): string {
+  const routes = seed === undefined ? '' : `routes: ["nats://${routeOf(seed)}"]`;
+  return `${config}\ncluster { name: test, listen: "127.0.0.1:-1", ${routes} }`;
+}
+
+function whenRouted(server: NatsServer, routes: number): Promise<void> {
+  const created = (): number => server.log().split('Route connection created').length - 1;
+  return until('the routes exist', () => routeOf(server) !== undefined && created() >= routes);
 }

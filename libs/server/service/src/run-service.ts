@@ -172,7 +172,10 @@ function fail(host: ServiceProcess, error: unknown, exitCode = 1): void {
 
 function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  if (error.name === 'NatsConnectError') return `${error.message} (nats.servers; start NATS there, or set NATS_URL)`;
+  if (error.name === 'NatsConnectError') {
+    const isMisconfigured = 'reason' in error && error.reason === 'configuration';
+    return isMisconfigured ? error.message : `${error.message} (nats.servers; start NATS there, or set NATS_URL)`;
+  }
   return EXPLAINED.includes(error.name) ? error.message : (error.stack ?? error.message);
 }
 
