@@ -103,8 +103,9 @@ export class Cache<V = unknown> {
       return this.#set(key, value, options);
     }
     try {
-      checkName('key', key);
-      store.set(this.#namespace, key, value, policyOf(policy, options));
+      const entry = this.#entries.get(key) ?? this.#findAgain(key);
+      if (entry === undefined) checkName('key', key);
+      store.set(this.#namespace, { key, value, policy: policyOf(policy, options) }, entry);
       this.#monitor.sets++;
       return DONE;
     } catch (error) {

@@ -12,6 +12,7 @@ import { call, isReply, type RespClient } from './resp-client.js';
 import { keepSubscribed, retryDelayMs, type SubscriptionParts } from './subscription.js';
 
 const BLOCK_MS = 1000;
+const IDLE_PAUSE_MS = 5;
 const PROBE_BLOCK_MS = 100;
 const PROBE_TTL_MS = 1000;
 const MAX_CHANGES_PER_READ = 1000;
@@ -79,7 +80,6 @@ export class ChangeFeed {
         if (isTransient || wasFollowing || !isReply(error, /change feed/)) this.listener.onError(error);
         await pause(isTransient || wasFollowing ? retryDelayMs(failures++) : RECHECK_MS, signal);
       }
-      this.ownWrites.cancelOverdue();
     }
   }
 
@@ -93,6 +93,8 @@ export class ChangeFeed {
 
   /** Reading from `$` yields a position only with a change, so this writes a short-lived key to cause one. */
   private async findPosition(): Promise<void> {
+    // This fails for a store without a feed, before anything is written.
+    await this.connection.run((client) => call(client, ['xread', 'STREAMS', this.stream, '$']), { isRepeatable: true });
     const read = ['xread', 'COUNT', 1, 'BLOCK', PROBE_BLOCK_MS, 'STREAMS', this.stream, '$'];
     const write = ['set', this.channel, '', 'PX', PROBE_TTL_MS];
     const [reply] = await this.connection.run(
@@ -108,10 +110,14 @@ export class ChangeFeed {
   private async read(position: string): Promise<void> {
     const words = ['xread', 'COUNT', MAX_CHANGES_PER_READ, 'BLOCK', BLOCK_MS, 'STREAMS', this.stream, position];
     const reply = await this.connection.run((client) => call<FeedReply>(client, words), { blockMs: BLOCK_MS });
-    for (const [id, fields] of reply?.[0][1] ?? []) {
+    const changes = reply?.[0][1] ?? [];
+    for (const [id, fields] of changes) {
       this.apply(fields);
       this.position = id.toString();
     }
+    if (changes.length < MAX_CHANGES_PER_READ) this.ownWrites.cancelOverdue();
+    // A gateway that is stopping returns nothing without blocking.
+    if (changes.length === 0) await pause(IDLE_PAUSE_MS, this.parts.signal);
   }
 
   private apply(fields: readonly Buffer[]): void {

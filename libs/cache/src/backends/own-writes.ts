@@ -34,6 +34,7 @@ export class OwnWrites {
     return writes !== undefined;
   }
 
+  /** Call this only when the reader has caught up with the feed. */
   cancelOverdue(): void {
     const limit = performance.now() - MAX_WAIT_MS;
     for (const [key, { since }] of this.expected) {

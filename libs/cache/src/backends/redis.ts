@@ -3,6 +3,7 @@ import type { Cluster } from 'ioredis';
 import type { Backend, BackendEntry, BackendListener, BackendSwap } from '../backend.js';
 import { addressesOf, type Config } from '../config.js';
 import { BackendUnavailableError } from '../errors.js';
+import { LocalSwaps } from '../local-swaps.js';
 import { Endpoints } from './connection.js';
 import { call, isReply, type RespClient, RespDialer, type Word } from './resp-client.js';
 import { expiryWords, REPEATABLE, RespPool } from './resp-pool.js';
@@ -20,6 +21,7 @@ export class RedisBackend implements Backend {
   private readonly endpoints: Endpoints;
   private readonly pool: RespPool;
   private readonly closing = new AbortController();
+  private readonly swaps = new LocalSwaps();
   private hasScripts = true;
 
   constructor(
@@ -41,12 +43,14 @@ export class RedisBackend implements Backend {
   }
 
   async set(entries: readonly BackendEntry[]): Promise<void> {
+    for (const { key } of entries) this.swaps.noteWrite(key);
     await this.pool.each(
       entries.map(({ key, value, ttl }) => ({ key, words: ['set', key, value, ...expiryWords(ttl)] })),
     );
   }
 
   async delete(keys: readonly string[]): Promise<number> {
+    for (const key of keys) this.swaps.noteWrite(key);
     const counts = await this.pool.each<number>(
       keys.map((key) => ({ key, words: ['del', key] })),
       REPEATABLE,
@@ -66,20 +70,14 @@ export class RedisBackend implements Backend {
         this.hasScripts = false;
       }
     }
-    const [current] = await this.get([key]);
-    return current?.equals(expected) === true && send(name, key, ...words);
+    const compare = async (): Promise<boolean> => (await this.get([key]))[0]?.equals(expected) === true;
+    return this.swaps.run(key, compare, () => send(name, key, ...words));
   }
 
   async *keys(prefix: string): AsyncGenerator<string[]> {
     if (!this.config.cluster) return yield* this.pool.scan(prefix);
-    const names = await this.pool.of('').run(async (client) => [...primariesOf(client).keys()], REPEATABLE);
-    for (const name of names) {
-      yield* this.pool.scan(prefix, (client) => {
-        const node = primariesOf(client).get(name);
-        if (node === undefined) throw new BackendUnavailableError(`${name} is no longer a primary of the cluster`);
-        return node;
-      });
-    }
+    const names = await this.pool.of('').run(primariesOf, REPEATABLE);
+    for (const name of names) yield* this.pool.scan(prefix, (client) => nodeOf(client, name));
   }
 
   publish(channel: string, message: string): Promise<void> {
@@ -104,11 +102,10 @@ export class RedisBackend implements Backend {
   }
 
   async ping(): Promise<void> {
-    const nodesOf = (client: RespClient): RespClient[] =>
-      this.config.cluster ? [...primariesOf(client).values()] : [client];
-    await this.pool
-      .of('')
-      .run((client) => Promise.all(nodesOf(client).map((node) => call(node, ['ping']))), REPEATABLE);
+    await this.pool.of('').run(async (client) => {
+      const nodes = this.config.cluster ? (await primariesOf(client)).map((name) => nodeOf(client, name)) : [client];
+      await Promise.all(nodes.map((node) => call(node, ['ping'])));
+    }, REPEATABLE);
   }
 
   close(): void {
@@ -122,8 +119,17 @@ export class RedisBackend implements Backend {
   }
 }
 
-function primariesOf(client: RespClient): Map<string, RespClient> {
-  return new Map(
-    (client as Cluster).nodes('master').map((node) => [`${node.options.host}:${node.options.port}`, node]),
+/** ioredis forgets a node whose connection has closed, so the primaries come from a fresh slot table. */
+async function primariesOf(client: RespClient): Promise<string[]> {
+  const cluster = client as Cluster;
+  await new Promise<void>((resolve, reject) =>
+    cluster.refreshSlotsCache((error) => (error ? reject(error) : resolve())),
   );
+  return [...new Set(cluster.slots.flatMap(([primary]) => primary))];
+}
+
+function nodeOf(client: RespClient, name: string): RespClient {
+  const node = (client as Cluster).nodes('master').find(({ options }) => `${options.host}:${options.port}` === name);
+  if (node === undefined) throw new BackendUnavailableError(`The cluster node ${name} is not connected`);
+  return node;
 }

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import type * as IoRedis from 'ioredis';
 import type { Address } from '../config.js';
-import { BackendError, BackendUnavailableError, ValueTooLargeError } from '../errors.js';
+import { BackendError, BackendUnavailableError, CacheError, messageOf, ValueTooLargeError } from '../errors.js';
 import type { RespOptions } from '../options.js';
 import type { Dial } from './connection.js';
 import { loadClient } from './load-client.js';
@@ -10,7 +10,7 @@ import { loadClient } from './load-client.js';
 export type RespClient = IoRedis.Redis | IoRedis.Cluster;
 export type Word = string | number | Buffer;
 
-const UNAVAILABLE = /^(?:CLUSTERDOWN|TRYAGAIN|TIMEOUT|LOADING|MASTERDOWN|BUSY|READONLY)\b/;
+const UNAVAILABLE = /^(?:CLUSTERDOWN|TRYAGAIN|TIMEOUT|LOADING|MASTERDOWN|BUSY)\b/;
 const TOO_LARGE = /exceeds maximum allowed size|too large|invalid bulk length/;
 const NO_RECONNECT = (): null => null;
 
@@ -19,7 +19,10 @@ export async function call<T>(client: RespClient, [name, ...words]: readonly Wor
   try {
     return (await client.callBuffer(name as string, words)) as T;
   } catch (error) {
-    throw converted(error);
+    const failure = converted(error);
+    // One failed node must not end the requests to the others, so it does not count as a broken link.
+    if (!client.isCluster || failure instanceof CacheError) throw failure;
+    throw new BackendUnavailableError(`A node of the cluster failed: ${messageOf(failure)}`);
   }
 }
 
@@ -62,7 +65,8 @@ export class RespDialer {
       const client = new this.ioredis.Cluster([address], {
         redisOptions: this.clientOptions(address),
         lazyConnect: true,
-        enableOfflineQueue: false,
+        // Without it, a command fails while the connection to its node is being opened.
+        enableOfflineQueue: true,
         clusterRetryStrategy: NO_RECONNECT,
         // A command whose node disconnects is not sent again.
         retryDelayOnFailover: 0,
@@ -100,6 +104,8 @@ function destroy(client: IoRedis.Redis): void {
 function converted(error: unknown): unknown {
   if (!(error instanceof Error) || error.name !== 'ReplyError') return error;
   const message = error.message.replace(/,? with args beginning with.*/s, '');
+  // The server has become a replica. A new connection resolves the host name again.
+  if (message.startsWith('READONLY')) return new Error(message);
   if (UNAVAILABLE.test(message)) return new BackendUnavailableError(message);
   return TOO_LARGE.test(message) ? new ValueTooLargeError(message) : new BackendError(message);
 }

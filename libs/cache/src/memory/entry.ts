@@ -12,14 +12,15 @@ export class Encoded {
 }
 
 export class MemoryEntry implements Found {
-  readonly value: unknown;
-  readonly bytes: number;
-  readonly refreshAt: number;
-  readonly expiresAt: number;
+  value: unknown = undefined;
+  readonly keyBytes: number;
+  bytes = 0;
+  refreshAt = Infinity;
+  expiresAt = Infinity;
   /** In L1 this can be earlier than the other times. */
-  keepUntil: number;
+  keepUntil = Infinity;
   /** Until this time a hit can return `value` without further checks. */
-  hitUntil: number;
+  hitUntil = Infinity;
   /** A promise of `value` that all hits share. */
   promise: Promise<unknown> | undefined = undefined;
   space: Space | undefined = undefined;
@@ -28,12 +29,18 @@ export class MemoryEntry implements Found {
 
   constructor(
     readonly key: string,
-    { value, bytes }: Packed,
+    packed: Packed,
     lifetime: Lifetime,
     readonly tags: readonly string[],
   ) {
+    this.keyBytes = Buffer.byteLength(key);
+    this.assign(packed, lifetime);
+  }
+
+  assign({ value, bytes }: Packed, lifetime: Lifetime): void {
     this.value = value;
-    this.bytes = bytes + Buffer.byteLength(key);
+    this.promise = undefined;
+    this.bytes = this.keyBytes + bytes;
     this.refreshAt = lifetime.refreshAt;
     this.expiresAt = lifetime.expiresAt;
     this.keepUntil = lifetime.keepUntil;

@@ -5,6 +5,7 @@
 import type { Serializer } from '../codecs.js';
 import type { Change } from '../namespace.js';
 import type { MemoryLimits, MemoryOptions } from '../options.js';
+import type { Lifetime } from '../policy.js';
 import { Encoded, type MemoryEntry, type Packed, type Space } from './entry.js';
 
 const DEFAULT_MAX_ITEMS = 10_000;
@@ -47,7 +48,8 @@ export class Lru {
     }
     if (this.values !== 'reference') return this.unpack(encoded ?? serializer.encode(value));
     const needsEncoding = value === undefined || this.maxBytes !== Infinity || serializer.maxValueBytes !== Infinity;
-    return { value, bytes: Buffer.byteLength(encoded ?? (needsEncoding ? serializer.encode(value) : '')) };
+    if (encoded === undefined && !needsEncoding) return { value, bytes: 0 };
+    return { value, bytes: Buffer.byteLength(encoded ?? serializer.encode(value)) };
   }
 
   /** Prepares an encoded value. It is decoded in any case, so that a later hit cannot fail. */
@@ -90,6 +92,15 @@ export class Lru {
     this.link(entry);
     this.items++;
     this.bytes += entry.bytes;
+    this.evict();
+  }
+
+  /** Overwrites an entry in place, which allocates nothing. The caller has checked that it fits. */
+  update(entry: MemoryEntry, packed: Packed, lifetime: Lifetime): void {
+    this.bytes -= entry.bytes;
+    entry.assign(packed, lifetime);
+    this.bytes += entry.bytes;
+    this.touch(entry);
     this.evict();
   }
 
@@ -168,7 +179,7 @@ export class Lru {
       if (entries?.delete(entry) && entries.size === 0) tagged.delete(tag);
     }
     this.unlink(entry);
-    entry.newer = entry.older = undefined;
+    entry.space = entry.newer = entry.older = undefined;
     this.items--;
     this.bytes -= entry.bytes;
   }

@@ -5,7 +5,7 @@ import type { CacheHealth, CircuitState } from '../observer.js';
 import { lifetimeOf, type Policy } from '../policy.js';
 import type { Claim, Found, LoadRequest, Lookup, Store, Write } from '../store.js';
 import type { Watches } from '../watches.js';
-import { MemoryEntry } from './entry.js';
+import { MemoryEntry, type Packed } from './entry.js';
 import type { Lru } from './lru.js';
 
 export class MemoryStore implements Store {
@@ -20,12 +20,19 @@ export class MemoryStore implements Store {
     return keys.map((key) => ({ found: this.lru.get(prefix, key) }));
   }
 
-  set(namespace: Namespace, key: string, value: unknown, policy: Policy): void {
-    this.put(namespace, this.entryOf(key, value, policy));
+  /** The short path of `set`. `entry` is the one that the key has now, if any. */
+  set(namespace: Namespace, { key, value, policy }: Write, entry: MemoryEntry | undefined): void {
+    const { lru } = this;
+    const packed = lru.pack(value);
+    // A running load may hold the old entry as its stale value.
+    const isReusable =
+      entry?.space !== undefined && this.watches.isEmpty && entry.tags.length + policy.tags.length === 0;
+    if (isReusable && entry.keyBytes + packed.bytes <= lru.maxBytes) lru.update(entry, packed, lifetimeOf(policy));
+    else this.put(namespace, this.entryOf(key, packed, policy));
   }
 
   async write(namespace: Namespace, writes: readonly Write[]): Promise<void> {
-    const entries = writes.map(({ key, value, policy }) => this.entryOf(key, value, policy));
+    const entries = writes.map(({ key, value, policy }) => this.entryOf(key, this.lru.pack(value), policy));
     for (const entry of entries) this.put(namespace, entry);
   }
 
@@ -48,7 +55,7 @@ export class MemoryStore implements Store {
     if (entry !== undefined && entry.refreshAt > Date.now()) return entry;
     return {
       commit: async (value) => {
-        this.lru.put(namespace.prefix, this.entryOf(key, value, policy));
+        this.lru.put(namespace.prefix, this.entryOf(key, this.lru.pack(value), policy));
         return true;
       },
       release: async () => {},
@@ -63,8 +70,8 @@ export class MemoryStore implements Store {
     this.lru.close();
   }
 
-  private entryOf(key: string, value: unknown, policy: Policy): MemoryEntry {
-    const entry = new MemoryEntry(key, this.lru.pack(value), lifetimeOf(policy), policy.tags);
+  private entryOf(key: string, packed: Packed, policy: Policy): MemoryEntry {
+    const entry = new MemoryEntry(key, packed, lifetimeOf(policy), policy.tags);
     if (entry.bytes <= this.lru.maxBytes) return entry;
     throw new ValueTooLargeError(`The entry has ${entry.bytes} bytes, and maxBytes is ${this.lru.maxBytes}`);
   }

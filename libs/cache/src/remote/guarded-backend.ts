@@ -2,6 +2,7 @@
 import type { Backend, BackendEntry, BackendSwap } from '../backend.js';
 import { BackendTimeoutError, BackendUnavailableError, CacheClosedError, CacheError, messageOf } from '../errors.js';
 import { chunksOf, groupBy } from '../lists.js';
+import { LocalSwaps } from '../local-swaps.js';
 import type { CircuitState, Monitor } from '../observer.js';
 import type { CallOptions, CircuitBreakerOptions } from '../options.js';
 import { withTimeout } from '../timing.js';
@@ -13,6 +14,7 @@ const ONLY_SHARD = '';
 export class GuardedBackend {
   readonly shards: readonly string[];
   private readonly breakers: Map<string, CircuitBreaker>;
+  private readonly swaps = new LocalSwaps();
   private operations = 0;
   private onIdle: (() => void) | undefined;
   private isClosed = false;
@@ -65,11 +67,13 @@ export class GuardedBackend {
   }
 
   set(entries: readonly BackendEntry[], options: CallOptions): Promise<void> {
+    for (const { key } of entries) this.swaps.noteWrite(key);
     const keyOf = ({ key }: BackendEntry): string => key;
     return this.inBatches(entries, keyOf, (batch, shard) => this.request(shard, () => this.inner.set(batch, options)));
   }
 
   async delete(keys: readonly string[], options: CallOptions): Promise<number> {
+    for (const key of keys) this.swaps.noteWrite(key);
     let count = 0;
     await this.inBatches(keys, String, async (batch, shard) => {
       const deleted = await this.request(shard, () => this.inner.delete(batch, options));
@@ -82,11 +86,14 @@ export class GuardedBackend {
     const { key, expected, value, ttl } = swap;
     const { inner } = this;
     if (inner.swap !== undefined) return this.request(this.shardOf(key), () => inner.swap!(swap, options));
-    const current = (await this.get([key], options)).get(key);
-    if (current === undefined || expected === undefined ? current !== expected : !current.equals(expected))
-      return false;
-    await (value === undefined ? this.delete([key], options) : this.set([{ key, value, ttl }], options));
-    return true;
+    const compare = async (): Promise<boolean> => {
+      const current = (await this.get([key], options)).get(key);
+      return current === undefined || expected === undefined ? current === expected : current.equals(expected);
+    };
+    return this.swaps.run(key, compare, async () => {
+      await (value === undefined ? this.delete([key], options) : this.set([{ key, value, ttl }], options));
+      return true;
+    });
   }
 
   /** Sends a request that concerns no particular key. */

@@ -8,7 +8,7 @@ import type { CallOptions } from '../options.js';
 import type { GuardedBackend } from './guarded-backend.js';
 import { uniqueId } from './record.js';
 
-const MAX_ATTEMPTS = 4;
+const MAX_ATTEMPTS = 8;
 /** A marker outlives its entries by at least this time, so that few writes have to extend it. */
 const SPARE_MS = 600_000;
 
@@ -45,8 +45,8 @@ export class Markers {
       if (await this.backend.swap({ key, expected: marker, value, ttl }, options)) return token;
       marker = (await this.backend.get([key], options)).get(key);
     }
-    // The marker keeps being deleted. A token that matches nothing makes the entry invalid, as the next delete would.
-    return uniqueId();
+    // Others keep changing the marker. The entry may become invalid before its TTL ends, which is safe.
+    return marker?.toString().split(' ')[0] ?? uniqueId();
   }
 }
 

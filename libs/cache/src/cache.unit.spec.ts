@@ -1,0 +1,234 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import fc from 'fast-check';
+import { loadClient } from './backends/load-client.js';
+import { readConfig } from './config.js';
+import {
+  type Backend,
+  BackendTimeoutError,
+  BackendUnavailableError,
+  CircuitOpenError,
+  ConfigError,
+  createCache,
+  InvalidArgumentError,
+  MissingDependencyError,
+  ValueTooLargeError,
+} from './index.js';
+import { DEFAULT_POLICY, lifetimeOf } from './policy.js';
+
+async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 2));
+}
+
+describe('configuration', () => {
+  it('reads URLs, and lets options override them', () => {
+    const url = 'hypercaches://me:p%40ss@a,[::1]:7000/web?namespace=12&ttl=5&l1=true&publish=false';
+    expect(readConfig('hypercache', { url, ttl: 7, store: undefined })).toEqual({
+      type: 'hypercache',
+      config: {
+        tls: true,
+        username: 'me',
+        password: 'p@ss',
+        servers: ['a', '[::1]:7000'],
+        store: 'web',
+        namespace: '12',
+        ttl: 7,
+        l1: true,
+        publish: false,
+      },
+    });
+    expect(readConfig('redis://h/2').config).toEqual({ servers: ['h'], db: 2 });
+  });
+
+  it.each([
+    ['etcd', {}, 'Expected memory'],
+    [{}, {}, 'needs a backend type'],
+    ['memory', 5, 'must be an object'],
+    ['memory', { l1: true }, 'Unknown option "l1"'],
+    ['memory://?maxItems=1.5', {}, '"maxItems" must be'],
+    ['memory://?constructor=1', {}, 'Unknown option "constructor"'],
+    ['memory', { codec: { encode: String } }, '"codec" must be'],
+    ['memory', { jitter: 1 }, '"jitter" must be'],
+    ['redis', { l1: { ttl: 0 } }, '"l1.ttl" must be'],
+    ['redis', { url: 'memory://' }, 'for the memory backend'],
+    ['redis://:secret@h:99999', {}, '"servers" must be'],
+    ['redis://:secret/x@h', {}, 'valid URL'],
+    ['redis://:secret%@h', {}, 'percent escape'],
+    ['redis://h/x', {}, '"db" must be'],
+    ['redis://a,b', {}, 'need the option "cluster"'],
+    ['redis://a/1?cluster=true', {}, 'only database 0'],
+    ['memcached://h/x', {}, 'has no path'],
+    ['memcached://:secret@h', {}, 'both "username"'],
+    ['hypercache://h/a b', {}, '"store" must be'],
+  ])('refuses %j with %j', (target, options, message) => {
+    const read = (): unknown => readConfig(target, options);
+    expect(read).toThrow(ConfigError);
+    expect(read).toThrow(message);
+    expect(read).not.toThrow('secret');
+  });
+
+  it('names a client package that is missing', () => {
+    expect(() => loadClient('./absent.js', 'redis')).toThrow(MissingDependencyError);
+  });
+});
+
+describe('memory', () => {
+  it('evicts as a plain model of LRU does', async () => {
+    const key = fc.constantFrom(...'abcdef');
+    const step = fc.record({ kind: fc.nat(7), key, size: fc.nat(9), isNested: fc.boolean() });
+    const property = fc.asyncProperty(fc.array(step, { minLength: 30, maxLength: 80 }), async (steps) => {
+      let limits = { maxItems: 5, maxBytes: 30 };
+      const root = createCache('memory', limits);
+      const nested = root.namespace('nested');
+      let model: { id: string; value: string; isTagged: boolean }[] = [];
+      const bytes = (): number => model.reduce((sum, { value }) => sum + 1 + value.length, 0);
+      for (const { kind, key, size, isNested } of steps) {
+        const cache = isNested ? nested : root;
+        const id = `${isNested}:${key}`;
+        const held = model.filter((entry) => entry.id === id);
+        const others = model.filter((entry) => entry.id !== id);
+        if (kind <= 2) {
+          model = [...others, { id, value: key.repeat(size), isTagged: kind === 0 }];
+          await cache.set(key, key.repeat(size), { tags: kind === 0 ? ['t'] : [] });
+        } else if (kind <= 4) {
+          expect(await cache.get(key)).toBe(held[0]?.value);
+          model = [...others, ...held];
+        } else if (kind === 5) {
+          expect(await cache.delete(key)).toBe(held.length > 0);
+          model = others;
+        } else if (kind === 6) {
+          await cache.deleteByTag('t');
+          model = model.filter((entry) => !entry.isTagged || !entry.id.startsWith(`${isNested}`));
+        } else {
+          cache.setMaxSize((limits = { maxItems: 1 + size, maxBytes: 10 + 3 * size }));
+        }
+        while (model.length > limits.maxItems || bytes() > limits.maxBytes) model.shift();
+        expect(root.stats()).toMatchObject({ items: model.length, bytes: bytes() });
+      }
+      await root.close();
+    });
+    await fc.assert(property, { numRuns: 60 });
+  });
+
+  it('refuses an entry above maxBytes and invalid limits, and evicts nothing', async () => {
+    const cache = createCache('memory', { maxBytes: 10 });
+    await cache.set('k', 'é');
+    await expect(cache.set('k', 'é'.repeat(5))).rejects.toThrow(ValueTooLargeError);
+    for (const limit of [0, 1.5, null, { maxBytes: -1 }])
+      expect(() => cache.setMaxSize(limit as number)).toThrow(InvalidArgumentError);
+    expect(await cache.get('k')).toBe('é');
+  });
+
+  it('removes expired entries in the background, with a timer that does not keep the process alive', async () => {
+    const timers = (): number => process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length;
+    const before = timers();
+    const cache = createCache('memory', { maxItems: Infinity, cleanupInterval: 5 });
+    expect(timers()).toBe(before);
+    await cache.set('kept', 1);
+    await cache.setMany(
+      Array.from({ length: 12_000 }, (_, at) => [`k${at}`, at]),
+      1,
+    );
+    await until(() => cache.stats().items === 1);
+    expect(cache.stats().expirations).toBe(12_000);
+    await cache.close();
+  });
+
+  it.each([
+    ['snapshot', false, true],
+    ['copy', false, false],
+    ['reference', true, true],
+  ] as const)('shares objects as values: %s says', async (values, isOriginal, isShared) => {
+    const cache = createCache('memory', { values });
+    const value = { a: 1 };
+    await cache.set('k', value);
+    const [first, second] = [await cache.get('k'), await cache.get('k')];
+    expect([first, first === value, first === second]).toEqual([value, isOriginal, isShared]);
+    await expect(cache.set('k', undefined)).rejects.toThrow(InvalidArgumentError);
+  });
+});
+
+describe('jitter', () => {
+  it('spreads expiries, and never lengthens a TTL', () => {
+    const start = Date.now();
+    const policy = { ...DEFAULT_POLICY, ttl: 1e7, jitter: 0.5, staleIfError: 7 };
+    const lifetimes = Array.from({ length: 200 }, () => lifetimeOf(policy));
+    const times = lifetimes.map(({ expiresAt }) => expiresAt);
+    expect(Math.min(...times)).toBeGreaterThanOrEqual(start + 5e6);
+    expect(Math.max(...times)).toBeLessThanOrEqual(Date.now() + 1e7);
+    expect(Math.max(...times) - Math.min(...times)).toBeGreaterThan(2e6);
+    expect(new Set(lifetimes.map(({ expiresAt, keepUntil }) => keepUntil - expiresAt))).toEqual(new Set([7]));
+  });
+});
+
+describe('observers', () => {
+  it('wrap an operation and its loader, and see the outcome', async () => {
+    const cache = createCache('memory').namespace('users');
+    const context = new AsyncLocalStorage<string>();
+    const seen: unknown[] = [];
+    const detach = cache.observe({
+      wrap: (operation, run) =>
+        context.run(`${context.getStore() ?? ''}/${operation.name}`, run).finally(() => seen.push({ ...operation })),
+    });
+    expect(await cache.getOrSet('k', () => context.getStore())).toBe('/getOrSet/load');
+    await cache.get('k');
+    detach();
+    await cache.get('k');
+    expect(seen).toMatchObject([
+      { name: 'load', backend: 'memory', namespace: 'cache:users', key: 'k' },
+      { name: 'getOrSet', hits: 0, misses: 1 },
+      { name: 'get', hits: 1, memoryHits: 1 },
+    ]);
+    expect(cache.stats()).toMatchObject({ hits: 2, misses: 1, hitRate: 2 / 3 });
+  });
+
+  it('cannot fail a call through onError', async () => {
+    const cache = createCache('memory', { onError: () => Promise.reject(new Error('ignored')) });
+    expect(await cache.getOrSet('k', () => 1n)).toBe(1n);
+  });
+});
+
+describe('warm', () => {
+  it('limits concurrency, and stops when the source fails', async () => {
+    const cache = createCache('memory');
+    let running = 0;
+    let peak = 0;
+    const load = async (): Promise<number> => {
+      peak = Math.max(peak, ++running);
+      await new Promise(setImmediate);
+      return running--;
+    };
+    function* source() {
+      for (let at = 0; at < 10; at++) yield [`k${at}`, load, 60_000] as const;
+      throw new Error('the source broke');
+    }
+    await expect(cache.warm(source(), { concurrency: 3 })).rejects.toThrow('the source broke');
+    expect([peak, cache.stats().items]).toEqual([3, 10]);
+    await expect(cache.warm('ab' as never)).rejects.toThrow(InvalidArgumentError);
+  });
+});
+
+describe('a custom backend that fails', () => {
+  const backendOf = (get: Backend['get']): Backend => ({ get, set: async () => {}, delete: async () => 0 });
+
+  it('cannot hang a call', async () => {
+    const cache = createCache(
+      backendOf(() => new Promise(() => {})),
+      { timeout: 5, readErrors: 'throw' },
+    );
+    await expect(cache.get('k')).rejects.toThrow(BackendTimeoutError);
+    expect(await cache.getOrSet('k', () => 1)).toBe(1);
+  });
+
+  it('gets a single probe once the circuit is half open', async () => {
+    let calls = 0;
+    const backend = backendOf(async () => {
+      if (++calls <= 2) throw new Error('down');
+      return [];
+    });
+    const cache = createCache(backend, { readErrors: 'throw', circuitBreaker: { failures: 2, resetAfter: 5 } });
+    for (let failure = 0; failure < 2; failure++) await expect(cache.get('k')).rejects.toThrow(BackendUnavailableError);
+    await until(() => cache.stats().circuit === 'half-open');
+    await Promise.all([cache.get('k'), expect(cache.get('k')).rejects.toThrow(CircuitOpenError)]);
+    expect([calls, cache.stats().circuit, cache.stats().backendErrors]).toEqual([3, 'closed', 3]);
+  });
+});

@@ -1,0 +1,48 @@
+// Caches for specs: each test gets its own namespace, and its caches are closed after it.
+import { type Backend, type Cache, type CacheConfig, createCache } from '#libs/cache';
+
+export type Open = (options?: CacheConfig) => Cache;
+
+let tests = 0;
+
+/** The caches that one test opens share a namespace, so they act as separate processes of one application. */
+export function useCaches(target: () => string | Backend, defaults: () => CacheConfig = () => ({})): Open {
+  const caches: Cache[] = [];
+  afterEach(async () => {
+    tests++;
+    await Promise.all(caches.splice(0).map((cache) => cache.close()));
+  });
+  return (options) => {
+    // A busy machine must not cause timeouts, except where a test asks for them.
+    const timeout = String(target()).startsWith('memory:') ? undefined : 10_000;
+    const cache = createCache(options?.url ?? (target() as string), {
+      namespace: `test${tests}`,
+      timeout,
+      ...defaults(),
+      ...options,
+      url: undefined,
+    });
+    caches.push(cache);
+    return cache;
+  };
+}
+
+/** A loader that the test finishes by hand. */
+export function manualLoader() {
+  let onStart!: (signal: AbortSignal) => void;
+  let resolve!: (value: unknown) => void;
+  const started = new Promise<AbortSignal>((done) => (onStart = done));
+  const result = new Promise((done) => (resolve = done));
+  const load = ({ signal }: { signal: AbortSignal }): Promise<unknown> => {
+    onStart(signal);
+    return result;
+  };
+  return { load, started, resolve };
+}
+
+/** Reads a key and returns whether memory served it. */
+export async function isInMemory(cache: Cache, key: string): Promise<boolean> {
+  const before = cache.stats().memoryHits;
+  await cache.get(key);
+  return cache.stats().memoryHits > before;
+}
