@@ -130,6 +130,7 @@ export class TcpClientSocket implements ClientSocket {
 
   destroy(): void {
     this.ending = true;
+    this.backlog.length = this.backlogBytes = 0;
     this.socket.destroy();
   }
 

@@ -96,7 +96,7 @@ describe('a client that does not read', () => {
     const { cluster, other, slowClient, read } = setUp();
     const clients = times(3, slowClient);
     for (const client of clients) {
-      client.socket.queuedBytes = 70 * MIB;
+      client.socket.queuedBytes = 50 * MIB;
       client.post('ping');
     }
     cluster.advance(100);

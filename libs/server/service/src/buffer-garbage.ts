@@ -16,8 +16,8 @@ const BUSY_CHECKS = 5;
 /** Replies that wait for slow clients become garbage by hundreds of megabytes per second, so they are checked often. */
 const SURGE_INTERVAL_MS = 50;
 /** Above this many loose bytes, the heap is collected after each further step, however busy the process is. */
-const SURGE_BYTES = 192 * 1024 * 1024;
-const SURGE_STEP_BYTES = 64 * 1024 * 1024;
+const SURGE_BYTES = 160 * 1024 * 1024;
+const SURGE_STEP_BYTES = 48 * 1024 * 1024;
 /** The step grows with the buffers in use, so that a process with many of them is not collected all the time. */
 const SURGE_STEP_SHARE = 1 / 4;
 

@@ -45,7 +45,7 @@ describe('garbage that holds buffers', () => {
       garbage.checkSurge();
       return runtime.collections;
     };
-    expect([80, 100, 0].map(collectionsWith)).toEqual([0, 1, 1]);
+    expect([50, 100, 0].map(collectionsWith)).toEqual([0, 1, 1]);
     runtime.usedBytes = 1000 * MIB;
     expect([0, 200, 300].map(collectionsWith)).toEqual([2, 2, 3]);
   });

@@ -232,8 +232,9 @@ export class CommandContext implements GatewayContext {
   useGroup(request: GroupRequest, answer: (reply: ReplyWriter, outcome: GroupOutcome) => void): void {
     const { target } = this;
     const isGone = (): boolean => target.isClosed;
-    const checked = request.type === 'read' ? whileFeedsAllowed(target, [request], answer) : answer;
-    this.readFeed((done) => this.later.feeds.useGroup(request, isGone, done), checked);
+    const begin = (done: (outcome: GroupOutcome) => void): void => this.later.feeds.useGroup(request, isGone, done);
+    if (request.type === 'read') this.readFeed(begin, whileFeedsAllowed(target, [request], answer));
+    else this.deferred = (finish) => begin((outcome) => finish((reply) => answer(reply, outcome)));
   }
 
   restoreTo(request: RestoreRequest, answer: (reply: ReplyWriter, outcome: RestoreOutcome) => void): void {

@@ -114,6 +114,9 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   private outputLength = 0;
   /** The bytes sent since the last {@link flush}. */
   private sentBytes = 0;
+  /** The length of the last reply that was written from its own buffer, and {@link writtenBytes} after it. */
+  private lastLongBytes = 0;
+  private lastLongEnd = 0;
   private closeAt = -1;
   /** The position that the next pub/sub message must follow, or -1 if there is none. */
   private messagesAfter = -1;
@@ -166,6 +169,16 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   /** The memory that is held because the client's replies are not delivered yet. */
   get heldBytes(): number {
     return this.queuedReplyBytes + this.unread.bytes + this.flow.deferredBytes;
+  }
+
+  /**
+   * An estimate of the sent part of the reply that the socket is sending. A long reply stays in memory until all of it
+   * has been sent.
+   */
+  get pinnedBytes(): number {
+    const { lastLongBytes, socket } = this;
+    if (lastLongBytes === 0 || this.takenBytes >= this.lastLongEnd) return 0;
+    return Math.ceil(socket.queuedBytes / lastLongBytes) * lastLongBytes - socket.queuedBytes;
   }
 
   /** The total reply bytes that the operating system has accepted. */
@@ -302,6 +315,8 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   private sendLarge(reply: Uint8Array, output: Uint8Array): void {
     this.output = output;
     this.sentBytes += this.sendOutput() + reply.length;
+    this.lastLongBytes = reply.length;
+    this.lastLongEnd = this.writtenBytes + this.sentBytes;
     this.socket.write(reply);
   }
 

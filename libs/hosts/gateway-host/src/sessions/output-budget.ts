@@ -9,9 +9,9 @@ import type { GatewaySession } from './gateway-session.js';
 /** A client that holds less is not tracked. */
 const MIN_TRACKED_BYTES = 16 * 1024;
 /** The budget, as a share of one client's output limit (or of its default, if that is higher). */
-const BUDGET_SHARE = 3 / 4;
+const BUDGET_SHARE = 1 / 2;
 /** One client counts for at most this share of the budget, so that it cannot fill the gateway alone. */
-const CLIENT_SHARE = 5 / 6;
+const CLIENT_SHARE = 3 / 4;
 /** The gateway is full only if this share of the budget waits in sockets. The rest is freed by executing commands. */
 const SOCKET_SHARE = 1 / 8;
 /** While the gateway is full, a client that takes no bytes for this long is disconnected. */
@@ -56,7 +56,7 @@ export class OutputBudget {
 
   /** Recounts what a client holds. */
   update(session: GatewaySession): void {
-    const held = session.isClosed ? 0 : session.heldBytes;
+    const held = session.isClosed ? 0 : session.heldBytes + session.pinnedBytes;
     const isTracked = held >= MIN_TRACKED_BYTES;
     const backlog = this.backlogs.get(session) ?? (isTracked ? this.track(session) : undefined);
     if (backlog === undefined) return;
