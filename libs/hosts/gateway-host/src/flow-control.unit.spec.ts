@@ -180,6 +180,22 @@ describe('a client that reads', () => {
     expect(other.call('get k')).toBe(bulk('second'));
   });
 
+  it.each(['CONSISTENCY quorum', 'REPLICA-STALENESS-MS 500'])(
+    'gets all replies from a replicated store with %s',
+    (option) => {
+      const { cluster, other, slowClient, readAll } = setUp();
+      other.post(`STORE CREATE copied REPLICAS 3 ${option}`);
+      cluster.advance(1500);
+      expect(other.call('select copied', ['set', 'big', VALUE])).toBe('+OK\r\n'.repeat(3));
+      cluster.advance(1000);
+      const client = slowClient();
+      client.post('select copied', ...gets(400), 'set big small', 'get big');
+      cluster.advance(100);
+      expect(readAll(client)).toBeLessThan(20 * MIB);
+      expect(client.text()).toBe(`+OK\r\n${BIG.repeat(400)}+OK\r\n${bulk('small')}`);
+    },
+  );
+
   it('waits for its deferred writes in WAIT', () => {
     const { cluster, slowClient, readAll } = setUp();
     const client = slowClient();

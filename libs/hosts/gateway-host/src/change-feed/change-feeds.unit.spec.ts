@@ -47,6 +47,16 @@ function keysOf(reply: string): string[] {
 }
 
 describe('change feeds over RESP', () => {
+  it('run at most four reads of one client at a time', () => {
+    const cluster = withFeed();
+    const { post, socket, session } = cluster.client();
+    post(...new Array(6).fill(`XREAD BLOCK 300 STREAMS ${FEED} $`), 'PING');
+    cluster.advance(100);
+    expect(session.totalCommands).toBe(4);
+    cluster.advance(1000);
+    expect(socket.take()).toBe(`${'*-1\r\n'.repeat(6)}+PONG\r\n`);
+  });
+
   it('give the changes of all storage nodes in one order', () => {
     const cluster = withFeed('values');
     const { call } = cluster.client();

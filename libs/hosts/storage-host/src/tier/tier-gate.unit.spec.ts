@@ -43,6 +43,13 @@ describe('the tier gate', () => {
     expect(rig.reads).toBe(2);
   });
 
+  it('loads a key once, however often the command names it', () => {
+    const rig = spilled();
+    const [key, value] = ENTRIES[300];
+    expect(rig.one('lengths', '400', ...new Array(400).fill(key))).toBe(`:${400 * value.length}\r\n`);
+    expect(rig.reads).toBe(1);
+  });
+
   it('loads no value that a command overwrites', () => {
     const rig = spilled();
     expect(rig.one('set', 'key300', 'v')).toBe(OK);
