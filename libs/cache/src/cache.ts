@@ -177,6 +177,19 @@ export class Cache<V = unknown> {
     });
   }
 
+  /**
+   * Lists the fresh entries of this namespace, without nested ones, in no order. It reads them with `getMany`. Redis and
+   * HyperCache scan the database, so an entry may appear twice, and one written meanwhile may be missing. A backend that
+   * cannot list keys, such as Memcached, fails with `InvalidArgumentError`.
+   */
+  async *entries<T extends V = V>(): AsyncGenerator<[key: string, value: T], void> {
+    if (this.#parts.closing !== undefined) throw new CacheClosedError();
+    for await (const keys of this.#parts.store.keys(this.#namespace)) {
+      const values = await this.getMany<T>(keys);
+      for (const [at, value] of values.entries()) if (value !== undefined) yield [keys[at], value];
+    }
+  }
+
   /** Returns a cache with its own keys and tags. It shares connections, memory, options, statistics and `close`. */
   namespace<T = V>(name: string): Cache<T> {
     checkName('namespace', name);

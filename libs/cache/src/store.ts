@@ -49,6 +49,8 @@ export interface Store {
   delete(namespace: Namespace, keys: readonly string[], options: CallOptions): Promise<number>;
   deleteTags(namespace: Namespace, tags: readonly string[], options: CallOptions): Promise<void>;
   clear(namespace: Namespace, options: CallOptions): Promise<void>;
+  /** Lists the keys of the namespace itself, in pages. Some may hold no usable value. */
+  keys(namespace: Namespace): AsyncIterable<string[]>;
   /** Prepares a load. Returns the entry instead if it has been loaded or written meanwhile. */
   claim(request: LoadRequest): Promise<Claim | Found>;
   /** Rejects if the backend is down. */

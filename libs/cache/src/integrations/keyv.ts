@@ -17,7 +17,7 @@ export interface KeyvStoreOptions {
  *
  * Entries are kept in `cache.namespace(<Keyv's namespace>)`, so `clear` removes nothing else. An entry without a TTL
  * gets the cache's default TTL. Keyv passes strings, which the cache's codec must accept. The errors that go to the
- * cache's `onError` are also emitted as Keyv's `error` event.
+ * cache's `onError` are also emitted as Keyv's `error` event. `iterator` has the limits of `cache.entries`.
  */
 export function createKeyvStore<V>(cache: Cache<V>, options?: KeyvStoreOptions): KeyvStoreAdapter {
   checkCache(cache);
@@ -26,7 +26,8 @@ export function createKeyvStore<V>(cache: Cache<V>, options?: KeyvStoreOptions):
 }
 
 class KeyvStore implements KeyvStoreAdapter {
-  readonly opts = {};
+  /** Keyv offers `iterator` only for the dialects on its own list, so every backend uses this one. */
+  readonly opts = { dialect: 'redis' };
   readonly #root: Cache;
   readonly #closesCache: boolean;
   readonly #detachers: (() => void)[] = [];
@@ -91,6 +92,10 @@ class KeyvStore implements KeyvStoreAdapter {
 
   clear(): Promise<void> {
     return this.#cache.clear();
+  }
+
+  iterator<T>(): AsyncGenerator<(string | Awaited<T>)[], void> {
+    return this.#cache.entries<Awaited<T>>();
   }
 
   on(event: string, listener: (error: unknown) => void): this {

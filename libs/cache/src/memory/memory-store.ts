@@ -50,6 +50,10 @@ export class MemoryStore implements Store {
     this.remove(namespace.change('clear'));
   }
 
+  async *keys({ prefix }: Namespace): AsyncGenerator<string[]> {
+    yield [...this.lru.entriesOf(prefix).keys()];
+  }
+
   async claim({ namespace, key, policy }: LoadRequest): Promise<Claim | Found> {
     const entry = this.lru.get(namespace.prefix, key);
     if (entry !== undefined && entry.refreshAt > Date.now()) return entry;

@@ -1,4 +1,5 @@
 /** Stores entries in a remote backend, with an optional L1 in front of it. */
+import { InvalidArgumentError } from '../errors.js';
 import { groupBy } from '../lists.js';
 import { MemoryEntry } from '../memory/entry.js';
 import { type Change, generationKey, type Namespace } from '../namespace.js';
@@ -103,6 +104,16 @@ export class RemoteStore implements Store {
       }
       for (let page; !(page = await backend.send(() => pages.next())).done;) await backend.delete(page.value, options);
     });
+  }
+
+  async *keys(namespace: Namespace): AsyncGenerator<string[]> {
+    const { backend } = this.parts;
+    const prefix = namespace.entryKey('');
+    const pages = backend.inner.keys?.(prefix)[Symbol.asyncIterator]();
+    if (pages === undefined) throw new InvalidArgumentError('This backend cannot list its keys');
+    for (let page; !(page = await backend.send(() => pages.next())).done;) {
+      yield page.value.map((key) => key.slice(prefix.length));
+    }
   }
 
   claim(request: LoadRequest): Promise<Claim | Found> {

@@ -1,0 +1,108 @@
+// The Keyv store under Keyv's own test suite, cache-manager and Nest's CacheModule.
+import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite';
+import { CACHE_MANAGER, CacheModule } from '@nestjs/cache-manager';
+import { NestFactory } from '@nestjs/core';
+import { createCache as createCacheManager } from 'cache-manager';
+import { Keyv } from 'keyv';
+import { startRedis } from '../../../../test/cache/backend-servers.js';
+import { until } from '../../../../test/support/until.js';
+import { BackendUnavailableError, CacheClosedError, createCache, InvalidArgumentError } from '../index.js';
+import { createKeyvStore } from './keyv.js';
+
+/** The part of Vitest that the suite uses. Jest would take a test's parameter for a `done` callback. */
+const vitest = { beforeEach, afterEach, it: (title, test) => it(title, async () => test({ expect })) } as never;
+
+describe.each(['memory', 'redis'])('the Keyv store on %s', (backend) => {
+  let server;
+  let url;
+  let cache;
+  beforeAll(async () => {
+    server = backend === 'redis' ? await startRedis() : undefined;
+    url = server === undefined ? 'memory://' : `redis://${server.address}`;
+    cache = createCache(url);
+  });
+  afterAll(async () => {
+    await cache.close();
+    await server?.stop();
+  });
+  const store = () => createKeyvStore(cache);
+
+  describe('@keyv/test-suite', () => keyvTestSuite(vitest, Keyv, store));
+  describe('@keyv/test-suite, iterator', () => keyvIteratorTests(vitest, Keyv, store));
+
+  it('clears and lists only its own namespace', async () => {
+    const keyv = new Keyv({ store: store(), namespace: 'a*' });
+    const other = new Keyv({ store: store(), namespace: 'ab' });
+    await Promise.all([cache.set('own', 1), keyv.set('key', 2), other.set('key', 3)]);
+    await cache
+      .namespace('a*')
+      .namespace('nested')
+      .set('a*:deep', '{"value":4}', { tags: ['tag'] });
+    const listed: unknown[] = [];
+    for await (const entry of keyv.iterator!(undefined)) listed.push(entry);
+    expect(listed).toEqual([['key', 2]]);
+    await keyv.clear();
+    expect([await cache.get('own'), await keyv.get('key'), await other.get('key')]).toEqual([1, undefined, 3]);
+  });
+
+  it('passes batches and TTLs to the cache', async () => {
+    const keyv = new Keyv({ store: store(), namespace: 'batch' });
+    await keyv.set('past', 0);
+    const entries = [
+      { key: 'kept', value: 1, ttl: 0 },
+      { key: 'brief', value: 2, ttl: 20 },
+      { key: 'past', value: 3, ttl: -1 },
+    ];
+    expect(await keyv.setMany(entries)).toEqual([true, true, true]);
+    // `has` does not look at Keyv's own expiry time.
+    await until('the entry expires', async () => !(await keyv.has('brief')));
+    expect(await keyv.hasMany(['kept', 'brief', 'past'])).toEqual([true, false, false]);
+    await keyv.set('kept', 1, -1);
+    expect(await keyv.has('kept')).toBe(false);
+  });
+
+  it('serves cache-manager', async () => {
+    const manager = createCacheManager({ stores: [new Keyv({ store: store(), namespace: 'manager' })], ttl: 60_000 });
+    let loads = 0;
+    const load = () => manager.wrap('user', async () => ({ load: ++loads }));
+    expect([await load(), await load()]).toEqual([{ load: 1 }, { load: 1 }]);
+    expect(await manager.ttl('user')).toBeDefined();
+    await manager.mset([1, 2].map((value) => ({ key: `k${value}`, value })));
+    await manager.del('k1');
+    expect(await manager.mget(['k1', 'k2'])).toEqual([undefined, 2]);
+    await manager.clear();
+    expect(await load()).toEqual({ load: 2 });
+  });
+
+  it("serves Nest's CacheModule, which closes the cache", async () => {
+    const own = createCache(url);
+    const module = CacheModule.register({ stores: [createKeyvStore(own)], namespace: 'nest' });
+    const app = await NestFactory.createApplicationContext(module, { logger: false, abortOnError: false });
+    await app.get(CACHE_MANAGER).set('key', { a: 1 });
+    expect(await app.get(CACHE_MANAGER).get('key')).toEqual({ a: 1 });
+    expect(await own.namespace('nest').has('nest:key')).toBe(true);
+    await app.close();
+    await expect(own.get('key')).rejects.toThrow(CacheClosedError);
+  });
+});
+
+describe('the Keyv store', () => {
+  it('emits the errors of a failing backend, and can leave the cache open', async () => {
+    const fail = () => Promise.reject(new Error('down'));
+    const cache = createCache({ get: fail, set: fail, delete: fail });
+    const keyv = new Keyv({ store: createKeyvStore(cache, { closeOnDisconnect: false }) });
+    const errors: unknown[] = [];
+    keyv.on('error', (error) => errors.push(error));
+    expect([await keyv.get('key'), await keyv.set('key', 1)]).toEqual([undefined, false]);
+    await expect(keyv.iterator!(undefined).next()).rejects.toThrow('cannot list its keys');
+    await keyv.disconnect();
+    expect(await cache.get('key')).toBeUndefined();
+    expect(errors).toEqual([expect.any(BackendUnavailableError), expect.any(BackendUnavailableError)]);
+    await cache.close();
+  });
+
+  it('rejects bad arguments', () => {
+    expect(() => createKeyvStore('memory://' as never)).toThrow(InvalidArgumentError);
+    expect(() => createKeyvStore(createCache('memory'), { close: true } as never)).toThrow('Unknown option "close"');
+  });
+});
