@@ -27,8 +27,12 @@ describe.each(['memory', 'redis'])('the Keyv store on %s', (backend) => {
   });
   const store = () => createKeyvStore(cache);
 
-  describe('@keyv/test-suite', () => keyvTestSuite(vitest, Keyv, store));
-  describe('@keyv/test-suite, iterator', () => keyvIteratorTests(vitest, Keyv, store));
+  describe('@keyv/test-suite', () => {
+    keyvTestSuite(vitest, Keyv, store);
+  });
+  describe('@keyv/test-suite, iterator', () => {
+    keyvIteratorTests(vitest, Keyv, store);
+  });
 
   it('clears and lists only its own namespace', async () => {
     const keyv = new Keyv({ store: store(), namespace: 'a*' });
