@@ -13,6 +13,7 @@ export default {
     '!**/*.spec.ts',
     '!**/*.contract.ts',
     '!**/generated/**',
+    '!libs/cache/dist/**',
     '!libs/testing/ports-contract/**',
     '!libs/testing/simulator/**',
     '!libs/testing/test-ports/**',

@@ -2,6 +2,7 @@
 // never downloads another one.
 import { existsSync } from 'node:fs';
 import { build } from './lib/build.mjs';
+import { buildCacheLibrary } from './lib/cache-library.mjs';
 import { install, SKIP_PREPARE } from './lib/install.mjs';
 import { inRoot } from './lib/paths.mjs';
 
@@ -13,6 +14,7 @@ if (process.env[SKIP_PREPARE] === undefined && (hasBuildTools || isPacking)) {
   try {
     if (!hasBuildTools) await install();
     await build();
+    await buildCacheLibrary(inRoot('dist', 'cache'));
   } catch (error) {
     console.error(error.message);
     process.exit(1);
