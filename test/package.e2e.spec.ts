@@ -82,7 +82,8 @@ afterAll(async () => {
 describe('the package', () => {
   it('holds the bundled programs, and no specs, benchmarks, chaos runner or simulator', () => {
     const chunks = packedFiles.filter((path) => /^dist\/shared\/[^/]+\.js$/.test(path));
-    expect(packedFiles.filter((path) => !chunks.includes(path)).toSorted()).toEqual([
+    const library = packedFiles.filter((path) => /^dist\/cache\/[\w/-]+\.(js|d\.ts)$/.test(path));
+    expect(packedFiles.filter((path) => !chunks.includes(path) && !library.includes(path)).toSorted()).toEqual([
       'CHANGELOG.md',
       'LICENSE',
       'README.md',
@@ -102,6 +103,30 @@ describe('the package', () => {
     expect(bundled).toContainEqual(expect.stringContaining('dist/libs/data/engine/'));
     expect(bundled.filter((path) => /dist\/(bench|chaos|libs\/testing)\/|\.spec\./.test(path))).toEqual([]);
   });
+
+  it(
+    'exports the cache library with its types, and still resolves its own files',
+    async () => {
+      const paths = ['cache', 'cache/keyv', 'cache/nest', 'cache/opentelemetry', 'cache/prometheus'];
+      const script = `(async () => {
+        for (const path of ${JSON.stringify(paths)}) {
+          const file = require.resolve('hypercache/' + path);
+          require('node:fs').accessSync(file.replace(/js$/, 'd.ts'));
+          require(file);
+        }
+        require.resolve('hypercache/package.json');
+        require.resolve('hypercache/dist/apps/cli/src/main.js');
+        const { createCache } = await import('hypercache/cache');
+        console.log(await createCache('memory').getOrSet('greeting', () => 'hello'));
+      })();`;
+      const { stdout } = await promisify(execFile)(process.execPath, ['-e', script], {
+        cwd: project,
+        env: ENVIRONMENT,
+      });
+      expect(stdout).toBe('hello\n');
+    },
+    RUN_LIMIT_MS,
+  );
 
   it(
     'runs a standalone server with the configuration and data of the project',
