@@ -9,7 +9,7 @@ let cluster: HyperCacheCluster;
 const addresses = (): string[] => cluster.gateways.map(({ ports }) => `127.0.0.1:${ports.respPort}`);
 
 beforeAll(async () => {
-  cluster = await startCluster({ gateways: 2 });
+  cluster = await startCluster({ gateways: 2, environment: { HC_CLUSTER_REPLICATION_FACTOR: '3' } });
   await cluster.whenReady();
   await command(cluster.gateways[0].ports.respPort, 'store', 'create', 'fed', 'changes', 'keys');
   await eventually('the feed can be read', () =>

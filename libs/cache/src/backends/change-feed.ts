@@ -13,7 +13,7 @@ import { keepSubscribed, retryDelayMs, type SubscriptionParts } from './subscrip
 
 const BLOCK_MS = 1000;
 const IDLE_PAUSE_MS = 5;
-const PROBE_BLOCK_MS = 100;
+const PROBE_INTERVAL_MS = 100;
 const PROBE_TTL_MS = 1000;
 const MAX_CHANGES_PER_READ = 1000;
 /** How often a store without a readable feed is checked again. */
@@ -95,16 +95,23 @@ export class ChangeFeed {
   private async findPosition(): Promise<void> {
     // This fails for a store without a feed, before anything is written.
     await this.connection.run((client) => call(client, ['xread', 'STREAMS', this.stream, '$']), { isRepeatable: true });
-    const read = ['xread', 'COUNT', 1, 'BLOCK', PROBE_BLOCK_MS, 'STREAMS', this.stream, '$'];
-    const write = ['set', this.channel, '', 'PX', PROBE_TTL_MS];
-    const [reply] = await this.connection.run(
-      (client) => Promise.all([call<FeedReply>(client, read), call(client, write)]),
-      { isRepeatable: true, blockMs: PROBE_BLOCK_MS },
-    );
+    const reply = await this.connection.run((client) => this.probe(client), { isRepeatable: true, blockMs: BLOCK_MS });
     this.position = reply?.[0][1][0][0].toString();
     if (this.position === undefined) return;
     this.hasFeed = true;
     this.chooseSource();
+  }
+
+  /** The first write can be executed before `$` is resolved, so it is repeated while the read blocks. */
+  private probe(client: RespClient): Promise<FeedReply> {
+    return new Promise<FeedReply>((resolve, reject) => {
+      const write = (): unknown => call(client, ['set', this.channel, '', 'PX', PROBE_TTL_MS]).catch(reject);
+      const timer = setInterval(write, PROBE_INTERVAL_MS).unref();
+      call<FeedReply>(client, ['xread', 'COUNT', 1, 'BLOCK', BLOCK_MS, 'STREAMS', this.stream, '$'])
+        .finally(() => clearInterval(timer))
+        .then(resolve, reject);
+      write();
+    });
   }
 
   private async read(position: string): Promise<void> {
