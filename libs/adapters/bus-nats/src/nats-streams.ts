@@ -1,4 +1,5 @@
 /** The streams port over JetStream. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
   DiscardPolicy,
   jetstream,
@@ -8,6 +9,7 @@ import {
   RetentionPolicy,
   StorageType,
   type StreamAPI,
+  type StreamInfo,
   type StreamState,
 } from '@nats-io/jetstream';
 import { errors } from '@nats-io/transport-node';
@@ -28,6 +30,11 @@ const CONFLICT_CODES: readonly number[] = [
 class NoStreamError extends Error {}
 
 export class NatsStreams implements Streams {
+  /** By connection, because the bus can replace its connection. */
+  private readonly apis = new WeakMap<NatsBus['connection'], Promise<StreamAPI>>();
+  /** The info requests that have not been sent yet, by stream. */
+  private readonly nextInfos = new Map<string, Promise<StreamInfo>>();
+
   constructor(private readonly bus: NatsBus) {}
 
   open(stream: string, subjects: string, limits: StreamLimits, done: (outcome: StreamOutcome<void>) => void): void {
@@ -47,9 +54,25 @@ export class NatsStreams implements Streams {
     this.settle(this.publish(subject, payload, lastSequence), done);
   }
 
-  /** The clients have no state of their own. They are made per call because the bus can replace its connection. */
-  private async api(): Promise<StreamAPI> {
-    return (await jetstreamManager(this.connection(), { timeout: TIMEOUT_MS, checkAPI: false })).streams;
+  private api(): Promise<StreamAPI> {
+    const connection = this.connection();
+    const api =
+      this.apis.get(connection) ??
+      jetstreamManager(connection, { timeout: TIMEOUT_MS, checkAPI: false }).then(({ streams }) => streams);
+    this.apis.set(connection, api);
+    return api;
+  }
+
+  /** All partitions of a node ask at the same time, so the calls of one turn share a request. */
+  private info(stream: string): Promise<StreamInfo> {
+    const info =
+      this.nextInfos.get(stream) ??
+      nextTurn().then(async () => {
+        this.nextInfos.delete(stream);
+        return (await this.api()).info(stream);
+      });
+    this.nextInfos.set(stream, info);
+    return info;
   }
 
   private connection(): NatsBus['connection'] {
@@ -79,12 +102,12 @@ export class NatsStreams implements Streams {
   private async readTail(stream: string, subject: string): Promise<StreamTail> {
     const api = await this.api();
     // nats-server 2.9 lists a stream while another client is still creating it, and panics on a read from it.
-    const { created } = await api.info(stream);
+    const { created } = await this.info(stream);
     if (created === NOT_YET) throw new Error('the stream is still being created');
     const message = await api.getMessage(stream, { last_by_subj: subject });
     if (message !== null) return { sequence: message.seq, payload: message.data, discardedMs: undefined };
     // The state is read after the message, which may have expired in between.
-    const { state } = await api.info(stream);
+    const { state } = await this.info(stream);
     return { sequence: 0, payload: new Uint8Array(0), discardedMs: discardedMsOf(state) };
   }
 
