@@ -1,5 +1,5 @@
-// The "prepare" step of libs/cache: builds libs/cache/dist for `npm pack` and for an install of that folder. In a fresh clone it
-// first installs the repository's locked dependencies, which include the compiler.
+// Builds libs/cache/dist, for `npm pack` of that folder and for the examples. In a fresh clone it first installs the
+// repository's locked dependencies, which include the compiler.
 import { existsSync } from 'node:fs';
 import { buildCacheLibrary } from './lib/cache-library.mjs';
 import { install } from './lib/install.mjs';
