@@ -39,6 +39,8 @@ function toProperties(type: SectionClass, item: unknown, path: string, reading: 
       reading.errors.push(
         `${path}.${shownKey(key, value, type)}: no such setting${suggestionText(key, known)} (${origin})`,
       );
+    } else if (setting?.notes.emptyAdvice !== undefined && (value === null || value === '')) {
+      reading.errors.push(`${innerPath}: is empty; ${setting.notes.emptyAdvice} (${reading.originAt(innerPath)})`);
     } else if (value !== null && section !== undefined) {
       properties[section.property] = toProperties(section.type, value, innerPath, reading);
     } else if (value !== null && setting !== undefined) {

@@ -11,6 +11,7 @@ export class UserConfig {
   @TextSetting({
     doc: 'ACL rules of the user, as for `ACL SETUSER`, starting from no rights. Example: `~app:* +@read +@connection`.',
     defaultText: 'none: all rights',
+    emptyAdvice: 'omit it for all rights, or write -@all for none',
     pattern: /^[^\0]{0,4096}$/,
     allowed: 'up to 4096 characters',
   })

@@ -28,6 +28,8 @@ export interface SettingNotes {
   readonly defaultText?: string;
   /** May be left out: the value is undefined then, and what it means follows from something else. */
   readonly omittable?: boolean;
+  /** For a setting in a list element: refuses an empty value with this advice, because its default would be unsafe. */
+  readonly emptyAdvice?: string;
   /** May be changed while the services run, by CONFIG SET and REST, for every node at once. */
   readonly runtime?: boolean;
 }

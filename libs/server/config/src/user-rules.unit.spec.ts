@@ -1,4 +1,5 @@
 import { ruleList } from '#libs/control/cluster';
+import { ConfigFolder } from '../../../../test/support/config-folder.js';
 import { configuredRules } from './user-rules.js';
 
 const of = (rules: string) => configuredRules([{ name: 'app', password: 'pw', rules }]);
@@ -26,5 +27,14 @@ describe('the rules of a configured user', () => {
     ['>secret', 'on, off, reset and passwords are not rules here: name only commands, keys, channels and stores'],
   ])('refuse %s', (rules, error) => {
     expect(of(rules).errors).toEqual([`security.users[0].rules: ${error}`]);
+  });
+});
+
+describe('empty rules in a configuration', () => {
+  const folder = new ConfigFolder();
+
+  it.each(['""', '', '~'])('are refused as `rules: %s`, because omitted rules give all rights', (rules) => {
+    const text = `security:\n  users:\n    - name: app\n      password: pw\n      rules: ${rules}\n`;
+    expect(folder.errors({ text })).toContain('security.users[0].rules: is empty; omit it for all rights');
   });
 });
