@@ -82,6 +82,8 @@ export interface Keyspace {
   delete(keyIndex: number): boolean;
   /** Sets the entry's expiry; NO_EXPIRY removes it. Returns false as `setString` does. */
   setExpiry(keyIndex: number, ref: EntryRef, expiresAtMs: number): boolean;
+  /** Whether the store has the database. Only the store `default` has others than 0. */
+  hasDatabase(database: number): boolean;
   /** Counts the entries of the connection's database in the operation's partitions. */
   size(): number;
   /** Empties the connection's database, or the whole store, in the operation's partitions. */

@@ -46,6 +46,7 @@ function execute(context: StorageContext): Outcome {
     } else if (argumentIs(request, i, 'db') && i + 1 < request.count) {
       database = databaseArgument(request, ++i);
       if (isDatabaseError(database)) return failWith(context, DATABASE_ERRORS[database]);
+      if (!keyspace.hasDatabase(database)) return failWith(context, 'ERR DB index is out of range');
     } else {
       return fail(context, 'SYNTAX');
     }

@@ -1,4 +1,5 @@
 import type { EntryRef, EntryView, Keyspace, RemovalCause, Request } from '#libs/commands';
+import { DEFAULT_STORE_ID } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -101,6 +102,10 @@ export class StorageKeyspace implements Keyspace {
 
   goesAtMs(keyIndex: number, ref: EntryRef): number {
     return this.scope.store.goesAtMs(this.scope.partitionOf(keyIndex), ref);
+  }
+
+  hasDatabase(database: number): boolean {
+    return database === 0 || this.scope.store.definition.id === DEFAULT_STORE_ID;
   }
 
   createdAtMs(keyIndex: number, ref: EntryRef): number {
