@@ -225,6 +225,39 @@ describe('a client that reads', () => {
   });
 });
 
+describe('commands that the gateway answers itself', () => {
+  it.each(['on', 'off'])('leave turns to other clients, with CLIENT REPLY %s', (mode) => {
+    const { cluster, gateway, other } = setUp({}, 1);
+    const client = cluster.client();
+    client.post(`client reply ${mode}`, ...times(40, () => 'command docs'), 'client reply on', 'echo last');
+    other.post('ping');
+    cluster.network.time.runTurn();
+    expect(other.socket.take()).toBe('+PONG\r\n');
+    expect(client.session.totalCommands).toBeLessThan(20);
+    cluster.network.settle();
+    expect(client.socket.take().endsWith(bulk('last'))).toBe(true);
+    expect(gateway.isIdle(client.session)).toBe(true);
+  });
+
+  it('wait in bounded numbers for data from other members', () => {
+    const { cluster } = setUp({}, 1);
+    const client = cluster.client();
+    client.post(...times(600, () => 'info keyspace'));
+    expect(client.session.totalCommands).toBeLessThanOrEqual(256);
+    cluster.advance(200);
+    expect(client.socket.take().match(/# Keyspace/g)).toHaveLength(600);
+  });
+
+  it('stop at the output limit of a client that does not read', () => {
+    const { cluster, slowClient } = setUp({ maxClientOutputBytes: 2 * MIB, pauseClientOutputBytes: MIB }, 1);
+    const client = slowClient();
+    client.post(...times(200, () => 'command docs'));
+    cluster.advance(8000);
+    expect(client.socket.isDestroyed).toBe(true);
+    expect(client.socket.queuedBytes).toBeLessThan(3 * MIB);
+  });
+});
+
 describe('one reply above the limit', () => {
   it('is refused at the storage node, and the connection ends after the replies so far', () => {
     const { cluster, other } = setUp();

@@ -245,7 +245,7 @@ export class GatewayHost {
     router.flush();
     pubsub.flush();
     connections.flush();
-    connections.resumeStalled();
+    connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
     if (inFlight === 0) this.onIdle?.();
   }

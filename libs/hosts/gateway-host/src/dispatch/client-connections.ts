@@ -18,6 +18,10 @@ const NOTHING = new Uint8Array(0);
 const MIN_UNREAD_BYTES = 16 * 1024;
 /** No further block of input that was read ahead runs while the client has this many operations in flight. */
 const READ_AHEAD_OPERATIONS = 4096;
+/** After the gateway has built this many reply bytes for a client, the client's next command waits for the next turn. */
+const TURN_REPLY_BYTES = 256 * 1024;
+/** Bounds the replies that the gateway builds for one client when the data that they wait for arrives. */
+const MAX_PENDING_LOCAL_REPLIES = 256;
 /** What a connection selects, whether the table has arrived or not. */
 const DEFAULT_STORE = { name: DEFAULT_STORE_NAME, id: DEFAULT_STORE_ID };
 
@@ -49,6 +53,8 @@ export class ClientConnections implements ClientRegistry {
   readonly users: UserDirectory;
   private readonly open = new Map<number, GatewaySession>();
   private readonly stalled = new Set<GatewaySession>();
+  /** The stalled clients that have used up their share of this turn. */
+  private readonly yielded = new Set<GatewaySession>();
   private readonly closing: GatewaySession[] = [];
   private readonly buffers = new OutputBuffers();
   private dirty: GatewaySession[] = [];
@@ -200,6 +206,7 @@ export class ClientConnections implements ClientRegistry {
   }
 
   private mayResume(session: GatewaySession): boolean {
+    if (this.yielded.has(session) || session.pendingLocalReplies > MAX_PENDING_LOCAL_REPLIES / 2) return false;
     if (session.unread.bytes > 0 && session.underWay > READ_AHEAD_OPERATIONS / 2) return false;
     if (session.flow.isDeferring || (session.isAlone && session.underWay > 0)) return false;
     if (this.parts.isSaturated() || session.unanswered > this.parts.options.maxPipelinedCommands / 2) return false;
@@ -238,6 +245,12 @@ export class ClientConnections implements ClientRegistry {
         this.closeFailed(session, error);
       }
     }
+  }
+
+  /** Call this after the turn's last {@link flush}. The clients that have yielded continue, as part of the next turn. */
+  endTurn(): void {
+    if (this.yielded.size > 0) this.yielded.clear();
+    this.resumeStalled();
   }
 
   /** Call this periodically. Disconnects clients that do not read while the gateway has no room for replies. */
@@ -294,7 +307,11 @@ export class ClientConnections implements ClientRegistry {
     this.runner.run(session, nowMs, wallMs);
     session.isAlone = this.parts.scanner.commandLength >= BOUNDS.largeBytes;
     if (session.isClosed || session.isStalled || this.closing.includes(session)) return false;
-    return !this.stallIfNeeded(session);
+    if (session.localReplyBytes < TURN_REPLY_BYTES) return !this.stallIfNeeded(session);
+    session.localReplyBytes = 0;
+    this.yielded.add(session);
+    this.stall(session);
+    return false;
   };
 
   private keepForLater(session: GatewaySession, chunk: Uint8Array): void {
@@ -339,12 +356,16 @@ export class ClientConnections implements ClientRegistry {
       session.flow.isDeferring ||
       this.parts.isSaturated() ||
       session.unanswered >= maxPipelinedCommands ||
+      session.pendingLocalReplies >= MAX_PENDING_LOCAL_REPLIES ||
       session.queuedReplyBytes > this.pauseBytes(session);
-    if (!mustWait) return false;
+    if (mustWait) this.stall(session);
+    return mustWait;
+  }
+
+  private stall(session: GatewaySession): void {
     session.isStalled = true;
     this.updateReading(session);
     this.stalled.add(session);
-    return true;
   }
 
   private markDirty(session: GatewaySession): void {

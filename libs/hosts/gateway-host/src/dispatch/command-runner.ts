@@ -146,6 +146,7 @@ export class CommandRunner {
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));
     scanner.authenticated = session.authenticated;
+    session.localReplyBytes += reply.length;
     const deferred = context.takeDeferred();
     if (deferred !== undefined) return this.answerLater(session, command, deferred);
     if (context.channels.isConfirming) return this.confirmSubscriptions(session);
@@ -172,11 +173,14 @@ export class CommandRunner {
     if (session.replyMode === 'skip') session.replyMode = 'on';
     const position = isHeard ? session.takePosition() : 0;
     const { protocol } = session;
+    session.pendingLocalReplies++;
     deferred((write) => {
       const { reply, statistics } = this.parts;
       reply.reset();
       reply.version = protocol;
+      session.pendingLocalReplies--;
       write(reply);
+      session.localReplyBytes += reply.length;
       if (reply.buffer[0] === MINUS) statistics.errors[command.id]++;
       if (isHeard) session.onReply(position, reply.buffer, 0, reply.length);
     });

@@ -94,6 +94,10 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   isReadPaused = false;
   /** True while the client's commands run although it does not read its replies. See `OutputBudget`. */
   isOverdue = false;
+  /** The bytes of replies that the gateway has built itself since the client last yielded a turn. */
+  localReplyBytes = 0;
+  /** The commands that the gateway answers itself and whose replies are not built yet. */
+  pendingLocalReplies = 0;
   /** The change feed reads in progress. */
   feedReads = 0;
   /** The total bytes read from the socket, and written to it. */
