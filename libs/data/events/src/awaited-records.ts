@@ -1,6 +1,7 @@
 /**
  * An awaited record belongs to an operation whose reply waits for replicas (QUORUM or ALL). If the primary is replaced before such a
- * record is committed, no client has been told that the operation succeeded.
+ * record is committed, no client has been told that the operation succeeded. A new primary has every committed record, unless its
+ * epoch is flagged with MINORITY_EPOCH.
  *
  * The flag is the highest bit of the detail, which older releases ignore. The detail of shardCleared holds a database number and has
  * no spare bit, so that kind carries the flag in its group byte and uses format 3.

@@ -9,7 +9,7 @@
  * | shardCleared | database, or ALL_DATABASES | none | Removes all entries of the database from one shard. |
  * | entryCreated, entryModified | | database u8, time in ms u64, key | Follows the entrySet, which has no timestamps. Outside snapshots, only entryCreated occurs, where the batch's time is not exact enough. |
  * | collectionUnit | {@link FIRST_UNIT} or 0 | an entry body whose value is one part of a large collection | The first unit replaces the entry; later units add to it. |
- * | epochStarted | | epoch u32 and sequence u64 of the previous record | The first record of an epoch. Belongs to a group, not to a store. |
+ * | epochStarted | {@link MINORITY_EPOCH} or 0 | epoch u32 and sequence u64 of the previous record | The first record of an epoch. Belongs to a group, not to a store. |
  * | partitionDropped | | none | The node discards the partition in all stores. |
  * | snapshotBegun | replication factor | none | The node discards the group's data, and a snapshot follows. A log that reaches the header's position contains all discarded data. |
  * | snapshotEnded | replication factor | none | The snapshot is complete up to the header's position. Without this record the node has only part of the group. |
@@ -34,6 +34,12 @@ export const EVENT_KINDS = {
   snapshotEnded: 11,
   changeNoted: 12,
 } as const;
+
+/**
+ * The detail of an epochStarted record whose primary took over with too few intact owners to be sure of having every
+ * committed record. Release 0.1.0 stores and forwards this detail without reading it.
+ */
+export const MINORITY_EPOCH = 1;
 
 export type EventKindName = keyof typeof EVENT_KINDS;
 export type EventKindCode = (typeof EVENT_KINDS)[EventKindName];

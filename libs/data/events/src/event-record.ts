@@ -6,7 +6,7 @@ import {
   SLOT_COUNT,
   UnsupportedVersionError,
 } from '#libs/foundation/kernel';
-import { EVENT_KINDS, REMOVAL_CAUSES, type RemovalCauseName } from './event-kinds.js';
+import { EVENT_KINDS, MINORITY_EPOCH, REMOVAL_CAUSES, type RemovalCauseName } from './event-kinds.js';
 
 /**
  * The event record format. An event states a change that has happened, with everything needed to apply it again. Only the primary
@@ -195,8 +195,9 @@ export class EventBatch {
     sequence: number,
     previousEpoch: number,
     previousSequence: number,
+    isMinority = false,
   ): void {
-    this.begin(EVENT_KINDS.epochStarted, 0, 0, partition, sequence);
+    this.begin(EVENT_KINDS.epochStarted, isMinority ? MINORITY_EPOCH : 0, 0, partition, sequence);
     this.writer.buffer[this.recordAt + 7] = group;
     this.writer.u32(previousEpoch);
     this.writer.u53(previousSequence);

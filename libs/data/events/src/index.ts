@@ -13,6 +13,7 @@ export {
   EVENT_KINDS,
   type EventRole,
   FIRST_UNIT,
+  MINORITY_EPOCH,
   REMOVAL_CAUSES,
   type RemovalCauseName,
   removalCauseOf,

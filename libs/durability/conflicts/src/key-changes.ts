@@ -2,6 +2,7 @@
 import { checkEntryValue, VALUE_TYPE } from '#libs/data/engine';
 import {
   type EntryBodyReader,
+  EVENT_KINDS,
   EventDecoder,
   EventReader,
   type EventRecord,
@@ -9,6 +10,7 @@ import {
   isAwaited,
   type KeyedBody,
   type KeyedBodyReader,
+  MINORITY_EPOCH,
   type Moment,
   type NoteBodyReader,
   removalCauseOf,
@@ -167,13 +169,16 @@ export class TheirChanges extends KeyChanges {
   unacknowledged = 0;
   protected readonly keepsValues = true;
 
-  /** `ours` identifies the changes that have already arrived through another node; they are skipped. */
+  /**
+   * `ours` identifies the changes that have already arrived through another node; they are skipped. It also shows whether
+   * awaited records may have been acknowledged. Without it every record counts, which yields the keys to track.
+   */
   constructor(private readonly ours?: OurChanges) {
     super();
   }
 
   protected admit(record: EventRecord): boolean {
-    if (!isAwaited(record)) return true;
+    if (!isAwaited(record) || (this.ours?.hasMinorityEpoch ?? true)) return true;
     this.unacknowledged++;
     return false;
   }
@@ -202,6 +207,11 @@ export class TheirChanges extends KeyChanges {
 
 /** The changes that the current primary has made, since the logs diverged, to the keys that the other node also changed. */
 export class OurChanges extends KeyChanges {
+  /**
+   * Whether an epoch began without a majority since the logs diverged. Otherwise this log has every committed record, so
+   * an awaited record that only the other node has was never acknowledged.
+   */
+  hasMinorityEpoch = false;
   protected readonly keepsValues = false;
 
   /** `wanted` holds the keys to track, indexed like {@link byName}. */
@@ -209,7 +219,8 @@ export class OurChanges extends KeyChanges {
     super();
   }
 
-  protected admit(): boolean {
+  protected admit({ kind, detail }: EventRecord): boolean {
+    if (kind === EVENT_KINDS.epochStarted && detail === MINORITY_EPOCH) this.hasMinorityEpoch = true;
     return true;
   }
 

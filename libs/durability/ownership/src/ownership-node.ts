@@ -267,7 +267,7 @@ export class OwnershipNode {
         // A copy that was begun has voided what this node had when it sealed.
         if (!this.log.isWhole(partition)) return promotion.giveUp('no-tail');
         this.holder.lead(partition, epoch, owners);
-        this.log.appendEpochStarted(partition, epoch, forgotten);
+        this.log.appendEpochStarted(partition, epoch, forgotten, promotion.isMinority);
       },
       serve: ({ assignment: { partition, epoch } }) => this.effects.push({ kind: 'serve', partition, epoch }),
       giveUp: (reason, { assignment: { partition, epoch, owners } }, hasServed) => {

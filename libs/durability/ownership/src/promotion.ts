@@ -7,7 +7,7 @@
 import { absentOf, type PartitionAssignment } from './assignment.js';
 import { OWNERSHIP_BOUNDS, type OwnershipTimes } from './bounds.js';
 import type { OwnershipRules } from './rules.js';
-import { comparePositions, FORGOTTEN, type Position } from './shard-log.js';
+import { comparePositions, FORGOTTEN, NOWHERE, type Position } from './shard-log.js';
 
 export type PromotionState = 'sealing' | 'fetching' | 'starting' | 'serving' | 'given-up';
 
@@ -158,6 +158,22 @@ export class Promotion {
     this.actions.giveUp(reason, this, hasServed);
   }
 
+  /**
+   * Whether a majority of the owners may have committed records that this node will not get, because too few owners with
+   * intact logs have sealed. Only `failover: available` starts such an epoch.
+   */
+  get isMinority(): boolean {
+    const { owners, outgoing } = this.assignment;
+    const furthest = this.furthest()?.[1] ?? NOWHERE;
+    const isShort = (set: readonly string[]): boolean => 2 * this.countKnowing(set, furthest) < set.length;
+    return (!this.isIncomplete && isShort(owners)) || ((this.isIncomplete || this.asksOutgoing) && isShort(outgoing));
+  }
+
+  /** Counts the owners that have sealed with an intact log that `furthest` covers. */
+  private countKnowing(set: readonly string[], furthest: Position): number {
+    return set.filter((owner) => isWithin(this.answers.get(owner), furthest)).length;
+  }
+
   /** A majority of each set, and this node itself. */
   private isSealed(): boolean {
     if (this.rules.sealsItself && !this.answers.has(this.self) && !this.isIncomplete) return false;
@@ -174,7 +190,7 @@ export class Promotion {
    * has forgotten.
    */
   private isSealedBy(set: readonly string[], furthest: Position): boolean {
-    const knowing = set.filter((owner) => isWithin(this.answers.get(owner), furthest)).length;
+    const knowing = this.countKnowing(set, furthest);
     const forgotten = set.filter((owner) => this.forgotten.has(owner)).length;
     const isKnown = forgotten === 0 || !this.rules.doubtsForgotten || 2 * knowing >= set.length;
     if (isKnown && knowing + forgotten >= this.rules.sealsNeeded(set.length)) return true;

@@ -58,6 +58,18 @@ describe('a promotion', () => {
     expect(done()).toEqual([]);
   });
 
+  it.each([
+    { owners: 'abc', outgoing: '', absent: 'c', sealed: 'ab', isMinority: false },
+    { owners: 'abc', outgoing: '', absent: 'bc', sealed: 'a', isMinority: true },
+    { owners: 'ab', outgoing: '', absent: 'b', sealed: 'a', isMinority: false },
+    { owners: 'abcd', outgoing: '', absent: 'cd', sealed: 'ab', isMinority: false },
+    { owners: 'abd', outgoing: 'ace', absent: 'ce', sealed: 'ab', isMinority: true },
+  ])('knows whether committed records may be missing: %j', ({ owners, outgoing, absent, sealed, isMinority }) => {
+    const { promotion } = promote(owners, outgoing, undefined, [...absent]);
+    for (const owner of sealed) promotion.onSealed(owner, at(2, 50), 1);
+    expect(promotion).toMatchObject({ state: 'starting', isMinority });
+  });
+
   it('leaves it to another owner to lead where its own log is not whole', () => {
     const { promotion, done } = promote('ab', 'cb');
     promotion.onSealed('b', at(3, 10), 1);

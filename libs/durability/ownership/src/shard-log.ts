@@ -61,9 +61,10 @@ export interface ShardLog {
   /**
    * Appends `EpochStarted` to this node's log and replicates it, with all preceding records, to the owners. Calls
    * `onStarted` once it is committed. The `forgotten` owners need not receive it first, provided that the owners with
-   * intact logs are also asked to seal every later epoch.
+   * intact logs are also asked to seal every later epoch. The record must state `isMinority`: committed records may be
+   * missing from this log.
    */
-  appendEpochStarted(partition: number, epoch: number, forgotten: ReadonlySet<string>): void;
+  appendEpochStarted(partition: number, epoch: number, forgotten: ReadonlySet<string>, isMinority: boolean): void;
 }
 
 export interface TailTransfer {

@@ -87,6 +87,8 @@ function interpretError(command: ClientCommand, { code, message }: RespError): C
 /** Undefined where the reply is not one of this command. */
 function answersOf({ words, steps }: ClientCommand, reply: RespValue): Answer[] | undefined {
   switch (words[0]) {
+    case 'CONSISTENCY':
+      return answersOf({ words: words.slice(2), steps }, reply);
     case 'SET':
     case 'MSET':
     case 'SELECT':

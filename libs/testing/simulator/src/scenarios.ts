@@ -11,6 +11,7 @@ import { FOLDER_SCENARIOS } from './folder-scenarios.js';
 import { LOST_MAJORITY_SCENARIOS } from './lost-majority-scenarios.js';
 import { MEMBERSHIP_SCENARIOS } from './membership-scenarios.js';
 import { MEMORY_SCENARIOS } from './memory-scenarios.js';
+import { MINORITY_SCENARIOS } from './minority-scenarios.js';
 import { NEAR_SCENARIOS } from './near-scenarios.js';
 import { REPAIR_SCENARIOS } from './repair-scenarios.js';
 import { REPLICA_READ_SCENARIOS } from './replica-read-scenarios.js';
@@ -262,6 +263,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   ...FEWER_REPLICAS_SCENARIOS,
   ...LOST_MAJORITY_SCENARIOS,
+  ...MINORITY_SCENARIOS,
   ...MEMBERSHIP_SCENARIOS,
   ...FOLDER_SCENARIOS,
   ...ROLLBACK_SCENARIOS,

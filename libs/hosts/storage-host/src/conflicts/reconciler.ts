@@ -13,7 +13,7 @@ import {
 } from '#libs/durability/conflicts';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
-import { partitionOf, type TailOutcome, type TailRead, type TailVisitor } from '#libs/durability/replication';
+import { factorOf, partitionOf, type TailOutcome, type TailRead, type TailVisitor } from '#libs/durability/replication';
 import type { RequestOutcome } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
@@ -74,7 +74,8 @@ export class Reconciler {
     if (active.has(group) || active.size >= CONFLICT_BOUNDS.maxAtOnce) return false;
     const settle = (ours: KeyChange | undefined, theirs: KeyChange) => this.settle(group, ours, theirs);
     const { readTail } = parts;
-    const begun = new Reconciliation(group, peer, last, this.nowMs, { positions, readTail, settle });
+    const isSafe = (): boolean => parts.stores.isSafe(factorOf(group));
+    const begun = new Reconciliation(group, peer, last, this.nowMs, { positions, isSafe, readTail, settle });
     active.set(group, begun);
     this.ask(begun);
     return false;

@@ -32,6 +32,8 @@ export type LossReason = 'gone' | 'too-long' | 'no-history' | 'too-slow';
 
 export interface ReconciliationParts {
   readonly positions: GroupPositions;
+  /** Whether the group fails over only with a majority. */
+  isSafe(): boolean;
   readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void;
   /** Settles a key, as events of the turn under way; undefined where its store is no more. */
   settle(ours: KeyChange | undefined, theirs: KeyChange): SettledOutcome | undefined;
@@ -87,7 +89,7 @@ export class Reconciliation {
   }
 
   giveUp(reason: LossReason): void {
-    this.loss = reason;
+    if (!this.hasNothingToLose()) this.loss = reason;
     this.finish();
   }
 
@@ -101,10 +103,15 @@ export class Reconciliation {
     else this.settleSome();
   }
 
+  /** Whether the whole suffix is known and unacknowledged. A `safe` group has no minority epochs unless one was seen. */
+  private hasNothingToLose(): boolean {
+    if (this.phase !== 'comparing' || this.pending !== undefined || !this.parts.isSafe()) return false;
+    return this.unsettled().length === 0;
+  }
+
   private compare(common: Position): void {
     const theirs = new TheirChanges();
     this.fold(theirs);
-    this.unacknowledged = theirs.unacknowledged;
     if (theirs.byName.size === 0) return this.finish();
     this.compared = common;
     this.ours = new OurChanges(theirs.byName);
@@ -142,10 +149,11 @@ export class Reconciliation {
     if (this.pending.length === 0) this.finish();
   }
 
-  /** Without what another replica has brought meanwhile. */
+  /** Leaves out what another replica has brought meanwhile, and what was never acknowledged. */
   private unsettled(): [string, KeyChange][] {
     const theirs = new TheirChanges(this.ours);
     this.fold(theirs);
+    this.unacknowledged = theirs.unacknowledged;
     this.batches = [];
     return [...theirs.byName];
   }

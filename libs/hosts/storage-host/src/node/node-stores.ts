@@ -111,13 +111,13 @@ export class NodeStores {
     );
   }
 
-  /** Records that this node is the group's primary from now on, under this epoch. */
-  startEpoch(group: number, epoch: number): void {
+  /** Records that this node is the group's primary from now on, under this epoch. `isMinority`: see MINORITY_EPOCH. */
+  startEpoch(group: number, epoch: number, isMinority = false): void {
     const { sequences, epochs, incomplete } = this.positions;
     if (incomplete[group] === 1) this.acceptLoss(group);
     this.positions.endEpoch(group);
     const before = sequences[group]++;
-    this.events.epochStarted(factorOf(group), partitionOf(group), sequences[group], epochs[group], before);
+    this.events.epochStarted(factorOf(group), partitionOf(group), sequences[group], epochs[group], before, isMinority);
     epochs[group] = epoch;
   }
 

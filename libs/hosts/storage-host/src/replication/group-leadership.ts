@@ -226,11 +226,11 @@ export class GroupLeadership implements ShardLog {
     this.parts.startTransfer(transfer);
   }
 
-  appendEpochStarted(group: number, epoch: number, forgotten: ReadonlySet<string>): void {
+  appendEpochStarted(group: number, epoch: number, forgotten: ReadonlySet<string>, isMinority: boolean): void {
     // Others may have ceased to be owners, and answered all the same: this node goes on alone then.
     const { owners, outgoing } = this.assignments.get(group) ?? { owners: [this.parts.nodeId], outgoing: [] };
     this.parts.onStart(group, epoch, this.othersOf(group));
-    this.parts.stores.startEpoch(group, epoch);
+    this.parts.stores.startEpoch(group, epoch, isMinority);
     const sequence = this.positions.sequences[group];
     this.starting.set(group, { sequence, forgotten });
     this.tracker.lead(group, sequence, this.numbersOf(owners), this.numbersOf(outgoing));
