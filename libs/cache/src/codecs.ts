@@ -48,8 +48,11 @@ export class Serializer {
 
   decode(encoded: string | Buffer): unknown {
     try {
-      if (typeof encoded !== 'string') return this.codec.decode(encoded);
-      return this.codec === jsonCodec ? JSON.parse(encoded) : this.codec.decode(Buffer.from(encoded));
+      if (this.codec === jsonCodec) return JSON.parse(encoded.toString());
+      // A custom codec may return views of its input, so it gets a copy of the stored bytes.
+      return this.codec.decode(
+        this.codec === bytesCodec && typeof encoded !== 'string' ? encoded : Buffer.from(encoded),
+      );
     } catch (cause) {
       throw new CodecError('The value cannot be decoded', { cause });
     }

@@ -12,6 +12,9 @@ const MAX_TEXT_LENGTH = 160;
 const MAX_DEPTH = 32;
 /** Matches the source of a built-in class, or of one that uses `#private` fields, natively or as compilers emit them. */
 const HIDDEN_STATE = /\[native code\]|\bthis\.#|_class_?private_?field|__privateGet/i;
+/** A subclass can add state that the content of its built-in base does not show. */
+const BUILT_IN =
+  /^(?:Array|Date|RegExp|Map|Set|URLSearchParams|Buffer|DataView|(?:Shared)?ArrayBuffer|\w+\d(?:Clamped)?Array)$/;
 
 const hidesStateByPrototype = new WeakMap<object, boolean>();
 
@@ -32,17 +35,23 @@ function valueText(value: unknown, depth: number): string {
   if (typeof value !== 'object' || value === null) return Object.is(value, -0) ? '-0' : String(value);
   if (depth > MAX_DEPTH) throw unsupported(`a cycle, or more than ${MAX_DEPTH} levels`);
   const prototype = Object.getPrototypeOf(value) as object | null;
+  if (types.isProxy(value)) throw unsupported('a proxy');
+  if (hasExtraProperties(value)) throw unsupported('an array or another built-in object with added properties');
   if (prototype === Array.prototype) return `[${listText(value as unknown[], depth)}]`;
   if (prototype === null || prototype === Object.prototype) return propertiesText(value, Reflect.ownKeys(value), depth);
   const className = String(prototype.constructor?.name);
   const content = builtInContent(value);
-  if (content !== undefined) return `${className}(${listText(content, depth)})`;
+  if (content !== undefined) {
+    if (!BUILT_IN.test(className)) throw unsupported(`an instance of ${className}, which extends a built-in class`);
+    return `${className}(${listText(content, depth)})`;
+  }
   const { toJSON } = value as { toJSON?: unknown };
   if (typeof toJSON === 'function') {
     // `toJSON` reveals private state, but it may omit public properties, so the text has both.
     return `${className}(${valueText(toJSON.call(value), depth + 1)})${propertiesText(value, Object.keys(value), depth)}`;
   }
-  if (hidesState(prototype)) throw unsupported(`an instance of ${className}, which has private state`);
+  if (hidesState(prototype))
+    throw unsupported(`an instance of ${className}, which may have private state and has no toJSON`);
   return className + propertiesText(value, Reflect.ownKeys(value), depth);
 }
 
@@ -62,13 +71,21 @@ function builtInContent(value: object): Iterable<unknown> | undefined {
   return [Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('base64')];
 }
 
+function hasExtraProperties(value: object): boolean {
+  // Indexes are listed first, so an added property is the last key.
+  if (Array.isArray(value)) return /\D/.test(Object.keys(value).at(-1) ?? '');
+  const isBuiltIn = types.isDate(value) || types.isRegExp(value) || types.isMap(value) || types.isSet(value);
+  return isBuiltIn && Object.keys(value).length > 0;
+}
+
+/** Any getter or method can read state from a WeakMap or a closure, so only a class without them is plain data. */
 function hidesState(prototype: object | null): boolean {
   if (prototype === null || prototype === Object.prototype) return false;
   let hides = hidesStateByPrototype.get(prototype);
   if (hides === undefined) {
-    // A prototype that belongs to no class, as in `Object.create(defaults)` or an iterator, can hold state itself.
-    const source = Object.hasOwn(prototype, 'constructor') ? String(prototype.constructor) : undefined;
-    hides = source === undefined ? Reflect.ownKeys(prototype).length > 0 : HIDDEN_STATE.test(source);
+    hides = Reflect.ownKeys(prototype).some(
+      (name) => name !== 'constructor' || HIDDEN_STATE.test(String(prototype.constructor)),
+    );
     hides ||= hidesState(Object.getPrototypeOf(prototype));
     hidesStateByPrototype.set(prototype, hides);
   }

@@ -22,6 +22,19 @@ class Id extends Secret {
   }
 }
 
+const hidden = new WeakMap();
+class WithGetter {
+  get id() {
+    return hidden.get(this);
+  }
+}
+class WithMethod {
+  readonly kind = 'user';
+  id() {
+    return hidden.get(this);
+  }
+}
+
 describe('argumentsKey', () => {
   it('is readable for simple arguments', () => {
     expect(argumentsKey([7, 'en', { tags: [true] }])).toBe('(7,"en",{"tags":[true]})');
@@ -66,6 +79,12 @@ describe('argumentsKey', () => {
     ['a cycle', cycle],
     ['private fields', new Secret(1)],
     ['inherited private fields', new (class extends Secret {})(1)],
+    ['state behind a getter', new WithGetter()],
+    ['state behind a method', new WithMethod()],
+    ['a subclass of a built-in class', new (class Zoned extends Date {})(0)],
+    ['an array with properties', Object.assign([1], { page: 2 })],
+    ['a map with properties', Object.assign(new Map(), { page: 2 })],
+    ['a proxy', new Proxy({}, { get: () => 1 })],
     ['inherited data', Object.create({ page: 1 })],
     ['a promise', Promise.resolve(1)],
     ['an iterator', [1].values()],

@@ -46,7 +46,7 @@ const prefixOwners = new WeakMap<Cache, Map<string, unknown>>();
  * decodes it: with JSON, a class instance becomes a plain object. Errors and `undefined` are not cached.
  *
  * The call rejects with `InvalidArgumentError` if no `key` is given and an argument has no faithful text form, such as a
- * function, a request or an object with private fields and no `toJSON`.
+ * function, a request or an instance of a class with getters, methods or private fields and no `toJSON`.
  */
 export function Cached<A extends unknown[] = AnyArguments>(options?: CachedOptions<A>): CachedDecorator {
   checkOptions(options, RULES, ConfigError);
