@@ -1,4 +1,6 @@
 // The behaviour that all backends share, with and without L1.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { deserialize, serialize } from 'node:v8';
 import {
   type Cache,
   CacheClosedError,
@@ -24,6 +26,15 @@ const WRITES: [string, (cache: Cache) => Promise<unknown>, unknown][] = [
   ['deleteByTag', (cache) => cache.deleteByTag('t'), undefined],
   ['clear', (cache) => cache.clear(), undefined],
 ];
+
+/** Runs `write` during a load that then fails. The caller must get the written value or the loader's error. */
+async function expectNoFallback(cache: Cache, write: (cache: Cache) => Promise<unknown>, expected: unknown) {
+  const options = { staleIfError: HOUR, tags: ['t'] };
+  await cache.set('k', 'revoked', { ...options, ttl: 1 });
+  await untilValue(cache, 'k', undefined);
+  const outcome = await cache.getOrSet('k', () => write(cache).then(fail), options).catch((error) => error.message);
+  expect(outcome).toBe(expected ?? 'the source is down');
+}
 
 export function complianceSuite(open: Open, { isShared = true } = {}): void {
   describe('entries', () => entries(open));
@@ -66,6 +77,14 @@ function entries(open: Open): void {
     expect(await big.get('n')).toBe(2n ** 70n);
   });
 
+  it('does not let a hit change the cache through a view that the codec returned', async () => {
+    const codec = { encode: serialize, decode: deserialize };
+    const cache = open(open().backend === 'memory' ? { codec, values: 'copy' } : { codec, l1: { values: 'copy' } });
+    await cache.set('k', { bytes: Buffer.of(1, 2) });
+    (await cache.get<{ bytes: Buffer }>('k'))!.bytes[0] = 99;
+    expect([...(await cache.get<{ bytes: Buffer }>('k'))!.bytes]).toEqual([1, 2]);
+  });
+
   it('keeps unusual keys apart', async () => {
     const cache = open();
     const long = 'x'.repeat(8000);
@@ -104,6 +123,22 @@ function entries(open: Open): void {
       cache.delete('b'),
     ]);
     expect(await cache.getMany(['a', 'b'])).toEqual([2, undefined]);
+  });
+
+  it('has stored a value when set resolves, even if a later set is running', async () => {
+    const cache = open();
+    await cache.set('k', 'old', { tags: ['a'] });
+    const [first, second] = [cache.set('k', 'first', { tags: ['a'] }), cache.set('k', 'second', { tags: ['b'] })];
+    await first;
+    expect(['first', 'second']).toContain(await cache.get('k'));
+    await second;
+    expect(await cache.get('k')).toBe('second');
+  });
+
+  it.each(WRITES)('applies %s after a set that has just started', async (_, write, expected) => {
+    const cache = open();
+    await Promise.all([cache.set('k', 'older', { tags: ['t'] }), write(cache)]);
+    expect(await cache.get('k')).toBe(expected);
   });
 
   it('rejects bad input and keeps the previous value', async () => {
@@ -256,6 +291,42 @@ function loading(open: Open): void {
     await expect(cache.getOrSet('deleted', fail)).rejects.toThrow('the source is down');
   });
 
+  it.each(WRITES)('does not fall back to an entry after %s during the load', (_, write, expected) =>
+    expectNoFallback(open(), write, expected),
+  );
+
+  it.each(['softTimeout', 'hardTimeout'])('does not fall back to a deleted entry after %s', async (timeout) => {
+    const cache = open({ staleIfError: HOUR });
+    // On a busy machine the timeout can come before the delete, so the case is repeated with a longer one.
+    for (let ms = 25; ; ms *= 2) {
+      let wasInTime = false;
+      const key = `k${ms}`;
+      await cache.set(key, 'revoked', 1);
+      await untilValue(cache, key, undefined);
+      const deadline = performance.now() + ms / 2;
+      const load = async (): Promise<string> => {
+        await cache.delete(key);
+        wasInTime = performance.now() < deadline;
+        return sleep(2 * ms, 'new');
+      };
+      const outcome = await cache.getOrSet(key, load, { [timeout]: ms }).catch((error) => error.code);
+      if (wasInTime) return expect(outcome).toBe(timeout === 'softTimeout' ? 'new' : 'LOADER_TIMEOUT');
+    }
+  });
+
+  it('stores a refresh during which the old entry expires', async () => {
+    const cache = open();
+    await cache.set('k', 'old', { ttl: 200, earlyRefresh: 0.001 });
+    const loader = manualLoader();
+    const calls: unknown[] = [];
+    await until('the refresh runs', () => calls.push(cache.getOrSet('k', loader.load)) > 0 && cache.stats().loads > 0);
+    await untilValue(cache, 'k', undefined);
+    loader.resolve('new');
+    await Promise.all(calls);
+    await untilValue(cache, 'k', 'new');
+    expect(cache.stats().loads).toBe(1);
+  });
+
   it('refreshes early in the background', async () => {
     const cache = open();
     await cache.set('k', 'old', { ttl: HOUR, earlyRefresh: 1 / HOUR });
@@ -347,6 +418,23 @@ function processes(open: Open): void {
       await slow;
       expect([await cache.get('k'), await other.get('k')]).toEqual([expected, expected]);
     });
+  });
+
+  it.each(WRITES)('does not fall back to an entry after %s of another process', (_, write, expected) =>
+    expectNoFallback(open(), () => write(open()), expected),
+  );
+
+  it.each(WRITES)('does not give a later caller a load from before %s of another process', async (_, write, value) => {
+    const cache = open();
+    const loader = manualLoader();
+    const first = cache.getOrSet('k', loader.load, { tags: ['t'] });
+    await loader.started;
+    await write(open());
+    const later = [1, 2].map(() => cache.getOrSet('k', () => 'newer', { tags: ['t'] }));
+    await until('both have read the key', () => cache.stats().hits + cache.stats().misses === 3);
+    loader.resolve('older');
+    expect(await Promise.all([first, ...later])).toEqual(['older', 'newer', 'newer']);
+    expect(cache.stats().loads).toBe(value === undefined ? 2 : 1);
   });
 
   it('loads once under a lease, and hands the lease on if the holder fails', async () => {

@@ -77,6 +77,17 @@ describe('Redis', () => {
     expect([await open().get('k'), await open({ db: 3 }).get('k')]).toEqual([undefined, 1]);
   });
 
+  it('publishes on a connection of the pool that is already open', async () => {
+    const cache = open({ poolSize: 16 });
+    const connections = async (): Promise<number> =>
+      Number(/total_connections_received:(\d+)/.exec(String(await command(redis.port, 'info', 'stats')))![1]);
+    const before = await connections();
+    await cache.delete('k');
+    await cache.close();
+    // The second count opens a connection too.
+    expect((await connections()) - before).toBe(2);
+  });
+
   it('drops L1 after a message that it cannot read', async () => {
     const cache = open({ l1: true });
     await cache.set('k', 1);
@@ -134,14 +145,26 @@ describe('Redis Cluster', () => {
   });
 
   it('fails only the keys of a dead node, even if it is the first seed', async () => {
+    // Redis would stop serving all slots once it notices the failure.
+    for (const { port } of nodes) await command(port, 'config', 'set', 'cluster-require-full-coverage', 'no');
     const cache = open({ circuitBreaker: false });
     const outcomes = async (): Promise<Set<unknown>> => {
       const writes = [...'abcdefghijklmnopqrstuvwxyz'].map((key) => cache.set(key, 1).catch((error) => error.code));
       return new Set(await Promise.all(writes));
     };
     expect(await outcomes()).toEqual(new Set([undefined]));
+    const keys = [...'abcdefghijklmnopqrstuvwxyz'];
+    const guarded = open({ circuitBreaker: { failures: 2, resetAfter: 60_000 } });
+    await guarded.getMany(keys);
     await nodes[0].kill();
     expect(await outcomes()).toEqual(new Set([undefined, 'BACKEND_UNAVAILABLE']));
     expect((await cache.health()).status).toBe('down');
+
+    const values = await Promise.all(keys.map((key) => cache.get(key)));
+    expect(new Set(values)).toEqual(new Set([undefined, 1]));
+    expect([await guarded.getMany(keys), await open().getMany(keys)]).toEqual([values, values]);
+    await Promise.all(keys.filter((_, at) => values[at] === undefined).map((key) => guarded.get(key)));
+    expect([guarded.stats().circuit, await guarded.getMany(keys)]).toEqual(['open', values]);
+    await guarded.set(keys[values.indexOf(1)], 2);
   });
 });

@@ -1,6 +1,6 @@
 // L1 over a backend that delivers invalidations.
 import { until } from '../support/until.js';
-import { isInMemory, type Open } from './open-caches.js';
+import { isInMemory, manualLoader, type Open } from './open-caches.js';
 import { TcpProxy } from './tcp-proxy.js';
 
 export interface TierTarget {
@@ -39,6 +39,22 @@ export function tierSuite(open: Open, target: TierTarget): void {
     await until('the invalidations have arrived', () => reader.stats().items === 0);
     release();
     expect([await reading, await reader.get('k')]).toEqual(['slow value', 'new']);
+  });
+
+  it('does not wait for a load that another process has invalidated', async () => {
+    const [reader, writer] = [openReader(), open({ l1: false })];
+    const loader = manualLoader();
+    const first = reader.getOrSet('k', loader.load);
+    await loader.started;
+    await reader.set('last', 1);
+    await writer.deleteMany(['k', 'last']);
+    await until('the invalidation has arrived', () => reader.stats().items === 0);
+    await until('a new load runs', () => {
+      reader.getOrSet('k', () => 'new').catch(() => {});
+      return reader.stats().loads > 1;
+    });
+    loader.resolve('old');
+    expect([await first, await reader.getOrSet('k', () => 'new')]).toEqual(['old', 'new']);
   });
 
   it(`has no stale entry after a disconnect, and ${target.resumes ? 'keeps' : 'drops'} untouched ones`, async () => {

@@ -52,10 +52,11 @@ export interface Backend {
    */
   keys?(prefix: string): AsyncIterable<readonly string[]>;
   /**
-   * For a backend without `keys` that has independent servers. Each gets its own generation markers, so one failed
-   * server does not affect the others. `of` must return `name` for every key that ends in `@<name>`.
+   * For a backend with independent servers. Each gets its own batches and circuit breaker, so one failed server does
+   * not affect the others. Without `keys`, each also gets its own generation markers: the names must then stay the
+   * same, and `of` must return `name` for every key that ends in `@<name>`.
    */
-  readonly shards?: { readonly names: readonly string[]; of(key: string): string };
+  readonly shards?: { readonly names: readonly string[]; of(key: string): string } | undefined;
   /** Sends a message to all caches that subscribed to `channel`. */
   publish?(channel: string, message: string): Promise<void>;
   /** Delivers invalidations until `close`, and calls `onReset(true)` once it does. Called at most once. */

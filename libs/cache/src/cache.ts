@@ -123,10 +123,11 @@ export class Cache<V = unknown> {
 
   /**
    * Returns the cached value, or calls `loader` and stores its result. Concurrent callers of a key in this process share
-   * one loader call, which uses the options of the first. They all get the loader's own result or error.
+   * one loader call, which uses the options of the first. They all get the loader's own result or error. A caller that
+   * joined a running loader reads or loads again if another process changed the key during that load.
    *
    * The result is returned but not stored if a `set`, `delete`, `deleteByTag` or `clear` of any process affected the key
-   * during the load, or if the key was evicted or expired meanwhile. The same holds if the result cannot be encoded or
+   * during the load, or if the key was evicted meanwhile. The same holds if the result cannot be encoded or
    * the backend fails; that error goes to `onError`. Redis needs `EVAL` to make this check atomic. Without it, a `set`
    * of another process within one round trip of the end of the load can be overwritten.
    *

@@ -147,6 +147,23 @@ describe('memory', () => {
   });
 });
 
+describe('a loader that hangs', () => {
+  it('keeps the process alive only while a caller waits for it', async () => {
+    const timers = (): number => process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length;
+    const hang = (): Promise<never> => new Promise(() => {});
+    const cache = createCache('memory', { staleWhileRevalidate: 60_000 });
+    await cache.set('k', 'old', 1);
+    while (await cache.has('k'));
+    const before = timers();
+    expect([await cache.getOrSet('k', hang), timers()]).toEqual(['old', before]);
+    const waiting = cache.getOrSet('k', hang, { staleWhileRevalidate: 0 }).catch((error) => error.code);
+    for (const { misses } = cache.stats(); cache.stats().misses === misses;) await Promise.resolve();
+    expect(timers()).toBe(before + 1);
+    await cache.close();
+    expect([await waiting, timers()]).toEqual(['CLOSED', before]);
+  });
+});
+
 describe('jitter', () => {
   it('spreads expiries, and never lengthens a TTL', () => {
     const start = Date.now();

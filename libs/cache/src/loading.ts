@@ -1,37 +1,19 @@
 /** `getOrSet` after the short path: concurrent callers of a key share one read and one load. */
-import { CacheClosedError, LoaderTimeoutError } from './errors.js';
-import type { Namespace } from './namespace.js';
+import { CacheClosedError } from './errors.js';
+import { Load, type LoadCall, NO_RESULT } from './load.js';
 import type { Monitor, Operation } from './observer.js';
-import type { Loader } from './options.js';
-import type { Policy } from './policy.js';
 import type { Found, Lookup, Store } from './store.js';
-import { startTimeout, withTimeout } from './timing.js';
 import type { Watch, Watches } from './watches.js';
-
-export interface LoadCall {
-  readonly namespace: Namespace;
-  readonly key: string;
-  readonly loader: Loader<unknown>;
-  readonly policy: Policy;
-}
 
 interface Flight<T> {
   readonly watch: Watch;
   readonly result: Promise<T>;
 }
 
-interface Load {
-  readonly result: Promise<unknown>;
-  /** True if no caller may see the error, so it goes to the observers. */
-  hasFallback: boolean;
-}
-
-const NO_RESULT = Symbol('no result');
-
 export class Loading {
   private readonly reads = new Map<string, Flight<Lookup>>();
-  private readonly loads = new Map<string, Flight<unknown> & Load>();
-  private readonly running = new Set<AbortController>();
+  private readonly loads = new Map<string, Load>();
+  private readonly running = new Set<Load>();
   private isClosed = false;
 
   constructor(
@@ -41,34 +23,66 @@ export class Loading {
   ) {}
 
   async getOrSet(call: LoadCall, operation: Operation): Promise<unknown> {
-    const { monitor } = this;
-    const { staleWhileRevalidate, staleIfError, softTimeout } = call.policy;
+    const { staleWhileRevalidate, staleIfError } = call.policy;
     const lookup = await this.read(call);
     const { found } = lookup;
     const now = Date.now();
-    const serve = (entry: Found): unknown => {
-      monitor.hit(operation, entry.isInMemory, entry.expiresAt <= now);
-      return entry.read();
-    };
-    if (found !== undefined && now < found.refreshAt) return serve(found);
+    if (found !== undefined && now < found.refreshAt) return this.serve(found, operation);
 
-    if (this.isClosed) throw new CacheClosedError();
     const load = this.load(call, lookup);
     if (found === undefined || now >= found.expiresAt + Math.max(staleWhileRevalidate, staleIfError)) {
-      monitor.miss(operation);
-      return load.result;
+      this.monitor.miss(operation);
+      return this.resultOf(call, load, load.hasBegun);
     }
     load.hasFallback = true;
-    if (now < found.expiresAt + staleWhileRevalidate) return serve(found);
-    const value = await withTimeout(load.result, softTimeout, () => NO_RESULT).catch(() => NO_RESULT);
-    if (value === NO_RESULT) return serve(found);
-    monitor.miss(operation);
-    return value;
+    if (now < found.expiresAt + staleWhileRevalidate) return this.serve(found, operation);
+    return this.resultOrStale(call, load, lookup, operation);
   }
 
   close(): void {
     this.isClosed = true;
-    for (const controller of this.running) controller.abort(new CacheClosedError());
+    for (const load of this.running) load.abort(new CacheClosedError());
+  }
+
+  private serve(entry: Found, operation: Operation): unknown {
+    this.monitor.hit(operation, entry.isInMemory, entry.expiresAt <= Date.now());
+    return entry.read();
+  }
+
+  /** A caller that joined late may have started after the change that outdated the load, so it tries once more. */
+  private async resultOf(call: LoadCall, load: Load, isLate: boolean): Promise<unknown> {
+    const value = await load.wait();
+    if (!isLate || !load.isRefused) return value;
+    if (this.isClosed) throw new CacheClosedError();
+    const lookup = await this.read(call);
+    const { found } = lookup;
+    return found !== undefined && Date.now() < found.expiresAt ? found.read() : this.load(call, lookup).wait();
+  }
+
+  /** Waits for the load, and serves the stale entry if the load is slow or fails. */
+  private async resultOrStale(call: LoadCall, load: Load, lookup: Lookup, operation: Operation): Promise<unknown> {
+    const isLate = load.hasBegun;
+    const watch = this.watches.open(call.namespace, call.key);
+    try {
+      const value = await load.wait(call.policy.softTimeout).catch(() => NO_RESULT);
+      const stale = value === NO_RESULT ? await this.fallback(call, lookup, watch) : undefined;
+      if (stale !== undefined) return this.serve(stale, operation);
+    } finally {
+      this.watches.close(watch);
+    }
+    this.monitor.miss(operation);
+    return this.resultOf(call, load, isLate);
+  }
+
+  /**
+   * Reads the key again, because any process may have deleted or replaced the entry during the wait. Without a backend,
+   * the earlier entry stands unless this process has heard of a change.
+   */
+  private async fallback(call: LoadCall, earlier: Lookup, watch: Watch): Promise<Found | undefined> {
+    const current = this.isClosed || earlier.error !== undefined ? undefined : await this.read(call);
+    const isKnown = current !== undefined && current.error === undefined;
+    const found = isKnown || watch.isStale ? current?.found : earlier.found;
+    return found !== undefined && Date.now() < found.expiresAt + call.policy.staleIfError ? found : undefined;
   }
 
   private read({ namespace, key, policy }: LoadCall): Promise<Lookup> {
@@ -87,53 +101,28 @@ export class Loading {
   }
 
   private load(call: LoadCall, lookup: Lookup): Load {
+    if (this.isClosed) throw new CacheClosedError();
     const shared = this.loads.get(call.namespace.entryKey(call.key));
     if (shared !== undefined && !shared.watch.isDetached) return shared;
+    const { store, monitor } = this;
     const watch = this.watches.open(call.namespace, call.key, call.policy.tags);
-    const result = this.runLoad(call, lookup, watch).finally(() => this.land(this.loads, watch));
-    const flight = { watch, result, hasFallback: false };
-    this.loads.set(watch.id, flight);
-    result.catch((error: unknown) => {
+    const onEnd = (): void => {
+      this.running.delete(load);
+      this.land(this.loads, watch);
+    };
+    const load: Load = new Load({ store, monitor, watch, onEnd }, call, lookup);
+    this.loads.set(watch.id, load);
+    this.running.add(load);
+    load.result.catch((error: unknown) => {
       if (error instanceof CacheClosedError) return;
-      this.monitor.loadErrors++;
-      if (flight.hasFallback) this.monitor.report(error);
+      monitor.loadErrors++;
+      if (load.hasFallback) monitor.report(error);
     });
-    return flight;
+    return load;
   }
 
   private land(flights: Map<string, Flight<unknown>>, watch: Watch): void {
     this.watches.close(watch);
     if (flights.get(watch.id)?.watch === watch) flights.delete(watch.id);
-  }
-
-  /** The hard timeout covers the claim and the loader. Storing the result is bounded by the backend's own timeout. */
-  private async runLoad({ namespace, key, loader, policy }: LoadCall, lookup: Lookup, watch: Watch): Promise<unknown> {
-    const { monitor } = this;
-    const controller = new AbortController();
-    const { signal } = controller;
-    const aborted = new Promise<never>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
-    const cancelTimeout = startTimeout(policy.hardTimeout, () =>
-      controller.abort(new LoaderTimeoutError(`The loader did not finish within ${policy.hardTimeout} ms`)),
-    );
-    this.running.add(controller);
-    const claiming = this.store.claim({ namespace, key, policy, lookup, signal });
-    try {
-      const claim = await Promise.race([claiming, aborted]);
-      if (!('commit' in claim)) return claim.read();
-      signal.throwIfAborted();
-      monitor.loads++;
-      const value = await monitor.run('load', namespace.name, key, async () =>
-        Promise.race([loader({ key, signal }), aborted]),
-      );
-      cancelTimeout();
-      if (value === undefined || watch.isSuperseded || signal.aborted) return value;
-      if (await claim.commit(value).catch(monitor.report)) monitor.sets++;
-      return value;
-    } finally {
-      cancelTimeout();
-      this.running.delete(controller);
-      const released = claiming.then((claim) => ('release' in claim ? claim.release() : undefined)).catch(() => {});
-      if (!signal.aborted) await released;
-    }
   }
 }

@@ -32,10 +32,12 @@ export interface LoadRequest {
   readonly signal: AbortSignal;
 }
 
+export type CommitOutcome = 'stored' | 'refused' | 'skipped';
+
 /** The right to store the result of one load. */
 export interface Claim {
-  /** Stores the value and returns true, unless the entry has changed since the claim. */
-  commit(value: unknown): Promise<boolean>;
+  /** Stores the value. It is `'refused'` if the entry has changed since the claim, and `'skipped'` without a backend. */
+  commit(value: unknown): Promise<CommitOutcome>;
   /** Ends the claim, whether or not it was committed. Never rejects. */
   release(): Promise<void>;
 }

@@ -1,13 +1,16 @@
 /** Tracks the operations in progress on each key, so that a slow one cannot undo a newer write. */
 import { type Change, entryKey, type Namespace } from './namespace.js';
 
-/** A write of this process is announced when it starts and when it ends, and that of another when it is heard of. */
-export type ChangeSource = 'starting' | 'finished' | 'remote';
+/**
+ * A write of this process is announced when it starts and when it ends, and that of another when it is heard of. A
+ * `'possible'` change may be none that matters: a change feed also reports placeholders and this process's own deletes.
+ */
+export type ChangeSource = 'starting' | 'finished' | 'remote' | 'possible';
 
 export class Watch {
   /** The entry may have changed, so the operation must not put its result into L1. */
   isStale = false;
-  /** This process wrote the entry meanwhile, so new callers must not share the operation. */
+  /** The entry was written meanwhile, so new callers must not share the operation. */
   isDetached = false;
   /** This process started a newer write, so the operation must not store its value. */
   isSuperseded = false;
@@ -21,7 +24,7 @@ export class Watch {
 
   mark(source: ChangeSource): void {
     this.isStale = true;
-    if (source !== 'remote') this.isDetached = true;
+    if (source !== 'possible') this.isDetached = true;
     if (source === 'starting') this.isSuperseded = true;
   }
 }

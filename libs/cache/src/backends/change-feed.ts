@@ -5,11 +5,11 @@
  */
 import type { BackendListener } from '../backend.js';
 import { BackendUnavailableError } from '../errors.js';
-import { pause } from '../timing.js';
+import { pause, retryDelayMs } from '../timing.js';
 import { Connection } from './connection.js';
 import { OwnWrites } from './own-writes.js';
 import { call, isReply, type RespClient } from './resp-client.js';
-import { keepSubscribed, retryDelayMs, type SubscriptionParts } from './subscription.js';
+import { keepSubscribed, type SubscriptionParts } from './subscription.js';
 
 const BLOCK_MS = 1000;
 const IDLE_PAUSE_MS = 5;

@@ -4,7 +4,7 @@
  */
 import type { Address } from '../config.js';
 import { BackendTimeoutError, BackendUnavailableError, CacheClosedError, CacheError, messageOf } from '../errors.js';
-import { startTimeout } from '../timing.js';
+import { Timeout } from '../timing.js';
 
 /** A frozen connection is dropped shortly before the caller's timeout, so that the next call gets a new one. */
 const TIMEOUT_SHARE = 0.95;
@@ -46,6 +46,7 @@ interface Session<C> {
   readonly address: Address;
   /** The requests that wait on the link. */
   readonly waiting: Set<(error: CacheError) => void>;
+  isReady: boolean;
   failure: CacheError | undefined;
 }
 
@@ -59,11 +60,16 @@ export class Connection<C> {
     private readonly timeoutMs: number,
   ) {}
 
+  /** Whether a request would be sent without connecting first. */
+  get isReady(): boolean {
+    return this.session?.isReady === true;
+  }
+
   /** Runs a request. If the link fails, it tries each other endpoint once, as long as that is safe and time remains. */
   async run<T>(request: (client: C) => Promise<T>, { isRepeatable = false, blockMs = 0 }: RunOptions = {}): Promise<T> {
     let session: Session<C> | undefined;
     let isLate = false;
-    const cancelTimeout = startTimeout(this.timeoutMs * TIMEOUT_SHARE + blockMs, () => {
+    const timeout = new Timeout(this.timeoutMs * TIMEOUT_SHARE + blockMs, () => {
       isLate = true;
       const { host, port } = session!.address;
       this.drop(session!, new BackendTimeoutError(`${host}:${port} did not reply within ${this.timeoutMs} ms`));
@@ -83,7 +89,7 @@ export class Connection<C> {
         }
       }
     } finally {
-      cancelTimeout();
+      timeout.cancel();
     }
   }
 
@@ -100,8 +106,14 @@ export class Connection<C> {
   private open(): Session<C> {
     const address = this.endpoints.current;
     const onLost = (cause: unknown): void => this.drop(session, failureOf(address, cause));
-    const session: Session<C> = { link: this.dial(address, onLost), address, waiting: new Set(), failure: undefined };
-    session.link.ready.catch(onLost);
+    const session: Session<C> = {
+      link: this.dial(address, onLost),
+      address,
+      waiting: new Set(),
+      isReady: false,
+      failure: undefined,
+    };
+    session.link.ready.then(() => (session.isReady = true), onLost);
     return session;
   }
 

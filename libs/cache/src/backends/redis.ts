@@ -4,6 +4,7 @@ import type { Backend, BackendEntry, BackendListener, BackendSwap } from '../bac
 import { addressesOf, type Config } from '../config.js';
 import { BackendUnavailableError } from '../errors.js';
 import { LocalSwaps } from '../local-swaps.js';
+import { ClusterShards } from './cluster-shards.js';
 import { Endpoints } from './connection.js';
 import { call, isReply, type RespClient, RespDialer, type Word } from './resp-client.js';
 import { expiryWords, REPEATABLE, RespPool } from './resp-pool.js';
@@ -17,6 +18,7 @@ const NO_SCRIPTS = /unknown command|^NOPERM.*eval/i;
 
 export class RedisBackend implements Backend {
   readonly name = 'redis';
+  readonly shards: ClusterShards | undefined;
   private readonly dialer: RespDialer;
   private readonly endpoints: Endpoints;
   private readonly pool: RespPool;
@@ -30,7 +32,8 @@ export class RedisBackend implements Backend {
   ) {
     this.dialer = new RespDialer(this.name, config);
     this.endpoints = new Endpoints(addressesOf(config, DEFAULT_PORT));
-    const dial = config.cluster ? this.dialer.cluster() : this.dialer.single(config.db);
+    this.shards = config.cluster ? new ClusterShards(this.dialer) : undefined;
+    const dial = this.shards?.dial ?? this.dialer.single(config.db);
     this.pool = new RespPool(this.endpoints, dial, config.poolSize ?? 1, timeoutMs);
   }
 

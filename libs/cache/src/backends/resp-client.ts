@@ -79,6 +79,10 @@ export class RespDialer {
     };
   }
 
+  slotOf(key: string): number {
+    return new this.ioredis.Command('get', [key]).getSlot()!;
+  }
+
   private clientOptions({ host }: Address): object {
     const { username, password, tls } = this.options;
     const servername = isIP(host) === 0 ? { servername: host } : {};

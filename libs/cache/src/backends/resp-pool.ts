@@ -47,8 +47,10 @@ export class RespPool {
     } while (cursor !== '0');
   }
 
+  /** Prefers an open connection, so that the message leaves even if the process exits right after its write. */
   async publish(channel: string, message: string): Promise<void> {
-    await this.each([{ key: channel, words: ['publish', channel, message] }], REPEATABLE);
+    const connection = this.connections.find(({ isReady }) => isReady) ?? this.of(channel);
+    await connection.run((client) => call(client, ['publish', channel, message]), REPEATABLE);
   }
 
   close(): void {

@@ -1,11 +1,9 @@
 /** Keeps a pub/sub subscription alive, and reports when it starts and ends. */
 import { BackendUnavailableError } from '../errors.js';
-import { pause } from '../timing.js';
+import { pause, retryDelayMs } from '../timing.js';
 import { Connection, type Dial, type Endpoints } from './connection.js';
 import { call, type RespClient } from './resp-client.js';
 
-const FIRST_RETRY_MS = 25;
-const MAX_RETRY_MS = 1000;
 /** A ping at this interval detects a server that is frozen or cut off. */
 const HEARTBEAT_MS = 1000;
 
@@ -21,11 +19,6 @@ export interface SubscriptionParts {
   readonly dial: Dial<RespClient>;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-}
-
-/** The pause before a reconnect. It is random, so that many processes do not return at the same moment. */
-export function retryDelayMs(failures: number): number {
-  return Math.min(FIRST_RETRY_MS * 2 ** failures, MAX_RETRY_MS) * (1 - Math.random() / 2);
 }
 
 /** Runs until `signal` is aborted, and never rejects. */

@@ -60,7 +60,7 @@ export class MemoryStore implements Store {
     return {
       commit: async (value) => {
         this.lru.put(namespace.prefix, this.entryOf(key, this.lru.pack(value), policy));
-        return true;
+        return 'stored';
       },
       release: async () => {},
     };

@@ -8,12 +8,11 @@ import type { CallOptions, CircuitBreakerOptions } from '../options.js';
 import { withTimeout } from '../timing.js';
 import { CircuitBreaker } from './circuit-breaker.js';
 
-const MAX_BATCH_ITEMS = 500;
+export const MAX_BATCH_ITEMS = 500;
 const ONLY_SHARD = '';
 
 export class GuardedBackend {
-  readonly shards: readonly string[];
-  private readonly breakers: Map<string, CircuitBreaker>;
+  private readonly breakers = new Map<string, CircuitBreaker>();
   private readonly swaps = new LocalSwaps();
   private operations = 0;
   private onIdle: (() => void) | undefined;
@@ -23,15 +22,17 @@ export class GuardedBackend {
     readonly inner: Backend,
     private readonly monitor: Monitor,
     readonly timeoutMs: number,
-    breaker: boolean | CircuitBreakerOptions | undefined,
-  ) {
-    this.shards = inner.shards?.names ?? [ONLY_SHARD];
-    this.breakers = new Map(this.shards.map((shard) => [shard, new CircuitBreaker(breaker)]));
+    private readonly breakerOptions: boolean | CircuitBreakerOptions | undefined,
+  ) {}
+
+  get shards(): readonly string[] {
+    return this.inner.shards?.names ?? [ONLY_SHARD];
   }
 
-  /** The state of the first circuit that is not closed. */
+  /** The state of the first circuit that is not closed. A server that has left the backend does not count. */
   get circuit(): CircuitState {
-    return [...this.breakers.values()].map(({ state }) => state).find((state) => state !== 'closed') ?? 'closed';
+    const failing = [...this.breakers].filter(([, { state }]) => state !== 'closed');
+    return failing.find(([shard]) => this.shards.includes(shard))?.[1].state ?? 'closed';
   }
 
   shardOf(key: string): string {
@@ -98,13 +99,18 @@ export class GuardedBackend {
 
   /** Sends a request that concerns no particular key. */
   send<T>(work: () => Promise<T>): Promise<T> {
-    return this.request(this.shards[0], work);
+    return this.request(ONLY_SHARD, work);
   }
 
   /** Bypasses the circuit breakers, and closes them on success. */
   async ping(): Promise<void> {
-    await this.attempt(async () => void (await (this.inner.ping?.() ?? this.inner.get(['hc:ping'], {}))));
+    await this.probe();
     for (const breaker of this.breakers.values()) breaker.reset();
+  }
+
+  /** Rejects if a server is unreachable. It neither uses nor changes the circuit breakers. */
+  probe(): Promise<void> {
+    return this.attempt(async () => void (await (this.inner.ping?.() ?? this.inner.get(['hc:ping'], {}))));
   }
 
   /** Makes `close` wait for an operation of several requests, until the returned function is called. */
@@ -134,15 +140,18 @@ export class GuardedBackend {
   }
 
   private async request<T>(shard: string, work: () => Promise<T>): Promise<T> {
+    let breaker = this.breakers.get(shard);
+    if (breaker === undefined) this.breakers.set(shard, (breaker = new CircuitBreaker(this.breakerOptions)));
     try {
-      return await this.breakers.get(shard)!.run(() => this.attempt(work));
+      return await breaker.run(() => this.attempt(work));
     } catch (error) {
       this.monitor.backendErrors++;
       throw error;
     }
   }
 
-  private async attempt<T>(work: () => Promise<T>): Promise<T> {
+  /** Sends a request with the timeout, but without a circuit breaker. */
+  async attempt<T>(work: () => Promise<T>): Promise<T> {
     if (this.isClosed) throw new CacheClosedError();
     try {
       return await withTimeout(Promise.resolve(work()), this.timeoutMs, () => {

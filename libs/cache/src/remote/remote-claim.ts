@@ -6,7 +6,7 @@
 import { BackendError } from '../errors.js';
 import { MemoryEntry } from '../memory/entry.js';
 import { lifetimeOf, retentionOf } from '../policy.js';
-import type { Claim, Found, LoadRequest } from '../store.js';
+import type { Claim, CommitOutcome, Found, LoadRequest } from '../store.js';
 import { pause } from '../timing.js';
 import type { Watch } from '../watches.js';
 import { type Fetched, fetchEntries, type RemoteParts } from './fetch-entries.js';
@@ -63,7 +63,7 @@ export class RemoteClaim implements Claim {
     }
   }
 
-  async commit(value: unknown): Promise<boolean> {
+  async commit(value: unknown): Promise<CommitOutcome> {
     const { tier, serializer, watches } = this.parts;
     const { namespace, key, policy } = this.request;
     const payload = serializer.encode(value);
@@ -73,14 +73,14 @@ export class RemoteClaim implements Claim {
     const watch = watches.open(namespace, key);
     try {
       const record = encodeRecord(lifetime, policy.tags, this.tokens, payload);
-      if (this.isOffline || !(await this.replaceFence(record, Math.max(1, lifetime.keepUntil - Date.now()))))
-        return false;
+      if (this.isOffline) return 'skipped';
+      if (!(await this.replaceFence(record, Math.max(1, lifetime.keepUntil - Date.now())))) return 'refused';
       watches.close(watch);
       // Reads that overlapped this write may have seen the previous value.
-      tier.invalidate(namespace.change('keys', [key]), 'remote');
+      tier.invalidate(namespace.change('keys', [key]), 'possible');
       if (entry !== undefined) tier.fill(watch, entry);
       tier.publish(namespace.change('keys', [key]));
-      return true;
+      return 'stored';
     } catch (error) {
       this.isOffline = error instanceof BackendError;
       throw error;
@@ -130,7 +130,10 @@ export class RemoteClaim implements Claim {
       const { found, bytes } = attempt === 0 && wasAbsent ? (lookup as Fetched) : await this.fetch();
       if (isFresh(found)) return found;
       if (bytes !== undefined && (found !== undefined || isPlaceholder(bytes))) {
-        this.fence = bytes;
+        // The backend must not drop the entry during the load. Readers still go by the times in its record.
+        const outlastsLoad = found === undefined || found.keepUntil >= Date.now() + this.fenceMs - FENCE_SPARE_MS / 2;
+        const extension = { key: this.id, expected: bytes, value: bytes, ttl: this.fenceMs };
+        if (outlastsLoad || (await backend.swap(extension, policy))) this.fence = bytes;
       } else {
         const value = placeholder();
         this.ownsPlaceholder = await backend.swap({ key: this.id, expected: bytes, value, ttl: this.fenceMs }, policy);
@@ -159,6 +162,6 @@ export class RemoteClaim implements Claim {
   }
 }
 
-function isFresh(found: Found | undefined): found is Found {
+function isFresh(found: Found | undefined): boolean {
   return found !== undefined && found.refreshAt > Date.now();
 }

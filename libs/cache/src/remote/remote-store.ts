@@ -1,5 +1,5 @@
 /** Stores entries in a remote backend, with an optional L1 in front of it. */
-import { InvalidArgumentError } from '../errors.js';
+import { BackendTimeoutError, BackendUnavailableError, InvalidArgumentError } from '../errors.js';
 import { groupBy } from '../lists.js';
 import { MemoryEntry } from '../memory/entry.js';
 import { type Change, generationKey, type Namespace } from '../namespace.js';
@@ -7,12 +7,14 @@ import type { CacheHealth, CircuitState } from '../observer.js';
 import type { CallOptions } from '../options.js';
 import { type Lifetime, lifetimeOf, retentionOf } from '../policy.js';
 import type { Claim, Found, LoadRequest, Lookup, Store, Write } from '../store.js';
-import type { Watch } from '../watches.js';
 import { fetchEntries, type RemoteParts } from './fetch-entries.js';
+import { MAX_BATCH_ITEMS } from './guarded-backend.js';
 import { encodeRecord } from './record.js';
 import { RemoteClaim } from './remote-claim.js';
+import { type Turn, WriteOrder } from './write-order.js';
 
 interface PreparedWrite extends Write {
+  readonly id: string;
   readonly payload: string | Buffer;
   readonly lifetime: Lifetime;
   readonly markerKeys: readonly string[];
@@ -20,6 +22,8 @@ interface PreparedWrite extends Write {
 }
 
 export class RemoteStore implements Store {
+  private readonly order = new WriteOrder();
+
   constructor(private readonly parts: RemoteParts) {}
 
   get circuit(): CircuitState {
@@ -40,7 +44,8 @@ export class RemoteStore implements Store {
     const missing = [...keys.keys()].filter((at) => (lookups[at].found?.[until] ?? 0) <= now);
     if (missing.length === 0) return lookups;
 
-    const fetch = async (batch: number[]): Promise<void> => {
+    const idOf = (at: number): string => namespace.entryKey(keys[at]);
+    const fetch = async (batch: number[], maySplit: boolean): Promise<void> => {
       try {
         const fetched = await fetchEntries(
           this.parts,
@@ -50,12 +55,17 @@ export class RemoteStore implements Store {
         );
         batch.forEach((at, index) => (lookups[at] = fetched[index]));
       } catch (error) {
+        // A cluster's shards are unknown until the first request, so that batch can span live and dead ones.
+        const isRefused = error instanceof BackendUnavailableError && !(error instanceof BackendTimeoutError);
+        if (maySplit && isRefused && groupBy(batch, (at) => backend.shardOf(idOf(at))).size > 1) {
+          return backend.inBatches(batch, idOf, (part) => fetch(part, false));
+        }
         for (const at of batch) lookups[at] = { found: local(keys[at]), error };
       }
     };
     await backend.holding(async () => {
       if (tier.starting !== undefined) await tier.starting;
-      await backend.inBatches(missing, (at) => namespace.entryKey(keys[at]), fetch);
+      await backend.inBatches(missing, idOf, (batch) => fetch(batch, true));
     });
     return lookups;
   }
@@ -67,15 +77,25 @@ export class RemoteStore implements Store {
       'keys',
       writes.map(({ key }) => key),
     );
+    const ids = prepared.map(({ id }) => id);
+    const turn = this.order.ofSet(
+      namespace.prefix,
+      ids,
+      writes.flatMap(({ policy }) => policy.tags),
+    );
+    const groups = [...groupBy(prepared, ({ policy }) => policy.consistency).values()];
     await backend.holding(async () => {
       if (tier.starting !== undefined) await tier.starting;
       tier.invalidate(change, 'starting');
-      const watched = prepared.map((write) => ({ ...write, watch: watches.open(namespace, write.key) }));
+      const watched = prepared.map(({ key, entry }) => ({ entry, watch: watches.open(namespace, key) }));
+      let failure: unknown;
       try {
-        for (const group of groupBy(watched, ({ policy }) => policy.consistency).values()) await this.send(group);
+        for (const group of groups) await this.send(group, turn, groups.length === 1);
+      } catch (error) {
+        throw (failure = error);
       } finally {
         for (const { watch } of watched) watches.close(watch);
-        this.finish(change);
+        this.finish(change, turn, failure);
       }
       for (const { watch, entry } of watched) if (entry !== undefined) tier.fill(watch, entry);
     });
@@ -83,17 +103,24 @@ export class RemoteStore implements Store {
 
   delete(namespace: Namespace, keys: readonly string[], options: CallOptions): Promise<number> {
     const ids = keys.map((key) => namespace.entryKey(key));
-    return this.remove(namespace.change('keys', keys), () => this.parts.backend.delete(ids, options));
+    const turn = this.order.ofKeys(ids);
+    return this.remove(namespace.change('keys', keys), turn, () => {
+      const deleting = this.parts.backend.delete(ids, options);
+      if (ids.length <= MAX_BATCH_ITEMS) turn.pass();
+      return deleting;
+    });
   }
 
   async deleteTags(namespace: Namespace, tags: readonly string[], options: CallOptions): Promise<void> {
     const ids = tags.map((tag) => namespace.tagKey(tag));
-    await this.remove(namespace.change('tags', tags), () => this.parts.backend.delete(ids, options));
+    const change = namespace.change('tags', tags);
+    await this.remove(change, this.order.ofGroup(change), () => this.parts.backend.delete(ids, options));
   }
 
   clear(namespace: Namespace, options: CallOptions): Promise<void> {
     const { backend } = this.parts;
-    return this.remove(namespace.change('clear'), async () => {
+    const change = namespace.change('clear');
+    return this.remove(change, this.order.ofGroup(change), async () => {
       const pages = backend.inner.keys?.(namespace.prefix)[Symbol.asyncIterator]();
       if (pages === undefined) {
         await backend.delete(
@@ -137,11 +164,12 @@ export class RemoteStore implements Store {
     const payload = serializer.encode(value);
     const lifetime = lifetimeOf(policy);
     const entry = tier.lru && new MemoryEntry(key, tier.lru.pack(value, payload), lifetime, policy.tags);
-    return { ...write, payload, lifetime, entry, markerKeys: markers.keysOf(namespace, key, policy.tags) };
+    const markerKeys = markers.keysOf(namespace, key, policy.tags);
+    return { ...write, id: namespace.entryKey(key), payload, lifetime, entry, markerKeys };
   }
 
   /** Sends writes of one consistency level. */
-  private async send(writes: readonly (PreparedWrite & { watch: Watch })[]): Promise<void> {
+  private async send(writes: readonly PreparedWrite[], turn: Turn, isWholeCall: boolean): Promise<void> {
     const { backend, markers } = this.parts;
     const options = { consistency: writes[0].policy.consistency };
     const needs = new Map<string, number>();
@@ -149,39 +177,44 @@ export class RemoteStore implements Store {
       for (const key of markerKeys) needs.set(key, Math.max(needs.get(key) ?? 0, retentionOf(policy)));
     }
     const tokens = needs.size === 0 ? undefined : await markers.ensure(needs, options);
+    if (turn.ready !== undefined) await turn.ready;
     const now = Date.now();
-    // A write that started later may have overtaken these while they waited for their markers.
-    const entries = writes
-      .filter(({ watch }) => !watch.isSuperseded)
-      .map(({ watch, lifetime, policy, markerKeys, payload }) => ({
-        key: watch.id,
-        value: encodeRecord(
-          lifetime,
-          policy.tags,
-          markerKeys.map((key) => tokens!.get(key)!),
-          payload,
-        ),
-        ttl: Math.max(1, lifetime.keepUntil - now),
-      }));
-    await backend.set(entries, options);
+    const entries = writes.map(({ id, lifetime, policy, markerKeys, payload }) => ({
+      key: id,
+      value: encodeRecord(
+        lifetime,
+        policy.tags,
+        markerKeys.map((key) => tokens!.get(key)!),
+        payload,
+      ),
+      ttl: Math.max(1, lifetime.keepUntil - now),
+    }));
+    const storing = backend.set(entries, options);
+    if (isWholeCall && entries.length <= MAX_BATCH_ITEMS) turn.pass();
+    await storing;
   }
 
-  private remove<T>(change: Change, request: () => Promise<T>): Promise<T> {
+  private remove<T>(change: Change, turn: Turn, request: () => Promise<T>): Promise<T> {
     const { backend, tier } = this.parts;
     return backend.holding(async () => {
       if (tier.starting !== undefined) await tier.starting;
       tier.invalidate(change, 'starting');
+      let failure: unknown;
       try {
+        if (turn.ready !== undefined) await turn.ready;
         return await request();
+      } catch (error) {
+        throw (failure = error);
       } finally {
-        this.finish(change);
+        this.finish(change, turn, failure);
       }
     });
   }
 
   /** Reads that overlapped the write may have seen the old value. A failed write may have taken effect too. */
-  private finish(change: Change): void {
+  private finish(change: Change, turn: Turn, failure: unknown): void {
+    turn.end();
     this.parts.tier.invalidate(change, 'finished');
-    this.parts.tier.publish(change);
+    this.parts.tier.publish(change, failure);
   }
 }

@@ -1,6 +1,5 @@
 /** Keeps L1 consistent with the backend: it publishes this process's writes and applies those of others. */
 import type { BackendListener } from '../backend.js';
-import { chunksOf } from '../lists.js';
 import type { MemoryEntry } from '../memory/entry.js';
 import type { Lru } from '../memory/lru.js';
 import { type Change, changeOfKey, type Namespace } from '../namespace.js';
@@ -9,12 +8,11 @@ import type { L1Options } from '../options.js';
 import { withTimeout } from '../timing.js';
 import type { ChangeSource, Watch, Watches } from '../watches.js';
 import type { GuardedBackend } from './guarded-backend.js';
+import { Publisher } from './publisher.js';
 import { uniqueId } from './record.js';
 
 const DEFAULT_TTL_MS = 60_000;
 const DEFAULT_UNSYNCED_TTL_MS = 1000;
-/** This many of the longest keys fit into a HyperCache message. */
-const MAX_NAMES_PER_MESSAGE = 100;
 
 export interface TierParts {
   readonly backend: GuardedBackend;
@@ -35,11 +33,22 @@ export class Tier implements BackendListener {
   private isClosed = false;
   private readonly id = uniqueId();
   private readonly channel: string;
+  private readonly publisher: Publisher | undefined;
 
   constructor(private readonly parts: TierParts) {
-    const { backend, namespace, lru } = parts;
+    const { backend, namespace, lru, monitor, publishes } = parts;
     this.lru = lru;
     this.channel = `${namespace.prefix}#changes`;
+    if (publishes && backend.inner.publish !== undefined) {
+      this.publisher = new Publisher({
+        backend,
+        namespace,
+        monitor,
+        send: ({ kind, prefix, names }) =>
+          backend.inner.publish!(this.channel, JSON.stringify([this.id, kind, prefix, names])),
+        onSettled: (change) => this.invalidate(change, 'possible'),
+      });
+    }
     if (lru === undefined || backend.inner.subscribe === undefined) return;
     const started = new Promise<void>((resolve) => (this.onStarted = resolve));
     this.starting = withTimeout(started, backend.timeoutMs, () => {}).then(() => (this.starting = undefined));
@@ -63,18 +72,9 @@ export class Tier implements BackendListener {
     this.lru?.invalidate(change);
   }
 
-  /** Tells other processes of a write, in the background. */
-  publish(change: Change): void {
-    const { backend, monitor, publishes } = this.parts;
-    if (!publishes || backend.inner.publish === undefined) return;
-    const parts = change.kind === 'clear' ? [[]] : chunksOf(change.names, MAX_NAMES_PER_MESSAGE);
-    const send = async (): Promise<void> => {
-      for (const names of parts) {
-        const message = JSON.stringify([this.id, change.kind, change.prefix, names]);
-        await backend.send(() => backend.inner.publish!(this.channel, message));
-      }
-    };
-    backend.holding(send).catch(monitor.report);
+  /** Tells other processes of a write, in the background. `failure` is the error of the write, if any. */
+  publish(change: Change, failure?: unknown): void {
+    this.publisher?.publish(change, failure);
   }
 
   onMessage(message: string): void {
@@ -91,7 +91,7 @@ export class Tier implements BackendListener {
   onChange(key: string, cause: 'written' | 'removed'): void {
     const change = changeOfKey(key);
     // Writing a tag marker creates or extends it, which invalidates nothing.
-    if (change !== undefined && (change.kind === 'keys' || cause === 'removed')) this.invalidate(change, 'remote');
+    if (change !== undefined && (change.kind === 'keys' || cause === 'removed')) this.invalidate(change, 'possible');
   }
 
   onReset(isSynced: boolean): void {
@@ -108,6 +108,7 @@ export class Tier implements BackendListener {
 
   close(): void {
     this.isClosed = true;
+    this.publisher?.close();
     this.lru?.close();
     this.onStarted?.();
   }
