@@ -42,6 +42,8 @@ export interface OwnershipTimes {
   readonly fetchMs: number;
   /** How long a candidate waits for its `EpochStarted` to commit before it gives up. */
   readonly startMs: number;
+  /** How long a candidate waits for absent owners if those that are present have too few intact logs. */
+  readonly lostAfterMs: number;
 }
 
 export const OWNERSHIP_TIMES: OwnershipTimes = {
@@ -51,6 +53,7 @@ export const OWNERSHIP_TIMES: OwnershipTimes = {
   finishMs: 500,
   fetchMs: 3_000,
   startMs: 5_000,
+  lostAfterMs: 15_000,
 };
 
 /**

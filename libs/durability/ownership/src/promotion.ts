@@ -54,6 +54,8 @@ export class Promotion {
   private source: string | undefined;
   private absent: readonly string[];
   private asksOutgoing: boolean;
+  /** When {@link waitsForAbsent} ends. */
+  private readonly lostAtMs: number;
 
   /**
    * Asks all owners to seal, or only the predecessor at first. With `isAlone`, it asks no one and serves immediately.
@@ -68,6 +70,7 @@ export class Promotion {
     isAlone = false,
   ) {
     this.absent = absentOf(assignment);
+    this.lostAtMs = nowMs + times.lostAfterMs;
     this.asksOutgoing = assignment.outgoing.length > 0 && rules.sealsOutgoing;
     this.asked = [...new Set([...assignment.owners, ...assignment.outgoing])];
     const { predecessor = self } = assignment;
@@ -93,7 +96,7 @@ export class Promotion {
     else this.answers.set(owner, position);
     this.closed.delete(owner);
     if (owner === this.first) this.askOthers(nowMs);
-    if (this.isSealed()) this.afterSealing(nowMs);
+    if (this.mayProceed(nowMs)) this.afterSealing(nowMs);
   }
 
   /**
@@ -107,19 +110,19 @@ export class Promotion {
     if (this.state !== 'sealing') return;
     this.answers.delete(this.self);
     this.isIncomplete = true;
-    if (this.isSealed()) this.afterSealing(nowMs);
+    if (this.mayProceed(nowMs)) this.afterSealing(nowMs);
   }
 
   /** Updates the owners that are not waited for; see {@link PartitionAssignment.absent}. */
   excuse(absent: readonly string[], nowMs: number): void {
     this.absent = absent;
-    if (this.state === 'sealing' && this.isSealed()) this.afterSealing(nowMs);
+    if (this.state === 'sealing' && this.mayProceed(nowMs)) this.afterSealing(nowMs);
   }
 
   /** Reports that the coordinators dismissed the outgoing owners, which discard their data and no longer reply. */
   dismissOutgoing(nowMs: number): void {
     this.asksOutgoing = false;
-    if (this.state === 'sealing' && this.isSealed()) this.afterSealing(nowMs);
+    if (this.state === 'sealing' && this.mayProceed(nowMs)) this.afterSealing(nowMs);
   }
 
   /**
@@ -174,6 +177,21 @@ export class Promotion {
     return set.filter((owner) => isWithin(this.answers.get(owner), furthest)).length;
   }
 
+  private mayProceed(nowMs: number): boolean {
+    return this.isSealed() && !this.waitsForAbsent(nowMs);
+  }
+
+  /**
+   * The coordinators delay a takeover by a minority, but they count an owner with a damaged or rolled-back log as present.
+   * The candidate makes up for that delay, because an absent owner may have the only copy of committed records.
+   */
+  private waitsForAbsent(nowMs: number): boolean {
+    if (this.forgotten.size === 0 || nowMs >= this.lostAtMs || !this.isMinority) return false;
+    return this.asked.some(
+      (owner) => this.absent.includes(owner) && !this.answers.has(owner) && !this.forgotten.has(owner),
+    );
+  }
+
   /** A majority of each set, and this node itself. */
   private isSealed(): boolean {
     if (this.rules.sealsItself && !this.answers.has(this.self) && !this.isIncomplete) return false;
@@ -212,7 +230,9 @@ export class Promotion {
 
   private askAgain(nowMs: number): void {
     this.first = undefined;
-    if (++this.sealRounds > OWNERSHIP_BOUNDS.maxSealRounds) return this.giveUp('no-majority');
+    if (this.mayProceed(nowMs)) return this.afterSealing(nowMs);
+    // No other candidate could start sooner, so the rounds of that wait do not count.
+    if (!this.isSealed() && ++this.sealRounds > OWNERSHIP_BOUNDS.maxSealRounds) return this.giveUp('no-majority');
     this.dueMs = nowMs + this.times.sealRetryMs;
     for (const owner of this.asked) {
       if (!this.answers.has(owner) || this.closed.has(owner)) this.actions.askToSeal(owner, this);
@@ -243,7 +263,6 @@ export class Promotion {
   private dropSource(nowMs: number): void {
     this.closed.add(this.source as string);
     this.state = 'sealing';
-    if (this.isSealed()) return this.afterSealing(nowMs);
     this.askAgain(nowMs);
   }
 

@@ -52,6 +52,7 @@ function makeStorage(context: ServiceContext): StorageHost {
       pressureLevels: config.memory.pressure,
       moveBytesPerSecond: config.rebalance.maxBytesPerSecond,
       drainTimeoutMs: config.cluster.drainTimeoutMs,
+      lostAfterMs: config.cluster.lostAfterMs,
       maxClockSkewMs: config.cluster.maxClockSkewMs,
       repair: repairOf(config),
       changes: changesOf(context),

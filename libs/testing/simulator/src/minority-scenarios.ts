@@ -16,6 +16,7 @@ const SETTINGS: Partial<ClusterSettings> = {
 const LOST_AFTER_MS = 15_000;
 /** Longer than a promotion, a snapshot transfer and a handback together. */
 const SETTLE_MS = 4_000;
+const TAKEOVER_WARNING = 'without a majority of intact owners';
 
 export const MINORITY_SCENARIOS: readonly Scenario[] = [
   {
@@ -31,6 +32,34 @@ export const MINORITY_SCENARIOS: readonly Scenario[] = [
       cluster.machine('st3').start();
       cluster.queue.runFor(LOST_AFTER_MS + SETTLE_MS / 2);
       demandTakeover(stage);
+      demandValues(stage);
+    },
+  },
+  {
+    name: 'a-rolled-back-node-makes-no-majority',
+    promise: 'an available store returns errors, and has every write once the intact owner returns',
+    seeds: 1,
+    settings: SETTINGS,
+    run: (stage) => {
+      rollBack(stage, LOST_AFTER_MS / 2);
+      demandUnserved(stage, LOST_AFTER_MS / 2 - 1_000);
+      demandValues(stage);
+      stage.demand(!hasLogged(stage, TAKEOVER_WARNING), 'a takeover without a majority is reported');
+    },
+  },
+  {
+    name: 'quorum-writes-return-after-a-takeover-beside-a-rolled-back-node',
+    promise: 'the takeover waits as if both owners were down, warns, and the writes return with the intact owner',
+    seeds: 1,
+    settings: SETTINGS,
+    run: (stage) => {
+      rollBack(stage, LOST_AFTER_MS + 2 * SETTLE_MS);
+      demandUnserved(stage, LOST_AFTER_MS - 1_000);
+      stage.demand(!hasLogged(stage, 'has caught up'), 'st1 claims to have caught up');
+      stage.cluster.queue.runFor(2 * SETTLE_MS - 1_000);
+      demandTakeover(stage);
+      stage.demand(hasLogged(stage, TAKEOVER_WARNING), 'the takeover is not reported');
+      stage.cluster.queue.runFor(1_000);
       demandValues(stage);
     },
   },
@@ -53,6 +82,34 @@ function writeWithoutThird(stage: Stage): void {
   for (const key of KEYS) {
     const isWritten = (): boolean => stage.ask(client, atQuorum(set(key, key))).outcome === 'ok';
     stage.demand(stage.cluster.runUntil(isWritten), `${key} cannot be written`);
+  }
+}
+
+/** Only st1 and st2 get the writes. Then st2 is paused, and st1 restarts without them, together with st3. */
+function rollBack(stage: Stage, pauseMs: number): void {
+  const { cluster } = stage;
+  form(stage);
+  const copy = cluster.machine('st1').storage.copy();
+  writeWithoutThird(stage);
+  cluster.machine('st2').process?.pause(pauseMs);
+  cluster.crash('st1');
+  cluster.machine('st1').storage.restore(copy);
+  for (const name of ['st1', 'st3']) cluster.machine(name).start();
+}
+
+function hasLogged({ cluster }: Stage, text: string): boolean {
+  return cluster.log.lines().some(({ message }) => message.includes(text));
+}
+
+function demandUnserved(stage: Stage, forMs: number): void {
+  const { queue } = stage.cluster;
+  const client = stage.client();
+  for (const endMs = queue.nowMs + forMs; queue.nowMs < endMs; queue.runFor(500)) {
+    const reads = KEYS.map((key) => stage.submit(client, atQuorum(get(key))));
+    stage.demand(
+      reads.map((read) => read.wait()).every(({ outcome }) => outcome !== 'ok'),
+      'a key is served',
+    );
   }
 }
 

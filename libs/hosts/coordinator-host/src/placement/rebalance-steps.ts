@@ -246,7 +246,19 @@ export class StepFinder {
     const wanted = [goal[0], current, ids[0]].find((id) => leaders.includes(id));
     if (wanted === undefined || wanted === current) return 'done';
     if (!this.canLead(partition, wanted)) return 'blocked';
+    if (leaders.includes(current) && this.mayHaveConflicts(ids)) return 'blocked';
     return { kind: 'hand-back', partition, epoch, primary: wanted, urgency: URGENCY.primary };
+  }
+
+  /**
+   * Whether an absent owner may return with writes that only it has. Resolving them needs the log since the takeover, which
+   * an owner that caught up from a snapshot does not have, so the primary is not changed merely for balance.
+   */
+  private mayHaveConflicts(ids: readonly string[]): boolean {
+    const isAway = (id: string): boolean => !this.isThere(id) && !this.departures.isLost(id);
+    return this.table.stores.some(
+      ({ replicas }) => replicas > 1 && !this.safeFactors.includes(replicas) && ids.slice(0, replicas).some(isAway),
+    );
   }
 
   private canLead(partition: number, nodeId: string): boolean {

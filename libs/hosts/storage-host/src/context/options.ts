@@ -51,6 +51,8 @@ export interface StorageOptions {
   readonly moveBytesPerSecond: number;
   /** How long a stopping node waits for other nodes to take over its partitions. 0 means that it does not wait. */
   readonly drainTimeoutMs: number;
+  /** How long an `available` partition waits for an absent owner if its majority depends on a damaged or rolled-back log. */
+  readonly lostAfterMs: number;
   /** The size of the replication backlog: the recent records kept in memory for replicas that fall behind. */
   readonly backlogBytes: number;
   /** The clock skew between storage nodes that causes a warning. A node never adopts a time that is further ahead. */
@@ -113,6 +115,7 @@ export const STORAGE_DEFAULTS = {
   maxClockSkewMs: 500,
   moveBytesPerSecond: 0,
   drainTimeoutMs: 30_000,
+  lostAfterMs: 15_000,
   changes: { publish: false, stream: undefined },
   repair: { isEnabled: true, intervalMs: 3_600_000, bytesPerSecond: 8 * 1024 * 1024 },
 } as const satisfies Partial<StorageOptions>;

@@ -7,6 +7,7 @@ import {
   absentOf,
   FORGOTTEN,
   NOWHERE,
+  OWNERSHIP_TIMES,
   type OwnershipEffect,
   OwnershipNode,
   type PartitionAssignment,
@@ -27,6 +28,7 @@ export interface GroupLeadershipParts {
   readonly nodeId: string;
   readonly stores: NodeStores;
   readonly seals: Seals;
+  readonly lostAfterMs: number;
   nowMs(): number;
   /** Whether this process is, or is to be, an owner of the partition. */
   holds(partition: number): boolean;
@@ -40,6 +42,8 @@ export interface GroupLeadershipParts {
   onSealsSaved(): void;
   /** An epoch begins with the next record of the group, which these nodes are to have. */
   onStart(group: number, epoch: number, members: ReadonlySet<string>): void;
+  /** The epoch that begins may lack committed records. */
+  onMinority(group: number): void;
   onServe(group: number, epoch: number): void;
   /** This node executes nothing more of the group, and goes on with what it has begun. */
   onFinish(group: number): void;
@@ -79,7 +83,8 @@ export class GroupLeadership implements ShardLog {
     this.positions = stores.positions;
     this.generations = new Uint32Array(this.positions.groupCount);
     this.tracker = new CommitTracker(this.positions.groupCount, this.numbers.of(nodeId));
-    this.node = new OwnershipNode({ self: nodeId, stored: seals.stored, nowMs: parts.nowMs(), log: this });
+    const times = { ...OWNERSHIP_TIMES, lostAfterMs: parts.lostAfterMs };
+    this.node = new OwnershipNode({ self: nodeId, stored: seals.stored, nowMs: parts.nowMs(), log: this, times });
   }
 
   /** Whether there are groups whose owners have to agree, or had to when the epoch began: their records are counted until it ends. */
@@ -230,6 +235,7 @@ export class GroupLeadership implements ShardLog {
     // Others may have ceased to be owners, and answered all the same: this node goes on alone then.
     const { owners, outgoing } = this.assignments.get(group) ?? { owners: [this.parts.nodeId], outgoing: [] };
     this.parts.onStart(group, epoch, this.othersOf(group));
+    if (isMinority) this.parts.onMinority(group);
     this.parts.stores.startEpoch(group, epoch, isMinority);
     const sequence = this.positions.sequences[group];
     this.starting.set(group, { sequence, forgotten });

@@ -38,6 +38,8 @@ import { TurnCommits } from './turn-commits.js';
 
 /** A failed write of the seals is retried continuously, so the error is logged at most once in this interval. */
 const SEAL_ERROR_LOG_INTERVAL_MS = 60_000;
+/** A takeover usually affects many partitions at once, and is logged once. */
+const MINORITY_LOG_INTERVAL_MS = 10_000;
 
 export interface NodeReplicationParts {
   readonly ports: StoragePorts;
@@ -100,6 +102,7 @@ export class NodeReplication {
   /** Whether turns bypassed the backlog while this node was alone. */
   private hasMissedTurns = false;
   private sealErrorLoggedAtMs = -Infinity;
+  private minorityLoggedAtMs = -Infinity;
   private readonly onDurable = (): void => this.scheduleTurn();
 
   constructor(private readonly parts: NodeReplicationParts) {
@@ -328,6 +331,17 @@ export class NodeReplication {
     ports.logger.log('ERROR', 'REPLICATION', 'seals cannot be saved: other owners wait for them', { nodeId, error });
   }
 
+  private logMinority(group: number): void {
+    const { ports, state } = this.parts;
+    if (this.nowMs - this.minorityLoggedAtMs < MINORITY_LOG_INTERVAL_MS) return;
+    this.minorityLoggedAtMs = this.nowMs;
+    const message =
+      'this node takes over partitions without a majority of intact owners: ' +
+      'acknowledged writes, including QUORUM writes, may be missing until the other owners return';
+    const details = { firstPartition: partitionOf(group) };
+    ports.logger.log('WARN', 'REPLICATION', message, { nodeId: state.nodeId, details });
+  }
+
   private onStart(group: number, epoch: number, members: ReadonlySet<string>): void {
     this.transfers.end(group);
     this.log.lead();
@@ -370,6 +384,7 @@ export class NodeReplication {
       nodeId: state.nodeId,
       stores,
       seals,
+      lostAfterMs: parts.options.lostAfterMs,
       isUnverified: parts.isUnverified,
       holds: (partition) => state.ownership.isOwner(partition),
       nowMs: () => this.nowMs,
@@ -380,6 +395,7 @@ export class NodeReplication {
         this.scheduleTurn();
       },
       onStart: (group, epoch, members) => this.onStart(group, epoch, members),
+      onMinority: (group) => this.logMinority(group),
       onServe: (group) => this.onServe(group),
       onFinish: (group) => parts.onRole(partitionOf(group)),
       isAwaited: (group) => this.replies.isAwaited(group),
