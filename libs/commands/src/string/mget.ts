@@ -1,9 +1,11 @@
+import { BOUNDS } from '#libs/foundation/kernel';
 import { KEYS } from '../table/argument-docs.js';
 import { ALL_KEYS } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { ABSENT, STRING_TYPE } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { replyValue } from './reply-value.js';
 
 /** Once a reply is this long, the rest is measured first. It is then allocated once, or refused before it is built. */
 const MEASURE_FROM_BYTES = 1024 * 1024;
@@ -40,17 +42,19 @@ function execute(context: StorageContext): Outcome {
     const ref = keyspace.lookup(i);
     const view = ref === ABSENT ? undefined : keyspace.view(ref);
     if (view === undefined || view.type !== STRING_TYPE) reply.nullBulk();
-    else reply.bulk(view.buffer, view.valueOffset, view.valueLength);
+    else replyValue(context, ref, view);
   }
   return 'done';
 }
 
+/** The bytes that the reply's buffer needs. Values that are sent without a copy take none. */
 function replyBytesFrom({ keyspace, request, database }: StorageContext, first: number): number {
   let bytes = 0;
   for (let i = first; i < request.count; i++) {
     const ref = keyspace.lookupInDatabase(i, database);
     const view = ref === ABSENT ? undefined : keyspace.view(ref);
-    bytes += FRAMING_BYTES + (view?.type === STRING_TYPE ? view.valueLength : 0);
+    const length = view?.type === STRING_TYPE ? view.valueLength : 0;
+    bytes += FRAMING_BYTES + (length >= BOUNDS.largeBytes && keyspace.share(ref) ? 0 : length);
   }
   return bytes;
 }

@@ -48,6 +48,8 @@ export const BOUNDS = {
   linkCreditBytes: 16 * MIB,
   /** Reply bytes in flight from one storage node to one gateway at which the node defers long replies. */
   linkReplyBytes: 16 * MIB,
+  /** A read that builds a longer reply needs a grant, which a gateway gives to one client at a time. */
+  hugeReplyBytes: 16 * MIB,
   /** A reply of at most this length is never deferred. */
   smallReplyBytes: KIB,
   /** A gateway sends a receipt to a storage node after this many reply bytes. */

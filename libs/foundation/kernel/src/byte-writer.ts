@@ -19,7 +19,11 @@ export class ByteWriter {
   /** A large zero-copy piece that is sent from its own memory. It belongs at offset {@link zeroCopyAt} of the output. */
   zeroCopyPiece = NO_BYTES;
   zeroCopyAt = 0;
-  /** Called with the required length before the buffer grows. It may throw to enforce a limit. */
+  /** The pieces that directly follow {@link zeroCopyPiece}. See {@link appendZeroCopy}. */
+  furtherPieces: Uint8Array[] | undefined = undefined;
+  /** The total length of all zero-copy pieces. */
+  zeroCopyBytes = 0;
+  /** Called with the required length, without earlier zero-copy pieces, before the output grows. It may throw to enforce a limit. */
   beforeGrowth: ((length: number) => void) | undefined = undefined;
 
   constructor(capacityBytes = MIN_CAPACITY_BYTES) {
@@ -28,9 +32,16 @@ export class ByteWriter {
   }
 
   reset(): void {
-    this.length = 0;
-    this.zeroCopyPiece = NO_BYTES;
+    this.truncate(0);
     if (this.buffer.length > MAX_KEPT_BYTES) this.replaceBuffer(MIN_CAPACITY_BYTES);
+  }
+
+  /** Discards the bytes from `length` on, and all zero-copy pieces. */
+  truncate(length: number): void {
+    this.length = length;
+    this.zeroCopyPiece = NO_BYTES;
+    this.furtherPieces = undefined;
+    this.zeroCopyBytes = 0;
   }
 
   /** Ensures capacity for `extra` bytes after `length`. This may replace `buffer`, so read that field afterwards. */
@@ -87,6 +98,18 @@ export class ByteWriter {
   zeroCopy(piece: Uint8Array): void {
     this.zeroCopyPiece = piece;
     this.zeroCopyAt = this.length;
+    this.furtherPieces = undefined;
+    this.zeroCopyBytes = piece.length;
+  }
+
+  /** As {@link zeroCopy}, but keeps earlier pieces. The bytes written since the last one become a piece as well. */
+  appendZeroCopy(piece: Uint8Array): void {
+    if (this.zeroCopyBytes === 0) return this.zeroCopy(piece);
+    this.beforeGrowth?.(this.length + piece.length);
+    const between = this.buffer.slice(this.zeroCopyAt, this.length);
+    (this.furtherPieces ??= []).push(between, piece);
+    this.zeroCopyBytes += between.length + piece.length;
+    this.length = this.zeroCopyAt;
   }
 
   /**

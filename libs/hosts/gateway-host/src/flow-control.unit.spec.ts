@@ -258,6 +258,69 @@ describe('commands that the gateway answers itself', () => {
   });
 });
 
+describe('huge replies', () => {
+  const MEDIUM = 'm'.repeat(3 * MIB);
+  const mget = (...keys: string[]): string[] => ['mget', ...keys.flatMap((key) => times(6, () => key))];
+
+  /** Each huge reply counts as 240 MiB in the client's socket, which keeps the replies of these tests short. */
+  function setUpHuge(nodes: number, keys: readonly string[]) {
+    const rig = setUp({}, nodes);
+    for (const key of keys) rig.other.call(['set', key, MEDIUM]);
+    const served: Client[] = [];
+    const hugeClient = (): Client => {
+      const client = rig.cluster.client();
+      client.socket.write = ({ length }) => {
+        if (length > 16 * MIB) served.push(client);
+        client.socket.queuedBytes += length > 16 * MIB ? 240 * MIB : length;
+        rig.cluster.network.published.length = 0;
+        return false;
+      };
+      return client;
+    };
+    return { ...rig, served, hugeClient };
+  }
+
+  it.each([1, 3])('from %i nodes are built one at a time, and reach a client that reads', (nodes) => {
+    const keys = ['a', 'b', 'c'];
+    const { cluster, other, read, served, hugeClient } = setUpHuge(nodes, keys);
+    const clients = keys.map(hugeClient);
+    clients.forEach((client, i) => client.post(mget(keys[i])));
+    cluster.advance(1000);
+    expect(served).toHaveLength(1);
+    expect(other.call('get big')).toBe(bulk(VALUE));
+    read(served[0]);
+    cluster.advance(1000);
+    expect(served).toHaveLength(2);
+    cluster.advance(2500);
+    expect(served.map(({ socket }) => socket.isDestroyed)).toEqual([false, true, false]);
+  });
+
+  it('are completed for one client at a time when their parts come from several nodes', () => {
+    const keys = ['a', 'b', 'c'];
+    const { cluster, read, served, hugeClient } = setUpHuge(3, keys);
+    for (const client of times(2, hugeClient)) client.post(mget(...keys));
+    cluster.advance(1000);
+    expect(served).toHaveLength(1);
+    read(served[0]);
+    cluster.advance(1000);
+    expect(served).toHaveLength(2);
+  });
+
+  it.each(['', 'CONSISTENCY quorum', 'REPLICA-STALENESS-MS 500'])('keep their content and order: %s', (option) => {
+    const { cluster, other } = setUp();
+    const large = 'l'.repeat(6 * MIB);
+    other.post(`STORE CREATE s REPLICAS 3 ${option}`.trim());
+    cluster.advance(1500);
+    other.post('select s', ['set', '{k}large', large], 'set {k}small 1');
+    cluster.advance(1000);
+    other.socket.take();
+    other.post('mget {k}small {k}large {k}none {k}large {k}small {k}large {k}small', 'del {k}large');
+    cluster.advance(1000);
+    const [one, value] = [bulk('1'), bulk(large)];
+    expect(other.socket.take() === `*7\r\n${one}${value}$-1\r\n${value}${one}${value}${one}:1\r\n`).toBe(true);
+  });
+});
+
 describe('one reply above the limit', () => {
   it('is refused at the storage node, and the connection ends after the replies so far', () => {
     const { cluster, other } = setUp();

@@ -178,6 +178,7 @@ function wireDataPath(base: Base): DataPath {
     onHeld: retries.arm,
     onNewerTable: () => member.requestTable(),
     isOutputFull: () => budget.isFull,
+    admitsHugeReply: (ownBytes) => budget.admitsHugeReply(ownBytes),
     onWriteResent: (storeId, partitions): void => nearFilters.noteAny(storeId, partitions),
   });
   const planner = new CommandPlanner(router, commands, rng, mode === 'standalone', requestLimits(options));

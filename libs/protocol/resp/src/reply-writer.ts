@@ -84,11 +84,11 @@ export class ReplyWriter extends ByteWriter {
     this.length = at;
   }
 
-  /** Like {@link bulk}, but does not copy the large value. See {@link ByteWriter.zeroCopy}. */
+  /** Like {@link bulk}, but does not copy the large value. See {@link ByteWriter.appendZeroCopy}. */
   zeroCopyBulk(buffer: Uint8Array, offset: number, length: number): void {
     this.reserve(2 * HEADER_BYTES);
     this.header(DOLLAR, length);
-    this.zeroCopy(buffer.subarray(offset, offset + length));
+    this.appendZeroCopy(buffer.subarray(offset, offset + length));
     this.buffer[this.length++] = CR;
     this.buffer[this.length++] = LF;
   }

@@ -25,7 +25,7 @@ import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
  * | 16 | epoch u32 of that partition |
  * | 20 | route generation u32 of that partition: the fence that preserves pipeline order across retries |
  * | 24 | remaining deadline in ms u32 |
- * | 28 | if flow: flow id u32 (not 0), maximum reply length u32 |
+ * | 28 | if flow: flow id u32 (not 0), maximum reply length u32 (top bit: grant for a huge reply) |
  * | | if traced: trace id (16 bytes), parent span id (8 bytes) |
  * | | if multi: count u16, then per additional partition: partition u16, epoch u32, generation u32 |
  * | | the command as a RESP multibulk, to the end of the record |
@@ -60,6 +60,7 @@ export function consistencyOf(flags: number): Consistency {
 export const OPERATIONS_HEADER_BYTES = FRAME_HEADER_BYTES + 16;
 export const OPERATION_HEADER_BYTES = 28;
 const FLOW_BYTES = 8;
+const GRANT_BIT = 0x80000000;
 export const TRACE_BYTES = 24;
 export const PARTITION_ROUTE_BYTES = 10;
 
@@ -115,6 +116,8 @@ export class OperationsReader {
   /** Both are 0 if the operation has no flow. */
   flowId = 0;
   maxReplyBytes = 0;
+  /** Whether the flow holds its gateway's grant for a huge reply. */
+  isGranted = false;
   /** The offset of the trace ids, or -1 if the operation is not traced. */
   traceOffset = -1;
   /** The offset and the count of the additional partition routes. */
@@ -201,10 +204,13 @@ export class OperationsReader {
     this.traceOffset = -1;
     this.routeCount = 0;
     this.flowId = this.maxReplyBytes = 0;
+    this.isGranted = false;
     if (this.flags & OPERATION_FLAGS.flow) {
       if (at + FLOW_BYTES > end) throw new DecodeError('operation header exceeds its record');
       this.flowId = this.view.getUint32(at, true);
-      this.maxReplyBytes = this.view.getUint32(at + 4, true);
+      const limit = this.view.getUint32(at + 4, true);
+      this.maxReplyBytes = limit & ~GRANT_BIT;
+      this.isGranted = limit >= GRANT_BIT;
       at += FLOW_BYTES;
     }
     if (this.flags & OPERATION_FLAGS.traced) {
@@ -234,6 +240,7 @@ export interface PartitionRoute {
 export interface OperationFlow {
   readonly id: number;
   readonly maxReplyBytes: number;
+  readonly isGranted?: boolean;
 }
 
 /** The fields of an operation record other than its route. One object is reused for many operations. */
@@ -318,7 +325,11 @@ export function appendOperation(
   if (flow !== undefined) {
     buffer[at + FLAGS_AT] |= OPERATION_FLAGS.flow;
     view.setUint32(at + OPERATION_HEADER_BYTES, flow.id, true);
-    view.setUint32(at + OPERATION_HEADER_BYTES + 4, flow.maxReplyBytes, true);
+    view.setUint32(
+      at + OPERATION_HEADER_BYTES + 4,
+      flow.maxReplyBytes | (flow.isGranted === true ? GRANT_BIT : 0),
+      true,
+    );
   }
   writer.length = at + OPERATION_HEADER_BYTES + flowBytes;
   if (fields.trace !== undefined) writer.bytes(fields.trace, 0, TRACE_BYTES);

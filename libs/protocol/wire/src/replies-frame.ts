@@ -29,6 +29,8 @@ export const REPLY_STATUS = {
   deferred: 3,
   /** A read whose reply exceeds the limit of its flow. The RESP bytes are an error. */
   tooLarge: 4,
+  /** As `deferred`, for a read whose reply is huge. The gateway must send it again with a grant. */
+  needsGrant: 5,
 } as const;
 
 export const REPLIES_HEADER_BYTES = FRAME_HEADER_BYTES + 12;
@@ -50,13 +52,13 @@ export function beginReply(writer: ByteWriter): number {
 
 /** Finishes the record at `at`. A record with a large zero-copy piece must be the last in its frame. */
 export function endReply(writer: ByteWriter, at: number, operationId: number, status: number): void {
-  writer.view.setUint32(at, writer.length + writer.zeroCopyPiece.length - at, true);
+  writer.view.setUint32(at, writer.length + writer.zeroCopyBytes - at, true);
   writer.view.setUint32(at + 4, operationId, true);
   writer.buffer[at + 8] = status;
 }
 
 export function finishRepliesFrame(writer: ByteWriter, incarnation: number, tableVersion: number, count: number): void {
-  writeFrameHeader(writer.buffer, FRAME_TYPES.REPLIES, writer.length + writer.zeroCopyPiece.length);
+  writeFrameHeader(writer.buffer, FRAME_TYPES.REPLIES, writer.length + writer.zeroCopyBytes);
   writer.view.setUint32(FRAME_HEADER_BYTES, incarnation, true);
   writer.view.setUint32(FRAME_HEADER_BYTES + 4, tableVersion, true);
   writer.view.setUint32(FRAME_HEADER_BYTES + 8, count, true);

@@ -256,7 +256,7 @@ export class ClientConnections implements ClientRegistry {
   /** Call this periodically. Disconnects clients that do not read while the gateway has no room for replies. */
   sweep(nowMs: number): void {
     const { budget } = this.parts;
-    for (const session of budget.sweep(nowMs)) if (budget.isFull) this.closeSlow(session);
+    for (const session of budget.sweep(nowMs)) if (budget.needsRoom) this.closeSlow(session);
     this.resumeStalled();
   }
 

@@ -27,6 +27,8 @@ export class DeferredOperations {
   isEnabled = false;
   private lastFlowId = 0;
   private readonly flows = new Set<ClientFlow>();
+  /** The flow that may receive a huge reply, and the sink of that reply. */
+  private grant: { readonly flow: ClientFlow; readonly sink: ReplySink } | undefined;
   private readonly reader = new OperationsReader();
 
   constructor(
@@ -55,11 +57,11 @@ export class DeferredOperations {
   }
 
   /** Moves an operation that was not executed from its slot to its flow. */
-  add(slot: number, flow: ClientFlow, record: Uint8Array): void {
+  add(slot: number, flow: ClientFlow, record: Uint8Array, needsGrant = false): void {
     const { operations } = this.router;
     const sink = operations.sinks[slot] as ReplySink;
     redirectToPrimary(record);
-    flow.defer({ record, sink, position: operations.positions[slot], ordinal: operations.ordinals[slot] });
+    flow.defer({ record, sink, position: operations.positions[slot], ordinal: operations.ordinals[slot], needsGrant });
     this.flows.add(flow);
   }
 
@@ -68,23 +70,55 @@ export class DeferredOperations {
     if (this.flows.size === 0) return;
     const { router } = this;
     const nowMs = this.clock.monotonicMs();
+    this.releaseGrant(nowMs);
     for (const flow of this.flows) {
       // A round can end at once, if all its operations are dropped or fail.
       while (flow.inFlight === 0 && !router.isSaturated && this.sendRound(flow, nowMs));
       if (flow.inFlight > 0 || !flow.isEmpty) continue;
       flow.finish();
+      if (this.grant?.flow === flow) this.grant = undefined;
       this.flows.delete(flow);
     }
   }
 
+  /** Takes the grant back once its reply has arrived. The flow then queues behind the others. */
+  private releaseGrant(nowMs: number): void {
+    const flow = this.grant?.flow;
+    if (flow === undefined || flow.inFlight > 0 || this.continuesGrant(flow, flow.peek(nowMs))) return;
+    this.grant = undefined;
+    flow.isGranted = false;
+    this.flows.delete(flow);
+    this.flows.add(flow);
+  }
+
+  /** A grant covers all parts of a command, because the gateway holds the parts until the last one has arrived. */
+  private continuesGrant(flow: ClientFlow, next: DeferredOperation | undefined): boolean {
+    return next !== undefined && next.sink === this.grant?.sink && !Object.is(next.sink, flow.client);
+  }
+
   /** Returns false if there was nothing to send yet. */
   private sendRound(flow: ClientFlow, nowMs: number): boolean {
-    if (flow.client.replyRoom === 0) return false;
+    const next = flow.peek(nowMs);
+    if (next === undefined) return false;
+    const needsGrant = next.needsGrant && !flow.client.isClosed;
     const { capacity, count } = this.router.operations;
-    const round = flow.takeRound(nowMs, Math.min(flow.client.replyRoom, capacity - count));
-    if (round.length > 0) flow.id = this.nextFlowId();
+    const round = flow.takeRound(nowMs, Math.min(this.roomOf(flow, next, needsGrant), capacity - count));
+    if (round.length === 0) return false;
+    if (needsGrant) {
+      this.grant = { flow, sink: next.sink };
+      flow.isGranted = true;
+    }
+    flow.id = this.nextFlowId();
     for (const operation of round) this.send(flow, operation, nowMs);
-    return round.length > 0;
+    return true;
+  }
+
+  /** The number of operations that the flow may send now. */
+  private roomOf(flow: ClientFlow, next: DeferredOperation, needsGrant: boolean): number {
+    if (flow.isGranted) return this.continuesGrant(flow, next) ? 1 : 0;
+    const { replyRoom, unsentBytes } = flow.client;
+    if (!needsGrant || replyRoom === 0) return replyRoom;
+    return this.grant === undefined && this.events.admitsHugeReply(unsentBytes) ? 1 : 0;
   }
 
   /** The writes of a client that has disconnected are still executed, as they would have been without the deferral. */

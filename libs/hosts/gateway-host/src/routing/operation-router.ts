@@ -295,12 +295,13 @@ export class OperationRouter {
       flow?.client.onReplyTooLarge();
       return true;
     }
-    if (status !== REPLY_STATUS.deferred || flow === undefined) {
+    const needsGrant = status === REPLY_STATUS.needsGrant;
+    if ((status !== REPLY_STATUS.deferred && !needsGrant) || flow === undefined) {
       this.reject(slot, nowMs);
       return false;
     }
     // Settling can release held operations, which must find the flow fenced.
-    this.deferred.add(slot, flow, this.records.copyOf(slot));
+    this.deferred.add(slot, flow, this.records.copyOf(slot), needsGrant);
     this.settle(slot, nowMs);
     this.operations.release(slot);
     return false;

@@ -24,6 +24,8 @@ export interface RouterEvents {
   onNewerTable(): void;
   /** Whether the gateway has no room for long replies. */
   isOutputFull(): boolean;
+  /** Whether the gateway has room for a huge reply to a client whose socket holds `ownBytes`. */
+  admitsHugeReply(ownBytes: number): boolean;
   /** Called before a deferred write is sent again. Operations that were sent in the meantime have overtaken it. */
   onWriteResent(storeId: number, partitions: readonly number[]): void;
 }

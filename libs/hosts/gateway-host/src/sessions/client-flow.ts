@@ -18,12 +18,16 @@ export interface DeferredOperation {
   readonly sink: ReplySink;
   readonly position: number;
   readonly ordinal: number;
+  /** True for a read with a huge reply. */
+  readonly needsGrant: boolean;
 }
 
 export interface FlowClient {
   readonly isClosed: boolean;
   /** The number of deferred operations whose replies the client has room for now. */
   readonly replyRoom: number;
+  /** The memory that the replies in the client's socket take. */
+  readonly unsentBytes: number;
   /** Called when a reply was refused because it exceeds the client's output limit. */
   onReplyTooLarge(): void;
 }
@@ -32,6 +36,8 @@ export class ClientFlow implements OperationFlow {
   /** Identifies the flow at storage nodes. The router assigns it, and replaces it for each round. */
   id = 0;
   maxReplyBytes = 0;
+  /** True while the flow holds the gateway's grant for a huge reply. */
+  isGranted = false;
   /** Operations that are sent, or held for their partition. */
   inFlight = 0;
   /** True from the first deferral until all deferred operations are answered. No new command may run meanwhile. */
@@ -64,9 +70,14 @@ export class ClientFlow implements OperationFlow {
     this.deferredBytes += operation.record.length + OPERATION_BYTES;
   }
 
-  /** Removes and returns the operations to send now, in order. Call this only while none is in flight. */
-  takeRound(nowMs: number, maxCount: number): readonly DeferredOperation[] {
+  /** Ends the last round, and returns the first operation of the next. Call this only while none is in flight. */
+  peek(nowMs: number): DeferredOperation | undefined {
     if (this.roundSize > 0 || this.isFenced) this.endRound(nowMs);
+    return this.waiting.at(-1);
+  }
+
+  /** Removes and returns the operations to send now, in order. Call this after {@link peek}. */
+  takeRound(nowMs: number, maxCount: number): readonly DeferredOperation[] {
     const count = nowMs < this.nextRoundAtMs ? 0 : Math.min(this.window, maxCount, this.waiting.length);
     const round = this.waiting.splice(this.waiting.length - count, count).toReversed();
     for (const { record } of round) this.deferredBytes -= record.length + OPERATION_BYTES;
@@ -76,7 +87,7 @@ export class ClientFlow implements OperationFlow {
 
   /** Call this when all deferred operations are answered. */
   finish(): void {
-    this.isDeferring = false;
+    this.isDeferring = this.isGranted = false;
     this.roundSize = this.backoffMs = 0;
   }
 
@@ -89,5 +100,6 @@ export class ClientFlow implements OperationFlow {
     this.nextRoundAtMs = nowMs + this.backoffMs;
     for (const operation of this.returned.toSorted((a, b) => b.ordinal - a.ordinal)) this.waiting.push(operation);
     this.returned = [];
+    this.roundSize = 0;
   }
 }

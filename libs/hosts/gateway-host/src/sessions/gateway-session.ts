@@ -185,6 +185,10 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
     return Math.ceil(socket.queuedBytes / lastLongBytes) * lastLongBytes - socket.queuedBytes;
   }
 
+  get unsentBytes(): number {
+    return this.socket.queuedBytes + this.pinnedBytes;
+  }
+
   /** The total reply bytes that the operating system has accepted. */
   get takenBytes(): number {
     return this.writtenBytes - this.socket.queuedBytes;

@@ -26,6 +26,7 @@ const NOBODY: readonly GatewaySession[] = [];
 interface Backlog {
   bytes: number;
   socketBytes: number;
+  unsentBytes: number;
   takenBytes: number;
   receivedBytes: number;
   /** When the client was last seen to read, and to read or write. */
@@ -40,6 +41,10 @@ export class OutputBudget {
   isFull = false;
   private bytes = 0;
   private socketBytes = 0;
+  private unsentBytes = 0;
+  /** Whether a huge reply was refused in this sweep interval, and in the previous one. */
+  private refusesHugeReply = false;
+  private refusedHugeReply = false;
   private sweptAtMs = 0;
   private readonly backlogs = new Map<GatewaySession, Backlog>();
 
@@ -54,6 +59,18 @@ export class OutputBudget {
     return BUDGET_SHARE * Math.max(this.options.maxClientOutputBytes, BOUNDS.maxClientOutputBytes);
   }
 
+  /** True while clients that do not read must be disconnected, because others wait for their memory. */
+  get needsRoom(): boolean {
+    return this.isFull || (this.refusedHugeReply && this.unsentBytes >= this.limitBytes);
+  }
+
+  /** Whether the sockets of other clients leave room for a huge reply. If not, the next sweep tries to make room. */
+  admitsHugeReply(ownBytes: number): boolean {
+    const hasRoom = this.unsentBytes - ownBytes < this.limitBytes;
+    if (!hasRoom) this.refusesHugeReply = true;
+    return hasRoom;
+  }
+
   /** Recounts what a client holds. */
   update(session: GatewaySession): void {
     const held = session.isClosed ? 0 : session.heldBytes + session.pinnedBytes;
@@ -63,6 +80,9 @@ export class OutputBudget {
     const { limitBytes } = this;
     const bytes = isTracked ? Math.min(held, Math.floor(limitBytes * CLIENT_SHARE)) : 0;
     const socketBytes = isTracked ? session.socket.queuedBytes : 0;
+    const unsentBytes = isTracked ? session.unsentBytes : 0;
+    this.unsentBytes += unsentBytes - backlog.unsentBytes;
+    backlog.unsentBytes = unsentBytes;
     this.bytes += bytes - backlog.bytes;
     this.socketBytes += socketBytes - backlog.socketBytes;
     backlog.bytes = bytes;
@@ -73,21 +93,23 @@ export class OutputBudget {
     session.isOverdue = false;
   }
 
-  /** Call this periodically. Returns the clients to disconnect, largest first, for as long as the gateway is full. */
+  /** Call this periodically. Returns the clients to disconnect, largest first, for as long as {@link needsRoom}. */
   sweep(nowMs: number): readonly GatewaySession[] {
     this.sweptAtMs = nowMs;
+    this.refusedHugeReply = this.refusesHugeReply;
+    this.refusesHugeReply = false;
     if (this.backlogs.size === 0) return NOBODY;
     for (const [session, backlog] of this.backlogs) {
       this.noteProgress(session, backlog, nowMs);
       this.update(session);
     }
-    if (!this.isFull) {
+    if (!this.needsRoom) {
       this.markOverdue(nowMs);
       return NOBODY;
     }
     return [...this.backlogs]
       .filter(([, { readAtMs }]) => nowMs - readAtMs >= EVICT_AFTER_MS)
-      .toSorted(([, a], [, b]) => b.bytes - a.bytes)
+      .toSorted(([, a], [, b]) => b.bytes - a.bytes || b.unsentBytes - a.unsentBytes)
       .map(([session]) => session);
   }
 
@@ -108,7 +130,15 @@ export class OutputBudget {
   private track(session: GatewaySession): Backlog {
     const { takenBytes, receivedBytes } = session;
     const nowMs = this.sweptAtMs;
-    const backlog = { bytes: 0, socketBytes: 0, takenBytes, receivedBytes, readAtMs: nowMs, activeAtMs: nowMs };
+    const backlog = {
+      bytes: 0,
+      socketBytes: 0,
+      unsentBytes: 0,
+      takenBytes,
+      receivedBytes,
+      readAtMs: nowMs,
+      activeAtMs: nowMs,
+    };
     this.backlogs.set(session, backlog);
     return backlog;
   }

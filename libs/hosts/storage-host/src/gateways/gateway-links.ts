@@ -1,3 +1,4 @@
+import { BOUNDS } from '#libs/foundation/kernel';
 import type { Bus, Rng } from '#libs/foundation/ports';
 import { GatewayLink } from './gateway-link.js';
 import { ReplyFrames } from './reply-frames.js';
@@ -49,6 +50,11 @@ export class GatewayLinks {
 
   get size(): number {
     return this.links.size;
+  }
+
+  /** Whether the frames that are queued for one gateway take as much memory as a huge reply. */
+  get isSendingHugeReply(): boolean {
+    return [...this.links.values()].some(({ sender }) => sender.queuedBytes > BOUNDS.hugeReplyBytes);
   }
 
   private open(name: string): GatewayLink {

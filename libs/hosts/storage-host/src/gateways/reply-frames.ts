@@ -18,9 +18,16 @@ export class ReplyFrames {
   constructor(private readonly bus: Bus) {}
 
   /** The written frame; a large one keeps the writer's buffer, which the writer leaves at its next reset. */
-  copy({ buffer, length, zeroCopyPiece, zeroCopyAt }: ReplyWriter): Frame {
-    if (zeroCopyPiece.length > 0)
-      return new SplitFrame([buffer.slice(0, zeroCopyAt), zeroCopyPiece, buffer.slice(zeroCopyAt, length)]);
+  copy({ buffer, length, zeroCopyPiece, furtherPieces, zeroCopyAt }: ReplyWriter): Frame {
+    if (zeroCopyPiece.length > 0) {
+      const own = length > BOUNDS.largeBytes ? buffer.subarray(0, length) : buffer.slice(0, length);
+      return new SplitFrame([
+        own.subarray(0, zeroCopyAt),
+        zeroCopyPiece,
+        ...(furtherPieces ?? []),
+        own.subarray(zeroCopyAt),
+      ]);
+    }
     if (length > BOUNDS.largeBytes) return buffer.subarray(0, length);
     if (this.unreadBytes > 0 && this.bus.isDrained) this.takeBack();
     return this.slab.copy(buffer, length);

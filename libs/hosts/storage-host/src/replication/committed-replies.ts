@@ -216,7 +216,7 @@ export class CommittedReplies implements WaitListener {
     const { link } = reply;
     this.finish(reply);
     outgoing.count++;
-    if (outgoing.writer.length + outgoing.writer.zeroCopyPiece.length < FRAME_BYTES) return;
+    if (outgoing.writer.length + outgoing.writer.zeroCopyBytes < FRAME_BYTES) return;
     this.send(link, outgoing);
     this.outgoing.delete(link);
   }

@@ -30,6 +30,7 @@ export class WaitingReply {
   private record = NO_BYTES;
   /** A large value that belongs into the record at a place, and is sent from where it lies; empty for none, at its end. */
   private zeroCopyPiece = NO_BYTES;
+  private furtherPieces: readonly Uint8Array[] | undefined;
   private zeroCopyAt = 0;
 
   constructor(
@@ -44,9 +45,9 @@ export class WaitingReply {
     copyBytes(from.buffer, at, this.record, 0, bytes);
     this.recordBytes = bytes;
     this.zeroCopyPiece = from.zeroCopyPiece;
+    this.furtherPieces = from.furtherPieces;
     this.zeroCopyAt = from.zeroCopyPiece.length > 0 ? from.zeroCopyAt - at : bytes;
-    from.length = at;
-    from.zeroCopy(NO_BYTES);
+    from.truncate(at);
   }
 
   writeRecord(into: ReplyWriter): void {
@@ -54,6 +55,7 @@ export class WaitingReply {
     into.bytes(record, 0, zeroCopyAt);
     if (zeroCopyPiece.length === 0) return;
     into.zeroCopy(zeroCopyPiece);
+    for (const piece of this.furtherPieces ?? []) into.appendZeroCopy(piece);
     into.bytes(record, zeroCopyAt, this.recordBytes - zeroCopyAt);
   }
 
@@ -61,6 +63,7 @@ export class WaitingReply {
   finish(): void {
     this.isAnswered = true;
     this.record = this.zeroCopyPiece = NO_BYTES;
+    this.furtherPieces = undefined;
   }
 }
 

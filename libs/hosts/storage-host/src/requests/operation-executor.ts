@@ -35,6 +35,8 @@ export type Execution = Outcome | 'deferred';
 
 /** Ends a read whose reply has outgrown its limit. */
 class ReplyTooLarge extends Error {}
+/** Ends a read whose reply is huge and may not be built yet. */
+class ReplyMustWait extends Error {}
 
 export interface OperationExecutorParts {
   readonly commands: CommandTable;
@@ -48,6 +50,8 @@ export interface OperationExecutorParts {
   readonly durability: Durability;
   readonly shardClock: ShardClock;
   readonly nodeStats: () => MemberStats;
+  /** Whether the node holds a huge reply for any gateway. */
+  readonly isSendingHugeReply: () => boolean;
 }
 
 /** Creates a scanner for the commands in operations, with the node's size limits. */
@@ -78,6 +82,8 @@ export class OperationExecutor implements StorageContext {
   private readonly durability: Durability;
   private readonly shardClock: ShardClock;
   private readonly scanner: RequestScanner;
+  private readonly isSendingHugeReply: () => boolean;
+  private deferralStatus: number = REPLY_STATUS.deferred;
   private awaited: AwaitedReplicas | undefined;
   private readonly estimator = new ReplyEstimator();
   /** The running operation's reader, and the offset of its reply. */
@@ -97,9 +103,10 @@ export class OperationExecutor implements StorageContext {
     this.logger = parts.logger;
     this.durability = parts.durability;
     this.shardClock = parts.shardClock;
+    this.isSendingHugeReply = parts.isSendingHugeReply;
     this.limits = { maxValueBytes: parts.options.maxValueBytes };
     this.scanner = createScanner(parts.options);
-    this.reply.beforeGrowth = (length) => this.checkReplyLength(length - this.bodyAt);
+    this.reply.beforeGrowth = (length) => this.checkReplyLength(length + this.reply.zeroCopyBytes - this.bodyAt);
   }
 
   get nodeId(): string {
@@ -137,6 +144,13 @@ export class OperationExecutor implements StorageContext {
     return awaited;
   }
 
+  /** Returns and clears the reply status for an operation that is being deferred. */
+  takeDeferralStatus(): number {
+    const status = this.deferralStatus;
+    this.deferralStatus = REPLY_STATUS.deferred;
+    return status;
+  }
+
   /** A large buffer is allocated per call, so that one large value does not pin that memory. */
   scratch(bytes: number): Uint8Array {
     return bytes <= SCRATCH_BYTES ? this.scratchBuffer : new Uint8Array(bytes);
@@ -163,19 +177,23 @@ export class OperationExecutor implements StorageContext {
     try {
       outcome = this.execute(reader, store, budget);
     } catch (error) {
-      this.reply.length = bodyAt;
-      this.fail(reader, error);
+      this.reply.truncate(bodyAt);
+      if (error instanceof ReplyMustWait) {
+        outcome = 'deferred';
+        this.deferralStatus = REPLY_STATUS.needsGrant;
+        this.statistics.operations[reader.commandId]--;
+      } else this.fail(reader, error);
       if (error instanceof ReplyTooLarge && reader.flowId !== 0) status = REPLY_STATUS.tooLarge;
     }
     this.running = undefined;
     if (span !== undefined) notes.trace = undefined;
     if (outcome !== 'done') {
-      this.reply.length = at;
+      this.reply.truncate(at);
       span?.end();
       return outcome;
     }
     endReply(this.reply, at, reader.operationId, status);
-    budget.onReply(reader, this.reply.length + this.reply.zeroCopyPiece.length - bodyAt);
+    budget.onReply(reader, this.reply.length + this.reply.zeroCopyBytes - bodyAt);
     const failed = this.reply.buffer[bodyAt] === MINUS;
     if (failed && reader.commandId < this.statistics.errors.length) this.statistics.errors[reader.commandId]++;
     if (span !== undefined) this.endSpan(span, reader, requestId, failed);
@@ -185,8 +203,10 @@ export class OperationExecutor implements StorageContext {
   /** Only a read can be ended halfway. An operation without a flow is limited to what a frame can carry. */
   private checkReplyLength(length: number): void {
     const { running } = this;
-    if (running === undefined || length <= (running.maxReplyBytes || BOUNDS.maxAssemblyBytes)) return;
-    if (this.commands.byId(running.commandId)?.flags.includes('readonly') === true) throw new ReplyTooLarge();
+    if (running === undefined || this.commands.byId(running.commandId)?.flags.includes('readonly') !== true) return;
+    if (length > (running.maxReplyBytes || BOUNDS.maxAssemblyBytes)) throw new ReplyTooLarge();
+    if (length <= BOUNDS.hugeReplyBytes || running.flowId === 0) return;
+    if (!running.isGranted || this.isSendingHugeReply()) throw new ReplyMustWait();
   }
 
   private execute(reader: OperationsReader, store: StoreShards | undefined, budget: ReplyBudget): Execution {

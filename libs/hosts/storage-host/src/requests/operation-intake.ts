@@ -73,7 +73,7 @@ export class OperationIntake {
     const { memory } = nodeStores;
     const { table } = this;
     const reply = new ReplyWriter(BOUNDS.flushFrameBytes);
-    const executor = createExecutor(parts, reply, table.ownership, () => this.links.size);
+    const executor = createExecutor(parts, reply, table.ownership, () => this.links);
     const waiting = new WaitingOperations(commands, createScanner(options), () =>
       maxWaitingBytes(options.maxValueBytes, memory.limitBytes),
     );
@@ -178,7 +178,7 @@ function createExecutor(
   parts: OperationIntakeParts,
   reply: ReplyWriter,
   ownership: PartitionOwnership,
-  gatewayCount: () => number,
+  links: () => GatewayLinks,
 ): OperationExecutor {
   const { ports, options, commands, events, nodeStores, statistics, durability, shardClock } = parts;
   const { rng, telemetry, logger, processUsage } = ports;
@@ -195,13 +195,14 @@ function createExecutor(
     logger,
     durability,
     shardClock,
+    isSendingHugeReply: () => links().isSendingHugeReply,
     nodeStats: () =>
       memberStats({
         stores: nodeStores,
         ownership: keyspace.scope.ownership,
         durability,
         processUsage,
-        connections: gatewayCount(),
+        connections: links().size,
       }),
   });
 }

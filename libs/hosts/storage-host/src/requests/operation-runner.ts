@@ -11,7 +11,6 @@ import {
   finishRepliesFrame,
   OPERATION_FLAGS,
   type OperationsReader,
-  REPLY_STATUS,
 } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { ReplyFrames } from '../gateways/reply-frames.js';
@@ -80,7 +79,7 @@ export class OperationRunner {
       while (reader.advance()) {
         lookAhead.step();
         if (this.run(link, reader, nowMs, undefined)) count++;
-        if (reply.length + reply.zeroCopyPiece.length < BOUNDS.flushFrameBytes) continue;
+        if (reply.length + reply.zeroCopyBytes < BOUNDS.flushFrameBytes) continue;
         this.sendReplies(link, incarnation, count);
         beginRepliesFrame(reply);
         count = 0;
@@ -135,9 +134,9 @@ export class OperationRunner {
 
   /** Returns the operation to its gateway unexecuted, and fences its flow. */
   private defer(link: GatewayLink, reader: OperationsReader): true {
-    const { reply } = this.parts;
+    const { reply, executor } = this.parts;
     link.budget.fence(reader, link.lastSeenMs);
-    endReply(reply, beginReply(reply), reader.operationId, REPLY_STATUS.deferred);
+    endReply(reply, beginReply(reply), reader.operationId, executor.takeDeferralStatus());
     return true;
   }
 

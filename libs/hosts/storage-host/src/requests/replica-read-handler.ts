@@ -45,7 +45,7 @@ export class ReplicaReadHandler {
         statistics.replicaReads++;
         return true;
       }
-      reply.length = replyAt;
+      reply.truncate(replyAt);
     }
     statistics.replicaReadsRefused++;
     endReply(reply, beginReply(reply), reader.operationId, REPLY_STATUS.stale);
