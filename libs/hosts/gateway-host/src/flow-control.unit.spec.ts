@@ -252,6 +252,8 @@ describe('commands that the gateway answers itself', () => {
     const { cluster, slowClient } = setUp({ maxClientOutputBytes: 2 * MIB, pauseClientOutputBytes: MIB }, 1);
     const client = slowClient();
     client.post(...times(200, () => 'command docs'));
+    // A sweep can run before the turn's flush. It must not take the replies written so far for progress of the client.
+    expect(client.session.takenBytes).toBe(0);
     cluster.advance(8000);
     expect(client.socket.isDestroyed).toBe(true);
     expect(client.socket.queuedBytes).toBeLessThan(3 * MIB);

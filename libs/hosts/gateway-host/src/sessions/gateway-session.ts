@@ -191,7 +191,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
 
   /** The total reply bytes that the operating system has accepted. */
   get takenBytes(): number {
-    return this.writtenBytes - this.socket.queuedBytes;
+    return this.writtenBytes + this.sentBytes - this.socket.queuedBytes;
   }
 
   /** True if commands wait for backpressure to end. */
