@@ -13,9 +13,9 @@ const BASE = loadConfig({ argv: ['--request-timeout-ms', '700'], env: { HC_LOG_L
 
 /** As at a start: from all layers. */
 function built(overrides: readonly Override[]): HyperCacheConfig {
-  const { file, warnings, values } = BASE.origin;
+  const { values, ...origin } = BASE.origin;
   const changed = overrides.map(({ path, value }): [string, LayerValue] => [path, { value, origin: ORIGIN }]);
-  return buildConfig([values, new Map(changed)], { file, warnings });
+  return buildConfig([values, new Map(changed)], origin);
 }
 
 /** The configuration, or what is wrong with it. */
