@@ -1,12 +1,15 @@
+import { explorationSize } from '../../../../test/support/long-run.js';
 import { MEMORY_SCENARIOS } from './memory-scenarios.js';
 import { SCENARIOS } from './scenarios.js';
 import { runScenario, type Scenario } from './stage.js';
+
+const MAX_SEEDS = explorationSize({ short: 3, long: Infinity });
 
 describe('scenarios', () => {
   it.each(SCENARIOS.map((scenario) => [`${scenario.name}: ${scenario.promise}`, scenario] as const))(
     '%s',
     (_name, scenario) => {
-      expect(runScenario(scenario)).toEqual([]);
+      expect(runScenario({ ...scenario, seeds: Math.min(scenario.seeds, MAX_SEEDS) })).toEqual([]);
     },
   );
 });
