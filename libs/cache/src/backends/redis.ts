@@ -107,7 +107,7 @@ export class RedisBackend implements Backend {
   async ping(): Promise<void> {
     await this.pool.of('').run(async (client) => {
       const nodes = this.config.cluster ? (await primariesOf(client)).map((name) => nodeOf(client, name)) : [client];
-      await Promise.all(nodes.map((node) => call(node, ['ping'])));
+      await Promise.all(nodes.map((node) => call(node, ['ping'], client.isCluster)));
     }, REPEATABLE);
   }
 

@@ -14,14 +14,18 @@ const UNAVAILABLE = /^(?:CLUSTERDOWN|TRYAGAIN|TIMEOUT|LOADING|MASTERDOWN|BUSY)\b
 const TOO_LARGE = /exceeds maximum allowed size|too large|invalid bulk length/;
 const NO_RECONNECT = (): null => null;
 
-/** Sends a command. Strings in the reply are Buffers. */
-export async function call<T>(client: RespClient, [name, ...words]: readonly Word[]): Promise<T> {
+/** Sends a command. Strings in the reply are Buffers. Pass `inCluster` if `client` is one node of a cluster. */
+export async function call<T>(
+  client: RespClient,
+  [name, ...words]: readonly Word[],
+  inCluster: boolean = client.isCluster,
+): Promise<T> {
   try {
     return (await client.callBuffer(name as string, words)) as T;
   } catch (error) {
     const failure = converted(error);
     // One failed node must not end the requests to the others, so it does not count as a broken link.
-    if (!client.isCluster || failure instanceof CacheError) throw failure;
+    if (!inCluster || failure instanceof CacheError) throw failure;
     throw new BackendUnavailableError(`A node of the cluster failed: ${messageOf(failure)}`);
   }
 }
@@ -68,6 +72,8 @@ export class RespDialer {
         // Without it, a command fails while the connection to its node is being opened.
         enableOfflineQueue: true,
         clusterRetryStrategy: NO_RECONNECT,
+        // The check asks a random node, so it can fail because of a dead one.
+        enableReadyCheck: false,
         // A command whose node disconnects is not sent again.
         retryDelayOnFailover: 0,
         // Certificates name hosts, so seed names must not be replaced by addresses.
