@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import {
   ROOT_CONTEXT,
   SpanKind as OtelKind,
@@ -15,6 +16,7 @@ import { hexBytes, hexText } from '#libs/foundation/kernel';
 import type { Span, SpanAttributes, SpanKind, TraceContext } from '#libs/foundation/ports';
 import type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
 import { SampleLimiter } from './sample-limiter.js';
+import { monotonicOriginMs } from './span-clock.js';
 
 /** Spans that wait to be sent; more are dropped. */
 const MAX_WAITING_SPANS = 4_096;
@@ -66,9 +68,16 @@ export class OtelTelemetry implements ManagedTelemetry {
     this.limiter.setRate(samplesPerSecond);
   }
 
-  startSpan(name: string, kind: SpanKind, parent: TraceContext | undefined, attributes?: SpanAttributes): Span {
-    const options = { kind: KINDS[kind], ...(attributes && { attributes }) };
-    return new SpanOfOtel(this.tracer.startSpan(name, options, parent ? contextOf(parent) : ROOT_CONTEXT));
+  startSpan(
+    name: string,
+    kind: SpanKind,
+    parent: TraceContext | undefined,
+    attributes?: SpanAttributes,
+    startMs = performance.now(),
+  ): Span {
+    const originMs = monotonicOriginMs();
+    const options = { kind: KINDS[kind], startTime: originMs + startMs, ...(attributes && { attributes }) };
+    return new SpanOfOtel(this.tracer.startSpan(name, options, parent ? contextOf(parent) : ROOT_CONTEXT), originMs);
   }
 
   async flush(): Promise<void> {
@@ -92,7 +101,10 @@ function contextOf(parent: TraceContext): Context {
 class SpanOfOtel implements Span {
   readonly context: TraceContext;
 
-  constructor(private readonly span: OtelSpan) {
+  constructor(
+    private readonly span: OtelSpan,
+    private readonly originMs: number,
+  ) {
     const { traceId, spanId } = span.spanContext();
     this.context = { traceId: hexBytes(traceId), spanId: hexBytes(spanId) };
   }
@@ -101,8 +113,8 @@ class SpanOfOtel implements Span {
     this.span.setAttribute(name, value);
   }
 
-  end(error?: string): void {
+  end(error?: string, endMs = performance.now()): void {
     if (error !== undefined) this.span.setStatus({ code: SpanStatusCode.ERROR, message: error });
-    this.span.end();
+    this.span.end(this.originMs + endMs);
   }
 }

@@ -48,3 +48,4 @@ export {
   type TraceContext,
 } from './telemetry.js';
 export type { Clock, TimerHandle, Timers } from './time.js';
+export { formatTraceparent, parseTraceparent, type Traceparent } from './traceparent.js';

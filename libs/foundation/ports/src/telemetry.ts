@@ -7,6 +7,8 @@ export interface TraceContext {
   readonly traceId: Uint8Array;
   /** 8 bytes, not all zero: the parent of spans made from this context. */
   readonly spanId: Uint8Array;
+  /** The caller's W3C `tracestate` header, which is passed on to every span of the trace. */
+  readonly traceState?: string | undefined;
 }
 
 export type SpanKind = 'server' | 'client' | 'producer' | 'consumer' | 'internal';
@@ -15,8 +17,8 @@ export type SpanAttributes = Readonly<Record<string, string | number | boolean>>
 export interface Span {
   readonly context: TraceContext;
   setAttribute(name: string, value: string | number | boolean): void;
-  /** Ends the span; `error` marks it as failed. */
-  end(error?: string): void;
+  /** Ends the span; `error` marks it as failed. `endMs` is monotonic and defaults to now. */
+  end(error?: string, endMs?: number): void;
 }
 
 export interface Telemetry {
@@ -24,7 +26,14 @@ export interface Telemetry {
   readonly enabled: boolean;
   /** Whether the next operation is traced (rate-limited in production). `nowMs` is monotonic. */
   shouldSample(nowMs: number): boolean;
-  startSpan(name: string, kind: SpanKind, parent: TraceContext | undefined, attributes?: SpanAttributes): Span;
+  /** `startMs` is monotonic and defaults to now. */
+  startSpan(
+    name: string,
+    kind: SpanKind,
+    parent: TraceContext | undefined,
+    attributes?: SpanAttributes,
+    startMs?: number,
+  ): Span;
 }
 
 /** The names of all spans. */

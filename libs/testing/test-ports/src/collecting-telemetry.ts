@@ -1,10 +1,12 @@
-import type { Span, SpanAttributes, SpanKind, Telemetry, TraceContext } from '#libs/foundation/ports';
+import type { Clock, Span, SpanAttributes, SpanKind, Telemetry, TraceContext } from '#libs/foundation/ports';
 
 export interface CollectedSpan extends Span {
   readonly name: string;
   readonly kind: SpanKind;
   readonly parent: TraceContext | undefined;
   readonly attributes: Record<string, string | number | boolean>;
+  readonly startMs: number;
+  endMs: number | undefined;
   isEnded: boolean;
   error: string | undefined;
 }
@@ -15,15 +17,23 @@ export class CollectingTelemetry implements Telemetry {
   isSampling = false;
   readonly spans: CollectedSpan[] = [];
 
+  constructor(private readonly clock: Pick<Clock, 'monotonicMs'> = { monotonicMs: () => 0 }) {}
+
   shouldSample(): boolean {
     return this.isSampling;
   }
 
-  startSpan(name: string, kind: SpanKind, parent: TraceContext | undefined, attributes?: SpanAttributes): Span {
+  startSpan(
+    name: string,
+    kind: SpanKind,
+    parent: TraceContext | undefined,
+    attributes?: SpanAttributes,
+    startMs = this.clock.monotonicMs(),
+  ): Span {
     const number = this.spans.length + 1;
     const context: TraceContext = {
-      traceId: parent?.traceId ?? new Uint8Array(16).fill(number),
-      spanId: new Uint8Array(8).fill(number),
+      traceId: parent?.traceId ?? idOf(number, 16),
+      spanId: idOf(number, 8),
     };
     const span: CollectedSpan = {
       name,
@@ -31,10 +41,13 @@ export class CollectingTelemetry implements Telemetry {
       parent,
       context,
       attributes: { ...attributes },
+      startMs,
+      endMs: undefined,
       isEnded: false,
       error: undefined,
       setAttribute: (key, value) => void (span.attributes[key] = value),
-      end: (error) => {
+      end: (error, endMs = this.clock.monotonicMs()) => {
+        span.endMs = endMs;
         span.isEnded = true;
         span.error = error;
       },
@@ -42,4 +55,11 @@ export class CollectingTelemetry implements Telemetry {
     this.spans.push(span);
     return span;
   }
+}
+
+/** Every byte holds the low byte of the span's number. The first also counts its multiples of 256. */
+function idOf(number: number, bytes: number): Uint8Array {
+  const id = new Uint8Array(bytes).fill(number);
+  id[0] += number >>> 8;
+  return id;
 }

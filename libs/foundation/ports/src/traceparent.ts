@@ -1,7 +1,7 @@
 import { hexBytes, hexText } from '#libs/foundation/kernel';
-import type { TraceContext } from '#libs/foundation/ports';
+import type { TraceContext } from './telemetry.js';
 
-/** The W3C `traceparent` header (https://www.w3.org/TR/trace-context/), as REST requests and NATS headers carry it. */
+/** The W3C `traceparent` header (https://www.w3.org/TR/trace-context/), as REST requests and TRACEPARENT carry it. */
 export interface Traceparent {
   readonly context: TraceContext;
   readonly sampled: boolean;
