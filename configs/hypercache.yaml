@@ -159,9 +159,17 @@ memory: # Memory limits
     evict_percent: 90 # Usage at which background eviction starts.
     back_pressure_percent: 95 # Usage at which a write must evict before it is accepted.
 
-tracing: # OpenTelemetry tracing (OTLP)
-  # endpoint: '' # Address of the collector, such as http://jaeger:4318. Default: none: tracing is off.
-  samples_per_second: 10 # Maximum operations traced per second.
+tracing: # OpenTelemetry tracing
+  disabled: false # Turns tracing off, regardless of the other settings.
+  # exporters: [] # Where traces are sent. Default: otlp if tracing.endpoint is set, otherwise none.
+  # endpoint: '' # Address of the OTLP collector, such as http://jaeger:4318. Default: none; http://localhost:4318 if tracing.exporters has otlp.
+  protocol: http/json # OTLP encoding. gRPC is not supported.
+  zipkin_endpoint: http://localhost:9411/api/v2/spans # URL to which the zipkin exporter sends spans.
+  # sampler: parentbased_always_on # Which requests are traced. The parentbased samplers follow the decision of a caller that sends a trace context. Default: parentbased_always_on.
+  sample_ratio: 1 # Fraction of requests that the traceidratio samplers select.
+  # samples_per_second: 10 # Maximum operations traced per second. Default: 10; 500 if tracing.sampler is set.
+  # service_name: '' # Service name in traces. It overrides service.name in the resource attributes. Default: hypercache-<role>.
+  # resource_attributes: [] # Attributes that describe this process in traces. Default: none.
 
 logging: # Log levels
   # level: INFO # Minimum level that is logged. Default: INFO; WARN in standalone.

@@ -1,16 +1,31 @@
-import type { Telemetry } from '#libs/foundation/ports';
+import type { Logger, Telemetry } from '#libs/foundation/ports';
+
+type RootSampler = 'always_on' | 'always_off' | 'traceidratio';
 
 export interface TelemetryOptions {
-  /**
-   * The OTLP/HTTP endpoint, such as `http://jaeger:4318`. Defaults to OTEL_EXPORTER_OTLP_ENDPOINT. If neither is set,
-   * tracing is off.
-   */
+  readonly disabled?: boolean;
+  /** `otlp`, `zipkin` or `none`, in any case. By default, OTLP is used if there is an endpoint. */
+  readonly exporters?: readonly string[];
+  /** The OTLP/HTTP endpoint, such as `http://jaeger:4318`. Defaults to OTEL_EXPORTER_OTLP_ENDPOINT. */
   readonly endpoint?: string;
+  readonly protocol?: 'http/json' | 'http/protobuf';
+  readonly zipkinEndpoint?: string;
+  /** The service name, unless `resourceAttributes` or `serviceNameOverride` gives one. */
   readonly serviceName: string;
+  /** If not empty, the service name regardless of `resourceAttributes`. */
+  readonly serviceNameOverride?: string;
+  readonly serviceVersion?: string;
   readonly nodeId: string;
+  /** `key=value` pairs, percent-encoded. */
+  readonly resourceAttributes?: readonly string[];
+  readonly sampler?: RootSampler | `parentbased_${RootSampler}`;
   readonly samplesPerSecond: number;
-  /** The fraction of operations starting in this process that are eligible for sampling. Default 1. */
+  /** The fraction of operations that the `traceidratio` samplers select. Default 1. */
   readonly ratio?: number;
+  /** How long a collector may take to accept a batch of spans. */
+  readonly sendTimeoutMs?: number;
+  /** Receives one warning per outage of a collector. */
+  readonly logger?: Logger;
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import { createRequire } from 'node:module';
 import { telemetryContract } from '#libs/testing/ports-contract';
 import { createTelemetry, formatTraceparent, parseTraceparent, type ManagedTelemetry } from './index.js';
-import { tracesUrl } from './create-telemetry.js';
+import { tracesUrl } from './export-targets.js';
 
 interface OtlpAttribute {
   readonly key: string;

@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import {
+  createTraceState,
   ROOT_CONTEXT,
   SpanKind as OtelKind,
   SpanStatusCode,
@@ -9,20 +10,12 @@ import {
   type Span as OtelSpan,
   type Tracer,
 } from '@opentelemetry/api';
-import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
-import { resourceFromAttributes } from '@opentelemetry/resources';
-import { AlwaysOnSampler, BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-node';
+import type { BasicTracerProvider } from '@opentelemetry/sdk-trace-node';
 import { hexBytes, hexText } from '#libs/foundation/kernel';
-import type { Span, SpanAttributes, SpanKind, TraceContext } from '#libs/foundation/ports';
+import type { Span, SpanAttributes, SpanKind, TraceContext, Traceparent } from '#libs/foundation/ports';
 import type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
-import { SampleLimiter } from './sample-limiter.js';
+import { Sampler } from './sampler.js';
 import { monotonicOriginMs } from './span-clock.js';
-
-/** Spans that wait to be sent; more are dropped. */
-const MAX_WAITING_SPANS = 4_096;
-const MAX_BATCH_SPANS = 512;
-const SEND_INTERVAL_MS = 1_000;
-const SEND_TIMEOUT_MS = 5_000;
 
 const KINDS: Readonly<Record<SpanKind, OtelKind>> = {
   server: OtelKind.SERVER,
@@ -39,33 +32,23 @@ const KINDS: Readonly<Record<SpanKind, OtelKind>> = {
  */
 export class OtelTelemetry implements ManagedTelemetry {
   readonly enabled = true;
-  private readonly provider: BasicTracerProvider;
   private readonly tracer: Tracer;
-  private readonly limiter: SampleLimiter;
+  private readonly sampler: Sampler;
 
-  constructor(url: string, options: TelemetryOptions) {
-    const exporter = new OTLPTraceExporter({ url, timeoutMillis: SEND_TIMEOUT_MS });
-    const processor = new BatchSpanProcessor(exporter, {
-      maxQueueSize: MAX_WAITING_SPANS,
-      maxExportBatchSize: MAX_BATCH_SPANS,
-      scheduledDelayMillis: SEND_INTERVAL_MS,
-      exportTimeoutMillis: SEND_TIMEOUT_MS,
-    });
-    this.provider = new BasicTracerProvider({
-      resource: resourceFromAttributes({ 'service.name': options.serviceName, 'service.instance.id': options.nodeId }),
-      sampler: new AlwaysOnSampler(),
-      spanProcessors: [processor],
-    });
-    this.tracer = this.provider.getTracer('hypercache');
-    this.limiter = new SampleLimiter(options.samplesPerSecond, options.ratio);
+  constructor(
+    private readonly provider: BasicTracerProvider,
+    options: TelemetryOptions,
+  ) {
+    this.tracer = provider.getTracer('hypercache');
+    this.sampler = new Sampler(options);
   }
 
-  shouldSample(nowMs: number): boolean {
-    return this.limiter.take(nowMs);
+  shouldSample(nowMs: number, parent?: Traceparent): boolean {
+    return this.sampler.shouldSample(nowMs, parent);
   }
 
   setSamplesPerSecond(samplesPerSecond: number): void {
-    this.limiter.setRate(samplesPerSecond);
+    this.sampler.setRate(samplesPerSecond);
   }
 
   startSpan(
@@ -95,6 +78,7 @@ function contextOf(parent: TraceContext): Context {
     spanId: hexText(parent.spanId),
     traceFlags: TraceFlags.SAMPLED,
     isRemote: true,
+    ...(parent.traceState && { traceState: createTraceState(parent.traceState) }),
   });
 }
 
@@ -105,8 +89,8 @@ class SpanOfOtel implements Span {
     private readonly span: OtelSpan,
     private readonly originMs: number,
   ) {
-    const { traceId, spanId } = span.spanContext();
-    this.context = { traceId: hexBytes(traceId), spanId: hexBytes(spanId) };
+    const { traceId, spanId, traceState } = span.spanContext();
+    this.context = { traceId: hexBytes(traceId), spanId: hexBytes(spanId), traceState: traceState?.serialize() };
   }
 
   setAttribute(name: string, value: string | number | boolean): void {

@@ -7,8 +7,10 @@ export class SampleLimiter {
   private capacity = 0;
   private tokens: number;
   private lastMs = Number.NaN;
-  /** Grows by `ratio` per call; each whole number is one candidate. No randomness is needed for an even share. */
+  /** Grows by `ratio` per call, and shrinks by 1 per candidate. */
   private share = 0;
+  /** The share at which the next candidate is chosen. It is random, so that a periodic workload is sampled evenly. */
+  private threshold = Math.random();
 
   constructor(
     samplesPerSecond: number,
@@ -26,8 +28,15 @@ export class SampleLimiter {
 
   take(nowMs: number): boolean {
     this.share += this.ratio;
-    if (this.share < 1) return false;
-    this.share -= Math.floor(this.share);
+    if (this.share <= this.threshold) return false;
+    this.share--;
+    // A ratio of 1 selects every operation with any threshold.
+    if (this.ratio < 1) this.threshold = Math.random();
+    return this.takeToken(nowMs);
+  }
+
+  /** Applies only the rate limit. */
+  takeToken(nowMs: number): boolean {
     this.refill(nowMs);
     if (this.tokens < 1) return false;
     this.tokens--;

@@ -24,6 +24,12 @@ describe('SampleLimiter', () => {
     expect(taken(new SampleLimiter(1e6, 0), Array(1_000).fill(1))).toBe(0);
   });
 
+  it('does not always pick the same step of a periodic workload', () => {
+    const limiter = new SampleLimiter(1e6, 0.25);
+    const steps = Array.from({ length: 4_000 }, (_, index) => index % 4).filter(() => limiter.take(1));
+    expect(new Set(steps).size).toBe(4);
+  });
+
   it('takes another rate while it runs', () => {
     const limiter = new SampleLimiter(5);
     expect(taken(limiter, Array(100).fill(1_000))).toBe(5);

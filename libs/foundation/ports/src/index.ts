@@ -46,6 +46,7 @@ export {
   type SpanKind,
   type Telemetry,
   type TraceContext,
+  type Traceparent,
 } from './telemetry.js';
 export type { Clock, TimerHandle, Timers } from './time.js';
-export { formatTraceparent, parseTraceparent, type Traceparent } from './traceparent.js';
+export { formatTraceparent, parseTraceparent } from './traceparent.js';

@@ -11,6 +11,12 @@ export interface TraceContext {
   readonly traceState?: string | undefined;
 }
 
+/** A trace context that a caller sent, with the caller's sampling decision. */
+export interface Traceparent {
+  readonly context: TraceContext;
+  readonly sampled: boolean;
+}
+
 export type SpanKind = 'server' | 'client' | 'producer' | 'consumer' | 'internal';
 export type SpanAttributes = Readonly<Record<string, string | number | boolean>>;
 
@@ -24,8 +30,11 @@ export interface Span {
 export interface Telemetry {
   /** False if tracing is off. Callers then skip all other calls. */
   readonly enabled: boolean;
-  /** Whether the next operation is traced (rate-limited in production). `nowMs` is monotonic. */
-  shouldSample(nowMs: number): boolean;
+  /**
+   * Whether the next operation is traced (rate-limited in production). `nowMs` is monotonic. Pass the caller's trace
+   * context as `parent`, sampled or not: the configured sampler decides whether to follow it.
+   */
+  shouldSample(nowMs: number, parent?: Traceparent): boolean;
   /** `startMs` is monotonic and defaults to now. */
   startSpan(
     name: string,

@@ -1,11 +1,6 @@
+// The W3C `traceparent` header (https://www.w3.org/TR/trace-context/), as REST requests and TRACEPARENT carry it.
 import { hexBytes, hexText } from '#libs/foundation/kernel';
-import type { TraceContext } from './telemetry.js';
-
-/** The W3C `traceparent` header (https://www.w3.org/TR/trace-context/), as REST requests and TRACEPARENT carry it. */
-export interface Traceparent {
-  readonly context: TraceContext;
-  readonly sampled: boolean;
-}
+import type { TraceContext, Traceparent } from './telemetry.js';
 
 /** version - trace id - parent id - flags, and what later versions may add; only lower-case digits are valid. */
 const HEADER = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/;

@@ -4,6 +4,7 @@
  */
 import { readFileText } from './file-text.js';
 import { SourceBuilder, type Source } from './layer.js';
+import { otelVariableWarning } from './otel-variables.js';
 import { SETTINGS, type SettingRow } from './schema.js';
 import { suggestionText } from './suggestion.js';
 import { reasonOf } from './system-error.js';
@@ -28,7 +29,11 @@ export function readEnvironment(environment: Environment): Source {
   const source = new SourceBuilder();
   const isSet = (name: string): boolean => (variables.get(name) ?? '') !== '';
   for (const row of SETTINGS) {
-    const direct = row.variables.find(isSet);
+    const direct = row.variables.filter(isSet).find((name) => {
+      const warning = otelVariableWarning(row, name, variables.get(name) ?? '');
+      if (warning !== undefined) source.warnings.push(warning);
+      return warning === undefined;
+    });
     const indirect = row.fileVariables.find(isSet);
     if (direct !== undefined && indirect !== undefined) {
       source.errors.push(`${row.path}: both ${direct} and ${indirect} are set; use one`);

@@ -6,7 +6,7 @@ import { LimitsConfig } from './limits-config.js';
 import { NatsConfig } from './nats-config.js';
 import { NetworkConfig, ProtocolsConfig } from './network-config.js';
 import { MemoryConfig } from './memory-config.js';
-import { LoggingConfig, PersistenceConfig, TracingConfig } from './operations-config.js';
+import { LoggingConfig, PersistenceConfig } from './operations-config.js';
 import { RebalanceConfig } from './rebalance-config.js';
 import { RaftConfig } from './raft-config.js';
 import { RepairConfig } from './repair-config.js';
@@ -15,6 +15,7 @@ import { ListSetting, SectionOf } from './setting-types.js';
 import { defaultStore, StoreConfig, type StoreDefaults } from './stores-config.js';
 import { TlsConfig } from './tls-config.js';
 import type { Layer } from './layer.js';
+import { TracingConfig } from './tracing-config.js';
 
 export const ROLES = ['gateway', 'storage-node', 'coordinator', 'standalone'] as const;
 export type Role = (typeof ROLES)[number];
@@ -62,7 +63,7 @@ export class HyperCacheConfig {
   @SectionOf(MemoryConfig, 'Memory limits')
   memory = new MemoryConfig();
 
-  @SectionOf(TracingConfig, 'OpenTelemetry tracing (OTLP)')
+  @SectionOf(TracingConfig, 'OpenTelemetry tracing')
   tracing = new TracingConfig();
 
   @SectionOf(LoggingConfig, 'Log levels')

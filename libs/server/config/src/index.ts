@@ -19,13 +19,7 @@ export { NatsConfig, NatsTlsConfig } from './nats-config.js';
 export { NetworkConfig, ProtocolsConfig } from './network-config.js';
 export { MAX_NODE_ID_LENGTH, resolveNodeId } from './node-id.js';
 export { MemoryConfig, PressureConfig } from './memory-config.js';
-export {
-  FSYNC_POLICIES,
-  LoggingConfig,
-  PersistenceConfig,
-  TracingConfig,
-  type FsyncPolicy,
-} from './operations-config.js';
+export { FSYNC_POLICIES, LoggingConfig, PersistenceConfig, type FsyncPolicy } from './operations-config.js';
 export { defaultStoreChanges } from './redis/default-store.js';
 export { renderConfigurationReference, renderDefaultFile } from './reference.js';
 export { changeOf, rewriteText } from './rewrite.js';
@@ -38,3 +32,4 @@ export { errorCode, reasonOf } from './system-error.js';
 export { clientAuthOf, ListenerTlsConfig, TlsConfig } from './tls-config.js';
 export { isMissingAddress, usableAddresses } from './usable-addresses.js';
 export { configuredRules } from './user-rules.js';
+export { TracingConfig } from './tracing-config.js';

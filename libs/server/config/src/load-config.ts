@@ -16,6 +16,7 @@ import { memoryWarnings } from './machine-memory.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
 import { reasonOf } from './system-error.js';
+import { tracingDefaults } from './tracing-config.js';
 
 export interface ConfigSources {
   /** Arguments after the script's name. */
@@ -37,7 +38,7 @@ export function loadConfig({ argv, env, role, commandName }: ConfigSources): Hyp
     environment: readEnvironment(env),
     flags: commandLine,
   });
-  const config = buildConfig([roleDefaults(role), layer], { file, warnings: [] }, errors);
+  const config = buildConfig([roleDefaults(role), tracingDefaults(layer), layer], { file, warnings: [] }, errors);
   config.origin = { ...config.origin, storeDirectives, warnings: [...warnings, ...memoryWarnings(config)] };
   return config;
 }

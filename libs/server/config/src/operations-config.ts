@@ -1,12 +1,5 @@
 import { LOG_COMPONENTS, LOG_LEVELS, type LogComponent, type LogLevel } from '#libs/foundation/ports';
-import {
-  BooleanSetting,
-  BytesSetting,
-  ChoiceSetting,
-  IntegerSetting,
-  LevelsSetting,
-  TextSetting,
-} from './setting-types.js';
+import { BooleanSetting, BytesSetting, ChoiceSetting, LevelsSetting, TextSetting } from './setting-types.js';
 
 /** The same policies as Redis's `appendfsync`. */
 export const FSYNC_POLICIES = ['always', 'everysec', 'no'] as const;
@@ -14,21 +7,6 @@ export type FsyncPolicy = (typeof FSYNC_POLICIES)[number];
 
 const DAMAGE_POLICIES = ['heal', 'refuse'] as const;
 type DamagePolicy = (typeof DAMAGE_POLICIES)[number];
-
-/** Settings for exporting traces with OpenTelemetry (OTLP over HTTP). */
-export class TracingConfig {
-  @TextSetting({
-    doc: 'Address of the collector, such as `http://jaeger:4318`.',
-    defaultText: 'none: tracing is off',
-    env: ['HC_TRACING_ENDPOINT', 'OTEL_EXPORTER_OTLP_ENDPOINT'],
-    pattern: /^$|^https?:\/\/[^\s]+$/,
-    allowed: 'an http or https address such as http://jaeger:4318',
-  })
-  endpoint = '';
-
-  @IntegerSetting({ doc: 'Maximum operations traced per second.', min: 0, max: 100_000, runtime: true })
-  samplesPerSecond = 10;
-}
 
 export class LoggingConfig {
   @ChoiceSetting({

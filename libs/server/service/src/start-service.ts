@@ -32,6 +32,7 @@ import { ServiceHealth } from './service-health.js';
 import { ServiceLifecycle } from './service-lifecycle.js';
 import { ServiceModule } from './service.module.js';
 import { SOFTWARE_VERSION } from './software-version.js';
+import { telemetryOptions } from './telemetry-options.js';
 import { whenReady } from './when-ready.js';
 
 /** How long requests at the admin port may still take when all else has stopped. */
@@ -78,7 +79,7 @@ export async function startService(
   };
   const settings = new RuntimeConfig(config);
   const timers = new SystemTimers();
-  const telemetry = await startTelemetry(definition.role, config, nodeId);
+  const telemetry = await createTelemetry({ ...telemetryOptions(config, definition.role, nodeId), logger });
   const buses = await definition.connectBuses({ config, role: definition.role, nodeId, timers, logger, signal });
   const compression = compressingBus(definition.role, buses.data, settings, logger);
   const ordered = config.persistence.enabled ? new LevelOrderedStores(config.persistence.dataDir) : undefined;
@@ -128,15 +129,6 @@ export async function startService(
     whenReady: () => whenReady(context.health),
     stop: () => (stopped ??= stopAll(context, listeners)),
   };
-}
-
-async function startTelemetry(role: Role, { tracing }: HyperCacheConfig, nodeId: string): Promise<ManagedTelemetry> {
-  return createTelemetry({
-    endpoint: tracing.endpoint,
-    serviceName: `hypercache-${role}`,
-    nodeId,
-    samplesPerSecond: tracing.samplesPerSecond,
-  });
 }
 
 function registerLastSteps(
