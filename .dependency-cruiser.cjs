@@ -28,6 +28,7 @@ const HOST_FOLDERS = {
     'near-filter',
     'pubsub',
     'change-feed',
+    'diagnostics',
     'admin',
     'dispatch',
   ],

@@ -181,6 +181,11 @@ debug: # Extra logging for troubleshooting
   # components: [] # Components to debug. A more verbose level in logging still applies. Default: all.
   correlation_tracking: false # Whether to log each REST request with its correlation id (component HTTP_API, level DEBUG).
 
+diagnostics: # The slow log and latency events
+  slowlog_log_slower_than: 10000 # Microseconds at the gateway from which a request enters the slow log; 0 for all requests, -1 for none.
+  slowlog_max_len: 128 # Maximum entries in the slow log.
+  latency_monitor_threshold: 100 # Milliseconds from which a delay is recorded as a LATENCY event; 0 to disable.
+
 persistence: # The write-ahead log and checkpoints
   # data_dir: '' # Data folder. Each node needs its own. Default: data/<role>.
   enabled: true # Whether a storage node logs all changes to disk, so that entries survive a restart.

@@ -1,6 +1,7 @@
 import { ACL_COMMANDS } from './acl/index.js';
 import { CLUSTER_COMMANDS } from './cluster/index.js';
 import { CONNECTION_COMMANDS } from './connection/index.js';
+import { DIAGNOSTIC_COMMANDS } from './diagnostics/index.js';
 import { FEED_COMMANDS } from './feed/index.js';
 import { GENERIC_COMMANDS } from './generic/index.js';
 import { HISTORY_COMMANDS } from './history/index.js';
@@ -18,6 +19,7 @@ import type { Command } from './table/command.js';
 export const ALL_COMMANDS: readonly Command[] = [
   ...CONNECTION_COMMANDS,
   ...SERVER_COMMANDS,
+  ...DIAGNOSTIC_COMMANDS,
   ...ACL_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...STRING_COMMANDS,

@@ -56,6 +56,8 @@ export type {
   SettingsPlan,
   ServerInfo,
 } from './context/gateway-context.js';
+export type * from './diagnostics/diagnostics.js';
+export { type ShownLimits, shownWords } from './diagnostics/shown-words.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
 export { removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';
 export { entityTag, ETAG_CHARS } from './hypercache/entity-tag.js';

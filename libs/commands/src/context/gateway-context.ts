@@ -14,6 +14,7 @@ import type { ReplyWriter, RespValue, RespVersion } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
 import type { AclLog } from '../acl/acl-log-entries.js';
 import type { CommandRow } from '../table/command-row.js';
+import type { Diagnostics } from '../diagnostics/diagnostics.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
 import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
 import type { Channels, Subscriptions } from '../pubsub/channels.js';
@@ -293,6 +294,11 @@ export interface GatewayContext {
    * is reported from its last heartbeat. Defers the reply as {@link changeCluster} does.
    */
   currentInfo(answer: (reply: ReplyWriter, info: ServerInfo) => void): void;
+  /** Queries the diagnostics of all gateways. Defers the reply as {@link changeCluster} does. */
+  diagnose<T>(
+    ask: (diagnostics: Diagnostics, done: (result: T) => void) => void,
+    answer: (reply: ReplyWriter, result: T) => void,
+  ): void;
   /** Writes checkpoints that include the client's earlier writes. Defers the reply until they are durable or one fails. */
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void;
   /** Reads change feeds, blocking if the request asks for it. Defers the reply as {@link changeCluster} does. */

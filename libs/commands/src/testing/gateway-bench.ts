@@ -217,6 +217,7 @@ export class GatewayBench {
       },
       info: INFO,
       currentInfo: (answer) => answer(this.reply, INFO),
+      diagnose: () => assert(false, 'diagnostics are tested on a real gateway'),
       save: (answer) => answer(this.reply, undefined),
       table: this.table,
       channels: this.channels,

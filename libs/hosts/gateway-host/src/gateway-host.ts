@@ -143,6 +143,7 @@ export class GatewayHost {
     this.subscriptions.push(
       data.subscribe(subjects.allReplies(options.nodeId), (message) => this.onReplies(message)),
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
+      ...this.parts.diagnostics.subscribe(),
     );
     data.onStatus((status) => {
       if (status === 'connected') router.lost.onReconnect(clock.monotonicMs());
@@ -247,7 +248,7 @@ export class GatewayHost {
     connections.flush();
     connections.resumeStalled();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
-    if (inFlight === 0) this.onIdle?.();
+    if (inFlight + this.parts.diagnostics.queries.count === 0) this.onIdle?.();
   }
 
   private onTable(routing: RoutingTable): void {

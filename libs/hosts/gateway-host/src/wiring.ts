@@ -35,6 +35,7 @@ import type { GatewayOptions } from './context/options.js';
 import { NO_SETTINGS } from './context/settings-source.js';
 import { GatewayStatistics } from './context/statistics.js';
 import { Turn } from './context/turn.js';
+import { GatewayDiagnostics } from './diagnostics/gateway-diagnostics.js';
 import { ClientConnections } from './dispatch/client-connections.js';
 import { CommandContext, type LaterAnswers } from './dispatch/command-context.js';
 import { CommandPlanner } from './dispatch/command-planner.js';
@@ -87,6 +88,7 @@ interface Base extends GatewayInputs {
 
 /** The components that carry commands and messages between clients and the bus. */
 interface DataPath {
+  readonly diagnostics: GatewayDiagnostics;
   readonly pubsub: PubSub;
   readonly router: OperationRouter;
   readonly retries: RetryTimer;
@@ -169,9 +171,11 @@ function wireDataPath(base: Base): DataPath {
     allowsParts: (): boolean => isUsed('largePublications', router.routing?.table.featureLevel ?? 0),
     isAstray: () => member.isAstray,
   });
+  const diagnostics = new GatewayDiagnostics({ ...base, data, clock });
   const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
   const router: OperationRouter = new OperationRouter(data, clock, rng, subjects, options, statistics, {
+    slow: diagnostics.slow,
     isRead: (commandId) => commands.byId(commandId)?.flags.includes('readonly') === true,
     onDirty: () => turn.open(),
     onMultiRejected: (plan) => planner.replan(plan),
@@ -197,7 +201,7 @@ function wireDataPath(base: Base): DataPath {
     resendDeferred: () => router.deferred.step(),
     onListenerGone: (session) => pubsub.unsubscribeAll(session),
   });
-  return { pubsub, router, retries, planner, waits, nearFilters, connections };
+  return { diagnostics, pubsub, router, retries, planner, waits, nearFilters, connections };
 }
 
 function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin {
@@ -277,7 +281,7 @@ function wireLongRunning(base: Base, { change }: Admin): LongRunning {
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
   const { options, commands: table, statistics, scanner, reply } = base;
   const { clock, logger, telemetry } = base.ports;
-  const { router, planner, nearFilters, connections, pubsub } = dataPath;
+  const { router, planner, nearFilters, connections, pubsub, diagnostics } = dataPath;
   const context = new CommandContext({
     reply,
     table,
@@ -292,18 +296,32 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     rng: base.ports.rng,
   });
   const { nodeId } = options;
-  const parts = { nodeId, table, scanner, reply, context, router, planner, statistics, clock, logger, telemetry };
+  const parts = {
+    nodeId,
+    table,
+    scanner,
+    reply,
+    context,
+    router,
+    planner,
+    statistics,
+    diagnostics,
+    clock,
+    logger,
+    telemetry,
+  };
   return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters) };
 }
 
 /** Collects the asynchronous operations that a gateway command can wait for before it replies. */
 function deferredReplies(
   { turn, nested }: Base,
-  { connections, waits }: DataPath,
+  { connections, waits, diagnostics }: DataPath,
   { change, questions, info, nodeStats }: Admin,
   { feeds, restores, saves }: LongRunning,
 ): LaterAnswers {
   return {
+    diagnostics,
     feeds,
     restores,
     change,

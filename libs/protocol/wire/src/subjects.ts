@@ -71,6 +71,10 @@ export interface Subjects {
   compare(nodeId: string): string;
   /** Request: report the progress of a storage node's replica comparison, or start one (data connection). */
   repair(nodeId: string): string;
+  /** Request from another gateway: a query of this gateway's diagnostics, such as its slow log (data connection). */
+  diagnostics(gatewayId: string): string;
+  /** The commands of other gateways, for the MONITOR clients of this one (data connection). */
+  monitor(gatewayId: string): string;
 }
 
 /** The receiver of a subject's frames, and whether they travel between two storage nodes. */
@@ -138,6 +142,8 @@ export function subjectsOf(cluster: string): Subjects {
     positionsOf: (nodeId) => `${prefix}.pos.${nodeId}`,
     compare: (nodeId) => `${prefix}.cmp.${nodeId}`,
     repair: (nodeId) => `${prefix}.fix.${nodeId}`,
+    diagnostics: (gatewayId) => `${prefix}.diag.${gatewayId}`,
+    monitor: (gatewayId) => `${prefix}.mon.${gatewayId}`,
   };
 }
 

@@ -28,6 +28,8 @@ describe('subjects', () => {
       positionsOf: subjects.positionsOf('s1'),
       compare: subjects.compare('s1'),
       repair: subjects.repair('s1'),
+      diagnostics: subjects.diagnostics('s1'),
+      monitor: subjects.monitor('s1'),
       refused: subjects.refused('s1'),
     }).toEqual({
       heartbeat: 'hc.prod-1.v1.ctl.heartbeat',
@@ -65,6 +67,8 @@ describe('subjects', () => {
       positionsOf: 'hc.prod-1.v1.pos.s1',
       compare: 'hc.prod-1.v1.cmp.s1',
       repair: 'hc.prod-1.v1.fix.s1',
+      diagnostics: 'hc.prod-1.v1.diag.s1',
+      monitor: 'hc.prod-1.v1.mon.s1',
       refused: 'hc.prod-1.v1.node.s1.refused',
     });
   });

@@ -1,6 +1,7 @@
 import { ChangesConfig } from './changes-config.js';
 import { ClusterConfig } from './cluster-config.js';
 import { DebugConfig } from './debug-config.js';
+import { DiagnosticsConfig } from './diagnostics-config.js';
 import { HttpConfig } from './http-config.js';
 import { LimitsConfig } from './limits-config.js';
 import { NatsConfig } from './nats-config.js';
@@ -71,6 +72,9 @@ export class HyperCacheConfig {
 
   @SectionOf(DebugConfig, 'Extra logging for troubleshooting')
   debug = new DebugConfig();
+
+  @SectionOf(DiagnosticsConfig, 'The slow log and latency events')
+  diagnostics = new DiagnosticsConfig();
 
   @SectionOf(PersistenceConfig, 'The write-ahead log and checkpoints')
   persistence = new PersistenceConfig();

@@ -83,7 +83,7 @@ function advertisedEndpoints({ endpoints, config: { cluster } }: ServiceContext)
 }
 
 /** What may change while the gateway runs. */
-function gatewayTuning({ limits }: HyperCacheConfig): GatewayTuning {
+function gatewayTuning({ limits, diagnostics }: HyperCacheConfig): GatewayTuning {
   return {
     requestTimeoutMs: limits.requestTimeoutMs,
     transferBytesPerSecond: limits.transferBytesPerSecond,
@@ -93,6 +93,9 @@ function gatewayTuning({ limits }: HyperCacheConfig): GatewayTuning {
     maxClientOutputBytes: clientOutputBytes(limits),
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
+    slowLogMicros: diagnostics.slowlogLogSlowerThan,
+    slowLogLength: diagnostics.slowlogMaxLen,
+    latencyEventMs: diagnostics.latencyMonitorThreshold,
   };
 }
 

@@ -67,6 +67,16 @@ function oneOf(names: Iterable<string>): SettingRefusal {
 export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, AliasRow>([
   ['maxclients', { path: 'limits.max_clients', toRedis: same, fromRedis: whole }],
   ['request-timeout-ms', { path: 'limits.request_timeout_ms', toRedis: same, fromRedis: whole }],
+  [
+    'slowlog-log-slower-than',
+    {
+      path: 'diagnostics.slowlog_log_slower_than',
+      toRedis: same,
+      fromRedis: (value) => (value === '-1' ? value : whole(value)),
+    },
+  ],
+  ['slowlog-max-len', { path: 'diagnostics.slowlog_max_len', toRedis: same, fromRedis: whole }],
+  ['latency-monitor-threshold', { path: 'diagnostics.latency_monitor_threshold', toRedis: same, fromRedis: whole }],
   ['tcp-keepalive', seconds('limits.tcp_keep_alive_ms')],
   ['timeout', seconds('limits.client_idle_timeout_ms')],
   ['appendfsync', { path: 'persistence.appendfsync', toRedis: same, fromRedis: (value) => value.toLowerCase() }],

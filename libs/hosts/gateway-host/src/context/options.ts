@@ -63,6 +63,12 @@ export interface GatewayOptions {
   readonly maxInlineBytes: number;
   /** The connection limit that INFO reports. The listener enforces it. */
   readonly maxClients: number;
+  /** A request that takes this long enters the slow log. A negative value disables the log. */
+  readonly slowLogMicros: number;
+  /** The maximum number of entries in the slow log. */
+  readonly slowLogLength: number;
+  /** A delay of this length is recorded as a latency event. 0 disables the events. */
+  readonly latencyEventMs: number;
   /** Passwords by user name. Empty if the configuration requires no authentication. */
   readonly users: ReadonlyMap<string, string>;
   /** The ACL rules of configured users, by name. A user without rules has all rights. */
@@ -80,6 +86,9 @@ export type GatewayTuning = Pick<
   | 'maxClientOutputBytes'
   | 'linkCreditBytes'
   | 'maxClients'
+  | 'slowLogMicros'
+  | 'slowLogLength'
+  | 'latencyEventMs'
 >;
 
 /** Defaults for the options that do not depend on the deployment. */
@@ -102,4 +111,7 @@ export const GATEWAY_DEFAULTS = {
   maxArguments: BOUNDS.maxArguments,
   maxInlineBytes: BOUNDS.maxInlineBytes,
   maxClients: BOUNDS.maxClients,
+  slowLogMicros: 10_000,
+  slowLogLength: 128,
+  latencyEventMs: 100,
 } as const satisfies Partial<GatewayOptions>;

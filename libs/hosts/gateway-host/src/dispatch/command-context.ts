@@ -5,6 +5,7 @@ import type {
   ClientSession,
   ClusterView,
   CommandTable,
+  Diagnostics,
   EventsOutcome,
   FeedOutcome,
   FeedRequest,
@@ -59,6 +60,7 @@ export interface LaterAnswers {
   run(words: readonly string[], onValue: (value: RespValue) => void): void;
   info(onInfo: (info: ServerInfo) => void): void;
   save(onDone: (error: string | undefined) => void): void;
+  readonly diagnostics: Diagnostics;
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
   awaitReplicas(
@@ -203,6 +205,13 @@ export class CommandContext implements GatewayContext {
     this.deferred = (finish) => this.later.info((info) => finish((reply) => answer(reply, info)));
   }
 
+  diagnose<T>(
+    ask: (diagnostics: Diagnostics, done: (result: T) => void) => void,
+    answer: (reply: ReplyWriter, result: T) => void,
+  ): void {
+    this.readBounded((done) => ask(this.later.diagnostics, done), answer);
+  }
+
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void {
     this.deferred = (finish) => this.later.save((error) => finish((reply) => answer(reply, error)));
   }
@@ -211,11 +220,11 @@ export class CommandContext implements GatewayContext {
     const { target } = this;
     const asked = { ...request, isGone: () => target.isClosed };
     const checked = whileFeedsAllowed(target, request.ranges, answer);
-    this.readFeed((done) => this.later.feeds.read(asked, done), checked);
+    this.readBounded((done) => this.later.feeds.read(asked, done), checked);
   }
 
   /** Each read can return megabytes, so a client's later commands wait while it has several in progress. */
-  private readFeed<T>(
+  private readBounded<T>(
     begin: (done: (outcome: T) => void) => void,
     answer: (reply: ReplyWriter, outcome: T) => void,
   ): void {
@@ -233,7 +242,7 @@ export class CommandContext implements GatewayContext {
     const { target } = this;
     const isGone = (): boolean => target.isClosed;
     const checked = request.type === 'read' ? whileFeedsAllowed(target, [request], answer) : answer;
-    this.readFeed((done) => this.later.feeds.useGroup(request, isGone, done), checked);
+    this.readBounded((done) => this.later.feeds.useGroup(request, isGone, done), checked);
   }
 
   restoreTo(request: RestoreRequest, answer: (reply: ReplyWriter, outcome: RestoreOutcome) => void): void {

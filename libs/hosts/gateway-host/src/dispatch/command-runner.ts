@@ -23,6 +23,9 @@ import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS, TRACE_BYTES } from '#libs/protocol/wire';
 import type { CommandContext, Deferred } from './command-context.js';
 import type { CommandPlanner } from './command-planner.js';
+import { errorWord } from '../context/error-word.js';
+import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
+import type { LocalCommand } from '../diagnostics/slow-requests.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
@@ -46,6 +49,7 @@ export interface CommandRunnerParts {
   readonly router: OperationRouter;
   readonly planner: CommandPlanner;
   readonly statistics: GatewayStatistics;
+  readonly diagnostics: GatewayDiagnostics;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly telemetry: Telemetry;
@@ -142,12 +146,15 @@ export class CommandRunner {
     const { context, scanner, reply, clock, statistics } = this.parts;
     const modeBefore = session.replyMode;
     statistics.localTimes.add(command.id);
+    const { slow } = this.parts.diagnostics;
+    const timed = slow.isTimed(command) ? slow.capture(command, session, scanner, clock.monotonicMs()) : undefined;
     context.bind(session, scanner, clock.wallMs());
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));
     scanner.authenticated = session.authenticated;
     const deferred = context.takeDeferred();
-    if (deferred !== undefined) return this.answerLater(session, command, deferred);
+    if (deferred !== undefined) return this.answerLater(session, command, deferred, timed);
+    if (timed !== undefined) this.endTiming(timed);
     if (context.channels.isConfirming) return this.confirmSubscriptions(session);
     if (reply.length > 0 && reply.buffer[0] === MINUS) statistics.errors[command.id]++;
     if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
@@ -167,7 +174,7 @@ export class CommandRunner {
   }
 
   /** Keeps the command's place in the order of replies for the one that is still to come. */
-  private answerLater(session: GatewaySession, command: Command, deferred: Deferred): void {
+  private answerLater(session: GatewaySession, command: Command, deferred: Deferred, timed?: LocalCommand): void {
     const isHeard = session.replyMode === 'on';
     if (session.replyMode === 'skip') session.replyMode = 'on';
     const position = isHeard ? session.takePosition() : 0;
@@ -177,9 +184,16 @@ export class CommandRunner {
       reply.reset();
       reply.version = protocol;
       write(reply);
+      if (timed !== undefined) this.endTiming(timed);
       if (reply.buffer[0] === MINUS) statistics.errors[command.id]++;
       if (isHeard) session.onReply(position, reply.buffer, 0, reply.length);
     });
+  }
+
+  /** Call this once the command has written its reply. */
+  private endTiming(timed: LocalCommand): void {
+    const { diagnostics, clock, reply } = this.parts;
+    diagnostics.slow.onLocalEnd(timed, clock.monotonicMs(), errorWord(reply.buffer, 0, reply.length));
   }
 
   protected sendOut(session: GatewaySession, command: StorageCommand, turnMs: number): void {

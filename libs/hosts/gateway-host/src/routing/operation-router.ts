@@ -19,6 +19,7 @@ import { InFlightRecords } from '../in-flight/in-flight-records.js';
 import { LargeOperations } from '../in-flight/large-operations.js';
 import type { InFlightFrame, NodeLink } from '../in-flight/node-link.js';
 import { NodeLinks } from '../in-flight/node-links.js';
+import { errorWord } from '../context/error-word.js';
 import type { GatewayOptions } from '../context/options.js';
 import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
 import { ReplicaReads } from '../replica-reads/replica-reads.js';
@@ -266,6 +267,8 @@ export class OperationRouter {
     const nowMs = this.clock.monotonicMs();
     let startedMs = nowMs;
     let countedBytes = 0;
+    const { slow } = this.events;
+    const slowMs = slow.thresholdMs;
     while (replies.advance()) {
       countedBytes += countedReplyBytes(replies.replyLength);
       const slot = operations.slotOf(replies.operationId);
@@ -277,6 +280,9 @@ export class OperationRouter {
       const commandId = operations.commandIds[slot];
       this.statistics.observeLatency(commandId, nowMs - operations.startedMs[slot]);
       if (replies.buffer[replies.replyOffset] === MINUS) this.statistics.errors[commandId]++;
+      if (nowMs - startedMs >= slowMs) {
+        slow.onSlowOperation(this, slot, nowMs, errorWord(replies.buffer, replies.replyOffset, replies.replyLength));
+      }
       const sink = operations.sinks[slot] as ReplySink;
       const position = operations.positions[slot];
       if (this.routes.heldCount > 0 && operations.readPlaces[slot] !== READ_PLACES.replica) this.noteExecuted(slot);
@@ -434,6 +440,10 @@ export class OperationRouter {
     const sink = operations.sinks[slot] as ReplySink;
     const position = operations.positions[slot];
     const isRead = code === 'TIMEOUT' && this.events.isRead(operations.commandIds[slot]);
+    const nowMs = this.clock.monotonicMs();
+    if (nowMs - operations.startedMs[slot] >= this.events.slow.thresholdMs) {
+      this.events.slow.onSlowOperation(this, slot, nowMs, errorText(code).split(' ', 1)[0]);
+    }
     this.heldBytes -= operations.records[slot]?.length ?? 0;
     this.statistics.errors[operations.commandIds[slot]]++;
     if (code === 'TIMEOUT') operations.retire(slot);

@@ -1,3 +1,4 @@
+import type { OperationRoutes } from '../in-flight/large-operations.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
@@ -12,7 +13,17 @@ export interface RejectedPlan {
   readonly flow: ClientFlow | undefined;
 }
 
+/** Hears of each operation that ends, with a reply or an error, after at least `thresholdMs`. */
+export interface SlowOperations {
+  readonly thresholdMs: number;
+  /** Called while the operation still has its slot. `error` is the first word of an error reply, or empty. */
+  onSlowOperation(router: RoutedOperations, slot: number, nowMs: number, error: string): void;
+}
+
+export type RoutedOperations = Pick<OperationRoutes, 'operations' | 'routing'>;
+
 export interface RouterEvents {
+  readonly slow: SlowOperations;
   /** Whether a command changes nothing, so that it may be repeated whatever became of it. */
   isRead(commandId: number): boolean;
   /** There is something to flush at the end of the turn. */

@@ -94,7 +94,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   isReadPaused = false;
   /** True while the client's commands run although it does not read its replies. See `OutputBudget`. */
   isOverdue = false;
-  /** The change feed reads in progress. */
+  /** The change feed reads and diagnostic queries in progress. */
   feedReads = 0;
   /** The total bytes read from the socket, and written to it. */
   receivedBytes = 0;

@@ -32,6 +32,9 @@ export const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
   ['requirepass', { path: 'security.password' }],
   ['appendfsync', { path: 'persistence.appendfsync' }],
   ['maxclients', { path: 'limits.max_clients' }],
+  ['slowlog-log-slower-than', { path: 'diagnostics.slowlog_log_slower_than' }],
+  ['slowlog-max-len', { path: 'diagnostics.slowlog_max_len' }],
+  ['latency-monitor-threshold', { path: 'diagnostics.latency_monitor_threshold' }],
   ['timeout', seconds('limits.client_idle_timeout_ms')],
   ['tcp-keepalive', seconds('limits.tcp_keep_alive_ms')],
   ['notify-keyspace-events', { path: 'changes.notify_keyspace_events' }],
@@ -84,8 +87,8 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
 
 /** Tuning, process management, and features that HyperCache has in another form or not at all. */
 const IGNORED_PREFIXES: readonly string[] =
-  `active- aof- aof_ auto-aof- crash- hash-max- io-threads latency- lazyfree- lfu-
-  list- max-new- min-replicas- min-slaves- oom-score- rdb- repl- replica- set-max- shutdown-on- slave- slowlog- stream-node-
+  `active- aof- aof_ auto-aof- crash- hash-max- io-threads latency-tracking lazyfree- lfu-
+  list- max-new- min-replicas- min-slaves- oom-score- rdb- repl- replica- set-max- shutdown-on- slave- stream-node-
   syslog- tls-session- zset-max- cluster-allow- cluster-announce- cluster-replica- cluster-slave-`.split(/\s+/);
 const IGNORED: ReadonlySet<string> = new Set(
   `acl-pubsub-default acllog-max-len activedefrag activerehashing always-show-logo appenddirname appendfilename

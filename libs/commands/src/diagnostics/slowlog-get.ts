@@ -1,0 +1,50 @@
+import { latin1Bytes } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { quotedText } from '../arguments/request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import type { SlowLogEntry } from './diagnostics.js';
+
+/**
+ * SLOWLOG GET [count]. An entry has exactly Redis's six fields, because clients such as go-redis lose their place in the
+ * reply if there are more. The node and the trace id therefore follow the client's name in the last field.
+ */
+export const slowlogGet = defineGatewayCommand({
+  id: 251,
+  name: 'slowlog|get',
+  arity: -2,
+  flags: ['admin', 'loading', 'stale'],
+  group: 'server',
+  since: '2.2.12',
+  summary: 'Returns the latest slow requests of all gateways, with their storage nodes and trace ids.',
+  complexity: 'O(N) where N is the number of entries returned.',
+  arguments: [{ name: 'count', type: 'integer', optional: true }],
+  tips: ['nondeterministic_output'],
+  run,
+});
+
+const DEFAULT_COUNT = 10;
+
+function run(context: GatewayContext): void {
+  const { reply, request } = context;
+  if (request.count > 3) {
+    const name = quotedText(request, 1);
+    return reply.error(`ERR unknown subcommand or wrong number of arguments for '${name}'. Try SLOWLOG HELP.`);
+  }
+  const count = request.count === 3 ? integerArgument(request, 2) : DEFAULT_COUNT;
+  if (count === undefined || count < -1) return reply.error('ERR count should be greater than or equal to -1');
+  context.diagnose((diagnostics, done) => diagnostics.slowLog(count < 0 ? Infinity : count, done), writeEntries);
+}
+
+function writeEntries(reply: ReplyWriter, entries: readonly SlowLogEntry[]): void {
+  reply.arrayHeader(entries.length);
+  for (const entry of entries) {
+    reply.arrayHeader(6);
+    reply.integer(entry.id);
+    reply.integer(Math.floor(entry.atMs / 1000));
+    reply.integer(entry.durationMicros);
+    reply.arrayHeader(entry.words.length);
+    for (const text of [...entry.words, entry.clientAddress, entry.description]) reply.bulk(latin1Bytes(text));
+  }
+}

@@ -1,0 +1,19 @@
+import { defineGatewayCommand } from '../table/define-command.js';
+
+/** SLOWLOG LEN */
+export const slowlogLen = defineGatewayCommand({
+  id: 252,
+  name: 'slowlog|len',
+  arity: 2,
+  flags: ['admin', 'loading', 'stale'],
+  group: 'server',
+  since: '2.2.12',
+  summary: 'Returns the number of entries in the slow log of the cluster.',
+  complexity: 'O(N) where N is the number of gateways.',
+  tips: ['nondeterministic_output'],
+  run: (context) =>
+    context.diagnose<number>(
+      (diagnostics, done) => diagnostics.slowLogLength(done),
+      (reply, length) => reply.integer(length),
+    ),
+});

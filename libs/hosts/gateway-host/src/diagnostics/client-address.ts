@@ -1,0 +1,7 @@
+import type { GatewaySession } from '../sessions/gateway-session.js';
+
+/** Returns `host:port`, also for a caller without a socket, because Redis clients parse the address. */
+export function clientAddress(session: GatewaySession | undefined): string {
+  const address = session?.remoteAddress ?? '?';
+  return address.includes(':') ? address : `${address}:0`;
+}

@@ -1,0 +1,139 @@
+import { encodeCommand } from '#libs/protocol/resp';
+import { parsed, twoGateways } from '../diagnostics.support.spec.js';
+
+const wordsOf = (entries: string[][][]) => entries.map((entry) => entry[3].join(' '));
+
+function stalling(nodeId: string) {
+  const rig = twoGateways();
+  rig.cluster.network.rule = ({ subject }) => (subject === `hc.t.v1.op.${nodeId}` ? 'keep' : 'deliver');
+  return rig;
+}
+
+describe('SLOWLOG', () => {
+  it('shows the late requests of a stalled node on every gateway, and not those of other nodes', () => {
+    const { cluster, one, two, keyOn } = stalling('s2');
+    one.call('client setname app', `set ${keyOn('s1')} v`, `set ${keyOn('s2')} v`);
+    cluster.advance(300);
+    cluster.network.release();
+    const entries = two.ask('slowlog get');
+    expect(entries).toEqual([
+      [
+        expect.any(Number),
+        Math.floor(cluster.network.time.wallMs() / 1000),
+        300_000,
+        ['set', keyOn('s2'), 'v'],
+        one.socket.remoteAddress,
+        'app gateway=g1 node=s2 store=default',
+      ],
+    ]);
+    one.socket.take();
+    expect(one.ask('slowlog get')).toEqual(entries);
+  });
+
+  it('shows requests that timed out, and only the slow share of a split command', () => {
+    const { cluster, one, two, keyOn } = stalling('s2');
+    one.call(`get ${keyOn('s2')}`, `mset ${keyOn('s1')} a ${keyOn('s2')} b`);
+    cluster.advance(2100);
+    const entries = two.ask('slowlog get');
+    expect(wordsOf(entries)).toEqual([`mset ${keyOn('s2')} b`, `get ${keyOn('s2')}`]);
+    for (const entry of entries) {
+      expect(entry[2]).toBeGreaterThanOrEqual(2_000_000);
+      expect(entry.slice(4)).toEqual([one.socket.remoteAddress, 'gateway=g1 node=s2 store=default error=TIMEOUT']);
+    }
+  });
+
+  it('shows the trace id of a sampled request', () => {
+    const { cluster, hosts, two, keyOn } = stalling('s1');
+    cluster.telemetry.enabled = true;
+    const trace = { traceId: new Uint8Array(16).fill(0xab), spanId: new Uint8Array(8).fill(1), sampled: true };
+    hosts[0].execute(encodeCommand(['get', keyOn('s1')]), { store: 'default', database: 0, trace }, () => undefined);
+    cluster.advance(50);
+    cluster.network.release();
+    expect(two.ask('slowlog get')[0].slice(4)).toEqual([
+      'internal:0',
+      expect.stringContaining(`trace=${'ab'.repeat(16)}`),
+    ]);
+  });
+
+  it('merges the gateways newest first, within slowlog-max-len, and resets all of them', () => {
+    const { cluster, hosts, one, two } = twoGateways({ slowLogMicros: 0, slowLogLength: 3 });
+    for (const [i, client] of [one, two, one, two].entries()) {
+      client.call(`get k${i}`);
+      cluster.advance(1);
+    }
+    for (const host of hosts) host.tune({ slowLogMicros: -1 });
+    one.call('get unlogged');
+    expect(wordsOf(one.ask('slowlog get -1'))).toEqual(['get k3', 'get k2', 'get k1']);
+    expect(wordsOf(two.ask('slowlog get 1'))).toEqual(['get k3']);
+    expect(two.ask('slowlog get 0')).toEqual([]);
+    expect(one.ask('slowlog len')).toBe(3);
+    expect(one.ask('slowlog reset')).toBe('OK');
+    expect(two.ask('slowlog len')).toBe(0);
+  });
+
+  it('shortens requests as Redis does', () => {
+    const { one } = twoGateways({ slowLogMicros: 0 });
+    one.call(['echo', '\x00'.repeat(130)], ['del', ...Array.from({ length: 40 }, () => 'k')]);
+    const [del, echo] = one.ask('slowlog get 2');
+    expect(echo[3]).toEqual(['echo', `${'\x00'.repeat(128)}... (2 more bytes)`]);
+    expect(del[3]).toEqual(['del', ...Array.from({ length: 30 }, () => 'k'), '... (10 more arguments)']);
+  });
+
+  it('shows no secret', () => {
+    const { one } = twoGateways({ slowLogMicros: 0 });
+    const shown = (command: string) => {
+      one.call(command);
+      return wordsOf(one.ask('slowlog get 1'))[0].replaceAll('(redacted)', '_');
+    };
+    expect(shown('AUTH me secret')).toBe('AUTH _ _');
+    expect(shown('consistency all auth secret')).toBe('auth _');
+    expect(shown('hello 2 AUTH me secret setname x')).toBe('hello 2 AUTH _ _ setname x');
+    expect(shown('acl setuser me >secret nonsense')).toBe('acl setuser _ _ _');
+    expect(shown('config set nats.token secret timeout 0 requirepass secret')).toBe(
+      'config set nats.token _ timeout 0 requirepass _',
+    );
+  });
+
+  it('records a bounded number of requests per node and second', () => {
+    const { cluster, hosts, one, two, keyOn } = twoGateways({ slowLogLength: 1000 });
+    cluster.network.rule = ({ subject }) => (subject.startsWith('hc.t.v1.op.') ? 'keep' : 'deliver');
+    one.call(...Array.from({ length: 500 }, () => `get ${keyOn('s1')}`), `get ${keyOn('s2')}`);
+    cluster.advance(20);
+    cluster.network.release();
+    expect(two.ask('slowlog len')).toBe(201);
+    expect(hosts[0].statistics.timeouts).toBe(0);
+  });
+
+  it('replies without a gateway that does not answer, but reports an incomplete reset', () => {
+    const { cluster, one, two } = twoGateways({ slowLogMicros: 0 });
+    one.call('get mine');
+    two.call('get theirs');
+    cluster.network.rule = ({ subject }) => (subject === 'hc.t.v1.diag.g2' ? 'drop' : 'deliver');
+    const late = (command: string) => {
+      expect(one.call(command)).toBe('');
+      cluster.advance(1000);
+      return parsed(one.socket.take());
+    };
+    expect(wordsOf(late('slowlog get'))).toEqual(['get mine']);
+    expect(late('slowlog reset')).toMatch(/^-TIMEOUT .* g2;/);
+  });
+
+  it('leaves out a gateway of an older release at once', () => {
+    const { cluster, one } = twoGateways();
+    cluster.network.rule = ({ subject }) => (subject === 'hc.t.v1.diag.g2' ? 'unheard' : 'deliver');
+    expect(one.ask('slowlog reset')).toBe('OK');
+  });
+
+  it('drops malformed queries and those of another cluster', () => {
+    const { cluster, hosts, one } = twoGateways({ slowLogMicros: 0 });
+    one.call('get k');
+    const bus = cluster.network.bus();
+    const foreign = '*1\r\n*2\r\n$5\r\nother\r\n$13\r\nslowlog-reset\r\n';
+    for (const text of ['', ':1\r\n', '*1\r\n*1\r\n_\r\n', foreign]) {
+      bus.publish('hc.t.v1.diag.g1', Buffer.from(text), { replyTo: 'nobody' });
+    }
+    cluster.network.settle();
+    expect(hosts[0].statistics.malformedFrames).toBe(3);
+    expect(one.ask('slowlog len')).toBe(1);
+  });
+});

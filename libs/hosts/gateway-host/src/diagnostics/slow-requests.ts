@@ -1,0 +1,153 @@
+/**
+ * The one place where a gateway learns of slow requests. The router reports each slow operation, whether it was answered
+ * or failed, so a command that is split over several nodes is reported once for each slow share. The command runner
+ * reports the commands that the gateway executes itself.
+ */
+import { type CommandRow, type CommandTable, type Request, type ShownLimits, shownWords } from '#libs/commands';
+import type { TableStore } from '#libs/control/cluster';
+import { hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
+import { RequestScanner } from '#libs/protocol/resp';
+import { OperationsReader } from '#libs/protocol/wire';
+import type { GatewayOptions } from '../context/options.js';
+import type { RoutedOperations, SlowOperations } from '../routing/router-events.js';
+import { GatewaySession } from '../sessions/gateway-session.js';
+import { clientAddress } from './client-address.js';
+import type { SlowLog } from './slow-log.js';
+
+/** The limits of Redis. */
+const SHOWN: ShownLimits = { maxWords: 32, maxWordBytes: 128, maxBytes: Infinity };
+/**
+ * Under overload every request is slow, and recording them all would add to the load. The limit applies to each node
+ * separately, so that the requests of a stalled node are not crowded out. It does not apply at a threshold of 0.
+ */
+const MAX_RECORDS_PER_SECOND = 200;
+/** Commands that wait on purpose, or that the gateway sends for its own needs. */
+const UNTIMED = new Set(['wait', 'hc.awaitreplicas', 'hc.filtercopy', 'hc.nodestats']);
+
+/** A request that took at least `slowlog-log-slower-than`. */
+export interface SlowRequest {
+  readonly command: CommandRow;
+  /** Monotonic time at which the gateway read the command. */
+  readonly startedMs: number;
+  readonly durationMs: number;
+  /** Undefined if the client is not known. */
+  readonly session: GatewaySession | undefined;
+  /** The storage node that was to execute it. Empty for a gateway command, or if its partition has no primary. */
+  readonly nodeId: string;
+  readonly store: string;
+  /** The operation's slot in the router, valid during the hook only, and its partition. Both are -1 for a gateway command. */
+  readonly slot: number;
+  readonly partition: number;
+  /** The first word of the error reply, such as `TIMEOUT`. Empty if the request succeeded. */
+  readonly error: string;
+  /** In hex. Empty if the request was not sampled; the hook may then set it. */
+  traceId: string;
+}
+
+/** A command that the gateway executes itself, captured while its arguments are still valid. */
+export interface LocalCommand {
+  readonly command: CommandRow;
+  readonly session: GatewaySession;
+  readonly startedMs: number;
+  readonly words: readonly string[];
+}
+
+export interface SlowRequestsParts {
+  readonly options: GatewayOptions;
+  readonly commands: CommandTable;
+  readonly log: SlowLog;
+  stores(): readonly TableStore[];
+}
+
+export class SlowRequests implements SlowOperations {
+  /** The slow-request hook. It is called before the request enters the slow log. */
+  onSlow: (request: SlowRequest) => void = () => undefined;
+  /** By command id, 1 for those whose duration counts. */
+  private readonly timed: Uint8Array;
+  /** The requests recorded in the current second, by node id. */
+  private readonly recorded = new Map<string, number>();
+  private second = 0;
+
+  constructor(private readonly parts: SlowRequestsParts) {
+    this.timed = new Uint8Array(parts.commands.maxId + 1);
+    for (const { id, name, flags } of parts.commands.all()) {
+      this.timed[id] = UNTIMED.has(name) || flags.includes('blocking') ? 0 : 1;
+    }
+  }
+
+  get thresholdMs(): number {
+    return this.logThresholdMs;
+  }
+
+  /** Whether to time a gateway command. A `fast` command is not worth the clock reads, unless everything is logged. */
+  isTimed(command: CommandRow): boolean {
+    return this.timed[command.id] === 1 && (this.logThresholdMs === 0 || !command.flags.includes('fast'));
+  }
+
+  capture(command: CommandRow, session: GatewaySession, request: Request, startedMs: number): LocalCommand {
+    return { command, session, startedMs, words: shownWords(request, SHOWN) };
+  }
+
+  onLocalEnd({ command, session, startedMs, words }: LocalCommand, nowMs: number, error: string): void {
+    const durationMs = nowMs - startedMs;
+    if (!this.admits('', durationMs, nowMs)) return;
+    const place = { nodeId: '', store: session.store, slot: -1, partition: -1 };
+    this.record({ command, session, startedMs, durationMs, ...place, error, traceId: '' }, words);
+  }
+
+  onSlowOperation({ operations, routing }: RoutedOperations, slot: number, nowMs: number, error: string): void {
+    const command = this.parts.commands.byId(operations.commandIds[slot]);
+    if (command === undefined || this.timed[command.id] === 0) return;
+    const frame = operations.frames[slot];
+    const partition = operations.partitions[slot];
+    const nodeId = frame?.link.nodeId ?? routing?.nodes[routing.servingOf[partition]]?.nodeId ?? '';
+    const startedMs = operations.startedMs[slot];
+    const durationMs = nowMs - startedMs;
+    const bytes = frame?.bytes ?? operations.records[slot];
+    if (bytes === undefined || !this.admits(nodeId, durationMs, nowMs)) return;
+    // A reader and a scanner retain their buffer, which may hold a large value, so they are not kept.
+    const reader = new OperationsReader();
+    const scanner = new RequestScanner();
+    reader.openRecord(bytes, frame === undefined ? 0 : operations.recordOffsets[slot]);
+    scanner.scan(bytes, reader.commandOffset, reader.commandOffset + reader.commandLength);
+    const { traceOffset, storeId } = reader;
+    const traceId = traceOffset < 0 ? '' : hexText(bytes.subarray(traceOffset, traceOffset + TRACE_ID_BYTES));
+    const store = this.parts.stores().find(({ id }) => id === storeId)?.name ?? '';
+    const client = operations.flows[slot]?.client ?? operations.sinks[slot];
+    const session = client instanceof GatewaySession ? client : undefined;
+    const request = { command, session, startedMs, durationMs, nodeId, store, slot, partition, error, traceId };
+    this.record(request, shownWords(scanner, SHOWN));
+  }
+
+  private get logThresholdMs(): number {
+    const { slowLogMicros } = this.parts.options;
+    return slowLogMicros < 0 ? Infinity : slowLogMicros / 1000;
+  }
+
+  /** Decides whether a request is recorded. */
+  private admits(nodeId: string, durationMs: number, nowMs: number): boolean {
+    const { logThresholdMs, recorded } = this;
+    if (durationMs < logThresholdMs) return false;
+    if (logThresholdMs === 0) return true;
+    const second = Math.floor(nowMs / 1000);
+    if (second !== this.second) recorded.clear();
+    this.second = second;
+    const count = recorded.get(nodeId) ?? 0;
+    if (count === MAX_RECORDS_PER_SECOND) return false;
+    recorded.set(nodeId, count + 1);
+    return true;
+  }
+
+  private record(request: SlowRequest, words: readonly string[]): void {
+    this.onSlow(request);
+    const { session, nodeId: node, store, traceId: trace, error } = request;
+    const fields = Object.entries({ gateway: this.parts.options.nodeId, node, store, trace, error });
+    const pairs = fields.filter(([, value]) => value !== '').map(([name, value]) => `${name}=${value}`);
+    this.parts.log.add({
+      durationMicros: Math.round(request.durationMs * 1000),
+      words,
+      clientAddress: clientAddress(session),
+      description: [session?.name ?? '', ...pairs].join(' ').trimStart(),
+    });
+  }
+}
