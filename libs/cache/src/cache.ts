@@ -103,8 +103,9 @@ export class Cache<V = unknown> {
       return this.#set(key, value, options);
     }
     try {
-      checkName('key', key);
-      store.set(this.#namespace, key, value, policyOf(policy, options));
+      const entry = this.#entries.get(key) ?? this.#findAgain(key);
+      if (entry === undefined) checkName('key', key);
+      store.set(this.#namespace, { key, value, policy: policyOf(policy, options) }, entry);
       this.#monitor.sets++;
       return DONE;
     } catch (error) {
@@ -174,6 +175,19 @@ export class Cache<V = unknown> {
       checkOptions(options, CALL_RULES);
       return this.#parts.store.clear(this.#namespace, options ?? {});
     });
+  }
+
+  /**
+   * Lists the fresh entries of this namespace, without nested ones, in no order. It reads them with `getMany`. Redis and
+   * HyperCache scan the database, so an entry may appear twice, and one written meanwhile may be missing. A backend that
+   * cannot list keys, such as Memcached, fails with `InvalidArgumentError`.
+   */
+  async *entries<T extends V = V>(): AsyncGenerator<[key: string, value: T], void> {
+    if (this.#parts.closing !== undefined) throw new CacheClosedError();
+    for await (const keys of this.#parts.store.keys(this.#namespace)) {
+      const values = await this.getMany<T>(keys);
+      for (const [at, value] of values.entries()) if (value !== undefined) yield [keys[at], value];
+    }
   }
 
   /** Returns a cache with its own keys and tags. It shares connections, memory, options, statistics and `close`. */

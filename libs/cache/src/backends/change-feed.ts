@@ -12,7 +12,8 @@ import { call, isReply, type RespClient } from './resp-client.js';
 import { keepSubscribed, retryDelayMs, type SubscriptionParts } from './subscription.js';
 
 const BLOCK_MS = 1000;
-const PROBE_BLOCK_MS = 100;
+const IDLE_PAUSE_MS = 5;
+const PROBE_INTERVAL_MS = 100;
 const PROBE_TTL_MS = 1000;
 const MAX_CHANGES_PER_READ = 1000;
 /** How often a store without a readable feed is checked again. */
@@ -79,7 +80,6 @@ export class ChangeFeed {
         if (isTransient || wasFollowing || !isReply(error, /change feed/)) this.listener.onError(error);
         await pause(isTransient || wasFollowing ? retryDelayMs(failures++) : RECHECK_MS, signal);
       }
-      this.ownWrites.cancelOverdue();
     }
   }
 
@@ -93,25 +93,38 @@ export class ChangeFeed {
 
   /** Reading from `$` yields a position only with a change, so this writes a short-lived key to cause one. */
   private async findPosition(): Promise<void> {
-    const read = ['xread', 'COUNT', 1, 'BLOCK', PROBE_BLOCK_MS, 'STREAMS', this.stream, '$'];
-    const write = ['set', this.channel, '', 'PX', PROBE_TTL_MS];
-    const [reply] = await this.connection.run(
-      (client) => Promise.all([call<FeedReply>(client, read), call(client, write)]),
-      { isRepeatable: true, blockMs: PROBE_BLOCK_MS },
-    );
+    // This fails for a store without a feed, before anything is written.
+    await this.connection.run((client) => call(client, ['xread', 'STREAMS', this.stream, '$']), { isRepeatable: true });
+    const reply = await this.connection.run((client) => this.probe(client), { isRepeatable: true, blockMs: BLOCK_MS });
     this.position = reply?.[0][1][0][0].toString();
     if (this.position === undefined) return;
     this.hasFeed = true;
     this.chooseSource();
   }
 
+  /** The first write can be executed before `$` is resolved, so it is repeated while the read blocks. */
+  private probe(client: RespClient): Promise<FeedReply> {
+    return new Promise<FeedReply>((resolve, reject) => {
+      const write = (): unknown => call(client, ['set', this.channel, '', 'PX', PROBE_TTL_MS]).catch(reject);
+      const timer = setInterval(write, PROBE_INTERVAL_MS).unref();
+      call<FeedReply>(client, ['xread', 'COUNT', 1, 'BLOCK', BLOCK_MS, 'STREAMS', this.stream, '$'])
+        .finally(() => clearInterval(timer))
+        .then(resolve, reject);
+      write();
+    });
+  }
+
   private async read(position: string): Promise<void> {
     const words = ['xread', 'COUNT', MAX_CHANGES_PER_READ, 'BLOCK', BLOCK_MS, 'STREAMS', this.stream, position];
     const reply = await this.connection.run((client) => call<FeedReply>(client, words), { blockMs: BLOCK_MS });
-    for (const [id, fields] of reply?.[0][1] ?? []) {
+    const changes = reply?.[0][1] ?? [];
+    for (const [id, fields] of changes) {
       this.apply(fields);
       this.position = id.toString();
     }
+    if (changes.length < MAX_CHANGES_PER_READ) this.ownWrites.cancelOverdue();
+    // A gateway that is stopping returns nothing without blocking.
+    if (changes.length === 0) await pause(IDLE_PAUSE_MS, this.parts.signal);
   }
 
   private apply(fields: readonly Buffer[]): void {
