@@ -4,8 +4,8 @@ import type { MetricText } from './metric-text.js';
 
 export interface ArrayHistogramOptions extends MetricText {
   readonly labelName: string;
-  /** Label value i corresponds to row i of the arrays. */
-  readonly labelValues: readonly string[];
+  /** Label value i corresponds to row i of the arrays. A function is called on every scrape. */
+  readonly labelValues: readonly string[] | (() => readonly string[]);
   /** Upper bounds, ascending, without infinity. */
   readonly bucketsSeconds: readonly number[];
   /**
@@ -39,9 +39,10 @@ export class ArrayHistogram extends Histogram<string> {
     const described = await this.description.get();
     const counts = this.options.counts();
     const sums = this.options.sums();
-    const { labelValues, bucketsSeconds } = this.options;
+    const { labelValues: rows, bucketsSeconds } = this.options;
+    const labelValues = typeof rows === 'function' ? rows() : rows;
     assert(counts.length >= labelValues.length * (bucketsSeconds.length + 1), `${this.options.name} lacks counts`);
-    const values = labelValues.flatMap((_, row) => this.samplesOfRow(row, counts, sums));
+    const values = labelValues.flatMap((label, row) => this.samplesOfRow(label, row, counts, sums));
     return { ...described, values };
   }
 
@@ -50,9 +51,9 @@ export class ArrayHistogram extends Histogram<string> {
     return this.get();
   }
 
-  private samplesOfRow(row: number, counts: Float64Array, sums: Float64Array): Sample[] {
-    const { name, labelName, labelValues, bucketsSeconds } = this.options;
-    const labels = { [labelName]: labelValues[row] };
+  private samplesOfRow(label: string, row: number, counts: Float64Array, sums: Float64Array): Sample[] {
+    const { name, labelName, bucketsSeconds } = this.options;
+    const labels = { [labelName]: label };
     const first = row * (bucketsSeconds.length + 1);
     const samples: Sample[] = [];
     let total = 0;

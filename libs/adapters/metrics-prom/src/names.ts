@@ -21,6 +21,14 @@ export const METRICS = {
     name: 'hypercache_request_timeouts_total',
     help: 'Commands whose deadline passed before a reply.',
   },
+  nodeRequestDuration: {
+    name: 'hypercache_node_request_duration_seconds',
+    help: 'Time from sending a batch of operations to its last reply or its failure, by storage node (target).',
+  },
+  nodeRequestErrors: {
+    name: 'hypercache_node_request_errors_total',
+    help: 'Batches of operations that timed out or were not delivered, by storage node (target).',
+  },
   replicaReads: {
     name: 'hypercache_replica_reads_total',
     help: 'Reads sent to a replica, by outcome: answered, or refused because the replica may be too stale.',

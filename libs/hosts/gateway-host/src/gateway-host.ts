@@ -19,6 +19,7 @@ import type { GatewayPorts } from './context/gateway-ports.js';
 import type { GatewayOptions, GatewayTuning } from './context/options.js';
 import type { GatewayStatistics } from './context/statistics.js';
 import { DirectClient, type ExecuteOptions } from './dispatch/direct-client.js';
+import type { NodeTraffic } from './in-flight/node-traffic.js';
 import type { NearFilters } from './near-filter/near-filters.js';
 import type { PubSub } from './pubsub/pubsub.js';
 import { Callers } from './sessions/callers.js';
@@ -112,6 +113,11 @@ export class GatewayHost {
   /** True while the user `default` needs a password or is disabled. */
   get requiresLogin(): boolean {
     return !this.parts.connections.users.isOpen;
+  }
+
+  /** Returns the latency and errors of each storage node in the cluster table, by node id. */
+  nodeTraffic(): ReadonlyMap<string, NodeTraffic> {
+    return new Map(Array.from(this.parts.router.links.byNode, ([nodeId, { traffic }]) => [nodeId, traffic]));
   }
 
   /** Changes options at run time. */

@@ -29,6 +29,24 @@ export function addGatewayMetrics(registry: MetricsRegistry, host: GatewayHost, 
     ],
   });
   addNearFilterMetrics(registry, host);
+  addNodeMetrics(registry, host);
+}
+
+/** The latency and errors of each storage node, as this gateway measures them. */
+function addNodeMetrics(registry: MetricsRegistry, host: GatewayHost): void {
+  registry.histogramFromArrays({
+    ...METRICS.nodeRequestDuration,
+    labelName: 'target',
+    labelValues: () => [...host.nodeTraffic().keys()],
+    bucketsSeconds: LATENCY_BUCKETS_SECONDS,
+    counts: () => Float64Array.from([...host.nodeTraffic().values()].flatMap((node) => [...node.latencyCounts])),
+    sums: () => Float64Array.from(host.nodeTraffic().values(), (node) => node.latencySumSeconds),
+  });
+  registry.counter({
+    ...METRICS.nodeRequestErrors,
+    labelNames: ['target'],
+    read: () => Array.from(host.nodeTraffic(), ([target, { errors }]) => ({ labels: { target }, value: errors })),
+  });
 }
 
 /** Of stores that permit copies of their filter at gateways. */

@@ -13,6 +13,7 @@ import {
   PartSender,
   readFrameType,
 } from '#libs/protocol/wire';
+import type { NodeTraffic } from './node-traffic.js';
 
 /** Part of a new measurement in what a link's delay is taken to be, and what is left of that after each sweep without any. */
 const DELAY_SHARE = 1 / 8;
@@ -35,6 +36,9 @@ export interface InFlightFrame {
   remaining: number;
   /** One of them was given up: the bus may still hold the bytes. */
   isLost: boolean;
+  /** Nobody was subscribed to the node's subject. */
+  isUnheard: boolean;
+  sentAtMs: number;
 }
 
 /**
@@ -76,6 +80,8 @@ export class NodeLink {
     private readonly replyPrefix: string,
     private readonly slab: FrameSlab,
     maxFrameBytes: number,
+    /** Shared by all links to the node. */
+    readonly traffic: NodeTraffic,
   ) {
     this.sender = new PartSender(incarnation, maxFrameBytes, (message, frame) =>
       this.transmit(message, readU32(frame as Uint8Array, FRAME_HEADER_BYTES + 4)),
@@ -87,6 +93,12 @@ export class NodeLink {
   /** What one more operation there is likely to take, for comparison with other nodes. */
   get cost(): number {
     return (LEAST_DELAY_MS + this.delayMs) * (IDLE_BYTES + this.inFlightBytes + this.writer.length);
+  }
+
+  /** How long the oldest unanswered frame has waited. Progress of a large message restarts the wait. */
+  waitedMs(nowMs: number): number {
+    const oldest = this.frames.values().next().value;
+    return oldest === undefined ? 0 : nowMs - Math.max(oldest.sentAtMs, this.partAtMs);
   }
 
   /** Replies have come, to operations that started at `startedMs`. */
@@ -142,6 +154,7 @@ export class NodeLink {
 
   private sendFrame(frame: InFlightFrame, bytes: Uint8Array): boolean {
     frame.bytes = bytes;
+    frame.sentAtMs = this.traffic.begin();
     this.inFlightBytes += bytes.length;
     this.frames.set(frame.sequence, frame);
     return this.sender.send(bytes);
@@ -152,6 +165,7 @@ export class NodeLink {
     if (--frame.remaining > 0 || frame.bytes === undefined) return;
     this.inFlightBytes -= frame.bytes.length;
     this.frames.delete(frame.sequence);
+    this.traffic.end(frame.sentAtMs, frame.isLost || frame.isUnheard);
     if (!frame.isLost) this.slab.giveBack(frame.bytes);
   }
 
@@ -191,7 +205,7 @@ export class NodeLink {
   }
 
   private newFrame(): InFlightFrame {
-    return { link: this, sequence: 0, bytes: undefined, remaining: 0, isLost: false };
+    return { link: this, sequence: 0, bytes: undefined, remaining: 0, isLost: false, isUnheard: false, sentAtMs: 0 };
   }
 
   /** A "no responders" notice tells which frame it is about by the last token of its subject. */

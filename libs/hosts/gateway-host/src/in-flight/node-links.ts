@@ -1,7 +1,8 @@
 import type { RoutingTable } from '#libs/control/cluster';
-import type { Bus, Rng } from '#libs/foundation/ports';
+import type { Bus, Clock, Rng } from '#libs/foundation/ports';
 import { FrameSlab, type Subjects } from '#libs/protocol/wire';
 import { type InFlightFrame, NodeLink } from './node-link.js';
+import { NodeTraffic } from './node-traffic.js';
 
 /** No node's id has this in it. */
 const LARGE_SUFFIX = '~large';
@@ -28,6 +29,7 @@ export class NodeLinks {
     private readonly rng: Rng,
     private readonly subjects: Subjects,
     private readonly gatewayId: string,
+    private readonly clock: Clock,
   ) {
     this.repliesPrefix = subjects.replies(gatewayId, '');
   }
@@ -59,6 +61,11 @@ export class NodeLinks {
   /** Links that share the credit; at least one. */
   get count(): number {
     return Math.max(1, this.byId.size);
+  }
+
+  /** The links for ordinary commands, by node id. */
+  get byNode(): ReadonlyMap<string, NodeLink> {
+    return this.byId;
   }
 
   all(): Iterable<NodeLink> {
@@ -127,6 +134,7 @@ export class NodeLinks {
     const { maxPayloadBytes } = this.bus;
     const subject = this.subjects.operations(nodeId);
     const prefix = this.subjects.replies(this.gatewayId, `${name}.`);
-    return new NodeLink(nodeId, this.rng.nextU32(), this.bus, subject, prefix, this.slab, maxPayloadBytes);
+    const traffic = this.byId.get(nodeId)?.traffic ?? new NodeTraffic(this.clock);
+    return new NodeLink(nodeId, this.rng.nextU32(), this.bus, subject, prefix, this.slab, maxPayloadBytes, traffic);
   }
 }

@@ -65,7 +65,7 @@ export class OperationRouter {
   ) {
     this.operations = new InFlightOperations(options.maxInFlightOperations);
     this.records = new InFlightRecords(this.operations);
-    this.links = new NodeLinks(bus, rng, subjects, options.nodeId);
+    this.links = new NodeLinks(bus, rng, subjects, options.nodeId, clock);
     this.large = new LargeOperations(this);
     this.deferred = new DeferredOperations(this, clock, events);
     this.reads = new ReplicaReads(this, options.zone, clock, rng);
@@ -316,6 +316,7 @@ export class OperationRouter {
   private onNoResponders(link: NodeLink, sequence: number): void {
     const frame = link.frames.get(sequence);
     if (frame === undefined) return;
+    frame.isUnheard = true;
     const nowMs = this.clock.monotonicMs();
     this.records.forEachIn(frame, (slot) => this.reject(slot, nowMs));
     link.abandon(frame);
