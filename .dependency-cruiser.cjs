@@ -22,6 +22,7 @@ const HOST_FOLDERS = {
   'gateway-host': [
     'context',
     'sessions',
+    'tracing',
     'in-flight',
     'replica-reads',
     'routing',
@@ -44,6 +45,7 @@ const HOST_FOLDERS = {
     'snapshot',
     'gateways',
     'persistence',
+    'tracing',
     'migration',
     'replication',
     'conflicts',

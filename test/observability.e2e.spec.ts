@@ -14,6 +14,8 @@ interface OtlpSpan {
   readonly traceId: OtlpId;
   readonly spanId: OtlpId;
   readonly parentSpanId?: OtlpId;
+  readonly startTimeUnixNano: unknown;
+  readonly endTimeUnixNano: unknown;
 }
 
 interface OtlpTraces {
@@ -33,6 +35,8 @@ interface Receiver {
 
 interface SeenSpan {
   readonly service: unknown;
+  readonly node: unknown;
+  readonly durationMs: number;
   readonly name: string;
   readonly traceId: string;
   readonly spanId: string;
@@ -56,9 +60,12 @@ let cluster: HyperCacheCluster;
 function onTrace({ resourceSpans }: OtlpTraces): void {
   for (const { resource, scopeSpans } of resourceSpans) {
     const service = resource.attributes.find(({ key }) => key === 'service.name')?.value['stringValue'];
-    for (const { name, traceId, spanId, parentSpanId } of scopeSpans.flatMap((scope) => scope.spans)) {
+    const node = resource.attributes.find(({ key }) => key === 'service.instance.id')?.value['stringValue'];
+    for (const span of scopeSpans.flatMap((scope) => scope.spans)) {
+      const { name, traceId, spanId, parentSpanId } = span;
+      const durationMs = Number(BigInt(String(span.endTimeUnixNano)) - BigInt(String(span.startTimeUnixNano))) / 1e6;
       const ids = { traceId: idText(traceId), spanId: idText(spanId), parentSpanId: idText(parentSpanId) };
-      spans.push({ service, name, ...ids });
+      spans.push({ service, node, name, durationMs, ...ids });
     }
   }
 }
@@ -73,7 +80,7 @@ beforeAll(async () => {
   });
   await receiver.start();
   const environment = { OTEL_EXPORTER_OTLP_ENDPOINT: receiver.httpUrl.href };
-  cluster = await startCluster({ gateways: 1, storageNodes: 2, environment });
+  cluster = await startCluster({ gateways: 1, storageNodes: 3, environment });
 }, 120_000);
 afterAll(async () => {
   await cluster?.stop();
@@ -82,15 +89,21 @@ afterAll(async () => {
 
 const gateway = (): ServiceProcess => cluster.gateways[0];
 
-/** The spans of the trace that a span belongs to, once there are so many. */
-async function traceOf(name: string, count: number, isIt: (span: SeenSpan) => boolean): Promise<SeenSpan[]> {
-  let trace: SeenSpan[] = [];
-  await until(`a trace of ${count} spans with ${name}`, () => {
-    const found = spans.find((span) => span.name === name && isIt(span));
-    trace = spans.filter((span) => span.traceId === found?.traceId);
-    return trace.length >= count;
-  });
-  return trace;
+async function spanNamed(name: string, isIt: (span: SeenSpan) => boolean = () => true): Promise<SeenSpan> {
+  const find = (): SeenSpan | undefined => spans.find((span) => span.name === name && isIt(span));
+  await until(`a span named ${name}`, () => find() !== undefined);
+  return find() as SeenSpan;
+}
+
+/** A span and its ancestors, from the child of `rootParent` down, once all of them have arrived. */
+async function pathTo(name: string, traceId: string, rootParent = '', node?: string): Promise<SeenSpan[]> {
+  const path = [await spanNamed(name, (span) => span.traceId === traceId && (node ?? span.node) === span.node)];
+  while (path[0].parentSpanId !== rootParent) {
+    const parents = (): SeenSpan[] => spans.filter(({ spanId }) => spanId === path[0].parentSpanId);
+    await until(`the parent of ${path[0].name}`, () => parents().length > 0);
+    path.unshift(...parents());
+  }
+  return path;
 }
 
 const linesOf = (service: ServiceProcess, traceId: string): LogLine[] =>
@@ -104,7 +117,7 @@ async function expectLogged(traceId: string, operation: string): Promise<void> {
   expect(linesOf(gateway(), traceId)).toContainEqual(expect.objectContaining({ operation, nodeId: 'gateway-1' }));
   const [line] = storageLines();
   expect(line).toMatchObject({ operation, component: 'STORAGE_ENGINE', success: true });
-  expect(line['nodeId']).toMatch(/^storage-[12]$/);
+  expect(line['nodeId']).toMatch(/^storage-[123]$/);
   const answered = linesOf(gateway(), traceId).find(({ component }) => component === 'GATEWAY');
   expect(answered?.['correlationId']).toMatch(/^[0-9a-f]{16}$/);
   expect(line['correlationId']).toBe(answered?.['correlationId']);
@@ -113,14 +126,15 @@ async function expectLogged(traceId: string, operation: string): Promise<void> {
 describe('tracing', () => {
   it('shows a SET typed by hand as one trace over gateway and storage node', async () => {
     await withRaw(gateway().ports.respPort, (raw) => raw.run('SET', 'typed', 'v'));
-    const [operation, execution] = ordered(await traceOf('gateway.operation', 2, () => true));
-    expect(operation).toMatchObject({ service: 'hypercache-gateway', name: 'gateway.operation', parentSpanId: '' });
-    expect(execution).toMatchObject({
-      service: 'hypercache-storage-node',
-      name: 'storage.execute',
-      parentSpanId: operation.spanId,
-    });
-    await expectLogged(operation.traceId, 'set');
+    const path = await pathTo('storage.execute', (await spanNamed('SET')).traceId);
+    expect(path.map(({ service, name }) => [service, name])).toEqual([
+      ['hypercache-gateway', 'SET'],
+      ['hypercache-gateway', `send ${String(path[2].node)}`],
+      ['hypercache-storage-node', 'storage.operation'],
+      ['hypercache-storage-node', 'storage.execute'],
+    ]);
+    expect(path[0].parentSpanId).toBe('');
+    await expectLogged(path[0].traceId, 'set');
   });
 
   it('joins the trace of a REST client', async () => {
@@ -129,18 +143,17 @@ describe('tracing', () => {
     const headers = { traceparent: `00-${traceId}-${parent}-01` };
     const { status } = await rest(gateway().ports.httpPort, 'PUT', keyPath('by-rest'), { body: 'v', headers });
     expect(status).toBe(201);
-    const trace = ordered(await traceOf('rest.request', 3, (span) => span.traceId === traceId));
-    expect(trace.map(({ name }) => name)).toEqual(['rest.request', 'gateway.operation', 'storage.execute']);
-    expect(trace.map(({ parentSpanId }) => parentSpanId)).toEqual([parent, trace[0].spanId, trace[1].spanId]);
+    const path = await pathTo('storage.execute', traceId, parent);
+    expect(path.map(({ name }) => name.split(' ')[0])).toEqual([
+      'rest.request',
+      'HC.SET',
+      'send',
+      'storage.operation',
+      'storage.execute',
+    ]);
     await expectLogged(traceId, 'hc.set');
   });
 });
-
-/** A trace's spans, each after its parent. */
-function ordered(trace: readonly SeenSpan[]): SeenSpan[] {
-  const order = ['rest.request', 'gateway.operation', 'storage.execute'];
-  return trace.toSorted((a, b) => order.indexOf(a.name) - order.indexOf(b.name));
-}
 
 /** Samples of a service's metrics: `name{labels}` without the labels that are on all of them → value. */
 async function metricsOf(service: ServiceProcess): Promise<Map<string, number>> {
@@ -193,7 +206,7 @@ describe('the admin port', () => {
     expect(sum('hypercache_memory_usage_bytes')).toBeGreaterThan(0);
     expect(sum('hypercache_entries')).toBe(Number(await withRaw(gateway().ports.respPort, (raw) => raw.run('DBSIZE'))));
     const coordinator = await metricsOf(cluster.coordinator);
-    expect(coordinator.get('hypercache_members{state="up",node="coordinator-1",role="coordinator"}')).toBe(4);
+    expect(coordinator.get('hypercache_members{state="up",node="coordinator-1",role="coordinator"}')).toBe(5);
     for (const service of cluster.services) {
       const names = [...(await metricsOf(service)).keys()];
       expect(names.some((name) => name.startsWith('hypercache_bus_messages_total{'))).toBe(true);

@@ -42,6 +42,8 @@ export const FEATURES = {
   logReports: 3,
   /** Flow control of replies: flows in operations, deferred operations and RECEIPT frames. */
   replyFlows: 3,
+  /** Request contexts in the long form, and REQUESTS and TIMINGS frames. */
+  requestContexts: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

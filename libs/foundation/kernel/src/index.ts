@@ -25,6 +25,7 @@ export { errorCodeOf, ERRORS, errorText, noReplicasText, type ErrorCode, type Er
 export { allocateMessage, hasHeadroom } from './message-memory.js';
 export { crc16, partitionShift, SLOT_COUNT, slotOfKey } from './hash-slot.js';
 export { FormerIncarnations } from './former-incarnations.js';
+export { RateWindow } from './rate-window.js';
 export { UnsupportedVersionError, versionFault } from './unsupported-version-error.js';
 export {
   ALL_DATABASES,

@@ -45,9 +45,19 @@ export interface Telemetry {
   ): Span;
 }
 
-/** The names of all spans. */
+/** The fixed names of spans. The gateway's span of a request is named after its command. */
 export const SPANS = {
   restRequest: 'rest.request',
-  gatewayOperation: 'gateway.operation',
+  storageOperation: 'storage.operation',
+  storageQueue: 'storage.queue',
+  storageWait: 'storage.wait',
   storageExecute: 'storage.execute',
+  logWrite: 'storage.log_write',
+  logWait: 'storage.log_wait',
+  quorumWait: 'storage.quorum_wait',
+  /** Followed by the node id of the replica. */
+  replicate: 'replicate',
+  replicaReceive: 'replica.receive',
+  replicaLogWrite: 'replica.log_write',
+  replicaAcknowledge: 'replica.acknowledge',
 } as const;

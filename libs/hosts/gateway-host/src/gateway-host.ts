@@ -205,10 +205,10 @@ export class GatewayHost {
     session.storeId = store.id;
     session.consistency = options.consistency;
     session.readsPrimary = options.consistency === undefined;
-    const { runner } = connections;
-    runner.callerTrace = options.trace;
+    const { tracer } = this.parts;
+    tracer.caller = options;
     connections.receive(session, command);
-    runner.callerTrace = undefined;
+    tracer.caller = undefined;
   }
 
   /**

@@ -244,7 +244,7 @@ describe('execute', () => {
     bench.network.settle();
     expect(bench.telemetry.spans).toHaveLength(1);
     expect(bench.telemetry.spans[0]).toMatchObject({
-      name: 'gateway.operation',
+      name: 'GET',
       kind: 'server',
       parent: trace,
       isEnded: true,

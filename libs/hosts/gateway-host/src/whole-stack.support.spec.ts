@@ -26,7 +26,7 @@ const plain = (bus: ManualBus): Bus => bus;
 export class Cluster {
   readonly network: ManualNetwork;
   readonly logger = new CollectingLogger();
-  readonly telemetry = new CollectingTelemetry();
+  readonly telemetry = new CollectingTelemetry({ monotonicMs: () => this.network.time.monotonicMs() });
   readonly storage = new Map<string, { readonly host: StorageHost; readonly buses: readonly ManualBus[] }>();
   readonly gateways = new Map<string, GatewayHost>();
   /** Injects faults into the disks of all storage nodes. */

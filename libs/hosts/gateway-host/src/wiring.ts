@@ -43,6 +43,7 @@ import { CommandRunner } from './dispatch/command-runner.js';
 import { NearCommandRunner } from './dispatch/near-command-runner.js';
 import { NestedCommands } from './dispatch/nested-commands.js';
 import { ReplicaWaits } from './dispatch/replica-waits.js';
+import { RequestTracer } from './dispatch/request-tracer.js';
 import { NearFilters } from './near-filter/near-filters.js';
 import { PubSub } from './pubsub/pubsub.js';
 import { OperationRouter } from './routing/operation-router.js';
@@ -121,6 +122,7 @@ interface Runners {
   readonly runner: CommandRunner;
   /** Replaces `runner` while any store allows near filters. */
   readonly nearRunner: CommandRunner;
+  readonly tracer: RequestTracer;
 }
 
 export type GatewayParts = Base & DataPath & Admin & LongRunning & Runners;
@@ -280,7 +282,7 @@ function wireLongRunning(base: Base, { change }: Admin): LongRunning {
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
   const { options, commands: table, statistics, scanner, reply } = base;
-  const { clock, logger, telemetry } = base.ports;
+  const { clock, logger } = base.ports;
   const { router, planner, nearFilters, connections, pubsub, diagnostics } = dataPath;
   const context = new CommandContext({
     reply,
@@ -296,6 +298,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     rng: base.ports.rng,
   });
   const { nodeId } = options;
+  const tracer = new RequestTracer({ ports: base.ports, router, scanner });
   const parts = {
     nodeId,
     table,
@@ -308,9 +311,9 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     diagnostics,
     clock,
     logger,
-    telemetry,
+    tracer,
   };
-  return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters) };
+  return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters), tracer };
 }
 
 /** Collects the asynchronous operations that a gateway command can wait for before it replies. */

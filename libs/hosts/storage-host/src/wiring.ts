@@ -35,6 +35,7 @@ import { HeartbeatReport } from './topology/heartbeat-report.js';
 import { PartitionRoles } from './topology/partition-roles.js';
 import { storageMember } from './topology/storage-member.js';
 import { TableIntake } from './topology/table-intake.js';
+import { OperationTraces } from './tracing/operation-traces.js';
 import { TurnPipeline } from './turn-pipeline.js';
 
 /** The events that the components report to the host. None is reported during construction. */
@@ -87,6 +88,7 @@ interface OutputParts {
 /** The sources of turns: requests, incoming partitions and background work. */
 interface InputParts {
   readonly intake: OperationIntake;
+  readonly traces: OperationTraces;
   readonly moveEndpoint: MoveEndpoint;
   readonly history: NodeHistory | undefined;
   readonly memorySlices: MemorySlices;
@@ -143,6 +145,7 @@ export function wireReplication(parts: StorageParts, seals: Seals): ReplicationP
     isUnverified: () => parts.persistence?.rollback.isUnverified === true,
     budget: parts.snapshotBudget,
     replyFrames: intake.links.frames,
+    traces: parts.traces,
     guard: (action) => intake.guard(action),
     onRole: (partition) => roles.update(partition),
     onCommitted: (group) => changes.onCommitted(group),
@@ -155,6 +158,7 @@ export function wireReplication(parts: StorageParts, seals: Seals): ReplicationP
 
   replication.attachResolver(conflicts);
   roles.attachReplication(replication);
+  parts.traces.attachReplication(replication.tracing.replicaSteps);
   changes.attachReplication(replication);
   pipeline.attachReplication(replication);
   intake.attachReplication(replication.gate, reads);
@@ -245,7 +249,9 @@ function wireInputs(
 ): InputParts {
   const { ports, options, subjects, state, stores, shardTimeMs, persistence, durability, pipeline } = parts;
   const endTurn = (): void => pipeline.endTurn();
+  const traces = new OperationTraces({ ports, nodeId: options.nodeId, commands, stores, durability });
   const intake = new OperationIntake({
+    traces,
     ports,
     options,
     commands,
@@ -272,6 +278,7 @@ function wireInputs(
   });
   return {
     intake,
+    traces,
     history,
     moveEndpoint: new MoveEndpoint(ports.data, parts.moveSource, parts.moveTarget, durability),
     memorySlices: new MemorySlices(stores.memory, ports.clock, ports.timers, shardTimeMs, endTurn),

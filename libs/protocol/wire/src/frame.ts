@@ -57,6 +57,8 @@ export const FRAME_TYPES = {
   HISTORY_REQUEST: 0x2a,
   HISTORY_REPLY: 0x2b,
   POSITIONS: 0x2c,
+  REQUESTS: 0x2d,
+  TIMINGS: 0x2e,
   PUBLICATIONS: 0x30,
   COMPRESSED: 0x40,
 } as const;

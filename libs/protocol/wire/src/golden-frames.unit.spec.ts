@@ -314,6 +314,8 @@ describe('the envelope', () => {
     expect(FRAME_TYPES).toEqual({
       REPLICATE: 4,
       MISSED: 31,
+      REQUESTS: 45,
+      TIMINGS: 46,
       HEARTBEAT: 5,
       ELECTION: 6,
       APPEND: 7,

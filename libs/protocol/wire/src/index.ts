@@ -28,7 +28,7 @@ export {
   recordAround,
   redirectToPrimary,
   PARTITION_ROUTE_BYTES,
-  TRACE_BYTES,
+  requestContextOffset,
   type Consistency,
   type OperationFields,
   type OperationFlow,
@@ -74,3 +74,22 @@ export {
   type MoveAck,
   type MoveHeader,
 } from './move-frames.js';
+export {
+  decodeRequestContext,
+  encodeRequestContext,
+  encodeTraceIds,
+  type RequestContext,
+  requestContextBytes,
+  requestNumberOf,
+  rewriteParentSpan,
+  TRACE_BYTES,
+} from './request-context.js';
+export {
+  decodeRequests,
+  decodeTimings,
+  encodeRequests,
+  encodeTimings,
+  type OperationTimings,
+  type ReplicatedRequest,
+  type StepTiming,
+} from './tracing-frames.js';

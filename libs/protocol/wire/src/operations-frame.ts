@@ -1,5 +1,6 @@
 import { allocateMessage, BOUNDS, ByteWriter, copyBytes, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
+import { requestContextBytes } from './request-context.js';
 
 /**
  * An OPERATIONS frame carries a batch of operations from a gateway to a storage node. Each operation is a small header
@@ -26,7 +27,7 @@ import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
  * | 20 | route generation u32 of that partition: the fence that preserves pipeline order across retries |
  * | 24 | remaining deadline in ms u32 |
  * | 28 | if flow: flow id u32 (not 0), maximum reply length u32 |
- * | | if traced: trace id (16 bytes), parent span id (8 bytes) |
+ * | | if traced: the request context, see request-context.ts |
  * | | if multi: count u16, then per additional partition: partition u16, epoch u32, generation u32 |
  * | | the command as a RESP multibulk, to the end of the record |
  */
@@ -60,7 +61,6 @@ export function consistencyOf(flags: number): Consistency {
 export const OPERATIONS_HEADER_BYTES = FRAME_HEADER_BYTES + 16;
 export const OPERATION_HEADER_BYTES = 28;
 const FLOW_BYTES = 8;
-export const TRACE_BYTES = 24;
 export const PARTITION_ROUTE_BYTES = 10;
 
 const INCARNATION_AT = FRAME_HEADER_BYTES;
@@ -115,7 +115,7 @@ export class OperationsReader {
   /** Both are 0 if the operation has no flow. */
   flowId = 0;
   maxReplyBytes = 0;
-  /** The offset of the trace ids, or -1 if the operation is not traced. */
+  /** The offset of the request context, or -1 if the operation is not traced. */
   traceOffset = -1;
   /** The offset and the count of the additional partition routes. */
   routesOffset = 0;
@@ -209,7 +209,7 @@ export class OperationsReader {
     }
     if (this.flags & OPERATION_FLAGS.traced) {
       this.traceOffset = at;
-      at += TRACE_BYTES;
+      at += requestContextBytes(this.buffer, at);
     }
     if (this.flags & OPERATION_FLAGS.multi) {
       if (at + 2 > end) throw new DecodeError('operation header exceeds its record');
@@ -243,7 +243,7 @@ export interface OperationFields<Flow extends OperationFlow = OperationFlow> {
   database: number;
   storeId: number;
   flow?: Flow | undefined;
-  /** The trace id and parent span id, if the `traced` flag is set. */
+  /** The encoded request context, if the `traced` flag is set. */
   trace: Uint8Array | undefined;
   /** The command as a RESP multibulk. */
   buffer: Uint8Array;
@@ -270,17 +270,25 @@ export function noFields<Flow extends OperationFlow>(): OperationFields<Flow> {
 const TRANSMISSION_FLAGS =
   OPERATION_FLAGS.traced | OPERATION_FLAGS.multi | OPERATION_FLAGS.flow | OPERATION_FLAGS.outputFull;
 
-/** Fills `fields` from the reader's record, to send its operation again. The trace and the flow are cleared. */
+/** Fills `fields` from the reader's record, to send its operation again. The flow is cleared. */
 export function fieldsOfRecord(reader: OperationsReader, fields: OperationFields): void {
   fields.commandId = reader.commandId;
   fields.flags = reader.flags & ~TRANSMISSION_FLAGS;
   fields.database = reader.database;
   fields.storeId = reader.storeId;
   fields.flow = undefined;
-  fields.trace = undefined;
+  const { buffer, traceOffset: at } = reader;
+  fields.trace = at < 0 ? undefined : buffer.slice(at, at + requestContextBytes(buffer, at));
   fields.buffer = reader.buffer;
   fields.offset = reader.commandOffset;
   fields.length = reader.commandLength;
+}
+
+/** Returns the offset of the request context of the record at `recordOffset`, or -1 if it has none. */
+export function requestContextOffset(buffer: Uint8Array, recordOffset: number): number {
+  const flags = buffer[recordOffset + FLAGS_AT];
+  if ((flags & OPERATION_FLAGS.traced) === 0) return -1;
+  return recordOffset + OPERATION_HEADER_BYTES + (flags & OPERATION_FLAGS.flow ? FLOW_BYTES : 0);
 }
 
 const NO_ROUTES: readonly PartitionRoute[] = [];
@@ -297,7 +305,7 @@ export function appendOperation(
   routes: readonly PartitionRoute[] = NO_ROUTES,
 ): number {
   const at = writer.length;
-  const traceBytes = fields.trace === undefined ? 0 : TRACE_BYTES;
+  const traceBytes = fields.trace?.length ?? 0;
   const routeBytes = routes.length === 0 ? 0 : 2 + routes.length * PARTITION_ROUTE_BYTES;
   const { flow } = fields;
   const flowBytes = flow === undefined ? 0 : FLOW_BYTES;
@@ -321,7 +329,7 @@ export function appendOperation(
     view.setUint32(at + OPERATION_HEADER_BYTES + 4, flow.maxReplyBytes, true);
   }
   writer.length = at + OPERATION_HEADER_BYTES + flowBytes;
-  if (fields.trace !== undefined) writer.bytes(fields.trace, 0, TRACE_BYTES);
+  if (fields.trace !== undefined) writer.bytes(fields.trace);
   if (routes.length > 0) appendRoutes(writer, routes);
   writer.bytes(fields.buffer, fields.offset, fields.length);
   return at;
@@ -383,7 +391,7 @@ export function recordAround(fields: OperationFields, partition: number): Uint8A
     copyBytes(buffer, offset, copy, 0, length);
     return recordAround({ ...fields, buffer: copy, offset: 0 }, partition);
   }
-  const headerBytes = OPERATION_HEADER_BYTES + (fields.trace === undefined ? 0 : TRACE_BYTES);
+  const headerBytes = OPERATION_HEADER_BYTES + (fields.trace?.length ?? 0);
   const record = new Uint8Array(buffer.buffer, buffer.byteOffset + offset - headerBytes, headerBytes + length);
   const writer = new ByteWriter();
   writer.moveTo(record, 0);

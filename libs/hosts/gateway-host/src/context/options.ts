@@ -69,6 +69,8 @@ export interface GatewayOptions {
   readonly slowLogLength: number;
   /** A delay of this length is recorded as a latency event. 0 disables the events. */
   readonly latencyEventMs: number;
+  /** Whether the span of a request shows its first key. */
+  readonly tracesKeys?: boolean;
   /** Passwords by user name. Empty if the configuration requires no authentication. */
   readonly users: ReadonlyMap<string, string>;
   /** The ACL rules of configured users, by name. A user without rules has all rights. */

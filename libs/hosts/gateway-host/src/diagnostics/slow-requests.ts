@@ -5,9 +5,9 @@
  */
 import { type CommandRow, type CommandTable, type Request, type ShownLimits, shownWords } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
-import { hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
+import { hexText } from '#libs/foundation/kernel';
 import { RequestScanner } from '#libs/protocol/resp';
-import { OperationsReader } from '#libs/protocol/wire';
+import { decodeRequestContext, OperationsReader } from '#libs/protocol/wire';
 import type { GatewayOptions } from '../context/options.js';
 import type { RoutedOperations, SlowOperations } from '../routing/router-events.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
@@ -111,7 +111,8 @@ export class SlowRequests implements SlowOperations {
     reader.openRecord(bytes, frame === undefined ? 0 : operations.recordOffsets[slot]);
     scanner.scan(bytes, reader.commandOffset, reader.commandOffset + reader.commandLength);
     const { traceOffset, storeId } = reader;
-    const traceId = traceOffset < 0 ? '' : hexText(bytes.subarray(traceOffset, traceOffset + TRACE_ID_BYTES));
+    const context = traceOffset < 0 ? undefined : decodeRequestContext(bytes, traceOffset);
+    const traceId = context?.isSampled === true ? hexText(context.traceId) : '';
     const store = this.parts.stores().find(({ id }) => id === storeId)?.name ?? '';
     const client = operations.flows[slot]?.client ?? operations.sinks[slot];
     const session = client instanceof GatewaySession ? client : undefined;

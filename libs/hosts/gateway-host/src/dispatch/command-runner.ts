@@ -17,10 +17,9 @@ import {
 } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, equalsIgnoreCase, errorText } from '#libs/foundation/kernel';
-import type { Clock, Logger, Telemetry, TraceContext } from '#libs/foundation/ports';
-import { SPANS } from '#libs/foundation/ports';
+import type { Clock, Logger } from '#libs/foundation/ports';
 import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
-import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS, TRACE_BYTES } from '#libs/protocol/wire';
+import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
 import type { CommandContext, Deferred } from './command-context.js';
 import type { CommandPlanner } from './command-planner.js';
 import { errorWord } from '../context/error-word.js';
@@ -30,7 +29,7 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { GatewayStatistics } from '../context/statistics.js';
-import { TracedSink } from './traced-sink.js';
+import type { RequestTracer } from './request-tracer.js';
 import { withVisibleKeys } from './visible-keys.js';
 
 const MINUS = 0x2d;
@@ -52,13 +51,11 @@ export interface CommandRunnerParts {
   readonly diagnostics: GatewayDiagnostics;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly telemetry: Telemetry;
+  readonly tracer: RequestTracer;
 }
 
 /** Takes the command that the scanner has just found: refuses it, answers it here, or sends it to where its keys live. */
 export class CommandRunner {
-  /** The span of a caller inside this process, under which its command is traced. */
-  callerTrace: TraceContext | undefined;
   /** By command id, 1 for those that write. */
   private readonly writes: Uint8Array;
   /** By command id, 1 for those that replicas can answer. */
@@ -197,7 +194,7 @@ export class CommandRunner {
   }
 
   protected sendOut(session: GatewaySession, command: StorageCommand, turnMs: number): void {
-    const { scanner, router, planner, telemetry } = this.parts;
+    const { scanner, router, planner, tracer } = this.parts;
     const { routing } = router;
     const firstKey = command.keys.first;
     if (routing === undefined) return this.refuse(session, errorText('CLUSTER_DOWN'), command);
@@ -209,7 +206,7 @@ export class CommandRunner {
     const position = isHeard ? session.takePosition() : 0;
     this.fillFields(session, command);
     let sink: ReplySink = isHeard ? session : session.awaitUnwanted();
-    if (telemetry.enabled) sink = this.traced(sink, command, turnMs);
+    sink = tracer.follow(sink, session, command, turnMs);
     const isWrite = this.writes[command.id] === 1;
     // Nobody will know when it was answered, and so from when on replicas have it.
     if (isWrite && !isHeard) session.readsPrimary = true;
@@ -258,22 +255,5 @@ export class CommandRunner {
   private partitionOf(routing: RoutingTable, keyIndex: number): number {
     const { scanner } = this.parts;
     return routing.partitionOf(scanner.buffer, scanner.offsets[keyIndex], scanner.lengths[keyIndex]);
-  }
-
-  /** Wraps the sink of a sampled operation in a span, whose context travels with the operation. */
-  private traced(sink: ReplySink, command: StorageCommand, turnMs: number): ReplySink {
-    const { telemetry, logger, nodeId, router } = this.parts;
-    const parent = this.callerTrace;
-    if (parent === undefined && !telemetry.shouldSample(turnMs)) return sink;
-    const span = telemetry.startSpan(SPANS.gatewayOperation, 'server', parent, {
-      'db.system': 'hypercache',
-      'db.operation': command.name,
-      'hypercache.node': nodeId,
-    });
-    const trace = new Uint8Array(TRACE_BYTES);
-    trace.set(span.context.traceId, 0);
-    trace.set(span.context.spanId, 16);
-    router.fields.trace = trace;
-    return new TracedSink(sink, span, command.name, logger);
   }
 }

@@ -11,6 +11,8 @@ export interface ExecuteOptions {
   readonly consistency?: ConsistencyLevel | undefined;
   /** The caller's span, which becomes the parent of the operation's span. */
   readonly trace?: TraceContext;
+  /** Makes the operations carry this id to the primary and the replicas, even if the request is not sampled. */
+  readonly correlationId?: string | undefined;
 }
 
 /** Takes the place of a client socket for a caller in this process. It receives one reply. */

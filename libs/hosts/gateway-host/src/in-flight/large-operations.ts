@@ -10,6 +10,7 @@ import type { NodeLink } from './node-link.js';
 import type { NodeLinks } from './node-links.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { PartitionRoutes } from './partition-routes.js';
+import type { TracedHops } from './traced-hops.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
@@ -18,6 +19,7 @@ export interface OperationRoutes {
   readonly operations: InFlightOperations;
   readonly fields: OperationFields<ClientFlow>;
   readonly links: NodeLinks;
+  readonly hops: TracedHops;
   readonly options: GatewayOptions;
   readonly routing: RoutingTable | undefined;
   readonly routes: PartitionRoutes;
@@ -64,6 +66,7 @@ export class LargeOperations {
     const id = operations.ids[slot];
     const frame = frameAround(record, id, epochOf[partition], routes.generation[partition], deadlineMs);
     routes.outstanding[partition]++;
+    router.hops.onSent(slot, links.largeOf(link), record, 0);
     const refused = links.largeOf(link).sendAlone(frame, (sent) => {
       operations.state[slot] = OPERATION_STATES.sent;
       operations.frames[slot] = sent;

@@ -22,6 +22,7 @@ import { NodeLinks } from '../in-flight/node-links.js';
 import { errorWord } from '../context/error-word.js';
 import type { GatewayOptions } from '../context/options.js';
 import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
+import { TracedHops } from '../in-flight/traced-hops.js';
 import { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import { DeferredOperations } from './deferred-operations.js';
@@ -43,6 +44,7 @@ export class OperationRouter {
   readonly reads: ReplicaReads;
   readonly deferred: DeferredOperations;
   readonly lost: LostMessages;
+  readonly hops: TracedHops;
   /** Filled by the caller before each send. */
   readonly fields = noFields<ClientFlow>();
   routing: RoutingTable | undefined;
@@ -66,6 +68,7 @@ export class OperationRouter {
     this.operations = new InFlightOperations(options.maxInFlightOperations);
     this.records = new InFlightRecords(this.operations);
     this.links = new NodeLinks(bus, rng, subjects, options.nodeId, clock);
+    this.hops = new TracedHops(this.operations, subjects, clock);
     this.large = new LargeOperations(this);
     this.deferred = new DeferredOperations(this, clock, events);
     this.reads = new ReplicaReads(this, options.zone, clock, rng);
@@ -144,7 +147,9 @@ export class OperationRouter {
     const { link, token } = this.links.ofSubject(message.subject);
     if (link === undefined) return;
     if (message.noResponders) return this.onNoResponders(link, Number(token));
-    if (readFrameType(message.payload) === FRAME_TYPES.MISSED) {
+    const type = readFrameType(message.payload);
+    if (type === FRAME_TYPES.TIMINGS) return this.hops.onTimings(link, message.payload);
+    if (type === FRAME_TYPES.MISSED) {
       return this.lost.onMissed(link, decodeMissed(message.payload), this.clock.monotonicMs());
     }
     const frame = link.receive(message.payload, this.clock.monotonicMs());
@@ -246,6 +251,7 @@ export class OperationRouter {
     operations.state[slot] = OPERATION_STATES.sent;
     operations.frames[slot] = link.current;
     operations.recordOffsets[slot] = recordOffset;
+    this.hops.onSent(slot, link, link.writer.buffer, recordOffset);
     link.current.remaining++;
     link.pending++;
     if (this.links.markDirty(link)) this.events.onDirty();
@@ -276,6 +282,7 @@ export class OperationRouter {
       if (sentIn?.bytes === undefined || sentIn.link !== link) continue;
       startedMs = operations.startedMs[slot];
       if (sentIn.sequence > link.answered) link.answered = sentIn.sequence;
+      this.hops.end(slot, replies.status === REPLY_STATUS.executed ? undefined : 'not executed');
       if (replies.status !== REPLY_STATUS.executed && !this.onUnusualStatus(slot, replies.status, nowMs)) continue;
       const commandId = operations.commandIds[slot];
       this.statistics.observeLatency(commandId, nowMs - operations.startedMs[slot]);
@@ -414,6 +421,7 @@ export class OperationRouter {
   /** A sent operation is over: its frame and its partitions count one less. */
   private settle(slot: number, nowMs: number): void {
     const frame = this.operations.frames[slot] as InFlightFrame;
+    this.hops.end(slot, 'no reply');
     if (this.operations.multi[slot] === 0) this.settlePartition(this.operations.partitions[slot], nowMs);
     else this.records.forEachPartition(slot, (partition) => this.settlePartition(partition, nowMs));
     this.links.settle(frame);

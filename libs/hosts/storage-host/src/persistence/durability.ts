@@ -5,6 +5,7 @@
 import type { Checkpoints } from '#libs/commands';
 import type { PersistenceStats } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
+import type { SyncPolicy } from '#libs/durability/event-log';
 import type { ErrorCode } from '#libs/foundation/kernel';
 import type { Frame } from '#libs/protocol/wire';
 import type { TailOutcome, TailRead, LoggedStart, TailVisitor } from '#libs/durability/replication';
@@ -20,6 +21,8 @@ export interface ReportedCheckpoints extends Checkpoints {
 }
 
 export interface Durability {
+  /** When the log is synchronized with the disk. Undefined if the node has no log. */
+  readonly syncPolicy?: SyncPolicy | undefined;
   /** Why writes are refused just now. */
   readonly refusal: ErrorCode | undefined;
   /** Whether entries may show changes that nothing keeps: the log has failed them, and no checkpoint has them yet. */

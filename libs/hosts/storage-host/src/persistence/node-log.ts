@@ -33,6 +33,7 @@ export interface LogFollower {
 }
 
 export interface NodeLogParts {
+  readonly configuredPolicy: SyncPolicy;
   readonly stores: NodeStores;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -78,6 +79,10 @@ export class NodeLog implements Durability, LogListener {
 
   constructor(private readonly parts: NodeLogParts) {
     this.checkpoints = new NodeCheckpoints(parts);
+  }
+
+  get syncPolicy(): SyncPolicy {
+    return this.policy ?? this.parts.configuredPolicy;
   }
 
   /** The log has been opened: from now on it takes what happens. */

@@ -81,6 +81,7 @@ export class NodePersistence {
     const { timers, logger, clock: wallClock } = ports;
     this.tables = new TableSaver({ savedTable: this.savedTable, clock: wallClock, logger, nodeId });
     this.log = new NodeLog({
+      configuredPolicy: parts.settings.sync,
       stores,
       timers,
       logger,

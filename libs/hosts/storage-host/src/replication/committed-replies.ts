@@ -10,6 +10,7 @@ import { ReplyWriter } from '#libs/protocol/resp';
 import { beginRepliesFrame, beginReply, endReply, finishRepliesFrame, REPLY_STATUS } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { ReplyFrames } from '../gateways/reply-frames.js';
+import type { HeldReplyTraces } from './held-reply-traces.js';
 import type { ObservedGroups } from './observed-groups.js';
 import { type WaitingReply, WaitingReplyPool } from './waiting-reply.js';
 
@@ -27,6 +28,7 @@ const NO_LEASE = `${errorText('NO_REPLICAS')}: too few owners say that this is t
 const FRAME_BYTES = 256 * 1024;
 
 export class CommittedReplies implements WaitListener {
+  traces: HeldReplyTraces | undefined;
   private readonly waits: WaitList;
   private readonly pool = new WaitingReplyPool();
   /** Committed, but this node may not have been the primary when they were executed. */
@@ -164,8 +166,9 @@ export class CommittedReplies implements WaitListener {
 
   private answer(reply: WaitingReply): void {
     const outgoing = this.frameFor(reply);
+    const at = outgoing.writer.length;
     reply.writeRecord(outgoing.writer);
-    this.written(reply, outgoing);
+    this.written(reply, outgoing, at);
   }
 
   private answerCount(reply: WaitingReply): void {
@@ -199,7 +202,7 @@ export class CommittedReplies implements WaitListener {
     const at = beginReply(writer);
     body(writer);
     endReply(writer, at, reply.operationId, status);
-    this.written(reply, outgoing);
+    this.written(reply, outgoing, at);
   }
 
   private frameFor({ link, incarnation }: WaitingReply): Outgoing {
@@ -212,8 +215,9 @@ export class CommittedReplies implements WaitListener {
     return outgoing;
   }
 
-  private written(reply: WaitingReply, outgoing: Outgoing): void {
+  private written(reply: WaitingReply, outgoing: Outgoing, at: number): void {
     const { link } = reply;
+    this.traces?.onWritten(reply, outgoing.writer.buffer, at);
     this.finish(reply);
     outgoing.count++;
     if (outgoing.writer.length + outgoing.writer.zeroCopyPiece.length < FRAME_BYTES) return;

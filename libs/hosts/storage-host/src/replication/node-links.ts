@@ -92,17 +92,19 @@ export class NodeLinks {
       sender.tick(nowMs, BOUNDS.partAckMs);
       link.tick(nowMs);
     }
+    for (const { requests } of this.intakes.values()) requests.tick(nowMs);
   }
 
   private onRecords(peer: string, payload: Uint8Array): void {
     const { bus, subjects, nodeId } = this.parts;
     const intake = this.from(peer);
     const type = readFrameType(payload);
-    if (type === FRAME_TYPES.REPLICATE) return intake.intake.receive(payload, this.parts.nowMs());
+    if (type === FRAME_TYPES.REPLICATE) return intake.receive(payload, this.parts.nowMs());
+    if (type === FRAME_TYPES.REQUESTS) return intake.requests.onAnnounced(payload, this.parts.nowMs());
     if (type !== FRAME_TYPES.PART) throw new DecodeError(`frame of type ${type} from a primary`);
     bus.publish(subjects.replicated(peer, nodeId), encodePartAck(payload));
     const whole = intake.assembler.accept(payload);
-    if (whole !== undefined) intake.intake.receive(whole, this.parts.nowMs());
+    if (whole !== undefined) intake.receive(whole, this.parts.nowMs());
   }
 
   private onAnswer(peer: string, payload: Uint8Array): void {

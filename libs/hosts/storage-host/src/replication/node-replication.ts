@@ -19,6 +19,7 @@ import type { Durability } from '../persistence/durability.js';
 import type { TurnClock } from '../persistence/turn-clock.js';
 import type { ReplyFrames } from '../gateways/reply-frames.js';
 import type { StoragePorts } from '../context/storage-ports.js';
+import type { OperationTraces } from '../tracing/operation-traces.js';
 import { CommittedReplies } from './committed-replies.js';
 import { dropReplicas } from './dropped-replicas.js';
 import { EpochReporter } from './epoch-reporter.js';
@@ -31,6 +32,7 @@ import { NodeLinks, type NodeLinksParts } from './node-links.js';
 import { OwnProgress } from './own-progress.js';
 import { ledPartitions, type ReplicaReport, replicaReports, ReplicaLags } from './replica-lags.js';
 import { ReplicatedLog } from './replicated-log.js';
+import { ReplicationTracing } from './replication-tracing.js';
 import { ReplyGate } from './reply-gate.js';
 import type { Seals } from '../persistence/seals.js';
 import { TailTransfers } from './tail-transfers.js';
@@ -52,6 +54,7 @@ export interface NodeReplicationParts {
   /** Limits the rate of snapshot transfers. */
   readonly budget: CatchUpBudget;
   readonly replyFrames: ReplyFrames;
+  readonly traces: OperationTraces;
   shardTimeMs(): number;
   /** Whether the data folder may still turn out to be an old copy. */
   isUnverified(): boolean;
@@ -81,6 +84,7 @@ export class NodeReplication {
   readonly links: NodeLinks;
   readonly gate: ReplyGate;
   readonly records: GroupRecords;
+  readonly tracing: ReplicationTracing;
   /** Calls back when the events of a turn are committed. */
   readonly turns: TurnCommits;
   /** The latest cluster table that lists this process. Only {@link follow} changes it. */
@@ -117,8 +121,11 @@ export class NodeReplication {
     const { node, tracker } = this.leadership;
     const version = (): number => this.routing?.tableVersion ?? 0;
     this.replies = new CommittedReplies(positions.groupCount, tracker, node.validUntilMs, version, parts.replyFrames);
+    const send = (replica: string, frame: Uint8Array): void => this.links.links.get(replica)?.send(frame);
+    this.tracing = new ReplicationTracing({ ports, state, leadership: this.leadership, send });
+    this.replies.traces = this.tracing.heldReplies;
     this.turns = new TurnCommits({ tracker, runs: this.runs, durability, nowMs });
-    this.gate = new ReplyGate(this.leadership, positions, this.replies, ports.clock);
+    this.gate = new ReplyGate(this.leadership, positions, this.replies, { clock: ports.clock, traces: parts.traces });
     this.links = new NodeLinks({
       bus: ports.data,
       rng: ports.rng,
@@ -204,6 +211,7 @@ export class NodeReplication {
     this.hasMissedTurns = false;
     // The backlog comes first: a catch-up read that ended before this turn would have to be repeated.
     this.records.add(runs);
+    this.tracing.replicaSteps.announce();
     for (const each of this.links.links.values()) {
       each.link.endTurn(runs, nowMs);
       each.answerReads();
@@ -281,7 +289,9 @@ export class NodeReplication {
 
   /** Applies pending leadership changes, releases committed replies and completes log transfers to candidates. */
   private advance(): void {
-    const { leadership, replies, transfers } = this;
+    const { leadership, replies, transfers, nowMs } = this;
+    const { heldReplies } = this.tracing;
+    heldReplies.releasedAtMs = nowMs;
     for (let round = 0; round < 2; round++) {
       for (const group of leadership.advance()) {
         replies.release(group);
@@ -296,7 +306,8 @@ export class NodeReplication {
     }
     const ended = transfers.takeEnded((group) => leadership.node.sealedEpoch(group));
     for (const { partition: group, to } of ended) this.links.links.get(to)?.link.remove(group);
-    replies.settle(this.nowMs);
+    replies.settle(nowMs);
+    heldReplies.acknowledger = '';
     this.turns.settle();
   }
 
@@ -361,6 +372,7 @@ export class NodeReplication {
   private onAcknowledged(group: number, peer: string, sequence: number): void {
     this.leadership.acknowledged(group, peer, sequence);
     this.transfers.onAcknowledged(group, peer, sequence);
+    this.tracing.onAcknowledged(group, peer, sequence);
   }
 
   private makeLeadership(): GroupLeadership {
@@ -391,9 +403,16 @@ export class NodeReplication {
 
   /** The dependencies of each link from a primary. */
   private intakeParts(): NodeLinksParts['intake'] {
-    const { state, stores } = this.parts;
+    const { ports, state, stores, durability } = this.parts;
     const { node } = this.leadership;
     return {
+      requests: {
+        ports,
+        nodeId: state.nodeId,
+        durability,
+        sequenceOf: (group) => stores.positions.sequences[group],
+        whenDurable: (done) => this.log.whenDurable(done),
+      },
       positions: stores.positions,
       stores,
       log: this.log,

@@ -14,6 +14,7 @@ import {
 import { PartAssembler } from '#libs/protocol/wire';
 import type { EventApplier } from '../keyspace/event-applier.js';
 import type { NodeStores } from '../node/node-stores.js';
+import { ReplicatedRequests, type ReplicatedRequestsParts } from '../tracing/replicated-requests.js';
 import type { ReplicatedLog } from './replicated-log.js';
 
 /** What the intakes of a node share. */
@@ -23,6 +24,7 @@ export interface PrimaryIntakeParts {
   readonly applier: EventApplier;
   readonly ownership: ReplicaOwnership;
   readonly log: ReplicatedLog;
+  readonly requests: ReplicatedRequestsParts;
   /** Whether this node is, or is to be, an owner of the partition. */
   holds(partition: number): boolean;
   /** Whether this node leads the group: what a lender of its last records still sends must not take the place of what it has. */
@@ -35,6 +37,7 @@ export interface PrimaryIntakeParts {
 
 export class PrimaryIntake implements ReplicaHost {
   readonly intake: ReplicaIntake;
+  readonly requests: ReplicatedRequests;
   readonly assembler = new PartAssembler(BOUNDS.maxAssemblyBytes);
   /** Frames that the log had been given when it was asked last whether it has them, and when it was durable last. */
   private askedTicket = 0;
@@ -48,10 +51,22 @@ export class PrimaryIntake implements ReplicaHost {
     private readonly parts: PrimaryIntakeParts,
     nonce: number,
     /** Puts an answer on the bus. */
-    readonly send: (frame: Uint8Array) => void,
+    private readonly publish: (frame: Uint8Array) => void,
   ) {
     const { positions, ownership } = parts;
     this.intake = new ReplicaIntake({ nonce, positions, ownership, host: this });
+    this.requests = new ReplicatedRequests(peer, parts.requests);
+  }
+
+  /** Takes a REPLICATE frame. Throws DecodeError. */
+  receive(frame: Uint8Array, nowMs: number): void {
+    this.intake.receive(frame, nowMs);
+    this.requests.onRecords(nowMs);
+  }
+
+  send(frame: Uint8Array): void {
+    this.publish(frame);
+    this.requests.onAcknowledged();
   }
 
   get isPressed(): boolean {

@@ -14,6 +14,7 @@ import {
 } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { CommittedReplies } from './committed-replies.js';
 import type { GroupLeadership } from './group-leadership.js';
 import { ObservedGroups } from './observed-groups.js';
@@ -36,7 +37,7 @@ export class ReplyGate {
     private readonly leadership: GroupLeadership,
     private readonly positions: GroupPositions,
     private readonly replies: CommittedReplies,
-    private readonly clock: Clock,
+    private readonly parts: { readonly clock: Clock; readonly traces: Pick<OperationTraces, 'current'> },
   ) {}
 
   /**
@@ -57,7 +58,7 @@ export class ReplyGate {
     const observed = this.observedBy(reader, store);
     if (observed.count === 0) return false;
     // After the execution: the lease must have held until then.
-    const nowMs = this.clock.monotonicMs();
+    const nowMs = this.parts.clock.monotonicMs();
     if (this.replies.mayLeave(observed, waitLevel, nowMs)) return false;
     const waiting = this.begin(reader, link, nowMs, reader.deadlineMs * PATIENCE);
     waiting.hasChanged = hasChanged;
@@ -82,7 +83,7 @@ export class ReplyGate {
     { count, timeoutMs }: AwaitedReplicas,
   ): boolean {
     if (this.observedBy(reader, store).count === 0) return false;
-    const waiting = this.begin(reader, link, this.clock.monotonicMs(), count > 0 ? timeoutMs : 0);
+    const waiting = this.begin(reader, link, this.parts.clock.monotonicMs(), count > 0 ? timeoutMs : 0);
     waiting.isCount = true;
     return this.hold(waiting, WAIT_LEVELS.replicas(count), reply, at);
   }
@@ -91,6 +92,7 @@ export class ReplyGate {
   private begin(reader: OperationsReader, link: GatewayLink, executedAtMs: number, patienceMs: number): WaitingReply {
     const waiting = this.replies.begin(link, reader.operationId);
     waiting.observed.copyFrom(this.observed);
+    waiting.trace = this.parts.traces.current;
     waiting.isCount = waiting.hasChanged = false;
     waiting.executedAtMs = executedAtMs;
     waiting.deadlineMs = executedAtMs + patienceMs;

@@ -2,6 +2,7 @@
 import { copyBytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { GatewayLink } from '../gateways/gateway-link.js';
+import type { OperationTrace } from '../tracing/operation-trace.js';
 import { ObservedGroups } from './observed-groups.js';
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);
@@ -25,6 +26,7 @@ export class WaitingReply {
   waits = 0;
   isAnswered = false;
   recordBytes = 0;
+  trace: OperationTrace | undefined;
   private readonly short = new Uint8Array(SHORT_RECORD_BYTES);
   /** As a frame carries it. */
   private record = NO_BYTES;
@@ -60,6 +62,7 @@ export class WaitingReply {
   /** Nothing more is to be said to its client. */
   finish(): void {
     this.isAnswered = true;
+    this.trace = undefined;
     this.record = this.zeroCopyPiece = NO_BYTES;
   }
 }

@@ -443,15 +443,15 @@ describe('a storage node', () => {
     const trace = new Uint8Array(24).map((_, i) => i);
     gateway.call(['get', 'a'], { command: ['incr', 'a'], trace }, { command: ['incr', 'a', 'b'], trace });
     const { spans } = bench.telemetry;
-    expect(spans).toHaveLength(2);
+    const names = ['storage.operation', 'storage.queue', 'storage.execute'];
+    expect(spans.map(({ name }) => name)).toEqual([...names, ...names]);
     expect(spans[0]).toMatchObject({
-      name: 'storage.execute',
       kind: 'consumer',
       parent: { traceId: trace.slice(0, 16), spanId: trace.slice(16) },
       isEnded: true,
       error: undefined,
     });
-    expect(spans[1]).toMatchObject({ isEnded: true, error: 'error reply' });
+    for (const span of [spans[3], spans[5]]) expect(span).toMatchObject({ isEnded: true, error: 'error reply' });
     expect(bench.logger.matching(/sampled/)[0].fields).toMatchObject({
       operation: 'incr',
       success: true,

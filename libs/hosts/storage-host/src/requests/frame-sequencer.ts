@@ -55,7 +55,7 @@ export class FrameSequencer {
     for (const frame of link.takeParked()) {
       malformed.guard(() => {
         this.reader.open(frame);
-        runner.runFrame(link, this.reader);
+        runner.runFrame(link, this.reader, link.parkedSinceMs);
       });
     }
   }

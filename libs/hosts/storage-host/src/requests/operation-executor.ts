@@ -10,9 +10,8 @@ import {
   type StoreReport,
 } from '#libs/commands';
 import type { MemberStats } from '#libs/control/cluster';
-import { BOUNDS, DecodeError, type ErrorCode, errorText, hexText } from '#libs/foundation/kernel';
-import type { Logger, Span, Telemetry } from '#libs/foundation/ports';
-import { SPANS } from '#libs/foundation/ports';
+import { BOUNDS, DecodeError, type ErrorCode, errorText } from '#libs/foundation/kernel';
+import type { Logger } from '#libs/foundation/ports';
 import { RequestScanner, type ReplyWriter } from '#libs/protocol/resp';
 import { beginReply, endReply, OPERATION_FLAGS, type OperationsReader, REPLY_STATUS } from '#libs/protocol/wire';
 import type { ReplyBudget } from '../gateways/reply-budget.js';
@@ -25,6 +24,7 @@ import type { Durability } from '../persistence/durability.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import { storeReports } from '../stores/store-report.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import type { OperationTraces } from '../tracing/operation-traces.js';
 import { ReplyEstimator } from './reply-estimator.js';
 
 const MINUS = 0x2d;
@@ -43,7 +43,7 @@ export interface OperationExecutorParts {
   readonly options: StorageOptions;
   readonly nodeStores: NodeStores;
   readonly statistics: StorageStatistics;
-  readonly telemetry: Telemetry;
+  readonly traces: OperationTraces;
   readonly logger: Logger;
   readonly durability: Durability;
   readonly shardClock: ShardClock;
@@ -73,7 +73,7 @@ export class OperationExecutor implements StorageContext {
   private readonly options: StorageOptions;
   private readonly nodeStores: NodeStores;
   private readonly statistics: StorageStatistics;
-  private readonly telemetry: Telemetry;
+  private readonly traces: OperationTraces;
   private readonly logger: Logger;
   private readonly durability: Durability;
   private readonly shardClock: ShardClock;
@@ -93,7 +93,7 @@ export class OperationExecutor implements StorageContext {
     this.options = parts.options;
     this.nodeStores = parts.nodeStores;
     this.statistics = parts.statistics;
-    this.telemetry = parts.telemetry;
+    this.traces = parts.traces;
     this.logger = parts.logger;
     this.durability = parts.durability;
     this.shardClock = parts.shardClock;
@@ -147,10 +147,9 @@ export class OperationExecutor implements StorageContext {
    * outcome is `done`. Otherwise the operation must be executed again later.
    */
   run(reader: OperationsReader, store: StoreShards | undefined, nowMs: number, budget: ReplyBudget): Execution {
-    const span = reader.traceOffset >= 0 ? this.startSpan(reader) : undefined;
-    const requestId = span === undefined ? '' : requestIdOf(reader);
+    const isTraced = reader.traceOffset >= 0;
     const { notes } = this.nodeStores.remover;
-    if (span !== undefined) notes.trace = span.context.traceId;
+    if (isTraced) notes.trace = this.traces.beginExecution(reader, store);
     const at = beginReply(this.reply);
     const bodyAt = this.reply.length;
     this.reply.version = reader.flags & OPERATION_FLAGS.resp3 ? 3 : 2;
@@ -168,17 +167,17 @@ export class OperationExecutor implements StorageContext {
       if (error instanceof ReplyTooLarge && reader.flowId !== 0) status = REPLY_STATUS.tooLarge;
     }
     this.running = undefined;
-    if (span !== undefined) notes.trace = undefined;
+    if (isTraced) notes.trace = undefined;
     if (outcome !== 'done') {
       this.reply.length = at;
-      span?.end();
+      if (isTraced) this.traces.endExecution('postponed');
       return outcome;
     }
     endReply(this.reply, at, reader.operationId, status);
     budget.onReply(reader, this.reply.length + this.reply.zeroCopyPiece.length - bodyAt);
     const failed = this.reply.buffer[bodyAt] === MINUS;
     if (failed && reader.commandId < this.statistics.errors.length) this.statistics.errors[reader.commandId]++;
-    if (span !== undefined) this.endSpan(span, reader, requestId, failed);
+    if (isTraced) this.traces.endExecution(failed ? 'failed' : 'succeeded');
     return outcome;
   }
 
@@ -268,35 +267,4 @@ export class OperationExecutor implements StorageContext {
     const name = this.commands.byId(reader.commandId)?.name ?? String(reader.commandId);
     this.logger.log('ERROR', 'STORAGE_ENGINE', 'command failed', { operation: name, error, success: false });
   }
-
-  private startSpan(reader: OperationsReader): Span {
-    const { buffer, traceOffset } = reader;
-    const parent = {
-      traceId: buffer.slice(traceOffset, traceOffset + 16),
-      spanId: buffer.slice(traceOffset + 16, traceOffset + 24),
-    };
-    const operation = this.commands.byId(reader.commandId)?.name ?? 'unknown';
-    return this.telemetry.startSpan(SPANS.storageExecute, 'consumer', parent, {
-      'db.system': 'hypercache',
-      'db.operation': operation,
-      'hypercache.partition': reader.partition,
-      'hypercache.node': this.options.nodeId,
-    });
-  }
-
-  private endSpan(span: Span, reader: OperationsReader, correlationId: string, failed: boolean): void {
-    span.end(failed ? 'error reply' : undefined);
-    this.logger.log('INFO', 'STORAGE_ENGINE', 'sampled operation executed', {
-      correlationId,
-      operation: this.commands.byId(reader.commandId)?.name ?? 'unknown',
-      traceId: hexText(span.context.traceId),
-      spanId: hexText(span.context.spanId),
-      success: !failed,
-    });
-  }
-}
-
-/** Call this before executing the command: a zero-copy write overwrites the operation's record. */
-function requestIdOf({ buffer, traceOffset }: OperationsReader): string {
-  return hexText(buffer.subarray(traceOffset + 16, traceOffset + 24));
 }

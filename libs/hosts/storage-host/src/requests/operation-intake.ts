@@ -15,6 +15,7 @@ import type { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { ReplyGate } from '../replication/reply-gate.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { ShardClock } from '../stores/shard-clock.js';
+import type { OperationTraces } from '../tracing/operation-traces.js';
 import { reassembleFrame } from './frame-reassembly.js';
 import { FrameSequencer } from './frame-sequencer.js';
 import { LookAhead } from './look-ahead.js';
@@ -37,6 +38,7 @@ export interface OperationIntakeParts {
   readonly statistics: StorageStatistics;
   readonly shardClock: ShardClock;
   readonly durability: Durability;
+  readonly traces: OperationTraces;
   /** The subject that gateways send operations to. */
   readonly subject: string;
   /** Asks the coordinator for a newer cluster table. */
@@ -100,6 +102,7 @@ export class OperationIntake {
       replicaReads: this.replicaReads,
       waiting,
       deadlines: this.deadlines,
+      traces: parts.traces,
       endTurn: () => parts.endTurn(),
     });
     this.sequencer = new FrameSequencer({
@@ -156,6 +159,7 @@ export class OperationIntake {
   /** Enforces the deadlines of waiting operations, parked frames and unacknowledged reply parts. */
   tick(nowMs: number): void {
     const { waiting, deadlines, runner } = this;
+    this.parts.traces.tick(nowMs);
     if (!waiting.isEmpty) {
       deadlines.extendMemoryWaits(nowMs);
       runner.resume(deadlines.takeLateForTransfer(nowMs));
@@ -181,7 +185,7 @@ function createExecutor(
   gatewayCount: () => number,
 ): OperationExecutor {
   const { ports, options, commands, events, nodeStores, statistics, durability, shardClock } = parts;
-  const { rng, telemetry, logger, processUsage } = ports;
+  const { rng, logger, processUsage } = ports;
   const { remover, pressured } = nodeStores;
   const keyspace = new StorageKeyspace({ events, reply, ownership, rng, statistics, remover, pressured });
   return new OperationExecutor({
@@ -191,7 +195,7 @@ function createExecutor(
     options,
     nodeStores,
     statistics,
-    telemetry,
+    traces: parts.traces,
     logger,
     durability,
     shardClock,

@@ -21,6 +21,7 @@ import type { ReplyGate } from '../replication/reply-gate.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { LookAhead } from './look-ahead.js';
 import type { OperationAdmission } from './operation-admission.js';
 import type { OperationExecutor } from './operation-executor.js';
@@ -45,6 +46,7 @@ export interface OperationRunnerParts {
   readonly replicaReads: ReplicaReadHandler;
   readonly waiting: WaitingOperations;
   readonly deadlines: WaitDeadlines;
+  readonly traces: OperationTraces;
   /** Called when the turn's events are complete. */
   endTurn(): void;
 }
@@ -58,6 +60,8 @@ export class OperationRunner {
   private gate: ReplyGate | undefined;
   /** Whether the log's backpressure refuses the current frame or resumed operation. */
   private isLogFull = false;
+  /** When the current frame arrived. */
+  private receivedAtMs = 0;
 
   constructor(private readonly parts: OperationRunnerParts) {}
 
@@ -66,11 +70,12 @@ export class OperationRunner {
   }
 
   /** Runs the operations of an opened frame as one turn. Throws DecodeError, after replying to those that ran. */
-  runFrame(link: GatewayLink, reader: OperationsReader): void {
+  runFrame(link: GatewayLink, reader: OperationsReader, receivedAtMs = link.lastSeenMs): void {
     const { clock, shardClock, admission, lookAhead, reply } = this.parts;
     const nowMs = shardClock.nowMs();
     const beginMs = clock.monotonicMs();
     const { incarnation } = reader;
+    this.receivedAtMs = receivedAtMs;
     this.isLogFull = admission.isLogFull(reader.buffer.length);
     link.budget.beginFrame();
     beginRepliesFrame(reply);
@@ -97,6 +102,7 @@ export class OperationRunner {
     const { clock, shardClock, admission, waiting, reply } = this.parts;
     const nowMs = shardClock.nowMs();
     const beginMs = clock.monotonicMs();
+    this.receivedAtMs = beginMs;
     for (const operation of operations) {
       const { link, incarnation } = operation;
       if (incarnation !== link.incarnation) continue;
@@ -110,6 +116,22 @@ export class OperationRunner {
 
   /** Runs the reader's current operation. Returns true if its reply is in the current frame. */
   private run(
+    link: GatewayLink,
+    reader: OperationsReader,
+    nowMs: number,
+    resumed: WaitingOperation | undefined,
+  ): boolean {
+    if (reader.traceOffset < 0) return this.dispatch(link, reader, nowMs, resumed);
+    const { traces, reply } = this.parts;
+    const replyAt = reply.length;
+    traces.begin(link, reader, this.receivedAtMs);
+    const isReplied = this.dispatch(link, reader, nowMs, resumed);
+    if (isReplied) traces.onReplied(reply.buffer, replyAt);
+    else traces.onWaiting();
+    return isReplied;
+  }
+
+  private dispatch(
     link: GatewayLink,
     reader: OperationsReader,
     nowMs: number,

@@ -1,0 +1,60 @@
+/**
+ * Connects the operations in flight with the traces of their requests. An operation names its request in its record, so
+ * the connection survives splits and retries. An operation without a request context costs two comparisons.
+ */
+import type { Clock } from '#libs/foundation/ports';
+import {
+  decodeTimings,
+  requestContextOffset,
+  requestNumberOf,
+  rewriteParentSpan,
+  type Subjects,
+} from '#libs/protocol/wire';
+import type { Hop, RequestTrace } from '../tracing/request-trace.js';
+import type { InFlightOperations } from './in-flight-operations.js';
+import type { NodeLink } from './node-link.js';
+
+export class TracedHops {
+  /** The requests without a reply, by request number. */
+  readonly requests = new Map<number, RequestTrace>();
+  private readonly hops = new Map<number, Hop>();
+  /** By slot, 1 if it is in `hops`. */
+  private readonly hasHop: Uint8Array;
+
+  constructor(
+    private readonly operations: InFlightOperations,
+    private readonly subjects: Subjects,
+    private readonly clock: Clock,
+  ) {
+    this.hasHop = new Uint8Array(operations.capacity);
+  }
+
+  /** Call this before the record is sent. It makes the hop's span the parent of the node's spans. */
+  onSent(slot: number, link: NodeLink, buffer: Uint8Array, recordOffset: number): void {
+    this.end(slot, 'not executed');
+    const offset = requestContextOffset(buffer, recordOffset);
+    if (offset < 0) return;
+    const { nodeId } = link;
+    const target = { nodeId, subject: this.subjects.operations(nodeId), partition: this.operations.partitions[slot] };
+    const hop = this.requests.get(requestNumberOf(buffer, offset))?.beginHop(target, this.clock.monotonicMs());
+    if (hop === undefined) return;
+    if (hop.span !== undefined) rewriteParentSpan(buffer, offset, hop.span.context.spanId);
+    this.hops.set(slot, hop);
+    this.hasHop[slot] = 1;
+  }
+
+  /** Takes a TIMINGS frame. Throws DecodeError. */
+  onTimings(link: NodeLink, frame: Uint8Array): void {
+    const { incarnation, operationId, steps } = decodeTimings(frame);
+    const hop = incarnation === link.incarnation ? this.hops.get(this.operations.slotOf(operationId)) : undefined;
+    if (hop !== undefined) hop.steps = steps;
+  }
+
+  /** Ends the hop of an operation, if it has one. */
+  end(slot: number, error?: string): void {
+    if (this.hasHop[slot] === 0) return;
+    this.hasHop[slot] = 0;
+    this.hops.get(slot)?.end(this.clock.monotonicMs(), error);
+    this.hops.delete(slot);
+  }
+}

@@ -1,0 +1,76 @@
+/** The name and attributes of a request's span, following the OpenTelemetry conventions for databases. */
+import { type Command, keyIndexes } from '#libs/commands';
+import type { RoutingTable } from '#libs/control/cluster';
+import { utf8Text } from '#libs/foundation/kernel';
+import type { SpanAttributes } from '#libs/foundation/ports';
+import type { RequestScanner } from '#libs/protocol/resp';
+import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
+import type { GatewayOptions } from '../context/options.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+
+/** A longer key is cut. */
+const MAX_KEY_BYTES = 256;
+const LEVEL_NAMES = Object.keys(CONSISTENCY);
+
+/** The command in the scanner. */
+export interface ScannedRequest {
+  readonly session: GatewaySession;
+  readonly command: Command;
+  readonly scanner: RequestScanner;
+  readonly routing: RoutingTable | undefined;
+  readonly options: Pick<GatewayOptions, 'nodeId' | 'tracesKeys'>;
+}
+
+export function spanNameOf({ name }: Command): string {
+  return name.replace('|', ' ').toUpperCase();
+}
+
+/** The attributes that need nothing but the command. `db.system` and `db.operation` are the conventions' former names. */
+export function commandAttributes(command: Command, nodeId: string): SpanAttributes {
+  return {
+    'db.system.name': 'hypercache',
+    'db.operation.name': spanNameOf(command),
+    'db.system': 'hypercache',
+    'db.operation': command.name,
+    'hypercache.node': nodeId,
+  };
+}
+
+export function requestAttributes(request: ScannedRequest): SpanAttributes {
+  const { session, command, scanner, options } = request;
+  const attributes = { ...commandAttributes(command, options.nodeId), 'client.address': session.remoteAddress };
+  if (command.route === 'gateway') return attributes;
+  const key = firstKeyOf(request);
+  const partition = firstPartitionOf(request);
+  return {
+    ...attributes,
+    'db.namespace': `${session.store}|${session.database}`,
+    'hypercache.store': session.store,
+    'hypercache.consistency': levelOf(request),
+    ...(partition !== undefined && { 'hypercache.partition': partition }),
+    ...(key !== undefined && options.tracesKeys === true && { 'hypercache.key': keyText(scanner, key) }),
+  };
+}
+
+/** The consistency level that the request runs at, in capitals. */
+export function levelOf({ session, routing }: ScannedRequest): string {
+  const level = consistencyOf(session.levelFlags);
+  if (level !== CONSISTENCY.store) return LEVEL_NAMES[level].toUpperCase();
+  return (routing?.table.stores.find(({ id }) => id === session.storeId)?.consistency ?? 'one').toUpperCase();
+}
+
+/** The partition of the request's first key, if it has keys. */
+export function firstPartitionOf(request: ScannedRequest): number | undefined {
+  const { buffer, offsets, lengths } = request.scanner;
+  const key = firstKeyOf(request);
+  return key === undefined ? undefined : request.routing?.partitionOf(buffer, offsets[key], lengths[key]);
+}
+
+function firstKeyOf({ command, scanner }: ScannedRequest): number | undefined {
+  const indexes = new Int32Array(1);
+  return command.route !== 'gateway' && keyIndexes(command, scanner, indexes) > 0 ? indexes[0] : undefined;
+}
+
+function keyText({ buffer, offsets, lengths }: RequestScanner, index: number): string {
+  return utf8Text(buffer.subarray(offsets[index], offsets[index] + Math.min(lengths[index], MAX_KEY_BYTES)));
+}

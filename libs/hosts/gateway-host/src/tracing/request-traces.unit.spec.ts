@@ -1,0 +1,153 @@
+/** The trace of a request over a gateway, a primary and its replicas. */
+import { encodeCommand } from '#libs/protocol/resp';
+import { decodeRequests, FRAME_TYPES, readFrameType } from '#libs/protocol/wire';
+import { manyKeys } from '../whole-stack.support.spec.js';
+import { durationOf, tracedCluster } from './traced-cluster.support.spec.js';
+
+const sampling = () => tracedCluster({ isSampling: true });
+
+describe('a sampled request', () => {
+  it('is one tree over the gateway, the primary and each replica', () => {
+    const { client, treeOf, named, placeOf, spans } = sampling();
+    expect(client.call('CONSISTENCY QUORUM SET k secret')).toBe('+OK\r\n');
+    const { partition, primary, replicas } = placeOf('k');
+    const tree = treeOf(named('SET'));
+    expect(tree).toEqual([
+      'SET',
+      `  send ${primary}`,
+      '    storage.operation',
+      '      storage.queue',
+      '      storage.execute',
+      '      storage.log_write',
+      '      storage.quorum_wait',
+      ...replicas.flatMap((replica) => [
+        `        replicate ${replica}`,
+        '          replica.receive',
+        '          replica.log_write',
+        '          replica.acknowledge',
+      ]),
+    ]);
+    expect(spans).toHaveLength(tree.length);
+    expect(named('SET').attributes).toMatchObject({
+      'db.system.name': 'hypercache',
+      'db.operation.name': 'SET',
+      'db.operation': 'set',
+      'hypercache.store': 'default',
+      'hypercache.partition': partition,
+      'hypercache.consistency': 'QUORUM',
+    });
+    expect(named('SET').attributes['hypercache.key']).toBeUndefined();
+    expect(named('storage.log_write').attributes).toEqual({ 'hypercache.fsync': 'everysec' });
+    expect(JSON.stringify(spans.map(({ attributes }) => attributes))).not.toContain('secret');
+  });
+
+  it('shows its key if the gateway is told to', () => {
+    const { cluster, named } = sampling();
+    cluster.addGateway('g2', { tracesKeys: true });
+    cluster.advance(1_000);
+    cluster.client('g2').call('GET user:1');
+    expect(named('GET').attributes['hypercache.key']).toBe('user:1');
+  });
+
+  it('names the paused replica that a write at ALL waits for', () => {
+    const { cluster, client, network, named, placeOf, pause } = sampling();
+    const [slow, fast] = placeOf('k').replicas;
+    pause(slow);
+    expect(client.call('CONSISTENCY ALL SET k v')).toBe('');
+    cluster.advance(120);
+    network.release();
+    expect(client.socket.take()).toBe('+OK\r\n');
+    const durations = ['SET', 'storage.quorum_wait', `replicate ${slow}`, `replicate ${fast}`]
+      .map(named)
+      .map(durationOf);
+    expect(durations).toEqual([120, 120, 120, 0]);
+  });
+
+  it('ends the span of a replica that never acknowledges as failed', () => {
+    const { cluster, client, named, placeOf, pause, spans } = sampling();
+    const [slow] = placeOf('k').replicas;
+    pause(slow);
+    client.call('CONSISTENCY ALL SET k v');
+    cluster.advance(16_000);
+    expect(client.socket.take()).toMatch(/^-NOREPLICAS/);
+    expect(named('SET').attributes['error.type']).toBe('NOREPLICAS');
+    expect([named('storage.quorum_wait').error, named(`replicate ${slow}`).error]).toEqual([
+      'error reply',
+      'not finished',
+    ]);
+    expect(spans.filter(({ isEnded }) => !isEnded)).toEqual([]);
+  });
+
+  it('follows a write at ONE to the replicas, and a read only to its node', () => {
+    const { client, treeOf, named, placeOf } = sampling();
+    client.call('SET k v');
+    client.call('GET k');
+    const { primary, replicas } = placeOf('k');
+    expect(treeOf(named('SET'))).toEqual(expect.arrayContaining(replicas.map((each) => `      replicate ${each}`)));
+    expect(treeOf(named('SET')).join()).not.toMatch(/quorum|running/);
+    const read = ['GET', `send ${primary}`, 'storage.operation', 'storage.queue', 'storage.execute'];
+    expect(treeOf(named('GET')).map((line) => line.trim())).toEqual(read);
+  });
+
+  it.each([
+    ['MSET', manyKeys(40).flatMap((key) => [key, 'v'])],
+    ['DBSIZE', []],
+  ])('has a hop to each node for %s', (name, words) => {
+    const { client, treeOf, named, spans } = sampling();
+    client.call([name, ...words]);
+    const tree = treeOf(named(name));
+    expect(tree.filter((line) => line.startsWith('  send')).toSorted()).toEqual([
+      '  send s1',
+      '  send s2',
+      '  send s3',
+    ]);
+    expect(tree.filter((line) => line === '    storage.operation')).toHaveLength(3);
+    expect(tree.join()).not.toContain('(');
+    expect(tree).toHaveLength(spans.length);
+  });
+
+  it('has a hop for each attempt', () => {
+    const { cluster, client, network, treeOf, named, placeOf } = sampling();
+    network.rule = ({ subject }) => (subject.includes('.op.') ? 'unheard' : 'deliver');
+    client.call('GET k');
+    network.release();
+    cluster.advance(20);
+    const send = `  send ${placeOf('k').primary}`;
+    expect(treeOf(named('GET')).slice(0, 4)).toEqual(['GET', `${send} (no reply)`, send, '    storage.operation']);
+  });
+
+  it('is followed when its value is large', () => {
+    const { cluster, client, treeOf, named } = sampling();
+    const reply = client.call(['CONSISTENCY', 'ALL', 'SET', 'k', 'x'.repeat(3 * 1024 * 1024)]);
+    cluster.advance(100);
+    expect(reply + client.socket.take()).toBe('+OK\r\n');
+    expect(treeOf(named('SET')).filter((line) => line.endsWith('replica.acknowledge'))).toHaveLength(2);
+  });
+});
+
+describe('a request with a correlation id', () => {
+  it('carries it to the replicas while tracing is off', () => {
+    const { cluster, network, telemetry, spans } = tracedCluster();
+    telemetry.enabled = false;
+    const options = { store: 'default', database: 0, correlationId: 'order-17' };
+    cluster.gateways.get('g1')?.execute(encodeCommand(['set', 'k', 'v']), options, () => undefined);
+    network.settle();
+    const requests = network
+      .payloadsOf('hc.t.v1.rep.')
+      .filter((frame) => readFrameType(frame) === FRAME_TYPES.REQUESTS)
+      .flatMap(decodeRequests);
+    const request = { operation: 'set', context: { correlationId: 'order-17', isSampled: false } };
+    expect(requests).toMatchObject([request, request]);
+    expect(spans).toEqual([]);
+  });
+});
+
+describe('a cluster below feature level 3', () => {
+  it('gets only the trace ids, and no new frames', () => {
+    const { client, network, treeOf, named } = tracedCluster({ featureLevel: 2, isSampling: true });
+    expect(client.call('CONSISTENCY ALL SET k v')).toBe('+OK\r\n');
+    expect(treeOf(named('SET')).slice(0, 2)).toEqual(['SET', '  storage.operation']);
+    const types = ['hc.t.v1.rep.', 'hc.t.v1.re.'].flatMap((each) => network.payloadsOf(each)).map(readFrameType);
+    expect(new Set(types)).toEqual(new Set([FRAME_TYPES.REPLICATE, FRAME_TYPES.REPLIES]));
+  });
+});

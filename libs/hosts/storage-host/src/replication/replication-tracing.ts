@@ -1,0 +1,39 @@
+/** Connects the tracing of a primary's operations to its replication state. */
+import { isUsed } from '#libs/control/cluster';
+import type { NodeState } from '../context/node-state.js';
+import type { StoragePorts } from '../context/storage-ports.js';
+import { ReplicaSteps } from '../tracing/replica-steps.js';
+import type { GroupLeadership } from './group-leadership.js';
+import { HeldReplyTraces } from './held-reply-traces.js';
+
+export interface ReplicationTracingParts {
+  readonly ports: Pick<StoragePorts, 'clock' | 'telemetry'>;
+  readonly state: NodeState;
+  readonly leadership: GroupLeadership;
+  send(replica: string, frame: Uint8Array): void;
+}
+
+export class ReplicationTracing {
+  readonly replicaSteps: ReplicaSteps;
+  readonly heldReplies: HeldReplyTraces;
+  private readonly nowMs: () => number;
+
+  constructor({ ports, state, leadership, send }: ReplicationTracingParts) {
+    const { tracker, numbers } = leadership;
+    const mayAnnounce = (): boolean => isUsed('requestContexts', state.routing?.table.featureLevel ?? 0);
+    const progress = {
+      replicasOf: (group: number) => leadership.othersOf(group),
+      hasAcknowledged: (group: number, replica: string, sequence: number) =>
+        tracker.isAt(group, numbers.of(replica), sequence),
+    };
+    this.nowMs = () => ports.clock.monotonicMs();
+    this.replicaSteps = new ReplicaSteps({ ...progress, mayAnnounce, send });
+    const mayReport = (): boolean => ports.telemetry.enabled && mayAnnounce();
+    this.heldReplies = new HeldReplyTraces({ ...progress, mayReport, nowMs: this.nowMs });
+  }
+
+  onAcknowledged(group: number, replica: string, sequence: number): void {
+    this.heldReplies.acknowledger = replica;
+    if (!this.replicaSteps.isEmpty) this.replicaSteps.onAcknowledged(group, replica, sequence, this.nowMs);
+  }
+}
