@@ -122,8 +122,9 @@ services:
       - '${HC_BIND:-127.0.0.1}:${HC_RESP_PORT_2:-6380}:6379'
       - '${HC_BIND:-127.0.0.1}:${HC_HTTP_PORT_2:-8081}:8080'
 
+  # Later versions drop the search API that Grafana's Jaeger data source calls.
   jaeger:
-    image: jaegertracing/jaeger:2.21.0
+    image: jaegertracing/jaeger:2.20.0
     restart: unless-stopped
     ports:
       - '127.0.0.1:${JAEGER_PORT:-16686}:16686'
@@ -140,6 +141,15 @@ services:
       - prometheus-data:/prometheus
     ports:
       - '127.0.0.1:${PROMETHEUS_PORT:-9090}:9090'
+
+  alertmanager:
+    image: prom/alertmanager:v0.28.1
+    restart: unless-stopped
+    volumes:
+      - ./infra/alertmanager:/etc/alertmanager:ro
+      - alertmanager-data:/alertmanager
+    ports:
+      - '127.0.0.1:${ALERTMANAGER_PORT:-9093}:9093'
 
   # Anybody who reaches the port may look, and only the administrator may change.
   grafana:
@@ -166,4 +176,5 @@ volumes:
   coordinator-3-data:
   storage-data:
   prometheus-data:
+  alertmanager-data:
   grafana-data:

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { renderConfigurationReference } from '#libs/server/config';
 import { METRICS } from '#libs/adapters/metrics-prom';
+import { alertRules, dashboards } from './support/monitoring-files.js';
 import { readText, ROOT, sourceFiles } from './support/source-tree.js';
 
 interface ComposeService {
@@ -81,15 +82,43 @@ describe('dashboards and alert rules', () => {
   });
 
   it('say for every alert how bad it is and what is wrong', () => {
-    const { groups } = parse(readText('infra/prometheus/alerts.yml')) as {
-      groups: { rules: { alert: string; labels: { severity: string }; annotations: { summary: string } }[] }[];
-    };
-    const rules = groups.flatMap((group) => group.rules);
+    const rules = alertRules();
     expect(new Set(rules.map(({ alert }) => alert)).size).toBe(rules.length);
     for (const { labels, annotations } of rules) {
       expect(['warning', 'critical']).toContain(labels.severity);
       expect(annotations.summary).not.toBe('');
     }
+  });
+
+  it('test for every alert that it fires and that it stays quiet', () => {
+    const { tests } = parse(readText('infra/prometheus/alerts.test.yml')) as {
+      tests: { alert_rule_test: { alertname: string; exp_alerts: unknown[] }[] }[];
+    };
+    const cases = tests.flatMap((test) => test.alert_rule_test);
+    const expected = new Set(alertRules().map(({ alert }) => alert));
+    for (const fires of [true, false]) {
+      const tested = cases.filter(({ exp_alerts: alerts }) => alerts.length > 0 === fires);
+      expect(new Set(tested.map(({ alertname }) => alertname))).toEqual(expected);
+    }
+  });
+
+  it('link every alert to its own section of the runbook', () => {
+    const runbook = 'docs/operations/alerts.md';
+    const sections = [...readText(runbook).matchAll(/^### (\w+)\n\n`(\w+)`/gm)];
+    expect(
+      alertRules().map(({ alert, labels, annotations }) => [alert, labels.severity, annotations.runbook_url]),
+    ).toEqual(sections.map(([, name, severity]) => [name, severity, `${runbook}#${name.toLowerCase()}`]));
+  });
+
+  it('inhibit only alerts that exist', () => {
+    const matchers = readText('infra/alertmanager/alertmanager.yml').matchAll(/"HyperCache\(?([\w|]+)/g);
+    const named = [...matchers].flatMap(([, names]) => names.split('|').map((name) => `HyperCache${name}`));
+    expect(named).not.toEqual([]);
+    expect(alertRules().map(({ alert }) => alert)).toEqual(expect.arrayContaining(named));
+  });
+
+  it('give every dashboard its own uid', () => {
+    expect(new Set(dashboards().map(({ uid }) => uid)).size).toBe(dashboards().length);
   });
 });
 

@@ -1,4 +1,4 @@
-# First alerts: each says what is wrong, for whom, and where to look. The names are those of libs/adapters/metrics-prom.
+# Alert rules for one cluster. Each has a test in alerts.test.yml and a section in docs/operations/alerts.md.
 groups:
   - name: hypercache-availability
     rules:
@@ -7,40 +7,27 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} does not answer Prometheus'
-          description: The process is gone, hangs, or cannot be reached. Look at its log and at /readyz on its admin port.
+          summary: 'Prometheus cannot scrape {{ $labels.instance }}'
+          description: A process has exited, hangs, or is cut off from Prometheus.
+          runbook_url: docs/operations/alerts.md#hypercacheserviceunreachable
 
       - alert: HyperCacheMemberDown
         expr: max by (state) (hypercache_members{state="down"}) > 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} members of the cluster are down'
-          description: Keys of a storage node that is down answer CLUSTERDOWN until it is back.
-
-      - alert: HyperCacheNoCoordinator
-        expr: absent(hypercache_members)
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: No coordinator answers
-          description: Data keeps flowing on the last partition table; members cannot join, and no partition can move.
-
-      - alert: HyperCacheNoQuorum
-        expr: max(hypercache_raft_quorum) == 0
-        for: 5s
-        labels: { severity: critical }
-        annotations:
-          summary: The coordinators have no leader
-          description: Fewer than half of them run or reach each other. Data keeps flowing; nothing in the cluster can change.
+          summary: 'Cluster members down: {{ $value }}'
+          description: The coordinators have declared a member down.
+          runbook_url: docs/operations/alerts.md#hypercachememberdown
 
       - alert: HyperCacheTableVersionsDiffer
         expr: max(hypercache_table_version) - min(hypercache_table_version) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: Nodes act on different versions of the partition table
-          description: A node has missed table changes for a minute. Look at its control connection to NATS.
+          summary: Nodes use different versions of the cluster table
+          description: A node has missed changes to the cluster table, so it may route requests to former owners.
+          runbook_url: docs/operations/alerts.md#hypercachetableversionsdiffer
 
   - name: hypercache-requests
     rules:
@@ -51,15 +38,18 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.node }} answers {{ $value | humanizePercentage }} of its commands with an error'
+          summary: '{{ $value | humanizePercentage }} of the commands at {{ $labels.node }} fail'
+          description: Over 5 % of a gateway's commands return an error.
+          runbook_url: docs/operations/alerts.md#hypercacheerrors
 
       - alert: HyperCacheTimeouts
         expr: sum by (node) (rate(hypercache_request_timeouts_total[1m])) > 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: Commands at {{ $labels.node }} run out of time
-          description: A storage node or NATS is overloaded or cut off.
+          summary: 'Commands at {{ $labels.node }} time out'
+          description: Storage nodes do not reply within limits.request_timeout_ms.
+          runbook_url: docs/operations/alerts.md#hypercachetimeouts
 
       - alert: HyperCacheSlow
         expr: |
@@ -67,25 +57,18 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '1 % of the commands at {{ $labels.node }} take longer than {{ $value | humanizeDuration }}'
+          summary: 'The 99th percentile of latency at {{ $labels.node }} is {{ $value | humanizeDuration }}'
+          description: Over 1 % of a gateway's commands take longer than 50 ms.
+          runbook_url: docs/operations/alerts.md#hypercacheslow
 
-  - name: hypercache-resources
-    rules:
-      - alert: HyperCacheMemoryFull
-        expr: hypercache_memory_usage_bytes / (hypercache_memory_limit_bytes > 0) > 0.95
+      - alert: HyperCacheEventLoopLag
+        expr: nodejs_eventloop_lag_p99_seconds{job="hypercache"} > 0.1
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: 'Store {{ $labels.store }} on {{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory'
-          description: Entries are evicted, or writes refused where the store evicts nothing.
-
-      - alert: HyperCacheWritesRefused
-        expr: sum by (node, store) (rate(hypercache_memory_refusals_total[5m])) > 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.node }} refuses writes of store {{ $labels.store }} for want of memory'
-          description: The store evicts nothing, or nothing of what it holds may be evicted.
+          summary: 'The event loop of {{ $labels.node }} lags by {{ $value | humanizeDuration }}'
+          description: A process is overloaded or is not given enough CPU.
+          runbook_url: docs/operations/alerts.md#hypercacheeventlooplag
 
       - alert: HyperCacheBusDrops
         expr: sum by (node, connection) (rate(hypercache_bus_messages_total{direction="dropped"}[1m])) > 0
@@ -93,10 +76,273 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.node }} drops messages on its {{ $labels.connection }} connection'
+          description: A node cannot pass messages to NATS, so requests and replication are retried or time out.
+          runbook_url: docs/operations/alerts.md#hypercachebusdrops
 
+      - alert: HyperCacheNodeSlow
+        expr: |
+          histogram_quantile(0.99, sum by (target, le) (rate(hypercache_node_request_duration_seconds_bucket[2m]))) > 0.1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The 99th percentile of latency to {{ $labels.target }} is {{ $value | humanizeDuration }}'
+          description: Gateways wait over 100 ms for more than 1 % of one storage node's replies.
+          runbook_url: docs/operations/alerts.md#hypercachenodeslow
+
+      - alert: HyperCacheNodeErrors
+        expr: sum by (target) (rate(hypercache_node_request_errors_total[1m])) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Requests to {{ $labels.target }} fail'
+          description: Requests to one storage node keep timing out or cannot be delivered.
+          runbook_url: docs/operations/alerts.md#hypercachenodeerrors
+
+  - name: hypercache-memory
+    rules:
+      - alert: HyperCacheMemoryFull
+        expr: hypercache_memory_usage_bytes / (hypercache_memory_limit_bytes > 0) > 0.95
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Store {{ $labels.store }} on {{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory'
+          description: Writes to the store must evict entries first, or are refused if it cannot evict.
+          runbook_url: docs/operations/alerts.md#hypercachememoryfull
+
+      - alert: HyperCacheNodeMemoryFull
+        expr: hypercache_node_memory_usage_bytes / (hypercache_node_memory_limit_bytes > 0) > 0.95
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The stores on {{ $labels.node }} use {{ $value | humanizePercentage }} of its memory'
+          description: The stores together are near memory.node_limit, so a store may evict before it reaches its own limit.
+          runbook_url: docs/operations/alerts.md#hypercachenodememoryfull
+
+      - alert: HyperCacheWritesRefused
+        expr: sum by (node, store) (rate(hypercache_memory_refusals_total[5m])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} refuses writes to store {{ $labels.store }} for lack of memory'
+          description: The store is full and has nothing that it may evict.
+          runbook_url: docs/operations/alerts.md#hypercachewritesrefused
+
+      - alert: HyperCacheReplicaOutOfMemory
+        expr: rate(hypercache_memory_refused_copies_total[5m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} rejects replicated data for lack of memory'
+          description: A node has no room for what its primaries send, so its replicas cannot catch up.
+          runbook_url: docs/operations/alerts.md#hypercachereplicaoutofmemory
+
+  - name: hypercache-persistence
+    rules:
+      - alert: HyperCacheDiskSpaceLow
+        expr: hypercache_data_folder_available_bytes / hypercache_data_folder_capacity_bytes < 0.1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Only {{ $value | humanizePercentage }} of the disk of {{ $labels.node }} is free'
+          description: The file system of the data folder is over 90 % full.
+          runbook_url: docs/operations/alerts.md#hypercachediskspacelow
+
+      - alert: HyperCacheDiskFillingUp
+        expr: |
+          predict_linear(hypercache_data_folder_available_bytes[1h], 4 * 3600) < 0
+            and hypercache_data_folder_available_bytes / hypercache_data_folder_capacity_bytes < 0.4
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.node }} will be full within four hours'
+          description: The disk is over 60 % full, and at the last hour's rate it fills within four hours.
+          runbook_url: docs/operations/alerts.md#hypercachediskfillingup
+
+      - alert: HyperCacheLogUnwritable
+        expr: hypercache_log_refusing == 1
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.node }} refuses writes because it cannot write its log'
+          description: The disk is full or failing.
+          runbook_url: docs/operations/alerts.md#hypercachelogunwritable
+
+      - alert: HyperCacheLogErrors
+        expr: increase(hypercache_log_failures_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Log writes or fsyncs failed on {{ $labels.node }}'
+          description: The disk returned an error in the last ten minutes, even if the node has recovered since.
+          runbook_url: docs/operations/alerts.md#hypercachelogerrors
+
+      - alert: HyperCacheLogBacklog
+        expr: hypercache_log_pending_bytes > 32 * 1024 * 1024
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value | humanize1024 }}B of the log of {{ $labels.node }} wait for the disk'
+          description: The disk is slower than the writes.
+          runbook_url: docs/operations/alerts.md#hypercachelogbacklog
+
+      - alert: HyperCacheCheckpointsFailing
+        expr: |
+          increase(hypercache_checkpoints_total{outcome="failed"}[30m]) > 0
+            unless ignoring (outcome) increase(hypercache_checkpoints_total{outcome="complete"}[30m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Checkpoints fail on {{ $labels.node }}'
+          description: A checkpoint failed and none has completed for 30 minutes.
+          runbook_url: docs/operations/alerts.md#hypercachecheckpointsfailing
+
+      - alert: HyperCacheTieredReadErrors
+        expr: increase(hypercache_disk_errors_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} cannot read values of store {{ $labels.store }} from disk'
+          description: Operations on a tiered store failed because a value could not be loaded.
+          runbook_url: docs/operations/alerts.md#hypercachetieredreaderrors
+
+  - name: hypercache-replication
+    rules:
+      - alert: HyperCacheReplicationLag
+        expr: max by (target) (hypercache_replication_lag_seconds) > 5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Replicas on {{ $labels.target }} lag by {{ $value | humanizeDuration }}'
+          description: A node is slow to acknowledge events.
+          runbook_url: docs/operations/alerts.md#hypercachereplicationlag
+
+      - alert: HyperCacheReplicaNotCatchingUp
+        expr: sum by (target) (hypercache_replication_behind_groups) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.target }} has been catching up for 15 minutes'
+          description: Some replicas on the node are not in sync.
+          runbook_url: docs/operations/alerts.md#hypercachereplicanotcatchingup
+
+      - alert: HyperCacheUnderReplicated
+        expr: max(hypercache_partitions_under_replicated) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Partitions with too few replicas: {{ $value }}'
+          description: Some partitions have fewer live owners than their stores require.
+          runbook_url: docs/operations/alerts.md#hypercacheunderreplicated
+
+      - alert: HyperCacheFailoverFailing
+        expr: sum(increase(hypercache_promotions_failed_total[5m])) > 2
+        labels: { severity: critical }
+        annotations:
+          summary: Replicas repeatedly fail to become primary
+          description: Candidates could not take over partitions, which may be unavailable.
+          runbook_url: docs/operations/alerts.md#hypercachefailoverfailing
+
+      - alert: HyperCacheReplicasDiffer
+        expr: sum by (node) (increase(hypercache_repair_differences_total[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Repair on {{ $labels.node }} found entries that differ between replicas'
+          description: Owners that applied the same events hold different entries.
+          runbook_url: docs/operations/alerts.md#hypercachereplicasdiffer
+
+      # The series appears with its first count, which increase() cannot see.
+      - alert: HyperCacheWritesDiscarded
+        expr: |
+          increase(hypercache_replication_lost_suffixes_total[10m]) > 0
+            or (hypercache_replication_lost_suffixes_total unless hypercache_replication_lost_suffixes_total offset 10m)
+              and on (instance) up offset 10m == 1
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} discarded unreplicated writes after a failover'
+          description: A former primary had changes that no other owner received, and they could not be merged.
+          runbook_url: docs/operations/alerts.md#hypercachewritesdiscarded
+
+      - alert: HyperCacheClockSkew
+        expr: abs(hypercache_clock_offset_seconds) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clock of {{ $labels.node }} is off by {{ $value | humanizeDuration }}'
+          description: The node's clock differs from most others.
+          runbook_url: docs/operations/alerts.md#hypercacheclockskew
+
+  - name: hypercache-raft
+    rules:
+      - alert: HyperCacheNoCoordinator
+        expr: absent(hypercache_members)
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: No coordinator reports metrics
+          description: Prometheus reaches no coordinator that has a cluster table.
+          runbook_url: docs/operations/alerts.md#hypercachenocoordinator
+
+      - alert: HyperCacheNoQuorum
+        expr: max(hypercache_raft_quorum) == 0
+        for: 5s
+        labels: { severity: critical }
+        annotations:
+          summary: The coordinators have no leader
+          description: No majority of the coordinators can communicate.
+          runbook_url: docs/operations/alerts.md#hypercachenoquorum
+
+      - alert: HyperCacheCoordinatorMissing
+        expr: max(hypercache_raft_voters) - sum(hypercache_raft_quorum) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Coordinators outside the quorum: {{ $value }}'
+          description: A voting coordinator is down, cut off, or not scraped.
+          runbook_url: docs/operations/alerts.md#hypercachecoordinatormissing
+
+      - alert: HyperCacheFrequentElections
+        expr: sum(increase(hypercache_raft_elections_total[10m])) > 5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The coordinators hold frequent elections
+          description: Leadership is unstable, which delays failovers and cluster changes.
+          runbook_url: docs/operations/alerts.md#hypercachefrequentelections
+
+      - alert: HyperCacheCoordinatorBehind
+        expr: scalar(max(hypercache_raft_commit_index)) - hypercache_raft_applied_index > 100
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} is {{ $value }} Raft entries behind'
+          description: A coordinator does not receive or apply the committed log.
+          runbook_url: docs/operations/alerts.md#hypercachecoordinatorbehind
+
+  - name: hypercache-rebalancing
+    rules:
       - alert: HyperCacheMovesStuck
-        expr: max(hypercache_partition_moves) > 0
+        expr: |
+          max(hypercache_partition_moves) > 0
+            unless sum(increase(hypercache_partition_moves_total{outcome="finished"}[5m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Partitions have been on their way to another node for ten minutes
+          summary: Partition moves are in progress, but none finishes
+          description: No move has finished for at least ten minutes.
+          runbook_url: docs/operations/alerts.md#hypercachemovesstuck
+
+      - alert: HyperCacheMovesAborted
+        expr: sum(increase(hypercache_partition_moves_total{outcome="aborted"}[15m])) > 5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Partition moves are repeatedly aborted
+          description: Moves start but do not complete, which costs bandwidth and leaves the cluster unbalanced.
+          runbook_url: docs/operations/alerts.md#hypercachemovesaborted
+
+      - alert: HyperCacheUnbalanced
+        expr: hypercache_ring_deviation_ratio > 0.25 unless on () max(hypercache_partition_moves) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} has {{ $value | humanizePercentage }} more partitions than its share'
+          description: A node holds more than its weight calls for, and no move is correcting that.
+          runbook_url: docs/operations/alerts.md#hypercacheunbalanced

@@ -12,6 +12,12 @@ const PACKAGE_OF_PROGRAM = {
   memcached: 'memcached',
   openssl: 'openssl',
   curl: 'curl',
+  // Only the long specs need these, and they are large.
+  ...(process.env.TEST_LONG === '1' && {
+    prometheus: 'prometheus',
+    promtool: 'prometheus',
+    amtool: 'prometheus-alertmanager',
+  }),
 };
 /** Debian puts servers where the PATH of an ordinary user does not look. */
 const SYSTEM_FOLDERS = ['/usr/sbin', '/usr/bin', '/usr/local/sbin', '/usr/local/bin'];

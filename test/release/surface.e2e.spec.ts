@@ -8,13 +8,18 @@ import { FIXTURES, releases } from './fixture.js';
 import { readEndpoints, readFlags, readTables, startUsedCluster, type Surface } from './surface.js';
 
 const LIMIT_MS = 180_000;
+/** Released items that were wrong, and what must exist in their place. */
+const CORRECTED: Readonly<Record<string, string>> = {
+  // `promtool check metrics` rejects a gauge with the label `quantile`. The name and the labels are unchanged.
+  'storage-node hypercache_store_operation_seconds gauge': 'storage-node hypercache_store_operation_seconds untyped',
+};
 
 function expectNothingMissing(part: string, current: Surface): void {
   for (const release of releases()) {
     const released: Surface = JSON.parse(readFileSync(join(FIXTURES, release, 'surface.json'), 'utf8'))[part];
     const missing = Object.entries(released).flatMap(([group, items]) =>
       group in current
-        ? items.filter((item) => !current[group].includes(item)).map((item) => `${group}: ${item}`)
+        ? items.filter((item) => !current[group].includes(CORRECTED[item] ?? item)).map((item) => `${group}: ${item}`)
         : [group],
     );
     expect(Object.values(released).flat().length).toBeGreaterThan(0);

@@ -19,6 +19,13 @@ export interface ArrayCounterOptions extends MetricText {
   readonly read: () => Float64Array;
 }
 
+/** prom-client gives these gauges the suffix of a counter. */
+const MISNAMED_PROCESS_GAUGES = [
+  'nodejs_active_handles_total',
+  'nodejs_active_requests_total',
+  'nodejs_active_resources_total',
+];
+
 /**
  * All metrics of one process. Hosts count in plain numbers and typed arrays. The expensive work (labels, objects, text)
  * happens only on a scrape.
@@ -30,6 +37,7 @@ export class MetricsRegistry {
   constructor({ node, role, processMetrics = true }: MetricsRegistryOptions) {
     this.registry.setDefaultLabels({ node, role });
     if (processMetrics) collectDefaultMetrics({ register: this.registry });
+    for (const name of MISNAMED_PROCESS_GAUGES) this.markUntyped(name);
   }
 
   /** The Content-Type of the text that {@link metrics} returns. */
@@ -73,6 +81,15 @@ export class MetricsRegistry {
         for (const { labels, value } of read()) this.set({ ...labels }, value);
       },
     });
+  }
+
+  /**
+   * Exposes a gauge without a type. This is for released names and labels that Prometheus reserves for other types.
+   * Queries are unaffected.
+   */
+  markUntyped(name: string): void {
+    const metric = this.registry.getSingleMetric(name);
+    if (metric !== undefined) Object.assign(metric, { type: 'untyped' });
   }
 
   histogramFromArrays(options: ArrayHistogramOptions): void {

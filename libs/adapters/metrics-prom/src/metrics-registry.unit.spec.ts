@@ -100,6 +100,12 @@ describe('MetricsRegistry', () => {
     expect(registry.contentType).toContain('text/plain');
   });
 
+  it('gives the suffix of a counter to no gauge, and keeps the names', async () => {
+    const text = await new MetricsRegistry({ node: 'n1', role: 'coordinator' }).metrics();
+    expect(text).not.toMatch(/^# TYPE \w+_total gauge$/m);
+    expect(text).toMatch(/^nodejs_active_handles_total\{.*\} \d+$/m);
+  });
+
   it('escapes hostile label values', async () => {
     const registry = registryOf();
     const value = 'a"b\\c\nd';

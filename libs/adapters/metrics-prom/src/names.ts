@@ -255,6 +255,14 @@ export const METRICS = {
     name: 'hypercache_checkpoints_total',
     help: 'Checkpoints attempted, by outcome.',
   },
+  dataFolderAvailable: {
+    name: 'hypercache_data_folder_available_bytes',
+    help: 'Free space on the file system of the data folder.',
+  },
+  dataFolderCapacity: {
+    name: 'hypercache_data_folder_capacity_bytes',
+    help: 'Size of the file system of the data folder.',
+  },
   recoverySeconds: {
     name: 'hypercache_recovery_seconds',
     help: 'Time taken to load the checkpoint and replay the log at startup.',

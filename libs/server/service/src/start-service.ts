@@ -21,6 +21,7 @@ import { addBusMetrics } from './bus-metrics.js';
 import type { Buses, ConnectBuses } from './buses.js';
 import { addCompressionMetrics, compressingBus } from './compression.js';
 import { lockDataFolder } from './data-folder-lock.js';
+import { addDataFolderMetrics } from './data-folder-metrics.js';
 import { endWithoutBus } from './end-without-bus.js';
 import { followSettings } from './follow-settings.js';
 import { HttpListener } from './http-listener.js';
@@ -114,7 +115,10 @@ export async function startService(
   registerLastSteps(context, telemetry, buses);
   endWithoutBus(context);
   context.lifecycle.onStop('disconnect', 'ordered stores', async () => ordered?.close());
-  if (keepsData(context)) lockWhileRunning(context);
+  if (keepsData(context)) {
+    lockWhileRunning(context);
+    addDataFolderMetrics(context.metrics, config.persistence.dataDir);
+  }
   const listeners: HttpListener[] = [];
   try {
     await startApps(definition, context, listeners);

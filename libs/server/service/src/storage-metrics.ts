@@ -99,6 +99,8 @@ function addStoreCounters(registry: MetricsRegistry, host: StorageHost): void {
         }),
       ),
   });
+  // Only summaries may have the label `quantile`, and a summary would need a sum and a count.
+  registry.markUntyped(METRICS.storeDuration.name);
 }
 
 /** Of stores that have a filter. */
