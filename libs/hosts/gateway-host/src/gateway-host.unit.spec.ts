@@ -234,6 +234,16 @@ describe('execute', () => {
     expect(replies).toEqual([bulk('b')]);
   });
 
+  it('does not sample an operation whose caller decided against a trace', () => {
+    const bench = new GatewayBench();
+    bench.telemetry.enabled = true;
+    bench.telemetry.isSampling = true;
+    bench.answerAll(() => '_\r\n');
+    bench.gateway.execute(encodeCommand(['get', 'a']), { ...options, isUnsampled: true }, () => undefined);
+    bench.network.settle();
+    expect(bench.telemetry.spans).toEqual([]);
+  });
+
   it('puts the operation under the span of its caller', () => {
     const bench = new GatewayBench();
     bench.telemetry.enabled = true;

@@ -45,7 +45,7 @@ export class CommandRunner {
   /** Rejects with a ProblemException where the reply is an error. */
   run(target: CommandTarget, parts: readonly (Uint8Array | string)[]): Promise<RespValue> {
     const { store, database, consistency, trace } = target;
-    const options = { store, database, consistency, ...(trace === undefined ? {} : { trace }) };
+    const options = { store, database, consistency, ...(trace === undefined ? { isUnsampled: true } : { trace }) };
     return new Promise((resolve, reject) => {
       this.options.gateway.execute(encodeCommand(parts), options, (reply) => {
         try {

@@ -68,8 +68,10 @@ function sampledSpan({ telemetry, clock }: RestOptions, request: RestRequest): S
   if (!telemetry.enabled || !request.url.startsWith(API_PATH)) return undefined;
   const header = request.headers.traceparent;
   const parent = typeof header === 'string' ? parseTraceparent(header) : undefined;
-  if (parent?.sampled !== true && !telemetry.shouldSample(clock.monotonicMs())) return undefined;
-  return telemetry.startSpan(SPANS.restRequest, 'server', parent?.context, { 'http.request.method': request.method });
+  if (!telemetry.shouldSample(clock.monotonicMs(), parent)) return undefined;
+  // Node.js joins repeated tracestate headers with commas, as the specification asks.
+  const context = parent && { ...parent.context, traceState: request.get('tracestate') };
+  return telemetry.startSpan(SPANS.restRequest, 'server', context, { 'http.request.method': request.method });
 }
 
 /** Ends the span and writes the request's line once the response has been sent, or its connection has gone. */

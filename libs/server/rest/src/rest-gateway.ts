@@ -74,6 +74,8 @@ export interface ExecuteOptions {
   readonly consistency?: ConsistencyLevel | undefined;
   /** Set only for traced requests. */
   readonly trace?: TraceContext;
+  /** The caller has decided against a trace, so the gateway does not sample the request again. */
+  readonly isUnsampled?: boolean;
 }
 
 /** The gateway's settings, for reading and for checking changes; they are made by CONFIG SET. */

@@ -53,6 +53,18 @@ describe('tracing of REST', () => {
     expect(rest.logger.lines).toEqual([]);
   });
 
+  it('respects an unsampled parent, and tells the gateway not to sample again', async () => {
+    rest.telemetry.samples = true;
+    await rest.fetch(KEY, { headers: { traceparent: `${PARENT}-00` } });
+    expect(rest.telemetry.spans).toEqual([]);
+    expect(rest.gateway.executed[0].options.isUnsampled).toBe(true);
+  });
+
+  it('passes tracestate on', async () => {
+    await rest.fetch(KEY, { headers: { traceparent: `${PARENT}-01`, tracestate: 'rojo=1,congo=2' } });
+    expect(rest.telemetry.spans[0].parent?.traceState).toBe('rojo=1,congo=2');
+  });
+
   it('samples by itself, and takes the trace id as correlation id', async () => {
     rest.telemetry.samples = true;
     const response = await rest.fetch('/api/v1/stores/default');

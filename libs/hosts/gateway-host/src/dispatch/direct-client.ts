@@ -11,6 +11,8 @@ export interface ExecuteOptions {
   readonly consistency?: ConsistencyLevel | undefined;
   /** The caller's span, which becomes the parent of the operation's span. */
   readonly trace?: TraceContext;
+  /** The caller has decided against a trace, so the gateway does not sample the request again. */
+  readonly isUnsampled?: boolean;
   /** Makes the operations carry this id to the primary and the replicas, even if the request is not sampled. */
   readonly correlationId?: string | undefined;
 }

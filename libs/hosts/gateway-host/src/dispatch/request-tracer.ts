@@ -19,6 +19,8 @@ const NO_TRACE: TraceContext = { traceId: new Uint8Array(TRACE_ID_BYTES), spanId
 export interface CallerContext {
   /** The caller's span. The request is then sampled. */
   readonly trace?: TraceContext | undefined;
+  /** The caller has decided against a trace, so the gateway does not sample the request again. */
+  readonly isUnsampled?: boolean;
   /** Makes the request's operations carry this id to the primary and the replicas, even if it is not sampled. */
   readonly correlationId?: string | undefined;
 }
@@ -40,7 +42,8 @@ export class RequestTracer {
   follow(sink: ReplySink, session: GatewaySession, command: Command, turnMs: number): ReplySink {
     const { caller } = this;
     const { telemetry } = this.parts.ports;
-    const isSampled = telemetry.enabled && (caller?.trace !== undefined || telemetry.shouldSample(turnMs));
+    const isSampled =
+      telemetry.enabled && !caller?.isUnsampled && (caller?.trace !== undefined || telemetry.shouldSample(turnMs));
     if (!isSampled && caller?.correlationId === undefined) return sink;
     const trace = this.begin(isSampled ? this.startSpan(session, command, turnMs) : undefined, turnMs);
     return {

@@ -12,6 +12,7 @@ import type {
   SpanAttributes,
   Telemetry,
   TraceContext,
+  Traceparent,
 } from '#libs/foundation/ports';
 import { RestModule } from '../rest-module.js';
 import type { RestOptions } from '../rest-options.js';
@@ -52,8 +53,8 @@ export class RecordingTelemetry implements Telemetry {
 
   constructor(readonly enabled: boolean) {}
 
-  shouldSample(): boolean {
-    return this.samples;
+  shouldSample(_nowMs: number, parent?: Traceparent): boolean {
+    return parent?.sampled ?? this.samples;
   }
 
   startSpan(name: string, _kind: string, parent: TraceContext | undefined, attributes: SpanAttributes = {}): Span {
