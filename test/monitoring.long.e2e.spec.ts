@@ -56,13 +56,14 @@ describe('a Prometheus that scrapes a cluster', () => {
   let prometheus: ChildProcess | undefined;
   let address: string;
 
-  async function api(path: string, parameters: Record<string, string> = {}) {
+  async function api<T>(path: string, parameters: Record<string, string> = {}): Promise<T> {
     const response = await fetch(`http://${address}/api/v1/${path}?${new URLSearchParams(parameters)}`);
-    const { data, error } = (await response.json()) as { data: any; error?: string };
+    const { data, error } = (await response.json()) as { data: T; error?: string };
     if (error !== undefined) throw new Error(`${JSON.stringify(parameters)}: ${error}`);
     return data;
   }
-  const samplesOf = async (query: string): Promise<unknown[]> => (await api('query', { query })).result;
+  const samplesOf = async (query: string): Promise<unknown[]> =>
+    (await api<{ result: unknown[] }>('query', { query })).result;
 
   async function useStores(): Promise<void> {
     await withRaw(cluster.gateways[0].ports.respPort, async (raw) => {
@@ -143,10 +144,10 @@ describe('a Prometheus that scrapes a cluster', () => {
   it('has every metric that a dashboard or an alert names', async () => {
     const expressions = [...queries.map(({ query }) => query), ...alertRules().map(({ expr }) => expr)];
     const named = new Set(expressions.join(' ').match(/\b(?:hypercache|process|nodejs)_\w+/g));
-    const scraped = new Set<string>(await api('label/__name__/values'));
+    const scraped = new Set(await api<string[]>('label/__name__/values'));
     // This counter is announced, but has no sample until writes are discarded.
     const { name: lazy } = METRICS.replicationLostSuffixes;
-    expect(Object.keys(await api('metadata'))).toContain(lazy);
+    expect(Object.keys(await api<object>('metadata'))).toContain(lazy);
     expect([...named].filter((name) => !scraped.has(name))).toEqual([lazy]);
   });
 
@@ -159,7 +160,8 @@ describe('a Prometheus that scrapes a cluster', () => {
 
   it('evaluates every alert without an error', async () => {
     await eventually('every rule was evaluated', async () => {
-      const rules = (await api('rules')).groups.flatMap((group: { rules: unknown[] }) => group.rules);
+      const { groups } = await api<{ groups: { rules: unknown[] }[] }>('rules');
+      const rules = groups.flatMap((group) => group.rules);
       expect(rules).toEqual(alertRules().map(() => expect.objectContaining({ health: 'ok' })));
     });
   });
