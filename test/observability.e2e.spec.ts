@@ -155,6 +155,65 @@ describe('tracing', () => {
   });
 });
 
+describe('the trace of a replicated write', () => {
+  const CALLER = 'b7ad6b7169203331';
+  const run = (traceId: string, ...words: string[]) =>
+    withRaw(gateway().ports.respPort, async (raw) => {
+      await raw.run('SELECT', 'replicated');
+      return raw.run('TRACEPARENT', `00-${traceId}-${CALLER}-01`, ...words);
+    });
+  let primary: string;
+  let replicas: ServiceProcess[];
+
+  beforeAll(async () => {
+    await withRaw(gateway().ports.respPort, (raw) => raw.run('STORE', 'CREATE', 'replicated', 'REPLICAS', '3'));
+    const traceId = '1'.repeat(32);
+    await until(
+      'all replicas take writes',
+      async () => (await run(traceId, 'CONSISTENCY', 'ALL', 'SET', 'k', 'v')) === 'OK',
+    );
+    await run('2'.repeat(32), 'GET', 'k');
+    primary = String((await pathTo('storage.execute', '2'.repeat(32), CALLER)).at(-1)?.node);
+    replicas = cluster.storageNodes.filter(({ id }) => id !== primary);
+  }, 60_000);
+  afterAll(() => withRaw(gateway().ports.respPort, (raw) => raw.run('STORE', 'DROP', 'replicated')));
+
+  it('is one tree with spans of the gateway and all three storage nodes', async () => {
+    const traceId = '3'.repeat(32);
+    expect(await run(traceId, 'CONSISTENCY', 'QUORUM', 'SET', 'k', 'v')).toBe('OK');
+    expect(replicas).toHaveLength(2);
+    for (const { id } of replicas) {
+      const path = await pathTo('replica.acknowledge', traceId, CALLER, id);
+      expect(path.map(({ node, name }) => [node, name])).toEqual([
+        ['gateway-1', 'SET'],
+        ['gateway-1', `send ${primary}`],
+        [primary, 'storage.operation'],
+        [primary, 'storage.quorum_wait'],
+        [primary, `replicate ${id}`],
+        [id, 'replica.acknowledge'],
+      ]);
+    }
+  });
+
+  it('accounts for the delay of a paused replica in a span that names it', async () => {
+    const traceId = '4'.repeat(32);
+    const [paused, running] = replicas;
+    paused.signal('SIGSTOP');
+    const reply = run(traceId, 'CONSISTENCY', 'ALL', 'SET', 'k', 'v');
+    try {
+      await spanNamed(`replicate ${running.id}`, (span) => span.traceId === traceId);
+    } finally {
+      paused.signal('SIGCONT');
+    }
+    await reply;
+    const [root, , , wait, replica] = await pathTo(`replicate ${paused.id}`, traceId, CALLER);
+    const other = await spanNamed(`replicate ${running.id}`, (span) => span.traceId === traceId);
+    expect(wait.name).toBe('storage.quorum_wait');
+    expect(replica.durationMs).toBeGreaterThan(root.durationMs / 2);
+    expect(replica.durationMs).toBeGreaterThan(other.durationMs);
+  });
+});
+
 /** Samples of a service's metrics: `name{labels}` without the labels that are on all of them → value. */
 async function metricsOf(service: ServiceProcess): Promise<Map<string, number>> {
   const { body } = await service.admin('/metrics');

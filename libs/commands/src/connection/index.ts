@@ -14,16 +14,20 @@ import { clientSetname } from './client-setname.js';
 import { client } from './client.js';
 import { consistency } from './consistency.js';
 import { echo } from './echo.js';
+import { explain } from './explain.js';
 import { hello } from './hello.js';
 import { ping } from './ping.js';
 import { quit } from './quit.js';
 import { reset } from './reset.js';
 import { select } from './select.js';
+import { traceparent } from './traceparent.js';
 
 /** Commands that act on the client connection. */
 export const CONNECTION_COMMANDS: readonly Command[] = [
   ping,
   consistency,
+  traceparent,
+  explain,
   echo,
   hello,
   auth,

@@ -3,14 +3,12 @@ export class RateWindow {
   private endMs = -Infinity;
   private taken = 0;
 
-  constructor(private readonly perSecond: number) {}
-
   /** Counts an action at a monotonic time, and returns whether it is allowed. */
-  take(nowMs: number): boolean {
+  take(nowMs: number, perSecond: number): boolean {
     if (nowMs >= this.endMs) {
       this.endMs = nowMs + 1_000;
       this.taken = 0;
     }
-    return this.taken++ < this.perSecond;
+    return this.taken++ < perSecond;
   }
 }

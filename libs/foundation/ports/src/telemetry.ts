@@ -60,4 +60,13 @@ export const SPANS = {
   replicaReceive: 'replica.receive',
   replicaLogWrite: 'replica.log_write',
   replicaAcknowledge: 'replica.acknowledge',
+  pubsubDeliver: 'pubsub.deliver',
+  clusterChange: 'cluster.change',
+  coordinatorChange: 'coordinator.change',
+  raftCommit: 'raft.commit',
+  failover: 'cluster.failover',
+  failureDetection: 'failure.detection',
+  /** Followed by the node id of the new primary. */
+  promote: 'promote',
+  partitionMove: 'partition.move',
 } as const;

@@ -12,7 +12,7 @@ import {
   type MembershipProvider,
 } from '#libs/control/cluster';
 import type { MonitorCounters } from '#libs/control/membership';
-import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
+import type { Bus, BusSubscription, TimerHandle, Telemetry } from '#libs/foundation/ports';
 import type { CoordinatorCounters } from './context/coordinator-counters.js';
 import {
   coordinatorOptions,
@@ -25,12 +25,14 @@ import { ownHeartbeat } from './group/own-heartbeat.js';
 import type { ControlInbox } from './inbox/control-inbox.js';
 import { subscribeCoordinator } from './inbox/coordinator-subjects.js';
 import { carryOut } from './leader/carry-out.js';
+import { ControlTraces } from './leader/control-traces.js';
 import { addConfiguredStores, alterDefaultStore, warnOfPartitionCount } from './leader/configured-stores.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
 import { wireCoordinator, type CoordinatorParts } from './wiring.js';
 
 /** The ports and options of a coordinator. Omitted options take their defaults. */
 export interface CoordinatorDependencies extends RaftMemberPorts {
+  readonly telemetry?: Telemetry;
   readonly options: CoordinatorIdentity & Partial<CoordinatorOptions>;
 }
 
@@ -74,19 +76,30 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   private lastTickMs = 0;
   private nextHeartbeatMs = 0;
   private nextAnswerMs = 0;
+  /** Undefined if tracing is off. */
+  private readonly traces: ControlTraces | undefined;
 
   constructor(deps: CoordinatorDependencies) {
     this.options = coordinatorOptions(deps.options);
     this.parts = wireCoordinator(deps, this.options, {
       onMember: (member) => this.onMember(member),
       onLeading: () => this.onLeading(),
-      onFollowing: () => this.logRaft('this coordinator does not lead any more'),
-      onDecided: (events) => this.parts.duties.onDecided(events, this.nowMs()),
+      onFollowing: () => {
+        this.traces?.onFollowing();
+        this.logRaft('this coordinator does not lead any more');
+      },
+      onDecided: (events) => {
+        this.traces?.onDecided(events);
+        this.parts.duties.onDecided(events, this.nowMs());
+      },
       onAgreed: () => this.onAgreed(),
       onHeartbeat: (heartbeat) => this.onHeartbeat(heartbeat, this.nowMs()),
       onChangeRequest: (request, onDone) => this.change(request, onDone),
       onFailed: (error) => this.fail(error),
     });
+    const { telemetry, clock } = deps;
+    this.traces =
+      telemetry?.enabled === true ? new ControlTraces(telemetry, clock, this.parts.stateManager) : undefined;
     this.events = this.parts.eventBus;
     this.incarnation = this.parts.incarnation;
     this.inbox = this.parts.inbox;
@@ -163,7 +176,10 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
       const details = { clusterId: request.clusterId };
       log.log('WARN', 'COORDINATOR', 'a request for changes of another cluster was left unanswered', { details });
     } else if (stateManager.isLeading) {
-      carryOut(request, stateManager, this.coordinators, duties.lostNodes(this.nowMs()), onDone);
+      const run = (done: typeof onDone): void =>
+        carryOut(request, stateManager, this.coordinators, duties.lostNodes(this.nowMs()), done);
+      if (this.traces === undefined) run(onDone);
+      else this.traces.traceChange(request, onDone, run);
     } else {
       waiting.add(request, onDone);
     }
@@ -306,6 +322,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   private onAgreed(): void {
     const { stateManager, duties, registry } = this.parts;
     const nowMs = this.nowMs();
+    this.traces?.onAgreed();
     if (stateManager.isLeading) return duties.resume(nowMs);
     const { table } = stateManager.state;
     if (table !== undefined) registry.follow(table, nowMs);
@@ -323,6 +340,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     const { levels, leaderWatch, group, stateManager, admission, registry } = this.parts;
     this.parts.positions.heard(heartbeat, nowMs);
     levels.heard(heartbeat, nowMs);
+    this.traces?.onHeartbeat(heartbeat, nowMs);
     leaderWatch.heard(heartbeat, nowMs);
     if (group.isBlank) this.observeFounders(heartbeat, nowMs);
     else if (group.groupId !== '' && isBlank(heartbeat) && nowMs >= this.nextAnswerMs) this.answerBlank(nowMs);

@@ -47,9 +47,11 @@ export class Cluster {
     maxPayloadBytes = 1024 * 1024,
     isKept = false,
     connect = plain,
+    isTraced = false,
     stores = undefined as StoreDefinition[] | undefined,
   } = {}) {
     this.isKept = isKept;
+    this.telemetry.enabled = isTraced;
     this.connect = connect;
     this.network = new ManualNetwork(undefined, maxPayloadBytes);
     const { time } = this.network;
@@ -61,6 +63,7 @@ export class Cluster {
       timers: time,
       rng: this.rng,
       logger: this.logger,
+      telemetry: this.telemetry,
       options: {
         cluster: 't',
         nodeId: 'c1',

@@ -44,11 +44,13 @@ import { NearCommandRunner } from './dispatch/near-command-runner.js';
 import { NestedCommands } from './dispatch/nested-commands.js';
 import { ReplicaWaits } from './dispatch/replica-waits.js';
 import { RequestTracer } from './dispatch/request-tracer.js';
+import { SlowTraces } from './dispatch/slow-traces.js';
 import { NearFilters } from './near-filter/near-filters.js';
 import { PubSub } from './pubsub/pubsub.js';
 import { OperationRouter } from './routing/operation-router.js';
 import { RetryTimer } from './routing/retry-timer.js';
 import { OutputBudget } from './sessions/output-budget.js';
+import { LocalTraces } from './tracing/local-traces.js';
 
 const INITIAL_REPLY_BYTES = 4096;
 
@@ -81,6 +83,7 @@ interface Base extends GatewayInputs {
   readonly scanner: RequestScanner;
   readonly reply: ReplyWriter;
   readonly nested: NestedCommands;
+  readonly localTraces: LocalTraces;
   routing(): RoutingTable | undefined;
   stores(): readonly TableStore[];
   /** Runs an action that decodes a bus message. A malformed message is counted, logged and dropped. */
@@ -150,6 +153,7 @@ function wireBase(inputs: GatewayInputs): Base {
     member,
     scanner: new RequestScanner(requestLimits(options)),
     reply: new ReplyWriter(INITIAL_REPLY_BYTES),
+    localTraces: new LocalTraces(),
     nested: new NestedCommands(() => turn.open()),
     routing: () => member.routing,
     stores: () => member.routing?.table.stores ?? INITIAL_STORES,
@@ -162,6 +166,8 @@ function wireDataPath(base: Base): DataPath {
   const { data, clock, timers, rng, logger } = ports;
   const { mode, maxValueBytes } = options;
   const pubsub = new PubSub({
+    telemetry: ports.telemetry,
+    localTraces: base.localTraces,
     data,
     timers,
     rng,
@@ -236,6 +242,7 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin
   const isSilent = (nodeId: string): boolean => view.isSilent(nodeId);
   const nodeStats = new NodeStatsRequests({ router, reports, clock, timers, isSilent, guard });
   const changes = new ClusterChanges({
+    tracing: { telemetry: base.ports.telemetry, localTraces: base.localTraces },
     bus: control,
     clock,
     timers,
@@ -298,7 +305,9 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     rng: base.ports.rng,
   });
   const { nodeId } = options;
-  const tracer = new RequestTracer({ ports: base.ports, router, scanner });
+  const tracer = new RequestTracer({ ports: base.ports, router, scanner, localTraces: base.localTraces });
+  const slowTraces = new SlowTraces(base.ports.telemetry, router, base.subjects);
+  diagnostics.slow.onSlow = (request) => slowTraces.keep(request);
   const parts = {
     nodeId,
     table,

@@ -109,6 +109,17 @@ export class TracingConfig {
     allowed: 'a list of key=value pairs with percent-encoded values',
   })
   resourceAttributes: readonly string[] = [];
+
+  @BooleanSetting({ doc: "Adds a request's first key to its span. Keys often hold personal data.", runtime: true })
+  includeKeys = false;
+
+  @IntegerSetting({
+    doc: 'Maximum traces per second and gateway of requests that enter the slow log without having been sampled.',
+    min: 0,
+    max: 200,
+    runtime: true,
+  })
+  slowPerSecond = 10;
 }
 
 /** The tracing defaults that depend on which settings are given. */

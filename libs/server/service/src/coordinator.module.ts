@@ -44,6 +44,7 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
     timers,
     rng,
     logger,
+    telemetry: context.telemetry,
     options: {
       cluster: cluster.name,
       clusterId: cluster.id,

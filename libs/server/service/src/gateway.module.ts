@@ -83,7 +83,7 @@ function advertisedEndpoints({ endpoints, config: { cluster } }: ServiceContext)
 }
 
 /** What may change while the gateway runs. */
-function gatewayTuning({ limits, diagnostics }: HyperCacheConfig): GatewayTuning {
+function gatewayTuning({ limits, diagnostics, tracing }: HyperCacheConfig): GatewayTuning {
   return {
     requestTimeoutMs: limits.requestTimeoutMs,
     transferBytesPerSecond: limits.transferBytesPerSecond,
@@ -94,6 +94,8 @@ function gatewayTuning({ limits, diagnostics }: HyperCacheConfig): GatewayTuning
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
     slowLogMicros: diagnostics.slowlogLogSlowerThan,
+    tracesKeys: tracing.includeKeys,
+    slowTracesPerSecond: tracing.slowPerSecond,
     slowLogLength: diagnostics.slowlogMaxLen,
     latencyEventMs: diagnostics.latencyMonitorThreshold,
   };

@@ -1,4 +1,12 @@
-import type { Clock, Span, SpanAttributes, SpanKind, Telemetry, TraceContext } from '#libs/foundation/ports';
+import type {
+  Clock,
+  Span,
+  SpanAttributes,
+  SpanKind,
+  Telemetry,
+  TraceContext,
+  Traceparent,
+} from '#libs/foundation/ports';
 
 export interface CollectedSpan extends Span {
   readonly name: string;
@@ -16,11 +24,12 @@ export class CollectingTelemetry implements Telemetry {
   enabled = false;
   isSampling = false;
   readonly spans: CollectedSpan[] = [];
+  private started = 0;
 
   constructor(private readonly clock: Pick<Clock, 'monotonicMs'> = { monotonicMs: () => 0 }) {}
 
-  shouldSample(): boolean {
-    return this.isSampling;
+  shouldSample(_nowMs?: number, parent?: Traceparent): boolean {
+    return parent?.sampled ?? this.isSampling;
   }
 
   startSpan(
@@ -30,7 +39,7 @@ export class CollectingTelemetry implements Telemetry {
     attributes?: SpanAttributes,
     startMs = this.clock.monotonicMs(),
   ): Span {
-    const number = this.spans.length + 1;
+    const number = ++this.started;
     const context: TraceContext = {
       traceId: parent?.traceId ?? idOf(number, 16),
       spanId: idOf(number, 8),

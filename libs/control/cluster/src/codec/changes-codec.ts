@@ -36,11 +36,11 @@ const BOUNDS_OF_REPLY = { maxBytes: CLUSTER_LIMITS.maxMessageBytes, maxOccurrenc
 
 /** Encodes a change request. Throws RangeError if the changes do not fit in one message. */
 export function encodeChangeRequest(request: ChangeRequest): Uint8Array {
-  const { clusterId, requestId } = request;
+  const { clusterId, requestId, traceparent = '' } = request;
   const changes = request.changes.map(fromChange);
   const bytes = toBinary(
     ChangeRequestSchema,
-    create(ChangeRequestSchema, { formatVersion: FORMAT_VERSION, clusterId, requestId, changes }),
+    create(ChangeRequestSchema, { formatVersion: FORMAT_VERSION, clusterId, requestId, changes, traceparent }),
   );
   if (bytes.length > CLUSTER_LIMITS.maxMessageBytes) {
     throw new RangeError(`the changes have ${bytes.length} bytes; at most ${CLUSTER_LIMITS.maxMessageBytes} are taken`);
@@ -55,6 +55,7 @@ export function decodeChangeRequest(bytes: Uint8Array): ChangeRequest {
     clusterId: toToken(message.clusterId, 'cluster id'),
     requestId: toToken(message.requestId, 'request id'),
     changes: message.changes.map(toChange),
+    ...(message.traceparent !== '' && { traceparent: message.traceparent }),
   };
 }
 

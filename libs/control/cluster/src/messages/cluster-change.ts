@@ -74,6 +74,8 @@ export interface ChangeRequest {
   /** Chosen at random once and reused in retries, so that a request is never applied twice. */
   readonly requestId: string;
   readonly changes: readonly ClusterChange[];
+  /** The W3C trace context of the sender, if it traces. */
+  readonly traceparent?: string | undefined;
 }
 
 /** A coordinator's reply. Accepted changes are durable and are part of every table from `tableVersion` on. */

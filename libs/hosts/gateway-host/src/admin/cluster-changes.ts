@@ -15,7 +15,19 @@ import {
   type RoutingTable,
 } from '#libs/control/cluster';
 import { DecodeError, hexText } from '#libs/foundation/kernel';
-import type { Bus, Clock, RequestOutcome, Rng, TimerHandle, Timers } from '#libs/foundation/ports';
+import {
+  type Bus,
+  type Clock,
+  formatTraceparent,
+  type RequestOutcome,
+  type Rng,
+  type Span,
+  SPANS,
+  type Telemetry,
+  type TimerHandle,
+  type Timers,
+} from '#libs/foundation/ports';
+import type { LocalTraces } from '../tracing/local-traces.js';
 
 /** Requests under way at a gateway; more are refused. */
 export const MAX_PENDING_CHANGES = 64;
@@ -32,6 +44,7 @@ export interface ClusterChangesParts {
   readonly timers: Timers;
   readonly rng: Rng;
   readonly subject: string;
+  readonly tracing?: { readonly telemetry: Telemetry; readonly localTraces: LocalTraces };
   /** Changes at run time. */
   readonly timing: { readonly requestTimeoutMs: number };
   routing(): RoutingTable | undefined;
@@ -62,6 +75,29 @@ export class ClusterChanges {
 
   /** Calls back once, at the latest at the request deadline. */
   request(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void {
+    const span = this.startSpan(changes);
+    this.begin(changes, span && formatTraceparent(span.context), (outcome) => {
+      span?.end(outcome.ok ? undefined : outcome.code);
+      onOutcome(outcome);
+    });
+  }
+
+  /** Changes are rare, so all are traced. The span names their types, but no values. */
+  private startSpan(changes: readonly ClusterChange[]): Span | undefined {
+    const { tracing, subject } = this.parts;
+    if (tracing?.telemetry.enabled !== true) return undefined;
+    return tracing.telemetry.startSpan(SPANS.clusterChange, 'client', tracing.localTraces.current?.sample(), {
+      'messaging.system': 'nats',
+      'messaging.destination.name': subject,
+      'hypercache.changes': [...new Set(changes.map(({ type }) => type))].join(),
+    });
+  }
+
+  private begin(
+    changes: readonly ClusterChange[],
+    traceparent: string | undefined,
+    onOutcome: (outcome: ChangeOutcome) => void,
+  ): void {
     const { clock, rng, timing } = this.parts;
     const table = this.parts.routing()?.table;
     if (table === undefined) return onOutcome(refused('unavailable', 'this gateway has no cluster table yet'));
@@ -78,7 +114,7 @@ export class ClusterChanges {
     rng.fill(id);
     let bytes: Uint8Array;
     try {
-      bytes = encodeChangeRequest({ clusterId, requestId: hexText(id), changes });
+      bytes = encodeChangeRequest({ clusterId, requestId: hexText(id), changes, traceparent });
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       return onOutcome(refused('invalid', error.message));

@@ -70,7 +70,9 @@ export interface GatewayOptions {
   /** A delay of this length is recorded as a latency event. 0 disables the events. */
   readonly latencyEventMs: number;
   /** Whether the span of a request shows its first key. */
-  readonly tracesKeys?: boolean;
+  readonly tracesKeys: boolean;
+  /** The limit on traces of slow requests that were not sampled. */
+  readonly slowTracesPerSecond: number;
   /** Passwords by user name. Empty if the configuration requires no authentication. */
   readonly users: ReadonlyMap<string, string>;
   /** The ACL rules of configured users, by name. A user without rules has all rights. */
@@ -90,6 +92,8 @@ export type GatewayTuning = Pick<
   | 'maxClients'
   | 'slowLogMicros'
   | 'slowLogLength'
+  | 'tracesKeys'
+  | 'slowTracesPerSecond'
   | 'latencyEventMs'
 >;
 
@@ -115,5 +119,7 @@ export const GATEWAY_DEFAULTS = {
   maxClients: BOUNDS.maxClients,
   slowLogMicros: 10_000,
   slowLogLength: 128,
+  tracesKeys: false,
+  slowTracesPerSecond: 10,
   latencyEventMs: 100,
 } as const satisfies Partial<GatewayOptions>;

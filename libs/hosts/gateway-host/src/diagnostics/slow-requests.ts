@@ -6,6 +6,7 @@
 import { type CommandRow, type CommandTable, type Request, type ShownLimits, shownWords } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
 import { hexText } from '#libs/foundation/kernel';
+import type { TraceContext } from '#libs/foundation/ports';
 import { RequestScanner } from '#libs/protocol/resp';
 import { decodeRequestContext, OperationsReader } from '#libs/protocol/wire';
 import type { GatewayOptions } from '../context/options.js';
@@ -88,11 +89,17 @@ export class SlowRequests implements SlowOperations {
     return { command, session, startedMs, words: shownWords(request, SHOWN) };
   }
 
-  onLocalEnd({ command, session, startedMs, words }: LocalCommand, nowMs: number, error: string): void {
+  onLocalEnd(
+    { command, session, startedMs, words }: LocalCommand,
+    nowMs: number,
+    error: string,
+    trace?: TraceContext,
+  ): void {
     const durationMs = nowMs - startedMs;
     if (!this.admits('', durationMs, nowMs)) return;
     const place = { nodeId: '', store: session.store, slot: -1, partition: -1 };
-    this.record({ command, session, startedMs, durationMs, ...place, error, traceId: '' }, words);
+    const traceId = trace === undefined ? '' : hexText(trace.traceId);
+    this.record({ command, session, startedMs, durationMs, ...place, error, traceId }, words);
   }
 
   onSlowOperation({ operations, routing }: RoutedOperations, slot: number, nowMs: number, error: string): void {

@@ -29,6 +29,8 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { GatewayStatistics } from '../context/statistics.js';
+import { isTracingWrapper, notExplainableText, unwrap } from './command-wrappers.js';
+import type { LocalTrace } from '../tracing/local-traces.js';
 import type { RequestTracer } from './request-tracer.js';
 import { withVisibleKeys } from './visible-keys.js';
 
@@ -38,6 +40,12 @@ const MINUS = 0x2d;
 const HTTP_WORDS = ['post', 'host:'];
 
 const NESTED_LEVEL = 'ERR CONSISTENCY: a command has one level';
+
+/** What measures a command that the gateway executes itself. */
+interface LocalTiming {
+  readonly timed: LocalCommand | undefined;
+  readonly trace: LocalTrace | undefined;
+}
 
 export interface CommandRunnerParts {
   readonly nodeId: string;
@@ -92,8 +100,33 @@ export class CommandRunner {
       return this.refuse(session, notForListenersText(command), command);
     }
     if (command === consistency && scanner.count > 2) return this.runAtLevel(session, turnMs, wallMs);
-    if (command.route === 'gateway') return this.runHere(session, command);
-    this.sendOut(session, command, turnMs);
+    if (command.route !== 'gateway') return this.sendOut(session, command, turnMs);
+    if (isTracingWrapper(command)) return this.runWrapped(session, command, turnMs, wallMs);
+    if (this.isExplaining) return this.refuse(session, notExplainableText(command), command);
+    const { tracer } = this.parts;
+    try {
+      this.runHere(session, command, tracer.enterLocal(session, command, turnMs));
+    } finally {
+      tracer.leaveLocal();
+    }
+  }
+
+  protected get isExplaining(): boolean {
+    return this.parts.tracer.caller?.isExplained === true;
+  }
+
+  /** Runs the command inside TRACEPARENT or EXPLAIN. */
+  private runWrapped(session: GatewaySession, wrapper: Command, turnMs: number, wallMs: number): void {
+    const { scanner, tracer } = this.parts;
+    const outer = tracer.caller;
+    const inner = unwrap(wrapper, scanner, outer);
+    if (typeof inner === 'string') return this.refuse(session, inner, wrapper);
+    tracer.caller = inner;
+    try {
+      this.run(session, turnMs, wallMs);
+    } finally {
+      tracer.caller = outer;
+    }
   }
 
   /** CONSISTENCY level command …: the command as if it had come by itself, at that level. */
@@ -139,7 +172,7 @@ export class CommandRunner {
     session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
   }
 
-  private runHere(session: GatewaySession, command: Command): void {
+  private runHere(session: GatewaySession, command: Command, trace: LocalTrace | undefined): void {
     const { context, scanner, reply, clock, statistics } = this.parts;
     const modeBefore = session.replyMode;
     statistics.localTimes.add(command.id);
@@ -150,8 +183,8 @@ export class CommandRunner {
     else reply.error(wrongArityText(command));
     scanner.authenticated = session.authenticated;
     const deferred = context.takeDeferred();
-    if (deferred !== undefined) return this.answerLater(session, command, deferred, timed);
-    if (timed !== undefined) this.endTiming(timed);
+    if (deferred !== undefined) return this.answerLater(session, command, deferred, { timed, trace });
+    this.endTiming(timed, trace);
     if (context.channels.isConfirming) return this.confirmSubscriptions(session);
     if (reply.length > 0 && reply.buffer[0] === MINUS) statistics.errors[command.id]++;
     if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
@@ -171,7 +204,12 @@ export class CommandRunner {
   }
 
   /** Keeps the command's place in the order of replies for the one that is still to come. */
-  private answerLater(session: GatewaySession, command: Command, deferred: Deferred, timed?: LocalCommand): void {
+  private answerLater(
+    session: GatewaySession,
+    command: Command,
+    deferred: Deferred,
+    { timed, trace }: LocalTiming,
+  ): void {
     const isHeard = session.replyMode === 'on';
     if (session.replyMode === 'skip') session.replyMode = 'on';
     const position = isHeard ? session.takePosition() : 0;
@@ -181,16 +219,19 @@ export class CommandRunner {
       reply.reset();
       reply.version = protocol;
       write(reply);
-      if (timed !== undefined) this.endTiming(timed);
+      this.endTiming(timed, trace);
       if (reply.buffer[0] === MINUS) statistics.errors[command.id]++;
       if (isHeard) session.onReply(position, reply.buffer, 0, reply.length);
     });
   }
 
   /** Call this once the command has written its reply. */
-  private endTiming(timed: LocalCommand): void {
+  private endTiming(timed: LocalCommand | undefined, trace: LocalTrace | undefined): void {
+    if (timed === undefined && trace === undefined) return;
     const { diagnostics, clock, reply } = this.parts;
-    diagnostics.slow.onLocalEnd(timed, clock.monotonicMs(), errorWord(reply.buffer, 0, reply.length));
+    const error = errorWord(reply.buffer, 0, reply.length);
+    trace?.end(error);
+    if (timed !== undefined) diagnostics.slow.onLocalEnd(timed, clock.monotonicMs(), error, trace?.context);
   }
 
   protected sendOut(session: GatewaySession, command: StorageCommand, turnMs: number): void {

@@ -18,7 +18,7 @@ export class NearCommandRunner extends CommandRunner {
 
   protected override sendOut(session: GatewaySession, command: StorageCommand, turnMs: number): void {
     const reply = this.near.meet(session, command);
-    if (reply === undefined) return super.sendOut(session, command, turnMs);
+    if (reply === undefined || this.isExplaining) return super.sendOut(session, command, turnMs);
     const isHeard = session.replyMode === 'on';
     if (session.replyMode === 'skip') session.replyMode = 'on';
     if (isHeard) session.onReply(session.takePosition(), reply, 0, reply.length);

@@ -8,16 +8,22 @@ import {
   requestContextOffset,
   requestNumberOf,
   rewriteParentSpan,
+  type StepTiming,
   type Subjects,
 } from '#libs/protocol/wire';
 import type { Hop, RequestTrace } from '../tracing/request-trace.js';
 import type { InFlightOperations } from './in-flight-operations.js';
 import type { NodeLink } from './node-link.js';
 
+/** Reports that are kept for the traces of slow requests. */
+const MAX_REPORTS = 256;
+
 export class TracedHops {
   /** The requests without a reply, by request number. */
   readonly requests = new Map<number, RequestTrace>();
   private readonly hops = new Map<number, Hop>();
+  /** By slot, the latest steps that nodes have reported, and the ordinal of their operation. */
+  private readonly reports = new Map<number, { readonly ordinal: number; readonly steps: readonly StepTiming[] }>();
   /** By slot, 1 if it is in `hops`. */
   private readonly hasHop: Uint8Array;
 
@@ -46,8 +52,20 @@ export class TracedHops {
   /** Takes a TIMINGS frame. Throws DecodeError. */
   onTimings(link: NodeLink, frame: Uint8Array): void {
     const { incarnation, operationId, steps } = decodeTimings(frame);
-    const hop = incarnation === link.incarnation ? this.hops.get(this.operations.slotOf(operationId)) : undefined;
+    const slot = incarnation === link.incarnation ? this.operations.slotOf(operationId) : -1;
+    if (slot < 0) return;
+    const hop = this.hops.get(slot);
     if (hop !== undefined) hop.steps = steps;
+    const [oldest] = this.reports.keys();
+    if (!this.reports.delete(slot) && this.reports.size >= MAX_REPORTS) this.reports.delete(oldest);
+    this.reports.set(slot, { ordinal: this.operations.ordinals[slot], steps });
+  }
+
+  /** Returns the steps that the node has reported for the operation in a slot. */
+  takeReportedSteps(slot: number): readonly StepTiming[] {
+    const report = this.reports.get(slot);
+    this.reports.delete(slot);
+    return report?.ordinal === this.operations.ordinals[slot] ? report.steps : [];
   }
 
   /** Ends the hop of an operation, if it has one. */

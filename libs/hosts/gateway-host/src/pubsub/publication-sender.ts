@@ -3,7 +3,13 @@
  * part is a request, and the first gateway that acknowledges it lets the next one follow, so the bus is never flooded.
  */
 import { BOUNDS, ByteWriter } from '#libs/foundation/kernel';
-import type { Bus, RequestOutcome } from '#libs/foundation/ports';
+import {
+  type Bus,
+  formatTraceparent,
+  type PublishOptions,
+  type RequestOutcome,
+  type TraceContext,
+} from '#libs/foundation/ports';
 import {
   beginPublicationsFrame,
   decodePartAck,
@@ -17,6 +23,8 @@ import type { Publication } from './message-writer.js';
 
 /** More than the headers of a frame with one message. */
 export const FRAME_OVERHEAD_BYTES = 64;
+/** More than a `traceparent` header, which counts towards the size of a bus message. */
+const TRACE_HEADER_BYTES = 128;
 
 export interface PublicationSenderParts {
   readonly bus: Bus;
@@ -34,6 +42,8 @@ export class PublicationSender {
   private readonly sender: PartSender;
   private readonly maxBatchedBytes: number;
   private abandoned = 0;
+  /** Set while the frame of a sampled publication is being sent. */
+  private options: PublishOptions | undefined;
   /** The frame that is being sent in parts. */
   private current: Frame | undefined;
   /** The total bytes of all frames so far, and the callbacks that wait for that total to have left the queue. */
@@ -56,12 +66,19 @@ export class PublicationSender {
     return this.sender.queuedBytes;
   }
 
-  add(publication: Publication): void {
+  /** A publication with a trace gets a frame of its own, with a `traceparent` header if there is room for it. */
+  add(publication: Publication, trace?: TraceContext): void {
     const { buffer, channelOffset, channelLength, messageOffset, messageLength } = publication;
     if (channelLength + messageLength > this.maxBatchedBytes) return this.addLarge(publication);
+    const isTraced = trace !== undefined && channelLength + messageLength + TRACE_HEADER_BYTES <= this.maxBatchedBytes;
+    if (isTraced) this.batch.flush();
     const frame = this.batch.add(channelLength, messageLength);
     frame.bytes(buffer, channelOffset, channelLength);
     frame.bytes(buffer, messageOffset, messageLength);
+    if (!isTraced) return;
+    this.options = { headers: { traceparent: formatTraceparent(trace) } };
+    this.batch.flush();
+    this.options = undefined;
   }
 
   flush(): void {
@@ -95,7 +112,7 @@ export class PublicationSender {
 
   private transmit(message: Uint8Array, frame: Frame): boolean {
     const { bus, subject, guard } = this.parts;
-    if (message === frame) return bus.publish(subject, message);
+    if (message === frame) return bus.publish(subject, message, this.options);
     this.current = frame;
     bus.request(subject, message, BOUNDS.largePartAckMs, (outcome) => guard(() => this.onOutcome(frame, outcome)));
     return true;

@@ -5,7 +5,15 @@
 import type { SubscriptionKind } from '#libs/commands';
 import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
-import type { Bus, BusMessage, Rng, Timers } from '#libs/foundation/ports';
+import {
+  type Bus,
+  type BusMessage,
+  parseTraceparent,
+  type Rng,
+  SPANS,
+  type Telemetry,
+  type Timers,
+} from '#libs/foundation/ports';
 import { globMatch } from '#libs/protocol/resp';
 import {
   beginPublicationsFrame,
@@ -21,6 +29,7 @@ import {
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { Turn } from '../context/turn.js';
+import type { LocalTraces } from '../tracing/local-traces.js';
 import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
 import { mayReceive } from './key-notifications.js';
@@ -39,6 +48,8 @@ export interface PubSubParts {
   readonly rng: Rng;
   readonly subjects: Subjects;
   readonly turn: Turn;
+  readonly telemetry: Telemetry;
+  readonly localTraces: LocalTraces;
   /** In standalone mode there are no other gateways to publish to. */
   readonly mode: GatewayOptions['mode'];
   readonly maxValueBytes: number;
@@ -165,7 +176,7 @@ export class PubSub {
   publish(kind: 'channels' | 'shardChannels', publication: Publication): number {
     const receivers = this.deliver(kind, publication);
     if (!this.isShared) return receivers;
-    this.senderOf(kind, publication).add(publication);
+    this.senderOf(kind, publication).add(publication, this.parts.localTraces.current?.context);
     this.parts.turn.open();
     return receivers;
   }
@@ -201,9 +212,30 @@ export class PubSub {
     return sender;
   }
 
-  private receive({ subject, payload, replyTo }: BusMessage): void {
+  private receive({ subject, payload, replyTo, headers }: BusMessage): void {
+    if (headers !== undefined && this.receiveTraced(subject, payload, headers['traceparent'])) return;
     const frame = readFrameType(payload) === FRAME_TYPES.PART ? this.receivePart(payload, replyTo) : payload;
     if (frame !== undefined) this.receiveFrame(subject, frame);
+  }
+
+  /** Receives the frame of a sampled publication in a span. Returns false, and does nothing, for any other frame. */
+  private receiveTraced(subject: string, frame: Uint8Array, traceparent = ''): boolean {
+    const { telemetry } = this.parts;
+    const parent = parseTraceparent(traceparent);
+    if (!telemetry.enabled || parent === undefined || readFrameType(frame) !== FRAME_TYPES.PUBLICATIONS) return false;
+    this.reader.open(frame);
+    if (this.reader.incarnation === this.self) return false;
+    const span = telemetry.startSpan(SPANS.pubsubDeliver, 'consumer', parent.context, {
+      'messaging.system': 'nats',
+      'messaging.operation.name': 'deliver',
+      'messaging.operation.type': 'process',
+      'messaging.destination.name': subject,
+    });
+    const { delivered } = this;
+    this.receiveFrame(subject, frame);
+    span.setAttribute('hypercache.receivers', this.delivered - delivered);
+    span.end();
+    return true;
   }
 
   /** A gateway also acknowledges its own parts, because it may be the only receiver. */

@@ -1,5 +1,5 @@
 /** The name and attributes of a request's span, following the OpenTelemetry conventions for databases. */
-import { type Command, keyIndexes } from '#libs/commands';
+import { type Command, type CommandRow, keyIndexes } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { SpanAttributes } from '#libs/foundation/ports';
@@ -21,12 +21,12 @@ export interface ScannedRequest {
   readonly options: Pick<GatewayOptions, 'nodeId' | 'tracesKeys'>;
 }
 
-export function spanNameOf({ name }: Command): string {
+export function spanNameOf({ name }: CommandRow): string {
   return name.replace('|', ' ').toUpperCase();
 }
 
 /** The attributes that need nothing but the command. `db.system` and `db.operation` are the conventions' former names. */
-export function commandAttributes(command: Command, nodeId: string): SpanAttributes {
+export function commandAttributes(command: CommandRow, nodeId: string): SpanAttributes {
   return {
     'db.system.name': 'hypercache',
     'db.operation.name': spanNameOf(command),
@@ -48,7 +48,7 @@ export function requestAttributes(request: ScannedRequest): SpanAttributes {
     'hypercache.store': session.store,
     'hypercache.consistency': levelOf(request),
     ...(partition !== undefined && { 'hypercache.partition': partition }),
-    ...(key !== undefined && options.tracesKeys === true && { 'hypercache.key': keyText(scanner, key) }),
+    ...(key !== undefined && options.tracesKeys && { 'hypercache.key': keyText(scanner, key) }),
   };
 }
 

@@ -8,6 +8,7 @@ export function tracedCluster({ featureLevel = FEATURE_LEVEL, isSampling = false
   const store = storeFromPreset('general', { name: 'default', memoryLimitBytes: 0 });
   const cluster = new Cluster({
     isKept: true,
+    isTraced: true,
     partitionCount: 8,
     stores: [{ ...store, replicas: 3, failover: 'safe' }],
   });
@@ -15,7 +16,7 @@ export function tracedCluster({ featureLevel = FEATURE_LEVEL, isSampling = false
   cluster.advance(2_000);
   const { telemetry, network } = cluster;
   const { spans } = telemetry;
-  telemetry.enabled = true;
+  spans.length = 0;
   telemetry.isSampling = isSampling;
   const childrenOf = ({ context }: CollectedSpan): CollectedSpan[] =>
     spans.filter(({ parent }) => parent !== undefined && hexText(parent.spanId) === hexText(context.spanId));

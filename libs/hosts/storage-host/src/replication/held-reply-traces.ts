@@ -23,7 +23,7 @@ export class HeldReplyTraces {
   releasedAtMs = 0;
   /** The replica whose acknowledgement is being handled, or empty. */
   acknowledger = '';
-  private readonly reports = new RateWindow(MAX_REPORTS_PER_SECOND);
+  private readonly reports = new RateWindow();
 
   constructor(private readonly parts: HeldReplyTracesParts) {}
 
@@ -31,7 +31,12 @@ export class HeldReplyTraces {
   onWritten(reply: WaitingReply, replies: Uint8Array, replyAt: number): void {
     if (reply.trace !== undefined) return reply.trace.finish(this.parts.nowMs(), errorOfReply(replies, replyAt));
     const waitedMs = this.releasedAtMs - reply.executedAtMs;
-    if (waitedMs < MIN_REPORTED_WAIT_MS || !this.parts.mayReport() || !this.reports.take(this.releasedAtMs)) return;
+    if (
+      waitedMs < MIN_REPORTED_WAIT_MS ||
+      !this.parts.mayReport() ||
+      !this.reports.take(this.releasedAtMs, MAX_REPORTS_PER_SECOND)
+    )
+      return;
     const { link, incarnation, operationId } = reply;
     link.transmit(encodeTimings({ incarnation, operationId, steps: this.stepsOf(reply, waitedMs) }));
   }
