@@ -8,5 +8,5 @@ export async function createTelemetry(options: TelemetryOptions): Promise<Manage
   if (targets.length === 0) return new NoTelemetry();
   const { createProvider } = await import('./tracer-provider.js');
   const { OtelTelemetry } = await import('./otel-telemetry.js');
-  return new OtelTelemetry(await createProvider(targets, options), options);
+  return new OtelTelemetry(createProvider(targets, options), options);
 }

@@ -1,5 +1,8 @@
-/** Builds the OpenTelemetry SDK: the resource, and one bounded queue per collector. Each exporter loads only if used. */
+/** Builds the OpenTelemetry SDK: the resource, and one bounded queue per collector. */
 import { unescape } from 'node:querystring';
+import { OTLPTraceExporter as JsonExporter } from '@opentelemetry/exporter-trace-otlp-http';
+import { OTLPTraceExporter as ProtobufExporter } from '@opentelemetry/exporter-trace-otlp-proto';
+import { ZipkinExporter } from '@opentelemetry/exporter-zipkin';
 import { defaultResource, resourceFromAttributes, type Resource } from '@opentelemetry/resources';
 import {
   AlwaysOnSampler,
@@ -18,20 +21,17 @@ const MAX_BATCH_SPANS = 512;
 const SEND_INTERVAL_MS = 1_000;
 const SEND_TIMEOUT_MS = 5_000;
 
-export async function createProvider(
-  targets: readonly ExportTarget[],
-  options: TelemetryOptions,
-): Promise<BasicTracerProvider> {
+export function createProvider(targets: readonly ExportTarget[], options: TelemetryOptions): BasicTracerProvider {
   return new BasicTracerProvider({
     resource: resourceOf(options),
     sampler: new AlwaysOnSampler(),
-    spanProcessors: await Promise.all(targets.map((target) => createProcessor(target, options))),
+    spanProcessors: targets.map((target) => createProcessor(target, options)),
   });
 }
 
-async function createProcessor(target: ExportTarget, options: TelemetryOptions): Promise<SpanProcessor> {
+function createProcessor(target: ExportTarget, options: TelemetryOptions): SpanProcessor {
   const { logger, sendTimeoutMs: timeoutMs = SEND_TIMEOUT_MS } = options;
-  const exporter = new WatchedExporter(await loadExporter(target, timeoutMs), { url: target.url, timeoutMs, logger });
+  const exporter = new WatchedExporter(createExporter(target, timeoutMs), { url: target.url, timeoutMs, logger });
   return new BatchSpanProcessor(exporter, {
     maxQueueSize: MAX_WAITING_SPANS,
     maxExportBatchSize: MAX_BATCH_SPANS,
@@ -42,14 +42,14 @@ async function createProcessor(target: ExportTarget, options: TelemetryOptions):
 }
 
 /** The OTLP exporters read their headers, compression and certificates from the standard variables themselves. */
-async function loadExporter({ format, url }: ExportTarget, timeoutMillis: number): Promise<SpanExporter> {
+function createExporter({ format, url }: ExportTarget, timeoutMillis: number): SpanExporter {
   switch (format) {
     case 'http/json':
-      return new (await import('@opentelemetry/exporter-trace-otlp-http')).OTLPTraceExporter({ url, timeoutMillis });
+      return new JsonExporter({ url, timeoutMillis });
     case 'http/protobuf':
-      return new (await import('@opentelemetry/exporter-trace-otlp-proto')).OTLPTraceExporter({ url, timeoutMillis });
+      return new ProtobufExporter({ url, timeoutMillis });
     case 'zipkin':
-      return new (await import('@opentelemetry/exporter-zipkin')).ZipkinExporter({ url });
+      return new ZipkinExporter({ url });
   }
 }
 
