@@ -1,24 +1,19 @@
 // The shipped monitoring files against the real tools: promtool, amtool, and a Prometheus that scrapes a cluster.
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { METRICS } from '#libs/adapters/metrics-prom';
 import { withRaw } from './client-cases/target.js';
-import { startCluster, type HyperCacheCluster } from './support/hypercache.js';
+import { startCluster, temporaryFolder, type HyperCacheCluster } from './support/hypercache.js';
 import { alertRules, dashboards } from './support/monitoring-files.js';
 import { readText, ROOT } from './support/source-tree.js';
 import { eventually, until } from './support/until.js';
 
 const LIMIT_MS = 240_000;
-/** Generous timeouts keep the cluster stable on a busy machine. */
-const SETTINGS = {
-  HC_REPLICATION_FACTOR: '3',
-  HC_LIMITS_REQUEST_TIMEOUT_MS: '20000',
-  HC_RAFT_ELECTION_TIMEOUT_MIN_MS: '1500',
-  HC_RAFT_ELECTION_TIMEOUT_MAX_MS: '3000',
-};
+/** A generous timeout keeps requests from failing on a busy machine. */
+const SETTINGS = { HC_REPLICATION_FACTOR: '3', HC_LIMITS_REQUEST_TIMEOUT_MS: '20000' };
 const ALERTMANAGER = 'infra/alertmanager/alertmanager.yml';
 
 /** Returns the output of a program that must succeed. */
@@ -39,7 +34,13 @@ describe('the Alertmanager example', () => {
     expect(run('amtool', ['check-config', ALERTMANAGER])).toContain('SUCCESS');
     const uncommented = readText(ALERTMANAGER).replaceAll(/^ {4}# /gm, '    ');
     expect(uncommented).toContain('\n    slack_configs:');
-    expect(run('amtool', ['check-config'], uncommented)).toContain('SUCCESS');
+    const folder = temporaryFolder();
+    try {
+      writeFileSync(join(folder, 'example.yml'), uncommented);
+      expect(run('amtool', ['check-config', join(folder, 'example.yml')])).toContain('SUCCESS');
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   it.each([
@@ -98,7 +99,7 @@ describe('a Prometheus that scrapes a cluster', () => {
   }
 
   beforeAll(async () => {
-    cluster = await startCluster({ coordinators: 3, environment: SETTINGS });
+    cluster = await startCluster({ environment: SETTINGS });
     await cluster.whenReady();
     await withRaw(cluster.gateways[0].ports.respPort, async (raw) => {
       const create = ['STORE', 'CREATE', 'tiered', 'ENGINE', 'tiered', 'MAXMEMORY', '2097152'];
