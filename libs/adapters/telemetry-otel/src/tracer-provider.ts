@@ -41,7 +41,10 @@ function createProcessor(target: ExportTarget, options: TelemetryOptions): SpanP
   });
 }
 
-/** The OTLP exporters read their headers, compression and certificates from the standard variables themselves. */
+/**
+ * The OTLP exporters read their headers, compression and certificates from the standard variables themselves. Each
+ * package is imported through a module of ours, because a bundled dynamic import of CommonJS has no named exports.
+ */
 function createExporter({ format, url }: ExportTarget, timeoutMillis: number): SpanExporter {
   switch (format) {
     case 'http/json':
