@@ -1,6 +1,10 @@
 // What operators see: one trace over all services at a real OTLP receiver, the trace's id in their logs, and the health
 // and metrics of each service, on a small cluster.
 import { createRequire } from 'node:module';
+import { context, propagation, trace } from '@opentelemetry/api';
+import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
+import { createCache } from '#libs/cache';
+import { traceCache } from '../libs/cache/src/integrations/opentelemetry.js';
 import { withRaw } from './client-cases/target.js';
 import { startCluster, startStandalone, type HyperCacheCluster, type Standalone } from './support/hypercache.js';
 import { keyPath, rest } from './support/rest-client.js';
@@ -135,6 +139,24 @@ describe('tracing', () => {
     ]);
     expect(path[0].parentSpanId).toBe('');
     await expectLogged(path[0].traceId, 'set');
+  });
+
+  it('joins the trace of the cache library', async () => {
+    const own: { traceId: string; spanId: string }[] = [];
+    const onStart = (span: { spanContext(): (typeof own)[number] }): void => void own.push(span.spanContext());
+    const idle = async (): Promise<void> => {};
+    new NodeTracerProvider({ spanProcessors: [{ onStart, onEnd() {}, forceFlush: idle, shutdown: idle }] }).register();
+    const cache = createCache(`hypercache://127.0.0.1:${gateway().ports.respPort}`, { timeout: 10_000 });
+    traceCache(cache);
+    try {
+      await cache.get('from-library');
+    } finally {
+      await cache.close();
+      for (const api of [trace, context, propagation]) api.disable();
+    }
+    const [{ traceId, spanId }] = own;
+    const path = await pathTo('storage.execute', traceId, spanId);
+    expect(path[0]).toMatchObject({ name: 'GET', service: 'hypercache-gateway' });
   });
 
   it('joins the trace of a REST client', async () => {

@@ -34,6 +34,15 @@ describe('HyperCache', () => {
     expect([await open().get('k'), await open({ store: 'fed' }).get('k')]).toEqual([undefined, 1]);
   });
 
+  it("sends plain commands if the user's rules deny TRACEPARENT", async () => {
+    await command(port(), 'acl', 'setuser', 'untraced', 'on', '>pw', '~*', '+@all', '-traceparent');
+    const cache = open({ url: url('default').replace('//', '//untraced:pw@') });
+    cache.observe({ traceparent: () => `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01` });
+    await cache.set('k', 1);
+    expect(await cache.get('k')).toBe(1);
+    await command(port(), 'acl', 'deluser', 'untraced');
+  });
+
   it('selects a store again that was dropped and created', async () => {
     await command(port(), 'store', 'create', 'again');
     const cache = open({ store: 'again' });

@@ -145,3 +145,15 @@ describe('Redis Cluster', () => {
     expect((await cache.health()).status).toBe('down');
   });
 });
+
+describe('the HyperCache backend on a server without TRACEPARENT', () => {
+  const open = useCaches(() => `hypercache://${redis.address}`);
+
+  it('sends plain commands, in their order', async () => {
+    const cache = open();
+    const headers = [`00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`];
+    cache.observe({ traceparent: () => headers.pop() });
+    await Promise.all([cache.set('k', 'traced'), cache.set('k', 'plain')]);
+    expect([headers, await cache.get('k')]).toEqual([[], 'plain']);
+  });
+});

@@ -3,6 +3,7 @@ import type { Backend } from './backend.js';
 import { HyperCacheBackend } from './backends/hypercache.js';
 import { MemcachedBackend } from './backends/memcached.js';
 import { RedisBackend } from './backends/redis.js';
+import type { TraceSource } from './backends/trace-prefix.js';
 import { Cache } from './cache.js';
 import { bytesCodec, type Codec, jsonCodec, Serializer } from './codecs.js';
 import { type BackendType, type Config, readConfig } from './config.js';
@@ -49,7 +50,8 @@ export function createCache<V = unknown>(typeOrUrl: string, config?: CacheConfig
 export function createCache(target: string | Backend, options?: unknown): Cache {
   const { type, config } = readConfig(target, options);
   const timeoutMs = config.timeout ?? DEFAULT_TIMEOUT_MS;
-  const backend = type === 'custom' ? (target as Backend) : backendOf(type, config, timeoutMs);
+  const traceSource: TraceSource = () => monitor.traceparent();
+  const backend = type === 'custom' ? (target as Backend) : backendOf(type, config, timeoutMs, traceSource);
   const namespace = new Namespace(config.namespace ?? 'cache');
   const serializer = new Serializer(codecOf(config), config.maxValueBytes ?? Infinity);
   const watches = new Watches();
@@ -83,8 +85,13 @@ export function createCache(target: string | Backend, options?: unknown): Cache 
   return new Cache({ store, lru, loading, monitor, policy, throwsReadErrors, closing: undefined }, namespace);
 }
 
-function backendOf(type: BackendType, config: Config, timeoutMs: number): Backend | undefined {
-  return type === 'memory' ? undefined : new BACKENDS[type](config, timeoutMs);
+function backendOf(
+  type: BackendType,
+  config: Config,
+  timeoutMs: number,
+  traceSource: TraceSource,
+): Backend | undefined {
+  return type === 'memory' ? undefined : new BACKENDS[type](config, timeoutMs, traceSource);
 }
 
 function codecOf({ codec = 'json' }: Config): Codec {

@@ -33,6 +33,8 @@ export interface Operation {
 export interface CacheObserver {
   /** Wraps each operation, for example in a span. It must call `run` once and return its result. */
   wrap?<T>(operation: Readonly<Operation>, run: () => Promise<T>): Promise<T>;
+  /** Returns the W3C `traceparent` header of the active span, under which a HyperCache server then runs the command. */
+  traceparent?(): string | undefined;
   /** Receives the errors that no caller sees. What it throws is ignored. */
   onError?(error: unknown): void;
 }
@@ -121,6 +123,14 @@ export class Monitor {
       return observers[index].wrap?.(operation, () => step(index + 1)) ?? step(index + 1);
     };
     return step(0);
+  }
+
+  traceparent(): string | undefined {
+    for (const observer of this.observers) {
+      const header = observer.traceparent?.();
+      if (header !== undefined) return header;
+    }
+    return undefined;
   }
 
   hit(operation: Operation, isInMemory: boolean, isStale = false): void {

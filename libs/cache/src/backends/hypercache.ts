@@ -8,6 +8,7 @@ import { Endpoints, type RunOptions } from './connection.js';
 import { isReply, RespDialer, type Word } from './resp-client.js';
 import { expiryWords, REPEATABLE, RespPool } from './resp-pool.js';
 import type { SubscriptionParts } from './subscription.js';
+import { TracePrefix, type TraceSource } from './trace-prefix.js';
 
 const DEFAULT_PORT = 6379;
 const DEFAULT_STORE = 'default';
@@ -23,12 +24,14 @@ export class HyperCacheBackend implements Backend {
   constructor(
     private readonly config: Config,
     timeoutMs: number,
+    traceSource: TraceSource = () => undefined,
   ) {
     this.store = config.store ?? DEFAULT_STORE;
     const endpoints = new Endpoints(addressesOf(config, DEFAULT_PORT));
     const dial = new RespDialer(this.name, config).single(this.store === DEFAULT_STORE ? undefined : this.store);
     this.parts = { endpoints, dial, timeoutMs, signal: this.closing.signal };
     this.pool = new RespPool(endpoints, dial, config.poolSize ?? 1, timeoutMs);
+    this.pool.tracing = new TracePrefix(traceSource);
   }
 
   async get(keys: readonly string[], options: CallOptions): Promise<(Buffer | undefined)[]> {

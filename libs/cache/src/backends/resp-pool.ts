@@ -3,11 +3,14 @@ import { groupBy } from '../lists.js';
 import { Connection, type Dial, type Endpoints, type RunOptions } from './connection.js';
 import { hash } from './hash.js';
 import { call, type RespClient, type Word } from './resp-client.js';
+import type { TracePrefix } from './trace-prefix.js';
 
 const SCAN_COUNT = 1000;
 export const REPEATABLE: RunOptions = { isRepeatable: true };
 
 export class RespPool {
+  /** Set by a backend whose server can run commands in the caller's trace. */
+  tracing: TracePrefix | undefined;
   private readonly connections: Connection<RespClient>[];
 
   constructor(endpoints: Endpoints, dial: Dial<RespClient>, size: number, timeoutMs: number) {
@@ -24,8 +27,17 @@ export class RespPool {
   async each<R>(commands: readonly KeyCommand[], options?: RunOptions): Promise<R[]> {
     const replies = new Array<R>(commands.length);
     const groups = groupBy([...commands.keys()], (at) => this.of(commands[at].key));
+    const { tracing } = this;
+    const header = tracing?.source();
+    const sendWith = (client: RespClient, indexes: number[], prefix: readonly Word[]): Promise<unknown> =>
+      Promise.all(
+        indexes.map(async (at) => {
+          const { words } = commands[at];
+          replies[at] = await call<R>(client, prefix.length === 0 ? words : [...prefix, ...words]);
+        }),
+      );
     const send = (client: RespClient, indexes: number[]): Promise<unknown> =>
-      Promise.all(indexes.map(async (at) => (replies[at] = await call<R>(client, commands[at].words))));
+      tracing?.apply(client, header, (prefix) => sendWith(client, indexes, prefix)) ?? sendWith(client, indexes, []);
     await Promise.all(
       [...groups].map(([connection, indexes]) => connection.run((client) => send(client, indexes), options)),
     );

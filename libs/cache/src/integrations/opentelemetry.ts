@@ -1,5 +1,12 @@
 /** OpenTelemetry spans for the operations of a cache. */
-import { type Attributes, type Span, SpanStatusCode, trace, type TracerProvider } from '@opentelemetry/api';
+import {
+  type Attributes,
+  isSpanContextValid,
+  type Span,
+  SpanStatusCode,
+  trace,
+  type TracerProvider,
+} from '@opentelemetry/api';
 import type { Cache } from '../cache.js';
 import type { Operation } from '../observer.js';
 import { checkOptions } from '../rules.js';
@@ -10,6 +17,7 @@ const RULES = {
   tracerProvider: objectWith('getTracer', 'an OpenTelemetry tracer provider'),
   includeKeys: BOOLEAN,
   requireParentSpan: BOOLEAN,
+  propagate: BOOLEAN,
 };
 
 export interface TraceOptions {
@@ -19,6 +27,8 @@ export interface TraceOptions {
   includeKeys?: boolean | undefined;
   /** Skips the operations that start outside any span. Default: `false`. */
   requireParentSpan?: boolean | undefined;
+  /** Sends the active span to a HyperCache server, whose spans then join the trace. Default: `true`. */
+  propagate?: boolean | undefined;
 }
 
 /**
@@ -36,9 +46,10 @@ export interface TraceOptions {
 export function traceCache<V>(cache: Cache<V>, options?: TraceOptions): () => void {
   checkCache(cache);
   checkOptions(options, RULES);
-  const { tracerProvider = trace, includeKeys = false, requireParentSpan = false } = options ?? {};
+  const { tracerProvider = trace, includeKeys = false, requireParentSpan = false, propagate = true } = options ?? {};
   const tracer = tracerProvider.getTracer(TRACER_NAME);
   return cache.observe({
+    ...(propagate && { traceparent: activeTraceparent }),
     wrap(operation, run) {
       if (requireParentSpan && trace.getActiveSpan() === undefined) return run();
       const attributes = attributesOf(operation, includeKeys);
@@ -55,6 +66,12 @@ export function traceCache<V>(cache: Cache<V>, options?: TraceOptions): () => vo
       });
     },
   });
+}
+
+function activeTraceparent(): string | undefined {
+  const context = trace.getActiveSpan()?.spanContext();
+  if (context === undefined || !isSpanContextValid(context)) return undefined;
+  return `00-${context.traceId}-${context.spanId}-0${context.traceFlags & 1}`.toLowerCase();
 }
 
 function attributesOf({ name, backend, namespace, key }: Operation, includeKeys: boolean): Attributes {
