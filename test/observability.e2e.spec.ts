@@ -83,7 +83,7 @@ beforeAll(async () => {
     onTrace,
   });
   await receiver.start();
-  const environment = { OTEL_EXPORTER_OTLP_ENDPOINT: receiver.httpUrl.href };
+  const environment = { OTEL_EXPORTER_OTLP_ENDPOINT: receiver.httpUrl.href, HC_PARTITIONS: '8' };
   cluster = await startCluster({ gateways: 1, storageNodes: 3, environment });
 }, 120_000);
 afterAll(async () => {
@@ -190,12 +190,22 @@ describe('the trace of a replicated write', () => {
   beforeAll(async () => {
     await withRaw(gateway().ports.respPort, (raw) => raw.run('STORE', 'CREATE', 'replicated', 'REPLICAS', '3'));
     const traceId = '1'.repeat(32);
+    let owners: string[] = [];
     await until(
-      'all replicas take writes',
-      async () => (await run(traceId, 'CONSISTENCY', 'ALL', 'SET', 'k', 'v')) === 'OK',
+      'the partition has three owners that take writes, and no move is left',
+      async () => {
+        const fields = (await run(traceId, 'EXPLAIN', 'CONSISTENCY', 'ALL', 'SET', 'k', 'v')) as unknown[];
+        owners = (fields[fields.indexOf('owners') + 1] as unknown[]).map(String);
+        const info = String(await run(traceId, 'CLUSTER', 'INFO'));
+        return (
+          fields[1] === 'OK' &&
+          owners.length === 3 &&
+          /under_replicated:0\r\n.*changing_owners:0\r\n.*lagging:0\r/s.test(info)
+        );
+      },
+      50_000,
     );
-    await run('2'.repeat(32), 'GET', 'k');
-    primary = String((await pathTo('storage.execute', '2'.repeat(32), CALLER)).at(-1)?.node);
+    [primary] = owners;
     replicas = cluster.storageNodes.filter(({ id }) => id !== primary);
   }, 60_000);
   afterAll(() => withRaw(gateway().ports.respPort, (raw) => raw.run('STORE', 'DROP', 'replicated')));
