@@ -30,6 +30,7 @@ const HOST_FOLDERS = {
     'pubsub',
     'change-feed',
     'diagnostics',
+    'health',
     'admin',
     'dispatch',
   ],
@@ -55,6 +56,7 @@ const HOST_FOLDERS = {
     'subscribers/history',
     'subscribers/notifications',
     'requests',
+    'health',
     'topology',
   ],
 };

@@ -187,6 +187,7 @@ diagnostics: # The slow log and latency events
   slowlog_log_slower_than: 10000 # Microseconds at the gateway from which a request enters the slow log; 0 for all requests, -1 for none.
   slowlog_max_len: 128 # Maximum entries in the slow log.
   latency_monitor_threshold: 100 # Milliseconds from which a delay is recorded as a LATENCY event; 0 to disable.
+  slow_node_ms: 250 # Milliseconds from which a reply or acknowledgement counts towards reporting its node as slow or lagging.
 
 persistence: # The write-ahead log and checkpoints
   # data_dir: '' # Data folder. Each node needs its own. Default: data/<role>.

@@ -50,6 +50,7 @@ export type {
   GatewayContext,
   KnownUser,
   LeaderlessView,
+  HealthView,
   LeaderView,
   MoveView,
   RepairView,

@@ -45,6 +45,19 @@ function coordinatorFields(cluster: ClusterView): readonly (readonly [string, st
   ];
 }
 
+function healthFields(cluster: ClusterView): readonly (readonly [string, string | number])[] {
+  const health = cluster.health();
+  return [
+    ['hypercache_health', health.state],
+    ['hypercache_slow_nodes', health.slowNodes.join(',')],
+    ['hypercache_lagging_replicas', health.laggingReplicas.join(',')],
+    ['hypercache_refusing_disks', health.refusingDisks.join(',')],
+    ['hypercache_down_nodes', health.downNodes.join(',')],
+    ['hypercache_missing_coordinators', health.missingCoordinators.join(',')],
+    ['hypercache_split', health.isSplit ? 1 : 0],
+  ];
+}
+
 function renderClusterInfo(cluster: ClusterView): string {
   // A slot is ok if every store is served in it.
   const { state, slots: ok, refusedStores } = cluster.coverage();
@@ -78,6 +91,7 @@ function renderClusterInfo(cluster: ClusterView): string {
     ['hypercache_rebalance_stopped', cluster.rebalanceStopped ? 1 : 0],
     ...coordinatorFields(cluster),
     ...replicationFields(cluster),
+    ...healthFields(cluster),
   ];
   return fields.map(([name, value]) => `${name}:${value}\r\n`).join('');
 }

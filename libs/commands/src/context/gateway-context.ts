@@ -141,6 +141,21 @@ export interface CoverageView {
   readonly refusedStores: readonly string[];
 }
 
+/** The problems that a gateway currently sees. Each list holds node ids, in ascending order. */
+export interface HealthView {
+  /** `degraded` if any list has an entry or `isSplit` is true. */
+  readonly state: 'ok' | 'degraded';
+  readonly slowNodes: readonly string[];
+  readonly laggingReplicas: readonly string[];
+  /** The storage nodes that cannot write their log. */
+  readonly refusingDisks: readonly string[];
+  /** The storage nodes that have failed or stopped. */
+  readonly downNodes: readonly string[];
+  readonly missingCoordinators: readonly string[];
+  /** Whether this gateway is cut off from a quorum of coordinators. */
+  readonly isSplit: boolean;
+}
+
 export interface ClusterView {
   readonly mode: 'standalone' | 'cluster';
   readonly clusterId: string;
@@ -162,6 +177,7 @@ export interface ClusterView {
   reportOf(nodeId: string): NodeReport | undefined;
   /** Computes the coverage by checking every partition. */
   coverage(): CoverageView;
+  health(): HealthView;
   announcedShard(): AnnouncedShard;
   /** Returns undefined if no leader was heard from recently. */
   leader(): LeaderView | undefined;

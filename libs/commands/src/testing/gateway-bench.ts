@@ -191,6 +191,15 @@ export class GatewayBench {
         leaderless: () => (this.leader === undefined ? { sinceMs: 1_600_000_000_000, term: 6 } : undefined),
         isSilent: (nodeId) => this.silent.includes(nodeId),
         heldBack: () => this.heldBack,
+        health: () => ({
+          state: 'ok',
+          slowNodes: [],
+          laggingReplicas: [],
+          refusingDisks: [],
+          downNodes: [],
+          missingCoordinators: [],
+          isSplit: false,
+        }),
         coverage: () => {
           const { servedSlots: slots, refusedStores } = this;
           return { state: 'ok', partitions: slots / 64, slots, refusedStores };

@@ -29,6 +29,7 @@ export {
   type PersistenceStats,
   type StorageDetails,
   type MoveProgress,
+  type DelayReport,
   type HeldBack,
   type RaftReport,
   type ReplicationStatus,

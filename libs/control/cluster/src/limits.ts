@@ -72,6 +72,8 @@ export const CLUSTER_LIMITS = {
   maxReportedLagging: 1024,
   /** Members that the leader's heartbeat names as held back. */
   maxReportedHeldBack: 64,
+  /** Delayed replicas in one heartbeat. */
+  maxReportedDelays: 64,
   /** Epochs of each kind (served, failed) in one report. A node with more sends several reports. */
   maxEpochReports: 2048,
   maxEventFields: 32,

@@ -48,6 +48,8 @@ export class LinkGroups {
   readonly outdated = new Set<number>();
   /** Until when. */
   readonly paused = new Map<number, number>();
+  /** How often a group has had to catch up, from the log or by a snapshot. */
+  catchUps = 0;
   private readonly counts = new Uint32Array(Object.keys(LINK_STATES).length);
 
   constructor(readonly groupCount: number) {
@@ -85,6 +87,7 @@ export class LinkGroups {
   }
 
   setBehind(group: number, last: Position): void {
+    this.catchUps++;
     this.move(group, LINK_STATES.behind);
     this.behind.set(group, last);
   }
@@ -106,6 +109,7 @@ export class LinkGroups {
   }
 
   setOutdated(group: number): void {
+    this.catchUps++;
     this.move(group, LINK_STATES.outdated);
     this.outdated.add(group);
   }

@@ -134,6 +134,18 @@ export class ReplicationLink {
     return this.groups.lacking;
   }
 
+  /** Grows whenever a group has to catch up. */
+  get catchUps(): number {
+    return this.groups.catchUps;
+  }
+
+  /** Whether the link has groups, and the replica has confirmed that it caught up on all of them. */
+  isSynced(): boolean {
+    const { groups } = this;
+    if (groups.lacking > 0 || groups.countOf(LINK_STATES.live) === 0) return false;
+    return groups.states.every((state, group) => state === LINK_STATES.none || this.hasCaughtUp(group));
+  }
+
   get framesSent(): number {
     return this.stream.framesSent;
   }

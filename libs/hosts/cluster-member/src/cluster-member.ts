@@ -10,6 +10,7 @@ import {
   encodeLeave,
   encodeTableRequest,
   type Endpoints,
+  type DelayReport,
   type FolderReport,
   type MemberRole,
   type MemberStats,
@@ -58,6 +59,8 @@ export interface ClusterMemberHost {
   moves(): readonly MoveProgress[];
   /** The replication status. Only storage nodes that replicate provide it. */
   replication?(): ReplicationStatus;
+  /** The delays since the last heartbeat. Only storage nodes provide them. */
+  delays?(): DelayReport;
   /** The state of the data folder. Only storage nodes with persistence provide it. */
   folder?(): FolderReport;
   /** Called when the coordinators refuse this process because its data folder was rolled back. May be repeated. */
@@ -172,6 +175,7 @@ export class ClusterMember {
       moves: this.host.moves(),
       capabilities: [...CAPABILITIES[role], ...capabilities],
       ...(this.host.replication === undefined ? {} : { replication: this.host.replication() }),
+      ...(this.host.delays === undefined ? {} : { delays: this.host.delays() }),
       ...this.host.folder?.(),
     });
     this.bus.publish(this.subjects.heartbeat, heartbeat);

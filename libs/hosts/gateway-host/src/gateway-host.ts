@@ -224,6 +224,7 @@ export class GatewayHost {
     const { isStopping } = this.lifecycle;
     router.sweep(nowMs);
     this.info.tick(nowMs);
+    if (!isStopping) this.view.sweep(nowMs);
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
     connections.sweep(nowMs);

@@ -17,7 +17,7 @@ import {
 } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Logger } from '#libs/foundation/ports';
-import { ClusterMember, drawIncarnation, type ClusterMemberHost } from '#libs/hosts/cluster-member';
+import { ClusterMember, drawIncarnation, eventPublisher, type ClusterMemberHost } from '#libs/hosts/cluster-member';
 import { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { subjectsOf, type Subjects } from '#libs/protocol/wire';
 import { ClusterChanges } from './admin/cluster-changes.js';
@@ -45,6 +45,7 @@ import { NestedCommands } from './dispatch/nested-commands.js';
 import { ReplicaWaits } from './dispatch/replica-waits.js';
 import { RequestTracer } from './dispatch/request-tracer.js';
 import { SlowTraces } from './dispatch/slow-traces.js';
+import { HealthAnnouncer } from './health/health-announcer.js';
 import { NearFilters } from './near-filter/near-filters.js';
 import { PubSub } from './pubsub/pubsub.js';
 import { OperationRouter } from './routing/operation-router.js';
@@ -215,7 +216,11 @@ function wireDataPath(base: Base): DataPath {
 function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin {
   const { ports, options, commands, subjects, statistics, turn, member, routing, stores, guard } = base;
   const { control, data, clock, timers, rng } = ports;
-  const view = new GatewayClusterView(options, clock);
+  const view = new GatewayClusterView(options, clock, {
+    links: router.links,
+    announcer: new HealthAnnouncer(options.nodeId, ports.logger, eventPublisher(control, clock, subjects)),
+    isConnected: () => control.status === 'connected' && data.status === 'connected',
+  });
   const onResetStatistics = (): void => {
     statistics.reset();
     info.resetCounters();

@@ -247,6 +247,14 @@ export class StorageHost {
     drain.check(this.routing);
     intake.tick(nowMs);
     if (this.replicated !== undefined) this.tickReplication(this.replicated);
+    this.tickHealth(nowMs);
+  }
+
+  private tickHealth(nowMs: number): void {
+    const { ports, state, delays, nodeEvents } = this.parts;
+    const replicas = this.replicas();
+    delays.tick(nowMs, TICK_MS, replicas);
+    if (state.isMember && ports.control.status === 'connected') nodeEvents.tick(nowMs, replicas);
   }
 
   private tickReplication({ replication, repair, reads }: ReplicationParts): void {

@@ -5,12 +5,19 @@
 import type { CommandTable } from '#libs/commands';
 import type { ClusterTable, RoutingTable } from '#libs/control/cluster';
 import { EventBatch } from '#libs/data/events';
-import { type ClusterMember, type ClusterMemberHost, drawIncarnation } from '#libs/hosts/cluster-member';
+import {
+  type ClusterMember,
+  type ClusterMemberHost,
+  drawIncarnation,
+  eventPublisher,
+} from '#libs/hosts/cluster-member';
 import { type Subjects, subjectsOf } from '#libs/protocol/wire';
 import { NodeConflicts } from './conflicts/node-conflicts.js';
 import { NodeState } from './context/node-state.js';
 import type { StorageOptions } from './context/options.js';
 import type { StoragePorts } from './context/storage-ports.js';
+import { DelayWatch } from './health/delay-watch.js';
+import { NodeEvents } from './health/node-events.js';
 import { MemorySlices } from './memory/memory-slices.js';
 import { MoveEndpoint } from './migration/move-endpoint.js';
 import { MoveSource } from './migration/move-source.js';
@@ -101,6 +108,8 @@ interface MembershipParts {
   readonly drain: Drain;
   readonly heartbeat: HeartbeatReport;
   readonly member: ClusterMember;
+  readonly delays: DelayWatch;
+  readonly nodeEvents: NodeEvents;
 }
 
 /** The components that exist for the whole life of the process. */
@@ -298,16 +307,20 @@ function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listen
   });
   const drain = new Drain({ clock: ports.clock, logger: ports.logger, options, incarnation, stores });
   const heartbeat = new HeartbeatReport({ ...parts, gateways: parts.intake.links, drain, tables });
+  const delays = new DelayWatch();
+  const publish = eventPublisher(ports.control, ports.clock, parts.subjects);
+  const nodeEvents = new NodeEvents({ nodeId: options.nodeId, stores, persistence, logger: ports.logger, publish });
   const host: ClusterMemberHost = {
     reportedState: () => heartbeat.state(),
     stats: () => heartbeat.stats(),
     moves: () => heartbeat.moves(),
     replication: () => heartbeat.replicationStatus(),
+    delays: () => delays.takeReport(),
     folder: () => heartbeat.folder(),
     onRolledBack: (rollback, reason) => persistence?.rollback.onRolledBack(rollback, reason, () => member.announce()),
     onTable: (routing) => tables.take(routing),
     onIdLost: listener.onIdLost,
   };
   const member = storageMember(ports, options, host, incarnation, parts.hybridClock);
-  return { tables, drain, heartbeat, member };
+  return { tables, drain, heartbeat, member, delays, nodeEvents };
 }

@@ -1,6 +1,6 @@
 import { IntegerSetting } from './setting-types.js';
 
-/** The thresholds of SLOWLOG and LATENCY. Each setting also has its Redis name. */
+/** The thresholds of SLOWLOG, LATENCY and cluster health. The first two also have their Redis names. */
 export class DiagnosticsConfig {
   @IntegerSetting({
     doc: 'Microseconds at the gateway from which a request enters the slow log; 0 for all requests, -1 for none.',
@@ -20,4 +20,12 @@ export class DiagnosticsConfig {
     runtime: true,
   })
   latencyMonitorThreshold = 100;
+
+  @IntegerSetting({
+    doc: 'Milliseconds from which a reply or acknowledgement counts towards reporting its node as slow or lagging.',
+    min: 50,
+    max: 3_600_000,
+    runtime: true,
+  })
+  slowNodeMs = 250;
 }

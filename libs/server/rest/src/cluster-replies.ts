@@ -16,6 +16,7 @@ import {
   type MoveView,
   type NodeReport,
 } from '#libs/commands';
+import { healthReply, type HealthReply } from './health-reply.js';
 
 export interface NodeReply {
   readonly id: string;
@@ -65,6 +66,7 @@ export interface ClusterReply {
   /** Somebody has stopped rebalancing: `DELETE /api/v1/cluster/rebalance`. */
   readonly rebalance_stopped: boolean;
   readonly coordinators: CoordinatorsState;
+  readonly health: HealthReply;
   readonly leader: LeaderReply;
   readonly table_version: number;
   readonly epoch: number;
@@ -170,6 +172,7 @@ export function clusterReply(view: ClusterView, routing: RoutingTable | undefine
     refused_stores: refusedStores,
     rebalance_stopped: view.rebalanceStopped,
     coordinators: coordinatorsState(view),
+    health: healthReply(view.health()),
     leader: leaderReply(view),
     table_version: view.tableVersion,
     epoch: view.currentEpoch,

@@ -9,6 +9,12 @@ describe('stores and cluster over REST', () => {
 
   const get = async (path: string): Promise<unknown> => (await rest.fetch(`/api/v1/${path}`)).json();
 
+  it('names the nodes that make the cluster unhealthy', async () => {
+    expect(await get('cluster')).toMatchObject({
+      health: { state: 'degraded', slow_nodes: ['s1'], down_nodes: ['s2'], lagging_replicas: [], split: false },
+    });
+  });
+
   it('lists the stores', async () => {
     expect(await get('stores')).toEqual({
       stores: [

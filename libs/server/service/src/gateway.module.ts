@@ -93,6 +93,7 @@ function gatewayTuning({ limits, diagnostics, tracing }: HyperCacheConfig): Gate
     maxClientOutputBytes: clientOutputBytes(limits),
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
+    slowNodeMs: diagnostics.slowNodeMs,
     slowLogMicros: diagnostics.slowlogLogSlowerThan,
     tracesKeys: tracing.includeKeys,
     slowTracesPerSecond: tracing.slowPerSecond,

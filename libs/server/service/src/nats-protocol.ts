@@ -28,9 +28,11 @@ export function protocolOptions(cluster: string, role: Role): Partial<NatsOption
 
 function neededSubjects(cluster: string, role: Role): NeededSubjects {
   const prefix = `${subjectPrefixOf(cluster)}.`;
+  // A gateway or storage node that may not publish its events can still serve, so it must stay ready.
+  const isOptional = (subject: string): boolean => role !== 'coordinator' && subject.startsWith(`${prefix}ev.`);
   return {
     probed: probedSubjects(cluster, role),
-    includes: (subject) => subject.startsWith(prefix) || subject.startsWith('$JS.'),
+    includes: (subject) => (subject.startsWith(prefix) && !isOptional(subject)) || subject.startsWith('$JS.'),
     // Other programs read changes and cluster events, and would receive the probe.
     mayProbe: (subject) =>
       subject.startsWith(prefix) && !subject.startsWith(`${prefix}changes.`) && !subject.startsWith(`${prefix}ev.`),

@@ -25,7 +25,7 @@ export function encodeEventNotice(notice: AnyEventNotice): Uint8Array {
 }
 
 /**
- * Encodes a notice that a storage node publishes itself and that does not change the cluster. It has no index,
+ * Encodes a notice that a storage node or gateway publishes itself and that does not change the cluster. It has no index,
  * coordinators do not retain it, and subscribers that do not know its name ignore it.
  */
 export function encodeNodeNotice(name: string, atMs: number, fields: Readonly<Record<string, string>>): Uint8Array {

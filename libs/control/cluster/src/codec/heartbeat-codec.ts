@@ -3,11 +3,18 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { check, checkFormatVersion, decodeMessage, toName, toNumber, toToken, toVisibleText } from './decode.js';
 import { fromEndpoints } from './endpoints-codec.js';
 import {
+  type DelayReport as DelayMessage,
   HeartbeatSchema,
   type Heartbeat as HeartbeatMessage,
   type RaftReport as RaftMessage,
 } from '../generated/hypercache/control/v1/heartbeat_pb.js';
-import { NO_STATS, type Heartbeat, type RaftReport, type ReplicationStatus } from '../messages/heartbeat.js';
+import {
+  NO_STATS,
+  type DelayReport,
+  type Heartbeat,
+  type RaftReport,
+  type ReplicationStatus,
+} from '../messages/heartbeat.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { fromFolderPosition, toFolderPosition } from './log-reports-codec.js';
 import { MEMBER_ROLES, REPORTED_STATES } from '../table/member.js';
@@ -49,6 +56,12 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
       ...(heartbeat.replication?.clockErrorMs === undefined
         ? {}
         : { clockErrorMs: BigInt(Math.round(heartbeat.replication.clockErrorMs)) }),
+      delays: heartbeat.delays && {
+        stalledMs: toCount(heartbeat.delays.stalledMs),
+        replicas: heartbeat.delays.replicas
+          .slice(0, CLUSTER_LIMITS.maxReportedDelays)
+          .map(({ nodeId, lagMs }) => ({ nodeId, lagMs: toCount(lagMs) })),
+      },
       raft: heartbeat.raft && {
         ...heartbeat.raft,
         term: BigInt(heartbeat.raft.term),
@@ -96,6 +109,18 @@ function toHeartbeat(bytes: Uint8Array): Heartbeat {
       : { keptClusterId: message.keptClusterId === '' ? '' : toToken(message.keptClusterId, 'kept cluster id') }),
     ...(message.predecessors.length === 0 ? {} : { predecessors: toPredecessors(message.predecessors) }),
     ...(message.folderPosition === undefined ? {} : { folderPosition: toFolderPosition(message.folderPosition) }),
+    ...(message.delays === undefined ? {} : { delays: toDelayReport(message.delays) }),
+  };
+}
+
+function toDelayReport({ stalledMs, replicas }: DelayMessage): DelayReport {
+  check(replicas.length <= CLUSTER_LIMITS.maxReportedDelays, 'too many delayed replicas');
+  return {
+    stalledMs: toNumber(stalledMs, 'stalled time'),
+    replicas: replicas.map(({ nodeId, lagMs }) => ({
+      nodeId: toToken(nodeId, 'node id'),
+      lagMs: toNumber(lagMs, 'lag'),
+    })),
   };
 }
 

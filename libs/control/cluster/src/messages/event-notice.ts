@@ -38,13 +38,29 @@ export const EVENT_FIELDS = {
 } as const satisfies Record<ClusterEventName, readonly string[]>;
 
 /**
- * Notices that storage nodes publish themselves. They have index 0, and coordinators do not retain them. The named node
- * had diverged from its partition's primary, or its clock differs from those of most other nodes.
+ * Notices that storage nodes and gateways publish themselves. They have index 0, and coordinators do not retain them.
+ * `observer` is the gateway that reports the event. See docs/operations/monitoring.md.
  */
 const NODE_NOTICE_FIELDS = {
   ConflictsSettled: ['partition', 'nodeId', 'adopted', 'theirs', 'ours', 'merged', 'refused'],
   ChangesLost: ['partition', 'nodeId', 'reason'],
   ClockSkewed: ['nodeId', 'aheadMs'],
+  NodeRecovered: ['nodeId', 'keys', 'durationMs'],
+  CheckpointCompleted: ['nodeId', 'count', 'bytes'],
+  LogRotated: ['nodeId', 'count'],
+  ReplicaSynced: ['nodeId', 'primary'],
+  MemoryPressure: ['nodeId', 'store', 'usedBytes', 'limitBytes'],
+  MemoryPressureEnded: ['nodeId', 'store'],
+  HighLatency: ['nodeId', 'observer'],
+  HighLatencyEnded: ['nodeId', 'observer'],
+  ReplicaLagging: ['nodeId', 'observer'],
+  ReplicaLagEnded: ['nodeId', 'observer'],
+  DiskRefusing: ['nodeId', 'observer'],
+  DiskRecovered: ['nodeId', 'observer'],
+  CoordinatorMissing: ['nodeId', 'observer'],
+  CoordinatorReturned: ['nodeId', 'observer'],
+  ClusterSplit: ['observer', 'unreachable'],
+  ClusterMerged: ['observer'],
 } as const;
 
 export const NOTICE_FIELDS = { ...EVENT_FIELDS, ...NODE_NOTICE_FIELDS };

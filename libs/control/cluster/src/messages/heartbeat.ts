@@ -39,6 +39,16 @@ export interface Heartbeat {
   readonly predecessors?: readonly number[];
   /** Sent by a storage node until it is admitted, unless it already knows that its folder lacks data. */
   readonly folderPosition?: FolderPosition;
+  /** Sent only by storage nodes, and not by those of release 0.1.0. */
+  readonly delays?: DelayReport;
+}
+
+/** The delays that a storage node measures itself. Gateways derive the cluster's health from them. */
+export interface DelayReport {
+  /** The total time for which the process has not run its timers since it started. */
+  readonly stalledMs: number;
+  /** The longest wait for an acknowledgement since the last heartbeat, for each replica that was delayed. */
+  readonly replicas: readonly { readonly nodeId: string; readonly lagMs: number }[];
 }
 
 /** What a storage node found in its data folder at startup. */

@@ -5,6 +5,7 @@ import type {
   ClusterNodeView,
   ClusterView,
   CoverageView,
+  HealthView,
   LeaderlessView,
   LeaderView,
   MoveView,
@@ -29,6 +30,7 @@ import { LeaderReport, MISSED_HEARTBEATS } from './leader-report.js';
 import { MovesUnderWay } from './moves-under-way.js';
 import { NodeReports } from './node-reports.js';
 import type { GatewayOptions } from '../context/options.js';
+import { ClusterHealth, type ClusterHealthParts } from '../health/cluster-health.js';
 import { UnservedPartitions } from './unserved-partitions.js';
 
 /** The cluster as it is reported to clients, from the cluster table and the members' heartbeats. */
@@ -41,11 +43,14 @@ export class GatewayClusterView implements ClusterView {
   private readonly leaderReport: LeaderReport;
   private readonly movesUnderWay: MovesUnderWay;
   private readonly unserved: UnservedPartitions;
+  private readonly clusterHealth: ClusterHealth;
 
   constructor(
     private readonly options: GatewayOptions,
     private readonly clock: Clock,
+    healthParts: Omit<ClusterHealthParts, 'options' | 'members'>,
   ) {
+    this.clusterHealth = new ClusterHealth({ ...healthParts, options, members: this });
     this.unserved = new UnservedPartitions(MISSED_HEARTBEATS * options.heartbeatMs);
     this.movesUnderWay = new MovesUnderWay(clock);
     this.reports = new NodeReports(clock, options.heartbeatMs);
@@ -95,6 +100,14 @@ export class GatewayClusterView implements ClusterView {
     return { state: refusedStores.includes(DEFAULT_STORE_NAME) ? 'fail' : 'ok', partitions, slots, refusedStores };
   }
 
+  health(): HealthView {
+    return this.clusterHealth.current;
+  }
+
+  sweep(nowMs: number): void {
+    this.clusterHealth.sweep(nowMs);
+  }
+
   get rebalanceStopped(): boolean {
     return this.routing?.table.rebalanceStopped === true;
   }
@@ -122,6 +135,7 @@ export class GatewayClusterView implements ClusterView {
     this.reports.heard(heartbeat);
     this.leaderReport.hear(heartbeat);
     this.movesUnderWay.heard(heartbeat);
+    this.clusterHealth.onHeartbeat(heartbeat);
     if (this.routing !== undefined) this.unserved.heard(heartbeat, this.routing, this.clock.monotonicMs());
   }
 
@@ -137,6 +151,7 @@ export class GatewayClusterView implements ClusterView {
     this.routing = routing;
     this.reports.follow(routing);
     this.movesUnderWay.follow(routing);
+    this.clusterHealth.onTable(routing);
     this.absent = absentOf(this.options.members, (nodeId) => routing.nodeIndexOf(nodeId) >= 0);
     this.currentEpoch = routing.epochOf.reduce((highest, epoch) => Math.max(highest, epoch), 0);
     const others = routing.nodes.map((node, index): ClusterNodeView => {

@@ -41,6 +41,8 @@ export interface GatewayOptions {
   readonly requestTimeoutMs: number;
   /** An operation with a large value gets extra time: the time to transfer the value at this rate. */
   readonly transferBytesPerSecond: number;
+  /** A request or an acknowledgement that takes this long counts against the health of its storage node. */
+  readonly slowNodeMs: number;
   /** The delay before an operation that a node rejected is sent again. */
   readonly retryMs: number;
   /** The limit on operations in flight, over all connections. */
@@ -83,6 +85,7 @@ export interface GatewayOptions {
 export type GatewayTuning = Pick<
   GatewayOptions,
   | 'requestTimeoutMs'
+  | 'slowNodeMs'
   | 'transferBytesPerSecond'
   | 'maxPipelinedCommands'
   | 'maxHeldBytes'
@@ -106,6 +109,7 @@ export const GATEWAY_DEFAULTS = {
   tableRequestMs: 500,
   requestTimeoutMs: 2_000,
   transferBytesPerSecond: BOUNDS.transferBytesPerSecond,
+  slowNodeMs: 250,
   retryMs: 5,
   maxInFlightOperations: BOUNDS.maxInFlightOperations,
   maxPipelinedCommands: BOUNDS.maxPipelinedCommands,

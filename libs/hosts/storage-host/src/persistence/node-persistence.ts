@@ -60,6 +60,8 @@ export class NodePersistence {
   readonly log: NodeLog;
   /** How long it took to bring back what was kept; undefined before that. */
   recoveryMs: number | undefined;
+  /** What was restored at startup. Undefined if the data folder had no log. */
+  recovery: { readonly keys: number; readonly durationMs: number } | undefined;
   /** Whose changes the log has, beside this node's own. */
   readonly foreign: KeptSpans;
   readonly rollback: RollbackGuard;
@@ -154,6 +156,10 @@ export class NodePersistence {
         shardClock.resumeFrom(latestMs);
         this.opening = undefined;
         this.recoveryMs = clock.monotonicMs() - beganAtMs;
+        if (opening.end !== undefined) {
+          const keys = [...stores.byId.values()].reduce((sum, { engine }) => sum + engine.stats().entries, 0);
+          this.recovery = { keys, durationMs: this.recoveryMs };
+        }
         this.foreign.load(() => {
           if (opening.lacksChanges) this.foreign.lose(stores.positions.partitionCount, this.now());
           this.rollback.onRecovered({ table: opening.table, end: opening.end, generation: this.generation.saved });

@@ -16,12 +16,28 @@ export interface ReplicaReport {
   readonly sentBytes: number;
   /** Groups that were copied as a whole. */
   readonly copies: number;
+  /** Grows whenever one of its groups has to catch up. */
+  readonly catchUps: number;
+  /** Whether it has confirmed that it caught up on all groups. This checks every group. */
+  isSynced(): boolean;
+  /** Whether a large message is on its way to it. */
+  readonly isSendingParts: boolean;
 }
 
 export function replicaReports({ links }: NodeLinks, nowMs: number): readonly ReplicaReport[] {
-  return Array.from(links.values(), ({ peer: nodeId, link }) => {
+  return Array.from(links.values(), ({ peer: nodeId, link, sender }) => {
     const { delayMs, lackingGroups: behind, bytesSent: sentBytes, snapshotsBegun: copies } = link;
-    return { nodeId, lagMs: link.lagMs(nowMs), delayMs, behind, sentBytes, copies };
+    return {
+      nodeId,
+      lagMs: link.lagMs(nowMs),
+      delayMs,
+      behind,
+      sentBytes,
+      copies,
+      catchUps: link.catchUps,
+      isSynced: () => link.isSynced(),
+      isSendingParts: sender.isBusy,
+    };
   });
 }
 

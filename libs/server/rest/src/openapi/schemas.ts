@@ -342,6 +342,19 @@ export const SCHEMAS = {
       type: 'boolean',
       description: 'Nothing but draining nodes moves until rebalancing is asked for.',
     },
+    health: object('The problems that this gateway sees.', {
+      state: {
+        type: 'string',
+        enum: ['ok', 'degraded'],
+        description: 'degraded if any other field reports a problem.',
+      },
+      slow_nodes: list(text('A node id.'), 'Storage nodes that stall, or reply late or not at all.'),
+      lagging_replicas: list(text('A node id.'), 'Storage nodes whose replicas lag behind their primaries.'),
+      refusing_disks: list(text('A node id.'), 'Storage nodes that cannot write their log.'),
+      down_nodes: list(text('A node id.'), 'Storage nodes that have failed or stopped.'),
+      missing_coordinators: list(text('A node id.'), 'Coordinators that are down or unreachable.'),
+      split: { type: 'boolean', description: 'Whether this gateway is cut off from a quorum of coordinators.' },
+    }),
     coordinators: {
       type: 'string',
       enum: ['ok', 'degraded', 'no-quorum'],

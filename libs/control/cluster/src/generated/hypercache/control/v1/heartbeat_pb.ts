@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/heartbeat.proto.
  */
 export const file_hypercache_control_v1_heartbeat: GenFile = /*@__PURE__*/
-  fileDesc("CiVoeXBlcmNhY2hlL2NvbnRyb2wvdjEvaGVhcnRiZWF0LnByb3RvEhVoeXBlcmNhY2hlLmNvbnRyb2wudjEipgYKCUhlYXJ0YmVhdBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg1mZWF0dXJlX2xldmVsGAIgASgNEg8KB2NsdXN0ZXIYAyABKAkSDwoHbm9kZV9pZBgEIAEoCRIvCgRyb2xlGAUgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YBiABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgHIAEoCRIzCgllbmRwb2ludHMYCCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYCSABKAkSDgoGd2VpZ2h0GAogASgNEhUKDXRhYmxlX3ZlcnNpb24YCyABKAQSEgoKY2x1c3Rlcl9pZBgMIAEoCRIzCgVzdGF0ZRgNIAEoDjIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBvcnRlZFN0YXRlEjEKBXN0YXRzGA4gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclN0YXRzEjIKBW1vdmVzGA8gAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcm9ncmVzcxIvCgRyYWZ0GBAgASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhZnRSZXBvcnQSFAoMY2FwYWJpbGl0aWVzGBEgAygJEhUKDWxhZ2dpbmdfY291bnQYEiABKA0SOAoHbGFnZ2luZxgTIAMoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5MYWdnaW5nUGFydGl0aW9uEhwKD2tlcHRfY2x1c3Rlcl9pZBgUIAEoCUgAiAEBEhsKDmNsb2NrX2Vycm9yX21zGBUgASgSSAGIAQESFAoMcHJlZGVjZXNzb3JzGBYgAygGEj4KD2ZvbGRlcl9wb3NpdGlvbhgeIAEoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb2xkZXJQb3NpdGlvbkISChBfa2VwdF9jbHVzdGVyX2lkQhEKD19jbG9ja19lcnJvcl9tcyJEChBMYWdnaW5nUGFydGl0aW9uEhEKCXBhcnRpdGlvbhgBIAEoDRINCgVlcG9jaBgCIAEoDRIOCgZvd25lcnMYAyABKA0iiAEKClJhZnRSZXBvcnQSDwoHcmFmdF9pZBgBIAEoDRIMCgR0ZXJtGAIgASgEEhEKCWlzX2xlYWRlchgDIAEoCBIUCgxjb29yZGluYXRvcnMYBCADKAkSMgoJaGVsZF9iYWNrGAUgAygLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLkhlbGRCYWNrIisKCEhlbGRCYWNrEg8KB25vZGVfaWQYASABKAkSDgoGZm9yX21zGAIgASgNIv4CCgtNZW1iZXJTdGF0cxIMCgRrZXlzGAEgASgEEhUKDWV4cGlyaW5nX2tleXMYAiABKAQSEgoKdXNlZF9ieXRlcxgDIAEoBBITCgtsaW1pdF9ieXRlcxgEIAEoBBIVCg1kYXRhYmFzZV9rZXlzGAUgAygEEgwKBGhpdHMYBiABKAQSDgoGbWlzc2VzGAcgASgEEhIKCm9wZXJhdGlvbnMYCCABKAQSDwoHZXZpY3RlZBgJIAEoBBIPCgdleHBpcmVkGAogASgEEhMKC2Nvbm5lY3Rpb25zGAsgASgEEg4KBmNwdV9tcxgMIAEoBBIRCglyc3NfYnl0ZXMYDSABKAQSMQoGc3RvcmVzGA4gAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JlU3RhdHMSEwoLbG9nX3JlZnVzZXMYDyABKAgSNgoHZGV0YWlscxgQIAEoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yYWdlRGV0YWlscyK+AgoOU3RvcmFnZURldGFpbHMSMQoGc2VydmVkGAEgAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlNlcnZlZEtleXMSHgoWZGF0YWJhc2VfZXhwaXJpbmdfa2V5cxgCIAMoBBIYChBzZXJ2ZWRfc2VxdWVuY2VzGAMgASgEEhIKCmlzX2xvZ2dpbmcYBCABKAgSEQoJbG9nX2J5dGVzGAUgASgEEhgKEGNoZWNrcG9pbnRfYnl0ZXMYBiABKAQSEwoLc2F2ZWRfYXRfbXMYByABKAQSFwoPdW5zYXZlZF9jaGFuZ2VzGAggASgEEg0KBXNhdmVzGAkgASgEEhQKDGxhc3Rfc2F2ZV9tcxgKIAEoBBIRCglpc19zYXZpbmcYCyABKAgSGAoQbGFzdF9zYXZlX2ZhaWxlZBgMIAEoCCJDCgpTZXJ2ZWRLZXlzEhAKCHN0b3JlX2lkGAEgASgNEgwKBGtleXMYAiABKAQSFQoNZXhwaXJpbmdfa2V5cxgDIAEoBCJsCgpTdG9yZVN0YXRzEhAKCHN0b3JlX2lkGAEgASgNEgwKBGtleXMYAiABKAQSFQoNZXhwaXJpbmdfa2V5cxgDIAEoBBISCgp1c2VkX2J5dGVzGAQgASgEEhMKC2xpbWl0X2J5dGVzGAUgASgEIjcKDE1vdmVQcm9ncmVzcxIRCglwYXJ0aXRpb24YASABKA0SFAoMYnl0ZXNfY29waWVkGAIgASgEKoMBCg1SZXBvcnRlZFN0YXRlEh4KGlJFUE9SVEVEX1NUQVRFX1VOU1BFQ0lGSUVEEAASGwoXUkVQT1JURURfU1RBVEVfU1RBUlRJTkcQARIYChRSRVBPUlRFRF9TVEFURV9SRUFEWRACEhsKF1JFUE9SVEVEX1NUQVRFX0RSQUlOSU5HEANiBnByb3RvMw", [file_hypercache_control_v1_log_reports, file_hypercache_control_v1_member]);
+  fileDesc("CiVoeXBlcmNhY2hlL2NvbnRyb2wvdjEvaGVhcnRiZWF0LnByb3RvEhVoeXBlcmNhY2hlLmNvbnRyb2wudjEi2gYKCUhlYXJ0YmVhdBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg1mZWF0dXJlX2xldmVsGAIgASgNEg8KB2NsdXN0ZXIYAyABKAkSDwoHbm9kZV9pZBgEIAEoCRIvCgRyb2xlGAUgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YBiABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgHIAEoCRIzCgllbmRwb2ludHMYCCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYCSABKAkSDgoGd2VpZ2h0GAogASgNEhUKDXRhYmxlX3ZlcnNpb24YCyABKAQSEgoKY2x1c3Rlcl9pZBgMIAEoCRIzCgVzdGF0ZRgNIAEoDjIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBvcnRlZFN0YXRlEjEKBXN0YXRzGA4gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclN0YXRzEjIKBW1vdmVzGA8gAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcm9ncmVzcxIvCgRyYWZ0GBAgASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhZnRSZXBvcnQSFAoMY2FwYWJpbGl0aWVzGBEgAygJEhUKDWxhZ2dpbmdfY291bnQYEiABKA0SOAoHbGFnZ2luZxgTIAMoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5MYWdnaW5nUGFydGl0aW9uEhwKD2tlcHRfY2x1c3Rlcl9pZBgUIAEoCUgAiAEBEhsKDmNsb2NrX2Vycm9yX21zGBUgASgSSAGIAQESFAoMcHJlZGVjZXNzb3JzGBYgAygGEj4KD2ZvbGRlcl9wb3NpdGlvbhgeIAEoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb2xkZXJQb3NpdGlvbhIyCgZkZWxheXMYIyABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRGVsYXlSZXBvcnRCEgoQX2tlcHRfY2x1c3Rlcl9pZEIRCg9fY2xvY2tfZXJyb3JfbXMiWAoLRGVsYXlSZXBvcnQSEgoKc3RhbGxlZF9tcxgBIAEoBBI1CghyZXBsaWNhcxgCIAMoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBsaWNhRGVsYXkiLwoMUmVwbGljYURlbGF5Eg8KB25vZGVfaWQYASABKAkSDgoGbGFnX21zGAIgASgEIkQKEExhZ2dpbmdQYXJ0aXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg0KBWVwb2NoGAIgASgNEg4KBm93bmVycxgDIAEoDSKIAQoKUmFmdFJlcG9ydBIPCgdyYWZ0X2lkGAEgASgNEgwKBHRlcm0YAiABKAQSEQoJaXNfbGVhZGVyGAMgASgIEhQKDGNvb3JkaW5hdG9ycxgEIAMoCRIyCgloZWxkX2JhY2sYBSADKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuSGVsZEJhY2siKwoISGVsZEJhY2sSDwoHbm9kZV9pZBgBIAEoCRIOCgZmb3JfbXMYAiABKA0i/gIKC01lbWJlclN0YXRzEgwKBGtleXMYASABKAQSFQoNZXhwaXJpbmdfa2V5cxgCIAEoBBISCgp1c2VkX2J5dGVzGAMgASgEEhMKC2xpbWl0X2J5dGVzGAQgASgEEhUKDWRhdGFiYXNlX2tleXMYBSADKAQSDAoEaGl0cxgGIAEoBBIOCgZtaXNzZXMYByABKAQSEgoKb3BlcmF0aW9ucxgIIAEoBBIPCgdldmljdGVkGAkgASgEEg8KB2V4cGlyZWQYCiABKAQSEwoLY29ubmVjdGlvbnMYCyABKAQSDgoGY3B1X21zGAwgASgEEhEKCXJzc19ieXRlcxgNIAEoBBIxCgZzdG9yZXMYDiADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVTdGF0cxITCgtsb2dfcmVmdXNlcxgPIAEoCBI2CgdkZXRhaWxzGBAgASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JhZ2VEZXRhaWxzIr4CCg5TdG9yYWdlRGV0YWlscxIxCgZzZXJ2ZWQYASADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU2VydmVkS2V5cxIeChZkYXRhYmFzZV9leHBpcmluZ19rZXlzGAIgAygEEhgKEHNlcnZlZF9zZXF1ZW5jZXMYAyABKAQSEgoKaXNfbG9nZ2luZxgEIAEoCBIRCglsb2dfYnl0ZXMYBSABKAQSGAoQY2hlY2twb2ludF9ieXRlcxgGIAEoBBITCgtzYXZlZF9hdF9tcxgHIAEoBBIXCg91bnNhdmVkX2NoYW5nZXMYCCABKAQSDQoFc2F2ZXMYCSABKAQSFAoMbGFzdF9zYXZlX21zGAogASgEEhEKCWlzX3NhdmluZxgLIAEoCBIYChBsYXN0X3NhdmVfZmFpbGVkGAwgASgIIkMKClNlcnZlZEtleXMSEAoIc3RvcmVfaWQYASABKA0SDAoEa2V5cxgCIAEoBBIVCg1leHBpcmluZ19rZXlzGAMgASgEImwKClN0b3JlU3RhdHMSEAoIc3RvcmVfaWQYASABKA0SDAoEa2V5cxgCIAEoBBIVCg1leHBpcmluZ19rZXlzGAMgASgEEhIKCnVzZWRfYnl0ZXMYBCABKAQSEwoLbGltaXRfYnl0ZXMYBSABKAQiNwoMTW92ZVByb2dyZXNzEhEKCXBhcnRpdGlvbhgBIAEoDRIUCgxieXRlc19jb3BpZWQYAiABKAQqgwEKDVJlcG9ydGVkU3RhdGUSHgoaUkVQT1JURURfU1RBVEVfVU5TUEVDSUZJRUQQABIbChdSRVBPUlRFRF9TVEFURV9TVEFSVElORxABEhgKFFJFUE9SVEVEX1NUQVRFX1JFQURZEAISGwoXUkVQT1JURURfU1RBVEVfRFJBSU5JTkcQA2IGcHJvdG8z", [file_hypercache_control_v1_log_reports, file_hypercache_control_v1_member]);
 
 /**
  * Every member publishes one each heartbeat interval; the first one announces it.
@@ -171,6 +171,13 @@ export type Heartbeat = Message<"hypercache.control.v1.Heartbeat"> & {
    * @generated from field: hypercache.control.v1.FolderPosition folder_position = 30;
    */
   folderPosition?: FolderPosition | undefined;
+
+  /**
+   * Sent only by storage nodes.
+   *
+   * @generated from field: hypercache.control.v1.DelayReport delays = 35;
+   */
+  delays?: DelayReport | undefined;
 };
 
 /**
@@ -179,6 +186,56 @@ export type Heartbeat = Message<"hypercache.control.v1.Heartbeat"> & {
  */
 export const HeartbeatSchema: GenMessage<Heartbeat> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_heartbeat, 0);
+
+/**
+ * @generated from message hypercache.control.v1.DelayReport
+ */
+export type DelayReport = Message<"hypercache.control.v1.DelayReport"> & {
+  /**
+   * The total time for which the process has not run its timers since it started.
+   *
+   * @generated from field: uint64 stalled_ms = 1;
+   */
+  stalledMs: bigint;
+
+  /**
+   * The replicas whose acknowledgements were delayed since the last heartbeat.
+   *
+   * @generated from field: repeated hypercache.control.v1.ReplicaDelay replicas = 2;
+   */
+  replicas: ReplicaDelay[];
+};
+
+/**
+ * Describes the message hypercache.control.v1.DelayReport.
+ * Use `create(DelayReportSchema)` to create a new message.
+ */
+export const DelayReportSchema: GenMessage<DelayReport> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_heartbeat, 1);
+
+/**
+ * @generated from message hypercache.control.v1.ReplicaDelay
+ */
+export type ReplicaDelay = Message<"hypercache.control.v1.ReplicaDelay"> & {
+  /**
+   * @generated from field: string node_id = 1;
+   */
+  nodeId: string;
+
+  /**
+   * The longest wait for an acknowledgement.
+   *
+   * @generated from field: uint64 lag_ms = 2;
+   */
+  lagMs: bigint;
+};
+
+/**
+ * Describes the message hypercache.control.v1.ReplicaDelay.
+ * Use `create(ReplicaDelaySchema)` to create a new message.
+ */
+export const ReplicaDelaySchema: GenMessage<ReplicaDelay> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_heartbeat, 2);
 
 /**
  * @generated from message hypercache.control.v1.LaggingPartition
@@ -207,7 +264,7 @@ export type LaggingPartition = Message<"hypercache.control.v1.LaggingPartition">
  * Use `create(LaggingPartitionSchema)` to create a new message.
  */
 export const LaggingPartitionSchema: GenMessage<LaggingPartition> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 1);
+  messageDesc(file_hypercache_control_v1_heartbeat, 3);
 
 /**
  * How a coordinator stands among the others.
@@ -252,7 +309,7 @@ export type RaftReport = Message<"hypercache.control.v1.RaftReport"> & {
  * Use `create(RaftReportSchema)` to create a new message.
  */
 export const RaftReportSchema: GenMessage<RaftReport> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 2);
+  messageDesc(file_hypercache_control_v1_heartbeat, 4);
 
 /**
  * A member that is not taken back yet, even if it is heard.
@@ -276,7 +333,7 @@ export type HeldBack = Message<"hypercache.control.v1.HeldBack"> & {
  * Use `create(HeldBackSchema)` to create a new message.
  */
 export const HeldBackSchema: GenMessage<HeldBack> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 3);
+  messageDesc(file_hypercache_control_v1_heartbeat, 5);
 
 /**
  * @generated from message hypercache.control.v1.MemberStats
@@ -376,7 +433,7 @@ export type MemberStats = Message<"hypercache.control.v1.MemberStats"> & {
  * Use `create(MemberStatsSchema)` to create a new message.
  */
 export const MemberStatsSchema: GenMessage<MemberStats> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 4);
+  messageDesc(file_hypercache_control_v1_heartbeat, 6);
 
 /**
  * Further statistics of a storage node, for INFO.
@@ -466,7 +523,7 @@ export type StorageDetails = Message<"hypercache.control.v1.StorageDetails"> & {
  * Use `create(StorageDetailsSchema)` to create a new message.
  */
 export const StorageDetailsSchema: GenMessage<StorageDetails> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 5);
+  messageDesc(file_hypercache_control_v1_heartbeat, 7);
 
 /**
  * @generated from message hypercache.control.v1.ServedKeys
@@ -493,7 +550,7 @@ export type ServedKeys = Message<"hypercache.control.v1.ServedKeys"> & {
  * Use `create(ServedKeysSchema)` to create a new message.
  */
 export const ServedKeysSchema: GenMessage<ServedKeys> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 6);
+  messageDesc(file_hypercache_control_v1_heartbeat, 8);
 
 /**
  * What a storage node holds of a store.
@@ -532,7 +589,7 @@ export type StoreStats = Message<"hypercache.control.v1.StoreStats"> & {
  * Use `create(StoreStatsSchema)` to create a new message.
  */
 export const StoreStatsSchema: GenMessage<StoreStats> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 7);
+  messageDesc(file_hypercache_control_v1_heartbeat, 9);
 
 /**
  * @generated from message hypercache.control.v1.MoveProgress
@@ -554,7 +611,7 @@ export type MoveProgress = Message<"hypercache.control.v1.MoveProgress"> & {
  * Use `create(MoveProgressSchema)` to create a new message.
  */
 export const MoveProgressSchema: GenMessage<MoveProgress> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 8);
+  messageDesc(file_hypercache_control_v1_heartbeat, 10);
 
 /**
  * What a member says of itself.

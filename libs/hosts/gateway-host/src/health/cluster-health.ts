@@ -1,0 +1,158 @@
+/**
+ * The health of the cluster as one gateway sees it. Requests are sampled on each sweep, and the conditions are updated
+ * once a second. Health is only reported: it affects neither routing nor readiness.
+ */
+import type { ClusterView, HealthView } from '#libs/commands';
+import type { Heartbeat, RoutingTable } from '#libs/control/cluster';
+import type { NodeLinks } from '../in-flight/node-links.js';
+import { Alarm } from './alarm.js';
+import type { HealthAnnouncer } from './health-announcer.js';
+import { NodeSymptoms, type Symptoms } from './node-symptoms.js';
+
+const INTERVAL_MS = 1_000;
+/** A longer time between sweeps means that this gateway was stalled itself, so replies may be waiting to be read. */
+const MAX_SWEEP_GAP_MS = 100;
+/** Longer than a failover, so that a crashed node is reported as down rather than slow. */
+const SLOW_SECONDS = 5;
+/** Longer than an election. It starts to count once the heartbeats are overdue. */
+const MISSING_SECONDS = 3;
+/** A stall counts for at most this long, so that a single pause raises no alarm. */
+const MAX_STALL_SECONDS = 3;
+/** Less stalled time in an interval is normal for a busy node. */
+const MIN_STALL_SECONDS = 0.25;
+
+const HEALTHY: HealthView = {
+  state: 'ok',
+  slowNodes: [],
+  laggingReplicas: [],
+  refusingDisks: [],
+  downNodes: [],
+  missingCoordinators: [],
+  isSplit: false,
+};
+
+class MemberAlarms {
+  readonly late = new Alarm(SLOW_SECONDS);
+  readonly stalled = new Alarm(SLOW_SECONDS);
+  readonly lagging = new Alarm(SLOW_SECONDS);
+  readonly disk = new Alarm(1);
+  readonly missing = new Alarm(MISSING_SECONDS);
+
+  /** `symptoms` is undefined for a node that is down. Its raised alarms then stay, because it has not recovered. */
+  observe(symptoms: Symptoms | undefined): void {
+    const { late, stalled, lagging, disk } = this;
+    if (symptoms === undefined) {
+      for (const alarm of [late, stalled, lagging, disk]) if (!alarm.isRaised) alarm.observe(0);
+      return;
+    }
+    const stalledSeconds = Math.min(symptoms.stalledMs / 1000, MAX_STALL_SECONDS);
+    late.observe(Number(symptoms.isLate));
+    stalled.observe(stalledSeconds < MIN_STALL_SECONDS ? 0 : stalledSeconds);
+    lagging.observe(Number(symptoms.isLagging));
+    disk.observe(Number(symptoms.refusesWrites));
+  }
+}
+
+export interface ClusterHealthParts {
+  readonly options: { readonly slowNodeMs: number };
+  readonly links: NodeLinks;
+  readonly members: Pick<ClusterView, 'nodes' | 'leader' | 'isSilent'>;
+  readonly announcer: HealthAnnouncer;
+  /** Whether both of the gateway's bus connections are up. */
+  isConnected(): boolean;
+}
+
+export class ClusterHealth {
+  current = HEALTHY;
+  private routing: RoutingTable | undefined;
+  private readonly symptoms: NodeSymptoms;
+  private readonly alarms = new Map<string, MemberAlarms>();
+  private readonly split = new Alarm(MISSING_SECONDS);
+  private sweptAtMs = -Infinity;
+  private dueAtMs = 0;
+
+  constructor(private readonly parts: ClusterHealthParts) {
+    this.symptoms = new NodeSymptoms(parts.options);
+  }
+
+  onTable(routing: RoutingTable): void {
+    this.routing = routing;
+    this.symptoms.onTable(routing);
+    for (const nodeId of this.alarms.keys()) if (routing.nodeIndexOf(nodeId) < 0) this.alarms.delete(nodeId);
+  }
+
+  onHeartbeat(heartbeat: Heartbeat): void {
+    this.symptoms.onHeartbeat(heartbeat);
+  }
+
+  sweep(nowMs: number): void {
+    const { routing } = this;
+    const wasStalled = nowMs - this.sweptAtMs > MAX_SWEEP_GAP_MS;
+    this.sweptAtMs = nowMs;
+    if (routing === undefined || wasStalled) return;
+    this.symptoms.sample(this.parts.links.byNode, nowMs);
+    if (nowMs < this.dueAtMs) return;
+    this.dueAtMs = nowMs + INTERVAL_MS;
+    this.observe(routing);
+    this.report(routing);
+  }
+
+  private observe(routing: RoutingTable): void {
+    const { members, isConnected } = this.parts;
+    this.split.observe(Number(!isConnected() || members.leader() === undefined));
+    const running = members.nodes.filter(({ id, state }) => state !== 'down' && !members.isSilent(id));
+    const runningIds = new Set(running.map(({ id }) => id));
+    const symptoms = this.symptoms.take(routing, runningIds);
+    // Without a bus every member looks bad.
+    if (!isConnected()) return;
+    for (const { id, role } of members.nodes) {
+      if (role === 'gateway') continue;
+      const alarms = this.alarms.get(id) ?? new MemberAlarms();
+      this.alarms.set(id, alarms);
+      if (role === 'storage-node') alarms.observe(symptoms.get(id));
+      else alarms.missing.observe(Number(!runningIds.has(id)));
+    }
+  }
+
+  private report(routing: RoutingTable): void {
+    const { members, announcer } = this.parts;
+    const before = this.current;
+    const after = this.summarize(routing);
+    this.current = after;
+    announcer.announceChanges(before, after, (nodeId) => routing.nodeIndexOf(nodeId) >= 0);
+    if (after.isSplit === before.isSplit) return;
+    if (!after.isSplit) return announcer.announceMerge();
+    const silent = members.nodes.filter(({ id, isSelf, state }) => !isSelf && state !== 'down' && members.isSilent(id));
+    announcer.announceSplit(silent.map(({ id }) => id));
+  }
+
+  private summarize(routing: RoutingTable): HealthView {
+    const { members, isConnected } = this.parts;
+    const named = (isRaised: (alarms: MemberAlarms) => boolean): string[] =>
+      [...this.alarms].flatMap(([nodeId, alarms]) => (isRaised(alarms) ? [nodeId] : [])).toSorted();
+    // Without a leader the cluster table does not record failures.
+    const isUnrecorded = isConnected() && members.leader() === undefined;
+    const down = members.nodes.filter(
+      ({ id, role, state }) => role === 'storage-node' && (state === 'down' || (isUnrecorded && members.isSilent(id))),
+    );
+    const lists = {
+      slowNodes: named(({ late, stalled }) => late.isRaised || stalled.isRaised),
+      laggingReplicas: named(({ lagging }) => lagging.isRaised),
+      refusingDisks: named(({ disk }) => disk.isRaised),
+      downNodes: down.flatMap(({ id, hasLeft }) => (hasLeft === true && !isOwner(routing, id) ? [] : [id])).toSorted(),
+      missingCoordinators: named(({ missing }) => missing.isRaised),
+    };
+    const isSplit = this.split.isRaised;
+    const isDegraded = isSplit || Object.values(lists).some((list) => list.length > 0);
+    return { state: isDegraded ? 'degraded' : 'ok', ...lists, isSplit };
+  }
+}
+
+/** A node that left after it was drained owns no partitions, and is not missed. */
+function isOwner(routing: RoutingTable, nodeId: string): boolean {
+  const index = routing.nodeIndexOf(nodeId);
+  for (let partition = 0; partition < routing.partitionCount; partition++) {
+    if (routing.ownersOf(partition).includes(index)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,24 @@
+import type { HealthView } from '#libs/commands';
+
+/** The REST form of {@link HealthView}. */
+export interface HealthReply {
+  readonly state: HealthView['state'];
+  readonly slow_nodes: readonly string[];
+  readonly lagging_replicas: readonly string[];
+  readonly refusing_disks: readonly string[];
+  readonly down_nodes: readonly string[];
+  readonly missing_coordinators: readonly string[];
+  readonly split: boolean;
+}
+
+export function healthReply(health: HealthView): HealthReply {
+  return {
+    state: health.state,
+    slow_nodes: health.slowNodes,
+    lagging_replicas: health.laggingReplicas,
+    refusing_disks: health.refusingDisks,
+    down_nodes: health.downNodes,
+    missing_coordinators: health.missingCoordinators,
+    split: health.isSplit,
+  };
+}
