@@ -20,6 +20,8 @@ beforeAll(async () => {
   await once(collector.listen(0, '127.0.0.1'), 'listening');
   const base = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
   standalone = await startStandalone({
+    // A slow request would be traced even if it is not sampled.
+    HC_TRACING_SLOW_PER_SECOND: '0',
     OTEL_TRACES_EXPORTER: 'otlp,zipkin',
     OTEL_EXPORTER_OTLP_PROTOCOL: 'http/protobuf',
     OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `${base}/otlp`,
