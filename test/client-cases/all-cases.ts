@@ -3,6 +3,7 @@ import { aclCases } from './acl-cases.js';
 import { channelCases } from './channel-cases.js';
 import { commandCases } from './command-cases.js';
 import { connectionCases } from './connection-cases.js';
+import { diagnosticsCases } from './diagnostics-cases.js';
 import { ioredisCases } from './ioredis-cases.js';
 import { nodeRedisCases } from './node-redis-cases.js';
 import { passwordCases } from './password-cases.js';
@@ -29,6 +30,7 @@ export function allCases(target: AskTarget): void {
   nodeRedisCases(target);
   redisToolsCases(target);
   serverCases(target);
+  diagnosticsCases(target);
   sizeCases(target);
   passwordCases(target);
   aclCases(target);

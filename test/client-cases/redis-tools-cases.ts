@@ -56,6 +56,11 @@ export function redisToolsCases(target: AskTarget): void {
       expect(new Set(keys).size).toBe(11_111);
     });
 
+    it('finds the largest key with --memkeys', async () => {
+      await cli(['MSET', 'small', 'v', 'large', 'v'.repeat(5000)]);
+      expect(await cli(['--memkeys'])).toMatch(/Biggest string found '"large"' has 5\d{3} bytes/);
+    });
+
     it('shows INFO', async () => {
       const info = await cli(['INFO']);
       expect(info).toMatch(new RegExp(`^redis_mode:${target().mode}\\r?$`, 'm'));

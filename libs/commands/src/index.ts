@@ -39,6 +39,7 @@ export { traceparent } from './connection/traceparent.js';
 export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } from './table/define-command.js';
 export type {
   ClientSession,
+  ClientBuffers,
   AbsentMember,
   AnnouncedShard,
   ClusterNodeView,
@@ -60,6 +61,7 @@ export type {
   ServerInfo,
 } from './context/gateway-context.js';
 export type * from './diagnostics/diagnostics.js';
+export { LATENCY_EVENTS, MAX_HOT_KEYS } from './diagnostics/diagnostics.js';
 export { type ShownLimits, shownWords } from './diagnostics/shown-words.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
 export { removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';
@@ -92,7 +94,14 @@ export {
 } from './store/statistics-reply.js';
 export { StoreSummary, summariesOf } from './store/store-summary.js';
 export { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE, VALUE_TYPES } from './context/storage-context.js';
-export type { EntryRef, EntryView, Keyspace, RemovalCause, StorageContext } from './context/storage-context.js';
+export type {
+  EntryRef,
+  EntryUsage,
+  EntryView,
+  Keyspace,
+  RemovalCause,
+  StorageContext,
+} from './context/storage-context.js';
 export type { SaveProgress } from './context/checkpoints.js';
 export { hcNodestats } from './hypercache/hc-nodestats.js';
 export { DEFAULT_SCAN_COUNT } from './generic/scan.js';

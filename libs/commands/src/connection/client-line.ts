@@ -6,8 +6,7 @@ import type { ClientSession } from '../context/gateway-context.js';
  */
 export function clientLine(session: ClientSession, nowMs: number): string {
   const command = session.lastCommandName === '' ? 'NULL' : session.lastCommandName;
-  const { subscriptions } = session;
-  const memory = session.queuedRequestBytes + session.queuedReplyBytes;
+  const { subscriptions, buffers } = session;
   return [
     `id=${session.id}`,
     `addr=${session.remoteAddress}`,
@@ -23,10 +22,16 @@ export function clientLine(session: ClientSession, nowMs: number): string {
     `ssub=${subscriptions?.shardChannels.size ?? 0}`,
     'multi=-1',
     `qbuf=${session.queuedRequestBytes}`,
-    'qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0',
+    `qbuf-free=${buffers.inputFreeBytes}`,
+    `argv-mem=${buffers.deferredBytes}`,
+    'multi-mem=0',
+    `rbs=${buffers.outputCapacityBytes}`,
+    `rbp=${buffers.outputPeakBytes}`,
+    `obl=${buffers.outputBytes}`,
+    `oll=${buffers.waitingReplies}`,
     `omem=${session.queuedReplyBytes}`,
-    `tot-mem=${memory}`,
-    'events=r',
+    `tot-mem=${buffers.totalBytes}`,
+    `events=${session.isReadPaused ? '' : 'r'}${buffers.socketBytes > 0 ? 'w' : ''}`,
     `cmd=${command}`,
     `user=${session.user}`,
     'redir=-1',
@@ -37,8 +42,11 @@ export function clientLine(session: ClientSession, nowMs: number): string {
 }
 
 function flagLetters(session: ClientSession): string {
-  const { subscriptions, noEvict, noTouch } = session;
-  return (subscriptions === undefined ? '' : 'P') + (noEvict ? 'e' : '') + (noTouch ? 'T' : '') || 'N';
+  const { subscriptions, noEvict, noTouch, isMonitor } = session;
+  return (
+    (isMonitor ? 'O' : '') + (subscriptions === undefined ? '' : 'P') + (noEvict ? 'e' : '') + (noTouch ? 'T' : '') ||
+    'N'
+  );
 }
 
 function seconds(durationMs: number): number {

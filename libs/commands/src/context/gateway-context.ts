@@ -14,12 +14,30 @@ import type { ReplyWriter, RespValue, RespVersion } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
 import type { AclLog } from '../acl/acl-log-entries.js';
 import type { CommandRow } from '../table/command-row.js';
-import type { Diagnostics } from '../diagnostics/diagnostics.js';
+import type { Diagnostics, NodeMemory } from '../diagnostics/diagnostics.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
 import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
 import type { Channels, Subscriptions } from '../pubsub/channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
 import type { Request } from '../arguments/request.js';
+
+/** The buffers of a client connection, in bytes. */
+export interface ClientBuffers {
+  /** The unused part of the input buffer. */
+  readonly inputFreeBytes: number;
+  /** Commands that a storage node has deferred until the client reads its replies. */
+  readonly deferredBytes: number;
+  /** The buffer in which a turn's replies are collected: its size, its use, and its highest use so far. */
+  readonly outputCapacityBytes: number;
+  readonly outputBytes: number;
+  readonly outputPeakBytes: number;
+  /** The number of replies that wait for an earlier reply. */
+  readonly waitingReplies: number;
+  /** Bytes that the socket has not sent yet. */
+  readonly socketBytes: number;
+  /** All memory that is allocated for the client's requests and replies. */
+  readonly totalBytes: number;
+}
 
 /** The state of one client connection, which commands can read and change. */
 export interface ClientSession {
@@ -34,6 +52,11 @@ export interface ClientSession {
   readonly queuedReplyBytes: number;
   /** Unread request bytes held for this client. */
   readonly queuedRequestBytes: number;
+  readonly buffers: ClientBuffers;
+  /** True while the gateway does not read from the client. */
+  readonly isReadPaused: boolean;
+  /** True after MONITOR. */
+  readonly isMonitor: boolean;
   name: string;
   libraryName: string;
   libraryVersion: string;
@@ -227,7 +250,7 @@ export interface ServerInfo {
   readonly sections: readonly string[];
   /** Sections that a plain INFO prints. */
   readonly defaultSections: readonly string[];
-  /** Sections with figures from storage nodes. See {@link GatewayContext.currentInfo}. */
+  /** Sections with figures from other nodes. See {@link GatewayContext.currentInfo}. */
   readonly storageSections: readonly string[];
   render(section: string): readonly (readonly [field: string, value: string])[];
 }
@@ -309,7 +332,11 @@ export interface GatewayContext {
    * Asks the storage nodes for their statistics, after the client's earlier commands. A node that does not reply soon
    * is reported from its last heartbeat. Defers the reply as {@link changeCluster} does.
    */
-  currentInfo(answer: (reply: ReplyWriter, info: ServerInfo) => void): void;
+  currentInfo(sections: readonly string[], answer: (reply: ReplyWriter, info: ServerInfo) => void): void;
+  /** Fetches the memory figures of the storage nodes, as {@link currentInfo} does. */
+  nodeMemory(answer: (reply: ReplyWriter, nodes: readonly NodeMemory[]) => void): void;
+  /** Starts to send the commands of all gateways to this client, after an OK that this method writes. */
+  monitor(): void;
   /** Queries the diagnostics of all gateways. Defers the reply as {@link changeCluster} does. */
   diagnose<T>(
     ask: (diagnostics: Diagnostics, done: (result: T) => void) => void,

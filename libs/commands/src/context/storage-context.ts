@@ -30,6 +30,16 @@ export interface EntryView {
   readonly version: number;
 }
 
+/** What an entry costs, and how it is used. A figure that the store's policy does not keep is undefined. */
+export interface EntryUsage {
+  /** The entry's record, the policy's bookkeeping and the index slot. */
+  readonly bytes: number;
+  /** An estimate of the recent uses. */
+  readonly frequency: number | undefined;
+  /** The time of the last use, in Unix milliseconds. */
+  readonly usedAtMs: number | undefined;
+}
+
 /** Why an entry is removed. The removal event records the cause. */
 export type RemovalCause = 'deleted' | 'expired' | 'evicted';
 
@@ -61,6 +71,7 @@ export interface Keyspace {
   createdAtMs(keyIndex: number, ref: EntryRef): number;
   /** Returns when the entry's value or expiry last changed, to the second, or 0 if the store does not track it. */
   modifiedAtMs(keyIndex: number, ref: EntryRef): number;
+  usage(keyIndex: number, ref: EntryRef): EntryUsage;
   /** Returns a view of the entry. The next call overwrites the view. */
   view(ref: EntryRef): EntryView;
   /**

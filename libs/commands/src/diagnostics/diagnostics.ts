@@ -13,6 +13,57 @@ export interface SlowLogEntry {
   readonly description: string;
 }
 
+/** The names of latency events. A prefix is followed by a node id. */
+export const LATENCY_EVENTS = { command: 'command', nodePrefix: 'node:', gatewayPrefix: 'event-loop:' } as const;
+
+export interface LatencyEvent {
+  readonly name: string;
+  /** The longest delay of each second that had one, oldest first. Never empty. */
+  readonly samples: readonly { readonly second: number; readonly ms: number }[];
+  readonly maxMs: number;
+}
+
+export interface LatencyReset {
+  readonly removed: number;
+  readonly unconfirmed: readonly string[];
+}
+
+export interface CommandLatency {
+  readonly name: string;
+  /** The buckets that are not empty, in ascending order. Each counts the calls below its limit and above the previous one. */
+  readonly buckets: readonly { readonly limitMicros: number; readonly count: number }[];
+}
+
+export const MAX_HOT_KEYS = 100;
+
+export interface HotKeysQuery {
+  readonly count: number;
+  /** Empty for all stores. */
+  readonly store: string;
+}
+
+export interface HotKey {
+  readonly key: string;
+  readonly store: string;
+  readonly database: number;
+  /** The primary of the key's partition. Empty if there is none. */
+  readonly node: string;
+  /** Estimates, rounded to integers. */
+  readonly requests: number;
+  readonly perSecond: number;
+}
+
+export interface NodeMemory {
+  readonly nodeId: string;
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+  readonly residentBytes: number;
+  /** All keys on the node, and those of which it is the primary. */
+  readonly keys: number;
+  readonly servedKeys: number;
+  readonly stores: readonly { readonly name: string; readonly usedBytes: number; readonly limitBytes: number }[];
+}
+
 /** Receives the ids of the gateways that did not confirm a reset in time. */
 export type OnReset = (unconfirmed: readonly string[]) => void;
 
@@ -22,4 +73,9 @@ export interface Diagnostics {
   slowLog(count: number, done: (entries: readonly SlowLogEntry[]) => void): void;
   slowLogLength(done: (length: number) => void): void;
   resetSlowLog(done: OnReset): void;
+  latencyEvents(done: (events: readonly LatencyEvent[]) => void): void;
+  /** Without names, removes all events. */
+  resetLatencyEvents(names: readonly string[], done: (reset: LatencyReset) => void): void;
+  commandLatencies(done: (latencies: readonly CommandLatency[]) => void): void;
+  hotKeys(query: HotKeysQuery, done: (keys: readonly HotKey[]) => void): void;
 }

@@ -31,7 +31,7 @@ function run(context: GatewayContext): void {
   const sections = selectSections(context.info, names);
   const answer = (writer: ReplyWriter, source: ServerInfo): void =>
     writer.verbatim('txt', utf8Bytes(sections.map((section) => renderSection(source, section)).join('\r\n')));
-  if (sections.some((section) => context.info.storageSections.includes(section))) context.currentInfo(answer);
+  if (sections.some((section) => context.info.storageSections.includes(section))) context.currentInfo(sections, answer);
   else answer(reply, context.info);
 }
 

@@ -132,6 +132,16 @@ export class StoreEngine {
     this.finder.read(ref, view);
   }
 
+  /** Returns the memory that a string entry takes. */
+  bytesOf(ref: EntryRef): number {
+    return this.activePolicy.bytesOf(ref);
+  }
+
+  /** Returns an estimate of the entry's recent uses, or undefined if the policy does not count them. */
+  frequencyOf(ref: EntryRef): number | undefined {
+    return this.activePolicy.frequencyOf(ref);
+  }
+
   /** Returns the entry's expiry time, or 0 if it does not expire. */
   expiresAtMs(ref: EntryRef): number {
     return this.finder.expiresAtMs(ref);

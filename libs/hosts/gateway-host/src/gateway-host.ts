@@ -224,6 +224,7 @@ export class GatewayHost {
     const { isStopping } = this.lifecycle;
     router.sweep(nowMs);
     this.info.tick(nowMs);
+    this.parts.diagnostics.tick(nowMs, SWEEP_MS);
     if (!isStopping) this.view.sweep(nowMs);
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
@@ -252,6 +253,7 @@ export class GatewayHost {
     nested.run(this);
     router.flush();
     pubsub.flush();
+    this.parts.diagnostics.monitors.flush();
     connections.flush();
     connections.resumeStalled();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;

@@ -25,6 +25,7 @@ import { ClusterQuestions } from './admin/cluster-questions.js';
 import { GatewayClusterView } from './admin/gateway-cluster-view.js';
 import { GatewayInfo } from './admin/gateway-info.js';
 import { GatewaySettings } from './admin/gateway-settings.js';
+import { nodeMemoryOf } from './admin/node-memory.js';
 import { NodeStatsRequests } from './admin/node-stats-requests.js';
 import { Restores } from './admin/restores.js';
 import { Saves } from './admin/saves.js';
@@ -208,12 +209,15 @@ function wireDataPath(base: Base): DataPath {
     budget,
     isSaturated: () => router.isSaturated,
     resendDeferred: () => router.deferred.step(),
-    onListenerGone: (session) => pubsub.unsubscribeAll(session),
+    onListenerGone: (session) => {
+      pubsub.unsubscribeAll(session);
+      diagnostics.monitors.remove(session);
+    },
   });
   return { diagnostics, pubsub, router, retries, planner, waits, nearFilters, connections };
 }
 
-function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin {
+function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics }: DataPath): Admin {
   const { ports, options, commands, subjects, statistics, turn, member, routing, stores, guard } = base;
   const { control, data, clock, timers, rng } = ports;
   const view = new GatewayClusterView(options, clock, {
@@ -225,6 +229,7 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin
     statistics.reset();
     info.resetCounters();
     nearFilters.resetCounters();
+    diagnostics.resetStatistics();
   };
   const defaultStore = (): TableStore | undefined => routing()?.table.stores.find(({ id }) => id === DEFAULT_STORE_ID);
   const reports = new StorageReports(clock, routing);
@@ -332,7 +337,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
 
 /** Collects the asynchronous operations that a gateway command can wait for before it replies. */
 function deferredReplies(
-  { turn, nested }: Base,
+  { turn, nested, stores }: Base,
   { connections, waits, diagnostics }: DataPath,
   { change, questions, info, nodeStats }: Admin,
   { feeds, restores, saves }: LongRunning,
@@ -342,7 +347,13 @@ function deferredReplies(
     feeds,
     restores,
     change,
-    info: (onInfo) => nodeStats.fetch((stats) => onInfo(info.withStats(stats))),
+    monitors: diagnostics.monitors,
+    info: (sections, onInfo) =>
+      nodeStats.fetch((stats) => {
+        if (!sections.includes('latencystats')) return onInfo(info.withStats(stats));
+        diagnostics.commandLatencies((latencies) => onInfo(info.withStats(stats, latencies)));
+      }),
+    memory: (onNodes) => nodeStats.fetch((stats) => onNodes(nodeMemoryOf(stats, stores()))),
     save: (onDone) => saves.begin(onDone),
     events: questions.events,
     repairs: questions.repairs,

@@ -18,6 +18,23 @@ describe('operations on the cluster over REST', () => {
     rest.gateway.outcomes.push({ ok: true, tableVersion: 8 });
   };
 
+  it('lists hot keys, in base64 if they are not UTF-8', async () => {
+    const text = (value: string): string => `$${value.length}\r\n${value}\r\n`;
+    const entry = (key: string, node: string): string =>
+      `%6\r\n${['key', key, 'store', 'default', 'node', node].map(text).join('')}` +
+      ['database', 'requests', 'requests_per_second'].map((name, i) => `${text(name)}:${i}\r\n`).join('');
+    rest.gateway.replies.push(`*2\r\n${entry('k', 's1')}${entry('\xff', '')}`);
+    const common = { store: 'default', database: 0, requests: 1, requests_per_second: 2 };
+    expect((await ask('GET', 'hotkeys?count=2&store=default')).body).toEqual({
+      keys: [
+        { key: 'k', key_encoding: 'utf8', node: 's1', ...common },
+        { key: '/w==', key_encoding: 'base64', node: null, ...common },
+      ],
+    });
+    expect(await ask('GET', 'hotkeys?count=101')).toMatchObject({ status: 400 });
+    expect(await ask('GET', 'hotkeys?store=nosuch')).toMatchObject({ status: 404 });
+  });
+
   it('drains a node, and takes that back', async () => {
     bothUp();
     expect(await ask('POST', 'nodes/s1/drain')).toMatchObject({ status: 202, body: { id: 's1', partitions: 3 } });

@@ -86,6 +86,17 @@ export class RepairQuery {
   store?: string;
 }
 
+/** Query of the hot keys. */
+export class HotKeysQuery {
+  @IsOptional()
+  @Matches(/^(?:[1-9][0-9]?|100)$/, { message: 'an integer from 1 to 100' })
+  count?: string;
+
+  @IsOptional()
+  @Matches(/^[^]{1,255}$/, { message: 'the name of a store' })
+  store?: string;
+}
+
 /** Query of a batch and of a store. */
 export class DatabaseQuery {
   @IsOptional()

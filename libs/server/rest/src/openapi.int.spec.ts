@@ -50,6 +50,7 @@ describe('the OpenAPI document', () => {
     expect(Object.keys(document.paths).toSorted()).toEqual([
       '/api/v1/cluster',
       '/api/v1/cluster/events',
+      '/api/v1/cluster/hotkeys',
       '/api/v1/cluster/leader',
       '/api/v1/cluster/moves',
       '/api/v1/cluster/nodes/{node}',

@@ -10,6 +10,7 @@ import { CommandRunner } from './command-runner.js';
 import { PreconditionInterceptor } from './conditional/precondition-interceptor.js';
 import { ConfigController } from './config-controller.js';
 import { HistoryController } from './history-controller.js';
+import { HotKeysController } from './hot-keys-controller.js';
 import { KeysController } from './keys-controller.js';
 import { ProblemFilter } from './problem-filter.js';
 import { BodyReader } from './request-body.js';
@@ -25,6 +26,7 @@ const CONTROLLERS = [
   BatchController,
   ClusterController,
   ClusterOperationsController,
+  HotKeysController,
   PoliciesController,
   ConfigController,
 ];

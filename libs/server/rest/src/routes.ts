@@ -33,6 +33,7 @@ const ROUTES: readonly Route[] = [
   route('cluster/moves', READ),
   route('cluster/repair', [...READ, 'POST']),
   route('cluster/events', READ),
+  route('cluster/hotkeys', READ),
   { path: /^\/docs(?:-json)?$/, methods: READ },
 ];
 

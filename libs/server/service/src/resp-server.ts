@@ -41,7 +41,7 @@ export class RespServer {
       ...listenerTuning(config),
       highWaterBytes: HIGH_WATER_BYTES,
       isIdle: (session) => gateway.isIdle(session),
-      isListening: (session) => session.subscriptions !== undefined,
+      isListening: (session) => session.subscriptions !== undefined || session.isMonitor,
       onHandlerError: (error, remoteAddress) => {
         logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', {
           error,

@@ -4,7 +4,8 @@
  * nothing of what lies in a stale page; until a page has been taken over (page-adopter.ts), its records are those that
  * are evicted first.
  */
-import { type PageTable, QUEUES } from '../records/page-table.js';
+import { FRONT_BYTES, type PageTable, QUEUES } from '../records/page-table.js';
+import { recordBytes } from './entry-costs.js';
 import type { EvictionPolicy, VictimVisitor } from './eviction-policy.js';
 import type { PolicyContext } from './policy-context.js';
 import { POLICIES, type PolicyOptions } from './registry.js';
@@ -19,6 +20,8 @@ import {
 } from '../records/record-times.js';
 import { PAGE_SHIFT } from '../records/record-log.js';
 import { SHARD_WORDS } from '../records/shard-state.js';
+
+const INDEX_SLOT_BYTES = 4;
 
 export class ActivePolicy {
   /** The latest time that the engine has heard of, in milliseconds since 1970. */
@@ -132,6 +135,19 @@ export class ActivePolicy {
 
   idleSinceMs(bytes: Uint8Array, at: number): number {
     return this.policy.idleSinceMs(bytes, at);
+  }
+
+  frequencyOf(ref: number): number | undefined {
+    const { log } = this.context;
+    log.open(ref);
+    return this.policy.frequencyOf(log.bytes, log.at);
+  }
+
+  /** The memory of a string entry: its record, the bytes that the policy keeps in front of it, and its index slot. */
+  bytesOf(ref: number): number {
+    const { log } = this.context;
+    log.open(ref);
+    return recordBytes(this.context, log.bytes, log.at) + FRONT_BYTES[log.layout] + INDEX_SLOT_BYTES;
   }
 
   /** A record has just been written anew at another address: it is as old as before. */

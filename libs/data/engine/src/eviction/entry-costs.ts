@@ -18,13 +18,18 @@ export class EntryCosts {
     const { context, settings } = this;
     const { log } = context;
     if (settings.costOf !== undefined) return settings.costOf(address < 0 ? log.ref : log.refOf(shard, address));
-    if (!isOutside(bytes[at])) return storedLength(bytes, at);
-    const { bodyLength } = context.locator.parse(bytes, at);
-    return Math.ceil((bodyLength + VERSION_BYTES) / UNIT_BYTES) * UNIT_BYTES + STUB_BYTES;
+    return recordBytes(context, bytes, at);
   }
 
   /** What all entries together may count for where that is given, else what they do now. */
   capacity(nowStored: number): number {
     return this.settings.capacity ?? nowStored;
   }
+}
+
+/** The bytes of the record at `at`, or of the stub there and its block. */
+export function recordBytes(context: PolicyContext, bytes: Uint8Array, at: number): number {
+  if (!isOutside(bytes[at])) return storedLength(bytes, at);
+  const { bodyLength } = context.locator.parse(bytes, at);
+  return Math.ceil((bodyLength + VERSION_BYTES) / UNIT_BYTES) * UNIT_BYTES + STUB_BYTES;
 }

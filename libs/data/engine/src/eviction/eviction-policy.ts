@@ -68,6 +68,8 @@ export interface EvictionPolicy {
   collectIdle(maxEntries: number, nowMs: number, visit: VictimVisitor): number;
   /** When an entry was used last, or 0 where that is not known. */
   idleSinceMs(bytes: Uint8Array, at: number): number;
+  /** An estimate of an entry's recent uses, or undefined if the policy does not count them. */
+  frequencyOf(bytes: Uint8Array, at: number): number | undefined;
   /** Gives its memory back; it hears nothing afterwards. */
   dispose(): void;
 }

@@ -45,5 +45,9 @@ export class QuietPolicy implements EvictionPolicy {
     return 0;
   }
 
+  frequencyOf(_bytes: Uint8Array, _at: number): number | undefined {
+    return undefined;
+  }
+
   dispose(): void {}
 }

@@ -67,6 +67,10 @@ export class WTinyLfuPolicy extends ListedPolicy {
     return victims;
   }
 
+  override frequencyOf(bytes: Uint8Array, at: number): number {
+    return this.sketch.countOf(this.context.locator.hashOf(bytes, at));
+  }
+
   override dispose(): void {
     this.sketch.dispose();
   }
@@ -119,7 +123,7 @@ export class WTinyLfuPolicy extends ListedPolicy {
   }
 
   private usesOfFound(): number {
-    return this.sketch.countOf(this.context.locator.hashOf(this.lists.bytes, this.lists.at));
+    return this.frequencyOf(this.lists.bytes, this.lists.at);
   }
 
   /** Lets the window's oldest records go on to probation until it has its share. */

@@ -1,15 +1,15 @@
 /**
- * The sections of INFO. Figures about data come from the storage nodes and cover the whole cluster. Figures about
- * clients, commands and the process describe this gateway.
+ * The sections of INFO. Figures about data come from the storage nodes and cover the whole cluster, as do the latency
+ * percentiles. The other figures about clients, commands and the process describe this gateway.
  */
-import type { CommandDirectory, RuntimeSettings, ServerInfo } from '#libs/commands';
+import type { CommandDirectory, CommandLatency, RuntimeSettings, ServerInfo } from '#libs/commands';
 import { decodeHeartbeat, type MemberStats, type TableStore } from '#libs/control/cluster';
 import type { Clock, ProcessInfo } from '#libs/foundation/ports';
 import type { GatewayOptions } from '../context/options.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
-import { commandSection, errorSection } from './info/command-sections.js';
+import { commandSection, errorSection, latencySection } from './info/command-sections.js';
 import { keyspaceSection } from './info/keyspace-section.js';
 import { MemorySection } from './info/memory-section.js';
 import { persistenceSection } from './info/persistence-section.js';
@@ -34,7 +34,10 @@ export interface GatewayInfoParts {
 
 export class GatewayInfo implements ServerInfo {
   /** The sections in the order in which INFO prints them. */
-  private readonly renderers = new Map<string, (nodes: readonly MemberStats[]) => Rows>([
+  private readonly renderers = new Map<
+    string,
+    (nodes: readonly MemberStats[], latencies: readonly CommandLatency[]) => Rows
+  >([
     ['server', () => this.server()],
     ['clients', () => this.clients()],
     ['memory', (nodes) => this.memory.render(nodes, this.parts.stores())],
@@ -44,13 +47,16 @@ export class GatewayInfo implements ServerInfo {
     ['CPU', (nodes) => this.cpu(nodes)],
     ['commandstats', () => commandSection(this.parts.commands, this.parts.statistics)],
     ['errorstats', () => errorSection(this.parts.statistics)],
+    ['latencystats', (_, latencies) => latencySection(latencies)],
     ['cluster', () => [['cluster_enabled', Number(this.parts.options.mode === 'cluster')]]],
     ['keyspace', (nodes) => keyspaceSection(nodes, this.parts.stores())],
     ['hypercache', () => this.hypercache()],
   ]);
   readonly sections = [...this.renderers.keys()];
-  readonly defaultSections = this.sections.filter((section) => section !== 'commandstats');
-  readonly storageSections = ['memory', 'persistence', 'stats', 'replication', 'CPU', 'keyspace'];
+  readonly defaultSections = this.sections.filter(
+    (section) => section !== 'commandstats' && section !== 'latencystats',
+  );
+  readonly storageSections = ['memory', 'persistence', 'stats', 'replication', 'CPU', 'latencystats', 'keyspace'];
   private readonly memory = new MemorySection();
   private readonly rate: RequestRate;
   private readonly startedAtMs: number;
@@ -83,15 +89,19 @@ export class GatewayInfo implements ServerInfo {
   }
 
   /** Renders a section. By default, the figures of storage nodes are those of their last heartbeats. */
-  render(section: string, nodes: NodeStats = this.parts.reports.current()): ReturnType<ServerInfo['render']> {
-    const rows = this.renderers.get(section)?.([...nodes.values()]) ?? [];
+  render(
+    section: string,
+    nodes: NodeStats = this.parts.reports.current(),
+    latencies: readonly CommandLatency[] = [],
+  ): ReturnType<ServerInfo['render']> {
+    const rows = this.renderers.get(section)?.([...nodes.values()], latencies) ?? [];
     return rows.map(([field, value]) => [field, String(value)]);
   }
 
   /** Returns the sections for the given statistics of the storage nodes. */
-  withStats(nodes: NodeStats): ServerInfo {
+  withStats(nodes: NodeStats, latencies: readonly CommandLatency[] = []): ServerInfo {
     const { sections, defaultSections, storageSections } = this;
-    return { sections, defaultSections, storageSections, render: (section) => this.render(section, nodes) };
+    return { sections, defaultSections, storageSections, render: (section) => this.render(section, nodes, latencies) };
   }
 
   private server(): Rows {

@@ -1,4 +1,5 @@
 import type { Clock } from '#libs/foundation/ports';
+import type { LatencyHistograms } from './latency-histograms.js';
 
 /**
  * The time of the commands that the gateway runs itself. The clock is read once per turn, so each command counts the
@@ -12,7 +13,10 @@ export class LocalTimes {
   private readonly ids: Uint16Array;
   private idCount = 0;
 
-  constructor(commandIds: number) {
+  constructor(
+    commandIds: number,
+    private readonly histograms: LatencyHistograms,
+  ) {
     this.sumSeconds = new Float64Array(commandIds);
     this.calls = new Uint32Array(commandIds);
     this.ids = new Uint16Array(commandIds);
@@ -28,6 +32,7 @@ export class LocalTimes {
     while (this.idCount > 0) {
       const id = this.ids[--this.idCount];
       this.sumSeconds[id] += this.calls[id] * seconds;
+      this.histograms.add(id, seconds * 1000, this.calls[id]);
       this.calls[id] = 0;
     }
   }

@@ -1,4 +1,5 @@
 import { ErrorCounts } from './error-counts.js';
+import { LatencyHistograms } from './latency-histograms.js';
 import { LocalTimes } from './local-times.js';
 
 /** The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts all larger values. */
@@ -20,6 +21,8 @@ export class GatewayStatistics {
   readonly rejected: Float64Array;
   readonly errorReplies = new ErrorCounts();
   readonly localTimes: LocalTimes;
+  /** Finer histograms of all commands, for percentiles. */
+  readonly histograms: LatencyHistograms;
   /** The latency histogram of commands that storage nodes executed: one row per command id, one column per bucket. */
   readonly latencyCounts: Float64Array;
   readonly latencySumSeconds: Float64Array;
@@ -44,7 +47,8 @@ export class GatewayStatistics {
     this.requests = new Float64Array(commandIds);
     this.errors = new Float64Array(commandIds);
     this.rejected = new Float64Array(commandIds);
-    this.localTimes = new LocalTimes(commandIds);
+    this.histograms = new LatencyHistograms(commandIds);
+    this.localTimes = new LocalTimes(commandIds, this.histograms);
     this.latencyCounts = new Float64Array(commandIds * BUCKETS);
     this.latencySumSeconds = new Float64Array(commandIds);
   }
@@ -54,6 +58,7 @@ export class GatewayStatistics {
     while (bucket < BUCKETS - 1 && ms > BOUNDS_MS[bucket]) bucket++;
     this.latencyCounts[commandId * BUCKETS + bucket]++;
     this.latencySumSeconds[commandId] += ms / 1000;
+    this.histograms.add(commandId, ms, 1);
   }
 
   totalRequests(): number {

@@ -1,26 +1,41 @@
 /** Constructs the diagnostic components of a gateway, and presents them to commands. */
-import type { CommandTable, Diagnostics } from '#libs/commands';
+import type { CommandRow, CommandTable, Diagnostics, Request } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
 import type { BusSubscription, Clock } from '#libs/foundation/ports';
+import type { GatewayStatistics } from '../context/statistics.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import { CommandLatencies } from './command-latencies.js';
 import { GatewayQueries, type GatewayQueriesParts } from './gateway-queries.js';
+import { HotKeys } from './hot-keys.js';
+import { LatencyEvents } from './latency-events.js';
+import { Monitors } from './monitors.js';
 import { SlowLog } from './slow-log.js';
 import { SlowRequests } from './slow-requests.js';
 
 export interface GatewayDiagnosticsParts extends GatewayQueriesParts {
   readonly clock: Clock;
   readonly commands: CommandTable;
+  readonly statistics: GatewayStatistics;
   stores(): readonly TableStore[];
 }
 
 export class GatewayDiagnostics implements Diagnostics {
   readonly queries: GatewayQueries;
   readonly slow: SlowRequests;
+  readonly monitors: Monitors;
   private readonly log: SlowLog;
+  private readonly events: LatencyEvents;
+  private readonly latencies: CommandLatencies;
+  private readonly hot: HotKeys;
 
   constructor(private readonly parts: GatewayDiagnosticsParts) {
     this.queries = new GatewayQueries(parts);
     this.log = new SlowLog(parts.options, parts.clock, this.queries);
-    this.slow = new SlowRequests({ ...parts, log: this.log });
+    this.events = new LatencyEvents(parts.options, parts.clock, this.queries);
+    this.slow = new SlowRequests({ ...parts, log: this.log, events: this.events });
+    this.latencies = new CommandLatencies(parts.commands, parts.statistics.histograms, this.queries);
+    this.hot = new HotKeys(parts, this.queries);
+    this.monitors = new Monitors(parts, this.queries);
   }
 
   /** Starts to serve the other gateways. */
@@ -28,10 +43,34 @@ export class GatewayDiagnostics implements Diagnostics {
     const { data, subjects, options, guard } = this.parts;
     return [
       data.subscribe(subjects.diagnostics(options.nodeId), (message) => guard(() => this.queries.onRequest(message))),
+      data.subscribe(subjects.monitor(options.nodeId), ({ payload }) => guard(() => this.monitors.onLines(payload))),
     ];
+  }
+
+  /** Call this with every command that is accepted for execution. */
+  observe(session: GatewaySession, command: CommandRow, request: Request): void {
+    if (this.monitors.isActive) this.monitors.show(session, command, request);
+    if (--this.hot.countdown <= 0) this.hot.sample(session, command, request);
+  }
+
+  /** Call this every `intervalMs`. */
+  tick(nowMs: number, intervalMs: number): void {
+    this.events.tick(nowMs, intervalMs);
+    this.hot.tick(nowMs);
+    this.monitors.tick(nowMs);
+  }
+
+  /** Resets the histograms and the hot keys of all gateways, for CONFIG RESETSTAT. */
+  resetStatistics(): void {
+    this.latencies.reset();
+    this.hot.reset();
   }
 
   readonly slowLog: Diagnostics['slowLog'] = (count, done) => this.log.entries(count, done);
   readonly slowLogLength: Diagnostics['slowLogLength'] = (done) => this.log.length(done);
   readonly resetSlowLog: Diagnostics['resetSlowLog'] = (done) => this.log.reset(done);
+  readonly latencyEvents: Diagnostics['latencyEvents'] = (done) => this.events.all(done);
+  readonly resetLatencyEvents: Diagnostics['resetLatencyEvents'] = (names, done) => this.events.reset(names, done);
+  readonly commandLatencies: Diagnostics['commandLatencies'] = (done) => this.latencies.all(done);
+  readonly hotKeys: Diagnostics['hotKeys'] = (query, done) => this.hot.top(query, done);
 }

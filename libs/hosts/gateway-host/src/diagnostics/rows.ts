@@ -46,6 +46,12 @@ export function textAt(row: Row, index: number): string {
   return typeof cell === 'string' ? cell : '';
 }
 
+/** Returns the cells from `first` on, as pairs of numbers. */
+export function pairsFrom(row: Row, first: number): (readonly [number, number])[] {
+  const length = Math.max(0, row.length - first) >> 1;
+  return Array.from({ length }, (_, i) => [numberAt(row, first + 2 * i), numberAt(row, first + 2 * i + 1)]);
+}
+
 function arrayOf(value: RespValue): readonly RespValue[] {
   if (!Array.isArray(value)) throw new DecodeError('a diagnostic message must hold arrays');
   return value;

@@ -13,6 +13,7 @@ import type { GatewayOptions } from '../context/options.js';
 import type { RoutedOperations, SlowOperations } from '../routing/router-events.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
 import { clientAddress } from './client-address.js';
+import type { LatencyEvents } from './latency-events.js';
 import type { SlowLog } from './slow-log.js';
 
 /** The limits of Redis. */
@@ -57,6 +58,7 @@ export interface SlowRequestsParts {
   readonly options: GatewayOptions;
   readonly commands: CommandTable;
   readonly log: SlowLog;
+  readonly events: LatencyEvents;
   stores(): readonly TableStore[];
 }
 
@@ -77,7 +79,7 @@ export class SlowRequests implements SlowOperations {
   }
 
   get thresholdMs(): number {
-    return this.logThresholdMs;
+    return Math.min(this.logThresholdMs, this.parts.events.thresholdMs);
   }
 
   /** Whether to time a gateway command. A `fast` command is not worth the clock reads, unless everything is logged. */
@@ -96,6 +98,7 @@ export class SlowRequests implements SlowOperations {
     trace?: TraceContext,
   ): void {
     const durationMs = nowMs - startedMs;
+    this.parts.events.onRequest('', durationMs);
     if (!this.admits('', durationMs, nowMs)) return;
     const place = { nodeId: '', store: session.store, slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : hexText(trace.traceId);
@@ -110,6 +113,7 @@ export class SlowRequests implements SlowOperations {
     const nodeId = frame?.link.nodeId ?? routing?.nodes[routing.servingOf[partition]]?.nodeId ?? '';
     const startedMs = operations.startedMs[slot];
     const durationMs = nowMs - startedMs;
+    this.parts.events.onRequest(nodeId, durationMs);
     const bytes = frame?.bytes ?? operations.records[slot];
     if (bytes === undefined || !this.admits(nodeId, durationMs, nowMs)) return;
     // A reader and a scanner retain their buffer, which may hold a large value, so they are not kept.

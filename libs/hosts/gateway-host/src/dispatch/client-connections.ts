@@ -35,7 +35,7 @@ export interface ClientConnectionsParts {
   isSaturated(): boolean;
   /** Sends the deferred operations whose clients have room for the replies. */
   resendDeferred(): void;
-  /** A client that listened to channels has gone. */
+  /** A subscriber or a monitor has gone. */
   onListenerGone(session: GatewaySession): void;
 }
 
@@ -133,7 +133,7 @@ export class ClientConnections implements ClientRegistry {
     if (session.isClosed) return;
     session.close();
     this.parts.budget.update(session);
-    if (session.subscriptions !== undefined) this.parts.onListenerGone(session);
+    if (session.subscriptions !== undefined || session.isMonitor) this.parts.onListenerGone(session);
     this.stalled.delete(session);
     if (this.open.delete(session.id)) this.parts.statistics.connectionsOpen--;
   }
@@ -280,9 +280,9 @@ export class ClientConnections implements ClientRegistry {
   }
 
   /** Who listens gets bytes that it has not asked for, so less of them may wait. */
-  private maxOutputBytes({ subscriptions }: GatewaySession): number {
+  private maxOutputBytes({ subscriptions, isMonitor }: GatewaySession): number {
     const { maxClientOutputBytes } = this.parts.options;
-    return subscriptions === undefined
+    return subscriptions === undefined && !isMonitor
       ? maxClientOutputBytes
       : Math.min(maxClientOutputBytes, BOUNDS.maxSubscriberOutputBytes);
   }

@@ -6,6 +6,7 @@ import type {
   ClusterView,
   CommandTable,
   Diagnostics,
+  NodeMemory,
   EventsOutcome,
   FeedOutcome,
   FeedRequest,
@@ -33,6 +34,7 @@ import { BOUNDS } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
 import type { GatewayFeeds } from '../change-feed/gateway-feeds.js';
+import type { Monitors } from '../diagnostics/monitors.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import type { GatewayOptions } from '../context/options.js';
@@ -58,7 +60,9 @@ export interface LaterAnswers {
   events(request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void;
   repairs(begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void;
   run(words: readonly string[], onValue: (value: RespValue) => void): void;
-  info(onInfo: (info: ServerInfo) => void): void;
+  info(sections: readonly string[], onInfo: (info: ServerInfo) => void): void;
+  memory(onNodes: (nodes: readonly NodeMemory[]) => void): void;
+  readonly monitors: Monitors;
   save(onDone: (error: string | undefined) => void): void;
   readonly diagnostics: Diagnostics;
   readonly feeds: GatewayFeeds;
@@ -201,8 +205,20 @@ export class CommandContext implements GatewayContext {
     this.deferred = (finish) => this.later.run(words, (value) => finish((reply) => answer(reply, value)));
   }
 
-  currentInfo(answer: (reply: ReplyWriter, info: ServerInfo) => void): void {
-    this.deferred = (finish) => this.later.info((info) => finish((reply) => answer(reply, info)));
+  currentInfo(sections: readonly string[], answer: (reply: ReplyWriter, info: ServerInfo) => void): void {
+    this.deferred = (finish) => this.later.info(sections, (info) => finish((reply) => answer(reply, info)));
+  }
+
+  nodeMemory(answer: (reply: ReplyWriter, nodes: readonly NodeMemory[]) => void): void {
+    this.deferred = (finish) => this.later.memory((nodes) => finish((reply) => answer(reply, nodes)));
+  }
+
+  monitor(): void {
+    const { target } = this;
+    this.readBounded<void>(
+      (done) => this.later.monitors.add(target, done),
+      (reply) => reply.ok(),
+    );
   }
 
   diagnose<T>(
@@ -306,6 +322,7 @@ export class CommandContext implements GatewayContext {
   resetSession(): void {
     const { target } = this;
     this.pubsub.unsubscribeAll(target);
+    this.later.monitors.remove(target);
     target.name = '';
     target.protocol = 2;
     target.database = 0;

@@ -39,6 +39,8 @@ const MINUS = 0x2d;
 /** What Redis closes a connection for: no client sends them by mistake. */
 const HTTP_WORDS = ['post', 'host:'];
 
+/** Redis treats a monitor as a replica, hence the wording. */
+const NOT_FOR_MONITORS = "ERR Replica can't interact with the keyspace";
 const NESTED_LEVEL = 'ERR CONSISTENCY: a command has one level';
 
 /** What measures a command that the gateway executes itself. */
@@ -100,9 +102,14 @@ export class CommandRunner {
       return this.refuse(session, notForListenersText(command), command);
     }
     if (command === consistency && scanner.count > 2) return this.runAtLevel(session, turnMs, wallMs);
-    if (command.route !== 'gateway') return this.sendOut(session, command, turnMs);
+    if (command.route !== 'gateway') {
+      if (session.isMonitor) return this.refuse(session, NOT_FOR_MONITORS, command);
+      this.parts.diagnostics.observe(session, command, scanner);
+      return this.sendOut(session, command, turnMs);
+    }
     if (isTracingWrapper(command)) return this.runWrapped(session, command, turnMs, wallMs);
     if (this.isExplaining) return this.refuse(session, notExplainableText(command), command);
+    this.parts.diagnostics.observe(session, command, scanner);
     const { tracer } = this.parts;
     try {
       this.runHere(session, command, tracer.enterLocal(session, command, turnMs));

@@ -1,5 +1,5 @@
 import type { ConsistencyLevel } from '#libs/control/cluster';
-import type { ClientSession, Permissions } from '#libs/commands';
+import type { ClientBuffers, ClientSession, Permissions } from '#libs/commands';
 import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput, type RespVersion } from '#libs/protocol/resp';
@@ -65,6 +65,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   awaitsChange = false;
   noEvict = false;
   noTouch = false;
+  isMonitor = false;
   replyMode: ReplyMode = 'on';
   /** The consistency level, encoded as operation flags. */
   levelFlags = 0;
@@ -112,6 +113,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   private unwanted: UnwantedReplies | undefined;
   private output: Uint8Array | undefined;
   private outputLength = 0;
+  private outputPeakBytes = 0;
   /** The bytes sent since the last {@link flush}. */
   private sentBytes = 0;
   /** The length of the last reply that was written from its own buffer, and {@link writtenBytes} after it. */
@@ -127,7 +129,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
     readonly connectedAtMs: number,
     public authenticated: boolean,
     defaultStore: { readonly name: string; readonly id: number },
-    private readonly buffers: OutputBuffers,
+    private readonly pool: OutputBuffers,
     private readonly events: SessionEvents,
   ) {
     this.login = authenticated ? WITHOUT_PASSWORD : undefined;
@@ -159,6 +161,23 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
 
   get queuedRequestBytes(): number {
     return this.input.heldBytes + this.unread.bytes;
+  }
+
+  get buffers(): ClientBuffers {
+    const { input, flow, outputLength } = this;
+    const outputCapacityBytes = this.output?.length ?? 0;
+    const socketBytes = this.socket.queuedBytes;
+    const requestBytes = input.capacityBytes + this.unread.bytes + flow.deferredBytes;
+    return {
+      inputFreeBytes: input.freeBytes,
+      deferredBytes: flow.deferredBytes,
+      outputCapacityBytes,
+      outputBytes: outputLength,
+      outputPeakBytes: Math.max(this.outputPeakBytes, outputLength),
+      waitingReplies: this.early.size,
+      socketBytes,
+      totalBytes: requestBytes + outputCapacityBytes + this.earlyBytes + socketBytes,
+    };
   }
 
   /** The bytes of replies that wait for an earlier reply. */
@@ -304,8 +323,9 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   private sendOutput(): number {
     const { output, outputLength } = this;
     if (output === undefined || this.isClosed) return 0;
+    if (outputLength > this.outputPeakBytes) this.outputPeakBytes = outputLength;
     const isTaken = outputLength === 0 || this.socket.write(output.subarray(0, outputLength));
-    if (isTaken) this.buffers.giveBack(output);
+    if (isTaken) this.pool.giveBack(output);
     this.output = undefined;
     this.outputLength = 0;
     return outputLength;
@@ -323,7 +343,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   /** Marks the connection as closed. Replies that arrive later are dropped. */
   close(): void {
     this.isClosed = true;
-    if (this.output !== undefined) this.buffers.giveBack(this.output);
+    if (this.output !== undefined) this.pool.giveBack(this.output);
     this.output = undefined;
     this.outputLength = 0;
     this.sendDelayed = undefined;
@@ -347,13 +367,13 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   }
 
   private append(buffer: Uint8Array, offset: number, length: number): void {
-    let output = this.output ?? this.buffers.take();
+    let output = this.output ?? this.pool.take();
     if (this.outputLength + length > output.length) {
       if (length > BOUNDS.largeBytes) return this.sendLarge(buffer.subarray(offset, offset + length), output);
       if (length >= OWN_BUFFER_BYTES) return this.sendLarge(buffer.slice(offset, offset + length), output);
       const grown = new Uint8Array(Math.max(output.length * 2, this.outputLength + length));
       grown.set(output.subarray(0, this.outputLength));
-      this.buffers.giveBack(output);
+      this.pool.giveBack(output);
       output = grown;
     }
     this.output = output;

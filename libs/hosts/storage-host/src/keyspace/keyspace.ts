@@ -1,4 +1,4 @@
-import type { EntryRef, EntryView, Keyspace, RemovalCause, Request } from '#libs/commands';
+import type { EntryRef, EntryUsage, EntryView, Keyspace, RemovalCause, Request } from '#libs/commands';
 import { DEFAULT_STORE_ID } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { Rng } from '#libs/foundation/ports';
@@ -114,6 +114,17 @@ export class StorageKeyspace implements Keyspace {
 
   modifiedAtMs(keyIndex: number, ref: EntryRef): number {
     return this.scope.store.engine.times.modifiedAtMs(this.scope.partitionOf(keyIndex), ref);
+  }
+
+  usage(keyIndex: number, ref: EntryRef): EntryUsage {
+    const { engine } = this.scope.store;
+    // A negative reference is an entry of a tiered store that memory had no room for.
+    if (ref < 0) {
+      const { keyLength, valueLength } = this.view(ref);
+      return { bytes: keyLength + valueLength, frequency: undefined, usedAtMs: undefined };
+    }
+    const usedAtMs = engine.times.idleSinceMs(this.scope.partitionOf(keyIndex), ref) || undefined;
+    return { bytes: engine.bytesOf(ref), frequency: engine.frequencyOf(ref), usedAtMs };
   }
 
   setExpiry(keyIndex: number, ref: EntryRef, expiresAtMs: number): boolean {

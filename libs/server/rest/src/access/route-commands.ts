@@ -67,6 +67,7 @@ const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string, RouteC
   ],
   ['GET cluster/repair', plain('CLUSTER', 'REPAIRS')],
   ['GET cluster/events', plain('CLUSTER', 'EVENTS')],
+  ['GET cluster/hotkeys', plain('HOTKEYS')],
 ]);
 
 /** `path` is the pattern of the route, such as `/api/v1/stores/:store`. HEAD needs the same rights as GET. */

@@ -7,6 +7,7 @@ import { describeCluster } from './cluster-api.js';
 import { describeClusterOperations } from './cluster-operations-api.js';
 import { describeConfig } from './config-api.js';
 import { describeHistory } from './history-api.js';
+import { describeHotKeys } from './hot-keys-api.js';
 import { describeKeys } from './keys-api.js';
 import { describeStores } from './stores-api.js';
 import { SCHEMAS } from './schemas.js';
@@ -57,5 +58,6 @@ function describeOnce(): void {
   describeStores();
   describeCluster();
   describeClusterOperations();
+  describeHotKeys();
   describeConfig();
 }

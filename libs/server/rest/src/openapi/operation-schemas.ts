@@ -1,5 +1,5 @@
 /** The documents about what operators do to the cluster: moves, the comparison of copies, events. */
-import { count, list, nullable, object, schemaRef, text } from './schema-parts.js';
+import { count, KEY_FIELDS, list, nullable, object, schemaRef, text } from './schema-parts.js';
 
 export const OPERATION_SCHEMAS = {
   Move: object('A partition on its way to another node.', {
@@ -41,4 +41,13 @@ export const OPERATION_SCHEMAS = {
     last_index: count('Of the newest event; 0 where there is none.'),
     events: list(schemaRef('Event'), 'The oldest first.'),
   }),
+  HotKey: object('A key that is requested often.', {
+    ...KEY_FIELDS,
+    store: text('Its store.'),
+    database: count('Its database.'),
+    node: nullable('string', 'The primary of its partition; null if there is none.'),
+    requests: count('The estimated number of requests.'),
+    requests_per_second: count('The estimated rate.'),
+  }),
+  HotKeys: object('The most requested keys.', { keys: list(schemaRef('HotKey'), 'Most requested first.') }),
 } as const;

@@ -1,4 +1,4 @@
-import type { CommandDirectory } from '#libs/commands';
+import type { CommandDirectory, CommandLatency } from '#libs/commands';
 import type { GatewayStatistics } from '../../context/statistics.js';
 import type { Rows } from './rows.js';
 
@@ -19,4 +19,19 @@ export function commandSection(commands: CommandDirectory, statistics: GatewaySt
 /** INFO errorstats: this gateway's error replies, by their first word. */
 export function errorSection({ errorReplies }: GatewayStatistics): Rows {
   return errorReplies.all().map(({ code, count }) => [`errorstat_${code}`, `count=${count}`]);
+}
+
+const PERCENTILES = [50, 99, 99.9];
+
+/** INFO latencystats. A percentile is the upper limit of its bucket, which is at most an eighth too high. */
+export function latencySection(latencies: readonly CommandLatency[]): Rows {
+  return latencies.map(({ name, buckets }) => {
+    const calls = buckets.reduce((sum, { count }) => sum + count, 0);
+    const values = PERCENTILES.map((percentile) => {
+      let left = (calls * percentile) / 100;
+      const bucket = buckets.find(({ count }) => (left -= count) <= 0);
+      return `p${percentile}=${(bucket?.limitMicros ?? 0).toFixed(3)}`;
+    });
+    return [`latency_percentiles_usec_${name}`, values.join(',')];
+  });
 }

@@ -1,0 +1,168 @@
+/**
+ * Estimates the most requested keys from a sample of the commands. An idle gateway samples every command. Under load the
+ * distance between samples grows, so that their number per second stays about the same, and each sample counts for that
+ * many requests. The distances are random, so that a client's repeating pattern cannot hide a key.
+ */
+import {
+  type CommandRow,
+  type HotKey,
+  type HotKeysQuery,
+  keyIndexes,
+  MAX_HOT_KEYS,
+  type Request,
+} from '#libs/commands';
+import type { RoutingTable, TableStore } from '#libs/control/cluster';
+import { latin1Text } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { GatewayQueries, Query } from './gateway-queries.js';
+import { HeavyHitters } from './heavy-hitters.js';
+import { numberAt, type Row, textAt } from './rows.js';
+
+const COUNTERS = 1024;
+/** The distance between samples doubles after this many within one second. */
+const SAMPLES_PER_STEP = 256;
+/** The report covers the current window and the one before it. */
+const WINDOW_MS = 60_000;
+/** Longer keys are counted and shown by this prefix. */
+const MAX_KEY_BYTES = 512;
+/** A sample of a command with more keys takes this many of them. */
+const MAX_SAMPLED_KEYS = 16;
+/** An item is the store id, the database and the partition, as one character each, followed by the key. */
+const KEY_AT = 3;
+
+export interface HotKeysParts {
+  readonly clock: Clock;
+  routing(): RoutingTable | undefined;
+  stores(): readonly TableStore[];
+}
+
+export class HotKeys {
+  /** The commands until the next sample. The caller decrements it, and calls {@link sample} at 0. */
+  countdown = 1;
+  private distance = 1;
+  /** The samples in the current second, and the commands that they stand for. */
+  private samples = 0;
+  private commands = 0;
+  private secondAtMs = 0;
+  private random = 0x2545f491;
+  private keys = new Int32Array(MAX_SAMPLED_KEYS);
+  private current = new HeavyHitters(COUNTERS);
+  private previous = new HeavyHitters(COUNTERS);
+  private currentSinceMs: number;
+  private previousSinceMs: number;
+  private readonly queries: Readonly<Record<'top' | 'reset', Query>>;
+
+  constructor(
+    private readonly parts: HotKeysParts,
+    queries: GatewayQueries,
+  ) {
+    this.currentSinceMs = this.previousSinceMs = parts.clock.monotonicMs();
+    this.queries = {
+      top: queries.define('hotkeys', (parameters) => this.rows(textAt(parameters, 0))),
+      reset: queries.define('hotkeys-reset', () => {
+        const nowMs = parts.clock.monotonicMs();
+        this.rotate(nowMs);
+        this.rotate(nowMs);
+        return [];
+      }),
+    };
+  }
+
+  sample(session: GatewaySession, command: CommandRow, request: Request): void {
+    const routing = this.parts.routing();
+    const count = routing === undefined || command.route === 'gateway' ? 0 : this.findKeys(command, request);
+    const taken = Math.min(count, MAX_SAMPLED_KEYS);
+    const first = count > taken ? this.draw(count) : 0;
+    for (let i = 0; routing !== undefined && i < taken; i++) {
+      const index = this.keys[(first + i) % count];
+      const [offset, length] = [request.offsets[index], request.lengths[index]];
+      const partition = routing.partitionOf(request.buffer, offset, length);
+      const key = latin1Text(request.buffer, offset, Math.min(length, MAX_KEY_BYTES));
+      this.current.add(
+        String.fromCharCode(session.storeId, session.database, partition) + key,
+        (this.distance * count) / taken,
+      );
+    }
+    this.commands += this.distance;
+    if (++this.samples % SAMPLES_PER_STEP === 0) this.distance *= 2;
+    this.restartCountdown();
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs - this.secondAtMs < 1000) return;
+    this.secondAtMs = nowMs;
+    this.distance = Math.max(1, Math.ceil(this.commands / SAMPLES_PER_STEP));
+    this.samples = this.commands = 0;
+    this.restartCountdown();
+    if (nowMs - this.currentSinceMs >= WINDOW_MS) this.rotate(nowMs);
+  }
+
+  top({ count, store }: HotKeysQuery, done: (keys: readonly HotKey[]) => void): void {
+    this.queries.top([store], (rows) => done(this.merge(rows).slice(0, count)));
+  }
+
+  reset(): void {
+    this.queries.reset([], () => undefined);
+  }
+
+  private findKeys(command: CommandRow, request: Request): number {
+    const count = keyIndexes(command, request, this.keys);
+    if (count <= this.keys.length) return count;
+    this.keys = new Int32Array(count);
+    return keyIndexes(command, request, this.keys);
+  }
+
+  private restartCountdown(): void {
+    this.countdown = 1 + this.draw(2 * this.distance - 1);
+  }
+
+  /** Xorshift. The sampler has its own generator, so that it does not change the course of a simulation. */
+  private draw(limit: number): number {
+    this.random ^= this.random << 13;
+    this.random ^= this.random >>> 17;
+    this.random ^= this.random << 5;
+    return (this.random >>> 0) % limit;
+  }
+
+  private rotate(nowMs: number): void {
+    this.previous = this.current;
+    this.previousSinceMs = this.currentSinceMs;
+    this.current = new HeavyHitters(COUNTERS);
+    this.currentSinceMs = nowMs;
+  }
+
+  /** A row holds the store, the database, the partition, the key, the requests and the milliseconds that they cover. */
+  private rows(wantedStore: string): Row[] {
+    const totals = new Map(this.previous.counts());
+    for (const [item, weight] of this.current.counts()) totals.set(item, (totals.get(item) ?? 0) + weight);
+    const names = new Map(this.parts.stores().map(({ id, name }) => [id, name]));
+    const spanMs = Math.round(this.parts.clock.monotonicMs() - this.previousSinceMs);
+    const rows = [...totals].flatMap(([item, weight]): Row[] => {
+      const store = names.get(item.charCodeAt(0));
+      if (store === undefined || (wantedStore !== '' && store !== wantedStore)) return [];
+      return [[store, item.charCodeAt(1), item.charCodeAt(2), item.slice(KEY_AT), Math.round(weight), spanMs]];
+    });
+    // A key just below one gateway's top can still be in the cluster's, so each reports more than can be asked for.
+    return rows.toSorted((a, b) => numberAt(b, 4) - numberAt(a, 4)).slice(0, 2 * MAX_HOT_KEYS);
+  }
+
+  private merge(rows: readonly Row[]): HotKey[] {
+    const routing = this.parts.routing();
+    const keys = new Map<string, HotKey>();
+    for (const row of rows) {
+      const id = row.slice(0, 4).join(' ');
+      const { requests = 0, perSecond = 0 } = keys.get(id) ?? {};
+      keys.set(id, {
+        key: textAt(row, 3),
+        store: textAt(row, 0),
+        database: numberAt(row, 1),
+        node: routing?.nodes[routing.servingOf[numberAt(row, 2)]]?.nodeId ?? '',
+        requests: requests + numberAt(row, 4),
+        perSecond: perSecond + (1000 * numberAt(row, 4)) / Math.max(1000, numberAt(row, 5)),
+      });
+    }
+    const rounded = [...keys.values()].map((key) => ({ ...key, perSecond: Math.round(key.perSecond) }));
+    return rounded.toSorted((a, b) => b.requests - a.requests);
+  }
+}

@@ -1,0 +1,56 @@
+import { Controller, Get, Inject, Query, Req } from '@nestjs/common';
+import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import { utf8Text } from '#libs/foundation/kernel';
+import type { RespValue } from '#libs/protocol/resp';
+import type { TextEncoding } from './batch-entries.js';
+import { textOfBytes } from './batch-text.js';
+import { CommandRunner } from './command-runner.js';
+import { HotKeysQuery } from './key-queries.js';
+import { contextOf, type RestRequest } from './request-context.js';
+import { API_PREFIX } from './rest-options.js';
+import { validated } from './validation.js';
+
+interface HotKeyReply {
+  readonly key: string;
+  readonly key_encoding: TextEncoding;
+  readonly store: string;
+  readonly database: number;
+  readonly node: string | null;
+  readonly requests: number;
+  readonly requests_per_second: number;
+}
+
+/** The most requested keys of the cluster, as HOTKEYS reports them. */
+@Controller(`${API_PREFIX}/cluster/hotkeys`)
+export class HotKeysController {
+  constructor(@Inject(CommandRunner) private readonly commands: CommandRunner) {}
+
+  @Get()
+  async list(
+    @Req() request: RestRequest,
+    @Query() query: Record<string, unknown>,
+  ): Promise<{ readonly keys: readonly HotKeyReply[] }> {
+    const { count, store } = validated(HotKeysQuery, query);
+    const words = ['HOTKEYS'];
+    if (count !== undefined) words.push('COUNT', count);
+    if (store !== undefined) words.push('STORE', this.commands.store(store).name);
+    const target = { store: DEFAULT_STORE_NAME, database: 0, trace: contextOf(request).trace };
+    const keys = (await this.commands.run(target, words)) as readonly RespValue[];
+    return { keys: keys.map(hotKeyReply) };
+  }
+}
+
+function hotKeyReply(map: RespValue): HotKeyReply {
+  const pairs = map as readonly (readonly [Uint8Array, RespValue])[];
+  const fields = new Map(pairs.map(([name, value]) => [utf8Text(name), value]));
+  const { value: key, encoding } = textOfBytes(fields.get('key') as Uint8Array);
+  return {
+    key,
+    key_encoding: encoding,
+    store: utf8Text(fields.get('store') as Uint8Array),
+    database: Number(fields.get('database')),
+    node: utf8Text(fields.get('node') as Uint8Array) || null,
+    requests: Number(fields.get('requests')),
+    requests_per_second: Number(fields.get('requests_per_second')),
+  };
+}

@@ -1,0 +1,72 @@
+// What exporters, key browsers and people who look for a slow request ask.
+import { Redis } from 'ioredis';
+import { until } from '../support/until.js';
+import { withRaw, type AskTarget } from './target.js';
+
+export function diagnosticsCases(target: AskTarget): void {
+  /** Runs a body with a client of the first gateway and one of the last. */
+  async function withTwo(body: (first: Redis, last: Redis) => Promise<void>): Promise<void> {
+    const { respPorts } = target();
+    const clients = [new Redis(respPorts[0]), new Redis(respPorts.at(-1) as number)];
+    try {
+      await body(clients[0], clients[1]);
+    } finally {
+      for (const client of clients) client.disconnect();
+    }
+  }
+
+  describe('diagnostics', () => {
+    it('answers what an exporter asks on each scrape', () =>
+      withRaw(target().respPorts[0], async (raw) => {
+        expect(await raw.run('CLIENT', 'SETNAME', 'exporter')).toBe('OK');
+        expect(await raw.run('LATENCY', 'LATEST')).toEqual(expect.any(Array));
+        expect(await raw.run('SLOWLOG', 'LEN')).toBeGreaterThanOrEqual(0);
+        expect(await raw.run('SLOWLOG', 'GET', '1')).toEqual(expect.any(Array));
+      }));
+
+    it('tells how large a key is', () =>
+      withTwo(async (first, last) => {
+        await first.set('k', 'value');
+        expect(await last.memory('USAGE', 'k')).toBeGreaterThan(6);
+        expect(await last.memory('USAGE', 'k', 'SAMPLES', 0)).toBeGreaterThan(6);
+        expect(await last.memory('USAGE', 'none')).toBeNull();
+      }));
+
+    it("takes Redis's slow log settings, and shows a request at every gateway", () =>
+      withTwo(async (first, last) => {
+        await first.config('SET', 'slowlog-log-slower-than', '0');
+        try {
+          await first.get('logged');
+          const entries = (await last.slowlog('GET', 128)) as unknown[][];
+          const entry = entries.find((each) => String(each[3]) === 'get,logged');
+          expect(entry?.slice(4)).toEqual([
+            expect.stringMatching(/:\d+$/),
+            expect.stringMatching(/^gateway=\S+ node=\S+ store=default/),
+          ]);
+          await first.config('SET', 'slowlog-log-slower-than', '-1');
+          expect(await first.config('GET', 'slowlog-*')).toEqual([
+            'slowlog-log-slower-than',
+            '-1',
+            'slowlog-max-len',
+            '128',
+          ]);
+        } finally {
+          await first.config('SET', 'slowlog-log-slower-than', 'default');
+        }
+      }));
+
+    it('shows the commands of another gateway to a monitor', () =>
+      withTwo(async (first, last) => {
+        const monitor = await first.monitor();
+        const seen: string[][] = [];
+        monitor.on('monitor', (_time: string, words: string[]) => seen.push(words));
+        try {
+          await last.set('watched', 'a "b"');
+          await until('the monitor shows the SET', () => seen.some(([name]) => name === 'set'));
+          expect(seen).toContainEqual(['set', 'watched', 'a "b"']);
+        } finally {
+          monitor.disconnect();
+        }
+      }));
+  });
+}
