@@ -1,10 +1,7 @@
 // What operators see: one trace over all services at a real OTLP receiver, the trace's id in their logs, and the health
 // and metrics of each service, on a small cluster.
 import { createRequire } from 'node:module';
-import { context, propagation, trace } from '@opentelemetry/api';
-import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
 import { createCache } from '#libs/cache';
-import { traceCache } from '../libs/cache/src/integrations/opentelemetry.js';
 import { withRaw } from './client-cases/target.js';
 import { startCluster, startStandalone, type HyperCacheCluster, type Standalone } from './support/hypercache.js';
 import { keyPath, rest } from './support/rest-client.js';
@@ -142,19 +139,10 @@ describe('tracing', () => {
   });
 
   it('joins the trace of the cache library', async () => {
-    const own: { traceId: string; spanId: string }[] = [];
-    const onStart = (span: { spanContext(): (typeof own)[number] }): void => void own.push(span.spanContext());
-    const idle = async (): Promise<void> => {};
-    new NodeTracerProvider({ spanProcessors: [{ onStart, onEnd() {}, forceFlush: idle, shutdown: idle }] }).register();
+    const [traceId, spanId] = ['c'.repeat(32), 'd'.repeat(16)];
     const cache = createCache(`hypercache://127.0.0.1:${gateway().ports.respPort}`, { timeout: 10_000 });
-    traceCache(cache);
-    try {
-      await cache.get('from-library');
-    } finally {
-      await cache.close();
-      for (const api of [trace, context, propagation]) api.disable();
-    }
-    const [{ traceId, spanId }] = own;
+    cache.observe({ traceparent: () => `00-${traceId}-${spanId}-01` });
+    await cache.get('from-library').finally(() => cache.close());
     const path = await pathTo('storage.execute', traceId, spanId);
     expect(path[0]).toMatchObject({ name: 'GET', service: 'hypercache-gateway' });
   });

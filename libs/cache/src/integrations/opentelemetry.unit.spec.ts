@@ -1,6 +1,6 @@
 import { context, propagation, SpanStatusCode, trace } from '@opentelemetry/api';
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node';
-import { createCache, InvalidArgumentError } from '../index.js';
+import { type CacheObserver, createCache, InvalidArgumentError } from '../index.js';
 import { traceCache } from './opentelemetry.js';
 
 const exporter = new InMemorySpanExporter();
@@ -33,6 +33,19 @@ describe('traceCache', () => {
     expect(spans().map(({ name }) => name)).toEqual(['query', 'cache.load', 'cache.getOrSet', 'request']);
     const ids = spans().map((span) => span.spanContext().spanId);
     expect(spans().map((span) => span.parentSpanContext?.spanId)).toEqual([...ids.slice(1), undefined]);
+  });
+
+  it("offers the operation's span to the backend, unless `propagate` is off", async () => {
+    const cache = createCache('memory');
+    const observe = cache.observe.bind(cache);
+    const observers: CacheObserver[] = [];
+    cache.observe = (observer) => observe(observers[observers.push(observer) - 1]);
+    traceCache(cache);
+    const header = await cache.getOrSet('key', () => observers[0].traceparent?.());
+    const { traceId, spanId } = spans()[0].spanContext();
+    expect([header, observers[0].traceparent?.()]).toEqual([`00-${traceId}-${spanId}-01`, undefined]);
+    traceCache(cache, { propagate: false });
+    expect(observers[1]).not.toHaveProperty('traceparent');
   });
 
   it('records hits and misses, but no keys', async () => {

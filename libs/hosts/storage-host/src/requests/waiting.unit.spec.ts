@@ -63,6 +63,15 @@ describe('operations that wait', () => {
     ]);
   });
 
+  it('stay in one trace, which shows the wait', () => {
+    const { gateway, wake, bench: parts } = bench();
+    gateway.call(['slow', 'a'], { command: ['get', 'a'], trace: new Uint8Array(24).fill(1) });
+    const steps = () => parts.telemetry.spans.map(({ name, isEnded }) => `${name.slice('storage.'.length)} ${isEnded}`);
+    expect(steps()).toEqual(['operation false', 'queue true', 'wait false']);
+    wake('a');
+    expect(steps()).toEqual(['operation true', 'queue true', 'wait true', 'execute true']);
+  });
+
   it('wait again where nothing has changed', () => {
     const { gateway, host, gate, wake } = bench();
     gateway.call(['slow', 'a'], ['get', 'a']);
