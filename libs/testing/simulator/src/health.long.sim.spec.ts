@@ -27,6 +27,7 @@ describe.each([1, 2, 3])('cluster health, seed %i', (seed) => {
 
   it('ignores a single pause of a node', () => {
     const stage = new HealthStage({}, seed);
+    stage.run(5000);
     stage.write('ALL');
     stage.cluster.machine('st1').process?.pause(2500);
     stage.run(15_000);

@@ -22,7 +22,7 @@ describe('cluster health', () => {
     const stage = new HealthStage();
     stage.write('ALL');
     stage.frozen = 'st2';
-    stage.run(10_000);
+    stage.run(13_000);
     expect(stage.health()).toEqual({ health: 'degraded', slow_nodes: 'st2', lagging_replicas: 'st2' });
     expect(stage.events(/Latency|Lag/).toSorted()).toEqual(['HighLatency st2', 'ReplicaLagging st2']);
   });
@@ -64,6 +64,7 @@ describe('cluster health', () => {
 
   it('reports a crashed node as down and not as slow, then its recovery and its synced replicas', () => {
     const stage = new HealthStage();
+    stage.run(4000);
     stage.write();
     stage.run(500);
     stage.cluster.crash('st1');

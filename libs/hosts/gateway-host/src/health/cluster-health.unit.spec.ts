@@ -40,17 +40,24 @@ describe('the health that a gateway reports', () => {
     const cluster = formed();
     cluster.gateways.get('g1')?.tune({ requestTimeoutMs: 60_000 });
     cluster.network.rule = ({ subject }) => (subject.endsWith('.op.s2') ? 'keep' : 'deliver');
-    readFor(cluster, 7);
+    readFor(cluster, 10);
     expect(cluster.client().call('CLUSTER INFO')).toContain('hypercache_slow_nodes:s2\r\n');
     expect(eventsOf(cluster, /Latency/)).toMatchObject([
       { name: 'HighLatency', fields: { nodeId: 's2', observer: 'g1' } },
     ]);
   });
 
+  it('ignores delays in the first seconds after a node has joined', () => {
+    const cluster = formed();
+    cluster.network.rule = ({ subject }) => (subject.endsWith('.op.s2') ? 'keep' : 'deliver');
+    readFor(cluster, 6);
+    expect(healthOf(cluster)?.state).toBe('ok');
+  });
+
   it('accepts delays below the configured threshold', () => {
     const cluster = formed();
     cluster.gateways.get('g1')?.tune({ slowNodeMs: 1500 });
-    for (let second = 0; second < 7; second++) {
+    for (let second = 0; second < 10; second++) {
       cluster.network.rule = ({ subject }) => (subject.endsWith('.op.s2') ? 'keep' : 'deliver');
       readFor(cluster, 1);
       cluster.network.release();
@@ -61,6 +68,7 @@ describe('the health that a gateway reports', () => {
   it.each(['SET', 'GET'])('ignores a %s of a large value that takes many seconds', (command) => {
     const cluster = formed({ maxPayloadBytes: 64 * 1024 });
     cluster.gateways.get('g1')?.tune({ transferBytesPerSecond: 1024 });
+    cluster.advance(4000);
     const { network } = cluster;
     const set = ['SET', 'k', 'v'.repeat(4 * 2 ** 20)];
     const client = cluster.client();

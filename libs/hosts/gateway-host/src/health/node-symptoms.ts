@@ -5,6 +5,9 @@
 import type { Heartbeat, RoutingTable } from '#libs/control/cluster';
 import type { NodeLink } from '../in-flight/node-link.js';
 
+/** A process that has just joined is busy setting up its partitions, so its delays are ignored for this many intervals. */
+const WARM_UP_INTERVALS = 5;
+
 export interface Symptoms {
   /** A request to the node waited too long or failed, and no replica explains that. */
   readonly isLate: boolean;
@@ -16,6 +19,8 @@ export interface Symptoms {
 
 interface NodeRecord {
   heartbeat: Heartbeat | undefined;
+  /** The intervals since this gateway first heard the node's current process. */
+  intervals: number;
   /** The link's error total at the last sample. */
   errors: number;
   isLate: boolean;
@@ -36,6 +41,7 @@ export class NodeSymptoms {
       if (role !== 'storage-node' || this.records.has(nodeId)) continue;
       this.records.set(nodeId, {
         heartbeat: undefined,
+        intervals: 0,
         errors: 0,
         isLate: false,
         stalledMs: 0,
@@ -47,8 +53,9 @@ export class NodeSymptoms {
   onHeartbeat(heartbeat: Heartbeat): void {
     const record = this.records.get(heartbeat.nodeId);
     if (record === undefined) return;
-    const before = record.heartbeat?.incarnation === heartbeat.incarnation ? record.heartbeat.delays : undefined;
-    if (before !== undefined && heartbeat.delays !== undefined) {
+    const before = record.heartbeat?.delays;
+    if (record.heartbeat !== undefined && record.heartbeat.incarnation !== heartbeat.incarnation) record.intervals = 0;
+    else if (before !== undefined && heartbeat.delays !== undefined) {
       record.stalledMs += Math.max(0, heartbeat.delays.stalledMs - before.stalledMs);
     }
     record.heartbeat = heartbeat;
@@ -73,15 +80,17 @@ export class NodeSymptoms {
     const lagging = new Set(waits.map(({ replica }) => replica));
     for (const [, { heartbeat }] of records) for (const nodeId of catchingUp(heartbeat, routing)) lagging.add(nodeId);
     const symptoms = new Map<string, Symptoms>();
-    for (const [nodeId, { isLate, stalledMs, heartbeat }] of records) {
+    for (const [nodeId, { isLate, stalledMs, heartbeat, intervals }] of records) {
+      const isWarm = intervals >= WARM_UP_INTERVALS;
       symptoms.set(nodeId, {
-        isLate: isLate && !waits.some(({ primary }) => primary === nodeId),
-        stalledMs,
-        isLagging: lagging.has(nodeId),
+        isLate: isWarm && isLate && !waits.some(({ primary }) => primary === nodeId),
+        stalledMs: isWarm ? stalledMs : 0,
+        isLagging: isWarm && lagging.has(nodeId),
         refusesWrites: heartbeat?.stats.logRefuses === true,
       });
     }
     for (const record of this.records.values()) {
+      record.intervals++;
       record.isLate = false;
       record.stalledMs = 0;
       record.lateReplicas.clear();
