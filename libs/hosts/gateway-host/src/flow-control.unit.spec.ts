@@ -225,6 +225,104 @@ describe('a client that reads', () => {
   });
 });
 
+describe('commands that the gateway answers itself', () => {
+  it.each(['on', 'off'])('leave turns to other clients, with CLIENT REPLY %s', (mode) => {
+    const { cluster, gateway, other } = setUp({}, 1);
+    const client = cluster.client();
+    client.post(`client reply ${mode}`, ...times(40, () => 'command docs'), 'client reply on', 'echo last');
+    other.post('ping');
+    cluster.network.time.runTurn();
+    expect(other.socket.take()).toBe('+PONG\r\n');
+    expect(client.session.totalCommands).toBeLessThan(20);
+    cluster.network.settle();
+    expect(client.socket.take().endsWith(bulk('last'))).toBe(true);
+    expect(gateway.isIdle(client.session)).toBe(true);
+  });
+
+  it('wait in bounded numbers for data from other members', () => {
+    const { cluster } = setUp({}, 1);
+    const client = cluster.client();
+    client.post(...times(600, () => 'info keyspace'));
+    expect(client.session.totalCommands).toBeLessThanOrEqual(256);
+    cluster.advance(200);
+    expect(client.socket.take().match(/# Keyspace/g)).toHaveLength(600);
+  });
+
+  it('stop at the output limit of a client that does not read', () => {
+    const { cluster, slowClient } = setUp({ maxClientOutputBytes: 2 * MIB, pauseClientOutputBytes: MIB }, 1);
+    const client = slowClient();
+    client.post(...times(200, () => 'command docs'));
+    // A sweep can run before the turn's flush. It must not take the replies written so far for progress of the client.
+    expect(client.session.takenBytes).toBe(0);
+    cluster.advance(8000);
+    expect(client.socket.isDestroyed).toBe(true);
+    expect(client.socket.queuedBytes).toBeLessThan(3 * MIB);
+  });
+});
+
+describe('huge replies', () => {
+  const MEDIUM = 'm'.repeat(3 * MIB);
+  const mget = (...keys: string[]): string[] => ['mget', ...keys.flatMap((key) => times(6, () => key))];
+
+  /** Each huge reply counts as 240 MiB in the client's socket, which keeps the replies of these tests short. */
+  function setUpHuge(nodes: number, keys: readonly string[]) {
+    const rig = setUp({}, nodes);
+    for (const key of keys) rig.other.call(['set', key, MEDIUM]);
+    const served: Client[] = [];
+    const hugeClient = (): Client => {
+      const client = rig.cluster.client();
+      client.socket.write = ({ length }) => {
+        if (length > 16 * MIB) served.push(client);
+        client.socket.queuedBytes += length > 16 * MIB ? 240 * MIB : length;
+        rig.cluster.network.published.length = 0;
+        return false;
+      };
+      return client;
+    };
+    return { ...rig, served, hugeClient };
+  }
+
+  it.each([1, 3])('from %i nodes are built one at a time, and reach a client that reads', (nodes) => {
+    const keys = ['a', 'b', 'c'];
+    const { cluster, other, read, served, hugeClient } = setUpHuge(nodes, keys);
+    const clients = keys.map(hugeClient);
+    clients.forEach((client, i) => client.post(mget(keys[i])));
+    cluster.advance(1000);
+    expect(served).toHaveLength(1);
+    expect(other.call('get big')).toBe(bulk(VALUE));
+    read(served[0]);
+    cluster.advance(1000);
+    expect(served).toHaveLength(2);
+    cluster.advance(2500);
+    expect(served.map(({ socket }) => socket.isDestroyed)).toEqual([false, true, false]);
+  });
+
+  it('are completed for one client at a time when their parts come from several nodes', () => {
+    const keys = ['a', 'b', 'c'];
+    const { cluster, read, served, hugeClient } = setUpHuge(3, keys);
+    for (const client of times(2, hugeClient)) client.post(mget(...keys));
+    cluster.advance(1000);
+    expect(served).toHaveLength(1);
+    read(served[0]);
+    cluster.advance(1000);
+    expect(served).toHaveLength(2);
+  });
+
+  it.each(['', 'CONSISTENCY quorum', 'REPLICA-STALENESS-MS 500'])('keep their content and order: %s', (option) => {
+    const { cluster, other } = setUp();
+    const large = 'l'.repeat(6 * MIB);
+    other.post(`STORE CREATE s REPLICAS 3 ${option}`.trim());
+    cluster.advance(1500);
+    other.post('select s', ['set', '{k}large', large], 'set {k}small 1');
+    cluster.advance(1000);
+    other.socket.take();
+    other.post('mget {k}small {k}large {k}none {k}large {k}small {k}large {k}small', 'del {k}large');
+    cluster.advance(1000);
+    const [one, value] = [bulk('1'), bulk(large)];
+    expect(other.socket.take() === `*7\r\n${one}${value}$-1\r\n${value}${one}${value}${one}:1\r\n`).toBe(true);
+  });
+});
+
 describe('one reply above the limit', () => {
   it('is refused at the storage node, and the connection ends after the replies so far', () => {
     const { cluster, other } = setUp();

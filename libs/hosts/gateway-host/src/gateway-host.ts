@@ -255,7 +255,7 @@ export class GatewayHost {
     pubsub.flush();
     this.parts.diagnostics.monitors.flush();
     connections.flush();
-    connections.resumeStalled();
+    connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
     if (inFlight + this.parts.diagnostics.queries.count === 0) this.onIdle?.();
   }

@@ -189,6 +189,7 @@ export class CommandRunner {
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));
     scanner.authenticated = session.authenticated;
+    session.localReplyBytes += reply.length;
     const deferred = context.takeDeferred();
     if (deferred !== undefined) return this.answerLater(session, command, deferred, { timed, trace });
     this.endTiming(timed, trace);
@@ -221,11 +222,14 @@ export class CommandRunner {
     if (session.replyMode === 'skip') session.replyMode = 'on';
     const position = isHeard ? session.takePosition() : 0;
     const { protocol } = session;
+    session.pendingLocalReplies++;
     deferred((write) => {
       const { reply, statistics } = this.parts;
       reply.reset();
       reply.version = protocol;
+      session.pendingLocalReplies--;
       write(reply);
+      session.localReplyBytes += reply.length;
       this.endTiming(timed, trace);
       if (reply.buffer[0] === MINUS) statistics.errors[command.id]++;
       if (isHeard) session.onReply(position, reply.buffer, 0, reply.length);

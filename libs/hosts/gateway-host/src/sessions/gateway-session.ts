@@ -95,6 +95,10 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   isReadPaused = false;
   /** True while the client's commands run although it does not read its replies. See `OutputBudget`. */
   isOverdue = false;
+  /** The bytes of replies that the gateway has built itself since the client last yielded a turn. */
+  localReplyBytes = 0;
+  /** The commands that the gateway answers itself and whose replies are not built yet. */
+  pendingLocalReplies = 0;
   /** The change feed reads and diagnostic queries in progress. */
   feedReads = 0;
   /** The total bytes read from the socket, and written to it. */
@@ -200,9 +204,13 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
     return Math.ceil(socket.queuedBytes / lastLongBytes) * lastLongBytes - socket.queuedBytes;
   }
 
+  get unsentBytes(): number {
+    return this.socket.queuedBytes + this.pinnedBytes;
+  }
+
   /** The total reply bytes that the operating system has accepted. */
   get takenBytes(): number {
-    return this.writtenBytes - this.socket.queuedBytes;
+    return this.writtenBytes + this.sentBytes - this.socket.queuedBytes;
   }
 
   /** True if commands wait for backpressure to end. */

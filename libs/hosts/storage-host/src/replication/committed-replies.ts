@@ -220,7 +220,7 @@ export class CommittedReplies implements WaitListener {
     this.traces?.onWritten(reply, outgoing.writer.buffer, at);
     this.finish(reply);
     outgoing.count++;
-    if (outgoing.writer.length + outgoing.writer.zeroCopyPiece.length < FRAME_BYTES) return;
+    if (outgoing.writer.length + outgoing.writer.zeroCopyBytes < FRAME_BYTES) return;
     this.send(link, outgoing);
     this.outgoing.delete(link);
   }
