@@ -159,9 +159,19 @@ memory: # Memory limits
     evict_percent: 90 # Usage at which background eviction starts.
     back_pressure_percent: 95 # Usage at which a write must evict before it is accepted.
 
-tracing: # OpenTelemetry tracing (OTLP)
-  # endpoint: '' # Address of the collector, such as http://jaeger:4318. Default: none: tracing is off.
-  samples_per_second: 10 # Maximum operations traced per second.
+tracing: # OpenTelemetry tracing
+  disabled: false # Turns tracing off, regardless of the other settings.
+  # exporters: [] # Where traces are sent. Default: otlp if tracing.endpoint is set, otherwise none.
+  # endpoint: '' # Address of the OTLP collector, such as http://jaeger:4318. Default: none; http://localhost:4318 if tracing.exporters has otlp.
+  protocol: http/json # OTLP encoding. gRPC is not supported.
+  zipkin_endpoint: http://localhost:9411/api/v2/spans # URL to which the zipkin exporter sends spans.
+  # sampler: parentbased_always_on # Which requests are traced. The parentbased samplers follow the decision of a caller that sends a trace context. Default: parentbased_always_on.
+  sample_ratio: 1 # Fraction of requests that the traceidratio samplers select.
+  # samples_per_second: 10 # Maximum operations traced per second. Default: 10; 500 if tracing.sampler is set.
+  # service_name: '' # Service name in traces. It overrides service.name in the resource attributes. Default: hypercache-<role>.
+  # resource_attributes: [] # Attributes that describe this process in traces. Default: none.
+  include_keys: false # Adds a request's first key to its span. Keys often hold personal data.
+  slow_per_second: 10 # Maximum traces per second and gateway of requests that enter the slow log without having been sampled.
 
 logging: # Log levels
   # level: INFO # Minimum level that is logged. Default: INFO; WARN in standalone.
@@ -172,6 +182,12 @@ debug: # Extra logging for troubleshooting
   level: DEBUG # Log level of debug.components.
   # components: [] # Components to debug. A more verbose level in logging still applies. Default: all.
   correlation_tracking: false # Whether to log each REST request with its correlation id (component HTTP_API, level DEBUG).
+
+diagnostics: # The slow log and latency events
+  slowlog_log_slower_than: 10000 # Microseconds at the gateway from which a request enters the slow log; 0 for all requests, -1 for none.
+  slowlog_max_len: 128 # Maximum entries in the slow log.
+  latency_monitor_threshold: 100 # Milliseconds from which a delay is recorded as a LATENCY event; 0 to disable.
+  slow_node_ms: 250 # Milliseconds from which a reply or acknowledgement counts towards reporting its node as slow or lagging.
 
 persistence: # The write-ahead log and checkpoints
   # data_dir: '' # Data folder. Each node needs its own. Default: data/<role>.

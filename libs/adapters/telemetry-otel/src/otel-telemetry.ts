@@ -1,4 +1,6 @@
+import { performance } from 'node:perf_hooks';
 import {
+  createTraceState,
   ROOT_CONTEXT,
   SpanKind as OtelKind,
   SpanStatusCode,
@@ -8,19 +10,12 @@ import {
   type Span as OtelSpan,
   type Tracer,
 } from '@opentelemetry/api';
-import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
-import { resourceFromAttributes } from '@opentelemetry/resources';
-import { AlwaysOnSampler, BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-node';
+import type { BasicTracerProvider } from '@opentelemetry/sdk-trace-node';
 import { hexBytes, hexText } from '#libs/foundation/kernel';
-import type { Span, SpanAttributes, SpanKind, TraceContext } from '#libs/foundation/ports';
+import type { Span, SpanAttributes, SpanKind, TraceContext, Traceparent } from '#libs/foundation/ports';
 import type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
-import { SampleLimiter } from './sample-limiter.js';
-
-/** Spans that wait to be sent; more are dropped. */
-const MAX_WAITING_SPANS = 4_096;
-const MAX_BATCH_SPANS = 512;
-const SEND_INTERVAL_MS = 1_000;
-const SEND_TIMEOUT_MS = 5_000;
+import { Sampler } from './sampler.js';
+import { monotonicOriginMs } from './span-clock.js';
 
 const KINDS: Readonly<Record<SpanKind, OtelKind>> = {
   server: OtelKind.SERVER,
@@ -37,38 +32,35 @@ const KINDS: Readonly<Record<SpanKind, OtelKind>> = {
  */
 export class OtelTelemetry implements ManagedTelemetry {
   readonly enabled = true;
-  private readonly provider: BasicTracerProvider;
   private readonly tracer: Tracer;
-  private readonly limiter: SampleLimiter;
+  private readonly sampler: Sampler;
 
-  constructor(url: string, options: TelemetryOptions) {
-    const exporter = new OTLPTraceExporter({ url, timeoutMillis: SEND_TIMEOUT_MS });
-    const processor = new BatchSpanProcessor(exporter, {
-      maxQueueSize: MAX_WAITING_SPANS,
-      maxExportBatchSize: MAX_BATCH_SPANS,
-      scheduledDelayMillis: SEND_INTERVAL_MS,
-      exportTimeoutMillis: SEND_TIMEOUT_MS,
-    });
-    this.provider = new BasicTracerProvider({
-      resource: resourceFromAttributes({ 'service.name': options.serviceName, 'service.instance.id': options.nodeId }),
-      sampler: new AlwaysOnSampler(),
-      spanProcessors: [processor],
-    });
-    this.tracer = this.provider.getTracer('hypercache');
-    this.limiter = new SampleLimiter(options.samplesPerSecond, options.ratio);
+  constructor(
+    private readonly provider: BasicTracerProvider,
+    options: TelemetryOptions,
+  ) {
+    this.tracer = provider.getTracer('hypercache');
+    this.sampler = new Sampler(options);
   }
 
-  shouldSample(nowMs: number): boolean {
-    return this.limiter.take(nowMs);
+  shouldSample(nowMs: number, parent?: Traceparent): boolean {
+    return this.sampler.shouldSample(nowMs, parent);
   }
 
   setSamplesPerSecond(samplesPerSecond: number): void {
-    this.limiter.setRate(samplesPerSecond);
+    this.sampler.setRate(samplesPerSecond);
   }
 
-  startSpan(name: string, kind: SpanKind, parent: TraceContext | undefined, attributes?: SpanAttributes): Span {
-    const options = { kind: KINDS[kind], ...(attributes && { attributes }) };
-    return new SpanOfOtel(this.tracer.startSpan(name, options, parent ? contextOf(parent) : ROOT_CONTEXT));
+  startSpan(
+    name: string,
+    kind: SpanKind,
+    parent: TraceContext | undefined,
+    attributes?: SpanAttributes,
+    startMs = performance.now(),
+  ): Span {
+    const originMs = monotonicOriginMs();
+    const options = { kind: KINDS[kind], startTime: originMs + startMs, ...(attributes && { attributes }) };
+    return new SpanOfOtel(this.tracer.startSpan(name, options, parent ? contextOf(parent) : ROOT_CONTEXT), originMs);
   }
 
   async flush(): Promise<void> {
@@ -86,23 +78,27 @@ function contextOf(parent: TraceContext): Context {
     spanId: hexText(parent.spanId),
     traceFlags: TraceFlags.SAMPLED,
     isRemote: true,
+    ...(parent.traceState && { traceState: createTraceState(parent.traceState) }),
   });
 }
 
 class SpanOfOtel implements Span {
   readonly context: TraceContext;
 
-  constructor(private readonly span: OtelSpan) {
-    const { traceId, spanId } = span.spanContext();
-    this.context = { traceId: hexBytes(traceId), spanId: hexBytes(spanId) };
+  constructor(
+    private readonly span: OtelSpan,
+    private readonly originMs: number,
+  ) {
+    const { traceId, spanId, traceState } = span.spanContext();
+    this.context = { traceId: hexBytes(traceId), spanId: hexBytes(spanId), traceState: traceState?.serialize() };
   }
 
   setAttribute(name: string, value: string | number | boolean): void {
     this.span.setAttribute(name, value);
   }
 
-  end(error?: string): void {
+  end(error?: string, endMs = performance.now()): void {
     if (error !== undefined) this.span.setStatus({ code: SpanStatusCode.ERROR, message: error });
-    this.span.end();
+    this.span.end(this.originMs + endMs);
   }
 }

@@ -14,11 +14,30 @@ import type { ReplyWriter, RespValue, RespVersion } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
 import type { AclLog } from '../acl/acl-log-entries.js';
 import type { CommandRow } from '../table/command-row.js';
+import type { Diagnostics, NodeMemory } from '../diagnostics/diagnostics.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
 import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
 import type { Channels, Subscriptions } from '../pubsub/channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
 import type { Request } from '../arguments/request.js';
+
+/** The buffers of a client connection, in bytes. */
+export interface ClientBuffers {
+  /** The unused part of the input buffer. */
+  readonly inputFreeBytes: number;
+  /** Commands that a storage node has deferred until the client reads its replies. */
+  readonly deferredBytes: number;
+  /** The buffer in which a turn's replies are collected: its size, its use, and its highest use so far. */
+  readonly outputCapacityBytes: number;
+  readonly outputBytes: number;
+  readonly outputPeakBytes: number;
+  /** The number of replies that wait for an earlier reply. */
+  readonly waitingReplies: number;
+  /** Bytes that the socket has not sent yet. */
+  readonly socketBytes: number;
+  /** All memory that is allocated for the client's requests and replies. */
+  readonly totalBytes: number;
+}
 
 /** The state of one client connection, which commands can read and change. */
 export interface ClientSession {
@@ -33,6 +52,11 @@ export interface ClientSession {
   readonly queuedReplyBytes: number;
   /** Unread request bytes held for this client. */
   readonly queuedRequestBytes: number;
+  readonly buffers: ClientBuffers;
+  /** True while the gateway does not read from the client. */
+  readonly isReadPaused: boolean;
+  /** True after MONITOR. */
+  readonly isMonitor: boolean;
   name: string;
   libraryName: string;
   libraryVersion: string;
@@ -140,6 +164,21 @@ export interface CoverageView {
   readonly refusedStores: readonly string[];
 }
 
+/** The problems that a gateway currently sees. Each list holds node ids, in ascending order. */
+export interface HealthView {
+  /** `degraded` if any list has an entry or `isSplit` is true. */
+  readonly state: 'ok' | 'degraded';
+  readonly slowNodes: readonly string[];
+  readonly laggingReplicas: readonly string[];
+  /** The storage nodes that cannot write their log. */
+  readonly refusingDisks: readonly string[];
+  /** The storage nodes that have failed or stopped. */
+  readonly downNodes: readonly string[];
+  readonly missingCoordinators: readonly string[];
+  /** Whether this gateway is cut off from a quorum of coordinators. */
+  readonly isSplit: boolean;
+}
+
 export interface ClusterView {
   readonly mode: 'standalone' | 'cluster';
   readonly clusterId: string;
@@ -161,6 +200,7 @@ export interface ClusterView {
   reportOf(nodeId: string): NodeReport | undefined;
   /** Computes the coverage by checking every partition. */
   coverage(): CoverageView;
+  health(): HealthView;
   announcedShard(): AnnouncedShard;
   /** Returns undefined if no leader was heard from recently. */
   leader(): LeaderView | undefined;
@@ -210,7 +250,7 @@ export interface ServerInfo {
   readonly sections: readonly string[];
   /** Sections that a plain INFO prints. */
   readonly defaultSections: readonly string[];
-  /** Sections with figures from storage nodes. See {@link GatewayContext.currentInfo}. */
+  /** Sections with figures from other nodes. See {@link GatewayContext.currentInfo}. */
   readonly storageSections: readonly string[];
   render(section: string): readonly (readonly [field: string, value: string])[];
 }
@@ -292,7 +332,16 @@ export interface GatewayContext {
    * Asks the storage nodes for their statistics, after the client's earlier commands. A node that does not reply soon
    * is reported from its last heartbeat. Defers the reply as {@link changeCluster} does.
    */
-  currentInfo(answer: (reply: ReplyWriter, info: ServerInfo) => void): void;
+  currentInfo(sections: readonly string[], answer: (reply: ReplyWriter, info: ServerInfo) => void): void;
+  /** Fetches the memory figures of the storage nodes, as {@link currentInfo} does. */
+  nodeMemory(answer: (reply: ReplyWriter, nodes: readonly NodeMemory[]) => void): void;
+  /** Starts to send the commands of all gateways to this client, after an OK that this method writes. */
+  monitor(): void;
+  /** Queries the diagnostics of all gateways. Defers the reply as {@link changeCluster} does. */
+  diagnose<T>(
+    ask: (diagnostics: Diagnostics, done: (result: T) => void) => void,
+    answer: (reply: ReplyWriter, result: T) => void,
+  ): void;
   /** Writes checkpoints that include the client's earlier writes. Defers the reply until they are durable or one fails. */
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void;
   /** Reads change feeds, blocking if the request asks for it. Defers the reply as {@link changeCluster} does. */

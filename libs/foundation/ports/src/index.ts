@@ -46,5 +46,7 @@ export {
   type SpanKind,
   type Telemetry,
   type TraceContext,
+  type Traceparent,
 } from './telemetry.js';
 export type { Clock, TimerHandle, Timers } from './time.js';
+export { formatTraceparent, parseTraceparent } from './traceparent.js';

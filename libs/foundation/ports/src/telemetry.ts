@@ -7,6 +7,14 @@ export interface TraceContext {
   readonly traceId: Uint8Array;
   /** 8 bytes, not all zero: the parent of spans made from this context. */
   readonly spanId: Uint8Array;
+  /** The caller's W3C `tracestate` header, which is passed on to every span of the trace. */
+  readonly traceState?: string | undefined;
+}
+
+/** A trace context that a caller sent, with the caller's sampling decision. */
+export interface Traceparent {
+  readonly context: TraceContext;
+  readonly sampled: boolean;
 }
 
 export type SpanKind = 'server' | 'client' | 'producer' | 'consumer' | 'internal';
@@ -15,21 +23,50 @@ export type SpanAttributes = Readonly<Record<string, string | number | boolean>>
 export interface Span {
   readonly context: TraceContext;
   setAttribute(name: string, value: string | number | boolean): void;
-  /** Ends the span; `error` marks it as failed. */
-  end(error?: string): void;
+  /** Ends the span; `error` marks it as failed. `endMs` is monotonic and defaults to now. */
+  end(error?: string, endMs?: number): void;
 }
 
 export interface Telemetry {
   /** False if tracing is off. Callers then skip all other calls. */
   readonly enabled: boolean;
-  /** Whether the next operation is traced (rate-limited in production). `nowMs` is monotonic. */
-  shouldSample(nowMs: number): boolean;
-  startSpan(name: string, kind: SpanKind, parent: TraceContext | undefined, attributes?: SpanAttributes): Span;
+  /**
+   * Whether the next operation is traced (rate-limited in production). `nowMs` is monotonic. Pass the caller's trace
+   * context as `parent`, sampled or not: the configured sampler decides whether to follow it.
+   */
+  shouldSample(nowMs: number, parent?: Traceparent): boolean;
+  /** `startMs` is monotonic and defaults to now. */
+  startSpan(
+    name: string,
+    kind: SpanKind,
+    parent: TraceContext | undefined,
+    attributes?: SpanAttributes,
+    startMs?: number,
+  ): Span;
 }
 
-/** The names of all spans. */
+/** The fixed names of spans. The gateway's span of a request is named after its command. */
 export const SPANS = {
   restRequest: 'rest.request',
-  gatewayOperation: 'gateway.operation',
+  storageOperation: 'storage.operation',
+  storageQueue: 'storage.queue',
+  storageWait: 'storage.wait',
   storageExecute: 'storage.execute',
+  logWrite: 'storage.log_write',
+  logWait: 'storage.log_wait',
+  quorumWait: 'storage.quorum_wait',
+  /** Followed by the node id of the replica. */
+  replicate: 'replicate',
+  replicaReceive: 'replica.receive',
+  replicaLogWrite: 'replica.log_write',
+  replicaAcknowledge: 'replica.acknowledge',
+  pubsubDeliver: 'pubsub.deliver',
+  clusterChange: 'cluster.change',
+  coordinatorChange: 'coordinator.change',
+  raftCommit: 'raft.commit',
+  failover: 'cluster.failover',
+  failureDetection: 'failure.detection',
+  /** Followed by the node id of the new primary. */
+  promote: 'promote',
+  partitionMove: 'partition.move',
 } as const;

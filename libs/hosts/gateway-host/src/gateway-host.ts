@@ -19,6 +19,7 @@ import type { GatewayPorts } from './context/gateway-ports.js';
 import type { GatewayOptions, GatewayTuning } from './context/options.js';
 import type { GatewayStatistics } from './context/statistics.js';
 import { DirectClient, type ExecuteOptions } from './dispatch/direct-client.js';
+import type { NodeTraffic } from './in-flight/node-traffic.js';
 import type { NearFilters } from './near-filter/near-filters.js';
 import type { PubSub } from './pubsub/pubsub.js';
 import { Callers } from './sessions/callers.js';
@@ -114,6 +115,11 @@ export class GatewayHost {
     return !this.parts.connections.users.isOpen;
   }
 
+  /** Returns the latency and errors of each storage node in the cluster table, by node id. */
+  nodeTraffic(): ReadonlyMap<string, NodeTraffic> {
+    return new Map(Array.from(this.parts.router.links.byNode, ([nodeId, { traffic }]) => [nodeId, traffic]));
+  }
+
   /** Changes options at run time. */
   tune(tuning: Partial<GatewayTuning>): void {
     Object.assign(this.parts.options, tuning);
@@ -143,6 +149,7 @@ export class GatewayHost {
     this.subscriptions.push(
       data.subscribe(subjects.allReplies(options.nodeId), (message) => this.onReplies(message)),
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
+      ...this.parts.diagnostics.subscribe(),
     );
     data.onStatus((status) => {
       if (status === 'connected') router.lost.onReconnect(clock.monotonicMs());
@@ -198,10 +205,10 @@ export class GatewayHost {
     session.storeId = store.id;
     session.consistency = options.consistency;
     session.readsPrimary = options.consistency === undefined;
-    const { runner } = connections;
-    runner.callerTrace = options.trace;
+    const { tracer } = this.parts;
+    tracer.caller = options;
     connections.receive(session, command);
-    runner.callerTrace = undefined;
+    tracer.caller = undefined;
   }
 
   /**
@@ -217,6 +224,8 @@ export class GatewayHost {
     const { isStopping } = this.lifecycle;
     router.sweep(nowMs);
     this.info.tick(nowMs);
+    this.parts.diagnostics.tick(nowMs, SWEEP_MS);
+    if (!isStopping) this.view.sweep(nowMs);
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
     connections.sweep(nowMs);
@@ -244,10 +253,11 @@ export class GatewayHost {
     nested.run(this);
     router.flush();
     pubsub.flush();
+    this.parts.diagnostics.monitors.flush();
     connections.flush();
     connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
-    if (inFlight === 0) this.onIdle?.();
+    if (inFlight + this.parts.diagnostics.queries.count === 0) this.onIdle?.();
   }
 
   private onTable(routing: RoutingTable): void {

@@ -26,7 +26,7 @@ const plain = (bus: ManualBus): Bus => bus;
 export class Cluster {
   readonly network: ManualNetwork;
   readonly logger = new CollectingLogger();
-  readonly telemetry = new CollectingTelemetry();
+  readonly telemetry = new CollectingTelemetry({ monotonicMs: () => this.network.time.monotonicMs() });
   readonly storage = new Map<string, { readonly host: StorageHost; readonly buses: readonly ManualBus[] }>();
   readonly gateways = new Map<string, GatewayHost>();
   /** Injects faults into the disks of all storage nodes. */
@@ -47,9 +47,11 @@ export class Cluster {
     maxPayloadBytes = 1024 * 1024,
     isKept = false,
     connect = plain,
+    isTraced = false,
     stores = undefined as StoreDefinition[] | undefined,
   } = {}) {
     this.isKept = isKept;
+    this.telemetry.enabled = isTraced;
     this.connect = connect;
     this.network = new ManualNetwork(undefined, maxPayloadBytes);
     const { time } = this.network;
@@ -61,6 +63,7 @@ export class Cluster {
       timers: time,
       rng: this.rng,
       logger: this.logger,
+      telemetry: this.telemetry,
       options: {
         cluster: 't',
         nodeId: 'c1',

@@ -17,7 +17,7 @@ import {
 } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Logger } from '#libs/foundation/ports';
-import { ClusterMember, drawIncarnation, type ClusterMemberHost } from '#libs/hosts/cluster-member';
+import { ClusterMember, drawIncarnation, eventPublisher, type ClusterMemberHost } from '#libs/hosts/cluster-member';
 import { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { subjectsOf, type Subjects } from '#libs/protocol/wire';
 import { ClusterChanges } from './admin/cluster-changes.js';
@@ -25,6 +25,7 @@ import { ClusterQuestions } from './admin/cluster-questions.js';
 import { GatewayClusterView } from './admin/gateway-cluster-view.js';
 import { GatewayInfo } from './admin/gateway-info.js';
 import { GatewaySettings } from './admin/gateway-settings.js';
+import { nodeMemoryOf } from './admin/node-memory.js';
 import { NodeStatsRequests } from './admin/node-stats-requests.js';
 import { Restores } from './admin/restores.js';
 import { Saves } from './admin/saves.js';
@@ -35,6 +36,7 @@ import type { GatewayOptions } from './context/options.js';
 import { NO_SETTINGS } from './context/settings-source.js';
 import { GatewayStatistics } from './context/statistics.js';
 import { Turn } from './context/turn.js';
+import { GatewayDiagnostics } from './diagnostics/gateway-diagnostics.js';
 import { ClientConnections } from './dispatch/client-connections.js';
 import { CommandContext, type LaterAnswers } from './dispatch/command-context.js';
 import { CommandPlanner } from './dispatch/command-planner.js';
@@ -42,11 +44,15 @@ import { CommandRunner } from './dispatch/command-runner.js';
 import { NearCommandRunner } from './dispatch/near-command-runner.js';
 import { NestedCommands } from './dispatch/nested-commands.js';
 import { ReplicaWaits } from './dispatch/replica-waits.js';
+import { RequestTracer } from './dispatch/request-tracer.js';
+import { SlowTraces } from './dispatch/slow-traces.js';
+import { HealthAnnouncer } from './health/health-announcer.js';
 import { NearFilters } from './near-filter/near-filters.js';
 import { PubSub } from './pubsub/pubsub.js';
 import { OperationRouter } from './routing/operation-router.js';
 import { RetryTimer } from './routing/retry-timer.js';
 import { OutputBudget } from './sessions/output-budget.js';
+import { LocalTraces } from './tracing/local-traces.js';
 
 const INITIAL_REPLY_BYTES = 4096;
 
@@ -79,6 +85,7 @@ interface Base extends GatewayInputs {
   readonly scanner: RequestScanner;
   readonly reply: ReplyWriter;
   readonly nested: NestedCommands;
+  readonly localTraces: LocalTraces;
   routing(): RoutingTable | undefined;
   stores(): readonly TableStore[];
   /** Runs an action that decodes a bus message. A malformed message is counted, logged and dropped. */
@@ -87,6 +94,7 @@ interface Base extends GatewayInputs {
 
 /** The components that carry commands and messages between clients and the bus. */
 interface DataPath {
+  readonly diagnostics: GatewayDiagnostics;
   readonly pubsub: PubSub;
   readonly router: OperationRouter;
   readonly retries: RetryTimer;
@@ -119,6 +127,7 @@ interface Runners {
   readonly runner: CommandRunner;
   /** Replaces `runner` while any store allows near filters. */
   readonly nearRunner: CommandRunner;
+  readonly tracer: RequestTracer;
 }
 
 export type GatewayParts = Base & DataPath & Admin & LongRunning & Runners;
@@ -146,6 +155,7 @@ function wireBase(inputs: GatewayInputs): Base {
     member,
     scanner: new RequestScanner(requestLimits(options)),
     reply: new ReplyWriter(INITIAL_REPLY_BYTES),
+    localTraces: new LocalTraces(),
     nested: new NestedCommands(() => turn.open()),
     routing: () => member.routing,
     stores: () => member.routing?.table.stores ?? INITIAL_STORES,
@@ -158,6 +168,8 @@ function wireDataPath(base: Base): DataPath {
   const { data, clock, timers, rng, logger } = ports;
   const { mode, maxValueBytes } = options;
   const pubsub = new PubSub({
+    telemetry: ports.telemetry,
+    localTraces: base.localTraces,
     data,
     timers,
     rng,
@@ -169,9 +181,11 @@ function wireDataPath(base: Base): DataPath {
     allowsParts: (): boolean => isUsed('largePublications', router.routing?.table.featureLevel ?? 0),
     isAstray: () => member.isAstray,
   });
+  const diagnostics = new GatewayDiagnostics({ ...base, data, clock });
   const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
   const router: OperationRouter = new OperationRouter(data, clock, rng, subjects, options, statistics, {
+    slow: diagnostics.slow,
     isRead: (commandId) => commands.byId(commandId)?.flags.includes('readonly') === true,
     onDirty: () => turn.open(),
     onMultiRejected: (plan) => planner.replan(plan),
@@ -196,19 +210,27 @@ function wireDataPath(base: Base): DataPath {
     budget,
     isSaturated: () => router.isSaturated,
     resendDeferred: () => router.deferred.step(),
-    onListenerGone: (session) => pubsub.unsubscribeAll(session),
+    onListenerGone: (session) => {
+      pubsub.unsubscribeAll(session);
+      diagnostics.monitors.remove(session);
+    },
   });
-  return { pubsub, router, retries, planner, waits, nearFilters, connections };
+  return { diagnostics, pubsub, router, retries, planner, waits, nearFilters, connections };
 }
 
-function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin {
+function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics }: DataPath): Admin {
   const { ports, options, commands, subjects, statistics, turn, member, routing, stores, guard } = base;
   const { control, data, clock, timers, rng } = ports;
-  const view = new GatewayClusterView(options, clock);
+  const view = new GatewayClusterView(options, clock, {
+    links: router.links,
+    announcer: new HealthAnnouncer(options.nodeId, ports.logger, eventPublisher(control, clock, subjects)),
+    isConnected: () => control.status === 'connected' && data.status === 'connected',
+  });
   const onResetStatistics = (): void => {
     statistics.reset();
     info.resetCounters();
     nearFilters.resetCounters();
+    diagnostics.resetStatistics();
   };
   const defaultStore = (): TableStore | undefined => routing()?.table.stores.find(({ id }) => id === DEFAULT_STORE_ID);
   const reports = new StorageReports(clock, routing);
@@ -231,6 +253,7 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub }: DataPath): Admin
   const isSilent = (nodeId: string): boolean => view.isSilent(nodeId);
   const nodeStats = new NodeStatsRequests({ router, reports, clock, timers, isSilent, guard });
   const changes = new ClusterChanges({
+    tracing: { telemetry: base.ports.telemetry, localTraces: base.localTraces },
     bus: control,
     clock,
     timers,
@@ -277,8 +300,8 @@ function wireLongRunning(base: Base, { change }: Admin): LongRunning {
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
   const { options, commands: table, statistics, scanner, reply } = base;
-  const { clock, logger, telemetry } = base.ports;
-  const { router, planner, nearFilters, connections, pubsub } = dataPath;
+  const { clock, logger } = base.ports;
+  const { router, planner, nearFilters, connections, pubsub, diagnostics } = dataPath;
   const context = new CommandContext({
     reply,
     table,
@@ -293,22 +316,45 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     rng: base.ports.rng,
   });
   const { nodeId } = options;
-  const parts = { nodeId, table, scanner, reply, context, router, planner, statistics, clock, logger, telemetry };
-  return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters) };
+  const tracer = new RequestTracer({ ports: base.ports, router, scanner, localTraces: base.localTraces });
+  const slowTraces = new SlowTraces(base.ports.telemetry, router, base.subjects);
+  diagnostics.slow.onSlow = (request) => slowTraces.keep(request);
+  const parts = {
+    nodeId,
+    table,
+    scanner,
+    reply,
+    context,
+    router,
+    planner,
+    statistics,
+    diagnostics,
+    clock,
+    logger,
+    tracer,
+  };
+  return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters), tracer };
 }
 
 /** Collects the asynchronous operations that a gateway command can wait for before it replies. */
 function deferredReplies(
-  { turn, nested }: Base,
-  { connections, waits }: DataPath,
+  { turn, nested, stores }: Base,
+  { connections, waits, diagnostics }: DataPath,
   { change, questions, info, nodeStats }: Admin,
   { feeds, restores, saves }: LongRunning,
 ): LaterAnswers {
   return {
+    diagnostics,
     feeds,
     restores,
     change,
-    info: (onInfo) => nodeStats.fetch((stats) => onInfo(info.withStats(stats))),
+    monitors: diagnostics.monitors,
+    info: (sections, onInfo) =>
+      nodeStats.fetch((stats) => {
+        if (!sections.includes('latencystats')) return onInfo(info.withStats(stats));
+        diagnostics.commandLatencies((latencies) => onInfo(info.withStats(stats, latencies)));
+      }),
+    memory: (onNodes) => nodeStats.fetch((stats) => onNodes(nodeMemoryOf(stats, stores()))),
     save: (onDone) => saves.begin(onDone),
     events: questions.events,
     repairs: questions.repairs,

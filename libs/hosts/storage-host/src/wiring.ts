@@ -5,12 +5,19 @@
 import type { CommandTable } from '#libs/commands';
 import type { ClusterTable, RoutingTable } from '#libs/control/cluster';
 import { EventBatch } from '#libs/data/events';
-import { type ClusterMember, type ClusterMemberHost, drawIncarnation } from '#libs/hosts/cluster-member';
+import {
+  type ClusterMember,
+  type ClusterMemberHost,
+  drawIncarnation,
+  eventPublisher,
+} from '#libs/hosts/cluster-member';
 import { type Subjects, subjectsOf } from '#libs/protocol/wire';
 import { NodeConflicts } from './conflicts/node-conflicts.js';
 import { NodeState } from './context/node-state.js';
 import type { StorageOptions } from './context/options.js';
 import type { StoragePorts } from './context/storage-ports.js';
+import { DelayWatch } from './health/delay-watch.js';
+import { NodeEvents } from './health/node-events.js';
 import { MemorySlices } from './memory/memory-slices.js';
 import { MoveEndpoint } from './migration/move-endpoint.js';
 import { MoveSource } from './migration/move-source.js';
@@ -35,6 +42,7 @@ import { HeartbeatReport } from './topology/heartbeat-report.js';
 import { PartitionRoles } from './topology/partition-roles.js';
 import { storageMember } from './topology/storage-member.js';
 import { TableIntake } from './topology/table-intake.js';
+import { OperationTraces } from './tracing/operation-traces.js';
 import { TurnPipeline } from './turn-pipeline.js';
 
 /** The events that the components report to the host. None is reported during construction. */
@@ -87,6 +95,7 @@ interface OutputParts {
 /** The sources of turns: requests, incoming partitions and background work. */
 interface InputParts {
   readonly intake: OperationIntake;
+  readonly traces: OperationTraces;
   readonly moveEndpoint: MoveEndpoint;
   readonly history: NodeHistory | undefined;
   readonly memorySlices: MemorySlices;
@@ -99,6 +108,8 @@ interface MembershipParts {
   readonly drain: Drain;
   readonly heartbeat: HeartbeatReport;
   readonly member: ClusterMember;
+  readonly delays: DelayWatch;
+  readonly nodeEvents: NodeEvents;
 }
 
 /** The components that exist for the whole life of the process. */
@@ -143,6 +154,7 @@ export function wireReplication(parts: StorageParts, seals: Seals): ReplicationP
     isUnverified: () => parts.persistence?.rollback.isUnverified === true,
     budget: parts.snapshotBudget,
     replyFrames: intake.links.frames,
+    traces: parts.traces,
     guard: (action) => intake.guard(action),
     onRole: (partition) => roles.update(partition),
     onCommitted: (group) => changes.onCommitted(group),
@@ -155,6 +167,7 @@ export function wireReplication(parts: StorageParts, seals: Seals): ReplicationP
 
   replication.attachResolver(conflicts);
   roles.attachReplication(replication);
+  parts.traces.attachReplication(replication.tracing.replicaSteps);
   changes.attachReplication(replication);
   pipeline.attachReplication(replication);
   intake.attachReplication(replication.gate, reads);
@@ -245,7 +258,9 @@ function wireInputs(
 ): InputParts {
   const { ports, options, subjects, state, stores, shardTimeMs, persistence, durability, pipeline } = parts;
   const endTurn = (): void => pipeline.endTurn();
+  const traces = new OperationTraces({ ports, nodeId: options.nodeId, commands, stores, durability });
   const intake = new OperationIntake({
+    traces,
     ports,
     options,
     commands,
@@ -272,6 +287,7 @@ function wireInputs(
   });
   return {
     intake,
+    traces,
     history,
     moveEndpoint: new MoveEndpoint(ports.data, parts.moveSource, parts.moveTarget, durability),
     memorySlices: new MemorySlices(stores.memory, ports.clock, ports.timers, shardTimeMs, endTurn),
@@ -291,16 +307,20 @@ function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listen
   });
   const drain = new Drain({ clock: ports.clock, logger: ports.logger, options, incarnation, stores });
   const heartbeat = new HeartbeatReport({ ...parts, gateways: parts.intake.links, drain, tables });
+  const delays = new DelayWatch();
+  const publish = eventPublisher(ports.control, ports.clock, parts.subjects);
+  const nodeEvents = new NodeEvents({ nodeId: options.nodeId, stores, persistence, logger: ports.logger, publish });
   const host: ClusterMemberHost = {
     reportedState: () => heartbeat.state(),
     stats: () => heartbeat.stats(),
     moves: () => heartbeat.moves(),
     replication: () => heartbeat.replicationStatus(),
+    delays: () => delays.takeReport(),
     folder: () => heartbeat.folder(),
     onRolledBack: (rollback, reason) => persistence?.rollback.onRolledBack(rollback, reason, () => member.announce()),
     onTable: (routing) => tables.take(routing),
     onIdLost: listener.onIdLost,
   };
   const member = storageMember(ports, options, host, incarnation, parts.hybridClock);
-  return { tables, drain, heartbeat, member };
+  return { tables, drain, heartbeat, member, delays, nodeEvents };
 }

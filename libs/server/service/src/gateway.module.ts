@@ -83,7 +83,7 @@ function advertisedEndpoints({ endpoints, config: { cluster } }: ServiceContext)
 }
 
 /** What may change while the gateway runs. */
-function gatewayTuning({ limits }: HyperCacheConfig): GatewayTuning {
+function gatewayTuning({ limits, diagnostics, tracing }: HyperCacheConfig): GatewayTuning {
   return {
     requestTimeoutMs: limits.requestTimeoutMs,
     transferBytesPerSecond: limits.transferBytesPerSecond,
@@ -93,6 +93,12 @@ function gatewayTuning({ limits }: HyperCacheConfig): GatewayTuning {
     maxClientOutputBytes: clientOutputBytes(limits),
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
+    slowNodeMs: diagnostics.slowNodeMs,
+    slowLogMicros: diagnostics.slowlogLogSlowerThan,
+    tracesKeys: tracing.includeKeys,
+    slowTracesPerSecond: tracing.slowPerSecond,
+    slowLogLength: diagnostics.slowlogMaxLen,
+    latencyEventMs: diagnostics.latencyMonitorThreshold,
   };
 }
 

@@ -28,9 +28,11 @@ export function protocolOptions(cluster: string, role: Role): Partial<NatsOption
 
 function neededSubjects(cluster: string, role: Role): NeededSubjects {
   const prefix = `${subjectPrefixOf(cluster)}.`;
+  // A gateway or storage node that may not publish its events can still serve, so it must stay ready.
+  const isOptional = (subject: string): boolean => role !== 'coordinator' && subject.startsWith(`${prefix}ev.`);
   return {
     probed: probedSubjects(cluster, role),
-    includes: (subject) => subject.startsWith(prefix) || subject.startsWith('$JS.'),
+    includes: (subject) => (subject.startsWith(prefix) && !isOptional(subject)) || subject.startsWith('$JS.'),
     // Other programs read changes and cluster events, and would receive the probe.
     mayProbe: (subject) =>
       subject.startsWith(prefix) && !subject.startsWith(`${prefix}changes.`) && !subject.startsWith(`${prefix}ev.`),
@@ -45,7 +47,7 @@ function probedSubjects(cluster: string, role: Role): readonly string[] {
   const { ownership, moves, publishedBy, suffixOf, historyOf, positionsOf, compare } = subjects;
   switch (role) {
     case 'gateway':
-      return toNode(ping, operations, changesOf, repair);
+      return toNode(ping, operations, changesOf, repair, subjects.diagnostics, subjects.monitor);
     case 'storage-node':
       return [
         ...toNode(ping, ownership, moves, publishedBy, suffixOf, historyOf, positionsOf, compare),

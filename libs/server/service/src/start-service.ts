@@ -21,6 +21,7 @@ import { addBusMetrics } from './bus-metrics.js';
 import type { Buses, ConnectBuses } from './buses.js';
 import { addCompressionMetrics, compressingBus } from './compression.js';
 import { lockDataFolder } from './data-folder-lock.js';
+import { addDataFolderMetrics } from './data-folder-metrics.js';
 import { endWithoutBus } from './end-without-bus.js';
 import { followSettings } from './follow-settings.js';
 import { HttpListener } from './http-listener.js';
@@ -32,6 +33,7 @@ import { ServiceHealth } from './service-health.js';
 import { ServiceLifecycle } from './service-lifecycle.js';
 import { ServiceModule } from './service.module.js';
 import { SOFTWARE_VERSION } from './software-version.js';
+import { telemetryOptions } from './telemetry-options.js';
 import { whenReady } from './when-ready.js';
 
 /** How long requests at the admin port may still take when all else has stopped. */
@@ -78,7 +80,7 @@ export async function startService(
   };
   const settings = new RuntimeConfig(config);
   const timers = new SystemTimers();
-  const telemetry = await startTelemetry(definition.role, config, nodeId);
+  const telemetry = await createTelemetry({ ...telemetryOptions(config, definition.role, nodeId), logger });
   const buses = await definition.connectBuses({ config, role: definition.role, nodeId, timers, logger, signal });
   const compression = compressingBus(definition.role, buses.data, settings, logger);
   const ordered = config.persistence.enabled ? new LevelOrderedStores(config.persistence.dataDir) : undefined;
@@ -113,7 +115,10 @@ export async function startService(
   registerLastSteps(context, telemetry, buses);
   endWithoutBus(context);
   context.lifecycle.onStop('disconnect', 'ordered stores', async () => ordered?.close());
-  if (keepsData(context)) lockWhileRunning(context);
+  if (keepsData(context)) {
+    lockWhileRunning(context);
+    addDataFolderMetrics(context.metrics, config.persistence.dataDir);
+  }
   const listeners: HttpListener[] = [];
   try {
     await startApps(definition, context, listeners);
@@ -128,15 +133,6 @@ export async function startService(
     whenReady: () => whenReady(context.health),
     stop: () => (stopped ??= stopAll(context, listeners)),
   };
-}
-
-async function startTelemetry(role: Role, { tracing }: HyperCacheConfig, nodeId: string): Promise<ManagedTelemetry> {
-  return createTelemetry({
-    endpoint: tracing.endpoint,
-    serviceName: `hypercache-${role}`,
-    nodeId,
-    samplesPerSecond: tracing.samplesPerSecond,
-  });
 }
 
 function registerLastSteps(

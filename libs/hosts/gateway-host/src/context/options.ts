@@ -41,6 +41,8 @@ export interface GatewayOptions {
   readonly requestTimeoutMs: number;
   /** An operation with a large value gets extra time: the time to transfer the value at this rate. */
   readonly transferBytesPerSecond: number;
+  /** A request or an acknowledgement that takes this long counts against the health of its storage node. */
+  readonly slowNodeMs: number;
   /** The delay before an operation that a node rejected is sent again. */
   readonly retryMs: number;
   /** The limit on operations in flight, over all connections. */
@@ -63,6 +65,16 @@ export interface GatewayOptions {
   readonly maxInlineBytes: number;
   /** The connection limit that INFO reports. The listener enforces it. */
   readonly maxClients: number;
+  /** A request that takes this long enters the slow log. A negative value disables the log. */
+  readonly slowLogMicros: number;
+  /** The maximum number of entries in the slow log. */
+  readonly slowLogLength: number;
+  /** A delay of this length is recorded as a latency event. 0 disables the events. */
+  readonly latencyEventMs: number;
+  /** Whether the span of a request shows its first key. */
+  readonly tracesKeys: boolean;
+  /** The limit on traces of slow requests that were not sampled. */
+  readonly slowTracesPerSecond: number;
   /** Passwords by user name. Empty if the configuration requires no authentication. */
   readonly users: ReadonlyMap<string, string>;
   /** The ACL rules of configured users, by name. A user without rules has all rights. */
@@ -73,6 +85,7 @@ export interface GatewayOptions {
 export type GatewayTuning = Pick<
   GatewayOptions,
   | 'requestTimeoutMs'
+  | 'slowNodeMs'
   | 'transferBytesPerSecond'
   | 'maxPipelinedCommands'
   | 'maxHeldBytes'
@@ -80,6 +93,11 @@ export type GatewayTuning = Pick<
   | 'maxClientOutputBytes'
   | 'linkCreditBytes'
   | 'maxClients'
+  | 'slowLogMicros'
+  | 'slowLogLength'
+  | 'tracesKeys'
+  | 'slowTracesPerSecond'
+  | 'latencyEventMs'
 >;
 
 /** Defaults for the options that do not depend on the deployment. */
@@ -91,6 +109,7 @@ export const GATEWAY_DEFAULTS = {
   tableRequestMs: 500,
   requestTimeoutMs: 2_000,
   transferBytesPerSecond: BOUNDS.transferBytesPerSecond,
+  slowNodeMs: 250,
   retryMs: 5,
   maxInFlightOperations: BOUNDS.maxInFlightOperations,
   maxPipelinedCommands: BOUNDS.maxPipelinedCommands,
@@ -102,4 +121,9 @@ export const GATEWAY_DEFAULTS = {
   maxArguments: BOUNDS.maxArguments,
   maxInlineBytes: BOUNDS.maxInlineBytes,
   maxClients: BOUNDS.maxClients,
+  slowLogMicros: 10_000,
+  slowLogLength: 128,
+  tracesKeys: false,
+  slowTracesPerSecond: 10,
+  latencyEventMs: 100,
 } as const satisfies Partial<GatewayOptions>;

@@ -5,6 +5,8 @@ import type {
   ClientSession,
   ClusterView,
   CommandTable,
+  Diagnostics,
+  NodeMemory,
   EventsOutcome,
   FeedOutcome,
   FeedRequest,
@@ -32,6 +34,7 @@ import { BOUNDS } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
 import type { GatewayFeeds } from '../change-feed/gateway-feeds.js';
+import type { Monitors } from '../diagnostics/monitors.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import type { GatewayOptions } from '../context/options.js';
@@ -57,8 +60,11 @@ export interface LaterAnswers {
   events(request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void;
   repairs(begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void;
   run(words: readonly string[], onValue: (value: RespValue) => void): void;
-  info(onInfo: (info: ServerInfo) => void): void;
+  info(sections: readonly string[], onInfo: (info: ServerInfo) => void): void;
+  memory(onNodes: (nodes: readonly NodeMemory[]) => void): void;
+  readonly monitors: Monitors;
   save(onDone: (error: string | undefined) => void): void;
+  readonly diagnostics: Diagnostics;
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
   awaitReplicas(
@@ -199,8 +205,27 @@ export class CommandContext implements GatewayContext {
     this.deferred = (finish) => this.later.run(words, (value) => finish((reply) => answer(reply, value)));
   }
 
-  currentInfo(answer: (reply: ReplyWriter, info: ServerInfo) => void): void {
-    this.deferred = (finish) => this.later.info((info) => finish((reply) => answer(reply, info)));
+  currentInfo(sections: readonly string[], answer: (reply: ReplyWriter, info: ServerInfo) => void): void {
+    this.deferred = (finish) => this.later.info(sections, (info) => finish((reply) => answer(reply, info)));
+  }
+
+  nodeMemory(answer: (reply: ReplyWriter, nodes: readonly NodeMemory[]) => void): void {
+    this.deferred = (finish) => this.later.memory((nodes) => finish((reply) => answer(reply, nodes)));
+  }
+
+  monitor(): void {
+    const { target } = this;
+    this.readBounded<void>(
+      (done) => this.later.monitors.add(target, done),
+      (reply) => reply.ok(),
+    );
+  }
+
+  diagnose<T>(
+    ask: (diagnostics: Diagnostics, done: (result: T) => void) => void,
+    answer: (reply: ReplyWriter, result: T) => void,
+  ): void {
+    this.readBounded((done) => ask(this.later.diagnostics, done), answer);
   }
 
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void {
@@ -211,11 +236,11 @@ export class CommandContext implements GatewayContext {
     const { target } = this;
     const asked = { ...request, isGone: () => target.isClosed };
     const checked = whileFeedsAllowed(target, request.ranges, answer);
-    this.readFeed((done) => this.later.feeds.read(asked, done), checked);
+    this.readBounded((done) => this.later.feeds.read(asked, done), checked);
   }
 
   /** Each read can return megabytes, so a client's later commands wait while it has several in progress. */
-  private readFeed<T>(
+  private readBounded<T>(
     begin: (done: (outcome: T) => void) => void,
     answer: (reply: ReplyWriter, outcome: T) => void,
   ): void {
@@ -233,7 +258,7 @@ export class CommandContext implements GatewayContext {
     const { target } = this;
     const isGone = (): boolean => target.isClosed;
     const begin = (done: (outcome: GroupOutcome) => void): void => this.later.feeds.useGroup(request, isGone, done);
-    if (request.type === 'read') this.readFeed(begin, whileFeedsAllowed(target, [request], answer));
+    if (request.type === 'read') this.readBounded(begin, whileFeedsAllowed(target, [request], answer));
     else this.deferred = (finish) => begin((outcome) => finish((reply) => answer(reply, outcome)));
   }
 
@@ -297,6 +322,7 @@ export class CommandContext implements GatewayContext {
   resetSession(): void {
     const { target } = this;
     this.pubsub.unsubscribeAll(target);
+    this.later.monitors.remove(target);
     target.name = '';
     target.protocol = 2;
     target.database = 0;

@@ -17,17 +17,21 @@ import {
 } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, equalsIgnoreCase, errorText } from '#libs/foundation/kernel';
-import type { Clock, Logger, Telemetry, TraceContext } from '#libs/foundation/ports';
-import { SPANS } from '#libs/foundation/ports';
+import type { Clock, Logger } from '#libs/foundation/ports';
 import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
-import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS, TRACE_BYTES } from '#libs/protocol/wire';
+import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
 import type { CommandContext, Deferred } from './command-context.js';
 import type { CommandPlanner } from './command-planner.js';
+import { errorWord } from '../context/error-word.js';
+import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
+import type { LocalCommand } from '../diagnostics/slow-requests.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { GatewayStatistics } from '../context/statistics.js';
-import { TracedSink } from './traced-sink.js';
+import { isTracingWrapper, notExplainableText, unwrap } from './command-wrappers.js';
+import type { LocalTrace } from '../tracing/local-traces.js';
+import type { RequestTracer } from './request-tracer.js';
 import { withVisibleKeys } from './visible-keys.js';
 
 const MINUS = 0x2d;
@@ -35,7 +39,15 @@ const MINUS = 0x2d;
 /** What Redis closes a connection for: no client sends them by mistake. */
 const HTTP_WORDS = ['post', 'host:'];
 
+/** Redis treats a monitor as a replica, hence the wording. */
+const NOT_FOR_MONITORS = "ERR Replica can't interact with the keyspace";
 const NESTED_LEVEL = 'ERR CONSISTENCY: a command has one level';
+
+/** What measures a command that the gateway executes itself. */
+interface LocalTiming {
+  readonly timed: LocalCommand | undefined;
+  readonly trace: LocalTrace | undefined;
+}
 
 export interface CommandRunnerParts {
   readonly nodeId: string;
@@ -46,15 +58,14 @@ export interface CommandRunnerParts {
   readonly router: OperationRouter;
   readonly planner: CommandPlanner;
   readonly statistics: GatewayStatistics;
+  readonly diagnostics: GatewayDiagnostics;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly telemetry: Telemetry;
+  readonly tracer: RequestTracer;
 }
 
 /** Takes the command that the scanner has just found: refuses it, answers it here, or sends it to where its keys live. */
 export class CommandRunner {
-  /** The span of a caller inside this process, under which its command is traced. */
-  callerTrace: TraceContext | undefined;
   /** By command id, 1 for those that write. */
   private readonly writes: Uint8Array;
   /** By command id, 1 for those that replicas can answer. */
@@ -91,8 +102,38 @@ export class CommandRunner {
       return this.refuse(session, notForListenersText(command), command);
     }
     if (command === consistency && scanner.count > 2) return this.runAtLevel(session, turnMs, wallMs);
-    if (command.route === 'gateway') return this.runHere(session, command);
-    this.sendOut(session, command, turnMs);
+    if (command.route !== 'gateway') {
+      if (session.isMonitor) return this.refuse(session, NOT_FOR_MONITORS, command);
+      this.parts.diagnostics.observe(session, command, scanner);
+      return this.sendOut(session, command, turnMs);
+    }
+    if (isTracingWrapper(command)) return this.runWrapped(session, command, turnMs, wallMs);
+    if (this.isExplaining) return this.refuse(session, notExplainableText(command), command);
+    this.parts.diagnostics.observe(session, command, scanner);
+    const { tracer } = this.parts;
+    try {
+      this.runHere(session, command, tracer.enterLocal(session, command, turnMs));
+    } finally {
+      tracer.leaveLocal();
+    }
+  }
+
+  protected get isExplaining(): boolean {
+    return this.parts.tracer.caller?.isExplained === true;
+  }
+
+  /** Runs the command inside TRACEPARENT or EXPLAIN. */
+  private runWrapped(session: GatewaySession, wrapper: Command, turnMs: number, wallMs: number): void {
+    const { scanner, tracer } = this.parts;
+    const outer = tracer.caller;
+    const inner = unwrap(wrapper, scanner, outer);
+    if (typeof inner === 'string') return this.refuse(session, inner, wrapper);
+    tracer.caller = inner;
+    try {
+      this.run(session, turnMs, wallMs);
+    } finally {
+      tracer.caller = outer;
+    }
   }
 
   /** CONSISTENCY level command …: the command as if it had come by itself, at that level. */
@@ -138,17 +179,20 @@ export class CommandRunner {
     session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
   }
 
-  private runHere(session: GatewaySession, command: Command): void {
+  private runHere(session: GatewaySession, command: Command, trace: LocalTrace | undefined): void {
     const { context, scanner, reply, clock, statistics } = this.parts;
     const modeBefore = session.replyMode;
     statistics.localTimes.add(command.id);
+    const { slow } = this.parts.diagnostics;
+    const timed = slow.isTimed(command) ? slow.capture(command, session, scanner, clock.monotonicMs()) : undefined;
     context.bind(session, scanner, clock.wallMs());
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));
     scanner.authenticated = session.authenticated;
     session.localReplyBytes += reply.length;
     const deferred = context.takeDeferred();
-    if (deferred !== undefined) return this.answerLater(session, command, deferred);
+    if (deferred !== undefined) return this.answerLater(session, command, deferred, { timed, trace });
+    this.endTiming(timed, trace);
     if (context.channels.isConfirming) return this.confirmSubscriptions(session);
     if (reply.length > 0 && reply.buffer[0] === MINUS) statistics.errors[command.id]++;
     if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
@@ -168,7 +212,12 @@ export class CommandRunner {
   }
 
   /** Keeps the command's place in the order of replies for the one that is still to come. */
-  private answerLater(session: GatewaySession, command: Command, deferred: Deferred): void {
+  private answerLater(
+    session: GatewaySession,
+    command: Command,
+    deferred: Deferred,
+    { timed, trace }: LocalTiming,
+  ): void {
     const isHeard = session.replyMode === 'on';
     if (session.replyMode === 'skip') session.replyMode = 'on';
     const position = isHeard ? session.takePosition() : 0;
@@ -181,13 +230,23 @@ export class CommandRunner {
       session.pendingLocalReplies--;
       write(reply);
       session.localReplyBytes += reply.length;
+      this.endTiming(timed, trace);
       if (reply.buffer[0] === MINUS) statistics.errors[command.id]++;
       if (isHeard) session.onReply(position, reply.buffer, 0, reply.length);
     });
   }
 
+  /** Call this once the command has written its reply. */
+  private endTiming(timed: LocalCommand | undefined, trace: LocalTrace | undefined): void {
+    if (timed === undefined && trace === undefined) return;
+    const { diagnostics, clock, reply } = this.parts;
+    const error = errorWord(reply.buffer, 0, reply.length);
+    trace?.end(error);
+    if (timed !== undefined) diagnostics.slow.onLocalEnd(timed, clock.monotonicMs(), error, trace?.context);
+  }
+
   protected sendOut(session: GatewaySession, command: StorageCommand, turnMs: number): void {
-    const { scanner, router, planner, telemetry } = this.parts;
+    const { scanner, router, planner, tracer } = this.parts;
     const { routing } = router;
     const firstKey = command.keys.first;
     if (routing === undefined) return this.refuse(session, errorText('CLUSTER_DOWN'), command);
@@ -199,7 +258,7 @@ export class CommandRunner {
     const position = isHeard ? session.takePosition() : 0;
     this.fillFields(session, command);
     let sink: ReplySink = isHeard ? session : session.awaitUnwanted();
-    if (telemetry.enabled) sink = this.traced(sink, command, turnMs);
+    sink = tracer.follow(sink, session, command, turnMs);
     const isWrite = this.writes[command.id] === 1;
     // Nobody will know when it was answered, and so from when on replicas have it.
     if (isWrite && !isHeard) session.readsPrimary = true;
@@ -248,22 +307,5 @@ export class CommandRunner {
   private partitionOf(routing: RoutingTable, keyIndex: number): number {
     const { scanner } = this.parts;
     return routing.partitionOf(scanner.buffer, scanner.offsets[keyIndex], scanner.lengths[keyIndex]);
-  }
-
-  /** Wraps the sink of a sampled operation in a span, whose context travels with the operation. */
-  private traced(sink: ReplySink, command: StorageCommand, turnMs: number): ReplySink {
-    const { telemetry, logger, nodeId, router } = this.parts;
-    const parent = this.callerTrace;
-    if (parent === undefined && !telemetry.shouldSample(turnMs)) return sink;
-    const span = telemetry.startSpan(SPANS.gatewayOperation, 'server', parent, {
-      'db.system': 'hypercache',
-      'db.operation': command.name,
-      'hypercache.node': nodeId,
-    });
-    const trace = new Uint8Array(TRACE_BYTES);
-    trace.set(span.context.traceId, 0);
-    trace.set(span.context.spanId, 16);
-    router.fields.trace = trace;
-    return new TracedSink(sink, span, command.name, logger);
   }
 }

@@ -19,8 +19,10 @@ import { InFlightRecords } from '../in-flight/in-flight-records.js';
 import { LargeOperations } from '../in-flight/large-operations.js';
 import type { InFlightFrame, NodeLink } from '../in-flight/node-link.js';
 import { NodeLinks } from '../in-flight/node-links.js';
+import { errorWord } from '../context/error-word.js';
 import type { GatewayOptions } from '../context/options.js';
 import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
+import { TracedHops } from '../in-flight/traced-hops.js';
 import { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import { DeferredOperations } from './deferred-operations.js';
@@ -42,6 +44,7 @@ export class OperationRouter {
   readonly reads: ReplicaReads;
   readonly deferred: DeferredOperations;
   readonly lost: LostMessages;
+  readonly hops: TracedHops;
   /** Filled by the caller before each send. */
   readonly fields = noFields<ClientFlow>();
   routing: RoutingTable | undefined;
@@ -64,7 +67,8 @@ export class OperationRouter {
   ) {
     this.operations = new InFlightOperations(options.maxInFlightOperations);
     this.records = new InFlightRecords(this.operations);
-    this.links = new NodeLinks(bus, rng, subjects, options.nodeId);
+    this.links = new NodeLinks(bus, rng, subjects, options.nodeId, clock);
+    this.hops = new TracedHops(this.operations, subjects, clock);
     this.large = new LargeOperations(this);
     this.deferred = new DeferredOperations(this, clock, events);
     this.reads = new ReplicaReads(this, options.zone, clock, rng);
@@ -143,7 +147,9 @@ export class OperationRouter {
     const { link, token } = this.links.ofSubject(message.subject);
     if (link === undefined) return;
     if (message.noResponders) return this.onNoResponders(link, Number(token));
-    if (readFrameType(message.payload) === FRAME_TYPES.MISSED) {
+    const type = readFrameType(message.payload);
+    if (type === FRAME_TYPES.TIMINGS) return this.hops.onTimings(link, message.payload);
+    if (type === FRAME_TYPES.MISSED) {
       return this.lost.onMissed(link, decodeMissed(message.payload), this.clock.monotonicMs());
     }
     const frame = link.receive(message.payload, this.clock.monotonicMs());
@@ -245,6 +251,7 @@ export class OperationRouter {
     operations.state[slot] = OPERATION_STATES.sent;
     operations.frames[slot] = link.current;
     operations.recordOffsets[slot] = recordOffset;
+    this.hops.onSent(slot, link, link.writer.buffer, recordOffset);
     link.current.remaining++;
     link.pending++;
     if (this.links.markDirty(link)) this.events.onDirty();
@@ -266,6 +273,8 @@ export class OperationRouter {
     const nowMs = this.clock.monotonicMs();
     let startedMs = nowMs;
     let countedBytes = 0;
+    const { slow } = this.events;
+    const slowMs = slow.thresholdMs;
     while (replies.advance()) {
       countedBytes += countedReplyBytes(replies.replyLength);
       const slot = operations.slotOf(replies.operationId);
@@ -273,10 +282,14 @@ export class OperationRouter {
       if (sentIn?.bytes === undefined || sentIn.link !== link) continue;
       startedMs = operations.startedMs[slot];
       if (sentIn.sequence > link.answered) link.answered = sentIn.sequence;
+      this.hops.end(slot, replies.status === REPLY_STATUS.executed ? undefined : 'not executed');
       if (replies.status !== REPLY_STATUS.executed && !this.onUnusualStatus(slot, replies.status, nowMs)) continue;
       const commandId = operations.commandIds[slot];
       this.statistics.observeLatency(commandId, nowMs - operations.startedMs[slot]);
       if (replies.buffer[replies.replyOffset] === MINUS) this.statistics.errors[commandId]++;
+      if (nowMs - startedMs >= slowMs) {
+        slow.onSlowOperation(this, slot, nowMs, errorWord(replies.buffer, replies.replyOffset, replies.replyLength));
+      }
       const sink = operations.sinks[slot] as ReplySink;
       const position = operations.positions[slot];
       if (this.routes.heldCount > 0 && operations.readPlaces[slot] !== READ_PLACES.replica) this.noteExecuted(slot);
@@ -311,6 +324,7 @@ export class OperationRouter {
   private onNoResponders(link: NodeLink, sequence: number): void {
     const frame = link.frames.get(sequence);
     if (frame === undefined) return;
+    frame.isUnheard = true;
     const nowMs = this.clock.monotonicMs();
     this.records.forEachIn(frame, (slot) => this.reject(slot, nowMs));
     link.abandon(frame);
@@ -408,6 +422,7 @@ export class OperationRouter {
   /** A sent operation is over: its frame and its partitions count one less. */
   private settle(slot: number, nowMs: number): void {
     const frame = this.operations.frames[slot] as InFlightFrame;
+    this.hops.end(slot, 'no reply');
     if (this.operations.multi[slot] === 0) this.settlePartition(this.operations.partitions[slot], nowMs);
     else this.records.forEachPartition(slot, (partition) => this.settlePartition(partition, nowMs));
     this.links.settle(frame);
@@ -435,6 +450,10 @@ export class OperationRouter {
     const sink = operations.sinks[slot] as ReplySink;
     const position = operations.positions[slot];
     const isRead = code === 'TIMEOUT' && this.events.isRead(operations.commandIds[slot]);
+    const nowMs = this.clock.monotonicMs();
+    if (nowMs - operations.startedMs[slot] >= this.events.slow.thresholdMs) {
+      this.events.slow.onSlowOperation(this, slot, nowMs, errorText(code).split(' ', 1)[0]);
+    }
     this.heldBytes -= operations.records[slot]?.length ?? 0;
     this.statistics.errors[operations.commandIds[slot]]++;
     if (code === 'TIMEOUT') operations.retire(slot);
