@@ -23,6 +23,17 @@ export function describeBesideRedis(title: string, suite: () => void): void {
   });
 }
 
+/** A suite that runs beside the Redis 8 that REDIS_8_SERVER names. Without it, one test says what is missing. */
+export function describeBesideRedis8(title: string, suite: (program: string) => void): void {
+  const program = process.env['REDIS_8_SERVER'];
+  describe(title, () => {
+    if (program !== undefined) suite(program);
+    else
+      it('needs the path of redis-server 8 in REDIS_8_SERVER, and compares nothing without it', () =>
+        expect(program).toBeUndefined());
+  });
+}
+
 /** What {@link RealRedis.talk} sends last. */
 export const END_MARK = 'end of talk';
 
@@ -40,11 +51,11 @@ export class RealRedis {
     });
   }
 
-  static async start(): Promise<RealRedis> {
+  static async start(program = 'redis-server'): Promise<RealRedis> {
     const port = await freePort();
     const folder = mkdtempSync(join(tmpdir(), 'real-redis-'));
     const args = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no', '--dir', folder];
-    const process = spawn('redis-server', args, { stdio: ['ignore', 'pipe', 'ignore'] });
+    const process = spawn(program, args, { stdio: ['ignore', 'pipe', 'ignore'] });
     for await (const chunk of process.stdout) if (String(chunk).includes('Ready to accept')) break;
     process.stdout.resume();
     const socket = connect(port, '127.0.0.1');

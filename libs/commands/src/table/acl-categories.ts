@@ -2,6 +2,13 @@ import { ACL_CATEGORIES, type AclCategory, type CommandGroup, type CommandRow } 
 
 const CATEGORY_OF_GROUP: Partial<Record<CommandGroup, AclCategory>> = {
   string: 'string',
+  hash: 'hash',
+  list: 'list',
+  set: 'set',
+  'sorted-set': 'sortedset',
+  bitmap: 'bitmap',
+  hyperloglog: 'hyperloglog',
+  geo: 'geo',
   stream: 'stream',
   hypercache: 'string',
   generic: 'keyspace',

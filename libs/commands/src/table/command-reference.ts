@@ -5,6 +5,13 @@ import type { CommandTable } from './command-table.js';
 
 const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
   string: 'Strings',
+  hash: 'Hashes',
+  list: 'Lists',
+  set: 'Sets',
+  'sorted-set': 'Sorted sets',
+  bitmap: 'Bitmaps',
+  hyperloglog: 'HyperLogLog',
+  geo: 'Geospatial indexes',
   generic: 'Keys',
   connection: 'Connections',
   server: 'Server',
@@ -44,6 +51,7 @@ function renderCommand(row: CommandRow): string {
     `- complexity: ${row.complexity}`,
     `- where: ${ROUTE_NOTES[row.route]}`,
   ];
+  if (row.differences !== undefined) facts.push(`- differs from Redis: ${row.differences}`);
   if (row.deprecated) facts.push(`- deprecated since Redis ${row.deprecated.since}: use ${row.deprecated.replacedBy}`);
   return `### ${spokenName(row)}\n\n\`${syntax(row)}\`\n\n${row.summary}\n\n${facts.join('\n')}\n`;
 }

@@ -27,7 +27,22 @@ export type CommandFlag =
 
 /** The group under which COMMAND DOCS and the generated reference list a command. */
 export type CommandGroup =
-  'string' | 'generic' | 'connection' | 'server' | 'cluster' | 'pubsub' | 'stream' | 'store' | 'hypercache';
+  | 'string'
+  | 'hash'
+  | 'list'
+  | 'set'
+  | 'sorted-set'
+  | 'bitmap'
+  | 'hyperloglog'
+  | 'geo'
+  | 'generic'
+  | 'connection'
+  | 'server'
+  | 'cluster'
+  | 'pubsub'
+  | 'stream'
+  | 'store'
+  | 'hypercache';
 
 /**
  * Which arguments are keys: a range at fixed positions, a list whose length is given by a `numkeys` argument, or both.
@@ -192,6 +207,8 @@ export interface CommandRow {
   readonly since: string;
   readonly summary: string;
   readonly complexity: string;
+  /** How the command differs from Redis, in full sentences for the reference. */
+  readonly differences?: string;
   readonly arguments: readonly ArgumentDoc[];
   /** ACL categories in addition to those that follow from the flags and the group. */
   readonly categories: readonly AclCategory[];

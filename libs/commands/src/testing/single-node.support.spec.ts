@@ -45,7 +45,7 @@ export class SingleNode {
   private sequence = 0;
 
   /** The node's timers never fire, so only commands remove expired keys. */
-  constructor(commands: CommandTable, wallMs: () => number) {
+  constructor(commands: CommandTable, wallMs: () => number, storeLimitBytes = STORE_LIMIT_BYTES) {
     const { network, logger } = this;
     const ports = {
       control: network.bus(),
@@ -68,7 +68,7 @@ export class SingleNode {
     this.host = new StorageHost(ports, options, commands);
     this.host.start();
     this.bus.subscribe(SUBJECTS.allReplies(GATEWAY_ID), ({ payload }) => this.readReplies(payload));
-    this.publishTable();
+    this.publishTable(storeLimitBytes);
   }
 
   get store(): StoreShards {
@@ -105,8 +105,8 @@ export class SingleNode {
     }
   }
 
-  private publishTable(): void {
-    const overrides = { name: 'default', memoryLimitBytes: STORE_LIMIT_BYTES, policy: 'noeviction' } as const;
+  private publishTable(memoryLimitBytes: number): void {
+    const overrides = { name: 'default', memoryLimitBytes, policy: 'noeviction' } as const;
     const table = encodeClusterTable({
       featureLevel: FEATURE_LEVEL,
       clusterId: 'id-1',

@@ -35,9 +35,9 @@ export class StorageBench {
   private readonly node: SingleNode;
   private fillerCount = 0;
 
-  constructor() {
+  constructor(storeLimitBytes?: number) {
     const commands = ALL_COMMANDS.map((command) => ('execute' in command ? this.withBenchContext(command) : command));
-    this.node = new SingleNode(new CommandTable(commands), () => this.nowMs);
+    this.node = new SingleNode(new CommandTable(commands), () => this.nowMs, storeLimitBytes);
     this.node.host.onEvents = (batch) => this.recordEvents(batch);
   }
 
