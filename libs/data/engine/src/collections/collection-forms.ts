@@ -7,7 +7,7 @@ import { VALUE_TYPE, type ValueType, varintLength } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
 import type { CollectionTrees } from './collection-trees.js';
-import { isLargeHead, ROOT_BYTES } from './collection-value.js';
+import { hasPairs, isLargeHead, ROOT_BYTES } from './collection-value.js';
 import { ElementView } from './element-view.js';
 import { blockBytesOf } from './node-image.js';
 import { isInner, neededBytes, unitsOf } from './node-layout.js';
@@ -148,6 +148,6 @@ export class CollectionForms {
 /** Whether an element is short enough to be packed at all, so that no long one is copied to find that out. */
 function mayFit(type: number, { keyLength, valueLength }: ElementView): boolean {
   const isKeyed = type !== VALUE_TYPE.LIST;
-  const isValued = type === VALUE_TYPE.LIST || type === VALUE_TYPE.HASH;
+  const isValued = type === VALUE_TYPE.LIST || hasPairs(type);
   return (isKeyed ? keyLength : 0) + (isValued ? valueLength : 0) <= packedBytes;
 }

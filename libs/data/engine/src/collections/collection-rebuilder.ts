@@ -3,7 +3,7 @@ import { BOUNDS, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import { readVarint, VALUE_TYPE, varintLength } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
-import { checkHead, FORM, headByte } from './collection-value.js';
+import { checkHead, FORM, hasPairs, headByte } from './collection-value.js';
 import { ElementView } from './element-view.js';
 import { checkUnit } from './packed-check.js';
 import { PackedReader } from './packed-reader.js';
@@ -88,7 +88,7 @@ export class CollectionRebuilder {
   private begin(type: number, keyLength: number, valueLength: number, score: number): void {
     const isAllowed =
       (type !== VALUE_TYPE.LIST || keyLength === 0) &&
-      (type === VALUE_TYPE.LIST || type === VALUE_TYPE.HASH || valueLength === 0) &&
+      (type === VALUE_TYPE.LIST || hasPairs(type) || valueLength === 0) &&
       keyLength <= BOUNDS.maxConfigurableValueBytes &&
       valueLength <= BOUNDS.maxConfigurableValueBytes &&
       keyLength + valueLength > 0 &&

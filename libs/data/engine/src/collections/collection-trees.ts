@@ -5,8 +5,9 @@
  *     set          hash of the member and member
  *     sorted set   hash of the member and member -> score, and a second tree: score and member
  *     list         value by position
+ *     stream       key -> value
  *
- * Keys are ordered by a hash first so that a scan's cursor is a number that means the same after every change, on every
+ * Except in a stream, keys are ordered by a hash first so that a scan's cursor is a number that means the same after every change, on every
  * owner and after a failover (the seed belongs to the cluster), as for keys. That costs 4 bytes per element, and keeps
  * separators short, whatever the fields have in common.
  */
@@ -88,7 +89,7 @@ export class CollectionTrees {
 
   /** Goes to the element of this key in the tree of elements. */
   find(key: Uint8Array, offset: number, length: number): boolean {
-    this.hashedKey(key, offset, length);
+    this.treeKey(key, offset, length);
     this.path.root = this.root.tree;
     return this.path.toKey(this.key.buffer, 0, this.key.length);
   }
@@ -135,7 +136,7 @@ export class CollectionTrees {
   /** What lies at the path's position in the tree of elements. */
   fill(view: ElementView): void {
     const { type } = this.root;
-    this.path.fill(view, type === VALUE_TYPE.LIST ? 0 : HASH_BYTES);
+    this.path.fill(view, hashBytesOf(type));
     if (type === VALUE_TYPE.ZSET) view.score = readScore(view.valueBuffer, view.valueOffset);
   }
 
@@ -143,7 +144,7 @@ export class CollectionTrees {
   fillRanked(path: TreePath, view: ElementView): void {
     const { type } = this.root;
     if (type !== VALUE_TYPE.ZSET) {
-      path.fill(view, type === VALUE_TYPE.LIST ? 0 : HASH_BYTES);
+      path.fill(view, hashBytesOf(type));
       return;
     }
     path.fill(view, SCORE_BYTES);
@@ -183,6 +184,15 @@ export class CollectionTrees {
     assert(count < root.count, 'a trim leaves an element');
     path.root = root.tree;
     remover.trim(path, end, count);
+    root.tree = path.root;
+    root.count -= count;
+  }
+
+  /** Removes `count` elements of a collection that has a single tree, starting at a rank. They must exist. */
+  removeRange(rank: number, count: number): void {
+    const { root, path, remover } = this;
+    path.root = root.tree;
+    remover.removeRange(path, rank, count);
     root.tree = path.root;
     root.count -= count;
   }
@@ -263,8 +273,9 @@ export class CollectionTrees {
     return readScore(view.valueBuffer, view.valueOffset);
   }
 
-  private hashedKey(key: Uint8Array, offset: number, length: number): void {
-    this.beginHash(this.hasher.hash(0, key, offset, length));
+  private treeKey(key: Uint8Array, offset: number, length: number): void {
+    if (this.root.type === VALUE_TYPE.STREAM) this.key.reset();
+    else this.beginHash(this.hasher.hash(0, key, offset, length));
     this.key.bytes(key, offset, length);
   }
 
@@ -283,6 +294,11 @@ export class CollectionTrees {
     key.length = SCORE_BYTES;
     key.bytes(member, offset, length);
   }
+}
+
+/** The bytes of hash that precede each key in the tree of elements. */
+function hashBytesOf(type: number): number {
+  return type === VALUE_TYPE.LIST || type === VALUE_TYPE.STREAM ? 0 : HASH_BYTES;
 }
 
 /** Makes the first `length` bytes, as a number with its highest byte first, one higher. */

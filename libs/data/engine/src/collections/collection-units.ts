@@ -20,7 +20,7 @@ import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { CollectionCursor } from './collection-cursor.js';
 import type { CollectionForms } from './collection-forms.js';
 import type { CollectionSlot } from './collection-slot.js';
-import { FORM, headByte } from './collection-value.js';
+import { FORM, hasPairs, headByte } from './collection-value.js';
 import { begin, writeElement, writeNumber } from './packed-writer.js';
 import { SCORE_BYTES, writeScore } from './score-bytes.js';
 
@@ -84,7 +84,7 @@ export class UnitWriter {
     const { out } = this;
     const { keyBuffer, keyOffset, score, valueBuffer, valueOffset, ...lengths } = this.cursor.element;
     const keyLength = type === VALUE_TYPE.LIST ? 0 : lengths.keyLength;
-    const valueLength = type === VALUE_TYPE.LIST || type === VALUE_TYPE.HASH ? lengths.valueLength : 0;
+    const valueLength = type === VALUE_TYPE.LIST || hasPairs(type) ? lengths.valueLength : 0;
     out.reset();
     out.u8(headByte(FORM.FRAGMENT, type));
     writeNumber(out, keyLength);

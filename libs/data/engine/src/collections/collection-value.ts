@@ -8,6 +8,7 @@
  * the process, and every decoder refuses it. Large collections travel as units (collection-units.ts).
  */
 import { DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
+import { VALUE_TYPE } from '../records/record.js';
 
 const FORMAT_VERSION = 1;
 export const FORM = { PACKED: 0, LARGE: 1, FRAGMENT: 2 } as const;
@@ -20,6 +21,15 @@ export const TREES_AT = [5, 9] as const;
 
 export function headByte(form: number, type: number): number {
   return (FORMAT_VERSION << VERSION_SHIFT) | (form << FORM_SHIFT) | type;
+}
+
+export function isCollectionType(type: number): boolean {
+  return type >= VALUE_TYPE.HASH && type <= VALUE_TYPE.STREAM;
+}
+
+/** Whether the type's elements have both a key and a value. */
+export function hasPairs(type: number): boolean {
+  return type === VALUE_TYPE.HASH || type === VALUE_TYPE.STREAM;
 }
 
 export function typeOfHead(head: number): number {

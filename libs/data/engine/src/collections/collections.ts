@@ -1,5 +1,5 @@
 /**
- * The hashes, lists, sets and sorted sets of one store. A small collection is packed into its entry's value
+ * The hashes, lists, sets, sorted sets and streams of one store. A small collection is packed into its entry's value
  * (packed-reader.ts). A large one is stored in B+trees in the store's arena (node-layout.ts), and the entry's value is
  * their root record (collection-value.ts).
  *
@@ -19,6 +19,7 @@ import { isLargeHead, RootRecord } from './collection-value.js';
 import type { ElementView } from './element-view.js';
 import { KeyedCollection } from './keyed-collection.js';
 import { ListCollection } from './list-collection.js';
+import { OrderedMap } from './ordered-map.js';
 import { SortedSet } from './sorted-set.js';
 import { TreeMemory } from './tree-memory.js';
 import { TreeRelocator } from './tree-relocator.js';
@@ -28,6 +29,7 @@ export class Collections {
   readonly sets: KeyedCollection;
   readonly sortedSets: SortedSet;
   readonly lists: ListCollection;
+  readonly streams: OrderedMap;
 
   private readonly memory: TreeMemory;
   private readonly relocator: TreeRelocator;
@@ -45,6 +47,7 @@ export class Collections {
     this.sets = new KeyedCollection(this.forms, VALUE_TYPE.SET);
     this.sortedSets = new SortedSet(this.forms);
     this.lists = new ListCollection(this.forms);
+    this.streams = new OrderedMap(this.forms);
     this.units = new UnitWriter(this.forms);
     this.rebuilder = new CollectionRebuilder((slot, type, element) => this.add(slot, type, element));
   }
@@ -119,6 +122,7 @@ export class Collections {
   private add(slot: CollectionSlot, type: number, element: ElementView): Change {
     if (type === VALUE_TYPE.LIST) return this.lists.insert(slot, this.lists.count(slot), element);
     if (type === VALUE_TYPE.ZSET) return this.sortedSets.put(slot, element);
+    if (type === VALUE_TYPE.STREAM) return this.streams.put(slot, element);
     return (type === VALUE_TYPE.SET ? this.sets : this.hashes).put(slot, element);
   }
 }

@@ -1,5 +1,6 @@
 /** Validates the value of an entry that was received from outside the engine. */
-import { EntryHeader, parseEntryBody, TYPE_BITS, VALUE_TYPE } from '../records/record.js';
+import { EntryHeader, parseEntryBody, TYPE_BITS } from '../records/record.js';
+import { isCollectionType } from './collection-value.js';
 import { checkPacked } from './packed-check.js';
 
 const header = new EntryHeader();
@@ -9,5 +10,5 @@ export function checkEntryValue(body: Uint8Array, offset: number, length: number
   if (length === 0 || (body[offset] & TYPE_BITS) === 0) return;
   parseEntryBody(body, offset, length, header);
   const { type, valueOffset, valueLength } = header;
-  if (type >= VALUE_TYPE.HASH && type <= VALUE_TYPE.ZSET) checkPacked(type, body, valueOffset, valueLength);
+  if (isCollectionType(type)) checkPacked(type, body, valueOffset, valueLength);
 }

@@ -4,8 +4,8 @@
  */
 import type { Arena } from '../memory/arena.js';
 import type { EntryLocator } from '../index/entry-locator.js';
-import { type EntryHeader, TYPE_BITS, VALUE_TYPE } from '../records/record.js';
-import { isLargeHead, ROOT_BYTES } from './collection-value.js';
+import { type EntryHeader, TYPE_BITS } from '../records/record.js';
+import { isCollectionType, isLargeHead, ROOT_BYTES } from './collection-value.js';
 import { Collections } from './collections.js';
 
 export class OwnedTrees {
@@ -65,6 +65,6 @@ export class OwnedTrees {
 
 /** Whether an entry's value is the root record of trees, which is meaningful only within one store in one process. */
 export function isRoot(buffer: Uint8Array, { type, valueOffset, valueLength }: EntryHeader): boolean {
-  if (type < VALUE_TYPE.HASH || type > VALUE_TYPE.ZSET || valueLength === 0) return false;
+  if (!isCollectionType(type) || valueLength === 0) return false;
   return isLargeHead(buffer[valueOffset]);
 }

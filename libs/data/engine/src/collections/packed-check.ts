@@ -1,7 +1,7 @@
 /** Strictly validates packed collections from outside the engine: each collection has exactly one valid encoding. */
 import { DecodeError } from '#libs/foundation/kernel';
 import { VALUE_TYPE, varintLength } from '../records/record.js';
-import { checkHead, FORM } from './collection-value.js';
+import { checkHead, FORM, isCollectionType } from './collection-value.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { compareBytes } from './compare-bytes.js';
 import { PackedReader } from './packed-reader.js';
@@ -12,7 +12,7 @@ const other = new PackedReader();
 
 /**
  * Throws DecodeError unless the value is a valid packed collection within the bounds. Rejects a value that is
- * truncated, has another type or format, is not in its shortest form, repeats a key, is a sorted set out of order, or
+ * truncated, has another type or format, is not in its shortest form, repeats a key, is a sorted set or stream out of order, or
  * is a large collection's root.
  */
 export function checkPacked(type: number, buffer: Uint8Array, offset: number, length: number): void {
@@ -32,7 +32,7 @@ export function checkPacked(type: number, buffer: Uint8Array, offset: number, le
 
 /** As {@link checkPacked}, for a unit: more elements are allowed, and whoever puts them in finds what is there twice. */
 export function checkUnit(type: number, buffer: Uint8Array, offset: number, length: number): void {
-  if (type < VALUE_TYPE.HASH || type > VALUE_TYPE.ZSET) throw new DecodeError(`no collection has the type ${type}`);
+  if (!isCollectionType(type)) throw new DecodeError(`no collection has the type ${type}`);
   if (length < 2) throw new DecodeError('truncated collection');
   if (length > COLLECTION_BOUNDS.packedBytes) {
     throw new DecodeError(`packed collection of ${length} bytes; ${COLLECTION_BOUNDS.packedBytes} are allowed`);
@@ -51,6 +51,7 @@ function checkElement(type: number): void {
   const { index, keyOffset, keyLength } = reader;
   reader.forward();
   if (type === VALUE_TYPE.LIST) checkBackLength();
+  if (type === VALUE_TYPE.STREAM && index >= 0) checkKeyFollows(keyOffset, keyLength);
   if (type !== VALUE_TYPE.ZSET) return;
   const { buffer, score, at } = reader;
   if (Number.isNaN(score)) throw new DecodeError('score is no number');
@@ -60,6 +61,12 @@ function checkElement(type: number): void {
     if (compareBytes(buffer, keyOffset, keyLength, buffer, reader.keyOffset, reader.keyLength) < 0) return;
   }
   throw new DecodeError('sorted set out of order');
+}
+
+function checkKeyFollows(previousOffset: number, previousLength: number): void {
+  const { buffer, keyOffset, keyLength } = reader;
+  if (compareBytes(buffer, previousOffset, previousLength, buffer, keyOffset, keyLength) < 0) return;
+  throw new DecodeError('stream out of order');
 }
 
 /** The length behind a list element must be the one that the element has. */

@@ -4,6 +4,7 @@
  *
  *     head | count varint | element...
  *     hash        keyLength varint | valueLength varint | key | value                     in order of insertion
+ *     stream      as a hash                                                               by key
  *     set         keyLength varint | key                                                  in order of insertion
  *     sorted set  keyLength * 2 + isFloat varint | score | key                            by (score, key)
  *     list        valueLength varint | value | length of these two, varint backwards      from left to right
@@ -16,7 +17,7 @@
  */
 import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { readVarint, VALUE_TYPE, varintLength } from '../records/record.js';
-import { typeOfHead } from './collection-value.js';
+import { hasPairs, typeOfHead } from './collection-value.js';
 import type { ElementView } from './element-view.js';
 import { readScore, SCORE_BYTES } from './score-bytes.js';
 
@@ -143,8 +144,8 @@ export class PackedReader {
       this.keyLength = first >>> 1;
       this.next = from + this.keyLength;
     } else {
-      const valueLength = type === VALUE_TYPE.HASH ? readVarint(buffer, from, end) : 0;
-      this.keyOffset = type === VALUE_TYPE.HASH ? from + varintLength(valueLength) : from;
+      const valueLength = hasPairs(type) ? readVarint(buffer, from, end) : 0;
+      this.keyOffset = hasPairs(type) ? from + varintLength(valueLength) : from;
       this.keyLength = first;
       this.valueOffset = this.keyOffset + first;
       this.valueLength = valueLength;

@@ -1,7 +1,7 @@
 /** Writes packed collections: single elements, and a copy of a packed value with some bytes of it exchanged. */
 import { assert, ByteWriter } from '#libs/foundation/kernel';
 import { VALUE_TYPE, varintLength, writeVarint } from '../records/record.js';
-import { FORM, headByte } from './collection-value.js';
+import { FORM, hasPairs, headByte } from './collection-value.js';
 import type { ElementView } from './element-view.js';
 import type { PackedReader } from './packed-reader.js';
 import { SCORE_BYTES, writeScore } from './score-bytes.js';
@@ -73,10 +73,10 @@ export function writeElement(out: ByteWriter, type: number, view: ElementView): 
     writeScoreTo(out, view.score, isFloat);
   } else {
     writeNumber(out, view.keyLength);
-    if (type === VALUE_TYPE.HASH) writeNumber(out, view.valueLength);
+    if (hasPairs(type)) writeNumber(out, view.valueLength);
   }
   out.bytes(view.keyBuffer, view.keyOffset, view.keyLength);
-  if (type === VALUE_TYPE.HASH) out.bytes(view.valueBuffer, view.valueOffset, view.valueLength);
+  if (hasPairs(type)) out.bytes(view.valueBuffer, view.valueOffset, view.valueLength);
 }
 
 /** Whether a score is written as an integer. */

@@ -67,6 +67,42 @@ export class TreeRemover {
     this.tidy(path);
   }
 
+  /**
+   * Removes `count` elements, starting at a rank. Each pass drops the largest whole subtrees that begin at the rank, so
+   * the number of passes depends on the tree's depth, not on `count`.
+   */
+  removeRange(path: TreePath, rank: number, count: number): void {
+    for (let rest = count; rest > 0;) {
+      path.toRank(rank);
+      let level = path.depth - 1;
+      while (level > 0 && path.slots[level] === 0 && this.elementsAt(path, level) <= rest) level--;
+      const node = path.nodes[level];
+      const removed = this.dropCells(this.memory.bytesOf(node), this.memory.offsetOf(node), path.slots[level], rest);
+      this.countAbove(path, level, removed);
+      path.depth = level + 1;
+      this.tidy(path);
+      rest -= removed;
+    }
+  }
+
+  private elementsAt(path: TreePath, level: number): number {
+    return elementsOf(this.memory.bytesOf(path.nodes[level]), this.memory.offsetOf(path.nodes[level]));
+  }
+
+  /** Removes cells from `slot` on while they hold at most `count` elements in total. Returns that total. */
+  private dropCells(bytes: Uint8Array, at: number, slot: number, count: number): number {
+    const inner = isInner(bytes, at);
+    let removed = 0;
+    while (slot < cellCount(bytes, at)) {
+      const size = inner ? belowOf(bytes, at, slot) : 1;
+      if (removed + size > count) break;
+      if (inner) this.memory.drop(childOf(bytes, at, slot));
+      this.dropCell(bytes, at, slot);
+      removed += size;
+    }
+    return removed;
+  }
+
   /** Removes cells from one end as long as they hold no more than `count` elements; answers how many those held. */
   private trimNode(bytes: Uint8Array, at: number, end: 'first' | 'last', count: number): number {
     const inner = isInner(bytes, at);

@@ -50,7 +50,7 @@ export class EntryDigester {
     words.u53(expiresAtMs);
     this.isDamaged = !isSound(entry);
     if (this.isDamaged) words.u8(1);
-    else if (type >= VALUE_TYPE.HASH && type <= VALUE_TYPE.ZSET) this.addElements(store, cursor, round);
+    else if (type >= VALUE_TYPE.HASH && type <= VALUE_TYPE.STREAM) this.addElements(store, cursor, round);
     else {
       words.u32(valueLength);
       const at = windowAt(round, valueLength, MAX_DIGESTED_BYTES);
@@ -89,7 +89,7 @@ export class EntryDigester {
     const { words } = this;
     words.u32(index);
     if (type !== VALUE_TYPE.LIST) this.addBytes(store, element.keyBuffer, element.keyOffset, element.keyLength);
-    if (type === VALUE_TYPE.LIST || type === VALUE_TYPE.HASH) {
+    if (type !== VALUE_TYPE.SET && type !== VALUE_TYPE.ZSET) {
       this.addBytes(store, element.valueBuffer, element.valueOffset, element.valueLength);
     }
     if (type !== VALUE_TYPE.ZSET) return;

@@ -1,0 +1,72 @@
+/**
+ * A map in the byte order of its keys, which is how a stream is stored. The engine gives the keys and values no meaning.
+ * An element's index is its rank in that order.
+ */
+import { VALUE_TYPE } from '../records/record.js';
+import type { CollectionForms } from './collection-forms.js';
+import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
+import { compareBytes } from './compare-bytes.js';
+import type { ElementView } from './element-view.js';
+import { KeyedCollection } from './keyed-collection.js';
+
+export class OrderedMap extends KeyedCollection {
+  constructor(forms: CollectionForms) {
+    super(forms, VALUE_TYPE.STREAM);
+  }
+
+  /** Counts the elements with a smaller key, which is the rank that this key has or would have. */
+  countBelow(slot: CollectionSlot, key: Uint8Array, offset: number, length: number): number {
+    const { trees, reader } = this.forms;
+    if (slot.valueLength === 0) return 0;
+    if (this.forms.open(slot)) {
+      trees.find(key, offset, length);
+      return trees.path.rank();
+    }
+    this.seekPacked(key, offset, length);
+    return reader.index;
+  }
+
+  /**
+   * Removes up to `count` elements, starting at a rank, and removes the entry if none is left. The work does not grow
+   * with `count`. Can be refused only as {@link remove} can.
+   */
+  removeRange(slot: CollectionSlot, rank: number, count: number): Change {
+    const { forms } = this;
+    if (slot.valueLength === 0 || rank < 0) return CHANGE.NONE;
+    const isLarge = forms.open(slot);
+    const total = isLarge ? forms.trees.root.count : forms.reader.count;
+    const removed = Math.min(count, total - rank);
+    if (removed <= 0) return CHANGE.NONE;
+    if (removed === total) {
+      if (isLarge) forms.trees.drop();
+      slot.remove();
+      return CHANGE.REMOVED;
+    }
+    if (!isLarge) return this.removePackedRange(slot, rank, removed);
+    forms.trees.removeRange(rank, removed);
+    forms.settle(slot);
+    return CHANGE.REMOVED;
+  }
+
+  protected override placeOf({ keyBuffer, keyOffset, keyLength }: ElementView): number {
+    this.seekPacked(keyBuffer, keyOffset, keyLength);
+    return this.forms.reader.at;
+  }
+
+  /** Moves the reader to the first element whose key is not smaller, or past the last element. */
+  private seekPacked(key: Uint8Array, offset: number, length: number): void {
+    const { reader } = this.forms;
+    for (reader.rewind(); reader.forward();) {
+      if (compareBytes(reader.buffer, reader.keyOffset, reader.keyLength, key, offset, length) >= 0) return;
+    }
+  }
+
+  private removePackedRange(slot: CollectionSlot, rank: number, count: number): Change {
+    const { reader, writer } = this.forms;
+    reader.seek(rank);
+    const start = reader.at;
+    reader.seek(rank + count);
+    writer.splice(reader, reader.count - count, start, reader.at, -1);
+    return this.forms.storePacked(slot, this.type) ? CHANGE.REMOVED : CHANGE.REFUSED;
+  }
+}
