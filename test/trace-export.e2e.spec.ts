@@ -43,4 +43,6 @@ it('exports a sampled request as protobuf and to Zipkin, and not an unsampled on
     () => bodies['/otlp'].includes('rojo=1') && bodies['/zipkin'].includes(SAMPLED),
   );
   expect(new Set(bodies['/zipkin'].match(/(?<="traceId":")\w+/g))).toEqual(new Set([SAMPLED]));
+  // A Zipkin receiver rejects the whole batch if a time is not a whole number of microseconds.
+  expect(bodies['/zipkin']).not.toMatch(/"timestamp":\d+\./);
 });

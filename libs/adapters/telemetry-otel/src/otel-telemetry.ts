@@ -15,7 +15,7 @@ import { hexBytes, hexText } from '#libs/foundation/kernel';
 import type { Span, SpanAttributes, SpanKind, TraceContext, Traceparent } from '#libs/foundation/ports';
 import type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
 import { Sampler } from './sampler.js';
-import { monotonicOriginMs } from './span-clock.js';
+import { monotonicOriginMs, wholeMicroseconds } from './span-clock.js';
 
 const KINDS: Readonly<Record<SpanKind, OtelKind>> = {
   server: OtelKind.SERVER,
@@ -59,7 +59,11 @@ export class OtelTelemetry implements ManagedTelemetry {
     startMs = performance.now(),
   ): Span {
     const originMs = monotonicOriginMs();
-    const options = { kind: KINDS[kind], startTime: originMs + startMs, ...(attributes && { attributes }) };
+    const options = {
+      kind: KINDS[kind],
+      startTime: wholeMicroseconds(originMs + startMs),
+      ...(attributes && { attributes }),
+    };
     return new SpanOfOtel(this.tracer.startSpan(name, options, parent ? contextOf(parent) : ROOT_CONTEXT), originMs);
   }
 
@@ -99,6 +103,6 @@ class SpanOfOtel implements Span {
 
   end(error?: string, endMs = performance.now()): void {
     if (error !== undefined) this.span.setStatus({ code: SpanStatusCode.ERROR, message: error });
-    this.span.end(this.originMs + endMs);
+    this.span.end(wholeMicroseconds(this.originMs + endMs));
   }
 }

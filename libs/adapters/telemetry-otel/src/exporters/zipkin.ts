@@ -1,1 +1,0 @@
-export { ZipkinExporter } from '@opentelemetry/exporter-zipkin';
