@@ -10,6 +10,7 @@ export { CollectionDraft } from './collections/collection-draft.js';
 export { isRoot as isCollectionRoot } from './collections/owned-trees.js';
 export { Collections } from './collections/collections.js';
 export { ElementView } from './collections/element-view.js';
+export type { FrozenCollection } from './collections/frozen-collections.js';
 export { checkEntryValue } from './collections/entry-value-check.js';
 export { checkPacked } from './collections/packed-check.js';
 export { BudgetShare } from './memory/budget-share.js';

@@ -15,14 +15,16 @@ import { CollectionRebuilder } from './collection-rebuilder.js';
 import type { Change, CollectionSlot } from './collection-slot.js';
 import { CollectionTrees } from './collection-trees.js';
 import { type UnitPosition, UnitWriter } from './collection-units.js';
-import { isLargeHead, RootRecord } from './collection-value.js';
+import { isLargeHead, readU32, RootRecord, TREES_AT } from './collection-value.js';
 import type { ElementView } from './element-view.js';
+import { type FrozenCollection, FrozenCollections } from './frozen-collections.js';
 import { KeyedCollection } from './keyed-collection.js';
 import { ListCollection } from './list-collection.js';
 import { OrderedMap } from './ordered-map.js';
 import { SortedSet } from './sorted-set.js';
 import { TreeMemory } from './tree-memory.js';
 import { TreeRelocator } from './tree-relocator.js';
+import { estimateTreeBytes } from './tree-size.js';
 
 export class Collections {
   readonly hashes: KeyedCollection;
@@ -33,6 +35,7 @@ export class Collections {
 
   private readonly memory: TreeMemory;
   private readonly relocator: TreeRelocator;
+  private readonly frozen: FrozenCollections;
   private readonly forms: CollectionForms;
   private readonly units: UnitWriter;
   private readonly rebuilder: CollectionRebuilder;
@@ -42,6 +45,7 @@ export class Collections {
   constructor(arena: Arena, hashSeed: number) {
     this.memory = new TreeMemory(arena);
     this.relocator = new TreeRelocator(this.memory);
+    this.frozen = new FrozenCollections(this.memory);
     this.forms = new CollectionForms(new CollectionTrees(this.memory, hashSeed));
     this.hashes = new KeyedCollection(this.forms, VALUE_TYPE.HASH);
     this.sets = new KeyedCollection(this.forms, VALUE_TYPE.SET);
@@ -55,6 +59,30 @@ export class Collections {
   /** Arena bytes used by large collections, including released ones that have not been freed yet. */
   get usedBytes(): number {
     return this.memory.usedBytes;
+  }
+
+  /** Estimates the arena bytes of a collection's trees from a bounded sample. Returns 0 for a packed value. */
+  treeBytesOf(value: Uint8Array, offset: number): number {
+    if (!isLargeHead(value[offset])) return 0;
+    let bytes = 0;
+    for (const at of TREES_AT) {
+      const root = readU32(value, offset + at);
+      if (root !== 0) bytes += estimateTreeBytes(this.memory, root);
+    }
+    return bytes;
+  }
+
+  /**
+   * Returns a read-only view of a large collection as it is now, which the caller must release. The work does not
+   * depend on the collection's size. Returns undefined if the operating system refuses the memory.
+   */
+  freeze(slot: CollectionSlot): FrozenCollection | undefined {
+    return this.frozen.freeze(slot);
+  }
+
+  /** The number of frozen collections that have not been released. */
+  get frozenCount(): number {
+    return this.frozen.count;
   }
 
   /** Creates a cursor that the caller owns and can reuse for any number of collections. */

@@ -2,12 +2,27 @@
  * The blocks of all collections' trees in the arena: nodes, and keys and values too long for one. What a change takes
  * and what it makes superfluous is noted, so that it ends in one of two ways: `commit` frees the old blocks, `rollback`
  * the new ones. A tree that was dropped waits in a list to be freed in bounded steps; it counts as used until then.
+ *
+ * Trees share blocks with frozen collections (frozen-collections.ts). A shared block is never changed, moved or freed:
+ * a writer first replaces a shared node with {@link TreeMemory.ownChild}, and freeing only removes a reference. A root
+ * node is never shared, so copying a path does not change a collection's root record.
  */
 import { assert, copyBytes } from '#libs/foundation/kernel';
 import { type Arena, UNIT_BYTES } from '../memory/arena.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { readU32, writeU32 } from './collection-value.js';
-import { Cell, cellCount, isInner, isKeyOutside, isValueOutside, readCell, unitsOf } from './node-layout.js';
+import {
+  Cell,
+  cellAt,
+  cellCount,
+  childOf,
+  isInner,
+  isKeyOutside,
+  isValueOutside,
+  readCell,
+  unitsOf,
+} from './node-layout.js';
+import { SharedBlocks } from './shared-blocks.js';
 
 /** Two nodes and a separator per level, a new root, the element's own key and value. */
 const MAX_NOTED_BLOCKS = 3 * COLLECTION_BOUNDS.maxDepth + 4;
@@ -15,9 +30,11 @@ const MAX_NOTED_BLOCKS = 3 * COLLECTION_BOUNDS.maxDepth + 4;
 const LINK_OFFSET = 4;
 
 export class TreeMemory {
-  /** Bytes of all blocks, those of dropped trees included. */
-  usedBytes = 0;
+  /** Called when the operating system refuses the memory to copy a shared node. Must release all frozen collections. */
+  onExhausted: () => void = () => undefined;
 
+  private blockBytes = 0;
+  private readonly shared: SharedBlocks;
   private readonly taken = new Int32Array(2 * MAX_NOTED_BLOCKS);
   private takenCount = 0;
   private takenBytes = 0;
@@ -28,7 +45,18 @@ export class TreeMemory {
   private dropped = 0;
   private readonly cell = new Cell();
 
-  constructor(private readonly arena: Arena) {}
+  constructor(private readonly arena: Arena) {
+    this.shared = new SharedBlocks(arena);
+  }
+
+  /** Bytes of all blocks, including those of dropped and frozen trees, and of the reference counts. */
+  get usedBytes(): number {
+    return this.blockBytes + this.shared.usedBytes;
+  }
+
+  get hasShared(): boolean {
+    return this.shared.count > 0;
+  }
 
   bytesOf(address: number): Uint8Array {
     return this.arena.bytes[address >>> this.arena.unitShift];
@@ -49,7 +77,7 @@ export class TreeMemory {
     this.taken[2 * this.takenCount + 1] = units;
     this.takenCount++;
     this.takenBytes += units * UNIT_BYTES;
-    this.usedBytes += units * UNIT_BYTES;
+    this.blockBytes += units * UNIT_BYTES;
     return address;
   }
 
@@ -85,9 +113,49 @@ export class TreeMemory {
     this.free(address, unitsFor(sizeBytes));
   }
 
-  /** Moves a block out of a segment that is vacated; answers where it lies then. */
+  /**
+   * Copies a node, which then shares its children and its long keys and values with the copy. The store's limit does
+   * not apply, because a removal must not fail. Returns 0 if the operating system refuses the memory.
+   */
+  copyNode(node: number): number {
+    const { cell, shared } = this;
+    const bytes = this.bytesOf(node);
+    const at = this.offsetOf(node);
+    const sizeBytes = unitsOf(bytes, at) * UNIT_BYTES;
+    const copy = this.arena.allocate(unitsOf(bytes, at), sizeBytes);
+    if (copy === 0) return 0;
+    this.blockBytes += sizeBytes;
+    copyBytes(bytes, at, this.bytesOf(copy), this.offsetOf(copy), sizeBytes);
+    for (let slot = cellCount(bytes, at) - 1; slot >= 0; slot--) {
+      readCell(bytes, at, slot, cell);
+      if (isInner(bytes, at)) shared.retain(readU32(bytes, cell.at));
+      if (isKeyOutside(cell.keyLength)) shared.retain(readU32(bytes, cell.keyAt));
+      if (isValueOutside(bytes[at], cell.valueLength)) shared.retain(readU32(bytes, cell.valueAt));
+    }
+    return copy;
+  }
+
+  /** Returns a child that may be changed, after replacing it with a copy if it is shared. The parent must not be shared. */
+  ownChild(parent: number, slot: number): number {
+    const bytes = this.bytesOf(parent);
+    const at = this.offsetOf(parent);
+    const child = childOf(bytes, at, slot);
+    if (!this.shared.has(child)) return child;
+    const copy = this.copyNode(child);
+    if (copy === 0) {
+      this.onExhausted();
+      this.reclaim(Infinity);
+      assert(!this.hasShared, 'only frozen collections share blocks');
+      return child;
+    }
+    this.shared.release(child);
+    writeU32(bytes, cellAt(bytes, at, slot), copy);
+    return copy;
+  }
+
+  /** Moves a block out of a segment that is being vacated, and returns its address. A shared block waits for a later pass. */
   relocate(address: number, units: number): number {
-    return this.arena.isLeaving(address) ? this.arena.relocate(address, units) : address;
+    return this.arena.isLeaving(address) && !this.shared.has(address) ? this.arena.relocate(address, units) : address;
   }
 
   /** The same for a key or value outside its node, whose address stands at `at`. */
@@ -97,7 +165,7 @@ export class TreeMemory {
 
   /** Puts a tree (0 = none) on the list of what is to be freed. */
   drop(root: number): void {
-    if (root === 0) return;
+    if (root === 0 || this.shared.release(root)) return;
     writeU32(this.bytesOf(root), this.offsetOf(root) + LINK_OFFSET, this.dropped);
     this.dropped = root;
   }
@@ -142,7 +210,8 @@ export class TreeMemory {
   }
 
   private free(address: number, units: number): void {
-    this.usedBytes -= units * UNIT_BYTES;
+    if (this.shared.release(address)) return;
+    this.blockBytes -= units * UNIT_BYTES;
     this.arena.free(address, units);
   }
 

@@ -62,6 +62,15 @@ export class TreePath {
     this.descend(rank, 0);
   }
 
+  /** Replaces the path's shared nodes with copies. Call before changing any of its nodes. */
+  own(): void {
+    const { memory, nodes, slots, depth } = this;
+    if (!memory.hasShared || depth < 2) return;
+    for (let level = 1; level < depth; level++) nodes[level] = memory.ownChild(nodes[level - 1], slots[level - 1]);
+    this.bytes = memory.bytesOf(nodes[depth - 1]);
+    this.at = memory.offsetOf(nodes[depth - 1]);
+  }
+
   /** The rank of the position. */
   rank(): number {
     let rank = 0;

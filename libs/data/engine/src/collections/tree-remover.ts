@@ -43,6 +43,7 @@ export class TreeRemover {
   /** Removes the element at the path's position. The path's root is the new one then; its position is lost. */
   remove(path: TreePath): void {
     const leaf = path.depth - 1;
+    path.own();
     this.dropCell(path.bytes, path.at, path.slots[leaf]);
     this.countAbove(path, leaf, 1);
     this.tidy(path);
@@ -55,6 +56,7 @@ export class TreeRemover {
   trim(path: TreePath, end: 'first' | 'last', count: number): void {
     let rest = count;
     path.toRank(end === 'first' ? count : elementsOfTree(path) - 1 - count);
+    path.own();
     for (let level = 0; level < path.depth; level++) {
       const bytes = this.memory.bytesOf(path.nodes[level]);
       const at = this.memory.offsetOf(path.nodes[level]);
@@ -74,6 +76,7 @@ export class TreeRemover {
   removeRange(path: TreePath, rank: number, count: number): void {
     for (let rest = count; rest > 0;) {
       path.toRank(rank);
+      path.own();
       let level = path.depth - 1;
       while (level > 0 && path.slots[level] === 0 && this.elementsAt(path, level) <= rest) level--;
       const node = path.nodes[level];
@@ -161,14 +164,16 @@ export class TreeRemover {
     const parent = memory.bytesOf(path.nodes[level - 1]);
     const parentAt = memory.offsetOf(path.nodes[level - 1]);
     if (slot + 1 >= cellCount(parent, parentAt)) return false;
-    const left = childOf(parent, parentAt, slot);
-    const right = childOf(parent, parentAt, slot + 1);
+    let left = childOf(parent, parentAt, slot);
+    let right = childOf(parent, parentAt, slot + 1);
     const leftBytes = blockBytesOf(unitsOf(memory.bytesOf(left), memory.offsetOf(left)));
     const rightBytes = blockBytesOf(unitsOf(memory.bytesOf(right), memory.offsetOf(right)));
     const needed =
       neededBytes(memory.bytesOf(left), memory.offsetOf(left), leftBytes) +
       neededBytes(memory.bytesOf(right), memory.offsetOf(right), rightBytes);
     if (needed > joinedBytes) return false;
+    left = memory.ownChild(path.nodes[level - 1], slot);
+    right = memory.ownChild(path.nodes[level - 1], slot + 1);
     image.load(memory.bytesOf(left), memory.offsetOf(left));
     const pulls = this.appendRight(parent, parentAt, slot + 1, memory.bytesOf(right), memory.offsetOf(right));
     const sizeBytes = blockBytesFor(image.sizeBytes);
@@ -259,7 +264,7 @@ export class TreeRemover {
       const bytes = this.memory.bytesOf(root);
       const at = this.memory.offsetOf(root);
       if (!isInner(bytes, at) || cellCount(bytes, at) > 1) return;
-      path.root = childOf(bytes, at, 0);
+      path.root = this.memory.ownChild(root, 0);
       this.dropCell(bytes, at, 0);
       this.memory.release(root, blockBytesOf(unitsOf(bytes, at)));
     }

@@ -68,6 +68,7 @@ export class TreeWriter {
     valueLength: number,
   ): boolean {
     const { memory } = this;
+    path.own();
     if (replace) this.supersedeOutside(path);
     const isPut =
       this.encode(shape, key, keyOffset, keyLength, value, valueOffset, valueLength) &&

@@ -72,7 +72,7 @@ export class Arena {
 
   constructor(
     readonly segmentBytes: number,
-    private readonly budget: MemoryBudget,
+    readonly budget: MemoryBudget,
   ) {
     assert(segmentBytes >= MIN_SEGMENT_BYTES && segmentBytes <= MAX_SEGMENT_BYTES, 'segment size out of range');
     assert((segmentBytes & (segmentBytes - 1)) === 0, 'segment size must be a power of two');

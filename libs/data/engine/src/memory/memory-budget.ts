@@ -31,8 +31,13 @@ export class MemoryBudget {
   /** Counts memory outside the arenas (negative: given back); false where the limit does not allow it. */
   charge(bytes: number): boolean {
     if (bytes > 0 && !this.allows(bytes, 0)) return false;
+    this.overcommit(bytes);
+    return true;
+  }
+
+  /** Like {@link charge}, but ignores the limit. */
+  overcommit(bytes: number): void {
     this.usedBytes += bytes;
     this.reservedBytes += bytes;
-    return true;
   }
 }
