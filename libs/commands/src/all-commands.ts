@@ -4,6 +4,7 @@ import { CONNECTION_COMMANDS } from './connection/index.js';
 import { DIAGNOSTIC_COMMANDS } from './diagnostics/index.js';
 import { FEED_COMMANDS } from './feed/index.js';
 import { GENERIC_COMMANDS } from './generic/index.js';
+import { HASH_COMMANDS } from './hash/index.js';
 import { HISTORY_COMMANDS } from './history/index.js';
 import { HYPERCACHE_COMMANDS } from './hypercache/index.js';
 import { PUBSUB_COMMANDS } from './pubsub/index.js';
@@ -23,6 +24,7 @@ export const ALL_COMMANDS: readonly Command[] = [
   ...ACL_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...STRING_COMMANDS,
+  ...HASH_COMMANDS,
   ...GENERIC_COMMANDS,
   ...PUBSUB_COMMANDS,
   ...HYPERCACHE_COMMANDS,

@@ -2,6 +2,7 @@ import type { MemberStats } from '#libs/control/cluster';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { EntryHistory } from '../history/entry-history.js';
 import type { Checkpoints } from './checkpoints.js';
+import type { CollectionAccess } from './collections.js';
 import type { Request } from '../arguments/request.js';
 import type { StoreReport } from '../store/store-report.js';
 
@@ -52,7 +53,7 @@ export const NO_EXPIRY = 0;
  * A command's access to the keys of one operation. Each change is checked, recorded as an event and then applied, so
  * commands never touch the engine. A key is identified by its argument index in the request.
  */
-export interface Keyspace {
+export interface Keyspace extends CollectionAccess {
   /**
    * Finds an entry for a read. An expired entry is removed and reported as ABSENT. Counts a hit or a miss, and marks
    * the entry as used for the eviction policy.

@@ -30,7 +30,7 @@ export class StorageBench {
   statisticsResets = 0;
   saveProgress: SaveProgress = 'saved';
   checkpointAnswer: CheckpointAnswer = 'begun';
-  /** The changes that the node has recorded, such as `set k`, `expiry k`, `deleted k` and `expired k`. */
+  /** The changes that the node has recorded, such as `set k`, `elements k`, `expiry k`, `deleted k` and `expired k`. */
   readonly events: string[] = [];
   private readonly node: SingleNode;
   private fillerCount = 0;
@@ -83,7 +83,7 @@ export class StorageBench {
   }
 
   /** Fills the store until it rejects even the smallest new entry. */
-  private fillStore(): void {
+  fillStore(): void {
     for (const value of ['x'.repeat(2_000), 'x'.repeat(100), '']) {
       while (this.runWords(['SET', `fill${this.fillerCount}`, value]) === '+OK\r\n') this.fillerCount++;
     }
@@ -145,7 +145,7 @@ function checkedKeyspace(command: StorageCommand, { keyspace, database }: Storag
     get:
       (target, method: keyof Keyspace) =>
       (...args: unknown[]): unknown => {
-        if (method === 'setString' || method === 'copy') checkStore();
+        if (method === 'setString' || method === 'copy' || method === 'mutate') checkStore();
         if (method === 'lookupInDatabase' || method === 'copy') checkDatabase(args.at(-1));
         return Reflect.apply(target[method], target, args);
       },
@@ -155,10 +155,10 @@ function checkedKeyspace(command: StorageCommand, { keyspace, database }: Storag
 /** Returns undefined for an event that changes no single key. */
 function describeChange(reader: EventReader): string | undefined {
   const { kind, detail, buffer, bodyOffset, bodyLength } = reader;
-  if (kind === EVENT_KINDS.entrySet) {
+  if (kind === EVENT_KINDS.entrySet || kind === EVENT_KINDS.elementsChanged) {
     const header = new EntryHeader();
     parseEntryBody(buffer, bodyOffset, bodyLength, header);
-    return `set ${latin1Text(buffer, header.keyOffset, header.keyLength)}`;
+    return `${kind === EVENT_KINDS.entrySet ? 'set' : 'elements'} ${latin1Text(buffer, header.keyOffset, header.keyLength)}`;
   }
   if (kind !== EVENT_KINDS.entryRemoved && kind !== EVENT_KINDS.entryExpirySet) return undefined;
   const body = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };

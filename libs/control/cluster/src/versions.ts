@@ -44,6 +44,8 @@ export const FEATURES = {
   replyFlows: 3,
   /** Request contexts in the long form, and REQUESTS and TIMINGS frames. */
   requestContexts: 3,
+  /** Hashes, lists, sets, sorted sets and streams, and the elementsChanged records that change them. */
+  collections: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

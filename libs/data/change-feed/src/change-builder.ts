@@ -54,6 +54,11 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     return true;
   }
 
+  /** A change of a collection's elements is reported like a write of a packed collection: without the value. */
+  onElementsChanged(record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
+    return this.onEntrySet(record, body, hasValues);
+  }
+
   onEntryRemoved({ detail }: EventRecord, body: KeyedBodyReader): boolean {
     this.setKeyed(CHANGE_CAUSES[removalCauseOf(detail)], body.readKeyed());
     return true;

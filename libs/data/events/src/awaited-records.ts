@@ -24,6 +24,7 @@ const FLAG_LOCATIONS = tableByKind<'detail' | 'detail-if-deleted' | 'group' | 'n
     entrySet: 'detail',
     entryRemoved: 'detail-if-deleted',
     entryExpirySet: 'detail',
+    elementsChanged: 'detail',
     shardCleared: 'group',
     // Readers compare the whole detail of a unit with FIRST_UNIT.
     collectionUnit: 'none',

@@ -46,6 +46,7 @@ export interface EventVisitor<Result = void, Context = void> extends MethodPerKi
   onShardCleared(record: EventRecord, database: number, context: Context): Result;
   onEntryCreated(record: EventRecord, body: KeyedBodyReader, context: Context): Result;
   onCollectionUnit(record: EventRecord, body: EntryBodyReader, context: Context): Result;
+  onElementsChanged(record: EventRecord, body: EntryBodyReader, context: Context): Result;
   onEntryModified(record: EventRecord, body: KeyedBodyReader, context: Context): Result;
   onEpochStarted(record: EventRecord, context: Context): Result;
   onPartitionDropped(record: EventRecord, context: Context): Result;
@@ -81,6 +82,8 @@ export class EventDecoder<Result = void, Context = void> {
         return visitor.onEntryCreated(record, body, context);
       case EVENT_KINDS.collectionUnit:
         return visitor.onCollectionUnit(record, body, context);
+      case EVENT_KINDS.elementsChanged:
+        return visitor.onElementsChanged(record, body, context);
       case EVENT_KINDS.entryModified:
         return visitor.onEntryModified(record, body, context);
       case EVENT_KINDS.epochStarted:

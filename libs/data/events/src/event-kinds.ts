@@ -9,6 +9,7 @@
  * | shardCleared | database, or ALL_DATABASES | none | Removes all entries of the database from one shard. |
  * | entryCreated, entryModified | | database u8, time in ms u64, key | Follows the entrySet, which has no timestamps. Outside snapshots, only entryCreated occurs, where the batch's time is not exact enough. |
  * | collectionUnit | {@link FIRST_UNIT} or 0 | an entry body whose value is one part of a large collection | The first unit replaces the entry; later units add to it. |
+ * | elementsChanged | | an entry body whose value is a list of element operations; see element-change.ts | Changes or creates a large collection. |
  * | epochStarted | {@link MINORITY_EPOCH} or 0 | epoch u32 and sequence u64 of the previous record | The first record of an epoch. Belongs to a group, not to a store. |
  * | partitionDropped | | none | The node discards the partition in all stores. |
  * | snapshotBegun | replication factor | none | The node discards the group's data, and a snapshot follows. A log that reaches the header's position contains all discarded data. |
@@ -33,6 +34,7 @@ export const EVENT_KINDS = {
   snapshotBegun: 10,
   snapshotEnded: 11,
   changeNoted: 12,
+  elementsChanged: 13,
 } as const;
 
 /**
@@ -81,6 +83,7 @@ const ROLES = tableByKind<EventRole>(
     shardCleared: 'data',
     entryCreated: 'data',
     collectionUnit: 'data',
+    elementsChanged: 'data',
     entryModified: 'data',
     epochStarted: 'epoch-start',
     partitionDropped: 'partition-drop',

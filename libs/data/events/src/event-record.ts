@@ -61,6 +61,8 @@ export class EventBatch {
   marksFlushes = true;
   /** Whether entryCreated records may appear outside snapshots. Every receiver of the records must then expect them. */
   recordsCreation = true;
+  /** Whether collections may be written. Every receiver of the records must then support them. */
+  recordsCollections = true;
   /** The number of events that changed entries. */
   count = 0;
   private recordAt = 0;
@@ -355,7 +357,7 @@ export function readEpochStarted(reader: EventRecord): { readonly epoch: number;
   return { epoch, sequence: readU53(buffer, bodyOffset + 4) };
 }
 
-function readU53(buffer: Uint8Array, at: number): number {
+export function readU53(buffer: Uint8Array, at: number): number {
   let value = 0;
   for (let i = 7; i >= 0; i--) value = value * 256 + buffer[at + i];
   if (value > Number.MAX_SAFE_INTEGER) throw new DecodeError('time exceeds 53 bits');

@@ -2,6 +2,7 @@
 export { isAwaited, markAwaited } from './awaited-records.js';
 export { ChangeNote, readChangeNote, writeChangeNote } from './change-note.js';
 export { type ChangeOrigin, type Moment, readChangeOrigin, writeChangeOrigin } from './change-origin.js';
+export { ElementChange, REPLACES_KEY, stampAfter, writeElementChangeHead } from './element-change.js';
 export {
   type EntryBodyReader,
   EventDecoder,

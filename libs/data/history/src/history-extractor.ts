@@ -70,6 +70,12 @@ class VersionBuilder implements EventVisitor<void, number> {
     this.emit(record, body.readEntry(), wallMs, versionWithoutValue('left-out', record));
   }
 
+  /** Each change of a large collection is a version without a value. */
+  onElementsChanged(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
+    if (!this.isRecorded(record)) return;
+    this.emit(record, body.readEntry(), wallMs, versionWithoutValue('left-out', record));
+  }
+
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader, wallMs: number): void {
     if (!this.isRecorded(record)) return;
     this.emit(record, body.readKeyed(), wallMs, versionWithoutValue(removalCauseOf(record.detail), record));

@@ -130,6 +130,10 @@ abstract class KeyChanges implements EventVisitor {
     // Large collections are not reconciled: a KeyChange holds a value as a single entry body.
   }
 
+  onElementsChanged(): void {
+    // Large collections are not reconciled: a KeyChange holds a value as a single entry body.
+  }
+
   onEntryCreated(): void {
     // A timestamp does not change the entry.
   }

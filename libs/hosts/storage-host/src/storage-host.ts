@@ -205,6 +205,7 @@ export class StorageHost {
     this.onNewTable(routing.table);
     roles.resize(routing.partitionCount);
     events.marksFlushes = isUsed('flushMarks', routing.table.featureLevel);
+    events.recordsCollections = isUsed('collections', routing.table.featureLevel);
     events.recordsCreation = isUsed('creationEvents', routing.table.featureLevel);
     moveSource.clusterId = routing.table.clusterId;
     state.isMember = state.isListedIn(routing);

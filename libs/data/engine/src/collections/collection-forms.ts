@@ -80,6 +80,23 @@ export class CollectionForms {
     return this.storePacked(slot, reader.type) ? CHANGE.REMOVED : CHANGE.REFUSED;
   }
 
+  /** Removes the entry of a collection, and releases its trees if it has any. */
+  removeAll(slot: CollectionSlot): Change {
+    if (this.open(slot)) this.trees.drop();
+    slot.remove();
+    return CHANGE.REMOVED;
+  }
+
+  /** Sets the stamp, after converting a packed collection to trees. Returns false if memory is insufficient. */
+  setStamp(slot: CollectionSlot, stamp: number): boolean {
+    const isLarge = this.open(slot);
+    if (!isLarge && !this.unpack()) return false;
+    this.trees.root.stamp = stamp;
+    if (!isLarge) return this.storeUnpacked(slot, CHANGE.NONE) !== CHANGE.REFUSED;
+    this.update(slot);
+    return true;
+  }
+
   /** Makes trees of the packed value that the reader has open; nothing is stored yet. False where memory does not allow it. */
   unpack(): boolean {
     const { reader, trees, element } = this;

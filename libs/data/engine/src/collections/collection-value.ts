@@ -2,20 +2,21 @@
  * The first byte of a collection's value, and the value of a large one:
  *
  *     version 3 bits | form 2 bits | type 3 bits
- *     head LARGE | elements u32 | tree u32 | tree of scores u32         little-endian; 0 = no such tree
+ *     head LARGE | elements u32 | tree u32 | tree of scores u32 | stamp u64         little-endian; 0 = no such tree
  *
  * A packed value is complete in itself. That of a large one holds addresses of this process's arena: it never leaves
  * the process, and every decoder refuses it. Large collections travel as units (collection-units.ts).
  */
 import { DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
-import { VALUE_TYPE } from '../records/record.js';
+import { VALUE_TYPE, type ValueType } from '../records/record.js';
 
 const FORMAT_VERSION = 1;
 export const FORM = { PACKED: 0, LARGE: 1, FRAGMENT: 2 } as const;
 const VERSION_SHIFT = 5;
 const FORM_SHIFT = 3;
 const TYPE_MASK = 7;
-export const ROOT_BYTES = 13;
+export const ROOT_BYTES = 21;
+const STAMP_AT = 13;
 /** Where the addresses of a large collection's trees stand in its value. */
 export const TREES_AT = [5, 9] as const;
 
@@ -23,7 +24,9 @@ export function headByte(form: number, type: number): number {
   return (FORMAT_VERSION << VERSION_SHIFT) | (form << FORM_SHIFT) | type;
 }
 
-export function isCollectionType(type: number): boolean {
+export type CollectionType = Exclude<ValueType, typeof VALUE_TYPE.STRING>;
+
+export function isCollectionType(type: number): type is CollectionType {
   return type >= VALUE_TYPE.HASH && type <= VALUE_TYPE.STREAM;
 }
 
@@ -58,12 +61,15 @@ export class RootRecord {
   tree = 0;
   /** A sorted set's tree by (score, member). */
   scores = 0;
+  /** Identifies the collection's last change. An element event applies only to the stamp that it follows. */
+  stamp = 0;
 
   read(buffer: Uint8Array, offset: number): void {
     this.type = typeOfHead(buffer[offset]);
     this.count = readU32(buffer, offset + 1);
     this.tree = readU32(buffer, offset + 5);
     this.scores = readU32(buffer, offset + 9);
+    this.stamp = readU53(buffer, offset + STAMP_AT);
   }
 
   clear(type: number): void {
@@ -71,6 +77,7 @@ export class RootRecord {
     this.count = 0;
     this.tree = 0;
     this.scores = 0;
+    this.stamp = 0;
   }
 
   /** Fills {@link bytes}. */
@@ -79,11 +86,17 @@ export class RootRecord {
     writeU32(this.bytes, 1, this.count);
     writeU32(this.bytes, 5, this.tree);
     writeU32(this.bytes, 9, this.scores);
+    writeU32(this.bytes, STAMP_AT, this.stamp >>> 0);
+    writeU32(this.bytes, STAMP_AT + 4, Math.floor(this.stamp / 2 ** 32));
   }
 }
 
 export function readU32(buffer: Uint8Array, at: number): number {
   return (buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24)) >>> 0;
+}
+
+export function readU53(buffer: Uint8Array, at: number): number {
+  return readU32(buffer, at + 4) * 2 ** 32 + readU32(buffer, at);
 }
 
 export function writeU32(buffer: Uint8Array, at: number, value: number): void {

@@ -121,7 +121,7 @@ describe('collections in the entries of an engine', () => {
   const ends: [string, (store: SetsInEngine) => void][] = [
     ['is removed', (store) => store.engine.applyRemove(PARTITION, store.refOf('large'))],
     ['is overwritten', (store) => store.setString('large', 'a string')],
-    ['is overwritten by a string as long as its root', (store) => store.setString('large', '13 characters')],
+    ['is overwritten by a string as long as its root', (store) => store.setString('large', 'exactly 21 characters')],
     ['goes with its shard', ({ engine }) => engine.applyClear(PARTITION, ALL_DATABASES)],
     ['goes with its database', ({ engine }) => engine.applyClear(PARTITION, 0)],
     [

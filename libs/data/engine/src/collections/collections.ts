@@ -8,15 +8,16 @@
  * value.
  */
 import type { Arena } from '../memory/arena.js';
-import { VALUE_TYPE } from '../records/record.js';
+import { readVarint, VALUE_TYPE } from '../records/record.js';
 import { CollectionCursor } from './collection-cursor.js';
+import { CollectionEditor } from './collection-editor.js';
 import { CollectionForms } from './collection-forms.js';
 import { CollectionRebuilder } from './collection-rebuilder.js';
-import type { Change, CollectionSlot } from './collection-slot.js';
+import type { CollectionSlot } from './collection-slot.js';
 import { CollectionTrees } from './collection-trees.js';
 import { type UnitPosition, UnitWriter } from './collection-units.js';
-import { isLargeHead, readU32, RootRecord, TREES_AT } from './collection-value.js';
-import type { ElementView } from './element-view.js';
+import { type CollectionType, isLargeHead, readU32, RootRecord, TREES_AT, writeU32 } from './collection-value.js';
+import type { DataType } from './data-type.js';
 import { type FrozenCollection, FrozenCollections } from './frozen-collections.js';
 import { KeyedCollection } from './keyed-collection.js';
 import { ListCollection } from './list-collection.js';
@@ -31,6 +32,9 @@ export class Collections {
   readonly sets: KeyedCollection;
   readonly sortedSets: SortedSet;
   readonly lists: ListCollection;
+  /** The registry of collection types. */
+  readonly types: Readonly<Record<CollectionType, DataType>>;
+  readonly editor: CollectionEditor;
   readonly streams: OrderedMap;
 
   private readonly memory: TreeMemory;
@@ -52,8 +56,18 @@ export class Collections {
     this.sortedSets = new SortedSet(this.forms);
     this.lists = new ListCollection(this.forms);
     this.streams = new OrderedMap(this.forms);
+    this.types = {
+      [VALUE_TYPE.HASH]: this.hashes,
+      [VALUE_TYPE.LIST]: this.lists,
+      [VALUE_TYPE.SET]: this.sets,
+      [VALUE_TYPE.ZSET]: this.sortedSets,
+      [VALUE_TYPE.STREAM]: this.streams,
+    };
+    this.editor = new CollectionEditor(this.forms);
     this.units = new UnitWriter(this.forms);
-    this.rebuilder = new CollectionRebuilder((slot, type, element) => this.add(slot, type, element));
+    this.rebuilder = new CollectionRebuilder((slot, type, element) =>
+      this.types[type as CollectionType].put(slot, element),
+    );
   }
 
   /** Arena bytes used by large collections, including released ones that have not been freed yet. */
@@ -93,6 +107,39 @@ export class Collections {
   /** Whether a collection's value is the root record of trees, which is meaningful only within this process. */
   isLarge(value: Uint8Array, offset: number): boolean {
     return isLargeHead(value[offset]);
+  }
+
+  /** Returns the number of elements in the slot's collection, or 0 if it has none. */
+  count(slot: CollectionSlot): number {
+    return this.forms.count(slot);
+  }
+
+  /** Like {@link count}, for an entry's value. */
+  countOf(value: Uint8Array, offset: number, length: number): number {
+    return isLargeHead(value[offset]) ? readU32(value, offset + 1) : readVarint(value, offset + 1, offset + length);
+  }
+
+  /** Returns the stamp of a large collection, or -1 for a packed value, which has none. */
+  stampOf(value: Uint8Array, offset: number): number {
+    if (!isLargeHead(value[offset])) return -1;
+    this.root.read(value, offset);
+    return this.root.stamp;
+  }
+
+  /**
+   * Sets the stamp of the slot's collection. A packed one is converted to trees first: the primary decides the form, and
+   * element events apply only to trees. Returns false and changes nothing if memory is insufficient for that.
+   */
+  setStamp(slot: CollectionSlot, stamp: number): boolean {
+    return this.forms.setStamp(slot, stamp);
+  }
+
+  /**
+   * Makes an entry's root record forget its trees, which the {@link editor} has taken over. Overwriting or removing the
+   * entry then releases nothing.
+   */
+  disown(value: Uint8Array, offset: number): void {
+    for (const at of TREES_AT) writeU32(value, offset + at, 0);
   }
 
   /**
@@ -145,12 +192,5 @@ export class Collections {
   /** Whether the units added so far end on an element boundary, and so form a complete collection. */
   get isRebuilt(): boolean {
     return this.rebuilder.isWhole;
-  }
-
-  private add(slot: CollectionSlot, type: number, element: ElementView): Change {
-    if (type === VALUE_TYPE.LIST) return this.lists.insert(slot, this.lists.count(slot), element);
-    if (type === VALUE_TYPE.ZSET) return this.sortedSets.put(slot, element);
-    if (type === VALUE_TYPE.STREAM) return this.streams.put(slot, element);
-    return (type === VALUE_TYPE.SET ? this.sets : this.hashes).put(slot, element);
   }
 }

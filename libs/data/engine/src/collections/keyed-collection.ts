@@ -5,9 +5,13 @@
 import { type ValueType, VALUE_TYPE } from '../records/record.js';
 import type { CollectionForms } from './collection-forms.js';
 import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
+import type { DataType } from './data-type.js';
+import { OPERATION, type OperationCode, type OperationReader } from './element-operations.js';
 import { ElementView } from './element-view.js';
 
-export class KeyedCollection {
+export class KeyedCollection implements DataType {
+  readonly operations: readonly OperationCode[] = [OPERATION.PUT, OPERATION.REMOVE];
+  readonly treeCount: number = 1;
   private readonly scanned = new ElementView();
 
   constructor(
@@ -17,6 +21,11 @@ export class KeyedCollection {
 
   count(slot: CollectionSlot): number {
     return this.forms.count(slot);
+  }
+
+  apply(slot: CollectionSlot, { code, element }: OperationReader): Change {
+    if (code === OPERATION.PUT) return this.put(slot, element);
+    return this.remove(slot, element.keyBuffer, element.keyOffset, element.keyLength);
   }
 
   /** Adds an element (a hash's with its value, a sorted set's with its score), or replaces the one of its key. */

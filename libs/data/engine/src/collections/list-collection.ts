@@ -2,13 +2,44 @@
 import { VALUE_TYPE } from '../records/record.js';
 import type { CollectionForms } from './collection-forms.js';
 import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
+import type { DataType } from './data-type.js';
+import { OPERATION, type OperationReader } from './element-operations.js';
 import type { ElementView } from './element-view.js';
 
-export class ListCollection {
+export class ListCollection implements DataType {
+  readonly operations = [OPERATION.PUT, OPERATION.REMOVE_RANGE, OPERATION.INSERT, OPERATION.REPLACE];
+  readonly treeCount = 1;
+
   constructor(private readonly forms: CollectionForms) {}
 
   count(slot: CollectionSlot): number {
     return this.forms.count(slot);
+  }
+
+  apply(slot: CollectionSlot, { code, element, index, count }: OperationReader): Change {
+    if (code === OPERATION.PUT) return this.put(slot, element);
+    if (code === OPERATION.INSERT) return this.insert(slot, index, element);
+    return code === OPERATION.REPLACE ? this.set(slot, index, element) : this.removeRange(slot, index, count);
+  }
+
+  put(slot: CollectionSlot, element: ElementView): Change {
+    return this.insert(slot, this.count(slot), element);
+  }
+
+  /** A list's elements have no keys. */
+  find(): boolean {
+    return false;
+  }
+
+  /** Removes up to `count` values, starting at a position. A range at either end is removed by whole subtrees. */
+  private removeRange(slot: CollectionSlot, index: number, count: number): Change {
+    const total = this.count(slot);
+    if (count === 0 || index >= total) return CHANGE.NONE;
+    if (count === 1) return this.remove(slot, index);
+    if (index === 0) return this.trim(slot, count, total);
+    if (index + count >= total) return this.trim(slot, 0, index);
+    for (let left = count; left > 0; left--) if (this.remove(slot, index) === CHANGE.REFUSED) return CHANGE.REFUSED;
+    return CHANGE.REMOVED;
   }
 
   /** Inserts a value so that it has this position, from 0 (leftmost) to the count (rightmost). */
@@ -91,9 +122,7 @@ export class ListCollection {
     const kept = Math.min(start + length, count) - from;
     if (kept === count) return CHANGE.NONE;
     if (kept > 0) return isLarge ? this.trimTree(slot, from, kept) : this.trimPacked(slot, from, kept);
-    if (isLarge) forms.trees.drop();
-    slot.remove();
-    return CHANGE.REMOVED;
+    return forms.removeAll(slot);
   }
 
   private trimTree(slot: CollectionSlot, from: number, kept: number): Change {

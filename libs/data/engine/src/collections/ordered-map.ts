@@ -6,12 +6,20 @@ import { VALUE_TYPE } from '../records/record.js';
 import type { CollectionForms } from './collection-forms.js';
 import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
 import { compareBytes } from './compare-bytes.js';
+import { OPERATION, type OperationCode, type OperationReader } from './element-operations.js';
 import type { ElementView } from './element-view.js';
 import { KeyedCollection } from './keyed-collection.js';
 
 export class OrderedMap extends KeyedCollection {
+  override readonly operations: readonly OperationCode[] = [OPERATION.PUT, OPERATION.REMOVE, OPERATION.REMOVE_RANGE];
+
   constructor(forms: CollectionForms) {
     super(forms, VALUE_TYPE.STREAM);
+  }
+
+  override apply(slot: CollectionSlot, operation: OperationReader): Change {
+    if (operation.code !== OPERATION.REMOVE_RANGE) return super.apply(slot, operation);
+    return this.removeRange(slot, operation.index, operation.count);
   }
 
   /** Counts the elements with a smaller key, which is the rank that this key has or would have. */
@@ -37,11 +45,7 @@ export class OrderedMap extends KeyedCollection {
     const total = isLarge ? forms.trees.root.count : forms.reader.count;
     const removed = Math.min(count, total - rank);
     if (removed <= 0) return CHANGE.NONE;
-    if (removed === total) {
-      if (isLarge) forms.trees.drop();
-      slot.remove();
-      return CHANGE.REMOVED;
-    }
+    if (removed === total) return forms.removeAll(slot);
     if (!isLarge) return this.removePackedRange(slot, rank, removed);
     forms.trees.removeRange(rank, removed);
     forms.settle(slot);

@@ -1,16 +1,40 @@
 /** Sorted sets: keyed collections whose elements also have a rank, by (score, member). Scores are not NaN, and 0 for -0. */
+import { ByteWriter } from '#libs/foundation/kernel';
 import { VALUE_TYPE } from '../records/record.js';
 import type { CollectionForms } from './collection-forms.js';
-import type { CollectionSlot } from './collection-slot.js';
+import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
 import { compareBytes } from './compare-bytes.js';
+import { OPERATION, type OperationCode, type OperationReader } from './element-operations.js';
 import { ElementView } from './element-view.js';
 import { KeyedCollection } from './keyed-collection.js';
 
 export class SortedSet extends KeyedCollection {
+  override readonly operations: readonly OperationCode[] = [OPERATION.PUT, OPERATION.REMOVE, OPERATION.REMOVE_RANGE];
+  override readonly treeCount = 2;
   private readonly member = new ElementView();
+  private readonly removedKey = new ByteWriter();
 
   constructor(forms: CollectionForms) {
     super(forms, VALUE_TYPE.ZSET);
+  }
+
+  override apply(slot: CollectionSlot, operation: OperationReader): Change {
+    if (operation.code !== OPERATION.REMOVE_RANGE) return super.apply(slot, operation);
+    return this.removeRange(slot, operation.index, operation.count);
+  }
+
+  /** Removes up to `count` elements, starting at a rank. */
+  private removeRange(slot: CollectionSlot, rank: number, count: number): Change {
+    const { forms, member, removedKey } = this;
+    const total = this.count(slot);
+    if (count === 0 || rank >= total) return CHANGE.NONE;
+    if (rank === 0 && count >= total) return forms.removeAll(slot);
+    for (let left = count; left > 0 && this.elementAt(slot, rank, member); left--) {
+      removedKey.reset();
+      removedKey.bytes(member.keyBuffer, member.keyOffset, member.keyLength);
+      if (this.remove(slot, removedKey.buffer, 0, removedKey.length) === CHANGE.REFUSED) return CHANGE.REFUSED;
+    }
+    return CHANGE.REMOVED;
   }
 
   /** The member's rank, from 0 for the lowest score; -1 where it is not there. */

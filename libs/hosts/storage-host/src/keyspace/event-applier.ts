@@ -10,6 +10,7 @@ import {
 } from '#libs/data/events';
 import { assert, BOUNDS, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
+import { ElementApplier } from '../types/element-applier.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -22,6 +23,7 @@ import type { StoreShards } from '../stores/store-shards.js';
  */
 export class EventApplier implements EventVisitor<boolean, number> {
   private readonly decoder = new EventDecoder<boolean, number>(this);
+  private readonly elements: ElementApplier;
   private readonly collections: ArrivingCollections;
   /**
    * The store of the current record; unset between records, so that a dropped store can be collected. The record's time is the
@@ -30,6 +32,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
   private currentStore: StoreShards | undefined;
 
   constructor(private readonly pressured: PressuredWrite) {
+    this.elements = new ElementApplier(pressured);
     this.collections = new ArrivingCollections(pressured);
   }
 
@@ -79,6 +82,10 @@ export class EventApplier implements EventVisitor<boolean, number> {
   onCollectionUnit(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {
     const { store } = this;
     return this.collections.apply(store, record, body.readEntry(), timeMs);
+  }
+
+  onElementsChanged(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {
+    return this.elements.apply(this.store, record, body.readEntry(), timeMs) !== 'no-memory';
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader): boolean {

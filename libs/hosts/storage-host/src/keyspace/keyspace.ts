@@ -1,4 +1,16 @@
-import type { EntryRef, EntryUsage, EntryView, Keyspace, RemovalCause, Request } from '#libs/commands';
+import {
+  type Collection,
+  type CollectionType,
+  type EntryRef,
+  type EntryUsage,
+  type EntryView,
+  KEEP_TTL,
+  type Keyspace,
+  type Mutation,
+  NO_EXPIRY,
+  type RemovalCause,
+  type Request,
+} from '#libs/commands';
 import { DEFAULT_STORE_ID } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { Rng } from '#libs/foundation/ports';
@@ -8,9 +20,12 @@ import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import type { MutationListener } from './collection-writer.js';
 import { ExpiryWriter } from './expiry-writer.js';
+import { KeyCollections } from './key-collections.js';
 import { KeyExpiry } from './key-expiry.js';
 import { KeyLookup } from './key-lookup.js';
+import type { KeyMutation } from './key-mutation.js';
 import { KeyScanner } from './key-scanner.js';
 import { KeyWriter } from './key-writer.js';
 import { OperationScope } from './operation-scope.js';
@@ -30,7 +45,7 @@ export interface StorageKeyspaceParts {
 
 /**
  * The keyspace that commands use on a storage node. It delegates to {@link KeyLookup}, {@link KeyExpiry},
- * {@link KeyScanner} and {@link KeyWriter}. One instance serves all operations: call {@link bind} before each.
+ * {@link KeyScanner}, {@link KeyWriter} and {@link KeyCollections}. One instance serves all operations: call {@link bind} before each.
  */
 export class StorageKeyspace implements Keyspace {
   readonly scope: OperationScope;
@@ -39,6 +54,8 @@ export class StorageKeyspace implements Keyspace {
   private readonly expiry: KeyExpiry;
   private readonly scanner: KeyScanner;
   private readonly writer: KeyWriter;
+  private readonly collections: KeyCollections;
+  private readonly rng: Rng;
 
   constructor({ events, reply, ownership, rng, statistics, remover, pressured }: StorageKeyspaceParts) {
     const scope = new OperationScope(ownership);
@@ -50,13 +67,21 @@ export class StorageKeyspace implements Keyspace {
     this.keys = lookup;
     this.expiry = expiry;
     this.scanner = new KeyScanner(scope, rng);
-    this.writer = new KeyWriter({ scope, lookup, expiry, admission, events, remover, pressured });
+    this.rng = rng;
+    const writerParts = { scope, lookup, expiry, admission, events, remover, pressured };
+    this.writer = new KeyWriter(writerParts);
+    this.collections = new KeyCollections(writerParts, reply);
   }
 
   /** Binds the keyspace to an operation on one partition. {@link addPartition} adds more. */
   bind(store: StoreShards, request: Request, database: number, partition: number, nowMs: number): void {
     this.scope.bind(store, request, database, partition, nowMs);
     this.admission.reset();
+    this.collections.reset();
+  }
+
+  reportMutationsTo(listener: MutationListener | undefined): void {
+    this.collections.writer.listener = listener;
   }
 
   addPartition(partition: number): void {
@@ -145,6 +170,30 @@ export class StorageKeyspace implements Keyspace {
 
   forEach(visit: (view: EntryView) => void): void {
     this.scanner.forEach(visit);
+  }
+
+  readCollection(keyIndex: number, type: CollectionType): Collection | undefined {
+    return this.collections.open(this.keys.forRead(keyIndex), type);
+  }
+
+  writeCollection(keyIndex: number, type: CollectionType): Collection | undefined {
+    return this.collections.open(this.keys.forWrite(keyIndex), type);
+  }
+
+  mutation(keyIndex: number, type: CollectionType): Mutation {
+    return this.collections.begin(keyIndex, type, false, KEEP_TTL);
+  }
+
+  replacement(keyIndex: number, type: CollectionType, expiresAtMs = NO_EXPIRY): Mutation {
+    return this.collections.begin(keyIndex, type, true, expiresAtMs);
+  }
+
+  mutate(first: Mutation, second?: Mutation): boolean {
+    return this.collections.mutate(first as KeyMutation, second as KeyMutation | undefined);
+  }
+
+  randomBelow(bound: number): number {
+    return Math.floor((this.rng.nextU32() / 2 ** 32) * bound);
   }
 
   admitPairs(): boolean {

@@ -108,6 +108,12 @@ export class WriteAdmission {
     return false;
   }
 
+  /** Writes an error reply for a write that is not allowed. */
+  refuseWith(text: string): false {
+    this.reply.error(text);
+    return false;
+  }
+
   /** Writes the error reply for an entry that cannot grow even by the few bytes of an expiry. */
   refuseExpiry(): false {
     this.scope.store.statistics.refusals++;

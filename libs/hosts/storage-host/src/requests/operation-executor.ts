@@ -249,6 +249,7 @@ export class OperationExecutor implements StorageContext {
     if (budget.isTight(reader) && !budget.allows(reader, this.estimator.estimate(command, this))) return 'deferred';
     this.statistics.operations[reader.commandId]++;
     const { keyspaceEvents } = this.nodeStores;
+    this.keyspace.reportMutationsTo(keyspaceEvents);
     const outcome = keyspaceEvents === undefined ? command.execute(this) : keyspaceEvents.execute(command, this, store);
     if (!this.keyspace.awaitsMemory) return outcome;
     this.statistics.operations[reader.commandId]--;

@@ -28,6 +28,7 @@ const IS_CHANGE = tableByKind(
     entrySet: true,
     entryRemoved: true,
     entryExpirySet: true,
+    elementsChanged: true,
     shardCleared: true,
     entryCreated: false,
     collectionUnit: false,

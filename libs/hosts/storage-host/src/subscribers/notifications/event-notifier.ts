@@ -21,6 +21,8 @@ import {
   removalCauseOf,
 } from '#libs/data/events';
 import { assert, latin1Text } from '#libs/foundation/kernel';
+import type { KeyMutation } from '../../keyspace/key-mutation.js';
+import type { OperationScope } from '../../keyspace/operation-scope.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import type { KeyEventWriter } from './key-event-writer.js';
 
@@ -61,6 +63,24 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     if (command !== undefined) this.read(events, from, 'writes');
   }
 
+  /** Writes the notifications of a mutation that has changed its key. Redis sends `del` after the command's own events. */
+  onMutated(command: StorageCommand, { store, request, database }: OperationScope, mutation: KeyMutation): void {
+    const { writer } = this;
+    const { keyIndex, names, classes } = mutation;
+    const { buffer, offsets, lengths } = request;
+    const space = this.spaceOf(store.definition.id, database);
+    const publish = (eventClass: number, name: string): void => {
+      if (writer.wants(eventClass)) writer.write(name, space, buffer, offsets[keyIndex], lengths[keyIndex]);
+    };
+    const typeClass = CLASS_OF_TYPE[mutation.type];
+    if (mutation.hasCreatedKey) publish(EVENT_CLASSES.new, 'new');
+    if (!(mutation.isReplacing && mutation.hasRemovedKey)) {
+      if (!mutation.isNamed) publish(typeClass, writeEventName(command));
+      for (let i = 0; i < mutation.nameCount; i++) publish(classes[i] || typeClass, names[i]);
+    }
+    if (mutation.hasRemovedKey) publish(EVENT_CLASSES.generic, 'del');
+  }
+
   /** Returns the part of a channel name after `@`: the database number in the default store, otherwise the store's name. */
   spaceOf(storeId: number, database: number): string {
     const name = this.stores.get(storeId)?.definition.name ?? DEFAULT_STORE_NAME;
@@ -88,6 +108,10 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     if (pass !== 'writes') return;
     const keyed = body.readKeyed();
     this.publish(EVENT_CLASSES.generic, keyed.timeMs === 0 ? 'persist' : 'expire', record, keyed);
+  }
+
+  onElementsChanged(): void {
+    // A mutation names its own notifications; see onMutated.
   }
 
   onShardCleared(): void {

@@ -16,6 +16,8 @@ import {
 import { type EventBatch } from '#libs/data/events';
 import { latin1Text } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
+import type { KeyMutation } from '../../keyspace/key-mutation.js';
+import type { OperationScope } from '../../keyspace/operation-scope.js';
 import type { Durability } from '../../persistence/durability.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { EventNotifier } from './event-notifier.js';
@@ -40,6 +42,7 @@ export class KeyspaceEvents {
   private readonly notifier: EventNotifier;
   /** The offset up to which the turn's events have been read. */
   private readTo = 0;
+  private command!: StorageCommand;
   private keys = new Int32Array(16);
 
   constructor(
@@ -53,6 +56,7 @@ export class KeyspaceEvents {
   /** Executes the command and collects its notifications. */
   execute(command: StorageCommand, context: StorageContext, store: StoreShards): Outcome {
     const { writer } = this;
+    this.command = command;
     const misses = store.statistics.misses;
     const isWrite = command.flags.includes('write');
     if (isWrite && writer.wants(EVENT_CLASSES.new)) this.noteAbsent(command, context);
@@ -62,6 +66,17 @@ export class KeyspaceEvents {
     this.readEvents(command, context.request);
     this.notifier.absentKeys.clear();
     return outcome;
+  }
+
+  /** Reports the events that precede a mutation, such as the evictions that it caused. */
+  beforeMutation({ request }: OperationScope): void {
+    this.readEvents(this.command, request);
+  }
+
+  /** Reports the mutation under its own names, in place of its events. */
+  afterMutation(scope: OperationScope, mutation: KeyMutation): void {
+    this.readTo = this.parts.events.length;
+    this.notifier.onMutated(this.command, scope, mutation);
   }
 
   /** Call after the turn's events have been passed to the log and before the batch is reset. */

@@ -1,0 +1,127 @@
+/**
+ * How commands read and change collections. A command opens a {@link Collection}, decides, describes the outcome in a
+ * {@link Mutation} and passes that to `keyspace.mutate()`. The keyspace reuses all of these objects.
+ */
+
+/** Indexes into VALUE_TYPES. */
+export const HASH_TYPE = 1;
+export const LIST_TYPE = 2;
+export const SET_TYPE = 3;
+export const ZSET_TYPE = 4;
+export const STREAM_TYPE = 5;
+export type CollectionType =
+  typeof HASH_TYPE | typeof LIST_TYPE | typeof SET_TYPE | typeof ZSET_TYPE | typeof STREAM_TYPE;
+
+/**
+ * An element as byte ranges. A hash or stream uses the key and value, a set the key, a sorted set the key (member) and
+ * score, and a list the value. The bytes are valid until the next change to the keyspace.
+ */
+export interface Element {
+  readonly keyBuffer: Uint8Array;
+  readonly keyOffset: number;
+  readonly keyLength: number;
+  readonly valueBuffer: Uint8Array;
+  readonly valueOffset: number;
+  readonly valueLength: number;
+  readonly score: number;
+}
+
+/**
+ * An open collection. Any number can be open at once. Each is valid until the next change to the keyspace. Ranks start at
+ * 0 and follow the position in a list, (score, member) in a sorted set, the key in a stream, and no particular order in a hash or set.
+ */
+export interface Collection {
+  /** The number of elements. It is 0 if the key does not exist. */
+  readonly count: number;
+  /** Whether the collection is stored as trees instead of a packed value. */
+  readonly isLarge: boolean;
+  /** Returns the element with this key. The next `find` overwrites the result. It does not move the cursor. */
+  find(key: Uint8Array, offset: number, length: number): Element | undefined;
+  /** Moves the cursor to a rank and returns the element. The next move overwrites the result. */
+  at(rank: number): Element | undefined;
+  /** Moves the cursor forward. After a move has returned undefined, only {@link at} may follow. */
+  next(): Element | undefined;
+  /** Moves the cursor backward. */
+  previous(): Element | undefined;
+  /** Returns the rank of a sorted set's member, or -1. */
+  rankOf(member: Uint8Array, offset: number, length: number): number;
+  /** Counts a sorted set's elements whose score is below this one or, if `inclusive`, equal to it. */
+  countBelow(score: number, inclusive: boolean): number;
+  /** Counts a stream's elements with a smaller key, which is the rank that this key has or would have. */
+  countBelowKey(key: Uint8Array, offset: number, length: number): number;
+  /**
+   * Visits about `count` elements of a hash, set or sorted set, and returns the next cursor. Cursor 0 starts and ends a
+   * scan. `visit` must not use any collection.
+   */
+  scan(cursor: number, count: number, visit: (element: Element) => void): number;
+}
+
+/**
+ * A list of element operations on one key. They are applied in order, and each sees the result of the previous ones.
+ * All bytes are copied at once, so they may come from the request, a scratch buffer or an element.
+ */
+export interface Mutation {
+  /** The number of elements that `mutate()` added and removed. */
+  readonly added: number;
+  readonly removed: number;
+  /** The number of existing elements that `mutate()` overwrote. An equal score or set member does not count. */
+  readonly replaced: number;
+  /** Sets a field of a hash or an element of a stream. */
+  put(
+    key: Uint8Array,
+    keyOffset: number,
+    keyLength: number,
+    value: Uint8Array,
+    valueOffset: number,
+    valueLength: number,
+  ): void;
+  /** Adds a member to a set, or to a sorted set with its score. */
+  putMember(member: Uint8Array, offset: number, length: number, score?: number): void;
+  /** Adds a copy of an element of the same type. A list appends it. */
+  putElement(element: Element): void;
+  /** Removes the element with this key, if there is one. Not for lists. */
+  remove(key: Uint8Array, offset: number, length: number): void;
+  /** Removes up to `count` elements of a list, sorted set or stream, starting at a rank. Both numbers must be below 2^32. */
+  removeRange(rank: number, count: number): void;
+  /** Appends a value to a list. */
+  append(value: Uint8Array, offset: number, length: number): void;
+  /** Inserts a value into a list so that it has this index, from 0 to the list's length. */
+  insert(index: number, value: Uint8Array, offset: number, length: number): void;
+  /** Replaces the value at an index of a list. */
+  replace(index: number, value: Uint8Array, offset: number, length: number): void;
+  /** Declares that the collection does not grow, although elements are stored. A full store then accepts the mutation. */
+  assumeNoGrowth(): void;
+  /**
+   * Sends this keyspace notification in place of the one in the command's row. Repeated calls send several. The class
+   * is one of EVENT_CLASSES and defaults to that of the collection's type.
+   */
+  notify(name: string, eventClass?: number): void;
+  /** Sends no notification in place of the one in the command's row. `new` and `del` are still sent. */
+  silence(): void;
+}
+
+/** The part of `Keyspace` that serves collections. */
+export interface CollectionAccess {
+  /** Opens a key for a read, as `lookup` does. Returns undefined if the key has another type. */
+  readCollection(keyIndex: number, type: CollectionType): Collection | undefined;
+  /** Opens a key for a write, as `lookupForWrite` does. Returns undefined if the key has another type. */
+  writeCollection(keyIndex: number, type: CollectionType): Collection | undefined;
+  /** Starts a mutation of a key that {@link writeCollection} has opened. */
+  mutation(keyIndex: number, type: CollectionType): Mutation;
+  /**
+   * Starts a mutation that replaces a key of any type with a new collection, or deletes it if no element is added.
+   * `expiresAtMs` defaults to NO_EXPIRY.
+   */
+  replacement(keyIndex: number, type: CollectionType, expiresAtMs?: number): Mutation;
+  /**
+   * Applies one or two mutations in order, after reserving memory for both. A mutation creates its key if necessary and
+   * removes it with its last element. One that changes nothing causes no event and no notification. Removals need no
+   * free memory.
+   *
+   * Returns false, with nothing changed, as `setString` does. Whatever the command has written to the reply since it
+   * opened its first collection is then discarded, so a command may reply with elements before it removes them.
+   */
+  mutate(first: Mutation, second?: Mutation): boolean;
+  /** Returns a random integer from 0 to `bound` - 1. The simulator's seed determines it. */
+  randomBelow(bound: number): number;
+}

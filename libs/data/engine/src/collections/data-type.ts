@@ -1,0 +1,22 @@
+/**
+ * What distinguishes one collection type from another. Everything else is written once for all types: cursors, units
+ * for snapshots and copies, digests and the release of trees work on elements.
+ *
+ * To add a type, add it to VALUE_TYPE. The compiler then reports the registry in `collections.ts`.
+ */
+import type { Change, CollectionSlot } from './collection-slot.js';
+import type { OperationCode, OperationReader } from './element-operations.js';
+import type { ElementView } from './element-view.js';
+
+export interface DataType {
+  /** The operations that {@link apply} accepts. */
+  readonly operations: readonly OperationCode[];
+  /** How many times a large collection stores each element, for estimates of memory. */
+  readonly treeCount: number;
+  /** Applies the reader's current operation. The operation's bytes must be outside the store's memory. */
+  apply(slot: CollectionSlot, operation: OperationReader): Change;
+  /** Adds an element or replaces the one with the same key. A list appends it. */
+  put(slot: CollectionSlot, element: ElementView): Change;
+  /** Fills the view with the element of a key. Returns false if there is none. */
+  find(slot: CollectionSlot, key: Uint8Array, offset: number, length: number, view: ElementView): boolean;
+}

@@ -1,0 +1,67 @@
+/**
+ * The value in the entry body of an elementsChanged record. It has one of two forms:
+ *
+ * | form | fields                                        | meaning                                                         |
+ * | ---- | --------------------------------------------- | --------------------------------------------------------------- |
+ * | 0    | stamp u64, operations                         | Changes the key's large collection, if it has this stamp.       |
+ * | 1    | length u16, packed collection, operations     | Replaces the key. Starts from the packed value, which may be empty. |
+ *
+ * The engine's element-operations.ts defines the operations. The result is always a large collection: a change that
+ * leaves a packed one is an entrySet, and a change that leaves none is an entryRemoved.
+ */
+import type { EntryHeader } from '#libs/data/engine';
+import { type ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { readU53 } from './event-record.js';
+
+const FORM = { follows: 0, replaces: 1 } as const;
+const FOLLOWS_BYTES = 9;
+const REPLACES_BYTES = 3;
+
+/** As {@link ElementChange.follows}: the change replaces the key. */
+export const REPLACES_KEY = -1;
+
+/** The parts of an element change, as offsets into the record's buffer. The object is reused. */
+export class ElementChange {
+  /** The stamp that the collection must have, or {@link REPLACES_KEY}. */
+  follows = REPLACES_KEY;
+  baseOffset = 0;
+  baseLength = 0;
+  operationsOffset = 0;
+  operationsLength = 0;
+
+  /** Throws DecodeError. */
+  read(buffer: Uint8Array, { valueOffset: at, valueLength }: EntryHeader): void {
+    const isReplacing = valueLength >= REPLACES_BYTES && buffer[at] === FORM.replaces;
+    const isFollowing = valueLength >= FOLLOWS_BYTES && buffer[at] === FORM.follows;
+    if (!isReplacing && !isFollowing) throw new DecodeError('element change has no valid header');
+    this.follows = isReplacing ? REPLACES_KEY : readU53(buffer, at + 1);
+    this.baseOffset = at + (isReplacing ? REPLACES_BYTES : FOLLOWS_BYTES);
+    this.baseLength = isReplacing ? buffer[at + 1] | (buffer[at + 2] << 8) : 0;
+    this.operationsOffset = this.baseOffset + this.baseLength;
+    this.operationsLength = at + valueLength - this.operationsOffset;
+    if (this.operationsLength < 0) throw new DecodeError('element change is truncated');
+  }
+}
+
+/** Appends everything that precedes the operations. The base is stored only if `follows` is {@link REPLACES_KEY}. */
+export function writeElementChangeHead(
+  out: ByteWriter,
+  follows: number,
+  base: Uint8Array,
+  baseOffset: number,
+  baseLength: number,
+): void {
+  if (follows === REPLACES_KEY) {
+    out.u8(FORM.replaces);
+    out.u16(baseLength);
+    out.bytes(base, baseOffset, baseLength);
+  } else {
+    out.u8(FORM.follows);
+    out.u53(follows);
+  }
+}
+
+/** Returns a collection's stamp after a change: the record's sequence, or more if that is needed for stamps to grow. */
+export function stampAfter(follows: number, sequence: number): number {
+  return Math.max(sequence, follows + 1);
+}

@@ -1,0 +1,100 @@
+/** The operations that a command wants applied to one collection, and what came of them. */
+import { type Element, KEEP_TTL, type Mutation } from '#libs/commands';
+import { type CollectionType, OperationWriter, VALUE_TYPE } from '#libs/data/engine';
+
+const NO_BYTES = new Uint8Array(0);
+
+export class KeyMutation implements Mutation {
+  readonly operations = new OperationWriter();
+  keyIndex = 0;
+  type: CollectionType = VALUE_TYPE.HASH;
+  /** Whether the operations start from an empty collection, which replaces the key. */
+  isReplacing = false;
+  /** A time, NO_EXPIRY or KEEP_TTL. */
+  expiresAtMs = KEEP_TTL;
+  /** Whether the first {@link nameCount} of {@link names} replace the notification in the command's row. */
+  isNamed = false;
+  nameCount = 0;
+  readonly names: string[] = [];
+  /** The class of each name, or 0 for that of the type. */
+  readonly classes: number[] = [];
+  mayGrow = true;
+  added = 0;
+  removed = 0;
+  replaced = 0;
+  hasCreatedKey = false;
+  hasRemovedKey = false;
+
+  begin(keyIndex: number, type: CollectionType, isReplacing: boolean, expiresAtMs: number): void {
+    this.operations.clear();
+    this.keyIndex = keyIndex;
+    this.type = type;
+    this.isReplacing = isReplacing;
+    this.expiresAtMs = expiresAtMs;
+    this.mayGrow = true;
+    this.isNamed = false;
+    this.nameCount = 0;
+    this.added = 0;
+    this.removed = 0;
+    this.replaced = 0;
+    this.hasCreatedKey = false;
+    this.hasRemovedKey = false;
+  }
+
+  put(
+    key: Uint8Array,
+    keyOffset: number,
+    keyLength: number,
+    value: Uint8Array,
+    valueOffset: number,
+    valueLength: number,
+  ): void {
+    this.operations.put(key, keyOffset, keyLength, value, valueOffset, valueLength, 0);
+  }
+
+  putMember(member: Uint8Array, offset: number, length: number, score = 0): void {
+    this.operations.put(member, offset, length, NO_BYTES, 0, 0, this.type === VALUE_TYPE.ZSET ? score : 0);
+  }
+
+  putElement({ keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength, score }: Element): void {
+    const { type } = this;
+    if (type === VALUE_TYPE.LIST) this.append(valueBuffer, valueOffset, valueLength);
+    else if (type === VALUE_TYPE.SET || type === VALUE_TYPE.ZSET)
+      this.putMember(keyBuffer, keyOffset, keyLength, score);
+    else this.put(keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength);
+  }
+
+  remove(key: Uint8Array, offset: number, length: number): void {
+    this.operations.remove(key, offset, length);
+  }
+
+  removeRange(rank: number, count: number): void {
+    this.operations.removeRange(rank, count);
+  }
+
+  append(value: Uint8Array, offset: number, length: number): void {
+    this.operations.put(NO_BYTES, 0, 0, value, offset, length, 0);
+  }
+
+  insert(index: number, value: Uint8Array, offset: number, length: number): void {
+    this.operations.insert(index, value, offset, length);
+  }
+
+  replace(index: number, value: Uint8Array, offset: number, length: number): void {
+    this.operations.replace(index, value, offset, length);
+  }
+
+  assumeNoGrowth(): void {
+    this.mayGrow = false;
+  }
+
+  notify(name: string, eventClass = 0): void {
+    this.isNamed = true;
+    this.names[this.nameCount] = name;
+    this.classes[this.nameCount++] = eventClass;
+  }
+
+  silence(): void {
+    this.isNamed = true;
+  }
+}

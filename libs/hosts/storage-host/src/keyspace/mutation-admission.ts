@@ -1,0 +1,87 @@
+/** Decides whether a command's mutations may be applied, and frees the memory that they need. */
+import { ABSENT, type EntryRef } from '#libs/commands';
+import { FEATURES } from '#libs/control/cluster';
+import type { EventBatch } from '#libs/data/events';
+import { BOUNDS } from '#libs/foundation/kernel';
+import type { PressuredWrite } from '../memory/pressured-write.js';
+import { editMemoryBytes } from '../types/edit-memory.js';
+import type { KeyMutation } from './key-mutation.js';
+import type { OperationScope } from './operation-scope.js';
+import type { WriteAdmission } from './write-admission.js';
+
+/** An event's value also holds a header and a packed collection. */
+const MAX_OPERATIONS_BYTES = BOUNDS.maxConfigurableValueBytes - 8 * 1024;
+/** The estimate for the common case, in which the collection's size is not looked up. */
+const ANY_ELEMENT_COUNT = Infinity;
+
+const FEATURE_ERROR =
+  `ERR this data type needs feature level ${FEATURES.collections}: ` +
+  'upgrade all nodes and remove cluster.feature_level';
+
+export class MutationAdmission {
+  constructor(
+    private readonly scope: OperationScope,
+    private readonly admission: WriteAdmission,
+    private readonly batch: EventBatch,
+    private readonly pressured: PressuredWrite,
+  ) {}
+
+  /** Returns false if the error reply has been written or the operation must run again. */
+  admit(first: KeyMutation, second: KeyMutation | undefined): boolean {
+    if (!this.isAllowed(first) || (second !== undefined && !this.isAllowed(second))) return false;
+    const mostBytes = this.bytesOf(first, ANY_ELEMENT_COUNT) + this.bytesOf(second, ANY_ELEMENT_COUNT);
+    return mostBytes === 0 || this.scope.store.hasCapacityFor(mostBytes) || this.freeMemory(first, second);
+  }
+
+  private isAllowed({ operations, keyIndex }: KeyMutation): boolean {
+    const { admission } = this;
+    const { length } = operations.out;
+    if (length > MAX_OPERATIONS_BYTES) return admission.refuse('too large', length, keyIndex);
+    if (operations.storeCount === 0) return true;
+    if (!this.batch.recordsCollections) return admission.refuseWith(FEATURE_ERROR);
+    return !admission.isKeyTooLong(keyIndex);
+  }
+
+  private freeMemory(first: KeyMutation, second: KeyMutation | undefined): boolean {
+    const { admission } = this;
+    const { store, nowMs } = this.scope;
+    const firstCount = this.elementCount(first);
+    const secondCount = this.elementCount(second);
+    const bytes = this.bytesOf(first, firstCount) + this.bytesOf(second, secondCount);
+    const outcome = this.pressured.freeMemoryForAll(store, bytes, 0, nowMs, !admission.hasChanged);
+    if (outcome !== 'made') return admission.refuse(outcome, bytes, first.keyIndex);
+    if (this.elementCount(first) === firstCount && this.elementCount(second) === secondCount) return true;
+    // A collection was evicted for its own change. The command has decided on stale elements, so it runs again.
+    return admission.refuse(admission.hasChanged ? 'none' : 'later', bytes, first.keyIndex);
+  }
+
+  private bytesOf(mutation: KeyMutation | undefined, elementCount: number): number {
+    if (mutation === undefined || !mutation.mayGrow || mutation.operations.storeCount === 0) return 0;
+    const { store, request } = this.scope;
+    const { storeCount, storeBytes } = mutation.operations;
+    const dataType = store.engine.collections.types[mutation.type];
+    return request.lengths[mutation.keyIndex] + editMemoryBytes(dataType, storeCount, storeBytes, elementCount);
+  }
+
+  /** Returns the number of elements on which the mutation builds. */
+  private elementCount(mutation: KeyMutation | undefined): number {
+    if (mutation === undefined || mutation.isReplacing) return 0;
+    const ref = this.find(mutation.keyIndex);
+    if (ref === ABSENT) return 0;
+    const { store, entry } = this.scope;
+    store.engine.read(ref, entry);
+    return store.engine.collections.countOf(entry.buffer, entry.valueOffset, entry.valueLength);
+  }
+
+  private find(keyIndex: number): EntryRef {
+    const { scope } = this;
+    const { buffer, offsets, lengths } = scope.request;
+    return scope.store.engine.find(
+      scope.partitionOf(keyIndex),
+      scope.database,
+      buffer,
+      offsets[keyIndex],
+      lengths[keyIndex],
+    );
+  }
+}

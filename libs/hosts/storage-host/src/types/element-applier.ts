@@ -1,0 +1,113 @@
+/**
+ * Applies elementsChanged records on a replica and during replay.
+ *
+ * Element operations are not idempotent, so a record applies only to the stamp that it follows. A checkpoint or snapshot
+ * may already contain the record's change, or a later one; the stamps then differ and the record is skipped.
+ */
+import {
+  ABSENT,
+  checkPacked,
+  type CollectionType,
+  encodeEntryBody,
+  type EntryHeader,
+  EntryView,
+  isCollectionType,
+} from '#libs/data/engine';
+import { ElementChange, type EventRecord, REPLACES_KEY, stampAfter } from '#libs/data/events';
+import { assert, ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import type { PressuredWrite } from '../memory/pressured-write.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import { editMemoryBytes } from './edit-memory.js';
+
+export type ElementOutcome = 'applied' | 'mismatch' | 'no-memory';
+
+export class ElementApplier {
+  private readonly change = new ElementChange();
+  private readonly entry = new EntryView();
+  private readonly body = new ByteWriter();
+
+  constructor(private readonly pressured: PressuredWrite) {}
+
+  /** Reserves memory for the whole record before it changes anything. Throws DecodeError. */
+  apply(store: StoreShards, record: EventRecord, header: EntryHeader, nowMs: number): ElementOutcome {
+    const { change } = this;
+    const { engine } = store;
+    const { buffer } = record;
+    const { type } = header;
+    if (header.bodyLength !== record.bodyLength) throw new DecodeError('bytes after the element change');
+    if (!isCollectionType(type)) throw new DecodeError(`element change for a value of type ${type}`);
+    change.read(buffer, header);
+    if (change.baseLength > 0) checkPacked(type, buffer, change.baseOffset, change.baseLength);
+    const { editor, types } = engine.collections;
+    editor.check(types[type], buffer, change.operationsOffset, change.operationsLength);
+    if (!this.findBase(store, record, header)) return 'mismatch';
+
+    const { entry } = this;
+    const elementCount =
+      change.follows === REPLACES_KEY
+        ? 0
+        : engine.collections.countOf(entry.buffer, entry.valueOffset, entry.valueLength);
+    const bytes = editMemoryBytes(types[type], editor.storeCount, editor.storeBytes, elementCount);
+    if (editor.storeCount > 0 && !store.hasCapacityFor(bytes)) {
+      if (!this.pressured.freeMemoryForDecided(store, bytes, nowMs)) return 'no-memory';
+      // Freeing memory can move the entry, or evict it.
+      if (!this.findBase(store, record, header)) return 'mismatch';
+    }
+    const { limitBytes } = engine;
+    engine.setLimit(Infinity);
+    try {
+      return this.edit(store, record, header, nowMs) ? 'applied' : 'no-memory';
+    } finally {
+      engine.setLimit(limitBytes);
+    }
+  }
+
+  /** Reads the entry that the change follows. Returns false if the key does not have that collection. */
+  private findBase({ engine }: StoreShards, { partition, buffer }: EventRecord, header: EntryHeader): boolean {
+    const { change, entry } = this;
+    if (change.follows === REPLACES_KEY) return true;
+    const ref = engine.find(partition, header.database, buffer, header.keyOffset, header.keyLength);
+    if (ref === ABSENT) return false;
+    engine.read(ref, entry);
+    return entry.type === header.type && engine.collections.stampOf(entry.buffer, entry.valueOffset) === change.follows;
+  }
+
+  /** Returns false if the process cannot allocate memory or the partition is full. */
+  private edit(store: StoreShards, record: EventRecord, header: EntryHeader, nowMs: number): boolean {
+    const { change, entry } = this;
+    const { collections } = store.engine;
+    const { editor } = collections;
+    const { buffer, sequence } = record;
+    const { follows, operationsOffset, operationsLength } = change;
+    const dataType = collections.types[header.type as CollectionType];
+    if (follows === REPLACES_KEY) editor.begin(buffer, change.baseOffset, change.baseLength, false);
+    else editor.begin(entry.buffer, entry.valueOffset, entry.valueLength, false);
+    const isWhole = editor.apply(dataType, buffer, operationsOffset, operationsLength) === operationsLength;
+    if (follows !== REPLACES_KEY) collections.disown(entry.buffer, entry.valueOffset);
+    const isStamped = isWhole && editor.valueLength > 0 && collections.setStamp(editor, stampAfter(follows, sequence));
+    if (isStamped && this.store(store, record, header, nowMs)) return true;
+
+    // A collection with only part of a change must not stay.
+    if (editor.isLarge) collections.release(editor.buffer, 0);
+    if (follows !== REPLACES_KEY) remove(store, record, header);
+    if (isWhole && editor.valueLength === 0) throw new DecodeError('element change leaves no element');
+    return false;
+  }
+
+  private store(store: StoreShards, record: EventRecord, header: EntryHeader, nowMs: number): boolean {
+    const { body } = this;
+    const { buffer: value, valueLength } = store.engine.collections.editor;
+    const { database, expiresAtMs, keyOffset, keyLength } = header;
+    const type = header.type as CollectionType;
+    body.reset();
+    encodeEntryBody(body, database, type, expiresAtMs, record.buffer, keyOffset, keyLength, value, 0, valueLength);
+    return store.entries.setBuilt(record.partition, record.sequence & 0xffff, body.buffer, body.length, nowMs);
+  }
+}
+
+function remove({ engine, entries }: StoreShards, { partition, buffer }: EventRecord, header: EntryHeader): void {
+  const { database, keyOffset, keyLength } = header;
+  const ref = engine.find(partition, database, buffer, keyOffset, keyLength);
+  assert(ref !== ABSENT, 'the entry of an edited collection exists');
+  entries.remove(partition, ref, database, buffer, keyOffset, keyLength);
+}
