@@ -1,4 +1,5 @@
 import { ACL_COMMANDS } from './acl/index.js';
+import { BITMAP_COMMANDS } from './bitmap/index.js';
 import { CLUSTER_COMMANDS } from './cluster/index.js';
 import { CONNECTION_COMMANDS } from './connection/index.js';
 import { DIAGNOSTIC_COMMANDS } from './diagnostics/index.js';
@@ -7,6 +8,7 @@ import { GENERIC_COMMANDS } from './generic/index.js';
 import { HASH_COMMANDS } from './hash/index.js';
 import { HISTORY_COMMANDS } from './history/index.js';
 import { HYPERCACHE_COMMANDS } from './hypercache/index.js';
+import { HYPERLOGLOG_COMMANDS } from './hyperloglog/index.js';
 import { PUBSUB_COMMANDS } from './pubsub/index.js';
 import { SERVER_COMMANDS } from './server/index.js';
 import { STORE_COMMANDS } from './store/index.js';
@@ -26,6 +28,8 @@ export const ALL_COMMANDS: readonly Command[] = [
   ...STRING_COMMANDS,
   ...HASH_COMMANDS,
   ...GENERIC_COMMANDS,
+  ...BITMAP_COMMANDS,
+  ...HYPERLOGLOG_COMMANDS,
   ...PUBSUB_COMMANDS,
   ...HYPERCACHE_COMMANDS,
   ...STORE_COMMANDS,

@@ -131,3 +131,34 @@ describe('the whole keyspace', () => {
     expect(bench.run('UNLINK b')).toBe(':1\r\n');
   });
 });
+
+describe('MOVE', () => {
+  it('moves a key with its expiry, unless the other database has the key', () => {
+    bench.run('SET k v EX 10');
+    expect(bench.run('MOVE k 1')).toBe(':1\r\n');
+    expect(bench.run('MOVE k 1')).toBe(':0\r\n');
+    bench.run('SET k other');
+    expect(bench.run('MOVE k 1')).toBe(':0\r\n');
+    expect(bench.run('GET k')).toBe('$5\r\nother\r\n');
+    bench.database = 1;
+    expect(bench.run('GET k')).toBe('$1\r\nv\r\n');
+    expect(bench.run('TTL k')).toBe(':10\r\n');
+  });
+
+  it('replaces an expired key, and moves a collection', () => {
+    bench.run('SET k v PX 5');
+    bench.nowMs += 5;
+    bench.database = 1;
+    bench.putList('k');
+    expect(bench.run('MOVE k 0')).toBe(':1\r\n');
+    bench.database = 0;
+    expect(bench.run('TYPE k')).toBe('+list\r\n');
+  });
+
+  it('keeps the key if memory is short', () => {
+    bench.run('SETRANGE k 20000 x');
+    bench.fillStoreAndExpiryReserve();
+    expect(bench.run('MOVE k 1')).toMatch(/^-OOM/);
+    expect(bench.run('STRLEN k')).toBe(':20001\r\n');
+  });
+});

@@ -6,6 +6,7 @@ import { expire } from './expire.js';
 import { expireat } from './expireat.js';
 import { expiretime } from './expiretime.js';
 import { keys } from './keys.js';
+import { move } from './move.js';
 import { persist } from './persist.js';
 import { pexpire } from './pexpire.js';
 import { pexpireat } from './pexpireat.js';
@@ -41,6 +42,7 @@ export const GENERIC_COMMANDS: readonly Command[] = [
   rename,
   renamenx,
   copy,
+  move,
   randomkey,
   keys,
   scan,

@@ -35,6 +35,7 @@ function writeArgument(reply: ReplyWriter, argument: ArgumentDoc): void {
   const { token, since } = argument;
   const isKey = argument.type === 'key';
   const flags = [...(argument.optional ? ['optional'] : []), ...(argument.multiple ? ['multiple'] : [])];
+  if (argument.repeatsToken) flags.push('multiple_token');
   const optionalFields = [isKey, token !== undefined, since !== undefined, flags.length > 0, argument.arguments];
   reply.mapHeader(2 + optionalFields.filter(Boolean).length);
   writeText(reply, 'name', argument.name);

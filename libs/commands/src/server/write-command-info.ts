@@ -55,11 +55,16 @@ function keySpecsOf({ keyAccess, keys }: CommandRow): readonly KeySpec[] {
   }
   const rangeCount = keys.numkeysIndex > 0 ? keyAccess.length - 1 : keyAccess.length;
   const lastOfRange = keys.last < 0 ? keys.last : keys.last - keys.first;
-  // If the keys of the fixed range differ in access, each specification covers one key.
-  const range = { lastkey: rangeCount > 1 ? 0 : lastOfRange, keystep: keys.step, limit: 0 };
+  // If the keys of the fixed range differ in access, each specification covers one key, and the last one the rest.
+  const lastKeyOf = (at: number): number => (at < rangeCount - 1 ? 0 : lastOfRange - (keys.last < 0 ? 0 : at));
   return keyAccess.map((access, at) =>
     at < rangeCount
-      ? { access, index: keys.first + at, type: 'range', spec: range }
+      ? {
+          access,
+          index: keys.first + at,
+          type: 'range',
+          spec: { lastkey: lastKeyOf(at), keystep: keys.step, limit: 0 },
+        }
       : { access, index: keys.numkeysIndex, type: 'keynum', spec: { keynumidx: 0, firstkey: 1, keystep: 1 } },
   );
 }

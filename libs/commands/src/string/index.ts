@@ -10,6 +10,7 @@ import { getset } from './getset.js';
 import { incr } from './incr.js';
 import { incrby } from './incrby.js';
 import { incrbyfloat } from './incrbyfloat.js';
+import { lcs } from './lcs.js';
 import { mget } from './mget.js';
 import { mset } from './mset.js';
 import { msetnx } from './msetnx.js';
@@ -39,6 +40,7 @@ export const STRING_COMMANDS: readonly Command[] = [
   getrange,
   substr,
   setrange,
+  lcs,
   incr,
   decr,
   incrby,

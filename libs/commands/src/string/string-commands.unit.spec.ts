@@ -139,3 +139,23 @@ it('GET counts hits and misses, writes count none', () => {
   bench.run('MGET k none none');
   expect([bench.hits, bench.misses]).toEqual([2, 3]);
 });
+
+describe('LCS', () => {
+  it('returns the subsequence, its length or its positions', () => {
+    bench.run('MSET a kitten b sitting');
+    expect(bench.run('LCS a b')).toBe('$4\r\nittn\r\n');
+    expect(bench.run('LCS a missing LEN')).toBe(':0\r\n');
+    expect(bench.run('LCS a b IDX MINMATCHLEN 2 WITHMATCHLEN').split('\r\n').join(' ')).toBe(
+      '*4 $7 matches *1 *3 *2 :1 :3 *2 :1 :3 :3 $3 len :4 ',
+    );
+    bench.putList('list');
+    expect(bench.run('LCS a list')).toBe('-ERR The specified keys must contain string values\r\n');
+  });
+
+  it('serves the largest table and refuses a larger one', () => {
+    bench.run('SETRANGE a 11583 x');
+    expect(bench.run('LCS a a LEN')).toBe(':11584\r\n');
+    bench.run('APPEND a x');
+    expect(bench.run('LCS a a LEN')).toMatch(/^-ERR Insufficient memory/);
+  });
+});

@@ -97,6 +97,8 @@ export interface ArgumentDoc {
   readonly keySpec?: number;
   readonly optional?: boolean;
   readonly multiple?: boolean;
+  /** With `multiple`: each repetition starts with the token. */
+  readonly repeatsToken?: boolean;
   readonly arguments?: readonly ArgumentDoc[];
 }
 

@@ -1,0 +1,50 @@
+import { integerArgument } from '../arguments/number-arguments.js';
+import { fail, failWith } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { byteAt, stringValue } from '../string/string-value.js';
+import { admitsLength, writeRange } from '../string/write-range.js';
+import { BIT_OFFSET_ERROR, bitOffsetArgument, OFFSET } from './bit-arguments.js';
+import { bitAt } from './bit-scan.js';
+
+/** SETBIT key offset value */
+export const setbit = defineStorageCommand({
+  id: 850,
+  name: 'setbit',
+  arity: 4,
+  route: 'key',
+  flags: ['write', 'denyoom'],
+  keys: ONE_KEY,
+  keyAccess: [['RW', 'access', 'update']],
+  notifications: { stored: 'setbit' },
+  group: 'bitmap',
+  since: '2.2.0',
+  summary: 'Sets or clears one bit of a string and returns its previous value.',
+  differences: 'One command extends a string by at most 64 MiB.',
+  complexity: 'O(N) where N is the length of the string.',
+  arguments: [KEY, OFFSET, { name: 'value', type: 'integer' }],
+  execute,
+});
+
+const changedByte = new Uint8Array(1);
+
+function execute(context: StorageContext): Outcome {
+  const { keyspace, reply, request } = context;
+  const offset = bitOffsetArgument(request, 2);
+  if (offset === undefined) return failWith(context, BIT_OFFSET_ERROR);
+  const bit = integerArgument(request, 3);
+  if (bit !== 0 && bit !== 1) return failWith(context, 'ERR bit is not an integer or out of range');
+  const value = stringValue(context, keyspace.lookupForWrite(1));
+  if (value === undefined) return fail(context, 'WRONG_TYPE');
+  const index = offset >>> 3;
+  const previous = bitAt(value, offset);
+  if (previous !== bit || index >= value.valueLength) {
+    changedByte[0] = byteAt(value, index) ^ ((previous ^ bit) << (7 - (offset & 7)));
+    if (!admitsLength(context, value, index + 1) || !writeRange(context, value, index, changedByte)) return 'done';
+  }
+  reply.integer(previous);
+  return 'done';
+}

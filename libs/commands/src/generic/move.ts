@@ -1,0 +1,44 @@
+import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
+import { failWith } from '../context/replies.js';
+import { ABSENT, type StorageContext } from '../context/storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+
+/** MOVE key db */
+export const move = defineStorageCommand({
+  id: 866,
+  name: 'move',
+  arity: 3,
+  route: 'key',
+  flags: ['write', 'fast'],
+  keys: ONE_KEY,
+  keyAccess: [['RW', 'access', 'update']],
+  notifications: { stored: 'move_to', removed: 'move_from' },
+  crossesDatabases: true,
+  group: 'generic',
+  since: '1.0.0',
+  summary: 'Moves a key and its expiry to another database, unless the key exists there.',
+  differences: 'It also works in a cluster, and it needs free memory for a copy of the value.',
+  complexity: 'O(N) where N is the size of the value.',
+  arguments: [KEY, { name: 'db', type: 'integer' }],
+  execute,
+});
+
+function execute(context: StorageContext): Outcome {
+  const { keyspace, reply, request } = context;
+  const database = databaseArgument(request, 2);
+  if (isDatabaseError(database)) return failWith(context, DATABASE_ERRORS[database]);
+  if (!keyspace.hasDatabase(database)) return failWith(context, 'ERR DB index is out of range');
+  if (database === context.database) return failWith(context, 'ERR source and destination objects are the same');
+  // The destination comes first, because its lookup may remove an expired entry and invalidate the source's handle.
+  const isTaken = keyspace.lookupInDatabase(1, database) !== ABSENT;
+  const ref = keyspace.lookupForWrite(1);
+  if (ref === ABSENT || isTaken) reply.integer(0);
+  else if (keyspace.copy(1, ref, 1, database)) {
+    keyspace.delete(1);
+    reply.integer(1);
+  }
+  return 'done';
+}
