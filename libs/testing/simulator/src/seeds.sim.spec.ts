@@ -1,10 +1,11 @@
-import { explorationSize } from '../../../../test/support/long-run.js';
+import { explorationSeed, explorationSize } from '../../../../test/support/long-run.js';
 import { runSeed } from './sim-run.js';
 
 const FIXED_SEEDS = Array.from({ length: explorationSize({ short: 6, long: 20 }) }, (_, i) => i + 1);
 /** Printed, so that a failure can be replayed: npm run sim -- --seed N. */
-const RANDOM_SEEDS = Array.from({ length: explorationSize({ short: 1, long: 5 }) }, () =>
-  Math.floor(Math.random() * 0x1_0000_0000),
+const RANDOM_SEEDS = Array.from(
+  { length: explorationSize({ short: 1, long: 5 }) },
+  (_, i) => (explorationSeed() + i) % 0x1_0000_0000,
 );
 const SECONDS = 1.5;
 

@@ -1,11 +1,11 @@
-import { explorationSize } from '../../../../../test/support/long-run.js';
+import { explorationSeed, explorationSize } from '../../../../../test/support/long-run.js';
 import { simulateCluster, type ClusterRunResult } from './cluster-run.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
 
 const FIXED = explorationSize({ short: 6, long: 60 });
 const RANDOM = explorationSize({ short: 1, long: 20 });
 /** In the title of its test, so that a failure can be replayed: npm run sim -- --suite cluster --copies 1 --seed N. */
-const RANDOM_START = Math.floor(Math.random() * 0x1_0000_0000);
+const RANDOM_START = explorationSeed();
 const TIMEOUT_MS = 900_000;
 
 function simulateFrom(start: number, count: number): ClusterRunResult[] {

@@ -1,4 +1,4 @@
-import { explorationSize } from '../../../../../test/support/long-run.js';
+import { explorationSeed, explorationSize } from '../../../../../test/support/long-run.js';
 import { simulateCluster, type ClusterRunResult } from './cluster-run.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
 
@@ -7,7 +7,7 @@ const SECONDS = 8;
 const REPLICAS = 3;
 const FIXED = explorationSize({ short: 3, long: 6 });
 const RANDOM = explorationSize({ short: 1, long: 3 });
-const RANDOM_START = Math.floor(Math.random() * 0x1_0000_0000);
+const RANDOM_START = explorationSeed();
 const TIMEOUT_MS = 600_000;
 
 function simulateFrom(start: number, count: number): ClusterRunResult[] {

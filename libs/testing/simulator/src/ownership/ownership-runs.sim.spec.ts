@@ -1,10 +1,10 @@
-import { explorationSize } from '../../../../../test/support/long-run.js';
+import { explorationSeed, explorationSize } from '../../../../../test/support/long-run.js';
 import { simulateOwnership } from './ownership-run.js';
 
 const FIXED = explorationSize({ short: 20, long: 40 });
 const RANDOM = explorationSize({ short: 2, long: 10 });
 /** In the title of its test, so that a failure can be replayed: npm run sim -- --suite ownership --seed N. */
-const RANDOM_START = Math.floor(Math.random() * 0x1_0000_0000);
+const RANDOM_START = explorationSeed();
 const TIMEOUT_MS = 300_000;
 
 describe('the owners of a few partitions, in trouble', () => {

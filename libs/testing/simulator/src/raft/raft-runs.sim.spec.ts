@@ -1,11 +1,11 @@
-import { explorationSize } from '../../../../../test/support/long-run.js';
+import { explorationSeed, explorationSize } from '../../../../../test/support/long-run.js';
 import { drawPlan } from './raft-plan.js';
 import { simulateRaft } from './raft-run.js';
 
 const FIXED = explorationSize({ short: 12, long: 60 });
 const RANDOM = explorationSize({ short: 2, long: 20 });
 /** In the title of its test, so that a failure can be replayed: npm run sim -- --suite raft --seed N. */
-const RANDOM_START = Math.floor(Math.random() * 0x1_0000_0000);
+const RANDOM_START = explorationSeed();
 const TIMEOUT_MS = 600_000;
 
 function problemsOf(seeds: readonly number[]): string[] {
