@@ -1,7 +1,6 @@
 import { ABSENT, checkEntryValue } from '#libs/data/engine';
 import {
   type EntryBodyReader,
-  EVENT_KINDS,
   EventDecoder,
   type EventRecord,
   type EventVisitor,
@@ -36,23 +35,11 @@ export class EventApplier implements EventVisitor<boolean, number> {
     this.collections = new ArrivingCollections(pressured);
   }
 
-  /** Call before the records of a frame or chunk. An element of a large collection never spans two of them. */
-  begin(): void {
-    this.collections.beginFrame();
-  }
-
-  /** Call after the records of a frame. Throws DecodeError if the frame ends inside an element. */
-  end(): void {
-    this.collections.expectWhole();
-  }
-
   /**
    * Applies a record that happened at `timeMs`. Returns false if it does not fit in the node's memory, even after eviction.
    * Throws DecodeError for an invalid record.
    */
   apply(store: StoreShards, record: EventRecord, timeMs: number): boolean {
-    // Only another unit may follow a unit that ends inside an element.
-    if (record.kind !== EVENT_KINDS.collectionUnit) this.collections.expectWhole();
     this.currentStore = store;
     const isApplied = this.decoder.decode(record, timeMs);
     this.currentStore = undefined;
@@ -81,7 +68,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
 
   onCollectionUnit(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {
     const { store } = this;
-    return this.collections.apply(store, record, body.readEntry(), timeMs);
+    return this.collections.apply(store, record, body.readEntry(), timeMs) !== 'no-memory';
   }
 
   onElementsChanged(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {

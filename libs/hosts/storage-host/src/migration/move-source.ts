@@ -130,6 +130,7 @@ export class MoveSource {
       move.changes.bytes(buffer, reader.recordOffset, reader.recordLength);
     }
     for (const move of this.followed.values()) {
+      move.position.follow(events);
       if (move.changes.length <= MAX_CHANGES_BYTES) continue;
       this.sealFor(move);
       if (move.entryHistory?.isReading !== true) continue;
@@ -168,6 +169,7 @@ export class MoveSource {
       outcome: 'copying',
       reason: '',
     };
+    this.moves.get(partition)?.position.release();
     this.moves.set(partition, move);
     this.followed.set(partition, move);
     this.send(move);
@@ -176,6 +178,7 @@ export class MoveSource {
   /** The coordinator's table has ended the move, one way or the other. */
   end(partition: number): void {
     this.moves.get(partition)?.rest?.cancel();
+    this.moves.get(partition)?.position.release();
     this.moves.delete(partition);
     this.followed.delete(partition);
   }
@@ -312,6 +315,7 @@ export class MoveSource {
   private finish(move: OutgoingMove, outcome: 'copied' | 'failed', reason: string): void {
     if (move.outcome !== 'copying') return;
     move.outcome = outcome;
+    move.position.release();
     this.followed.delete(move.partition);
     move.reason = reason;
     this.report(move);

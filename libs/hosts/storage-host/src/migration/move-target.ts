@@ -126,13 +126,11 @@ export class MoveTarget {
   private applyRecords(partition: number, frame: Uint8Array): boolean {
     const { reader, applier } = this;
     reader.open(frame, MOVE_HEADER_BYTES);
-    applier.begin();
     while (reader.advance()) {
       if (reader.partition !== partition) throw new DecodeError('a move carries entries of one partition');
       const store = this.parts.stores.byId.get(reader.storeId);
       if (store === undefined || !applier.apply(store, reader, this.parts.shardTimeMs())) return false;
     }
-    applier.end();
     this.parts.events.addRecords(frame, MOVE_HEADER_BYTES, frame.length - MOVE_HEADER_BYTES);
     return true;
   }

@@ -62,6 +62,7 @@ export class CheckpointWalk {
 
   stop(): void {
     this.next?.cancel();
+    this.current?.position.release();
   }
 
   private step(): void {

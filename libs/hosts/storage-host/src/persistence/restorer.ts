@@ -50,7 +50,6 @@ export class Restorer implements RecoveryVisitor {
   onStart(): void {
     for (let partition = 0; partition < (this.parts.ownership?.partitionCount ?? 0); partition++) this.drop(partition);
     this.filter.clear();
-    this.applier.begin();
     this.records = 0;
     this.orphans = 0;
     this.refused = 0;

@@ -3,9 +3,10 @@
  * client writes meanwhile is later or earlier than that.
  */
 import { ABSENT, isCollectionRoot } from '#libs/data/engine';
-import { EVENT_KINDS, type EventBatch, FIRST_UNIT } from '#libs/data/events';
+import type { EventBatch } from '#libs/data/events';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import { logUnits } from '../types/unit-records.js';
 
 export class EntryHealer {
   constructor(
@@ -30,15 +31,8 @@ export class EntryHealer {
     if (!isCollectionRoot(buffer, entry)) {
       return this.put(store, partition, buffer.slice(bodyOffset, bodyOffset + bodyLength));
     }
-    const position = { index: 0, offset: 0 };
-    for (let detail: number = FIRST_UNIT; ; detail = 0) {
-      const unit = store.engine.collections.nextUnit(entry, entry.type, position);
-      if (unit === undefined) return true;
-      const sequence = store.nextSequence(partition);
-      this.events.begin(EVENT_KINDS.collectionUnit, detail, store.definition.id, partition, sequence);
-      entry.encodeWith(this.events.writer, unit);
-      this.events.end();
-    }
+    logUnits(this.events, store, partition, entry);
+    return true;
   }
 
   /** Stores an entry as another owner has it. False where memory does not allow it. */

@@ -216,6 +216,7 @@ export class NodeReplication {
     this.records.add(runs);
     this.tracing.replicaSteps.announce();
     for (const each of this.links.links.values()) {
+      each.follow(events);
       each.link.endTurn(runs, nowMs);
       each.answerReads();
     }

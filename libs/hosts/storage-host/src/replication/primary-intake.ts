@@ -137,10 +137,9 @@ export class PrimaryIntake implements ReplicaHost {
 
   /** `copyOf`: the group that entries are copied of, which their records do not say. */
   private apply(records: Uint8Array, offset: number, length: number, wallMs: number, copyOf?: number): void {
-    const { reader, parts } = this;
+    const { reader } = this;
     reader.open(records, offset, length);
     if (this.refused.size > 0) this.refused.clear();
-    parts.applier.begin();
     while (reader.advance()) {
       if (roleOfKind(reader.kind) === 'epoch-start') continue;
       const group = copyOf ?? groupOf(reader.partition, reader.group);

@@ -97,9 +97,16 @@ export class ReplicaLink implements PrimaryHost {
   /** The replica is none of the cluster's any more: tails that are still being read are of no use. */
   end(): void {
     this.isOver = true;
+    for (const group of this.snapshots.keys()) this.endSnapshot(group);
+  }
+
+  /** Shows the turn's events to the snapshots in progress. Call it before the link sends them. */
+  follow(events: EventBatch): void {
+    if (this.snapshots.size > 0) for (const { position } of this.snapshots.values()) position.follow(events);
   }
 
   beginSnapshot(group: number): void {
+    this.endSnapshot(group);
     const position = new SnapshotPosition(partitionOf(group));
     this.snapshots.set(group, { position, stores: this.parts.stores.ofGroup(group) });
   }
@@ -111,6 +118,7 @@ export class ReplicaLink implements PrimaryHost {
   }
 
   endSnapshot(group: number): void {
+    this.snapshots.get(group)?.position.release();
     this.snapshots.delete(group);
   }
 

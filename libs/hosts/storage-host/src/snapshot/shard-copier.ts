@@ -4,13 +4,14 @@ import {
   encodeEntryBody,
   EntryView,
   isCollectionRoot,
-  type UnitPosition,
   type ValueType,
 } from '#libs/data/engine';
-import { EVENT_KINDS, type EventBatch, FIRST_UNIT } from '#libs/data/events';
+import { EVENT_KINDS, type EventBatch } from '#libs/data/events';
 import { BOUNDS, DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 import { TierSnapshot } from '../tier/tier-snapshot.js';
+import { UnitRecords } from '../types/unit-records.js';
+import { CollectionCopy } from './collection-copy.js';
 
 /** Entries looked at per call of the engine's scan: so many may come beyond the bytes of a chunk. */
 const SCAN_ENTRIES = 32;
@@ -18,12 +19,9 @@ const SCAN_ENTRIES = 32;
 /** A large collection that is copied unit by unit, or a large value that is looked at alone; its key lies in `key` from 0 on. */
 interface LargeCopy {
   readonly key: Uint8Array;
-  /** Of the collection as its first unit was copied. */
-  version: number;
   /** 0 where the store does not know. */
   readonly createdAtMs: number;
   readonly modifiedAtMs: number;
-  position: UnitPosition;
 }
 
 /** Where the copy of a partition stands: store, database, hash prefix (-1 at the end), large collections before that. */
@@ -35,14 +33,27 @@ export class SnapshotPosition {
   readonly large: LargeCopy[] = [];
   /** Values that come from disk. */
   readonly onDisk = new TierSnapshot();
+  /** The copy of the first of {@link large}, once it has begun. */
+  collection: CollectionCopy | undefined;
 
   constructor(readonly partition: number) {}
+
+  /** Call with the events of each turn if the receiver applies them while the snapshot arrives. */
+  follow(events: EventBatch): void {
+    this.collection?.follow(events);
+  }
+
+  /** Frees the frozen collection, if there is one. Call it when the snapshot is abandoned. */
+  release(): void {
+    this.collection?.release();
+    this.collection = undefined;
+  }
 }
 
 /**
  * Collects a partition's entries as event records, chunk by chunk. The partition may change meanwhile: each chunk tells how
  * things are when it is collected, so that it and the changes since, in their order, make the whole. Large collections go in units, since their values mean
- * something in this process alone; a chunk never ends within an element of one.
+ * something in this process alone; see {@link CollectionCopy}.
  */
 export class ShardCopier {
   private readonly entry = new EntryView();
@@ -71,6 +82,7 @@ export class ShardCopier {
       if (isLeftOut(store)) {
         position.prefix = 0;
         position.large.length = 0;
+        position.release();
         continue;
       }
       for (; position.database < DATABASE_COUNT; position.database++, position.prefix = 0) {
@@ -84,7 +96,7 @@ export class ShardCopier {
   private collectDatabase(position: SnapshotPosition, store: StoreShards): boolean {
     const { engine } = store;
     const { partition, database, large } = position;
-    if (store.count(partition, database) === 0) return false;
+    if (store.count(partition, database) === 0 && large.length === 0) return false;
     const visit = (ref: number): void => {
       engine.read(ref, this.entry);
       const createdAtMs = engine.times.createdAtMs(partition, ref);
@@ -141,14 +153,15 @@ export class ShardCopier {
   }
 
   private largeCopy(createdAtMs: number, modifiedAtMs: number): LargeCopy {
-    const { buffer, keyOffset, keyLength, version } = this.entry;
+    const { buffer, keyOffset, keyLength } = this.entry;
     const key = buffer.slice(keyOffset, keyOffset + keyLength);
-    return { key, version, createdAtMs, modifiedAtMs, position: { index: 0, offset: 0 } };
+    return { key, createdAtMs, modifiedAtMs };
   }
 
   /** False when the chunk is full before all are through. */
-  private copyLarge({ partition, database, large }: SnapshotPosition, store: StoreShards): boolean {
-    for (; large.length > 0; large.shift()) {
+  private copyLarge(position: SnapshotPosition, store: StoreShards): boolean {
+    const { partition, database, large } = position;
+    for (; large.length > 0; large.shift(), position.release()) {
       const [copy] = large;
       if (this.records.writer.zeroCopyPiece.length > 0 || (this.isFull && this.records.count > 0)) return false;
       if (this.usesZeroCopy && this.copyValue(store, partition, database, copy)) continue;
@@ -156,11 +169,11 @@ export class ShardCopier {
       entry.bind(partition, database, copy.key, 0, copy.key.length);
       // What took its place meanwhile is a change, which those who copy a shard in use hear of by itself.
       if (!entry.isPresent || !isCollectionRoot(entry.buffer, entry)) continue;
-      if (entry.version !== copy.version) {
-        copy.version = entry.version;
-        copy.position = { index: 0, offset: 0 };
-      }
-      if (!this.copyUnits(store, partition, entry, copy.position)) return false;
+      if (position.collection?.hasFailed === true) position.release();
+      position.collection ??= CollectionCopy.begin(store, partition, entry);
+      // Without memory for a frozen view, the collection is copied in one step, during which it cannot change.
+      if (position.collection === undefined) this.copyWhole(store, partition, entry);
+      else if (!position.collection.write(this.records, entry, this.chunkBytes)) return false;
       this.copyTimes(store, partition, entry, copy.createdAtMs, copy.modifiedAtMs);
     }
     return true;
@@ -186,17 +199,9 @@ export class ShardCopier {
     return true;
   }
 
-  private copyUnits(store: StoreShards, partition: number, entry: CollectionEntry, position: UnitPosition): boolean {
-    const { records } = this;
-    for (;;) {
-      if (this.isFull && position.offset === 0) return false;
-      const detail = position.index === 0 && position.offset === 0 ? FIRST_UNIT : 0;
-      const unit = store.engine.collections.nextUnit(entry, entry.type, position);
-      if (unit === undefined) return true;
-      records.begin(EVENT_KINDS.collectionUnit, detail, store.definition.id, partition, entry.version);
-      entry.encodeWith(records.writer, unit);
-      records.end();
-    }
+  private copyWhole(store: StoreShards, partition: number, entry: CollectionEntry): void {
+    const units = new UnitRecords(store, partition, entry);
+    while (units.hasMore) units.writeNext(this.records, entry.version, entry);
   }
 
   private copyTimes(

@@ -112,55 +112,55 @@ describe('units that are not what they should be', () => {
     }
   }
 
-  const unit = (value: Uint8Array, key = 'h', type: ValueType = HASH): Item => {
-    return { kind: EVENT_KINDS.collectionUnit, key, type, value };
+  const unit = (pieces: Uint8Array[], { index = 0, total = 600, type = HASH as ValueType } = {}): Item => {
+    const value = new ByteWriter();
+    value.u53(77);
+    value.u32(total);
+    value.u32(index);
+    for (const piece of pieces) {
+      value.u16(piece.length);
+      value.bytes(piece);
+    }
+    return { kind: EVENT_KINDS.collectionUnit, key: 'h', type, value: value.written() };
   };
+  const member = (name: string, index: number): Item =>
+    unit([Uint8Array.from([0x23, 1, 1, name.charCodeAt(0)])], { index, type: SET });
   const root = (type: ValueType): Item => {
     const value = Uint8Array.from([0x20 | 0x08 | type, 200, 0, 0, 0, 77, 0, 0, 0, 0, 0, 0, 0]);
     return { kind: EVENT_KINDS.entrySet, key: 'r', type, value };
   };
 
   it('are taken where they are right', () => {
-    const { accepted, store } = take(unitsOf(600).map((value) => unit(value)));
+    const { accepted, store } = take([unit(unitsOf(600))]);
     expect(accepted).toBe(true);
     expect(contents(store, 'h')).toMatchObject({ type: HASH, version: 5 });
   });
 
+  it('are skipped unless they continue the collection that is there', () => {
+    const repeated = take([member('a', 0), member('b', 1), member('c', 1), member('d', 3)]);
+    expect(contents(repeated.store, 'h')).toMatchObject({ elements: { length: 2 } });
+    const otherType = take([unit(unitsOf(1)), member('b', 1)]);
+    expect(contents(otherType.store, 'h')).toMatchObject({ type: HASH, elements: { length: 1 } });
+    const text = { kind: EVENT_KINDS.entrySet, key: 'h', type: VALUE_TYPE.STRING, value: latin1Bytes('') };
+    const replaced = take([member('a', 0), text, member('b', 1)]);
+    expect(contents(replaced.store, 'h')).toMatchObject({ type: VALUE_TYPE.STRING });
+  });
+
   it.each<[string, RegExp, () => Item[]]>([
     ['roots of another process', /head 41/, () => [root(HASH)]],
-    ['roots as units', /head/, () => [{ ...root(SET), kind: EVENT_KINDS.collectionUnit }]],
+    ['roots as units', /head/, () => [unit([root(SET).value], { type: SET })]],
     [
       'packed values that are not well-formed',
       /collection of no elements/,
-      () => [{ ...unit(Uint8Array.from([0x21, 0])), kind: EVENT_KINDS.entrySet }],
+      () => [{ ...unit([]), value: Uint8Array.from([0x21, 0]), kind: EVENT_KINDS.entrySet }],
     ],
+    ['elements that do not come whole', /ends within an element/, () => [unit(unitsOf(8).slice(0, -2))]],
+    ['more elements than announced', /more elements/, () => [unit(unitsOf(200), { total: 199 })]],
     [
-      'elements that do not come whole',
-      /ends within an element/,
-      () =>
-        unitsOf(8)
-          .slice(0, -2)
-          .map((value) => unit(value)),
+      'units of strings',
+      /no collection has the type 0/,
+      () => [unit([latin1Bytes('abc')], { type: VALUE_TYPE.STRING })],
     ],
-    [
-      'elements that another key goes on with',
-      /ends within an element/,
-      () => unitsOf(200).map((value, i) => unit(value, i < 2 ? 'h' : 'i')),
-    ],
-    [
-      'units of another type than what came before',
-      /another type than its collection/,
-      () => [unit(unitsOf(200)[0]), { ...unit(Uint8Array.from([0x23, 1, 1, 65])), type: SET }],
-    ],
-    [
-      'units for a string',
-      /another type than its collection/,
-      () => [
-        { kind: EVENT_KINDS.entrySet, key: 'h', type: VALUE_TYPE.STRING, value: latin1Bytes('') },
-        unit(unitsOf(200)[0]),
-      ],
-    ],
-    ['units of strings', /no collection has the type 0/, () => [unit(latin1Bytes('abc'), 'h', VALUE_TYPE.STRING)]],
   ])('are refused: %s', (_what, message, items) => {
     expect(() => take(items())).toThrow(DecodeError);
     expect(() => take(items())).toThrow(message);

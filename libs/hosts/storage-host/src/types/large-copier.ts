@@ -1,10 +1,11 @@
 import type { Request } from '#libs/commands';
 import { CollectionDraft, type CollectionEntry, encodeEntryBody, type ValueType } from '#libs/data/engine';
-import { EVENT_KINDS, type EventBatch, FIRST_UNIT } from '#libs/data/events';
+import type { EventBatch } from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { MemoryOutcome } from '../memory/memory-waiters.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import { logUnits } from './unit-records.js';
 
 /** Room that is made for the bytes of the units: trees take a little more than what they hold. */
 const MEMORY_PER_BYTE = 1.5;
@@ -54,7 +55,7 @@ export class LargeCopier {
     bind(entry, partition, source);
     // What makes room may evict the collection itself.
     if (!entry.isPresent) return ['none', neededBytes];
-    const draft = this.build(store, entry, type);
+    const draft = this.build(store, entry, type, store.sequenceIn(partition) + 1);
     if (draft === undefined) return ['none', neededBytes];
     const ref = store.engine.find(partition, target.database, target.buffer, target.offset, target.length);
     const replaces = ref !== 0;
@@ -67,7 +68,7 @@ export class LargeCopier {
     return ['made', neededBytes];
   }
 
-  /** Units of a collection, and their bytes. */
+  /** Counts the records that a collection takes, and the bytes of its units. */
   private measure({ engine }: StoreShards, entry: CollectionEntry): { count: number; bytes: number } {
     const position = { index: 0, offset: 0 };
     let count = 0;
@@ -75,21 +76,26 @@ export class LargeCopier {
     for (;;) {
       const unit = engine.collections.nextUnit(entry, entry.type, position);
       if (unit === undefined) return { count, bytes };
-      count++;
+      if (position.offset === 0) count++;
       bytes += unit.length;
     }
   }
 
   /** The collection once more, without an entry; undefined, with nothing left behind, where memory does not allow it. */
-  private build({ engine }: StoreShards, entry: CollectionEntry, type: ValueType): CollectionDraft | undefined {
+  private build(
+    { engine }: StoreShards,
+    entry: CollectionEntry,
+    type: ValueType,
+    stamp: number,
+  ): CollectionDraft | undefined {
     const { collections } = engine;
     const draft = new CollectionDraft();
     const position = { index: 0, offset: 0 };
     collections.beginRebuild();
     for (;;) {
       const unit = collections.nextUnit(entry, type, position);
-      if (unit === undefined) return draft;
-      if (collections.rebuild(draft, type, unit)) continue;
+      if (unit === undefined && collections.setStamp(draft, stamp)) return draft;
+      if (unit !== undefined && collections.rebuild(draft, type, unit)) continue;
       if (draft.valueLength > 0) collections.release(draft.buffer, 0);
       return undefined;
     }
@@ -121,14 +127,7 @@ export class LargeCopier {
     }
     const entry = store.engine.collectionEntry();
     bind(entry, partition, target);
-    const position = { index: 0, offset: 0 };
-    for (let detail: number = FIRST_UNIT; ; detail = 0) {
-      const unit = store.engine.collections.nextUnit(entry, entry.type, position);
-      if (unit === undefined) return;
-      batch.begin(EVENT_KINDS.collectionUnit, detail, id, partition, store.nextSequence(partition));
-      entry.encodeWith(batch.writer, unit);
-      batch.end();
-    }
+    logUnits(batch, store, partition, entry);
   }
 }
 
