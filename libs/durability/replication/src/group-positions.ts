@@ -107,8 +107,9 @@ export class GroupPositions {
     for (let group = from; group < from + GROUPS_PER_PARTITION; group++) this.forgetGroup(group);
   }
 
-  /** Drops one group and leaves the other groups of its partition unchanged. */
+  /** Drops one group and leaves the other groups of its partition unchanged. Ends its snapshot transfer, if any. */
   forgetGroup(group: number): void {
+    this.snapshots[group]++;
     this.timesForgotten[group]++;
     this.epochs[group] = 0;
     this.sequences[group] = 0;

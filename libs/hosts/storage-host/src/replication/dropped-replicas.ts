@@ -1,13 +1,15 @@
+/**
+ * Drops the groups that a node no longer holds, because it has a later position among the owners or because a move to it
+ * was aborted. Such a group gets no more records. If it stayed, the node would serve its outdated entries once the
+ * group's owners were forgotten.
+ */
 import type { RoutingTable } from '#libs/control/cluster';
 import { groupOf, partitionOf } from '#libs/durability/replication';
 import type { NodeStores } from '../node/node-stores.js';
 import { holdsGroup } from './group-roles.js';
 import type { ReplicatedLog } from './replicated-log.js';
 
-/**
- * An owner whose place is further back now has no copy of some stores any more. Asked only where the table before still gave it one: what
- * is copied to it may arrive before the table that says so.
- */
+/** Applies a table to the groups of one partition. `before` is the previous table of this process, if any. */
 export function dropReplicas(
   routing: RoutingTable,
   partition: number,
@@ -18,12 +20,15 @@ export function dropReplicas(
   const { positions } = stores;
   for (const factor of stores.factorsInUse()) {
     const group = groupOf(partition, factor);
-    const isEmpty = positions.sequences[group] === 0 && !positions.isLost(group);
+    // A partial snapshot that was recovered from the log has entries, but no sequence.
+    const isEmpty = positions.sequences[group] === 0 && positions.incomplete[group] === 0;
     if (isEmpty || holdsGroup(routing, partition, factor, nodeId)) continue;
-    if (before !== undefined && !holdsGroup(before, partition, factor, nodeId)) continue;
+    // A snapshot can arrive before the table that announces its move. A move does not outlast its epoch.
+    const isUnannounced = before !== undefined && !holdsGroup(before, partition, factor, nodeId);
+    if (isUnannounced && positions.epochs[group] >= routing.epochOf[partition]) continue;
     for (const store of stores.ofGroup(group)) store.entries.clear(partitionOf(group));
     positions.forgetGroup(group);
-    // In the log it is a copy of nothing.
+    // The log records the drop as an empty snapshot.
     log.snapshotBegun(group, 0, 0);
     log.snapshotEnded(group, 0, 0);
   }
