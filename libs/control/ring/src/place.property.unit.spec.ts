@@ -5,8 +5,6 @@ import { place, type Placement, type PlacementNode } from './place.js';
 import { expectBalanced, expectPrimariesBalanced, expectSpread } from './placement.support.spec.js';
 
 const PARTITIONS = 64;
-/** Which shares are rounded up is settled before copies move: that may cost these beyond the fewest. */
-const SLACK = 2;
 
 const member = fc.record({ weight: fc.integer({ min: 0, max: 5 }), zone: fc.constantFrom('', 'a', 'b', 'c') });
 /** A member comes, changes its weight and zone, or (undefined) goes. */
@@ -17,7 +15,35 @@ const life = fc.record({
   replicationFactor: fc.integer({ min: 1, max: 3 }),
   isZoned: fc.boolean(),
 });
+type Life = typeof life extends fc.Arbitrary<infer Value> ? Value : never;
 type Member = { readonly weight: number; readonly zone: string };
+
+/**
+ * When n9 leaves, the largest remainders round up three shares in the zone ''. That zone already has a replica of most
+ * of n9's partitions, so filling those shares takes 14 moves. Rounding up in other zones takes 11.
+ */
+const ROUNDED_UP_IN_A_CROWDED_ZONE = {
+  first: [
+    { weight: 1, zone: '' },
+    { weight: 2, zone: '' },
+    { weight: 1, zone: 'b' },
+    { weight: 0, zone: '' },
+    { weight: 0, zone: '' },
+    { weight: 0, zone: '' },
+    { weight: 4, zone: 'c' },
+    { weight: 2, zone: 'b' },
+    { weight: 2, zone: '' },
+  ],
+  steps: [
+    [5, { weight: 3, zone: 'c' }],
+    [4, { weight: 3, zone: 'b' }],
+    [9, { weight: 2, zone: 'b' }],
+    [3, { weight: 4, zone: '' }],
+    [9, undefined],
+  ],
+  replicationFactor: 2,
+  isZoned: true,
+} satisfies Life;
 
 const listOf = (members: ReadonlyMap<string, Member>, isZoned: boolean): PlacementNode[] =>
   [...members].map(([id, { weight, zone }]) => ({ id, weight, zone: isZoned ? zone : '' }));
@@ -31,7 +57,7 @@ const isByWeightAlone = (nodes: readonly PlacementNode[], replicas: number): boo
   return nodes.every((node) => node.zone === nodes[0].zone && node.weight * replicas <= weight);
 };
 
-it('a life of joins, leaves, drains and changes keeps copies spread, loads even and moves few', () => {
+it('a life of joins, leaves, drains and changes keeps copies spread, loads even and moves minimal', () => {
   fc.assert(
     fc.property(life, ({ first, steps, replicationFactor, isZoned }) => {
       const members = new Map<string, Member>(first.map((some, i) => [`n${i}`, some]));
@@ -45,14 +71,13 @@ it('a life of joins, leaves, drains and changes keeps copies spread, loads even 
           expectSpread(next, nodes, replicationFactor);
           expectBalanced(next, nodes);
           if (isByWeightAlone(nodes, next[0].length)) expectPrimariesBalanced(next, nodes);
-          const fewest = fewestMoves(placement, nodes, replicationFactor);
-          expect(movedReplicas(placement, next)).toBeLessThanOrEqual(Math.max(fewest * 1.25, fewest + SLACK));
+          expect(movedReplicas(placement, next)).toBe(fewestMoves(placement, nodes, replicationFactor));
         }
         expect(placed(nodes.toReversed(), replicationFactor, placement)).toEqual(next);
         expect(placed(nodes, replicationFactor, next)).toEqual(next);
         placement = next;
       }
     }),
-    { numRuns: 30 },
+    { numRuns: 30, examples: [[ROUNDED_UP_IN_A_CROWDED_ZONE]] },
   );
 });

@@ -5,6 +5,7 @@
  * - Owners keep their partitions while they have capacity.
  * - An overloaded owner gives up the partitions that are farthest from it on the ring.
  * - A partition without an owner goes to the first node with capacity on its walk around the ring.
+ * - Moves that another rounding of the shares or another choice of partitions avoids are undone.
  *
  * Source of the bounded walk: Mirrokni, Thorup, Zadimoghaddam, "Consistent Hashing with Bounded Loads" (2016). Plain
  * consistent hashing is not enough, because at 256 partitions its shares differ by tens of per cent.
@@ -12,6 +13,7 @@
 import { assert } from '#libs/foundation/kernel';
 import { ReplicaPlacer } from './replica-placer.js';
 import { HashRing, type RingOptions } from './hash-ring.js';
+import { MoveTrimmer } from './move-trimmer.js';
 import { positionsOf, sha256Positions } from './position-hash.js';
 import { choosePrimaries } from './primaries.js';
 import { Shares } from './shares.js';
@@ -60,6 +62,7 @@ function ownersOf(
   const positions = positionsOf('partition', partitionCount, hash);
   const shares = new Shares(nodes, zones, partitionCount, partitionCount * zones.replicas);
   const owners = new ReplicaPlacer(ring, positions, zones, shares, previous).run();
+  new MoveTrimmer(zones, shares, owners, previous).run();
   choosePrimaries(new Shares(nodes, zonesOf(nodes, 1), partitionCount, partitionCount), owners, previous);
   return owners;
 }
