@@ -1,3 +1,4 @@
+/** The OpenAPI description of the hot keys route. */
 import { ApiOperation, ApiTags } from '@nestjs/swagger';
 import { MAX_HOT_KEYS } from '#libs/commands';
 import { HotKeysController } from '../hot-keys-controller.js';
