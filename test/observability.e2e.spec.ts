@@ -1,5 +1,6 @@
 // What operators see: one trace over all services at a real OTLP receiver, the trace's id in their logs, and the health
 // and metrics of each service, on a small cluster.
+import { createHash } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { createCache } from '#libs/cache';
 import { isUsed } from '#libs/control/cluster';
@@ -116,7 +117,7 @@ async function pathTo(name: string, traceId: string, rootParent = '', node?: str
 const linesOf = (service: ServiceProcess, traceId: string): LogLine[] =>
   service.log().filter((line) => line['traceId'] === traceId);
 
-async function expectLogged(traceId: string, operation: string): Promise<void> {
+async function expectLogged(traceId: string, operation: string, id: RegExp = /^[0-9a-f]{16}$/): Promise<void> {
   const storageLines = (): LogLine[] => cluster.storageNodes.flatMap((node) => linesOf(node, traceId));
   await until('both services have logged the trace', () => {
     return linesOf(gateway(), traceId).length > 0 && storageLines().length > 0;
@@ -126,7 +127,7 @@ async function expectLogged(traceId: string, operation: string): Promise<void> {
   expect(line).toMatchObject({ operation, component: 'STORAGE_ENGINE', success: true });
   expect(line['nodeId']).toMatch(/^storage-[123]$/);
   const answered = linesOf(gateway(), traceId).find(({ component }) => component === 'GATEWAY');
-  expect(answered?.['correlationId']).toMatch(/^[0-9a-f]{16}$/);
+  expect(answered?.['correlationId']).toMatch(id);
   expect(line['correlationId']).toBe(answered?.['correlationId']);
 }
 
@@ -167,7 +168,7 @@ describe('tracing', () => {
       'storage.operation',
       'storage.execute',
     ]);
-    await expectLogged(traceId, 'hc.set');
+    await expectLogged(traceId, 'hc.set', new RegExp(`^${traceId}$`));
   });
 });
 
@@ -219,6 +220,69 @@ describe('the trace of a replicated write', () => {
         [id, 'replica.acknowledge'],
       ]);
     }
+  });
+
+  describe('in debug mode', () => {
+    const processes = (): ServiceProcess[] => [gateway(), ...cluster.storageNodes];
+    const changesOf = (service: ServiceProcess): number =>
+      service.log().filter(({ message }) => message === 'settings changed at run time').length;
+    async function configure(...words: string[]): Promise<void> {
+      const before = processes().map(changesOf);
+      expect(await withRaw(gateway().ports.respPort, (raw) => raw.run('CONFIG', 'SET', ...words))).toBe('OK');
+      await until('every process follows', () => processes().every((each, i) => changesOf(each) > before[i]));
+    }
+    afterAll(() => configure('debug.enabled', 'no'));
+
+    it('has one X-Request-Id in the logs of the gateway, the primary and both replicas', async () => {
+      await configure('debug.enabled', 'yes');
+      const id = 'order-17",\\"level":"ERROR';
+      const headers = { 'X-Request-Id': id, traceparent: `00-${'5'.repeat(32)}-${CALLER}-00` };
+      const path = 'stores/replicated/keys/order';
+      expect((await rest(gateway().ports.httpPort, 'PUT', path, { body: 'v', headers })).status).toBe(201);
+      const linesWithId = (service: ServiceProcess) => service.log().filter((line) => line['correlationId'] === id);
+      await until('all four have logged the id', () => processes().every((each) => linesWithId(each).length > 0));
+      const duration = expect.stringMatching(/^\d+\.\d+ms$/);
+      for (const service of processes()) {
+        expect(linesWithId(service)).toMatchObject([
+          { level: 'DEBUG', nodeId: service.id, operation: 'hc.set', key: 'order', duration, success: true },
+        ]);
+      }
+      const components = processes().map((service) => linesWithId(service)[0].component);
+      expect(components.toSorted()).toEqual(['GATEWAY', 'REPLICATION', 'REPLICATION', 'STORAGE_ENGINE']);
+    });
+
+    it('shows every component at TRACE, and no value or secret', async () => {
+      await configure('debug.enabled', 'yes', 'debug.level', 'TRACE');
+      await withRaw(gateway().ports.respPort, async (raw) => {
+        expect(await raw.run('ACL', 'SETUSER', 'ada', 'on', '>hunter2', '~*', '+@all')).toBe('OK');
+        expect(await raw.run('CONFIG', 'SET', 'requirepass', 'hunter2')).toBe('OK');
+        expect(await raw.run('AUTH', 'hunter2')).toBe('OK');
+        const headers = { authorization: `Basic ${btoa('ada:hunter2')}` };
+        await rest(gateway().ports.httpPort, 'PUT', keyPath('k'), { body: 'hunter2', headers });
+        await rest(gateway().ports.httpPort, 'GET', keyPath('k'), { headers: { authorization: 'Bearer hunter2' } });
+        expect(await raw.run('CONFIG', 'SET', 'requirepass', '')).toBe('OK');
+        await raw.run('HELLO', '2', 'AUTH', 'ada', 'hunter2');
+      });
+      expect(await run('6'.repeat(32), 'CONSISTENCY', 'ALL', 'SET', 'last', 'hunter2')).toBe('OK');
+      await until('all have logged the write', () =>
+        processes().every((each) => each.log().some((line) => line['key'] === 'last')),
+      );
+      const lines = [...processes(), ...cluster.coordinators].flatMap((service) => service.log());
+      const traced = new Set(lines.filter(({ level }) => level === 'TRACE').map(({ component }) => component));
+      expect([...traced]).toEqual(
+        expect.arrayContaining([
+          'RESP_SERVER',
+          'HASH_RING',
+          'EVENT_BUS',
+          'STORAGE_ENGINE',
+          'REPLICATION',
+          'PERSISTENCE',
+        ]),
+      );
+      const text = JSON.stringify(lines);
+      const hash = createHash('sha256').update('hunter2').digest('hex');
+      for (const secret of ['hunter2', hash, btoa('ada:hunter2')]) expect(text.includes(secret)).toBe(false);
+    });
   });
 
   it('accounts for the delay of a paused replica in a span that names it', async () => {

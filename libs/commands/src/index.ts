@@ -64,6 +64,7 @@ export type {
 } from './context/gateway-context.js';
 export type * from './diagnostics/diagnostics.js';
 export { LATENCY_EVENTS, MAX_HOT_KEYS } from './diagnostics/diagnostics.js';
+export { loggedKey } from './diagnostics/logged-key.js';
 export { type ShownLimits, shownWords } from './diagnostics/shown-words.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
 export { removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';

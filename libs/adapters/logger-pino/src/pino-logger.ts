@@ -8,6 +8,7 @@ import {
   type LogLevel,
 } from '#libs/foundation/ports';
 import { keyText } from './key-text.js';
+import { type DroppedLines, LineLimiter } from './line-limiter.js';
 import { safeDetails, safeError, safeText } from './redaction.js';
 import { StandardOutput } from './standard-output.js';
 
@@ -26,10 +27,12 @@ const RANKS = Object.fromEntries(LOG_LEVELS.map((level, rank) => [level, rank]))
 
 /**
  * Writes JSON lines through pino. This class filters by per-component levels, which can change at run time; pino only
- * writes. Field names are those of {@link LogFields}, except that `durationMs` becomes `"duration":"2.3ms"`.
+ * writes. Field names are those of {@link LogFields}, except that `durationMs` becomes `"duration":"2.3ms"`, and
+ * the `nodeId` of another member becomes `details.target`. DEBUG and TRACE lines are rate-limited.
  */
 export class PinoLogger implements Logger {
   private readonly componentLevels: Record<LogComponent, LogLevel>;
+  private readonly limiter = new LineLimiter(Infinity, (lines) => this.reportDropped(lines));
 
   constructor(
     private readonly sink: Pino,
@@ -47,6 +50,7 @@ export class PinoLogger implements Logger {
 
   log(level: LogLevel, component: LogComponent, message: string, fields?: LogFields): void {
     if (!this.isEnabled(level, component)) return;
+    if (RANKS[level] >= RANKS.DEBUG && !this.limiter.take(level, component)) return;
     this.sink[PINO_METHODS[level]](this.line(component, fields), safeText(message));
   }
 
@@ -55,29 +59,43 @@ export class PinoLogger implements Logger {
     for (const component of LOG_COMPONENTS) this.componentLevels[component] = componentLevels[component] ?? level;
   }
 
+  /** Sets how many DEBUG lines, and how many TRACE lines, each component may write per second. */
+  setLineLimit(linesPerSecond: number): void {
+    this.limiter.linesPerSecond = linesPerSecond;
+  }
+
   levels(): Readonly<Record<LogComponent, LogLevel>> {
     return { ...this.componentLevels };
   }
 
   /** Resolves when everything logged so far has been handed to the operating system. */
   flush(): Promise<void> {
+    this.limiter.endWindow();
     return new Promise((resolve, reject) => this.sink.flush((error) => (error ? reject(error) : resolve())));
+  }
+
+  /** Ignores the component's level, which may have been lowered since the lines were dropped. */
+  private reportDropped({ level, component, dropped }: DroppedLines): void {
+    const message = `${dropped} ${level} lines were dropped: raise debug.max_lines_per_second to see them`;
+    this.sink.warn(this.line(component, { details: { level, dropped } }), message);
   }
 
   /** Undefined fields do not appear: pino leaves them out. */
   private line(component: LogComponent, fields: LogFields = {}): Record<string, unknown> {
+    const isAboutOther = fields.nodeId !== undefined && fields.nodeId !== this.nodeId;
+    const details = isAboutOther ? { target: fields.nodeId, ...fields.details } : fields.details;
     return {
       component,
       correlationId: fields.correlationId,
       operation: fields.operation,
       key: fields.key === undefined ? undefined : keyText(fields.key),
-      nodeId: fields.nodeId ?? this.nodeId,
+      nodeId: this.nodeId,
       duration: fields.durationMs === undefined ? undefined : durationText(fields.durationMs),
       success: fields.success,
       traceId: fields.traceId,
       spanId: fields.spanId,
       error: fields.error === undefined ? undefined : safeError(fields.error),
-      details: fields.details === undefined ? undefined : safeDetails(fields.details),
+      details: details === undefined ? undefined : safeDetails(details),
     };
   }
 }

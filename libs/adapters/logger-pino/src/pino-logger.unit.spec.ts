@@ -51,6 +51,37 @@ describe('PinoLogger', () => {
     });
   });
 
+  it('names itself as nodeId, and another member as the target', () => {
+    const { logger, lines } = captured();
+    logger.log('WARN', 'MEMBERSHIP', 'a member is down', { nodeId: 'n2', details: { silentMs: 3 } });
+    logger.log('INFO', 'MEMBERSHIP', 'joined', { nodeId: 'n1' });
+    expect(lines().map(({ nodeId, details }) => [nodeId, details])).toEqual([
+      ['n1', { target: 'n2', silentMs: 3 }],
+      ['n1', undefined],
+    ]);
+  });
+
+  it('limits DEBUG and TRACE lines per component and second, and counts the dropped ones', async () => {
+    const { logger, lines, texts } = captured({ level: 'TRACE' });
+    logger.setLineLimit(2);
+    for (let i = 0; i < 5; i++) {
+      logger.log('TRACE', 'GATEWAY', 'noisy');
+      logger.log('INFO', 'GATEWAY', 'usual');
+    }
+    logger.log('DEBUG', 'GATEWAY', 'other level');
+    logger.log('TRACE', 'RAFT', 'other component');
+    const count = (message: string) => lines().filter((line) => line['message'] === message).length;
+    expect(['noisy', 'usual', 'other level', 'other component'].map(count)).toEqual([2, 5, 1, 1]);
+    texts.length = 0;
+    while (texts.length === 0) await new Promise((resolve) => setTimeout(resolve, 50));
+    logger.log('TRACE', 'GATEWAY', 'again');
+    await logger.flush();
+    expect(lines()).toMatchObject([
+      { level: 'WARN', component: 'GATEWAY', details: { level: 'TRACE', dropped: 3 } },
+      { message: 'again' },
+    ]);
+  });
+
   it('leaves out what is not given', () => {
     const { logger, lines } = captured();
     logger.log('INFO', 'LIFECYCLE', 'started');

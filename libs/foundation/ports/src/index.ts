@@ -26,7 +26,15 @@ export {
 export { checkDiskPath } from './disk-path.js';
 export { inTurn, type DiskStep } from './disk-steps.js';
 export type { FrameCodec } from './frame-codec.js';
-export { LOG_COMPONENTS, LOG_LEVELS, type LogComponent, type LogFields, type Logger, type LogLevel } from './logger.js';
+export {
+  LOG_COMPONENTS,
+  LOG_LEVELS,
+  type LogComponent,
+  type LogFields,
+  type Logger,
+  type LogLevel,
+  logsOperations,
+} from './logger.js';
 export type {
   OrderedEntry,
   OrderedRange,

@@ -22,11 +22,12 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 export interface LogFields {
   readonly correlationId?: string;
   readonly operation?: string;
-  readonly key?: string;
+  readonly key?: string | undefined;
+  /** The member that the line is about. The line's own `nodeId` always names the process that logs. */
   readonly nodeId?: string;
   readonly durationMs?: number;
   readonly success?: boolean;
-  readonly traceId?: string;
+  readonly traceId?: string | undefined;
   readonly spanId?: string;
   readonly error?: unknown;
   /** Additional context for the line. */
@@ -37,4 +38,13 @@ export interface Logger {
   /** A cheap check to make before building the fields of a line. */
   isEnabled(level: LogLevel, component: LogComponent): boolean;
   log(level: LogLevel, component: LogComponent, message: string, fields?: LogFields): void;
+}
+
+/** Whether a gateway, a primary or a replica with these levels logs each operation, and so needs its correlation id. */
+export function logsOperations(logger: Logger): boolean {
+  return (
+    logger.isEnabled('DEBUG', 'GATEWAY') ||
+    logger.isEnabled('DEBUG', 'STORAGE_ENGINE') ||
+    logger.isEnabled('DEBUG', 'REPLICATION')
+  );
 }

@@ -197,7 +197,7 @@ export class GatewayHost {
       reply.error(`${errorText('UNKNOWN_STORE')} '${options.store}'`);
       return onReply(reply.toBytes());
     }
-    const session = connections.create(new DirectClient(onReply));
+    const session = connections.create(new DirectClient(options, onReply));
     session.protocol = 3;
     session.authenticated = true;
     session.database = options.database;
@@ -205,10 +205,7 @@ export class GatewayHost {
     session.storeId = store.id;
     session.consistency = options.consistency;
     session.readsPrimary = options.consistency === undefined;
-    const { tracer } = this.parts;
-    tracer.caller = options;
     connections.receive(session, command);
-    tracer.caller = undefined;
   }
 
   /**

@@ -19,6 +19,8 @@ export interface ReplicatedRequest {
   readonly context: RequestContext;
   /** The name of the command. */
   readonly operation: string;
+  /** The start of the command's first key, or empty. */
+  readonly key: string;
   readonly group: number;
   readonly sequence: number;
 }
@@ -48,11 +50,12 @@ const MAX_MICROS = 2 ** 32 - 1;
 export function encodeRequests(requests: readonly ReplicatedRequest[]): Uint8Array {
   const writer = beginMessage();
   writer.u16(requests.length);
-  for (const { context, operation, group, sequence } of requests) {
+  for (const { context, operation, key, group, sequence } of requests) {
     const encoded = encodeRequestContext(context);
     writer.u16(encoded.length);
     writer.bytes(encoded);
     writeText(writer, operation);
+    writeText(writer, key);
     writer.u32(group);
     writer.u53(sequence);
   }
@@ -65,6 +68,7 @@ export function decodeRequests(frame: Uint8Array): ReplicatedRequest[] {
   const requests = Array.from({ length: reader.u16() }, () => ({
     context: decodeRequestContext(frame, reader.skip(reader.u16())),
     operation: readText(reader),
+    key: readText(reader),
     group: reader.u32(),
     sequence: reader.u53(),
   }));

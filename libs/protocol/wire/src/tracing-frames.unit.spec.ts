@@ -16,7 +16,9 @@ const contexts = fc.record(
   },
   { noNullPrototype: true },
 );
-const requests = fc.array(fc.record({ context: contexts, operation: fc.string(), group: u32, sequence: u32 }));
+const requests = fc.array(
+  fc.record({ context: contexts, key: fc.string(), operation: fc.string(), group: u32, sequence: u32 }),
+);
 
 describe('a request context', () => {
   it('travels between the header of an operation and its command', () => {

@@ -1,9 +1,12 @@
 import { LOG_COMPONENTS, LOG_LEVELS, type LogComponent, type LogLevel } from '#libs/foundation/ports';
-import { BooleanSetting, ChoiceSetting, TextListSetting } from './setting-types.js';
+import { BooleanSetting, ChoiceSetting, IntegerSetting, TextListSetting } from './setting-types.js';
 
-/** Names that people look for, and the components that log what they mean. */
-const ALIASES: Readonly<Record<string, LogComponent>> = { RESP_PROTOCOL: 'RESP_SERVER', BUS: 'EVENT_BUS' };
-const NAMES: readonly string[] = [...LOG_COMPONENTS, ...Object.keys(ALIASES)];
+/** Other names of components. `logging.components` and `debug.components` accept them. */
+export const COMPONENT_ALIASES: Readonly<Record<string, LogComponent>> = {
+  RESP_PROTOCOL: 'RESP_SERVER',
+  BUS: 'EVENT_BUS',
+};
+const NAMES: readonly string[] = [...LOG_COMPONENTS, ...Object.keys(COMPONENT_ALIASES)];
 
 /** A troubleshooting switch. While it is on, more is logged, and the `logging` settings stay unchanged. */
 export class DebugConfig {
@@ -28,10 +31,18 @@ export class DebugConfig {
   components: readonly string[] = [];
 
   @BooleanSetting({
-    doc: 'Whether to log each REST request with its correlation id (component HTTP_API, level DEBUG).',
+    doc: 'Whether to log each REST request (component HTTP_API, level DEBUG), and to send its correlation id to the storage nodes at any log level.',
     runtime: true,
   })
   correlationTracking = false;
+
+  @IntegerSetting({
+    doc: 'DEBUG lines, and TRACE lines, that each component of a process may log per second. A warning counts the rest.',
+    min: 1,
+    max: 1_000_000,
+    runtime: true,
+  })
+  maxLinesPerSecond = 1_000;
 }
 
 export interface LogLevels {
@@ -43,7 +54,8 @@ export interface LogLevels {
 export function effectiveLogLevels(logging: LogLevels, debug: DebugConfig): LogLevels {
   if (!debug.enabled) return logging;
   const named = debug.components.map((name) => name.toUpperCase());
-  const watched = named.length === 0 ? LOG_COMPONENTS : named.map((name) => ALIASES[name] ?? (name as LogComponent));
+  const watched =
+    named.length === 0 ? LOG_COMPONENTS : named.map((name) => COMPONENT_ALIASES[name] ?? (name as LogComponent));
   const components = { ...logging.components };
   for (const component of watched) {
     const usual = components[component] ?? logging.level;

@@ -92,6 +92,10 @@ describe('values', () => {
   it('reads levels of components from a mapping and from a text', () => {
     const yaml = 'logging:\n  components:\n    raft: debug\n';
     expect(load({ yaml }).logging.components).toEqual({ RAFT: 'DEBUG' });
+    expect(load({ env: { HC_LOG_COMPONENTS: 'bus=trace,RESP_PROTOCOL=DEBUG' } }).logging.components).toEqual({
+      EVENT_BUS: 'TRACE',
+      RESP_SERVER: 'DEBUG',
+    });
     const env = { HC_LOG_COMPONENTS: 'RAFT=TRACE, GATEWAY=WARN' };
     expect(load({ yaml, env }).logging.components).toEqual({ RAFT: 'TRACE', GATEWAY: 'WARN' });
   });

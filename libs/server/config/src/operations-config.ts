@@ -1,4 +1,5 @@
 import { LOG_COMPONENTS, LOG_LEVELS, type LogComponent, type LogLevel } from '#libs/foundation/ports';
+import { COMPONENT_ALIASES } from './debug-config.js';
 import { BooleanSetting, BytesSetting, ChoiceSetting, LevelsSetting, TextSetting } from './setting-types.js';
 
 /** The same policies as Redis's `appendfsync`. */
@@ -25,6 +26,7 @@ export class LoggingConfig {
     env: ['HC_LOG_COMPONENTS'],
     flag: 'log-components',
     components: LOG_COMPONENTS,
+    aliases: COMPONENT_ALIASES,
     levels: LOG_LEVELS,
     runtime: true,
   })

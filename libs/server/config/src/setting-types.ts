@@ -88,17 +88,24 @@ export function TextListSetting(
 
 /** Levels of components: a mapping, or one text such as `RAFT=DEBUG,GATEWAY=TRACE`. */
 export function LevelsSetting(
-  notes: SettingNotes & { readonly components: readonly string[]; readonly levels: readonly string[] },
+  notes: SettingNotes & {
+    readonly components: readonly string[];
+    readonly aliases: Readonly<Record<string, string>>;
+    readonly levels: readonly string[];
+  },
 ): PropertyDecorator {
-  const { components, levels } = notes;
+  const { components, aliases, levels } = notes;
+  const componentOf = (name: string): string => aliases[name] ?? name;
   const parse = (raw: unknown): Readonly<Record<string, string>> | undefined => {
     const pairs = levelPairs(raw);
     if (pairs === undefined) return undefined;
-    const upper = pairs.map(([component, level]) => [component.toUpperCase(), choiceName(String(level))] as const);
+    const upper = pairs.map(
+      ([component, level]) => [componentOf(component.toUpperCase()), choiceName(String(level))] as const,
+    );
     const valid = upper.every(([component, level]) => components.includes(component) && levels.includes(level));
     return valid ? Object.fromEntries(upper) : undefined;
   };
-  const allowed = `COMPONENT=LEVEL pairs with the components ${components.join(', ')} and the levels ${levels.join(', ')}`;
+  const allowed = `COMPONENT=LEVEL pairs with the components ${[...components, ...Object.keys(aliases)].join(', ')} and the levels ${levels.join(', ')}`;
   return settingDecorator({ allowed, parse }, notes);
 }
 

@@ -107,7 +107,7 @@ export class BatchController {
     this.commands.store(store);
     const { database: databaseText } = validated(DatabaseQuery, request.query);
     const consistency = consistencyOf(request.headers);
-    const target = { store, database: databaseOf(store, databaseText), consistency, trace: contextOf(request).trace };
+    const target = { store, database: databaseOf(store, databaseText), consistency, origin: contextOf(request).origin };
     const body = validated(BatchBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
     const entries = await validatedList(entryClass, body.entries, 'entries');
     const keys = entries.map((entry, index) => keyOf(entry, index));

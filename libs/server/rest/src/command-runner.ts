@@ -10,9 +10,9 @@ import type {
 import type { RepairView } from '#libs/commands';
 import type { RepairAsked } from '#libs/durability/replication';
 import { decodeReply, encodeCommand, RespError, type RespValue } from '#libs/protocol/resp';
-import type { TraceContext } from '#libs/foundation/ports';
 import { failure, type ProblemCode } from './problem.js';
 import { problemOfReply } from './reply-problem.js';
+import type { RequestOrigin } from './request-context.js';
 import { REST_OPTIONS, type RestOptions } from './rest-options.js';
 import { refusedDefinition } from './store-fault-fields.js';
 
@@ -34,7 +34,7 @@ export interface CommandTarget {
   readonly database: number;
   /** Of requests for entries that ask for one. */
   readonly consistency?: ConsistencyLevel | undefined;
-  readonly trace: TraceContext | undefined;
+  readonly origin: RequestOrigin;
 }
 
 /** Runs commands at the gateway: from callbacks to promises, from error replies to problems. */
@@ -44,8 +44,8 @@ export class CommandRunner {
 
   /** Rejects with a ProblemException where the reply is an error. */
   run(target: CommandTarget, parts: readonly (Uint8Array | string)[]): Promise<RespValue> {
-    const { store, database, consistency, trace } = target;
-    const options = { store, database, consistency, ...(trace === undefined ? { isUnsampled: true } : { trace }) };
+    const { store, database, consistency, origin } = target;
+    const options = { store, database, consistency, ...origin };
     return new Promise((resolve, reject) => {
       this.options.gateway.execute(encodeCommand(parts), options, (reply) => {
         try {

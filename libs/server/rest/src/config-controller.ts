@@ -45,8 +45,8 @@ export class ConfigController {
     const faults = settings.faultsOf(wanted.map(({ path, value }) => ({ path, value })));
     if (faults.length > 0) throw refusal(faults, wanted);
     const words = wanted.flatMap(({ path, value }) => [path, value ?? RESET_SETTING]);
-    const { trace } = contextOf(request);
-    const target = { store: DEFAULT_STORE_NAME, database: 0, trace };
+    const { origin } = contextOf(request);
+    const target = { store: DEFAULT_STORE_NAME, database: 0, origin };
     if (words.length > 0) await this.commands.run(target, ['CONFIG', 'SET', ...words]);
     const paths = new Set(wanted.map(({ path }) => path));
     return { settings: this.read().settings.filter(({ path }) => paths.has(path)) };

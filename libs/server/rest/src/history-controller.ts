@@ -57,7 +57,7 @@ export class HistoryController {
     const { to, match, dry_run: isDryRun } = validated(RestoreBody, json);
     const words = ['RESTORE-TO', to, 'MATCH', match, ...(isDryRun === true ? ['DRYRUN'] : [])];
     authorize(request, words, store);
-    return fieldsOf(await this.commands.run({ store, database, trace: contextOf(request).trace }, words));
+    return fieldsOf(await this.commands.run({ store, database, origin: contextOf(request).origin }, words));
   }
 }
 

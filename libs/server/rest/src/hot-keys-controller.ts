@@ -34,7 +34,7 @@ export class HotKeysController {
     const words = ['HOTKEYS'];
     if (count !== undefined) words.push('COUNT', count);
     if (store !== undefined) words.push('STORE', this.commands.store(store).name);
-    const target = { store: DEFAULT_STORE_NAME, database: 0, trace: contextOf(request).trace };
+    const target = { store: DEFAULT_STORE_NAME, database: 0, origin: contextOf(request).origin };
     const keys = (await this.commands.run(target, words)) as readonly RespValue[];
     return { keys: keys.map(hotKeyReply) };
   }

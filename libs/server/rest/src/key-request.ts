@@ -23,10 +23,10 @@ export function keyRequestOf<Q extends KeyQuery>(
   queryClass: new () => Q,
 ): KeyRequest<Q> {
   commands.store(store);
-  const { trace } = contextOf(request);
+  const { origin } = contextOf(request);
   const query = validated(queryClass, request.query);
   const database = databaseOf(store, query.database);
-  const target = { store, database, consistency: consistencyOf(request.headers), trace };
+  const target = { store, database, consistency: consistencyOf(request.headers), origin };
   return { target, key: decodedKey(request, query.encoding), query };
 }
 

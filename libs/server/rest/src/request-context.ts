@@ -4,16 +4,25 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
+import { unescape } from 'node:querystring';
 import type { NextFunction, Request, Response } from 'express';
-import { SPANS, type Span, type TraceContext } from '#libs/foundation/ports';
+import { logsOperations, SPANS, type Span, type TraceContext } from '#libs/foundation/ports';
 import { parseTraceparent } from '#libs/adapters/telemetry-otel';
 import type { RestCaller } from './rest-gateway.js';
 import { API_PREFIX, REST_BOUNDS, type RestOptions } from './rest-options.js';
 
+/** What the commands of a request pass on to the gateway and the storage nodes. */
+export interface RequestOrigin {
+  /** Set if the request is sampled. */
+  readonly trace?: TraceContext;
+  readonly isUnsampled?: boolean;
+  /** Set only if the id can appear in a log, because carrying it has a cost on every node. */
+  readonly correlationId?: string;
+}
+
 export interface RequestContext {
   readonly correlationId: string;
-  /** Of sampled requests only. */
-  readonly trace: TraceContext | undefined;
+  readonly origin: RequestOrigin;
   /** The key's part of the path as it came, still encoded; undefined on other paths. */
   readonly encodedKey: string | undefined;
 }
@@ -36,13 +45,15 @@ const KEY_PATH = new RegExp(`^(/${API_PREFIX}/stores/[^/?]+/(?:keys|history)/)([
 /** Stands in the URL in the key's place from here on. */
 const KEY_PLACEHOLDER = 'key';
 
+const UNSAMPLED: RequestOrigin = { isUnsampled: true };
+
 export function requestContext(options: RestOptions) {
   return (request: RestRequest, response: Response, next: NextFunction): void => {
     const key = KEY_PATH.exec(request.url);
     if (key !== null) request.url = key[1] + KEY_PLACEHOLDER + request.url.slice(key[0].length);
     const span = sampledSpan(options, request);
     const correlationId = correlationIdOf(request.headers) ?? (span ? traceIdOf(span.context) : randomUUID());
-    request.rest = { correlationId, trace: span?.context, encodedKey: key?.[2] };
+    request.rest = { correlationId, origin: originOf(options, span, correlationId), encodedKey: key?.[2] };
     response.setHeader(CORRELATION_HEADER, correlationId);
     if (span) finishWithResponse(options, span, request, response, correlationId);
     else if (options.logsEveryRequest()) logWithResponse(options, request, response, correlationId);
@@ -54,6 +65,11 @@ export function requestContext(options: RestOptions) {
 export function contextOf(request: RestRequest): RequestContext {
   if (request.rest === undefined) throw new Error('setUpRest was not called on this application');
   return request.rest;
+}
+
+function originOf(options: RestOptions, span: Span | undefined, correlationId: string): RequestOrigin {
+  if (span !== undefined) return { trace: span.context, correlationId };
+  return options.logsEveryRequest() || logsOperations(options.logger) ? { ...UNSAMPLED, correlationId } : UNSAMPLED;
 }
 
 function correlationIdOf(headers: IncomingHttpHeaders): string | undefined {
@@ -95,7 +111,14 @@ function finishWithResponse(
     const ids = { correlationId, traceId: traceIdOf(span.context), spanId: hex(span.context.spanId) };
     const durationMs = clock.monotonicMs() - startedMs;
     const operation = `${request.method} ${route}`;
-    logger.log('INFO', 'HTTP_API', 'request', { ...ids, operation, durationMs, success, details: { status } });
+    logger.log('INFO', 'HTTP_API', 'request', {
+      ...ids,
+      operation,
+      key: keyOf(request),
+      durationMs,
+      success,
+      details: { status },
+    });
   });
 }
 
@@ -113,8 +136,21 @@ function logWithResponse(
     const durationMs = clock.monotonicMs() - startedMs;
     const operation = `${request.method} ${routeOf(request)}`;
     const success = status < 500 && writableFinished;
-    logger.log('DEBUG', 'HTTP_API', 'request', { correlationId, operation, durationMs, success, details: { status } });
+    logger.log('DEBUG', 'HTTP_API', 'request', {
+      correlationId,
+      operation,
+      key: keyOf(request),
+      durationMs,
+      success,
+      details: { status },
+    });
   });
+}
+
+/** Decodes the key for a log line. Invalid escapes do not throw. */
+function keyOf(request: RestRequest): string | undefined {
+  const { encodedKey } = contextOf(request);
+  return encodedKey === undefined ? undefined : unescape(encodedKey);
 }
 
 /** The pattern that matched, so that keys do not make up names of their own. */

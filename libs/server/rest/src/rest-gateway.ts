@@ -76,6 +76,8 @@ export interface ExecuteOptions {
   readonly trace?: TraceContext;
   /** The caller has decided against a trace, so the gateway does not sample the request again. */
   readonly isUnsampled?: boolean;
+  /** The id in the log lines of the gateway, the primary and the replicas. */
+  readonly correlationId?: string;
 }
 
 /** The gateway's settings, for reading and for checking changes; they are made by CONFIG SET. */

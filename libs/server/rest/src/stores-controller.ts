@@ -2,12 +2,11 @@ import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req
 import type { Response } from 'express';
 import { DEFAULT_STORE_NAME, replicasOfNew, storeFromPreset } from '#libs/control/cluster';
 import { StoreSummary, summariesOf } from '#libs/commands';
-import type { TraceContext } from '#libs/foundation/ports';
 import { authorize, callerOf } from './access/authorize.js';
 import { CommandRunner } from './command-runner.js';
 import { ProblemException } from './problem.js';
 import { BodyReader } from './request-body.js';
-import { contextOf, type RestRequest } from './request-context.js';
+import { contextOf, type RequestOrigin, type RestRequest } from './request-context.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from './rest-options.js';
 import { changesOf, FilterBody, filterOf, StoreBody, StoreChangesBody } from './store-body.js';
 import {
@@ -79,7 +78,7 @@ export class StoresController {
   @Get(':store/stats')
   async stats(@Param('store') name: string, @Req() request: RestRequest): Promise<StoreStatisticsReply> {
     const store = this.commands.store(name);
-    const summary = await this.summary(name, contextOf(request).trace);
+    const summary = await this.summary(name, contextOf(request).origin);
     return statisticsReply(store, summary, this.options.gateway.nearFilter(store.id));
   }
 
@@ -87,7 +86,7 @@ export class StoresController {
   async filter(@Param('store') name: string, @Req() request: RestRequest): Promise<FilterDetailReply> {
     const store = this.commands.store(name);
     const near = this.options.gateway.nearFilter(store.id);
-    const statistics = this.summary(name, contextOf(request).trace).then((all) => filterStatisticsReply(all, near));
+    const statistics = this.summary(name, contextOf(request).origin).then((all) => filterStatisticsReply(all, near));
     return { ...filterReply(store), ...(await orError(statistics)) };
   }
 
@@ -101,20 +100,20 @@ export class StoresController {
   @Get(':store')
   async detail(@Param('store') name: string, @Req() request: RestRequest): Promise<StoreDetailReply> {
     const store = this.commands.store(name);
-    return { ...storeReply(store), ...(await orError(this.statistics(name, contextOf(request).trace))) };
+    return { ...storeReply(store), ...(await orError(this.statistics(name, contextOf(request).origin))) };
   }
 
   /** What all storage nodes know of a store. */
-  private async summary(store: string, trace: TraceContext | undefined): Promise<StoreSummary> {
-    const reply = await this.commands.run({ store, database: 0, trace }, ['HC.STOREREPORT', store]);
+  private async summary(store: string, origin: RequestOrigin): Promise<StoreSummary> {
+    const reply = await this.commands.run({ store, database: 0, origin }, ['HC.STOREREPORT', store]);
     return summariesOf(reply).get(store) ?? new StoreSummary();
   }
 
-  private async statistics(store: string, trace: TraceContext | undefined): Promise<StoreStatistics> {
+  private async statistics(store: string, origin: RequestOrigin): Promise<StoreStatistics> {
     const isNumbered = store === DEFAULT_STORE_NAME;
     const numbers = Array.from({ length: isNumbered ? REST_BOUNDS.databases : 1 }, (_, database) => database);
     const replies = await Promise.all(
-      numbers.map((database) => this.commands.run({ store, database, trace }, ['DBSIZE'])),
+      numbers.map((database) => this.commands.run({ store, database, origin }, ['DBSIZE'])),
     );
     const counts = replies.map(Number);
     const keys = counts.reduce((sum, count) => sum + count, 0);

@@ -42,8 +42,20 @@ describe('tracing of REST', () => {
     const [line] = rest.logger.lines;
     expect(line).toMatchObject({
       component: 'HTTP_API',
-      fields: { traceId: TRACE_ID, correlationId: 'req-7', success: true },
+      fields: { traceId: TRACE_ID, correlationId: 'req-7', key: 'k', success: true },
     });
+    expect(rest.gateway.executed[0].options.correlationId).toBe('req-7');
+  });
+
+  it('passes the id of an unsampled request to the gateway only in debug mode', async () => {
+    const headers = { 'X-Request-Id': 'req-8' };
+    await rest.fetch(KEY, { headers });
+    rest.logger.isDebugging = true;
+    await rest.fetch(KEY, { headers });
+    const replaced = await rest.fetch(KEY, { headers: { 'X-Request-Id': 'x'.repeat(129) } });
+    rest.logger.isDebugging = false;
+    const ids = rest.gateway.executed.map(({ options }) => options.correlationId);
+    expect(ids).toEqual([undefined, 'req-8', replaced.headers.get('x-request-id')]);
   });
 
   it.each([[`${PARENT}-00`], ['garbage'], [undefined]])('does not trace with traceparent %s', async (traceparent) => {

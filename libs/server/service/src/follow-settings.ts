@@ -4,9 +4,11 @@ import type { ManagedTelemetry } from '#libs/adapters/telemetry-otel';
 
 /** Applies what every service has in common when settings change; hosts and listeners follow in their own modules. */
 export function followSettings(settings: RuntimeConfig, logger: PinoLogger, telemetry: ManagedTelemetry): void {
+  logger.setLineLimit(settings.current.debug.maxLinesPerSecond);
   settings.onChange(({ logging, debug, tracing }) => {
     const { level, components } = effectiveLogLevels(logging, debug);
     logger.setLevels(level, components);
+    logger.setLineLimit(debug.maxLinesPerSecond);
     telemetry.setSamplesPerSecond(tracing.samplesPerSecond);
     const changed = Object.fromEntries(settings.overrides.map(({ path, value }) => [path, value]));
     logger.log('INFO', 'LIFECYCLE', 'settings changed at run time', { details: { settings: changed } });

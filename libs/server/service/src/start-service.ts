@@ -26,6 +26,7 @@ import { endWithoutBus } from './end-without-bus.js';
 import { followSettings } from './follow-settings.js';
 import { HttpListener } from './http-listener.js';
 import { ListenerTls } from './listener-tls.js';
+import { LoggingBus } from './logging-bus.js';
 import { chooseAddresses, chooseEndpoints } from './ports.js';
 import { readyReport, type ReadyReport } from './ready-report.js';
 import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
@@ -82,7 +83,8 @@ export async function startService(
   const timers = new SystemTimers();
   const telemetry = await createTelemetry({ ...telemetryOptions(config, definition.role, nodeId), logger });
   const buses = await definition.connectBuses({ config, role: definition.role, nodeId, timers, logger, signal });
-  const compression = compressingBus(definition.role, buses.data, settings, logger);
+  const data = new LoggingBus(buses.data, logger);
+  const compression = compressingBus(definition.role, data, settings, logger);
   const ordered = config.persistence.enabled ? new LevelOrderedStores(config.persistence.dataDir) : undefined;
   const context: ServiceContext = {
     role: definition.role,
@@ -93,8 +95,8 @@ export async function startService(
     endpoints,
     addresses,
     tls,
-    control: buses.control,
-    data: compression ?? buses.data,
+    control: new LoggingBus(buses.control, logger),
+    data: compression ?? data,
     compression,
     ...(buses.streams !== undefined && { streams: buses.streams }),
     disk: new FilesDisk(config.persistence.dataDir),

@@ -1,4 +1,4 @@
-import type { LogComponent, LogFields, Logger, LogLevel } from '#libs/foundation/ports';
+import { LOG_LEVELS, type LogComponent, type LogFields, type Logger, type LogLevel } from '#libs/foundation/ports';
 
 export interface LogLine {
   readonly level: LogLevel;
@@ -7,12 +7,15 @@ export interface LogLine {
   readonly fields: LogFields | undefined;
 }
 
-/** A logger that records every line. */
+/** A logger that records every line that it is given. */
 export class CollectingLogger implements Logger {
   readonly lines: LogLine[] = [];
+  /** The levels that `isEnabled` reports. At DEBUG and TRACE, hosts log each operation. */
+  level: LogLevel = 'INFO';
+  components: Partial<Record<LogComponent, LogLevel>> = {};
 
-  isEnabled(): boolean {
-    return true;
+  isEnabled(level: LogLevel, component: LogComponent): boolean {
+    return LOG_LEVELS.indexOf(level) <= LOG_LEVELS.indexOf(this.components[component] ?? this.level);
   }
 
   log(level: LogLevel, component: LogComponent, message: string, fields?: LogFields): void {

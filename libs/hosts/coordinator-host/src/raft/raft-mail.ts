@@ -26,6 +26,7 @@ export class RaftMail {
   ) {}
 
   send(message: Message): void {
+    this.logMessage('Raft message sent', message);
     if (!this.ports.bus.publish(this.subjectOf(message.to), encodeMessage(this.groupId, message)))
       this.dropped['not-sent']++;
   }
@@ -35,7 +36,10 @@ export class RaftMail {
     try {
       const received = decodeMessage(payload);
       const fault = addressFault(received, this.groupId, this.id);
-      if (fault === undefined) return received.message;
+      if (fault === undefined) {
+        this.logMessage('Raft message received', received.message);
+        return received.message;
+      }
       this.dropped[fault]++;
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -43,6 +47,12 @@ export class RaftMail {
       if (error instanceof UnsupportedVersionError) this.logVersion(error);
     }
     return undefined;
+  }
+
+  /** Logs only the envelope, because entries and snapshots contain users and settings. */
+  private logMessage(text: string, { type, from, to, term }: Message): void {
+    const { logger } = this.ports;
+    if (logger.isEnabled('TRACE', 'RAFT')) logger.log('TRACE', 'RAFT', text, { details: { type, from, to, term } });
   }
 
   /** Once: a leader of another release goes on all the time. */

@@ -161,6 +161,7 @@ export class ClientConnections implements ClientRegistry {
     turn.open();
     this.current = session;
     scanner.authenticated = session.authenticated;
+    this.runner.beginInput(session);
     if (feed(session.input, scanner, chunk, this.onCommand) === 'error') this.breakOff(session);
     this.current = undefined;
   }

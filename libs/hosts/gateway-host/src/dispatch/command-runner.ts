@@ -31,6 +31,7 @@ import type { ReplySink } from '../sessions/reply-sink.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import { isTracingWrapper, notExplainableText, unwrap } from './command-wrappers.js';
 import type { LocalTrace } from '../tracing/local-traces.js';
+import type { LoggedRequest } from '../tracing/request-log.js';
 import type { RequestTracer } from './request-tracer.js';
 import { withVisibleKeys } from './visible-keys.js';
 
@@ -47,6 +48,7 @@ const NESTED_LEVEL = 'ERR CONSISTENCY: a command has one level';
 interface LocalTiming {
   readonly timed: LocalCommand | undefined;
   readonly trace: LocalTrace | undefined;
+  readonly logged: LoggedRequest | undefined;
 }
 
 export interface CommandRunnerParts {
@@ -71,7 +73,7 @@ export class CommandRunner {
   /** By command id, 1 for those that replicas can answer. */
   private readonly replicaReads: Uint8Array;
 
-  constructor(private readonly parts: CommandRunnerParts) {
+  constructor(protected readonly parts: CommandRunnerParts) {
     const { table } = parts;
     this.writes = new Uint8Array(table.maxId + 1);
     this.replicaReads = new Uint8Array(table.maxId + 1);
@@ -79,6 +81,11 @@ export class CommandRunner {
       this.writes[id] = flags.includes('write') ? 1 : 0;
       this.replicaReads[id] = flags.includes('readonly') && needsPrimary !== true ? 1 : 0;
     }
+  }
+
+  /** Call this before each chunk of a session's input is executed. */
+  beginInput(session: GatewaySession): void {
+    this.parts.tracer.beginInput(session);
   }
 
   /** `turnMs` is the monotonic time of the turn: when the operation started; `wallMs` its wall-clock time. */
@@ -170,12 +177,13 @@ export class CommandRunner {
       statistics.errors[command.id]++;
       statistics.rejected[command.id]++;
     }
+    reply.reset();
+    reply.error(text);
+    this.parts.tracer.logLocal(session, command)?.onReply(reply.toBytes());
     if (session.replyMode !== 'on') {
       if (session.replyMode === 'skip') session.replyMode = 'on';
       return;
     }
-    reply.reset();
-    reply.error(text);
     session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
   }
 
@@ -185,14 +193,15 @@ export class CommandRunner {
     statistics.localTimes.add(command.id);
     const { slow } = this.parts.diagnostics;
     const timed = slow.isTimed(command) ? slow.capture(command, session, scanner, clock.monotonicMs()) : undefined;
+    const logged = this.parts.tracer.logLocal(session, command);
     context.bind(session, scanner, clock.wallMs());
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));
     scanner.authenticated = session.authenticated;
     session.localReplyBytes += reply.length;
     const deferred = context.takeDeferred();
-    if (deferred !== undefined) return this.answerLater(session, command, deferred, { timed, trace });
-    this.endTiming(timed, trace);
+    if (deferred !== undefined) return this.answerLater(session, command, deferred, { timed, trace, logged });
+    this.endTiming(timed, trace, logged);
     if (context.channels.isConfirming) return this.confirmSubscriptions(session);
     if (reply.length > 0 && reply.buffer[0] === MINUS) statistics.errors[command.id]++;
     if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
@@ -216,7 +225,7 @@ export class CommandRunner {
     session: GatewaySession,
     command: Command,
     deferred: Deferred,
-    { timed, trace }: LocalTiming,
+    { timed, trace, logged }: LocalTiming,
   ): void {
     const isHeard = session.replyMode === 'on';
     if (session.replyMode === 'skip') session.replyMode = 'on';
@@ -230,16 +239,21 @@ export class CommandRunner {
       session.pendingLocalReplies--;
       write(reply);
       session.localReplyBytes += reply.length;
-      this.endTiming(timed, trace);
+      this.endTiming(timed, trace, logged);
       if (reply.buffer[0] === MINUS) statistics.errors[command.id]++;
       if (isHeard) session.onReply(position, reply.buffer, 0, reply.length);
     });
   }
 
   /** Call this once the command has written its reply. */
-  private endTiming(timed: LocalCommand | undefined, trace: LocalTrace | undefined): void {
-    if (timed === undefined && trace === undefined) return;
+  private endTiming(
+    timed: LocalCommand | undefined,
+    trace: LocalTrace | undefined,
+    logged: LoggedRequest | undefined,
+  ): void {
     const { diagnostics, clock, reply } = this.parts;
+    logged?.onReply(reply.buffer.subarray(0, reply.length), trace?.context);
+    if (timed === undefined && trace === undefined) return;
     const error = errorWord(reply.buffer, 0, reply.length);
     trace?.end(error);
     if (timed !== undefined) diagnostics.slow.onLocalEnd(timed, clock.monotonicMs(), error, trace?.context);

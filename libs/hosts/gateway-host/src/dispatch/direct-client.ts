@@ -23,7 +23,10 @@ export class DirectClient implements ClientSocket {
   readonly localAddress = 'internal';
   readonly queuedBytes = 0;
 
-  constructor(private readonly onReply: (reply: Uint8Array) => void) {}
+  constructor(
+    readonly options: ExecuteOptions,
+    private readonly onReply: (reply: Uint8Array) => void,
+  ) {}
 
   write(bytes: Uint8Array): boolean {
     this.onReply(bytes.length > BOUNDS.largeBytes ? bytes : bytes.slice());

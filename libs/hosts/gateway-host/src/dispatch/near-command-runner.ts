@@ -19,6 +19,9 @@ export class NearCommandRunner extends CommandRunner {
   protected override sendOut(session: GatewaySession, command: StorageCommand, turnMs: number): void {
     const reply = this.near.meet(session, command);
     if (reply === undefined || this.isExplaining) return super.sendOut(session, command, turnMs);
+    const logged = this.parts.tracer.logLocal(session, command);
+    logged?.onFiltered();
+    logged?.onReply(reply);
     const isHeard = session.replyMode === 'on';
     if (session.replyMode === 'skip') session.replyMode = 'on';
     if (isHeard) session.onReply(session.takePosition(), reply, 0, reply.length);

@@ -1,4 +1,4 @@
-/** Decides which requests are followed, gives their operations a request context, and ends their traces. */
+/** Decides which requests are followed, gives their operations a request context, and ends their traces and log lines. */
 import type { Command } from '#libs/commands';
 import { isUsed } from '#libs/control/cluster';
 import { hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
@@ -13,10 +13,14 @@ import type { ReplySink } from '../sessions/reply-sink.js';
 import { Explanation } from '../tracing/explanation.js';
 import { endRequestSpan, LocalTrace, type LocalTraces } from '../tracing/local-traces.js';
 import { requestAttributes, type ScannedRequest, spanNameOf } from '../tracing/request-attributes.js';
+import { type LoggedRequest, RequestLog } from '../tracing/request-log.js';
 import { RequestTrace } from '../tracing/request-trace.js';
+import { DirectClient } from './direct-client.js';
 
 const NO_TRACE: TraceContext = { traceId: new Uint8Array(TRACE_ID_BYTES), spanId: new Uint8Array(8) };
 const PUBLISHING = new Set(['publish', 'spublish']);
+/** Beyond this many unanswered requests, debug mode adds no more contexts, because storage nodes keep state for each. */
+const MAX_DEBUGGED_REQUESTS = 1_024;
 
 /** What the caller of a command has asked for. */
 export interface CallerContext {
@@ -39,30 +43,65 @@ export interface RequestTracerParts {
   readonly localTraces: LocalTraces;
 }
 
+interface Decision extends Pick<ScannedRequest, 'session' | 'command'> {
+  readonly isSampled: boolean;
+  /** Whether the operations need a request context even without debug mode. */
+  readonly needsContext: boolean;
+}
+
 export class RequestTracer {
-  /** Set while a command runs whose caller has a context. */
+  /** The context of the running command's caller, if it has one. */
   caller: CallerContext | undefined;
+  private readonly log: RequestLog;
   private lastNumber = 0;
 
-  constructor(private readonly parts: RequestTracerParts) {}
+  constructor(private readonly parts: RequestTracerParts) {
+    this.log = new RequestLog(parts.ports);
+  }
+
+  /** Call this before each chunk of a session's input is executed. */
+  beginInput({ socket }: GatewaySession): void {
+    this.caller = socket instanceof DirectClient ? socket.options : undefined;
+    this.log.readLevels();
+  }
 
   /** Returns the sink for the command in the scanner. If the request is followed, sets its context in `router.fields`. */
   follow(sink: ReplySink, session: GatewaySession, command: Command, turnMs: number): ReplySink {
     const { caller } = this;
     const isSampled = this.isSampled(turnMs);
-    if (!isSampled && caller?.correlationId === undefined && caller?.isExplained !== true) return sink;
+    const needsContext = isSampled || caller?.correlationId !== undefined || caller?.isExplained === true;
+    if (!needsContext && !this.log.isOn) return sink;
+    return this.followed(sink, { session, command, isSampled, needsContext }, turnMs);
+  }
+
+  /** Kept apart from {@link follow}, because the variables of a closure are allocated on every call of its function. */
+  private followed(sink: ReplySink, decision: Decision, turnMs: number): ReplySink {
+    const { session, command, isSampled, needsContext } = decision;
+    const { caller } = this;
     const request = this.scanned(session, command);
+    const span = isSampled ? this.startSpan(request, this.parentContext, turnMs) : undefined;
+    const logged = this.beginLog(session, command, turnMs, span);
+    logged.onRouted(request);
+    if (!needsContext && !this.mayShareId) return loggingSink(sink, logged);
     const explanation = caller?.isExplained === true ? new Explanation(request) : undefined;
-    const trace = this.begin(isSampled ? this.startSpan(request, this.parentContext, turnMs) : undefined, turnMs);
+    const trace = this.begin(span, logged.correlationId, turnMs);
     return {
       onReply: (position, buffer, offset, length) => {
         const nowMs = this.parts.ports.clock.monotonicMs();
-        this.finish(trace, command, errorWord(buffer, offset, length), nowMs);
+        const reply = buffer.subarray(offset, offset + length);
+        this.finish(trace, errorWord(buffer, offset, length), nowMs);
+        logged.onHops(trace.hops);
+        logged.onReply(reply, span?.context);
         if (explanation === undefined) return sink.onReply(position, buffer, offset, length);
-        const reply = explanation.encode(buffer.subarray(offset, offset + length), trace, nowMs);
-        sink.onReply(position, reply, 0, reply.length);
+        const explained = explanation.encode(reply, trace, nowMs);
+        sink.onReply(position, explained, 0, explained.length);
       },
     };
+  }
+
+  /** Starts the log lines of a command that no storage node sees. Returns undefined unless each request is logged. */
+  logLocal(session: GatewaySession, command: Command | undefined): LoggedRequest | undefined {
+    return this.log.isOn ? this.beginLog(session, command, this.parts.ports.clock.monotonicMs()) : undefined;
   }
 
   /**
@@ -82,6 +121,19 @@ export class RequestTracer {
 
   leaveLocal(): void {
     this.parts.localTraces.current = undefined;
+  }
+
+  private get mayShareId(): boolean {
+    return this.parts.router.hops.requests.size < MAX_DEBUGGED_REQUESTS;
+  }
+
+  /** Without a caller's id or a span, the id is made of the gateway, the client's id and the number of its command. */
+  private beginLog(session: GatewaySession, command: Command | undefined, startMs: number, span?: Span): LoggedRequest {
+    const { router, scanner } = this.parts;
+    const correlationId =
+      this.caller?.correlationId ??
+      (span ? hexText(span.context.spanId) : `${router.options.nodeId}-${session.id}-${session.totalCommands}`);
+    return this.log.begin({ session, command, scanner, correlationId, startMs });
   }
 
   private get parentContext(): TraceContext | undefined {
@@ -107,13 +159,13 @@ export class RequestTracer {
     return this.parts.ports.telemetry.startSpan(name, 'server', parent, requestAttributes(request), turnMs);
   }
 
-  private begin(span: Span | undefined, turnMs: number): RequestTrace {
+  private begin(span: Span | undefined, correlationId: string, turnMs: number): RequestTrace {
     const { router, ports } = this.parts;
     const { traceId, spanId } = span?.context ?? NO_TRACE;
     this.lastNumber = (this.lastNumber + 1) >>> 0 || 1;
     const context: RequestContext = {
       requestNumber: this.lastNumber,
-      correlationId: this.caller?.correlationId ?? hexText(spanId),
+      correlationId,
       isSampled: span !== undefined,
       wantsTimings: this.caller?.isExplained === true,
       traceId,
@@ -127,18 +179,18 @@ export class RequestTracer {
     return trace;
   }
 
-  private finish({ context, span, hops }: RequestTrace, command: Command, errorType: string, nowMs: number): void {
-    const { router, ports } = this.parts;
-    router.hops.requests.delete(context.requestNumber);
+  private finish({ context, span, hops }: RequestTrace, errorType: string, nowMs: number): void {
+    this.parts.router.hops.requests.delete(context.requestNumber);
     for (const hop of hops) hop.end(nowMs, 'no reply');
-    if (span === undefined) return;
-    endRequestSpan(span, errorType, nowMs);
-    ports.logger.log('INFO', 'GATEWAY', 'sampled operation answered', {
-      correlationId: context.correlationId,
-      operation: command.name,
-      traceId: hexText(context.traceId),
-      spanId: hexText(context.spanId),
-      success: errorType === '',
-    });
+    if (span !== undefined) endRequestSpan(span, errorType, nowMs);
   }
+}
+
+function loggingSink(sink: ReplySink, logged: LoggedRequest): ReplySink {
+  return {
+    onReply: (position, buffer, offset, length) => {
+      logged.onReply(buffer.subarray(offset, offset + length));
+      sink.onReply(position, buffer, offset, length);
+    },
+  };
 }

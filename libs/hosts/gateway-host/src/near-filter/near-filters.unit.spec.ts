@@ -27,6 +27,17 @@ describe('copies of a filter at a gateway', () => {
     expect(client.call('get no', 'hc.get no', 'ttl no')).toBe('_\r\n_\r\n:-2\r\n');
   });
 
+  it('log their verdict at TRACE', () => {
+    const rig = new NearRig();
+    const client = rig.client();
+    rig.logger.components = { GATEWAY: 'TRACE' };
+    expect(client.call('get nobody')).toBe(NIL);
+    expect(rig.logger.matching(/^(filter verdict|operation answered)$/)).toMatchObject([
+      { level: 'TRACE', fields: { key: 'nobody', details: { negatives: 1 } } },
+      { level: 'DEBUG', fields: { key: 'nobody', operation: 'get', success: true } },
+    ]);
+  });
+
   it('answer nothing at levels that permit no stale reads', () => {
     const rig = new NearRig();
     const client = rig.client();

@@ -194,12 +194,13 @@ export class NodeLog implements Durability, LogListener {
     });
   }
 
-  onWritten(): void {
-    // What counts is what the setting promises: onDurable.
+  /** Replies wait for {@link onDurable}, which follows this call or {@link onSynced}, depending on the sync policy. */
+  onWritten(ticket: Ticket): void {
+    this.logProgress('log written', ticket);
   }
 
-  onSynced(): void {
-    // The same.
+  onSynced(ticket: Ticket): void {
+    this.logProgress('log synced', ticket);
   }
 
   onDurable(ticket: Ticket): void {
@@ -254,7 +255,14 @@ export class NodeLog implements Durability, LogListener {
       return undefined;
     }
     this.lastTicket = ticket;
+    this.logProgress('log batch appended', ticket, length);
     return ticket;
+  }
+
+  private logProgress(message: string, batch: Ticket, bytes?: number): void {
+    const { logger } = this.parts;
+    if (!logger.isEnabled('TRACE', 'PERSISTENCE')) return;
+    logger.log('TRACE', 'PERSISTENCE', message, { details: { batch, bytes, fsync: this.syncPolicy } });
   }
 
   private openTails(): GroupTails | undefined {

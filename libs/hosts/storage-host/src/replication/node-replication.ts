@@ -447,6 +447,7 @@ export class NodeReplication {
     const { leadership } = this;
     const { options, stores, budget } = this.parts;
     return {
+      logger: this.parts.ports.logger,
       stores,
       budget,
       chunkBytes: options.moveChunkBytes,

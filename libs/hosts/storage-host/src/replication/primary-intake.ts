@@ -82,6 +82,10 @@ export class PrimaryIntake implements ReplicaHost {
   take(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
     this.parts.log.add(records, offset, length, wallMs, logical);
     this.apply(records, offset, length, wallMs);
+    const { logger } = this.parts.requests.ports;
+    if (!logger.isEnabled('TRACE', 'REPLICATION')) return;
+    const details = { primary: this.peer, bytes: length, refusedGroups: this.refused.size };
+    logger.log('TRACE', 'REPLICATION', 'records applied', { details });
   }
 
   beginSnapshot(group: number): void {

@@ -12,6 +12,7 @@ import {
   type TailRead,
   type TailVisitor,
 } from '#libs/durability/replication';
+import type { Logger } from '#libs/foundation/ports';
 import type { Frame, PartSender } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
 import { SnapshotPosition, ShardCopier } from '../snapshot/shard-copier.js';
@@ -20,6 +21,7 @@ import type { StoreShards } from '../stores/store-shards.js';
 /** What the links of a node share. */
 export interface ReplicaLinkParts {
   readonly incarnation: number;
+  readonly logger: Logger;
   readonly positions: GroupPositions;
   readonly stores: NodeStores;
   readonly ownership: PrimaryOwnership;
@@ -67,6 +69,11 @@ export class ReplicaLink implements PrimaryHost {
   }
 
   send(frame: Frame): void {
+    const { logger } = this.parts;
+    if (logger.isEnabled('TRACE', 'REPLICATION')) {
+      const details = { replica: this.peer, bytes: frame.length };
+      logger.log('TRACE', 'REPLICATION', 'replication frame sent', { details });
+    }
     this.sender.send(frame);
   }
 

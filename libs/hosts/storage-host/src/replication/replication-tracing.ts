@@ -1,5 +1,7 @@
 /** Connects the tracing of a primary's operations to its replication state. */
 import { isUsed } from '#libs/control/cluster';
+import { partitionOf } from '#libs/durability/replication';
+import type { Logger } from '#libs/foundation/ports';
 import type { NodeState } from '../context/node-state.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import { ReplicaSteps } from '../tracing/replica-steps.js';
@@ -7,7 +9,7 @@ import type { GroupLeadership } from './group-leadership.js';
 import { HeldReplyTraces } from './held-reply-traces.js';
 
 export interface ReplicationTracingParts {
-  readonly ports: Pick<StoragePorts, 'clock' | 'telemetry'>;
+  readonly ports: Pick<StoragePorts, 'clock' | 'telemetry' | 'logger'>;
   readonly state: NodeState;
   readonly leadership: GroupLeadership;
   send(replica: string, frame: Uint8Array): void;
@@ -17,6 +19,7 @@ export class ReplicationTracing {
   readonly replicaSteps: ReplicaSteps;
   readonly heldReplies: HeldReplyTraces;
   private readonly nowMs: () => number;
+  private readonly logger: Logger;
 
   constructor({ ports, state, leadership, send }: ReplicationTracingParts) {
     const { tracker, numbers } = leadership;
@@ -26,6 +29,7 @@ export class ReplicationTracing {
       hasAcknowledged: (group: number, replica: string, sequence: number) =>
         tracker.isAt(group, numbers.of(replica), sequence),
     };
+    this.logger = ports.logger;
     this.nowMs = () => ports.clock.monotonicMs();
     this.replicaSteps = new ReplicaSteps({ ...progress, mayAnnounce, send });
     const mayReport = (): boolean => ports.telemetry.enabled && mayAnnounce();
@@ -35,5 +39,8 @@ export class ReplicationTracing {
   onAcknowledged(group: number, replica: string, sequence: number): void {
     this.heldReplies.acknowledger = replica;
     if (!this.replicaSteps.isEmpty) this.replicaSteps.onAcknowledged(group, replica, sequence, this.nowMs);
+    if (!this.logger.isEnabled('TRACE', 'REPLICATION')) return;
+    const details = { replica, partition: partitionOf(group), sequence };
+    this.logger.log('TRACE', 'REPLICATION', 'records acknowledged', { details });
   }
 }

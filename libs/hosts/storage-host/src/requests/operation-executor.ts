@@ -11,7 +11,7 @@ import {
 } from '#libs/commands';
 import type { MemberStats } from '#libs/control/cluster';
 import { BOUNDS, DecodeError, type ErrorCode, errorText } from '#libs/foundation/kernel';
-import type { Logger } from '#libs/foundation/ports';
+import type { Clock, Logger } from '#libs/foundation/ports';
 import { RequestScanner, type ReplyWriter } from '#libs/protocol/resp';
 import { beginReply, endReply, OPERATION_FLAGS, type OperationsReader, REPLY_STATUS } from '#libs/protocol/wire';
 import type { ReplyBudget } from '../gateways/reply-budget.js';
@@ -24,6 +24,7 @@ import type { Durability } from '../persistence/durability.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import { storeReports } from '../stores/store-report.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import { OperationLog } from '../tracing/operation-log.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import { ReplyEstimator } from './reply-estimator.js';
 
@@ -46,6 +47,7 @@ export interface OperationExecutorParts {
   readonly nodeStores: NodeStores;
   readonly statistics: StorageStatistics;
   readonly traces: OperationTraces;
+  readonly clock: Clock;
   readonly logger: Logger;
   readonly durability: Durability;
   readonly shardClock: ShardClock;
@@ -71,6 +73,7 @@ export class OperationExecutor implements StorageContext {
   readonly keyspace: StorageKeyspace;
   readonly reply: ReplyWriter;
   readonly nodeStats: () => MemberStats;
+  readonly log: OperationLog;
   readonly storeReports = (): readonly StoreReport[] => storeReports(this.nodeStores.byId.values());
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
   private readonly commands: CommandTable;
@@ -106,6 +109,8 @@ export class OperationExecutor implements StorageContext {
     this.isSendingHugeReply = parts.isSendingHugeReply;
     this.limits = { maxValueBytes: parts.options.maxValueBytes };
     this.scanner = createScanner(parts.options);
+    const { commands, options } = parts;
+    this.log = new OperationLog({ ports: parts, nodeId: options.nodeId, commands, scanner: createScanner(options) });
     this.reply.beforeGrowth = (length) => this.checkReplyLength(length + this.reply.zeroCopyBytes - this.bodyAt);
   }
 
@@ -163,7 +168,8 @@ export class OperationExecutor implements StorageContext {
   run(reader: OperationsReader, store: StoreShards | undefined, nowMs: number, budget: ReplyBudget): Execution {
     const isTraced = reader.traceOffset >= 0;
     const { notes } = this.nodeStores.remover;
-    if (isTraced) notes.trace = this.traces.beginExecution(reader, store);
+    const logged = isTraced || this.log.isOn ? this.log.begin(reader, store) : undefined;
+    if (isTraced) notes.trace = this.traces.beginExecution(reader, store, logged?.fields.key);
     const at = beginReply(this.reply);
     const bodyAt = this.reply.length;
     this.reply.version = reader.flags & OPERATION_FLAGS.resp3 ? 3 : 2;
@@ -189,13 +195,15 @@ export class OperationExecutor implements StorageContext {
     if (outcome !== 'done') {
       this.reply.truncate(at);
       if (isTraced) this.traces.endExecution('postponed');
+      if (logged !== undefined) this.log.onPostponed(logged, outcome);
       return outcome;
     }
     endReply(this.reply, at, reader.operationId, status);
     budget.onReply(reader, this.reply.length + this.reply.zeroCopyBytes - bodyAt);
     const failed = this.reply.buffer[bodyAt] === MINUS;
     if (failed && reader.commandId < this.statistics.errors.length) this.statistics.errors[reader.commandId]++;
-    if (isTraced) this.traces.endExecution(failed ? 'failed' : 'succeeded');
+    const span = isTraced ? this.traces.endExecution(failed ? 'failed' : 'succeeded') : undefined;
+    if (logged !== undefined) this.log.onExecuted(logged, !failed, span);
     return outcome;
   }
 

@@ -185,7 +185,7 @@ function createExecutor(
   links: () => GatewayLinks,
 ): OperationExecutor {
   const { ports, options, commands, events, nodeStores, statistics, durability, shardClock } = parts;
-  const { rng, logger, processUsage } = ports;
+  const { clock, rng, logger, processUsage } = ports;
   const { remover, pressured } = nodeStores;
   const keyspace = new StorageKeyspace({ events, reply, ownership, rng, statistics, remover, pressured });
   return new OperationExecutor({
@@ -196,6 +196,7 @@ function createExecutor(
     nodeStores,
     statistics,
     traces: parts.traces,
+    clock,
     logger,
     durability,
     shardClock,

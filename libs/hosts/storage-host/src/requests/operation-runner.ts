@@ -75,6 +75,7 @@ export class OperationRunner {
     const beginMs = clock.monotonicMs();
     const { incarnation } = reader;
     this.receivedAtMs = receivedAtMs;
+    this.parts.executor.log.readLevel();
     this.isLogFull = admission.isLogFull(reader.buffer.length);
     link.budget.beginFrame();
     beginRepliesFrame(reply);
@@ -102,6 +103,7 @@ export class OperationRunner {
     const nowMs = shardClock.nowMs();
     const beginMs = clock.monotonicMs();
     this.receivedAtMs = beginMs;
+    this.parts.executor.log.readLevel();
     for (const operation of operations) {
       const { link, incarnation } = operation;
       if (incarnation !== link.incarnation) continue;

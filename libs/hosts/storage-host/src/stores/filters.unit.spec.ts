@@ -174,10 +174,24 @@ describe('the filter of a store', () => {
     expect(copyOf(ask(second.version)).version).not.toBe(second.version);
   });
 
+  it('logs its verdict on each operation at TRACE', () => {
+    const rig = new MemoryRig([withFilter(ON)]);
+    rig.fill(500);
+    build(rig);
+    rig.bench.logger.level = 'TRACE';
+    reads(rig, 'absent', 20);
+    const lines = rig.bench.logger.matching(/^filter verdict$/).map(({ fields }) => fields);
+    expect(new Set(lines.map((line) => line?.key)).size).toBe(20);
+    const details = { store: 'default', lookups: 1, negatives: 1, bypassed: 0, falsePositives: 0 };
+    expect(lines).toContainEqual(expect.objectContaining({ operation: 'get', details }));
+  });
+
   it('is traced once per frame', () => {
     const rig = new MemoryRig([withFilter(ON)]);
     rig.fill(500);
     build(rig);
+    rig.bench.logger.level = 'TRACE';
+    reads(rig, 'absent', 1);
     const traced = () => rig.bench.logger.matching(/^filter of store 'default' was asked$/).map(({ fields }) => fields);
     const before = traced().length;
     reads(rig, 'absent', 50);

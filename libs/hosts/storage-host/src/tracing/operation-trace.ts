@@ -49,6 +49,8 @@ export interface TouchedGroup {
 export class OperationTrace {
   readonly whole: Step;
   readonly incarnation: number;
+  /** The start of the first key, for the replicas' logs. */
+  key = '';
   /** Empty until the operation has been executed. */
   groups: readonly TouchedGroup[] = [];
   /** The wait of a reply that needs replicas. */

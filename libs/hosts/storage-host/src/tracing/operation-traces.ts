@@ -3,8 +3,7 @@
  * class only for those operations.
  */
 import type { CommandTable } from '#libs/commands';
-import { hexText } from '#libs/foundation/kernel';
-import { type SpanAttributes, SPANS } from '#libs/foundation/ports';
+import { type SpanAttributes, SPANS, type TraceContext } from '#libs/foundation/ports';
 import { decodeRequestContext, type OperationsReader, REPLY_HEADER_BYTES, REPLY_STATUS } from '#libs/protocol/wire';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
@@ -16,6 +15,8 @@ import type { ReplicaSteps } from './replica-steps.js';
 
 /** Operations that are followed at once. More run without a trace. */
 const MAX_TRACES = 4_096;
+/** At that bound, complete traces are looked for at most this often, because a stalled replica leaves none. */
+const MIN_TICK_MS = 10;
 /** Steps that are still running after this time are ended as failed. */
 export const MAX_TRACE_MS = 15_000;
 /** A read waits for the log if earlier writes do. A shorter wait is not shown. */
@@ -25,7 +26,7 @@ const MINUS = 0x2d;
 const NO_BYTES = new Uint8Array(0);
 
 export interface OperationTracesParts {
-  readonly ports: Pick<StoragePorts, 'clock' | 'telemetry' | 'logger'>;
+  readonly ports: Pick<StoragePorts, 'clock' | 'telemetry'>;
   readonly nodeId: string;
   readonly commands: CommandTable;
   readonly stores: NodeStores;
@@ -47,6 +48,7 @@ export class OperationTraces {
   private readonly queued = new Map<OperationTrace, Step>();
   private execution: Execution | undefined;
   private replicas: ReplicaSteps | undefined;
+  private tickedAtMs = -Infinity;
 
   constructor(private readonly parts: OperationTracesParts) {}
 
@@ -64,7 +66,7 @@ export class OperationTraces {
       this.current = trace;
       return;
     }
-    if (this.traces.size >= MAX_TRACES) this.tick(nowMs);
+    if (this.traces.size >= MAX_TRACES && nowMs - this.tickedAtMs >= MIN_TICK_MS) this.tick(nowMs);
     if (this.traces.size >= MAX_TRACES) return;
     const context = decodeRequestContext(reader.buffer, reader.traceOffset);
     const operation = this.parts.commands.byId(reader.commandId)?.name ?? 'unknown';
@@ -76,9 +78,10 @@ export class OperationTraces {
   }
 
   /** Returns the trace id to record with the operation's changes, if the request is sampled. */
-  beginExecution(reader: OperationsReader, store: StoreShards | undefined): Uint8Array | undefined {
+  beginExecution(reader: OperationsReader, store: StoreShards | undefined, key = ''): Uint8Array | undefined {
     const trace = this.current;
     if (trace === undefined) return undefined;
+    trace.key = key;
     const { sequences } = this.parts.stores.positions;
     const groups = store === undefined ? [] : reader.partitions().map((partition) => store.groupIn(partition));
     const before = groups.map((group) => [group, sequences[group]] as const);
@@ -87,27 +90,20 @@ export class OperationTraces {
     return step.span?.context.traceId;
   }
 
-  /** `outcome` is `postponed` if the operation has to be executed again. */
-  endExecution(outcome: 'succeeded' | 'failed' | 'postponed'): void {
-    if (this.execution === undefined) return;
+  /** `outcome` is `postponed` if the operation has to be executed again. Otherwise returns the span of a sampled execution. */
+  endExecution(outcome: 'succeeded' | 'failed' | 'postponed'): TraceContext | undefined {
+    if (this.execution === undefined) return undefined;
     const { trace, step, before } = this.execution;
     this.execution = undefined;
     step.end(this.nowMs, outcome === 'failed' ? 'error reply' : undefined);
-    if (outcome === 'postponed') return;
+    if (outcome === 'postponed') return undefined;
     const { sequences } = this.parts.stores.positions;
     trace.groups = before.map(([group, last]) => ({
       group,
       sequence: sequences[group],
       isChanged: sequences[group] !== last,
     }));
-    if (step.span === undefined) return;
-    this.parts.ports.logger.log('INFO', 'STORAGE_ENGINE', 'sampled operation executed', {
-      correlationId: trace.subject.context.correlationId,
-      operation: trace.subject.operation,
-      traceId: hexText(step.span.context.traceId),
-      spanId: hexText(step.span.context.spanId),
-      success: outcome === 'succeeded',
-    });
+    return step.span?.context;
   }
 
   /** The operation's reply record is at `replyAt`, and leaves when the log has the turn's events. */
@@ -131,6 +127,7 @@ export class OperationTraces {
 
   /** Forgets complete traces, and ends those that have taken too long. */
   tick(nowMs: number): void {
+    this.tickedAtMs = nowMs;
     for (const trace of this.traces) {
       if (nowMs - trace.whole.startMs >= MAX_TRACE_MS) trace.abandon(nowMs, 'not finished');
       if (!trace.isComplete) continue;

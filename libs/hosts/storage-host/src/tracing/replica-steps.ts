@@ -33,7 +33,7 @@ export class ReplicaSteps {
 
   /** Starts the steps of an executed operation. A read has them only while it waits for earlier writes. */
   follow(trace: OperationTrace, nowMs: number): void {
-    const { quorumWait: parent, subject } = trace;
+    const { quorumWait: parent, subject, key } = trace;
     for (const [replica, { group, sequence, isChanged }] of this.lastRecords(trace)) {
       const attributes = {
         'messaging.system': 'nats',
@@ -44,7 +44,7 @@ export class ReplicaSteps {
       const step = trace.begin(`${SPANS.replicate} ${replica}`, nowMs, { parent, replica, attributes });
       append(this.awaited, group, { step, sequence });
       if (!isChanged || !this.parts.mayAnnounce()) continue;
-      const request = { context: trace.contextOf(step), operation: subject.operation, group, sequence };
+      const request = { context: trace.contextOf(step), operation: subject.operation, key, group, sequence };
       append(this.announcements, replica, request);
     }
   }

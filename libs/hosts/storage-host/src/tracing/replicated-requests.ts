@@ -1,7 +1,9 @@
 /**
  * A replica's part in the requests that one primary has announced: it receives their records, writes them to its log
- * and acknowledges them. Each of these steps is a span if the request is sampled.
+ * and acknowledges them. Each of these steps is a span if the request is sampled. At DEBUG, each request is logged.
  */
+import { partitionOf } from '#libs/durability/replication';
+import { hexText } from '#libs/foundation/kernel';
 import { SPANS, type SpanKind } from '#libs/foundation/ports';
 import { decodeRequests, type ReplicatedRequest } from '#libs/protocol/wire';
 import type { StoragePorts } from '../context/storage-ports.js';
@@ -76,6 +78,20 @@ export class ReplicatedRequests {
   private onLogged(request: FollowedRequest): void {
     request.stage = 'logged';
     if (this.parts.durability.syncPolicy !== undefined) this.endStep(request, SPANS.replicaLogWrite, 'internal');
+    if (this.parts.ports.logger.isEnabled('DEBUG', 'REPLICATION')) this.logReplicated(request);
+  }
+
+  private logReplicated({ context, operation, key, group, sequence, announcedAtMs }: FollowedRequest): void {
+    const { clock, logger } = this.parts.ports;
+    logger.log('DEBUG', 'REPLICATION', 'operation replicated', {
+      correlationId: context.correlationId,
+      operation,
+      key: key === '' ? undefined : key,
+      durationMs: clock.monotonicMs() - announcedAtMs,
+      success: true,
+      traceId: context.isSampled ? hexText(context.traceId) : undefined,
+      details: { primary: this.primary, partition: partitionOf(group), sequence },
+    });
   }
 
   private endStep(request: FollowedRequest, name: string, kind: SpanKind): void {

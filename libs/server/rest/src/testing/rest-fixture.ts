@@ -28,9 +28,11 @@ export interface LoggedLine {
 
 export class RecordingLogger implements Logger {
   readonly lines: LoggedLine[] = [];
+  /** Whether components other than HTTP_API are at DEBUG. */
+  isDebugging = false;
 
-  isEnabled(): boolean {
-    return true;
+  isEnabled(level: LogLevel, component: LogComponent): boolean {
+    return component === 'HTTP_API' || level !== 'DEBUG' || this.isDebugging;
   }
 
   log(level: LogLevel, component: LogComponent, message: string, fields?: LogFields): void {
