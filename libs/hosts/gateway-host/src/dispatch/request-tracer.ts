@@ -82,21 +82,16 @@ export class RequestTracer {
     const span = isSampled ? this.startSpan(request, this.parentContext, turnMs) : undefined;
     const logged = this.beginLog(session, command, turnMs, span);
     logged.onRouted(request);
-    if (!needsContext && !this.mayShareId) return loggingSink(sink, logged);
+    if (!needsContext && !this.mayShareId) return mappingSink(sink, (reply) => void logged.onReply(reply));
     const explanation = caller?.isExplained === true ? new Explanation(request) : undefined;
     const trace = this.begin(span, logged.correlationId, turnMs);
-    return {
-      onReply: (position, buffer, offset, length) => {
-        const nowMs = this.parts.ports.clock.monotonicMs();
-        const reply = buffer.subarray(offset, offset + length);
-        this.finish(trace, errorWord(buffer, offset, length), nowMs);
-        logged.onHops(trace.hops);
-        logged.onReply(reply, span?.context);
-        if (explanation === undefined) return sink.onReply(position, buffer, offset, length);
-        const explained = explanation.encode(reply, trace, nowMs);
-        sink.onReply(position, explained, 0, explained.length);
-      },
-    };
+    return mappingSink(sink, (reply) => {
+      const nowMs = this.parts.ports.clock.monotonicMs();
+      this.finish(trace, errorWord(reply, 0, reply.length), nowMs);
+      logged.onHops(trace.hops);
+      logged.onReply(reply, span?.context);
+      return explanation?.encode(reply, trace, nowMs);
+    });
   }
 
   /** Starts the log lines of a command that no storage node sees. Returns undefined unless each request is logged. */
@@ -186,11 +181,16 @@ export class RequestTracer {
   }
 }
 
-function loggingSink(sink: ReplySink, logged: LoggedRequest): ReplySink {
+/** Shows each reply to `map`, which may return a replacement. The request is retried as it would be with `sink`. */
+function mappingSink(sink: ReplySink, map: (reply: Uint8Array) => Uint8Array | undefined): ReplySink {
   return {
+    get awaitsOneReply() {
+      return sink.awaitsOneReply === true;
+    },
     onReply: (position, buffer, offset, length) => {
-      logged.onReply(buffer.subarray(offset, offset + length));
-      sink.onReply(position, buffer, offset, length);
+      const replacement = map(buffer.subarray(offset, offset + length));
+      if (replacement === undefined) sink.onReply(position, buffer, offset, length);
+      else sink.onReply(position, replacement, 0, replacement.length);
     },
   };
 }

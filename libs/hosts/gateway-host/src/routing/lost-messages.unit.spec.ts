@@ -56,6 +56,14 @@ describe('messages that the bus loses', () => {
     expect(repliesAfter(500)).toBe('$1\r\n1\r\n');
   });
 
+  it('a read whose reply was lost is repeated in debug mode', () => {
+    const { cluster, lose, repliesAfter, reconnectNode } = start();
+    cluster.logger.level = 'DEBUG';
+    lose(isReplies, 'get k');
+    reconnectNode();
+    expect(repliesAfter(500)).toBe('$1\r\n1\r\n');
+  });
+
   it('a write whose reply was lost times out, and so does a read that could see it', () => {
     const { client, lose, repliesAfter, reconnectNode } = start();
     lose(isReplies, 'get k', 'incr k');
