@@ -9,11 +9,13 @@ import { wordsOf } from './testing/request-text.js';
 /** What COMMAND INFO and COMMAND DOCS say, and what gateway commands answer, beside Redis 7.0. */
 /** Younger than 7.0. */
 const UNKNOWN_TO_REDIS = new Set(['client|setinfo', 'client|no-touch']);
-const KNOWN = ALL_COMMANDS.filter((row) => row.since !== 'hypercache' && !UNKNOWN_TO_REDIS.has(row.name));
+const KNOWN = ALL_COMMANDS.filter((row) => row.since !== 'hypercache' && !UNKNOWN_TO_REDIS.has(row.name)).filter(
+  ({ since }) => !/^(7\.4|8\.)/.test(since),
+);
 /** A proxy may split MSETNX in Redis's eyes; here it is refused over several partitions. */
 const OTHER_TIPS = new Set(['msetnx']);
 /** Arguments that the reference shows by other names, or that Redis 7.0 documents without one. */
-const OTHER_ARGUMENTS = new Set(['client|kill', 'client|list', 'command|getkeys']);
+const OTHER_ARGUMENTS = new Set(['hscan', 'client|kill', 'client|list', 'command|getkeys']);
 /** These accept less than in Redis: no ENTRIESREAD, and one stream at a time. */
 const FEWER_ARGUMENTS = new Set(['xgroup|create', 'xreadgroup']);
 

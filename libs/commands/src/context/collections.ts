@@ -23,6 +23,7 @@ export interface Element {
   readonly valueBuffer: Uint8Array;
   readonly valueOffset: number;
   readonly valueLength: number;
+  /** For a hash field, its expiry in Unix milliseconds, or 0. */
   readonly score: number;
 }
 
@@ -66,7 +67,7 @@ export interface Mutation {
   readonly removed: number;
   /** The number of existing elements that `mutate()` overwrote. An equal score or set member does not count. */
   readonly replaced: number;
-  /** Sets a field of a hash or an element of a stream. */
+  /** Sets a field of a hash or an element of a stream. A field expires at `expiresAtMs`, by default never. */
   put(
     key: Uint8Array,
     keyOffset: number,
@@ -74,6 +75,7 @@ export interface Mutation {
     value: Uint8Array,
     valueOffset: number,
     valueLength: number,
+    expiresAtMs?: number,
   ): void;
   /** Adds a member to a set, or to a sorted set with its score. */
   putMember(member: Uint8Array, offset: number, length: number, score?: number): void;
@@ -102,7 +104,7 @@ export interface Mutation {
 
 /** The part of `Keyspace` that serves collections. */
 export interface CollectionAccess {
-  /** Opens a key for a read, as `lookup` does. Returns undefined if the key has another type. */
+  /** Opens a key for a read, as `lookup` does. A hash shows no expired fields. Returns undefined if the key has another type. */
   readCollection(keyIndex: number, type: CollectionType): Collection | undefined;
   /** Opens a key for a write, as `lookupForWrite` does. Returns undefined if the key has another type. */
   writeCollection(keyIndex: number, type: CollectionType): Collection | undefined;

@@ -5,6 +5,7 @@ import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
+import { FIELD, findField, replyValue } from './fields.js';
 
 /** HGET key field: the value, or nil. */
 export const hget = defineStorageCommand({
@@ -12,7 +13,6 @@ export const hget = defineStorageCommand({
   name: 'hget',
   arity: 3,
   route: 'key',
-  absentReply: 'null',
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
@@ -20,16 +20,14 @@ export const hget = defineStorageCommand({
   since: '2.0.0',
   summary: 'Returns the value of a field of a hash.',
   complexity: 'O(log N) where N is the size of the hash.',
-  arguments: [KEY, { name: 'field', type: 'string' }],
+  arguments: [KEY, FIELD],
+  absentReply: 'null',
   execute,
 });
 
 function execute(context: StorageContext): Outcome {
-  const { keyspace, reply, request } = context;
-  const hash = keyspace.readCollection(1, HASH_TYPE);
+  const hash = context.keyspace.readCollection(1, HASH_TYPE);
   if (hash === undefined) return fail(context, 'WRONG_TYPE');
-  const field = hash.find(request.buffer, request.offsets[2], request.lengths[2]);
-  if (field === undefined) reply.nullBulk();
-  else reply.bulk(field.valueBuffer, field.valueOffset, field.valueLength);
+  replyValue(context.reply, findField(hash, context.request, 2));
   return 'done';
 }

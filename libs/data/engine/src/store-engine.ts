@@ -35,7 +35,7 @@ import type { PolicyOptions } from './eviction/registry.js';
 import type { ActivePolicy } from './eviction/active-policy.js';
 import type { PrefetchBatch } from './index/prefetch-batch.js';
 import type { Prefetcher } from './index/prefetcher.js';
-import { EntryHeader, parseEntryBody } from './records/record.js';
+import { EntryHeader, parseEntryBody, VALUE_TYPE } from './records/record.js';
 import type { RecordLog } from './records/record-log.js';
 import { ENTRIES, EXPIRING, SHARD_WORDS, type ShardState } from './records/shard-state.js';
 import { SCAN_END, type ShardWalk } from './index/shard-walk.js';
@@ -48,6 +48,11 @@ export class StoreEngine {
   readonly times: EntryTimes;
   /** Tracks which entries are due to expire, and in which partitions {@link collectExpired} reports them. */
   readonly collector: ExpiryCollector;
+  /**
+   * By partition, a time before which no hash field expires. Storing a hash lowers it. The caller that removes expired
+   * fields raises it again.
+   */
+  readonly nextFieldExpiryMs: Float64Array;
 
   private readonly parts: EngineParts;
   private readonly budget: MemoryBudget;
@@ -69,6 +74,7 @@ export class StoreEngine {
     const parts = new EngineParts(options);
     this.parts = parts;
     this.partitionCount = parts.partitionCount;
+    this.nextFieldExpiryMs = new Float64Array(parts.partitionCount).fill(Infinity);
     this.times = parts.times;
     this.budget = parts.budget;
     this.state = parts.state;
@@ -419,7 +425,13 @@ export class StoreEngine {
     for (let refusals = 0; !entries.set(shard, hash, version, body, bodyOffset, header, keepsTrees); refusals++) {
       if (!housekeeping.freeMemory(refusals)) return false;
     }
+    if (header.type === VALUE_TYPE.HASH) this.noteFieldExpiry(partition, body, header);
     housekeeping.afterChange();
     return true;
+  }
+
+  private noteFieldExpiry(partition: number, body: Uint8Array, { valueOffset, valueLength }: EntryHeader): void {
+    const timeMs = this.collections.hashes.nextExpiryMs(body, valueOffset, valueLength);
+    if (timeMs !== 0 && timeMs < this.nextFieldExpiryMs[partition]) this.nextFieldExpiryMs[partition] = timeMs;
   }
 }

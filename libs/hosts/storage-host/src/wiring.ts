@@ -18,6 +18,7 @@ import type { StorageOptions } from './context/options.js';
 import type { StoragePorts } from './context/storage-ports.js';
 import { DelayWatch } from './health/delay-watch.js';
 import { NodeEvents } from './health/node-events.js';
+import { FieldExpiryWalk } from './keyspace/field-expiry-walk.js';
 import { MemorySlices } from './memory/memory-slices.js';
 import { MoveEndpoint } from './migration/move-endpoint.js';
 import { MoveSource } from './migration/move-source.js';
@@ -273,6 +274,7 @@ function wireInputs(
     requestTable: listener.onTableNeeded,
     endTurn,
   });
+  const fields = new FieldExpiryWalk(intake.keyspace, stores);
   const history = historyOf({
     ports,
     options,
@@ -291,7 +293,7 @@ function wireInputs(
     history,
     moveEndpoint: new MoveEndpoint(ports.data, parts.moveSource, parts.moveTarget, durability),
     memorySlices: new MemorySlices(stores.memory, ports.clock, ports.timers, shardTimeMs, endTurn),
-    expirySlices: new ExpirySlices({ ports, options, stores, durability, shardTimeMs, afterSlice: endTurn }),
+    expirySlices: new ExpirySlices({ ports, options, stores, fields, durability, shardTimeMs, afterSlice: endTurn }),
   };
 }
 

@@ -59,6 +59,7 @@ export class CollectionCursor {
       return true;
     }
     this.forms.trees.root.type = this.root.type;
+    this.forms.trees.root.scores = this.root.scores;
     this.forms.trees.fillRanked(this.path, this.element);
     return true;
   }

@@ -55,6 +55,7 @@ export class CollectionEditor implements CollectionSlot {
     for (let at = offset; reader.advance(); at = reader.next) {
       const { code } = reader;
       if (!dataType.operations.includes(code)) throw new DecodeError(`element operation ${code} on the wrong type`);
+      if (!dataType.isValidScore(reader.element.score)) throw new DecodeError('element operation has an invalid score');
       if (code === OPERATION.REMOVE || code === OPERATION.REMOVE_RANGE) continue;
       this.storeCount++;
       this.storeBytes += reader.next - at;

@@ -144,6 +144,8 @@ export class CollectionForms {
   private repack(slot: CollectionSlot): boolean {
     const { trees, writer, element } = this;
     const { path, root, memory } = trees;
+    // A packed hash is ordered by expiry, and its trees are not.
+    if (root.type === VALUE_TYPE.HASH && root.scores !== 0) return false;
     if (!trees.findRank(0) || path.depth !== 1 || isInner(path.bytes, path.at)) return false;
     if (neededBytes(path.bytes, path.at, blockBytesOf(unitsOf(path.bytes, path.at))) > repackBytes) return false;
     const { out } = writer;

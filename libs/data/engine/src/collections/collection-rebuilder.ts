@@ -3,11 +3,11 @@ import { BOUNDS, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import { readVarint, VALUE_TYPE, varintLength } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
-import { checkHead, FORM, hasPairs, headByte } from './collection-value.js';
+import { checkHead, FORM, hasPairs, hasScores, headByte } from './collection-value.js';
 import { ElementView } from './element-view.js';
 import { checkUnit } from './packed-check.js';
 import { PackedReader } from './packed-reader.js';
-import { readScore, SCORE_BYTES } from './score-bytes.js';
+import { isFieldExpiry, readScore, SCORE_BYTES } from './score-bytes.js';
 
 /** Adds an element to the slot's collection; a list's at its right end. */
 export type AddElement = (slot: CollectionSlot, type: number, element: ElementView) => Change;
@@ -70,7 +70,7 @@ export class CollectionRebuilder {
     const valueLength = readVarint(buffer, at, end);
     at += varintLength(valueLength);
     let score = 0;
-    if (type === VALUE_TYPE.ZSET) {
+    if (hasScores(type)) {
       if (at + SCORE_BYTES > end) throw new DecodeError('truncated fragment');
       score = readScore(buffer, at);
       at += SCORE_BYTES;
@@ -92,7 +92,7 @@ export class CollectionRebuilder {
       keyLength <= BOUNDS.maxConfigurableValueBytes &&
       valueLength <= BOUNDS.maxConfigurableValueBytes &&
       keyLength + valueLength > 0 &&
-      !Number.isNaN(score);
+      (type === VALUE_TYPE.HASH ? isFieldExpiry(score) : !Number.isNaN(score));
     if (!isAllowed) throw new DecodeError(`fragment of a key of ${keyLength} and a value of ${valueLength} bytes`);
     this.arrived.reset();
     this.keyLength = keyLength;

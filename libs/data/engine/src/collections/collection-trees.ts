@@ -1,7 +1,7 @@
 /**
  * The trees of one large collection at a time, that of {@link CollectionTrees.root}:
  *
- *     hash         hash of the field (32 bits) and field -> value
+ *     hash         hash of the field (32 bits) and field -> value, and a second tree if fields expire (expiry-tree.ts)
  *     set          hash of the member and member
  *     sorted set   hash of the member and member -> score, and a second tree: score and member
  *     list         value by position
@@ -18,6 +18,7 @@ import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { CHANGE, type Change } from './collection-slot.js';
 import { RootRecord } from './collection-value.js';
 import { ElementView } from './element-view.js';
+import { ExpiryTree } from './expiry-tree.js';
 import { SHAPE } from './node-layout.js';
 import { readScore, readScoreKey, SCORE_BYTES, writeScore, writeScoreKey } from './score-bytes.js';
 import type { TreeMemory } from './tree-memory.js';
@@ -32,6 +33,7 @@ export class CollectionTrees {
   readonly root = new RootRecord();
   /** Where the last look-up ended, in the tree that it looked into. */
   readonly path: TreePath;
+  readonly expiries: ExpiryTree;
 
   private readonly hasher: KeyHasher;
   private readonly writer: TreeWriter;
@@ -46,6 +48,7 @@ export class CollectionTrees {
     hashSeed: number,
   ) {
     this.path = new TreePath(memory);
+    this.expiries = new ExpiryTree(memory);
     this.writer = new TreeWriter(memory);
     this.remover = new TreeRemover(memory);
     this.hasher = new KeyHasher(hashSeed);
@@ -56,7 +59,7 @@ export class CollectionTrees {
     const { root } = this;
     if (root.count >= COLLECTION_BOUNDS.maxElements) return CHANGE.REFUSED;
     if (root.type === VALUE_TYPE.LIST) return this.insertAt(root.count, element);
-    const change = root.type === VALUE_TYPE.ZSET ? this.putMember(element) : this.putKey(element);
+    const change = root.type === VALUE_TYPE.ZSET ? this.putMember(element) : this.putField(element);
     if (change === CHANGE.ADDED) root.count++;
     return change;
   }
@@ -138,6 +141,7 @@ export class CollectionTrees {
     const { type } = this.root;
     this.path.fill(view, hashBytesOf(type));
     if (type === VALUE_TYPE.ZSET) view.score = readScore(view.valueBuffer, view.valueOffset);
+    else view.score = this.expiryOf(view.keyBuffer, view.keyOffset, view.keyLength);
   }
 
   /** What lies at the position of a path through the tree that {@link findRank} goes through. */
@@ -145,6 +149,7 @@ export class CollectionTrees {
     const { type } = this.root;
     if (type !== VALUE_TYPE.ZSET) {
       path.fill(view, hashBytesOf(type));
+      view.score = this.expiryOf(view.keyBuffer, view.keyOffset, view.keyLength);
       return;
     }
     path.fill(view, SCORE_BYTES);
@@ -159,6 +164,8 @@ export class CollectionTrees {
       const score = this.scoreAtPath();
       this.removeScore(score, key, offset, length);
       this.find(key, offset, length);
+    } else if (root.scores !== 0) {
+      this.expiries.finish(root, key, offset, length, this.expiryOf(key, offset, length), 0);
     }
     remover.remove(path);
     root.tree = path.root;
@@ -202,6 +209,25 @@ export class CollectionTrees {
     this.memory.drop(this.root.tree);
     this.memory.drop(this.root.scores);
     this.root.clear(this.root.type);
+  }
+
+  /** Not for a sorted set. Returns 0 for anything but an expiring hash field. */
+  private expiryOf(key: Uint8Array, offset: number, length: number): number {
+    return this.expiries.get(this.root.scores, key, offset, length);
+  }
+
+  /** Puts an element that is not a sorted set's. A hash field gets the element's score as its expiry. */
+  private putField(element: ElementView): Change {
+    const { root, expiries } = this;
+    const { keyBuffer, keyOffset, keyLength } = element;
+    const oldMs = this.expiryOf(keyBuffer, keyOffset, keyLength);
+    const newMs = root.type === VALUE_TYPE.HASH ? element.score : 0;
+    if (oldMs === newMs) return this.putKey(element);
+    if (!expiries.prepare(root, keyBuffer, keyOffset, keyLength, oldMs, newMs)) return CHANGE.REFUSED;
+    const change = this.putKey(element);
+    if (change === CHANGE.REFUSED) expiries.finish(root, keyBuffer, keyOffset, keyLength, newMs, oldMs);
+    else expiries.finish(root, keyBuffer, keyOffset, keyLength, oldMs, newMs);
+    return change;
   }
 
   private putKey(element: ElementView): Change {

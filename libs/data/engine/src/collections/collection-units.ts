@@ -7,7 +7,7 @@
  * | head        | u8     | The form FRAGMENT and the value type                    |
  * | keyLength   | varint | Length of the whole key                                 |
  * | valueLength | varint | Length of the whole value                               |
- * | score       | f64    | Sorted sets only                                        |
+ * | score       | f64    | Sorted sets, and hashes for the field's expiry          |
  * | offset      | varint | Where this fragment starts in the key followed by value |
  * | bytes       |        | This fragment's part of the key followed by the value   |
  *
@@ -20,9 +20,9 @@ import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { CollectionCursor } from './collection-cursor.js';
 import type { CollectionForms } from './collection-forms.js';
 import type { CollectionSlot } from './collection-slot.js';
-import { FORM, hasPairs, headByte } from './collection-value.js';
+import { FORM, hasPairs, hasScores, headByte } from './collection-value.js';
 import { begin, writeElement, writeNumber } from './packed-writer.js';
-import { SCORE_BYTES, writeScore } from './score-bytes.js';
+import { EXPIRY_BYTES, SCORE_BYTES, writeScore } from './score-bytes.js';
 
 const { packedBytes } = COLLECTION_BOUNDS;
 /** Room that a unit keeps for its head and count. */
@@ -73,11 +73,12 @@ export class UnitWriter {
 
   /** At least the bytes of the cursor's element in a unit. */
   private encodedBytes(type: number): number {
-    const { keyLength, valueLength } = this.cursor.element;
+    const { keyLength, valueLength, score } = this.cursor.element;
     if (type === VALUE_TYPE.LIST) return valueLength + 2 * varintLength(valueLength + 5);
     if (type === VALUE_TYPE.ZSET) return keyLength + varintLength(2 * keyLength + 1) + SCORE_BYTES;
     if (type === VALUE_TYPE.SET) return keyLength + varintLength(keyLength);
-    return keyLength + valueLength + varintLength(keyLength) + varintLength(valueLength);
+    const expiryBytes = type === VALUE_TYPE.HASH && score !== 0 ? EXPIRY_BYTES : 0;
+    return keyLength + valueLength + varintLength(keyLength) + varintLength(2 * valueLength + 1) + expiryBytes;
   }
 
   private writeFragment(type: number, position: UnitPosition): void {
@@ -89,7 +90,7 @@ export class UnitWriter {
     out.u8(headByte(FORM.FRAGMENT, type));
     writeNumber(out, keyLength);
     writeNumber(out, valueLength);
-    if (type === VALUE_TYPE.ZSET) {
+    if (hasScores(type)) {
       out.reserve(SCORE_BYTES);
       writeScore(out.buffer, out.length, score);
       out.length += SCORE_BYTES;

@@ -30,6 +30,11 @@ export function isCollectionType(type: number): type is CollectionType {
   return type >= VALUE_TYPE.HASH && type <= VALUE_TYPE.STREAM;
 }
 
+/** Whether the type's elements have a score. That of a hash field is its expiry. */
+export function hasScores(type: number): boolean {
+  return type === VALUE_TYPE.ZSET || type === VALUE_TYPE.HASH;
+}
+
 /** Whether the type's elements have both a key and a value. */
 export function hasPairs(type: number): boolean {
   return type === VALUE_TYPE.HASH || type === VALUE_TYPE.STREAM;
@@ -59,7 +64,7 @@ export class RootRecord {
   count = 0;
   /** The tree of elements; a sorted set's by member. */
   tree = 0;
-  /** A sorted set's tree by (score, member). */
+  /** A sorted set's tree by (score, member), or a hash's tree of field expiries. */
   scores = 0;
   /** Identifies the collection's last change. An element event applies only to the stamp that it follows. */
   stamp = 0;

@@ -2,7 +2,7 @@
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { Arena, MIN_SEGMENT_BYTES } from '../memory/arena.js';
 import { MemoryBudget } from '../memory/memory-budget.js';
-import type { ValueType } from '../records/record.js';
+import { VALUE_TYPE, type ValueType } from '../records/record.js';
 import type { CollectionSlot } from './collection-slot.js';
 import { isLargeHead, RootRecord } from './collection-value.js';
 import { Collections } from './collections.js';
@@ -72,7 +72,11 @@ export class TestStore {
     const root = new RootRecord();
     root.read(slot.buffer, slot.valueOffset);
     expect(this.walk(root.tree, undefined, undefined)).toBe(root.count);
-    if (root.scores !== 0) expect(this.walk(root.scores, undefined, undefined)).toBe(root.count);
+    if (root.scores === 0) return;
+    const expiring = (): number => this.collections.hashes.countExpired(this.slot, 2 ** 47);
+    expect(this.walk(root.scores, undefined, undefined)).toBe(
+      root.type === VALUE_TYPE.HASH ? 2 * expiring() : root.count,
+    );
   }
 
   /** Elements below a node, all of whose keys are from `low` up to, and without, `high`. */
@@ -149,4 +153,10 @@ export function compareText(a: string, b: string): number {
 
 function compare(a: Uint8Array, b: Uint8Array): number {
   return compareBytes(a, 0, a.length, b, 0, b.length);
+}
+
+/** Makes any number a valid score of the type. That of a hash field is an expiry or 0. */
+export function scoreFor(type: number, score: number): number {
+  if (type !== VALUE_TYPE.HASH) return score;
+  return score > 0 && score < 2 ** 47 ? Math.floor(score) : 0;
 }

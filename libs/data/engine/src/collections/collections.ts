@@ -19,6 +19,7 @@ import { type UnitPosition, UnitWriter } from './collection-units.js';
 import { type CollectionType, isLargeHead, readU32, RootRecord, TREES_AT, writeU32 } from './collection-value.js';
 import type { DataType } from './data-type.js';
 import { type FrozenCollection, FrozenCollections } from './frozen-collections.js';
+import { Hash } from './hash.js';
 import { KeyedCollection } from './keyed-collection.js';
 import { ListCollection } from './list-collection.js';
 import { OrderedMap } from './ordered-map.js';
@@ -28,7 +29,7 @@ import { TreeRelocator } from './tree-relocator.js';
 import { estimateTreeBytes } from './tree-size.js';
 
 export class Collections {
-  readonly hashes: KeyedCollection;
+  readonly hashes: Hash;
   readonly sets: KeyedCollection;
   readonly sortedSets: SortedSet;
   readonly lists: ListCollection;
@@ -51,7 +52,7 @@ export class Collections {
     this.relocator = new TreeRelocator(this.memory);
     this.frozen = new FrozenCollections(this.memory);
     this.forms = new CollectionForms(new CollectionTrees(this.memory, hashSeed));
-    this.hashes = new KeyedCollection(this.forms, VALUE_TYPE.HASH);
+    this.hashes = new Hash(this.forms);
     this.sets = new KeyedCollection(this.forms, VALUE_TYPE.SET);
     this.sortedSets = new SortedSet(this.forms);
     this.lists = new ListCollection(this.forms);

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { VALUE_TYPE } from '../records/record.js';
 import { CHANGE } from './collection-slot.js';
 import type { UnitPosition } from './collection-units.js';
-import { TestStore, elementOf, keyText, valueText } from './collections.support.spec.js';
+import { TestStore, elementOf, keyText, scoreFor, valueText } from './collections.support.spec.js';
 import { ElementView } from './element-view.js';
 
 function fillSet(store: TestStore, from: number, to: number): void {
@@ -40,7 +40,7 @@ function unitsOf(store: TestStore, type: number): Uint8Array[] {
 
 function put(store: TestStore, type: number, key: string, value: string, score: number): void {
   const { hashes, sets, sortedSets, lists } = store.collections;
-  const element = elementOf(key, value, score);
+  const element = elementOf(key, value, scoreFor(type, score));
   if (type === VALUE_TYPE.LIST) lists.insert(store.slot, lists.count(store.slot), element);
   else if (type === VALUE_TYPE.HASH) hashes.put(store.slot, element);
   else (type === VALUE_TYPE.SET ? sets : sortedSets).put(store.slot, element);

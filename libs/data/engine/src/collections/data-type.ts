@@ -13,6 +13,8 @@ export interface DataType {
   readonly operations: readonly OperationCode[];
   /** How many times a large collection stores each element, for estimates of memory. */
   readonly treeCount: number;
+  /** Whether an element may have this score, which is not NaN. */
+  isValidScore(score: number): boolean;
   /** Applies the reader's current operation. The operation's bytes must be outside the store's memory. */
   apply(slot: CollectionSlot, operation: OperationReader): Change;
   /** Adds an element or replaces the one with the same key. A list appends it. */

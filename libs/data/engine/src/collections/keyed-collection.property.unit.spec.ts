@@ -3,7 +3,7 @@ import { latin1Bytes } from '#libs/foundation/kernel';
 import fc from 'fast-check';
 import { VALUE_TYPE } from '../records/record.js';
 import { CHANGE } from './collection-slot.js';
-import { TestStore, compareText, elementOf, keyText, valueText } from './collections.support.spec.js';
+import { TestStore, compareText, elementOf, keyText, scoreFor, valueText } from './collections.support.spec.js';
 import { ElementView } from './element-view.js';
 import type { KeyedCollection } from './keyed-collection.js';
 
@@ -28,7 +28,8 @@ class Pair {
     this.collection = type === VALUE_TYPE.HASH ? hashes : type === VALUE_TYPE.SET ? sets : sortedSets;
   }
 
-  put(key: string, value: string, score: number): void {
+  put(key: string, value: string, anyScore: number): void {
+    const score = scoreFor(this.type, anyScore);
     const { slot } = this.store;
     const old = this.model.get(key);
     const change = this.collection.put(slot, elementOf(key, value, score));
@@ -57,6 +58,7 @@ class Pair {
     const missing = latin1Bytes('missing');
     expect(this.collection.find(slot, missing, 0, missing.length, this.view)).toBe(false);
     this.checkCursor();
+    if (this.type === VALUE_TYPE.HASH) this.checkExpiries();
     const scanned = new Set<string>();
     let cursor = 0;
     do cursor = this.collection.scan(slot, cursor, 7, (view) => scanned.add(keyText(view)));
@@ -83,7 +85,7 @@ class Pair {
   }
 
   private shown({ value, score }: Kept): string | number {
-    return this.type === VALUE_TYPE.HASH ? value : this.type === VALUE_TYPE.ZSET ? score : 'there';
+    return this.type === VALUE_TYPE.HASH ? `${value} until ${score}` : this.type === VALUE_TYPE.ZSET ? score : 'there';
   }
 
   private checkCursor(): void {
@@ -98,6 +100,23 @@ class Pair {
     expect(backwards.reverse()).toEqual(keys);
     if (this.type === VALUE_TYPE.ZSET) this.checkRanks(keys);
     else expect([...keys].sort()).toEqual([...this.model.keys()].sort());
+  }
+
+  private checkExpiries(): void {
+    const { hashes } = this.store.collections;
+    const { slot } = this.store;
+    const times = [...this.model.values()].map(({ score }) => score).filter((timeMs) => timeMs !== 0);
+    times.sort((a, b) => a - b);
+    if (slot.valueLength > 0)
+      expect(hashes.nextExpiryMs(slot.buffer, slot.valueOffset, slot.valueLength)).toBe(times[0] ?? 0);
+    for (const nowMs of [0, 1, 20, 2 ** 31]) {
+      expect(hashes.countExpired(slot, nowMs)).toBe(times.filter((timeMs) => timeMs <= nowMs).length);
+    }
+    const listed = times.map((_, rank) => {
+      hashes.readExpiring(slot, rank, this.view);
+      return this.model.get(keyText(this.view))?.score;
+    });
+    expect(listed).toEqual(times);
   }
 
   private checkRanks(keys: string[]): void {

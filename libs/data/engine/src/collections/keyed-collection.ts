@@ -23,6 +23,10 @@ export class KeyedCollection implements DataType {
     return this.forms.count(slot);
   }
 
+  isValidScore(score: number): boolean {
+    return score === 0;
+  }
+
   apply(slot: CollectionSlot, { code, element }: OperationReader): Change {
     if (code === OPERATION.PUT) return this.put(slot, element);
     return this.remove(slot, element.keyBuffer, element.keyOffset, element.keyLength);

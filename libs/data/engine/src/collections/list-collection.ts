@@ -16,6 +16,10 @@ export class ListCollection implements DataType {
     return this.forms.count(slot);
   }
 
+  isValidScore(score: number): boolean {
+    return score === 0;
+  }
+
   apply(slot: CollectionSlot, { code, element, index, count }: OperationReader): Change {
     if (code === OPERATION.PUT) return this.put(slot, element);
     if (code === OPERATION.INSERT) return this.insert(slot, index, element);

@@ -1,5 +1,5 @@
 /** Strictly validates packed collections from outside the engine: each collection has exactly one valid encoding. */
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { VALUE_TYPE, varintLength } from '../records/record.js';
 import { checkHead, FORM, isCollectionType } from './collection-value.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
@@ -8,7 +8,11 @@ import { PackedReader } from './packed-reader.js';
 import { isInteger } from './packed-writer.js';
 
 const reader = new PackedReader();
-const other = new PackedReader();
+/** An open-addressing table of element numbers from 1. It is at most half full. */
+const keySlots = new Uint8Array(2 * COLLECTION_BOUNDS.packedElements);
+const KEY_SLOT_SHIFT = 32 - Math.log2(keySlots.length);
+const keyOffsets = new Int32Array(COLLECTION_BOUNDS.packedElements);
+const keyLengths = new Int32Array(COLLECTION_BOUNDS.packedElements);
 
 /**
  * Throws DecodeError unless the value is a valid packed collection within the bounds. Rejects a value that is
@@ -23,10 +27,37 @@ export function checkPacked(type: number, buffer: Uint8Array, offset: number, le
       `packed collection of ${reader.count} elements; ${COLLECTION_BOUNDS.packedElements} are allowed`,
     );
   }
-  other.open(buffer, offset, length);
+  checkKeysDiffer();
+  if (type === VALUE_TYPE.HASH) checkExpiryOrder();
+}
+
+/** Replicas check every packed value that they receive, so this uses a hash table instead of comparing all pairs. */
+function checkKeysDiffer(): void {
+  const { buffer } = reader;
+  keySlots.fill(0);
   for (reader.rewind(); reader.forward();) {
-    if (other.find(buffer, reader.keyOffset, reader.keyLength) && other.index === reader.index) continue;
-    throw new DecodeError('key twice in a packed collection');
+    const { index, keyOffset, keyLength } = reader;
+    let hash = keyLength;
+    for (let i = 0; i < keyLength; i++) hash = (Math.imul(hash, 31) + buffer[keyOffset + i]) | 0;
+    let slot = Math.imul(hash, 0x9e3779b1) >>> KEY_SLOT_SHIFT;
+    for (; keySlots[slot] !== 0; slot = (slot + 1) % keySlots.length) {
+      const other = keySlots[slot] - 1;
+      if (keyLengths[other] !== keyLength || !equalBytes(buffer, keyOffsets[other], buffer, keyOffset, keyLength))
+        continue;
+      throw new DecodeError('key twice in a packed collection');
+    }
+    keySlots[slot] = index + 1;
+    keyOffsets[index] = keyOffset;
+    keyLengths[index] = keyLength;
+  }
+}
+
+function checkExpiryOrder(): void {
+  let previousMs = 0;
+  for (reader.rewind(); reader.forward();) {
+    const timeMs = reader.score === 0 ? Infinity : reader.score;
+    if (timeMs < previousMs) throw new DecodeError('hash fields are not in the order of their expiry');
+    previousMs = timeMs;
   }
 }
 

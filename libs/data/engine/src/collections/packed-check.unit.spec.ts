@@ -32,7 +32,7 @@ function unpack(type: number, bytes: Uint8Array): Plain[] {
     elements.push({
       key: type === VALUE_TYPE.LIST ? '' : keyText(view),
       value: type === VALUE_TYPE.LIST || type === VALUE_TYPE.HASH ? valueText(view) : '',
-      score: type === VALUE_TYPE.ZSET ? view.score : 0,
+      score: type === VALUE_TYPE.ZSET || type === VALUE_TYPE.HASH ? view.score : 0,
     });
   }
   return elements;
@@ -48,13 +48,16 @@ const sample: Plain[] = ['a', 'bc', 'd'.repeat(200), ''].map((key, index) => ({
   score: index * 1.5,
 }));
 
+/** The first two fields expire. */
+const fields = sample.map((element, index) => ({ ...element, score: index < 2 ? 1_000 + index : 0 }));
+
 describe('checkPacked', () => {
   it('passes what was written, and nothing else that bytes changed, cut or added make of it', () => {
     const change = fc.record({ at: fc.nat(400), byte: fc.nat(255) });
     const spoil = fc.array(change, { minLength: 1, maxLength: 3 });
     fc.assert(
       fc.property(fc.constantFrom(...TYPES), spoil, fc.nat(3), fc.nat(20), (type, changes, extra, cut) => {
-        const bytes = pack(type, sample);
+        const bytes = pack(type, type === VALUE_TYPE.HASH ? fields : sample);
         check(type, bytes);
         for (const { at, byte } of changes) bytes[at % bytes.length] = byte;
         const spoilt = new Uint8Array(Math.max(0, bytes.length + extra - cut));

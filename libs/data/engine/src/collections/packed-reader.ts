@@ -3,8 +3,9 @@
  * "Listpack specification") in a format of our own:
  *
  *     head | count varint | element...
- *     hash        keyLength varint | valueLength varint | key | value                     in order of insertion
- *     stream      as a hash                                                               by key
+ *     hash        keyLength varint | valueLength * 2 + expires varint | [expiry u48] | key | value
+ *                                                        expiring fields by time, then the others in order of insertion
+ *     stream      keyLength varint | valueLength varint | key | value                     by key
  *     set         keyLength varint | key                                                  in order of insertion
  *     sorted set  keyLength * 2 + isFloat varint | score | key                            by (score, key)
  *     list        valueLength varint | value | length of these two, varint backwards      from left to right
@@ -19,7 +20,7 @@ import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { readVarint, VALUE_TYPE, varintLength } from '../records/record.js';
 import { hasPairs, typeOfHead } from './collection-value.js';
 import type { ElementView } from './element-view.js';
-import { readScore, SCORE_BYTES } from './score-bytes.js';
+import { EXPIRY_BYTES, readFieldExpiry, readScore, SCORE_BYTES } from './score-bytes.js';
 
 const NO_BYTES = new Uint8Array(0);
 /** A packed list's element has at most 4096 bytes, so its length backwards has two. */
@@ -143,6 +144,15 @@ export class PackedReader {
       this.keyOffset = from;
       this.keyLength = first >>> 1;
       this.next = from + this.keyLength;
+    } else if (type === VALUE_TYPE.HASH) {
+      const second = readVarint(buffer, from, end);
+      from += varintLength(second);
+      this.score = 0;
+      this.keyOffset = (second & 1) === 0 ? from : this.parseExpiry(from);
+      this.keyLength = first;
+      this.valueOffset = this.keyOffset + first;
+      this.valueLength = second >>> 1;
+      this.next = this.valueOffset + this.valueLength;
     } else {
       const valueLength = hasPairs(type) ? readVarint(buffer, from, end) : 0;
       this.keyOffset = hasPairs(type) ? from + varintLength(valueLength) : from;
@@ -158,6 +168,13 @@ export class PackedReader {
     const zigzag = readVarint(this.buffer, from, this.end);
     this.score = (zigzag >>> 1) ^ -(zigzag & 1);
     return from + varintLength(zigzag);
+  }
+
+  private parseExpiry(from: number): number {
+    if (from + EXPIRY_BYTES > this.end) throw new DecodeError('expiry reaches beyond its collection');
+    this.score = readFieldExpiry(this.buffer, from);
+    if (this.score === 0) throw new DecodeError('field expiry of 0');
+    return from + EXPIRY_BYTES;
   }
 
   private parseFloat(from: number): number {

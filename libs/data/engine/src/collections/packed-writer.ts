@@ -4,7 +4,7 @@ import { VALUE_TYPE, varintLength, writeVarint } from '../records/record.js';
 import { FORM, hasPairs, headByte } from './collection-value.js';
 import type { ElementView } from './element-view.js';
 import type { PackedReader } from './packed-reader.js';
-import { SCORE_BYTES, writeScore } from './score-bytes.js';
+import { EXPIRY_BYTES, SCORE_BYTES, writeFieldExpiry, writeScore } from './score-bytes.js';
 
 export class PackedWriter {
   /** The packed value. */
@@ -73,7 +73,8 @@ export function writeElement(out: ByteWriter, type: number, view: ElementView): 
     writeScoreTo(out, view.score, isFloat);
   } else {
     writeNumber(out, view.keyLength);
-    if (hasPairs(type)) writeNumber(out, view.valueLength);
+    if (type === VALUE_TYPE.HASH) writeFieldHead(out, view);
+    else if (hasPairs(type)) writeNumber(out, view.valueLength);
   }
   out.bytes(view.keyBuffer, view.keyOffset, view.keyLength);
   if (hasPairs(type)) out.bytes(view.valueBuffer, view.valueOffset, view.valueLength);
@@ -87,6 +88,14 @@ export function isInteger(score: number): boolean {
 export function writeNumber(out: ByteWriter, value: number): void {
   out.reserve(5);
   out.length = writeVarint(out.buffer, out.length, value);
+}
+
+function writeFieldHead(out: ByteWriter, { valueLength, score: expiresAtMs }: ElementView): void {
+  writeNumber(out, valueLength * 2 + (expiresAtMs === 0 ? 0 : 1));
+  if (expiresAtMs === 0) return;
+  out.reserve(EXPIRY_BYTES);
+  writeFieldExpiry(out.buffer, out.length, expiresAtMs);
+  out.length += EXPIRY_BYTES;
 }
 
 function writeScoreTo(out: ByteWriter, score: number, isFloat: boolean): void {

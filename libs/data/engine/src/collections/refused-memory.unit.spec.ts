@@ -37,19 +37,23 @@ function contents(collections: Collections, slot: TestSlot): string[] {
 }
 
 describe('a collection that is refused memory', () => {
-  it.each(['hashes', 'sortedSets'] as const)('stays as it was, whichever allocation of a change fails: %s', (type) => {
+  it.each([
+    ['hashes', 1],
+    ['hashes', 40],
+    ['sortedSets', 40],
+  ] as const)('stays as it was, whichever allocation of a change fails: %s with %i scores', (type, scoreCount) => {
     const { arena, collections, slot } = setUp();
     let refused = 0;
     for (let i = 0; i < 1_500; i++) {
       const number = (i * 7919) % 1_500;
-      const element = elementOf(memberOf(number), 'v'.repeat(number % 700), number % 40);
+      const element = elementOf(memberOf(number), 'v'.repeat(number % 700), number % scoreCount);
       const before = i % 50 === 0 ? contents(collections, slot) : undefined;
       const { usedBytes } = collections;
       for (let grants = 0; ; grants++) {
         arena.grants = grants;
         if (collections[type].put(slot, element) === CHANGE.ADDED) break;
         refused++;
-        if (type === 'hashes') expect(collections.usedBytes).toBe(usedBytes);
+        if (scoreCount === 1) expect(collections.usedBytes).toBe(usedBytes);
         if (before !== undefined) expect(contents(collections, slot)).toEqual(before);
       }
     }

@@ -32,3 +32,25 @@ export function readScoreKey(source: Uint8Array, at: number): number {
   if (flip === 0) bytes[SCORE_BYTES - 1] ^= 0x80;
   return number[0];
 }
+
+/** A hash field's expiry takes the place of the score. It is stored in big-endian order, so its bytes sort by time. */
+export const EXPIRY_BYTES = 6;
+
+/** Whether the number is a valid field expiry, or 0 for none. */
+export function isFieldExpiry(timeMs: number): boolean {
+  return Number.isInteger(timeMs) && timeMs >= 0 && timeMs < 2 ** (8 * EXPIRY_BYTES);
+}
+
+export function writeFieldExpiry(target: Uint8Array, at: number, timeMs: number): void {
+  let rest = timeMs;
+  for (let i = EXPIRY_BYTES - 1; i >= 0; i--) {
+    target[at + i] = rest % 256;
+    rest = Math.floor(rest / 256);
+  }
+}
+
+export function readFieldExpiry(source: Uint8Array, at: number): number {
+  let timeMs = 0;
+  for (let i = 0; i < EXPIRY_BYTES; i++) timeMs = timeMs * 256 + source[at + i];
+  return timeMs;
+}

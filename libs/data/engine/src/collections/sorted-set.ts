@@ -18,6 +18,10 @@ export class SortedSet extends KeyedCollection {
     super(forms, VALUE_TYPE.ZSET);
   }
 
+  override isValidScore(): boolean {
+    return true;
+  }
+
   override apply(slot: CollectionSlot, operation: OperationReader): Change {
     if (operation.code !== OPERATION.REMOVE_RANGE) return super.apply(slot, operation);
     return this.removeRange(slot, operation.index, operation.count);

@@ -120,7 +120,8 @@ export class CollectionWriter {
     const { store, request, database, nowMs } = this.scope;
     const offset = request.offsets[mutation.keyIndex];
     const length = request.lengths[mutation.keyIndex];
-    if (ref !== ABSENT) remover.remove(store, partition, ref, 'deleted', database, request.buffer, offset, length);
+    const cause = mutation.isExpiry ? 'expired' : 'deleted';
+    if (ref !== ABSENT) remover.remove(store, partition, ref, cause, database, request.buffer, offset, length);
     mutation.hasRemovedKey =
       ref !== ABSENT ||
       (store.tier !== undefined &&

@@ -1,13 +1,15 @@
 /** Opens the collections of key arguments, and admits and applies their mutations. */
 import { ABSENT, type Collection, dropReply, type EntryRef, type Mutation } from '#libs/commands';
-import type { CollectionType } from '#libs/data/engine';
+import { type CollectionType, VALUE_TYPE } from '#libs/data/engine';
 import { assert } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { CollectionWriter } from './collection-writer.js';
+import { FieldExpiry } from './field-expiry.js';
 import { KeyMutation } from './key-mutation.js';
 import type { KeyWriterParts } from './key-writer.js';
 import { MutationAdmission } from './mutation-admission.js';
 import { OpenCollections } from './open-collection.js';
+import { UnexpiredFields } from './unexpired-fields.js';
 
 /** A command can prepare this many mutations at once. */
 const MAX_OPEN_MUTATIONS = 2;
@@ -16,6 +18,7 @@ const UNUSED = -1;
 export class KeyCollections {
   readonly writer: CollectionWriter;
   private readonly admission: MutationAdmission;
+  private readonly fieldExpiry: FieldExpiry;
   private readonly opened = new OpenCollections();
   private readonly mutations = Array.from({ length: MAX_OPEN_MUTATIONS }, () => new KeyMutation());
   private mutationCount = 0;
@@ -27,6 +30,7 @@ export class KeyCollections {
     private readonly reply: ReplyWriter,
   ) {
     this.writer = new CollectionWriter(parts);
+    this.fieldExpiry = new FieldExpiry(parts.scope, parts.admission, this.writer);
     this.admission = new MutationAdmission(parts.scope, parts.admission, parts.events, parts.pressured);
   }
 
@@ -35,13 +39,22 @@ export class KeyCollections {
     this.replyAt = UNUSED;
   }
 
-  /** Returns undefined if the entry has another type. */
-  open(ref: EntryRef, type: CollectionType): Collection | undefined {
-    const { store, entry } = this.parts.scope;
+  /** Opens the entry of a key argument. Returns undefined if it has another type. */
+  open(keyIndex: number, ref: EntryRef, type: CollectionType): Collection | undefined {
+    const { scope } = this.parts;
     this.use();
-    if (ref === ABSENT) return this.opened.open(store.engine.collections, type, undefined);
-    store.read(ref, entry);
-    return entry.type === type ? this.opened.open(store.engine.collections, type, entry) : undefined;
+    if (!this.read(ref)) return this.opened.open(scope.store.engine.collections, type, undefined);
+    if (scope.entry.type !== type) return undefined;
+    if (this.fieldExpiry.isDue(scope.entry)) return this.openExpiring(keyIndex);
+    return this.opened.open(scope.store.engine.collections, type, scope.entry);
+  }
+
+  /** Removes some of the expired fields of a key argument. Returns whether more are left. */
+  expireFields(keyIndex: number): boolean {
+    const { entry } = this.parts.scope;
+    return (
+      this.read(this.find(keyIndex)) && this.fieldExpiry.isDue(entry) && this.fieldExpiry.remove(keyIndex, entry) > 0
+    );
   }
 
   begin(keyIndex: number, type: CollectionType, isReplacing: boolean, expiresAtMs: number): Mutation {
@@ -61,6 +74,29 @@ export class KeyCollections {
     first.operations.clear();
     second?.operations.clear();
     return isApplied;
+  }
+
+  private openExpiring(keyIndex: number): Collection {
+    const { scope } = this.parts;
+    const isPrimary = scope.ownership.isServing(scope.partitionOf(keyIndex));
+    // The reply of a replica is discarded, and the primary serves the read.
+    if (!isPrimary) scope.hasMetExpired = true;
+    const leftCount = isPrimary ? this.fieldExpiry.remove(keyIndex, scope.entry) : 0;
+    const entry = this.read(this.find(keyIndex)) ? scope.entry : undefined;
+    const hash = this.opened.open(scope.store.engine.collections, VALUE_TYPE.HASH, entry);
+    return leftCount === 0 ? hash : new UnexpiredFields(hash, leftCount, scope.nowMs);
+  }
+
+  private find(keyIndex: number): EntryRef {
+    const { scope, lookup } = this.parts;
+    return lookup.findLive(scope.partitionOf(keyIndex), keyIndex, scope.database);
+  }
+
+  /** Reads an entry into the scope's view. Returns false for ABSENT. */
+  private read(ref: EntryRef): boolean {
+    const { store, entry } = this.parts.scope;
+    if (ref !== ABSENT) store.read(ref, entry);
+    return ref !== ABSENT;
   }
 
   private write(mutation: KeyMutation | undefined): boolean {

@@ -1,8 +1,10 @@
 /** The operations that a command wants applied to one collection, and what came of them. */
 import { type Element, KEEP_TTL, type Mutation } from '#libs/commands';
 import { type CollectionType, OperationWriter, VALUE_TYPE } from '#libs/data/engine';
+import { assert, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 
 const NO_BYTES = new Uint8Array(0);
+const EXPIRY_CELL_BYTES = 12;
 
 export class KeyMutation implements Mutation {
   readonly operations = new OperationWriter();
@@ -19,6 +21,8 @@ export class KeyMutation implements Mutation {
   /** The class of each name, or 0 for that of the type. */
   readonly classes: number[] = [];
   mayGrow = true;
+  /** Whether the mutation removes expired fields, which no client has asked for. */
+  isExpiry = false;
   added = 0;
   removed = 0;
   replaced = 0;
@@ -32,6 +36,7 @@ export class KeyMutation implements Mutation {
     this.isReplacing = isReplacing;
     this.expiresAtMs = expiresAtMs;
     this.mayGrow = true;
+    this.isExpiry = false;
     this.isNamed = false;
     this.nameCount = 0;
     this.added = 0;
@@ -48,8 +53,13 @@ export class KeyMutation implements Mutation {
     value: Uint8Array,
     valueOffset: number,
     valueLength: number,
+    expiresAtMs = 0,
   ): void {
-    this.operations.put(key, keyOffset, keyLength, value, valueOffset, valueLength, 0);
+    const score = this.type === VALUE_TYPE.HASH ? expiresAtMs : 0;
+    assert(score === 0 || (Number.isInteger(score) && score > 0 && score <= MAX_EXPIRES_AT_MS), 'expiry out of range');
+    this.operations.put(key, keyOffset, keyLength, value, valueOffset, valueLength, score);
+    // An expiry adds two cells that repeat the field.
+    if (score !== 0) this.operations.storeBytes += 2 * (keyLength + EXPIRY_CELL_BYTES);
   }
 
   putMember(member: Uint8Array, offset: number, length: number, score = 0): void {
@@ -61,7 +71,7 @@ export class KeyMutation implements Mutation {
     if (type === VALUE_TYPE.LIST) this.append(valueBuffer, valueOffset, valueLength);
     else if (type === VALUE_TYPE.SET || type === VALUE_TYPE.ZSET)
       this.putMember(keyBuffer, keyOffset, keyLength, score);
-    else this.put(keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength);
+    else this.put(keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength, score);
   }
 
   remove(key: Uint8Array, offset: number, length: number): void {

@@ -173,11 +173,11 @@ export class StorageKeyspace implements Keyspace {
   }
 
   readCollection(keyIndex: number, type: CollectionType): Collection | undefined {
-    return this.collections.open(this.keys.forRead(keyIndex), type);
+    return this.collections.open(keyIndex, this.keys.forRead(keyIndex), type);
   }
 
   writeCollection(keyIndex: number, type: CollectionType): Collection | undefined {
-    return this.collections.open(this.keys.forWrite(keyIndex), type);
+    return this.collections.open(keyIndex, this.keys.forWrite(keyIndex), type);
   }
 
   mutation(keyIndex: number, type: CollectionType): Mutation {
@@ -190,6 +190,11 @@ export class StorageKeyspace implements Keyspace {
 
   mutate(first: Mutation, second?: Mutation): boolean {
     return this.collections.mutate(first as KeyMutation, second as KeyMutation | undefined);
+  }
+
+  /** Removes some of the expired fields of a key argument. Returns whether more are left. */
+  expireFields(keyIndex: number): boolean {
+    return this.collections.expireFields(keyIndex);
   }
 
   randomBelow(bound: number): number {

@@ -1,4 +1,5 @@
 import type { Clock, TimerHandle, Timers } from '#libs/foundation/ports';
+import type { FieldExpiryWalk } from '../keyspace/field-expiry-walk.js';
 import type { NodeStores } from './node-stores.js';
 import type { StorageOptions } from '../context/options.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -16,6 +17,7 @@ const STEP_ENTRIES = 64;
 export interface ExpirySlicesParts {
   readonly ports: { readonly clock: Clock; readonly timers: Timers };
   readonly stores: NodeStores;
+  readonly fields: FieldExpiryWalk;
   /** While the log takes no more, expired entries wait, as operations do. */
   readonly durability: { readonly isFull: boolean };
   readonly options: Pick<StorageOptions, 'expirySweepEntries'>;
@@ -76,7 +78,8 @@ export class ExpirySlices {
     const { remover, lifetimes, tier } = this.parts.stores;
     const isFull = remover.collectExpired(store, maxEntries, nowMs) === maxEntries;
     const isWalking = lifetimes.step(store, maxEntries, nowMs);
-    const hasMore = isFull || isWalking || store.engine.collector.isDue(nowMs);
+    const hasFields = this.parts.fields.step(store, maxEntries, nowMs);
+    const hasMore = isFull || isWalking || hasFields || store.engine.collector.isDue(nowMs);
     if (store.tier === undefined || tier === undefined || !tier.disk.keepsUp) return hasMore;
     remover.collectExpiredOnDisk(store, maxEntries, nowMs);
     return hasMore || store.tier.keys.collector.isDue(nowMs);

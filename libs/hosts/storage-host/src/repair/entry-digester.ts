@@ -92,7 +92,7 @@ export class EntryDigester {
     if (type !== VALUE_TYPE.SET && type !== VALUE_TYPE.ZSET) {
       this.addBytes(store, element.valueBuffer, element.valueOffset, element.valueLength);
     }
-    if (type !== VALUE_TYPE.ZSET) return;
+    if (type !== VALUE_TYPE.ZSET && element.score === 0) return;
     words.reserve(8);
     words.view.setFloat64(words.length, element.score, true);
     words.length += 8;

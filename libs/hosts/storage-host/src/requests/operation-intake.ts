@@ -118,6 +118,11 @@ export class OperationIntake {
     memory.awaited.onCapacity = (name) => this.wake(name);
   }
 
+  /** The keyspace of the node's operations. Background tasks may use it between operations. */
+  get keyspace(): StorageKeyspace {
+    return this.executor.keyspace;
+  }
+
   /** Connects the request path to replication. A node that does not replicate never calls this. */
   attachReplication(gate: ReplyGate, reads: ReplicaReads): void {
     this.runner.attachReplication(gate);

@@ -41,7 +41,8 @@ export function add(
     const element = elementOf(
       `field ${i}${i % 500 === 7 ? LONG : ''}`,
       `value ${i}${i % 900 === 8 ? LONG : ''}`,
-      i / 4,
+      // Every third field of a hash expires.
+      type !== VALUE_TYPE.HASH ? i / 4 : i % 3 === 1 ? EXPIRES_AT_MS + i : 0,
     );
     if (type === VALUE_TYPE.LIST) collections.lists.insert(slot, i, element);
     else if (type === VALUE_TYPE.ZSET) collections.sortedSets.put(slot, element);
@@ -63,7 +64,7 @@ export function contents(store: StoreShards, key: string): unknown {
       elements.push([
         type === VALUE_TYPE.LIST ? '' : latin1Text(keyBuffer, keyOffset, keyLength),
         type === VALUE_TYPE.LIST || type === VALUE_TYPE.HASH ? latin1Text(valueBuffer, valueOffset, valueLength) : '',
-        type === VALUE_TYPE.ZSET ? score : 0,
+        type === VALUE_TYPE.ZSET || type === VALUE_TYPE.HASH ? score : 0,
       ]);
     } while (cursor.forward());
   }

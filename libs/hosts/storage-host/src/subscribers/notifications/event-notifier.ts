@@ -64,7 +64,11 @@ export class EventNotifier implements EventVisitor<void, Pass> {
   }
 
   /** Writes the notifications of a mutation that has changed its key. Redis sends `del` after the command's own events. */
-  onMutated(command: StorageCommand, { store, request, database }: OperationScope, mutation: KeyMutation): void {
+  onMutated(
+    command: StorageCommand | undefined,
+    { store, request, database }: OperationScope,
+    mutation: KeyMutation,
+  ): void {
     const { writer } = this;
     const { keyIndex, names, classes } = mutation;
     const { buffer, offsets, lengths } = request;
@@ -74,8 +78,9 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     };
     const typeClass = CLASS_OF_TYPE[mutation.type];
     if (mutation.hasCreatedKey) publish(EVENT_CLASSES.new, 'new');
-    if (!(mutation.isReplacing && mutation.hasRemovedKey)) {
-      if (!mutation.isNamed) publish(typeClass, writeEventName(command));
+    // A command whose result is empty only deletes its destination.
+    if (!mutation.isReplacing || !mutation.hasRemovedKey || mutation.isExpiry) {
+      if (!mutation.isNamed && command !== undefined) publish(typeClass, writeEventName(command));
       for (let i = 0; i < mutation.nameCount; i++) publish(classes[i] || typeClass, names[i]);
     }
     if (mutation.hasRemovedKey) publish(EVENT_CLASSES.generic, 'del');

@@ -42,7 +42,8 @@ export class KeyspaceEvents {
   private readonly notifier: EventNotifier;
   /** The offset up to which the turn's events have been read. */
   private readTo = 0;
-  private command!: StorageCommand;
+  /** The command that is running, if any. */
+  private command: StorageCommand | undefined;
   private keys = new Int32Array(16);
 
   constructor(
@@ -65,6 +66,7 @@ export class KeyspaceEvents {
       this.publishMisses(command, context, store);
     this.readEvents(command, context.request);
     this.notifier.absentKeys.clear();
+    this.command = undefined;
     return outcome;
   }
 

@@ -1,0 +1,24 @@
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { replyAll } from './reply-all.js';
+
+/** HVALS key: all values. */
+export const hvals = defineStorageCommand({
+  id: 611,
+  name: 'hvals',
+  arity: 2,
+  route: 'key',
+  flags: ['readonly'],
+  keys: ONE_KEY,
+  keyAccess: [['RO', 'access']],
+  group: 'hash',
+  since: '2.0.0',
+  summary: 'Returns all values of a hash.',
+  complexity: 'O(N) where N is the size of the hash.',
+  arguments: [KEY],
+  tips: ['nondeterministic_output_order'],
+  differences:
+    'Fields keep the order of insertion up to 128 fields and 4 KiB, whatever `hash-max-listpack-entries` says.',
+  execute: (context) => replyAll(context, 'values'),
+});

@@ -1,0 +1,65 @@
+/** Removes the expired fields of hashes. Only a primary does so; its replicas receive the removals as events. */
+import { KEEP_TTL } from '#libs/commands';
+import { CollectionDraft, ElementView, type EntryView, VALUE_TYPE } from '#libs/data/engine';
+import type { CollectionWriter } from './collection-writer.js';
+import { KeyMutation } from './key-mutation.js';
+import type { OperationScope } from './operation-scope.js';
+import type { WriteAdmission } from './write-admission.js';
+
+/** One call removes at most this many fields, apart from those that the request names. */
+const MAX_FIELDS_PER_CALL = 256;
+
+export class FieldExpiry {
+  private readonly mutation = new KeyMutation();
+  private readonly hash = new CollectionDraft();
+  private readonly field = new ElementView();
+
+  constructor(
+    private readonly scope: OperationScope,
+    private readonly admission: WriteAdmission,
+    private readonly writer: CollectionWriter,
+  ) {}
+
+  /** Whether the entry is a hash with an expired field. */
+  isDue({ type, buffer, valueOffset, valueLength }: EntryView): boolean {
+    if (type !== VALUE_TYPE.HASH) return false;
+    const { store, nowMs } = this.scope;
+    const timeMs = store.engine.collections.hashes.nextExpiryMs(buffer, valueOffset, valueLength);
+    return timeMs !== 0 && timeMs <= nowMs;
+  }
+
+  /** Removes expired fields from the key's entry, for which {@link isDue} holds. Returns how many are left. */
+  remove(keyIndex: number, entry: EntryView): number {
+    const { mutation, hash, field, admission } = this;
+    const { store, nowMs } = this.scope;
+    const { hashes } = store.engine.collections;
+    hash.store(VALUE_TYPE.HASH, entry.buffer, entry.valueOffset, entry.valueLength);
+    const expiredCount = hashes.countExpired(hash, nowMs);
+    // An empty replacement deletes a hash of any size at once.
+    const isAll = expiredCount === hashes.count(hash);
+    mutation.begin(keyIndex, VALUE_TYPE.HASH, isAll, KEEP_TTL);
+    mutation.notify('hexpired');
+    mutation.isExpiry = true;
+    for (let rank = 0; !isAll && rank < Math.min(expiredCount, MAX_FIELDS_PER_CALL); rank++) {
+      hashes.readExpiring(hash, rank, field);
+      mutation.remove(field.keyBuffer, field.keyOffset, field.keyLength);
+    }
+    if (!isAll && expiredCount > MAX_FIELDS_PER_CALL) this.removeNamedFields();
+    // Expiry is not the operation's own change, so the operation may still wait and run again.
+    const { hasChanged } = admission;
+    this.writer.write(mutation);
+    admission.hasChanged = hasChanged;
+    return isAll ? 0 : expiredCount - mutation.removed;
+  }
+
+  /** A command that overwrites or removes an expired field must count it as absent, so these cannot wait their turn. */
+  private removeNamedFields(): void {
+    const { mutation, hash, field } = this;
+    const { store, nowMs, request } = this.scope;
+    const { buffer, offsets, lengths } = request;
+    for (let i = mutation.keyIndex + 1; i < request.count; i++) {
+      const isFound = store.engine.collections.hashes.find(hash, buffer, offsets[i], lengths[i], field);
+      if (isFound && field.score !== 0 && field.score <= nowMs) mutation.remove(buffer, offsets[i], lengths[i]);
+    }
+  }
+}
