@@ -6,11 +6,16 @@ import { DIAGNOSTIC_COMMANDS } from './diagnostics/index.js';
 import { FEED_COMMANDS } from './feed/index.js';
 import { GENERIC_COMMANDS } from './generic/index.js';
 import { HASH_COMMANDS } from './hash/index.js';
+import { GEO_COMMANDS } from './geo/index.js';
 import { HISTORY_COMMANDS } from './history/index.js';
 import { HYPERCACHE_COMMANDS } from './hypercache/index.js';
 import { HYPERLOGLOG_COMMANDS } from './hyperloglog/index.js';
+import { LIST_COMMANDS } from './list/index.js';
 import { PUBSUB_COMMANDS } from './pubsub/index.js';
 import { SERVER_COMMANDS } from './server/index.js';
+import { SET_COMMANDS } from './set/index.js';
+import { SORT_COMMANDS } from './sort/index.js';
+import { SORTED_SET_COMMANDS } from './sorted-set/index.js';
 import { STORE_COMMANDS } from './store/index.js';
 import { STRING_COMMANDS } from './string/index.js';
 import type { Command } from './table/command.js';
@@ -27,6 +32,11 @@ export const ALL_COMMANDS: readonly Command[] = [
   ...CLUSTER_COMMANDS,
   ...STRING_COMMANDS,
   ...HASH_COMMANDS,
+  ...LIST_COMMANDS,
+  ...SET_COMMANDS,
+  ...SORTED_SET_COMMANDS,
+  ...GEO_COMMANDS,
+  ...SORT_COMMANDS,
   ...GENERIC_COMMANDS,
   ...BITMAP_COMMANDS,
   ...HYPERLOGLOG_COMMANDS,

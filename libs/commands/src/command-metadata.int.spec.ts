@@ -3,12 +3,12 @@ import { decoded } from './testing/decoded.js';
 import type { Plain } from './testing/decoded.js';
 import { GatewayBench } from './testing/gateway-bench.js';
 import { describeBesideRedis, RealRedis } from '../../../test/support/real-redis.js';
-import { NUMKEYS_ROWS } from './testing/numkeys-rows.support.spec.js';
+import { evalScript, NUMKEYS_ROWS } from './testing/numkeys-rows.support.spec.js';
 import { wordsOf } from './testing/request-text.js';
 
 /** What COMMAND INFO and COMMAND DOCS say, and what gateway commands answer, beside Redis 7.0. */
-/** Younger than 7.0. */
-const UNKNOWN_TO_REDIS = new Set(['client|setinfo', 'client|no-touch']);
+/** Added or extended after 7.0. */
+const UNKNOWN_TO_REDIS = new Set(['zrank', 'zrevrank', 'client|setinfo', 'client|no-touch']);
 const KNOWN = ALL_COMMANDS.filter((row) => row.since !== 'hypercache' && !UNKNOWN_TO_REDIS.has(row.name)).filter(
   ({ since }) => !/^(7\.4|8\.)/.test(since),
 );
@@ -60,7 +60,7 @@ function argumentShapes(docs: Plain): Plain {
 describeBesideRedis('metadata beside redis-server 7.0', () => {
   let redis: RealRedis;
   const bench = new GatewayBench();
-  const numkeysBench = new GatewayBench(NUMKEYS_ROWS);
+  const numkeysBench = new GatewayBench([evalScript]);
   beforeAll(async () => {
     redis = await RealRedis.start();
     await redis.run([['HELLO', '3']]);

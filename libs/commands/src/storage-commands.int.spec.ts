@@ -204,10 +204,6 @@ describeBesideRedis('storage commands beside redis-server 7.0', () => {
         bench.run('FLUSHALL');
         bench.nowMs = Date.now();
         for (const [at, command] of sent.entries()) {
-          if (command[0] === 'RPUSH') {
-            bench.putList(command[1]);
-            continue;
-          }
           // DBSIZE counts what has expired and was not yet removed, in Redis alone; its bad forms are compared.
           if (command[0] === 'DBSIZE' && command.length === 1) continue;
           const ours = bench.runWords(command);

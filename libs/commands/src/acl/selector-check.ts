@@ -122,6 +122,7 @@ export class SelectorCheck {
 /** Returns the key specification of the request's `nth` key, which is argument `index`. See `CommandRow.keyAccess`. */
 function accessOfKey({ keys, keyAccess }: CommandRow, nth: number, index: number): readonly KeyAccess[] {
   const last = keyAccess.length - 1;
+  if (keys.destination !== undefined) return keyAccess[nth === 0 ? 0 : last];
   if (keys.numkeysIndex === 0) return keyAccess[Math.min(nth, last)];
   return keyAccess[index > keys.numkeysIndex ? last : Math.min(nth, last - 1)];
 }

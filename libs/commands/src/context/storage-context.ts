@@ -127,6 +127,11 @@ export interface Keyspace extends CollectionAccess {
    * database than the connection's must set `crossesDatabases` in its row.
    */
   lookupInDatabase(keyIndex: number, database: number): EntryRef;
+  /**
+   * Calls `read`, during which key index 0 stands for `key`. The command must set `readsOtherKeys` in its row. Returns the
+   * text of an error instead if the key is outside the operation's partitions, or might be on disk.
+   */
+  withOtherKey(key: Uint8Array, read: () => void): string | undefined;
 }
 
 /** The input of a storage command. One object serves all operations, so a command must not retain any part of it. */

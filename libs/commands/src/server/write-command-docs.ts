@@ -33,7 +33,7 @@ function writeArguments(reply: ReplyWriter, list: readonly ArgumentDoc[]): void 
 
 function writeArgument(reply: ReplyWriter, argument: ArgumentDoc): void {
   const { token, since } = argument;
-  const isKey = argument.type === 'key';
+  const isKey = argument.type === 'key' || argument.keySpec !== undefined;
   const flags = [...(argument.optional ? ['optional'] : []), ...(argument.multiple ? ['multiple'] : [])];
   if (argument.repeatsToken) flags.push('multiple_token');
   const optionalFields = [isKey, token !== undefined, since !== undefined, flags.length > 0, argument.arguments];

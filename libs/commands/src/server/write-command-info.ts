@@ -1,6 +1,6 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { aclCategories } from '../table/acl-categories.js';
-import type { CommandRow, KeyAccess } from '../table/command-row.js';
+import type { CommandRow, DestinationOption, KeyAccess } from '../table/command-row.js';
 import { commandTips } from '../table/command-tips.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
 
@@ -44,7 +44,7 @@ interface KeySpec {
   readonly index: number;
   /** If set, the keys follow the first occurrence of this word at or after `index`. */
   readonly keyword?: string;
-  readonly type: 'range' | 'keynum';
+  readonly type: 'range' | 'keynum' | 'unknown';
   readonly spec: SearchFields;
 }
 
@@ -53,6 +53,7 @@ function keySpecsOf({ keyAccess, keys }: CommandRow): readonly KeySpec[] {
     const spec = { lastkey: -1, keystep: 1, limit: 2 };
     return [{ access: keyAccess[0], index: keys.streamsFrom, keyword: 'STREAMS', type: 'range', spec }];
   }
+  if (keys.destination !== undefined) return destinationSpecs(keyAccess, keys.destination);
   const rangeCount = keys.numkeysIndex > 0 ? keyAccess.length - 1 : keyAccess.length;
   const lastOfRange = keys.last < 0 ? keys.last : keys.last - keys.first;
   // If the keys of the fixed range differ in access, each specification covers one key, and the last one the rest.
@@ -69,6 +70,15 @@ function keySpecsOf({ keyAccess, keys }: CommandRow): readonly KeySpec[] {
   );
 }
 
+function destinationSpecs(keyAccess: CommandRow['keyAccess'], { keywords }: DestinationOption): readonly KeySpec[] {
+  const spec = { lastkey: 0, keystep: 1, limit: 0 };
+  return keyAccess.map((access, at) => {
+    if (at === 0) return { access, index: 1, type: 'range', spec };
+    if (at > keywords.length) return { access, index: 0, type: 'unknown', spec: {} };
+    return { access, index: keywords[at - 1].from, keyword: keywords[at - 1].keyword, type: 'range', spec };
+  });
+}
+
 function writeKeySpecs(reply: ReplyWriter, command: CommandRow): void {
   const specs = keySpecsOf(command);
   reply.setHeader(specs.length);
@@ -77,7 +87,8 @@ function writeKeySpecs(reply: ReplyWriter, command: CommandRow): void {
     reply.bulkText('flags');
     writeWords(reply, access);
     reply.bulkText('begin_search');
-    if (keyword === undefined) writeSearchStep(reply, 'index', { index });
+    if (type === 'unknown') writeSearchStep(reply, type, spec);
+    else if (keyword === undefined) writeSearchStep(reply, 'index', { index });
     else writeSearchStep(reply, 'keyword', { keyword, startfrom: index });
     reply.bulkText('find_keys');
     writeSearchStep(reply, type, spec);

@@ -8,17 +8,19 @@ const READS = ALL_COMMANDS.filter(({ absentReply }) => absentReply !== undefined
 describe('replies for absent keys', () => {
   it('are known of the reads that answer the same whatever else they say', () => {
     expect(READS.map(({ name }) => name).toSorted()).toEqual(
-      ['exists', 'expiretime', 'get', 'hc.get', 'pexpiretime', 'pttl', 'strlen', 'ttl', 'type'].toSorted(),
+      ['exists', 'expiretime', 'get', 'hc.get', 'pexpiretime', 'pttl', 'strlen', 'ttl', 'type']
+        .concat(['hget', 'hlen', 'hexists', 'hstrlen', 'lindex', 'llen', 'scard', 'sismember', 'zcard', 'zscore'])
+        .toSorted(),
     );
   });
 
   it.each(READS.flatMap((command) => [2, 3].map((version) => [command.name, version as 2 | 3, command] as const)))(
     'of %s in RESP%i are what it answers where there is no such key',
-    (name, version, { absentReply, flags, keys }) => {
+    (name, version, { absentReply, arity, flags, keys }) => {
       const bench = new StorageBench();
       bench.protocol = version;
       const bytes = absentReplyBytes(absentReply!, version);
-      expect(bench.run(`${name} nobody`)).toBe(latin1Text(bytes, 0, bytes.length));
+      expect(bench.run(`${name} nobody${arity === 3 ? ' x' : ''}`)).toBe(latin1Text(bytes, 0, bytes.length));
       expect(flags).toContain('readonly');
       expect(keys.first).toBe(1);
     },

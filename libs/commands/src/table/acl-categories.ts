@@ -27,7 +27,9 @@ export function aclCategories(command: CommandRow): readonly AclCategory[] {
   if (flags.includes('admin')) found.add('admin').add('dangerous');
   const ofGroup = CATEGORY_OF_GROUP[command.group];
   // A container alone does nothing: only its subcommands belong to the group's category. WAIT touches no key.
-  const isOfGroup = !('container' in command) && !(command.group === 'generic' && command.route === 'gateway');
+  // SORT belongs to the types that it sorts.
+  const isKeyspace = command.route !== 'gateway' && !found.has('list');
+  const isOfGroup = !('container' in command) && (command.group !== 'generic' || isKeyspace);
   if (ofGroup !== undefined && isOfGroup) found.add(ofGroup);
   return ACL_CATEGORIES.filter((category) => found.has(category));
 }

@@ -25,6 +25,11 @@ export function keyIndexes(command: CommandRow, request: Request, out: Int32Arra
       found++;
     }
   }
+  const destination = command.keys.destination?.indexIn(request) ?? 0;
+  if (destination > 0) {
+    if (found < out.length) out[found] = destination;
+    found++;
+  }
   if (numkeysIndex === 0) return found;
   const count = numkeysArgument(request, numkeysIndex) ?? 0;
   for (let i = 0; i < count && found + i < out.length; i++) out[found + i] = numkeysIndex + 1 + i;

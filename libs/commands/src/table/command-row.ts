@@ -62,8 +62,17 @@ export interface KeyPositions {
    * Undefined for a command without that word.
    */
   readonly streamsFrom?: number;
+  /** An option that may name one more key, as in SORT. That key has the last of the row's key specifications. */
+  readonly destination?: DestinationOption;
   /** True if every request has exactly one key, at `first`. The gateway's fast path routes by that key. */
   readonly isSingleKey: boolean;
+}
+
+export interface DestinationOption {
+  /** The words that COMMAND INFO gives for the specifications after the first. Without a word, the place is `unknown`. */
+  readonly keywords: readonly { readonly keyword: string; readonly from: number }[];
+  /** Returns the index of the key, or 0 if the request has none. */
+  readonly indexIn: (request: Request) => number;
 }
 
 /**
@@ -193,6 +202,8 @@ export interface CommandRow {
    * database, and the gateway stops trusting its near filter for their partitions.
    */
   readonly crossesDatabases?: true;
+  /** The request reads keys that it does not name. On a standalone server, it runs with all partitions. */
+  readonly readsOtherKeys?: RequestCondition;
   /** The command reads no entries, so a node runs it even for partitions in which it holds no replica of the store. */
   readonly ignoresEntries?: true;
   /** The read returns metadata that replicas lack, so it always runs on the primary. */
@@ -240,6 +251,11 @@ export const KEY_VALUE_PAIRS: KeyPositions = keyRange(1, -1, 2);
  */
 export function countedKeys(numkeysIndex: number, before: KeyPositions = NO_KEYS): KeyPositions {
   return { first: before.first, last: before.last, step: before.step, numkeysIndex, isSingleKey: false };
+}
+
+/** The key in argument 1, and a destination that an option may name. */
+export function keyAndDestination(destination: DestinationOption): KeyPositions {
+  return { ...ONE_KEY, destination, isSingleKey: false };
 }
 
 /** The keys of `... STREAMS key [key ...] id [id ...]`. The word STREAMS is at index `streamsFrom` or later. */

@@ -1,5 +1,7 @@
-/** Test-only rows for the three `numkeys` forms, with the names, flags and key specifications that Redis 7.0 has. */
-import { countedKeys, ONE_KEY } from '../table/command-row.js';
+/** Rows for the three `numkeys` forms. EVAL is test-only, with the flags and key specification that Redis 7.0 has. */
+import { lmpop } from '../list/lmpop.js';
+import { zunionstore } from '../sorted-set/zunionstore.js';
+import { countedKeys } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import type { StorageContext } from '../context/storage-context.js';
 
@@ -11,31 +13,6 @@ const SHARED = {
   complexity: 'O(1)',
   execute: ({ reply }: StorageContext) => (reply.ok(), 'done' as const),
 } as const;
-
-export const zunionstore = defineStorageCommand({
-  ...SHARED,
-  id: 9001,
-  name: 'zunionstore',
-  arity: -4,
-  flags: ['write', 'denyoom', 'movablekeys'],
-  keys: countedKeys(2, ONE_KEY),
-  keyAccess: [
-    ['OW', 'update'],
-    ['RO', 'access'],
-  ],
-  notifications: { stored: 'zunionstore' },
-});
-
-export const lmpop = defineStorageCommand({
-  ...SHARED,
-  id: 9002,
-  name: 'lmpop',
-  arity: -4,
-  flags: ['write', 'movablekeys'],
-  keys: countedKeys(1),
-  keyAccess: [['RW', 'access', 'delete']],
-  notifications: 'implied',
-});
 
 export const evalScript = defineStorageCommand({
   ...SHARED,

@@ -1,4 +1,4 @@
-import { ElementView, EntryHeader, parseEntryBody } from '#libs/data/engine';
+import { EntryHeader, parseEntryBody } from '#libs/data/engine';
 import { EVENT_KINDS, type EventBatch, EventReader, readKeyedBody, REMOVAL_CAUSES } from '#libs/data/events';
 import { assert, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
@@ -11,7 +11,7 @@ import { arityMatches } from '../table/command-keys.js';
 import { CommandTable } from '../table/command-table.js';
 import type { Command, StorageCommand } from '../table/command.js';
 import { requestOf, wordsOf } from './request-text.js';
-import { PARTITION, SingleNode } from './single-node.support.spec.js';
+import { SingleNode } from './single-node.support.spec.js';
 
 const TABLE = new CommandTable(ALL_COMMANDS);
 const CAUSE_NAMES = new Map<number, string>(Object.entries(REMOVAL_CAUSES).map(([name, code]) => [code, name]));
@@ -69,17 +69,13 @@ export class StorageBench {
     });
   }
 
-  /** Creates a list with one element directly in the engine, because no command creates lists. */
+  /** Replaces a key with a list of one element. The changes are not listed in {@link events}. */
   putList(key: string, expiresAtMs = NO_EXPIRY): void {
-    const { engine, entries } = this.node.store;
-    const keyBytes = latin1Bytes(key);
-    const entry = entries.collectionEntry();
-    entry.bind(PARTITION, this.database, keyBytes, 0, keyBytes.length);
-    entry.prepare(1, this.nowMs, expiresAtMs);
-    const element = new ElementView();
-    element.valueBuffer = latin1Bytes('x');
-    element.valueLength = 1;
-    engine.collections.lists.insert(entry, 0, element);
+    const { length } = this.events;
+    this.runWords(['DEL', key]);
+    this.runWords(['RPUSH', key, 'x']);
+    if (expiresAtMs !== NO_EXPIRY) this.runWords(['PEXPIREAT', key, String(expiresAtMs)]);
+    this.events.length = length;
   }
 
   /** Fills the store until it rejects even the smallest new entry. */

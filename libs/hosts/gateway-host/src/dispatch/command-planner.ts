@@ -1,4 +1,4 @@
-import { type CommandTable, keyIndexes, type StorageCommand } from '#libs/commands';
+import { type CommandTable, holdsFor, keyIndexes, type StorageCommand } from '#libs/commands';
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import {
   assert,
@@ -94,7 +94,8 @@ export class CommandPlanner {
       if (scanner.lengths[this.keys[i]] > BOUNDS.maxKeyBytes) return answerText(request, KEY_TOO_LONG);
     }
     for (let i = 0; request.writer !== undefined && i < count; i++) request.writer.noteWrite(this.partitions[i]);
-    const distinct = distinctOf(this.partitions, count);
+    const needsAll = this.isStandalone && holdsFor(command.readsOtherKeys, scanner);
+    const distinct = needsAll ? [...routing.servingOf.keys()] : distinctOf(this.partitions, count);
     if (distinct.length === 1) return this.router.send(sink, position, distinct[0], startedMs);
     if (command.route === 'key' && !this.isStandalone) return answerError(request, 'CROSS_SLOT');
     const isOneNode = distinct.every((partition) => routing.servingOf[partition] === routing.servingOf[distinct[0]]);

@@ -109,6 +109,10 @@ export class StorageKeyspace implements Keyspace {
     return this.keys.findLive(this.scope.partitionOf(keyIndex), keyIndex, database);
   }
 
+  withOtherKey(key: Uint8Array, read: () => void): string | undefined {
+    return this.scope.withOtherKey(key, read);
+  }
+
   view(ref: EntryRef): EntryView {
     const { store, entry } = this.scope;
     store.read(ref, entry);

@@ -1,6 +1,6 @@
-import type { Request } from '#libs/commands';
+import { type Request, requestOfWords } from '#libs/commands';
 import { EntryView } from '#libs/data/engine';
-import { assert, slotOfKey } from '#libs/foundation/kernel';
+import { assert, errorText, slotOfKey } from '#libs/foundation/kernel';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -51,6 +51,21 @@ export class OperationScope {
     }
     this.partitions[this.partitionCount++] = partition;
     this.partition = SEVERAL_PARTITIONS;
+  }
+
+  /** See `Keyspace.withOtherKey`. */
+  withOtherKey(key: Uint8Array, read: () => void): string | undefined {
+    const { request, partitions, partitionCount } = this;
+    if (this.store.tier !== undefined) return 'ERR a tiered store cannot read keys that the request does not name';
+    const partition = slotOfKey(key, 0, key.length) >>> this.ownership.partitionShift;
+    if (!partitions.subarray(0, partitionCount).includes(partition)) return errorText('CROSS_SLOT');
+    this.request = requestOfWords([key]);
+    try {
+      read();
+    } finally {
+      this.request = request;
+    }
+    return undefined;
   }
 
   /** Returns the partition of a key argument. The key is hashed only if the operation spans several partitions. */

@@ -1,0 +1,48 @@
+import { argumentsAreEqual, findArgument } from '../collection/collection-arguments.js';
+import { MEMBER } from '../collection/collection-docs.js';
+import { SET_TYPE } from '../context/collections.js';
+import { fail } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
+import { TWO_KEYS } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStorageCommand } from '../table/define-command.js';
+
+/** SMOVE source destination member: 1 if the source had the member, otherwise 0. */
+export const smove = defineStorageCommand({
+  id: 708,
+  name: 'smove',
+  arity: 4,
+  route: 'key',
+  flags: ['write', 'fast'],
+  keys: TWO_KEYS,
+  keyAccess: [
+    ['RW', 'access', 'delete'],
+    ['RW', 'insert'],
+  ],
+  notifications: { stored: 'sadd' },
+  group: 'set',
+  since: '1.0.0',
+  summary: 'Moves a member from one set to another.',
+  complexity: 'O(log N) where N is the size of the set.',
+  arguments: [{ name: 'source', type: 'key' }, { name: 'destination', type: 'key', keySpec: 1 }, MEMBER],
+  execute,
+});
+
+function execute(context: StorageContext): Outcome {
+  const { keyspace, reply, request } = context;
+  const source = keyspace.writeCollection(1, SET_TYPE);
+  if (source === undefined) return fail(context, 'WRONG_TYPE');
+  if (source.count > 0 && keyspace.writeCollection(2, SET_TYPE) === undefined) return fail(context, 'WRONG_TYPE');
+  const isMember = findArgument(source, request, 3) !== undefined;
+  if (isMember && !argumentsAreEqual(request, 1, 2)) {
+    const { buffer, offsets, lengths } = request;
+    const removal = keyspace.mutation(1, SET_TYPE);
+    removal.remove(buffer, offsets[3], lengths[3]);
+    removal.notify('srem');
+    const addition = keyspace.mutation(2, SET_TYPE);
+    addition.putMember(buffer, offsets[3], lengths[3]);
+    if (!keyspace.mutate(removal, addition)) return 'done';
+  }
+  reply.integer(isMember ? 1 : 0);
+  return 'done';
+}

@@ -1,0 +1,141 @@
+/** Runs SORT and SORT_RO. */
+import { LIMIT_OPTION, ORDER } from '../collection/collection-docs.js';
+import { parseLooseDouble } from '../collection/loose-double.js';
+import { WORKING_SET_DIFFERENCE, WORKING_SET_ERROR, WorkingSet } from '../collection/working-set.js';
+import { type Collection, type CollectionType, LIST_TYPE, SET_TYPE, ZSET_TYPE } from '../context/collections.js';
+import { fail, failWith } from '../context/replies.js';
+import { ABSENT, type StorageContext } from '../context/storage-context.js';
+import { KEY, word } from '../table/argument-docs.js';
+import type { ArgumentDoc } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { PatternValues } from './key-pattern.js';
+import { parseSort, type SortRequest } from './sort-request.js';
+
+/** Every GET pattern is read for every element of the result. */
+const MAX_RESULT_VALUES = 4 * 1024 * 1024;
+const MAX_RESULT_BYTES = 256 * 1024 * 1024;
+
+export const SORT_DIFFERENCES =
+  'ALPHA compares bytes. In a cluster, the keys that patterns name must be in the partition of the key, or the reply is CROSSSLOT. ' +
+  `A tiered store refuses such patterns. ${WORKING_SET_DIFFERENCE}`;
+
+export const SORT_ARGUMENTS: readonly ArgumentDoc[] = [
+  KEY,
+  { name: 'pattern', type: 'pattern', token: 'BY', keySpec: 1, optional: true },
+  LIMIT_OPTION,
+  { name: 'pattern', type: 'pattern', token: 'GET', keySpec: 1, optional: true, multiple: true, repeatsToken: true },
+  ORDER,
+  word('ALPHA', { name: 'sorting', optional: true }),
+];
+
+export function sortElements(context: StorageContext, canStore: boolean): Outcome {
+  const { keyspace, request, database } = context;
+  const options = parseSort(request, canStore);
+  if (typeof options === 'string') return failWith(context, options);
+  const ref = keyspace.lookupInDatabase(1, database);
+  const type = ref === ABSENT ? LIST_TYPE : keyspace.view(ref).type;
+  if (type !== LIST_TYPE && type !== SET_TYPE && type !== ZSET_TYPE) return fail(context, 'WRONG_TYPE');
+  // A set has no order of its own, so Redis sorts it before it stores it.
+  if (type === SET_TYPE && !options.isSorted && options.store > 0)
+    Object.assign(options, { isSorted: true, isAlpha: true, by: 0 });
+  const elements = copyElements(keyspace.readCollection(1, type)!, type);
+  if (elements.isOverLimit) return failWith(context, WORKING_SET_ERROR);
+  const order = options.isSorted
+    ? sortedOrder(context, elements, options)
+    : naturalOrder(elements, options.isDescending && type !== SET_TYPE);
+  if (typeof order === 'string') return failWith(context, order);
+  const { offset, count } = options;
+  const chosen = order.subarray(offset, count < 0 ? order.length : offset + count);
+  const columns = readColumns(context, elements, chosen, options.gets);
+  if (typeof columns === 'string') return failWith(context, columns);
+  return options.store > 0 ? storeRows(context, options.store, columns) : replyRows(context, columns);
+}
+
+function copyElements(collection: Collection, type: CollectionType): WorkingSet {
+  const elements = new WorkingSet();
+  for (let each = collection.at(0); each !== undefined && !elements.isOverLimit; each = collection.next()) {
+    if (type === LIST_TYPE) elements.add(each.valueBuffer, each.valueOffset, each.valueLength, 1);
+    else elements.add(each.keyBuffer, each.keyOffset, each.keyLength, 1);
+  }
+  return elements;
+}
+
+function naturalOrder(elements: WorkingSet, isReversed: boolean): Uint32Array {
+  return isReversed ? elements.order().toReversed() : elements.order();
+}
+
+/** Returns the elements' numbers in sorted order, or the text of an error. */
+function sortedOrder(context: StorageContext, elements: WorkingSet, options: SortRequest): Uint32Array | string {
+  const direction = options.isDescending ? -1 : 1;
+  const order = elements.order();
+  const weights = options.by === 0 ? elements : readPattern(context, options.by, elements, order);
+  if (typeof weights === 'string') return weights;
+  if (options.isAlpha)
+    return order.toSorted((a, b) => direction * (weights.scores[a] - weights.scores[b] || weights.compare(a, b)));
+  const numbers = new Float64Array(order.length);
+  for (const index of order) {
+    const number = parseLooseDouble(weights.buffer, weights.offsetOf(index), weights.lengthOf(index));
+    if (number === undefined) return "ERR One or more scores can't be converted into double";
+    numbers[index] = number;
+  }
+  return order.toSorted((a, b) => direction * (numbers[a] - numbers[b] || elements.compare(a, b)));
+}
+
+function readPattern(
+  { keyspace, request }: StorageContext,
+  index: number,
+  elements: WorkingSet,
+  chosen: Uint32Array,
+): WorkingSet | string {
+  const values = new PatternValues(keyspace, request, index);
+  for (const each of chosen) if (!values.addFor(elements, each)) break;
+  return values.error ?? values;
+}
+
+/** Returns the values of each GET pattern for the chosen elements, or without patterns the elements themselves. */
+function readColumns(
+  context: StorageContext,
+  elements: WorkingSet,
+  chosen: Uint32Array,
+  gets: readonly number[],
+): WorkingSet[] | string {
+  if (gets.length === 0) {
+    const column = new WorkingSet();
+    for (const index of chosen) column.add(elements.buffer, elements.offsetOf(index), elements.lengthOf(index), 1);
+    return [column];
+  }
+  if (gets.length * chosen.length > MAX_RESULT_VALUES) return WORKING_SET_ERROR;
+  const columns: WorkingSet[] = [];
+  let bytes = 0;
+  for (const index of chosen.length === 0 ? [] : gets) {
+    const column = readPattern(context, index, elements, chosen);
+    if (typeof column === 'string') return column;
+    bytes += column.offsetOf(column.count);
+    if (bytes > MAX_RESULT_BYTES) return WORKING_SET_ERROR;
+    columns.push(column);
+  }
+  return columns;
+}
+
+function replyRows({ reply }: StorageContext, columns: readonly WorkingSet[]): Outcome {
+  const rowCount = columns.at(0)?.count ?? 0;
+  reply.arrayHeader(rowCount * columns.length);
+  for (let row = 0; row < rowCount; row++) {
+    for (const column of columns) {
+      if (column.scores[row] === 0) reply.nullBulk();
+      else column.reply(reply, row);
+    }
+  }
+  return 'done';
+}
+
+/** A missing value is stored as an empty string. */
+function storeRows({ keyspace, reply }: StorageContext, keyIndex: number, columns: readonly WorkingSet[]): Outcome {
+  const rowCount = columns.at(0)?.count ?? 0;
+  const mutation = keyspace.replacement(keyIndex, LIST_TYPE);
+  for (let row = 0; row < rowCount; row++) {
+    for (const column of columns) mutation.append(column.buffer, column.offsetOf(row), column.lengthOf(row));
+  }
+  if (keyspace.mutate(mutation)) reply.integer(rowCount * columns.length);
+  return 'done';
+}

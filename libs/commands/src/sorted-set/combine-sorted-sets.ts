@@ -1,0 +1,98 @@
+/** Runs ZUNION, ZINTER and ZDIFF, their STORE forms, and ZINTERCARD. */
+import { errorText } from '#libs/foundation/kernel';
+import { parseDouble } from '#libs/protocol/resp';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { argumentIs, type Request } from '../arguments/request.js';
+import { countArgument, NEGATIVE_LIMIT } from '../collection/collection-arguments.js';
+import {
+  type Aggregate,
+  type Combination,
+  combine,
+  countIntersection,
+  openSources,
+  type Source,
+  storeMembers,
+} from '../collection/combine.js';
+import { beginPair, pairsHeader, replyScore } from '../collection/element-replies.js';
+import { WORKING_SET_ERROR } from '../collection/working-set.js';
+import { ZSET_TYPE } from '../context/collections.js';
+import { fail, failWith } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
+import type { Outcome } from '../table/command.js';
+
+/** What the command does with the result. */
+export type CombinedOutput = 'reply' | 'store' | 'count';
+
+interface Options {
+  aggregate: Aggregate;
+  withScores: boolean;
+  limit: number;
+}
+
+interface Form {
+  readonly name: string;
+  readonly combination: Combination;
+  readonly output: CombinedOutput;
+}
+
+const AGGREGATES: readonly Aggregate[] = ['sum', 'min', 'max'];
+
+export function combineSortedSets(context: StorageContext, form: Form): Outcome {
+  const { keyspace, reply, request } = context;
+  const first = form.output === 'store' ? 3 : 2;
+  const keyCount = integerArgument(request, first - 1);
+  if (keyCount === undefined) return fail(context, 'NOT_AN_INTEGER');
+  if (keyCount < 1) return failWith(context, `ERR at least 1 input key is needed for '${form.name}' command`);
+  if (first + keyCount > request.count) return fail(context, 'SYNTAX');
+  const sources = openSources(context, first, first + keyCount, ZSET_TYPE);
+  if (sources === undefined) return fail(context, 'WRONG_TYPE');
+  const options = parseOptions(request, first + keyCount, form, sources);
+  if (typeof options === 'string') return failWith(context, options);
+  if (form.output === 'count') {
+    reply.integer(countIntersection(sources, options.limit));
+    return 'done';
+  }
+  const members = combine(keyspace, form.combination, sources, options.aggregate);
+  if (form.output === 'store') return storeMembers(context, 1, ZSET_TYPE, members);
+  if (members.isOverLimit) return failWith(context, WORKING_SET_ERROR);
+  if (options.withScores) pairsHeader(reply, members.count);
+  else reply.arrayHeader(members.count);
+  for (const index of members.orderByScore()) {
+    if (options.withScores) beginPair(reply);
+    members.reply(reply, index);
+    if (options.withScores) replyScore(reply, members.scores[index]);
+  }
+  return 'done';
+}
+
+/** Sets the weights of the sources. Returns the other options, or the text of an error. */
+function parseOptions(
+  request: Request,
+  first: number,
+  { combination, output }: Form,
+  sources: Source[],
+): Options | string {
+  const options: Options = { aggregate: 'sum', withScores: false, limit: 0 };
+  const isScored = combination !== 'difference' && output !== 'count';
+  for (let i = first; i < request.count; i++) {
+    const left = request.count - i - 1;
+    if (isScored && left >= sources.length && argumentIs(request, i, 'weights')) {
+      for (const source of sources) {
+        const weight = parseDouble(request.buffer, request.offsets[++i], request.lengths[i]);
+        if (weight === undefined) return 'ERR weight value is not a float';
+        source.weight = weight;
+      }
+    } else if (isScored && left > 0 && argumentIs(request, i, 'aggregate')) {
+      const index = ++i;
+      const aggregate = AGGREGATES.find((name) => argumentIs(request, index, name));
+      if (aggregate === undefined) return errorText('SYNTAX');
+      options.aggregate = aggregate;
+    } else if (output === 'reply' && argumentIs(request, i, 'withscores')) options.withScores = true;
+    else if (output === 'count' && left > 0 && argumentIs(request, i, 'limit')) {
+      const limit = countArgument(request, ++i);
+      if (limit === undefined) return NEGATIVE_LIMIT;
+      options.limit = limit;
+    } else return errorText('SYNTAX');
+  }
+  return options;
+}

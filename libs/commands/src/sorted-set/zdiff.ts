@@ -1,0 +1,24 @@
+import { NUMKEYS, WITHSCORES } from '../collection/collection-docs.js';
+import { WORKING_SET_DIFFERENCE } from '../collection/working-set.js';
+import { KEYS } from '../table/argument-docs.js';
+import { countedKeys } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { combineSortedSets } from './combine-sorted-sets.js';
+
+/** ZDIFF numkeys key [key ...] [WITHSCORES]: the members. */
+export const zdiff = defineStorageCommand({
+  id: 759,
+  name: 'zdiff',
+  arity: -3,
+  route: 'key',
+  flags: ['readonly', 'movablekeys'],
+  keys: countedKeys(1),
+  keyAccess: [['RO', 'access']],
+  differences: WORKING_SET_DIFFERENCE,
+  group: 'sorted-set',
+  since: '6.2.0',
+  summary: 'Returns the difference of sorted sets.',
+  complexity: 'O(N K log M) for K keys, of which the first has N members and the largest M, plus ordering the result.',
+  arguments: [NUMKEYS, KEYS, WITHSCORES],
+  execute: (context) => combineSortedSets(context, { name: 'zdiff', combination: 'difference', output: 'reply' }),
+});

@@ -1,0 +1,31 @@
+import { NUMKEYS, WITHSCORES } from '../collection/collection-docs.js';
+import { WORKING_SET_DIFFERENCE } from '../collection/working-set.js';
+import { KEYS, oneOf, word } from '../table/argument-docs.js';
+import { countedKeys } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { combineSortedSets } from './combine-sorted-sets.js';
+
+/** ZINTER numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM|MIN|MAX] [WITHSCORES]: the members. */
+export const zinter = defineStorageCommand({
+  id: 757,
+  name: 'zinter',
+  arity: -3,
+  route: 'key',
+  flags: ['readonly', 'movablekeys'],
+  keys: countedKeys(1),
+  keyAccess: [['RO', 'access']],
+  differences: WORKING_SET_DIFFERENCE,
+  group: 'sorted-set',
+  since: '6.2.0',
+  summary: 'Returns the intersection of sorted sets.',
+  complexity:
+    'O(N K log M) for K keys, of which the smallest has N members and the largest M, plus ordering the result.',
+  arguments: [
+    NUMKEYS,
+    KEYS,
+    { name: 'weight', type: 'integer', token: 'WEIGHTS', optional: true, multiple: true },
+    oneOf('aggregate', [word('SUM'), word('MIN'), word('MAX')], { token: 'AGGREGATE', optional: true }),
+    WITHSCORES,
+  ],
+  execute: (context) => combineSortedSets(context, { name: 'zinter', combination: 'intersection', output: 'reply' }),
+});

@@ -1,0 +1,30 @@
+import { NUMKEYS, WITHSCORES } from '../collection/collection-docs.js';
+import { WORKING_SET_DIFFERENCE } from '../collection/working-set.js';
+import { KEYS, oneOf, word } from '../table/argument-docs.js';
+import { countedKeys } from '../table/command-row.js';
+import { defineStorageCommand } from '../table/define-command.js';
+import { combineSortedSets } from './combine-sorted-sets.js';
+
+/** ZUNION numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM|MIN|MAX] [WITHSCORES]: the members. */
+export const zunion = defineStorageCommand({
+  id: 755,
+  name: 'zunion',
+  arity: -3,
+  route: 'key',
+  flags: ['readonly', 'movablekeys'],
+  keys: countedKeys(1),
+  keyAccess: [['RO', 'access']],
+  differences: WORKING_SET_DIFFERENCE,
+  group: 'sorted-set',
+  since: '6.2.0',
+  summary: 'Returns the union of sorted sets.',
+  complexity: 'O(N) where N is the total size of the keys, plus ordering the result.',
+  arguments: [
+    NUMKEYS,
+    KEYS,
+    { name: 'weight', type: 'integer', token: 'WEIGHTS', optional: true, multiple: true },
+    oneOf('aggregate', [word('SUM'), word('MIN'), word('MAX')], { token: 'AGGREGATE', optional: true }),
+    WITHSCORES,
+  ],
+  execute: (context) => combineSortedSets(context, { name: 'zunion', combination: 'union', output: 'reply' }),
+});
