@@ -138,9 +138,11 @@ export class StoreEngine {
     this.finder.read(ref, view);
   }
 
-  /** Returns the memory that a string entry takes. */
+  /** Returns the memory that an entry takes. The part in a large collection's trees is an estimate. */
   bytesOf(ref: EntryRef): number {
-    return this.activePolicy.bytesOf(ref);
+    const { log } = this;
+    log.open(ref);
+    return this.trees.bytesAt(log.bytes, log.at) + this.activePolicy.bytesOf(ref);
   }
 
   /** Returns an estimate of the entry's recent uses, or undefined if the policy does not count them. */

@@ -127,6 +127,11 @@ export class Collections {
     return this.root.stamp;
   }
 
+  /** Whether the value is a large collection with this stamp. */
+  hasStamp(value: Uint8Array, offset: number, stamp: number): boolean {
+    return this.stampOf(value, offset) === stamp;
+  }
+
   /**
    * Sets the stamp of the slot's collection. A packed one is converted to trees first: the primary decides the form, and
    * element events apply only to trees. Returns false and changes nothing if memory is insufficient for that.

@@ -57,6 +57,14 @@ export class OwnedTrees {
     return true;
   }
 
+  /** Estimates the bytes of the trees of the record or stub at `at`. Returns 0 if it has none. */
+  bytesAt(bytes: Uint8Array, at: number): number {
+    const { made, locator } = this;
+    if (made === undefined) return 0;
+    const header = locator.parse(bytes, at);
+    return isRoot(locator.buffer, header) ? made.treeBytesOf(locator.buffer, header.valueOffset) : 0;
+  }
+
   /** Gives up what was noted last: its entry has been written over. */
   releaseNoted(): void {
     this.collections.release(this.noted, 0);

@@ -21,7 +21,9 @@ export class Evictor {
   private goalBytes = 0;
   private batchEntries = BATCH_ENTRIES;
   private readonly visit = (partition: number, ref: EntryRef): void => {
-    if (this.store.engine.usedBytes > this.goalBytes - LONG_BYTES)
+    const { engine } = this.store;
+    // An evicted collection counts as used until its trees are freed, which may make further evictions unnecessary.
+    if (!engine.hasReleased && engine.usedBytes > this.goalBytes - LONG_BYTES)
       this.remover.evict(this.store, partition, ref, this.cause);
   };
 
@@ -53,7 +55,7 @@ export class Evictor {
       const usedBefore = engine.usedBytes;
       let cleaned = isEnough || engine.hasReleased ? engine.reclaim(1) : 0;
       // Pages that were taken over for another policy have given nothing back.
-      if (engine.usedBytes === usedBefore) {
+      if (engine.usedBytes === usedBefore && !engine.hasReleased) {
         const isDue = collector.isDue(nowMs);
         const overdue = isDue ? this.remover.collectExpired(store, BATCH_ENTRIES, nowMs) : 0;
         // Where looking for expired entries takes long, it is no reason to refuse a write.

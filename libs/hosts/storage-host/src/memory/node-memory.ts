@@ -28,6 +28,8 @@ const DEBT_TURN_EVICTIONS = 32;
 /** The eviction budget per store and slice, and between two clock readings. */
 const SLICE_EVICTIONS = 1_024;
 const STEP_EVICTIONS = 32;
+/** The work, in log pages, that a slice spends on freeing one store's released collections: about 1 MiB of nodes. */
+const SLICE_RELEASED_PAGES = 16;
 /** Log pages cleaned per store and sweep, from the cleaning level on. */
 const SWEEP_PAGES = 4;
 /** The memory that index, pages and segments need in a store with one entry: a share plus a constant. */
@@ -185,7 +187,7 @@ export class NodeMemory {
     for (let i = 0; i < stores.length && (i === 0 || !isOver()); i++) {
       this.shrinkStore(stores[(this.turn + i) % stores.length], nowMs, isOver);
     }
-    const hasFree = this.compact(stores, isOver);
+    const hasFree = freeReleased(stores) || this.compact(stores, isOver);
     return this.clearDropped(isOver) || hasFree || this.shrinking.size > 0;
   }
 
@@ -355,6 +357,14 @@ export class NodeMemory {
     if (share.ownLimitBytes > 0 && usedBytes > share.ownLimitBytes) return 'limit';
     return usedBytes > share.targetBytes || share.targetBytes < this.budget.mostOf(share) ? 'node' : 'pressure';
   }
+}
+
+/** Frees some nodes of removed collections. Returns true if more remain. */
+function freeReleased(stores: readonly StoreShards[]): boolean {
+  for (const { engine } of stores) {
+    for (let pages = 0; pages < SLICE_RELEASED_PAGES && engine.hasReleased; pages++) engine.reclaim(1);
+  }
+  return stores.some(({ engine }) => engine.hasReleased);
 }
 
 function turnEvictions({ engine, marks, share }: StoreShards): number {

@@ -15,6 +15,8 @@ import type { StoreShards } from '../stores/store-shards.js';
 /** Of longer values so many bytes are read at a time, of larger collections so many elements: other ones in each round. */
 export const MAX_DIGESTED_BYTES = 256 * 1024;
 export const MAX_DIGESTED_ELEMENTS = 4096;
+/** The round `FROM_RANK + n` digests a collection's elements from rank n on. Passes use the rounds below it. */
+export const FROM_RANK = 2 ** 31;
 
 interface Reading {
   readonly entry: CollectionEntry;
@@ -29,6 +31,10 @@ export class EntryDigester {
   bytes = 0;
   /** The last entry's value is none that anybody could have written. */
   isDamaged = false;
+  /** The last entry's number of elements, and the ranks from which and before which they were read. All 0 for a string. */
+  count = 0;
+  firstRank = 0;
+  endRank = 0;
   /** Where the last entry lies, until the store changes. */
   entry!: CollectionEntry;
   /** By store, since each has an engine of its own. */
@@ -44,6 +50,7 @@ export class EntryDigester {
     const { database, type, expiresAtMs, buffer, keyOffset, keyLength, valueLength } = entry;
     const { words } = this;
     this.bytes = keyLength;
+    this.count = this.firstRank = this.endRank = 0;
     words.reset();
     this.addHash(store, database, buffer, keyOffset, keyLength);
     words.u8(type);
@@ -70,15 +77,19 @@ export class EntryDigester {
     let low = 0;
     let isMore = cursor.open(entry);
     const { count } = cursor;
-    const first = windowAt(round, count, MAX_DIGESTED_ELEMENTS);
+    const first = round >= FROM_RANK ? round - FROM_RANK : windowAt(round, count, MAX_DIGESTED_ELEMENTS);
     if (first > 0) isMore = cursor.open(entry, first);
-    for (let index = 0; isMore && index < MAX_DIGESTED_ELEMENTS; index++) {
+    let index = 0;
+    for (; isMore && index < MAX_DIGESTED_ELEMENTS; index++) {
       this.addElement(store, cursor, isList ? index : 0);
       high = (high + engine.hashOf(0, words.buffer, headBytes, words.length - headBytes)) | 0;
       low = (low + engine.hashLow) | 0;
       words.length = headBytes;
       isMore = this.bytes < MAX_DIGESTED_BYTES && cursor.forward();
     }
+    this.count = count;
+    this.firstRank = first;
+    this.endRank = first + index;
     words.u32(count);
     words.u32(high >>> 0);
     words.u32(low >>> 0);

@@ -8,6 +8,9 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { logUnits } from '../types/unit-records.js';
 
+/** The largest collection that is logged again as a whole. */
+const MAX_RETOLD_TREE_BYTES = 256 * 1024;
+
 export class EntryHealer {
   constructor(
     private readonly stores: NodeStores,
@@ -16,6 +19,14 @@ export class EntryHealer {
 
   private get events(): EventBatch {
     return this.stores.events;
+  }
+
+  /** Whether the key has a collection that is too large for {@link retell}, which writes all of it in one turn. */
+  needsSnapshot({ engine }: StoreShards, partition: number, database: number, key: Uint8Array): boolean {
+    const entry = engine.collectionEntry();
+    entry.bind(partition, database, key, 0, key.length);
+    if (!entry.isPresent || !isCollectionRoot(entry.buffer, entry)) return false;
+    return engine.collections.treeBytesOf(entry.buffer, entry.valueOffset) > MAX_RETOLD_TREE_BYTES;
   }
 
   /** Tells replicas once more what this node has of a key, perhaps nothing. False where memory does not allow it. */

@@ -14,7 +14,7 @@ import type {
   OwnersEntry,
   Question,
 } from './compare-messages.js';
-import { EntryDigester } from './entry-digester.js';
+import { EntryDigester, FROM_RANK } from './entry-digester.js';
 
 /** Entries that one digest is about, at most. */
 export const MAX_RANGE_ENTRIES = 1024;
@@ -25,7 +25,17 @@ const MAX_LISTED_BYTES = 256 * 1024;
 const ELSEWHERE = { kind: 'elsewhere' } as const;
 const NO_BODY = { kind: 'body', body: new Uint8Array(0) } as const;
 
+/** A collection of which a digest has read only some elements. */
+export interface PartlyRead {
+  readonly prefix: number;
+  readonly count: number;
+  /** The rank at which the unread elements begin. */
+  rank: number;
+}
+
 export class LocalReplicas {
+  /** The collections that the last digest has not read to their end. */
+  partlyRead: PartlyRead[] = [];
   /** Bytes of entries that were read for answers so far. */
   bytes = 0;
   private readonly digester = new EntryDigester();
@@ -63,8 +73,11 @@ export class LocalReplicas {
   private digest(store: StoreShards, { partition, from, maxEntries, round }: DigestQuestion): Answer {
     const { digester } = this;
     let [count, high, low] = [0, 0, 0];
+    this.partlyRead = [];
     const visit = (ref: number): void => {
       digester.digest(store, ref, round);
+      const rank = round < FROM_RANK && digester.firstRank > 0 ? 0 : digester.endRank;
+      if (rank < digester.count) this.partlyRead.push({ prefix: this.prefixIn(store), count: digester.count, rank });
       this.bytes += digester.bytes;
       // A sum, since entries that share a prefix come in any order.
       high = (high + digester.high) | 0;
@@ -101,8 +114,13 @@ export class LocalReplicas {
     const { high, low, isDamaged } = digester;
     const { database, buffer, keyOffset, keyLength } = digester.entry;
     const key = buffer.slice(keyOffset, keyOffset + keyLength);
-    const prefix = prefixOf(store.engine.hashOf(database, key, 0, keyLength), store.engine.hashLow);
-    return { prefix, high, low, isDamaged, database, key };
+    return { prefix: this.prefixIn(store), high, low, isDamaged, database, key };
+  }
+
+  /** Returns the scan prefix of the entry that was digested last. */
+  private prefixIn({ engine }: StoreShards): number {
+    const { database, buffer, keyOffset, keyLength } = this.digester.entry;
+    return prefixOf(engine.hashOf(database, buffer, keyOffset, keyLength), engine.hashLow);
   }
 
   /** A large collection has no body that means anything elsewhere. */

@@ -4,6 +4,9 @@
  * at that position when it answers, and one that is not says so and is asked again.
  *
  * A range that differs is digested again in smaller ones, until there are few enough entries for a list of them.
+ *
+ * A range's digest covers only part of a large collection. After an equal range, the rest of each such collection is compared in
+ * steps of the same bounded size.
  */
 import { SCAN_END } from '#libs/data/engine';
 import type { RepairFigures } from '#libs/durability/replication';
@@ -11,8 +14,9 @@ import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { Answer, DigestAnswer, EntriesAnswer, OwnersEntry, Question } from './compare-messages.js';
 import type { EntryHealer } from './entry-healer.js';
+import { FROM_RANK } from './entry-digester.js';
 import { isSame, compareReplicas, type Verdict } from './compare-replicas.js';
-import { MAX_RANGE_ENTRIES, type LocalReplicas } from './local-replicas.js';
+import { MAX_RANGE_ENTRIES, type LocalReplicas, type PartlyRead } from './local-replicas.js';
 import type { ShardFindings } from './shard-findings.js';
 
 /** Entries are listed one by one in ranges of so many, and ranges that differ shrink to an eighth each time. */
@@ -53,6 +57,11 @@ export class ShardComparison {
   private tries = 0;
   /** The range was healed and is looked at once more. */
   private isHealed = false;
+  /** The collections of the last range that remain to be compared, and where the next range begins. */
+  private collections: PartlyRead[] = [];
+  private nextRange = 0;
+  /** An owner has been sent a snapshot, after which nothing more can be compared with it. */
+  private hasResent = false;
   private done: (isWhole: boolean) => void = () => undefined;
 
   constructor(private readonly parts: ShardComparisonParts) {
@@ -68,8 +77,10 @@ export class ShardComparison {
     const { parts, from } = this;
     this.done = done;
     if (!parts.isSettled()) return done(false);
-    const question = { ...this.place(), kind: 'digest', from, maxEntries: this.size } as const;
+    const maxEntries = this.collections.length > 0 ? 1 : this.size;
+    const question = { ...this.place(), kind: 'digest', from, maxEntries } as const;
     const own = parts.own.answer(question);
+    const { partlyRead } = parts.own;
     if (own.kind !== 'digest') return done(false);
     parts.ask(question, (answers) => {
       if (answers === false) return done(false);
@@ -77,10 +88,14 @@ export class ShardComparison {
       this.tries = 0;
       const others = answers as readonly DigestAnswer[];
       if (others.every((answer) => isSameDigest(answer, own))) {
+        if (this.collections.length > 0) return this.continueCollection(partlyRead, next);
         parts.figures.compared += own.count;
         if (own.next === SCAN_END) this.compareTotals(own, others);
-        return this.resume(own.next, next);
+        this.collections = partlyRead;
+        this.nextRange = own.next;
+        return this.advance(next);
       }
+      if (this.collections.length > 0) return this.list(from + 1, next);
       this.differsBefore = Math.max(this.differsBefore, endOf(own.next));
       if (this.size <= LISTED_ENTRIES) return this.list(endOf(own.next), next);
       this.size = Math.max(LISTED_ENTRIES, Math.floor(this.size / SHRINKS_BY));
@@ -103,8 +118,12 @@ export class ShardComparison {
   }
 
   private place(): { storeId: number; partition: number; round: number; epoch: number; sequence: number } {
-    const { store, partition, round } = this.parts;
-    return { storeId: store.definition.id, partition, round, ...this.parts.position() };
+    const { store, partition } = this.parts;
+    return { storeId: store.definition.id, partition, round: this.round, ...this.parts.position() };
+  }
+
+  private get round(): number {
+    return this.collections.length > 0 ? FROM_RANK + this.collections[0].rank : this.parts.round;
   }
 
   private tryAgain(next: () => void): void {
@@ -112,7 +131,22 @@ export class ShardComparison {
     else next();
   }
 
+  /** Stops at the collection's original length, so that writers cannot prolong the comparison. */
+  private continueCollection(partlyRead: readonly PartlyRead[], next: () => void): void {
+    const [collection] = this.collections;
+    collection.rank = partlyRead.find(({ prefix }) => prefix === collection.prefix)?.rank ?? Infinity;
+    if (collection.rank >= Math.min(collection.count, FROM_RANK)) this.collections.shift();
+    this.advance(next);
+  }
+
+  /** Leaves the current collection, or else the current range for one that begins at `to`. */
   private resume(to: number, next: () => void): void {
+    if (this.collections.shift() === undefined) this.nextRange = to;
+    this.advance(next);
+  }
+
+  private advance(next: () => void): void {
+    const to = this.collections[0]?.prefix ?? this.nextRange;
     this.isHealed = false;
     if (to === SCAN_END) return this.done(true);
     this.from = to;
@@ -137,7 +171,7 @@ export class ShardComparison {
       if (verdicts.length === 0) return this.resume(until, next);
       if (this.isHealed) return this.resendSnapshot(verdicts, until, next);
       this.isHealed = true;
-      this.heal(verdicts, next);
+      this.heal(verdicts, () => (this.hasResent ? this.done(true) : next()));
     });
   }
 
@@ -170,7 +204,13 @@ export class ShardComparison {
   private healOne(verdict: Verdict, done: (isHealed: boolean) => void): void {
     const { store, partition, healer } = this.parts;
     const { database, key, replicas, winner } = verdict;
-    if (isSame(replicas[winner], replicas[0])) return done(healer.retell(store, partition, database, key));
+    if (isSame(replicas[winner], replicas[0])) {
+      if (!healer.needsSnapshot(store, partition, database, key))
+        return done(healer.retell(store, partition, database, key));
+      this.hasResent = true;
+      replicas.forEach((copy, owner) => isSame(copy, replicas[0]) || this.parts.resendSnapshot(owner));
+      return done(true);
+    }
     const right = replicas[winner];
     if (right !== undefined) return this.adopt(verdict, right, done);
     healer.remove(store, partition, database, key);
@@ -180,7 +220,8 @@ export class ShardComparison {
   /** Takes an entry from the owners that have the copy that counts, unless somebody has written it meanwhile. */
   private adopt({ database, key, replicas }: Verdict, right: OwnersEntry, done: (isHealed: boolean) => void): void {
     const { parts } = this;
-    const { store, partition, round, own, healer } = parts;
+    const { store, partition, own, healer } = parts;
+    const { round } = this;
     const question = { kind: 'body', storeId: store.definition.id, partition, round, database, key } as const;
     const winner = replicas.findIndex((copy) => copy !== undefined && isSame(copy, right));
     parts.ask(question, (answers) => {

@@ -77,7 +77,7 @@ export class ArrivingCollections {
     const { type, buffer, valueOffset, valueLength } = entry;
     return (
       type === unit.header.type &&
-      engine.collections.stampOf(buffer, valueOffset) === partialStamp(unit.stamp) &&
+      engine.collections.hasStamp(buffer, valueOffset, partialStamp(unit.stamp)) &&
       engine.collections.countOf(buffer, valueOffset, valueLength) === unit.index
     );
   }

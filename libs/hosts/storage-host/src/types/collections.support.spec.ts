@@ -63,7 +63,7 @@ export function contents(store: StoreShards, key: string): unknown {
       const { keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength, score } = cursor.element;
       elements.push([
         type === VALUE_TYPE.LIST ? '' : latin1Text(keyBuffer, keyOffset, keyLength),
-        type === VALUE_TYPE.LIST || type === VALUE_TYPE.HASH ? latin1Text(valueBuffer, valueOffset, valueLength) : '',
+        type === VALUE_TYPE.SET || type === VALUE_TYPE.ZSET ? '' : latin1Text(valueBuffer, valueOffset, valueLength),
         type === VALUE_TYPE.ZSET || type === VALUE_TYPE.HASH ? score : 0,
       ]);
     } while (cursor.forward());

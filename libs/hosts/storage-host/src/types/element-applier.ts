@@ -69,7 +69,7 @@ export class ElementApplier {
     const ref = engine.find(partition, header.database, buffer, header.keyOffset, header.keyLength);
     if (ref === ABSENT) return false;
     engine.read(ref, entry);
-    return entry.type === header.type && engine.collections.stampOf(entry.buffer, entry.valueOffset) === change.follows;
+    return entry.type === header.type && engine.collections.hasStamp(entry.buffer, entry.valueOffset, change.follows);
   }
 
   /** Returns false if the process cannot allocate memory or the partition is full. */
