@@ -32,6 +32,19 @@ export function diagnosticsCases(target: AskTarget): void {
         expect(await last.memory('USAGE', 'none')).toBeNull();
       }));
 
+    it("reports encodings by Redis's thresholds", () =>
+      withTwo(async (first, last) => {
+        await first.hset('encoded', { a: 1, b: 2, c: 3 });
+        expect(await last.object('ENCODING', 'encoded')).toBe('listpack');
+        await first.config('SET', 'hash-max-ziplist-entries', '2');
+        try {
+          expect(await first.config('GET', 'hash-max-listpack-entries')).toEqual(['hash-max-listpack-entries', '2']);
+          await until('the threshold applies', async () => (await last.object('ENCODING', 'encoded')) === 'hashtable');
+        } finally {
+          await first.config('SET', 'hash-max-listpack-entries', 'default');
+        }
+      }));
+
     it("takes Redis's slow log settings, and shows a request at every gateway", () =>
       withTwo(async (first, last) => {
         await first.config('SET', 'slowlog-log-slower-than', '0');

@@ -14,6 +14,7 @@ export { parseConfiguredRules } from './acl/read-rules.js';
 export { clientLine } from './connection/client-line.js';
 export type { CheckpointAnswer, Checkpoints } from './context/checkpoints.js';
 export type { Collection, CollectionType, Element, Mutation } from './context/collections.js';
+export { DEFAULT_ENCODING_THRESHOLDS, type EncodingThresholds } from './context/encoding-thresholds.js';
 export { dropReply } from './context/replies.js';
 export { ALL_COMMANDS } from './all-commands.js';
 export { ALL_KEYS, countedKeys, holdsFor, KEY_VALUE_PAIRS, NO_KEYS, ONE_KEY, TWO_KEYS } from './table/command-row.js';

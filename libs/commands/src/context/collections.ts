@@ -108,6 +108,8 @@ export interface CollectionAccess {
   readCollection(keyIndex: number, type: CollectionType): Collection | undefined;
   /** Opens a key for a write, as `lookupForWrite` does. Returns undefined if the key has another type. */
   writeCollection(keyIndex: number, type: CollectionType): Collection | undefined;
+  /** Opens an entry that a lookup has returned, without counting another use. Returns undefined if it has another type. */
+  viewCollection(keyIndex: number, ref: number, type: CollectionType): Collection | undefined;
   /** Starts a mutation of a key that {@link writeCollection} has opened. */
   mutation(keyIndex: number, type: CollectionType): Mutation;
   /**

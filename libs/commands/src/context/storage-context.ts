@@ -3,6 +3,7 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import type { EntryHistory } from '../history/entry-history.js';
 import type { Checkpoints } from './checkpoints.js';
 import type { CollectionAccess } from './collections.js';
+import type { EncodingThresholds } from './encoding-thresholds.js';
 import type { Request } from '../arguments/request.js';
 import type { StoreReport } from '../store/store-report.js';
 
@@ -147,6 +148,7 @@ export interface StorageContext {
   /** The connection's database, 0..15. */
   readonly database: number;
   readonly limits: { readonly maxValueBytes: number };
+  readonly encodingThresholds: EncodingThresholds;
   /** The history of entries. Undefined if the node has no persistence. */
   readonly history: EntryHistory | undefined;
   /** The id of this storage node. */

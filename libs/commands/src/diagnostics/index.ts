@@ -14,6 +14,7 @@ import { memoryStats } from './memory-stats.js';
 import { memoryUsage } from './memory-usage.js';
 import { memory } from './memory.js';
 import { monitor } from './monitor.js';
+import { objectEncoding } from './object-encoding.js';
 import { objectFreq } from './object-freq.js';
 import { objectHelp } from './object-help.js';
 import { objectIdletime } from './object-idletime.js';
@@ -47,6 +48,7 @@ export const DIAGNOSTIC_COMMANDS: readonly Command[] = [
   memoryDoctor,
   memoryHelp,
   object,
+  objectEncoding,
   objectFreq,
   objectIdletime,
   objectHelp,

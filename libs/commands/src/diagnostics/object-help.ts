@@ -4,6 +4,8 @@ import { defineHelpCommand } from '../table/define-help-command.js';
 export const objectHelp = defineHelpCommand(
   { id: 443, container: 'object', group: 'generic', since: '6.2.0', categories: ['keyspace'] },
   [
+    'ENCODING <key>',
+    '    Return the encoding that Redis would choose for the value of the key.',
     'FREQ <key>',
     '    Return how often the key was used recently, from 0 to 16. Needs the policy w-tinylfu.',
     'IDLETIME <key>',

@@ -1,3 +1,4 @@
+import { decoded } from '../testing/decoded.js';
 import { StorageBench } from '../testing/storage-bench.support.spec.js';
 
 const pairs = (count: number, value = 'v'): string[] =>
@@ -24,5 +25,44 @@ describe('hash commands', () => {
     bench.fillStore();
     expect(bench.run('HSET h a b')).toMatch(/^-OOM/);
     expect(bench.run('HDEL h f0')).toBe(':1\r\n');
+  });
+});
+
+describe.each([5, 600])('a hash of %i fields', (count) => {
+  const bench = new StorageBench();
+  const run = (line: string) => decoded(bench.run(line)) as string[];
+  beforeAll(() => bench.runWords(['HSET', 'h', ...pairs(count)]));
+
+  it('is scanned completely, with and without values', () => {
+    const scan = (options: string): string[] => {
+      const found: string[] = [];
+      let cursor = '0';
+      do {
+        const [next, page] = run(`HSCAN h ${cursor} ${options}`);
+        found.push(...page);
+        cursor = next;
+      } while (cursor !== '0');
+      return found.toSorted();
+    };
+    expect(scan('COUNT 50')).toEqual(pairs(count).toSorted());
+    expect(scan('MATCH f3 NOVALUES')).toEqual(['f3']);
+  });
+
+  it('returns random fields', () => {
+    expect(new Set(run('HRANDFIELD h 4')).size).toBe(4);
+    expect(run('HRANDFIELD h -7 WITHVALUES')).toEqual(
+      Array.from({ length: 7 }, () => [expect.stringMatching(/^f/), 'v']).flat(),
+    );
+    expect([run('HRANDFIELD none'), run('HRANDFIELD none 3')]).toEqual([null, []]);
+    expect(bench.run('HRANDFIELD h -9223372036854775807')).toMatch(/^-ERR value is out of range/);
+  });
+
+  it('is served by the generic commands', () => {
+    expect([run('TYPE h'), run('SCAN 0 TYPE hash'), run('MGET h')]).toEqual(['hash', ['0', ['h']], [null]]);
+    for (const line of ['HC.GET h', 'SET h v GET', 'APPEND h v', 'GETDEL h'])
+      expect(bench.run(line)).toMatch(/^-WRONGTYPE/);
+    for (const line of ['EXPIRE h 100', 'COPY h copy', 'RENAME copy renamed', 'HSET renamed more v']) bench.run(line);
+    expect([run('HLEN h'), run('HLEN renamed'), run('TTL renamed')]).toEqual([count, count + 1, 100]);
+    expect([run('SET renamed v'), run('GET renamed'), run('TTL renamed')]).toEqual(['OK', 'v', -1]);
   });
 });

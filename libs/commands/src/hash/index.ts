@@ -19,6 +19,8 @@ import { hpexpire } from './hpexpire.js';
 import { hpexpireat } from './hpexpireat.js';
 import { hpexpiretime } from './hpexpiretime.js';
 import { hpttl } from './hpttl.js';
+import { hrandfield } from './hrandfield.js';
+import { hscan } from './hscan.js';
 import { hset } from './hset.js';
 import { hsetex } from './hsetex.js';
 import { hsetnx } from './hsetnx.js';
@@ -42,6 +44,8 @@ export const HASH_COMMANDS: readonly Command[] = [
   hvals,
   hincrby,
   hincrbyfloat,
+  hscan,
+  hrandfield,
   hexpire,
   httl,
   hpexpire,

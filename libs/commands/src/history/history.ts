@@ -7,7 +7,7 @@ import { replyTime } from '../hypercache/reply-time.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { fail, failWith } from '../context/replies.js';
 import { argumentIs } from '../arguments/request.js';
-import { type StorageContext, VALUE_TYPES } from '../context/storage-context.js';
+import { type StorageContext, STRING_TYPE, VALUE_TYPES } from '../context/storage-context.js';
 import { NO_HISTORY } from './no-history.js';
 
 const DEFAULT_COUNT = 10;
@@ -53,7 +53,7 @@ function execute(context: StorageContext): Outcome {
 function writeRow({ reply }: StorageContext, row: HistoryRow): void {
   const { ms, sequence, cause, epoch, type, valueLength, value, expiresAtMs } = row;
   const hasValue = cause === 'set' || cause === 'found';
-  const isShown = hasValue && value !== undefined;
+  const isShown = hasValue && value !== undefined && type === STRING_TYPE;
   reply.mapHeader(4 + (hasValue ? 2 : 0) + (isShown ? 1 : 0));
   reply.bulkText('at_ms');
   replyTime(reply, ms);
@@ -68,7 +68,9 @@ function writeRow({ reply }: StorageContext, row: HistoryRow): void {
   reply.bulkText('type');
   reply.bulkText(VALUE_TYPES[type]);
   reply.bulkText('value_bytes');
-  reply.integer(valueLength);
+  // The elements of a large collection are not recorded.
+  if (type !== STRING_TYPE && valueLength === 0) reply.nullBulk();
+  else reply.integer(valueLength);
   if (!isShown) return;
   reply.bulkText('value');
   reply.bulk(value, 0, value.length);

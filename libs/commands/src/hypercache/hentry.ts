@@ -2,7 +2,7 @@ import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { ABSENT, NO_EXPIRY, VALUE_TYPES, type StorageContext } from '../context/storage-context.js';
+import { ABSENT, NO_EXPIRY, STRING_TYPE, VALUE_TYPES, type StorageContext } from '../context/storage-context.js';
 import { replyTime } from './reply-time.js';
 
 const FIELDS = 7;
@@ -37,6 +37,7 @@ function execute({ keyspace, reply, nowMs }: StorageContext): Outcome {
   const createdAtMs = keyspace.createdAtMs(1, ref);
   const modifiedAtMs = keyspace.modifiedAtMs(1, ref);
   const goesAtMs = keyspace.goesAtMs(1, ref);
+  const { bytes } = keyspace.usage(1, ref);
   const { type, keyLength, valueLength, version } = keyspace.view(ref);
   reply.mapHeader(FIELDS);
   reply.bulkText('type');
@@ -44,7 +45,8 @@ function execute({ keyspace, reply, nowMs }: StorageContext): Outcome {
   reply.bulkText('key_bytes');
   reply.integer(keyLength);
   reply.bulkText('value_bytes');
-  reply.integer(valueLength);
+  // The entry of a large collection holds only the root of its trees.
+  reply.integer(type === STRING_TYPE ? valueLength : bytes - keyLength);
   reply.bulkText('version');
   reply.integer(version);
   reply.bulkText('ttl_ms');

@@ -21,7 +21,7 @@ describe('COMMAND', () => {
   });
 
   it('filters the list', () => {
-    expect(decoded(bench.run('COMMAND LIST FILTERBY PATTERN *ttl'))).toEqual(['ttl', 'pttl']);
+    expect(decoded(bench.run('COMMAND LIST FILTERBY PATTERN *ttl'))).toEqual(['ttl', 'pttl', 'httl', 'hpttl']);
     expect(decoded(bench.run('COMMAND LIST filterby aclcat ADMIN'))).toContain('config|set');
     expect(bench.run('COMMAND LIST FILTERBY MODULE x')).toBe('*0\r\n');
     expect(bench.run('COMMAND LIST FILTERBY ACLCAT nosuch')).toBe('*0\r\n');

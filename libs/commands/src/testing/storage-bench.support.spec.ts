@@ -110,6 +110,7 @@ export class StorageBench {
       history,
       nodeId,
       limits: { maxValueBytes: this.maxValueBytes },
+      encodingThresholds: context.encodingThresholds,
       storeReports: () => this.storeReports,
       nodeStats: context.nodeStats,
       resetStatistics: () => void this.statisticsResets++,

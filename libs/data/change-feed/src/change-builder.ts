@@ -3,6 +3,7 @@ import {
   type EntryBodyReader,
   type EventRecord,
   type EventVisitor,
+  FIRST_UNIT,
   type KeyedBody,
   type KeyedBodyReader,
   type NoteBodyReader,
@@ -96,9 +97,9 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     return false;
   }
 
-  /** The feed does not report large collections, which are written in units by COPY, RENAME and repair. */
-  onCollectionUnit(): boolean {
-    return false;
+  /** COPY, RENAME and repair write a large collection in units. It is reported once, at the first of them. */
+  onCollectionUnit(record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
+    return record.detail === FIRST_UNIT && this.onEntrySet(record, body, hasValues);
   }
 
   /** A snapshot's timestamp does not change the entry. */

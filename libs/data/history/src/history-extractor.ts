@@ -13,7 +13,7 @@ import {
 } from '#libs/data/events';
 import { entryPrefix, versionKey } from './history-keys.js';
 import type { Cleared } from './key-history.js';
-import { encodeExpiry, encodeVersion, type VersionCause } from './key-version.js';
+import { encodeExpiry, encodeLeftOut, encodeVersion, type VersionCause } from './key-version.js';
 import type { Moment } from './moment.js';
 
 /** Receives what a {@link HistoryExtractor} finds. */
@@ -59,7 +59,7 @@ class VersionBuilder implements EventVisitor<void, number> {
     const { buffer, bodyOffset, bodyLength, epoch } = record;
     const entry = body.readEntry();
     const version = isCollectionRoot(buffer, entry)
-      ? versionWithoutValue('left-out', record)
+      ? encodeLeftOut(epoch, entry)
       : encodeVersion('set', epoch, buffer, bodyOffset, bodyLength);
     this.emit(record, entry, wallMs, version);
   }
@@ -67,13 +67,15 @@ class VersionBuilder implements EventVisitor<void, number> {
   /** A large collection is recorded once, without its value. */
   onCollectionUnit(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
     if (!this.isRecorded(record) || record.detail !== FIRST_UNIT) return;
-    this.emit(record, body.readEntry(), wallMs, versionWithoutValue('left-out', record));
+    const entry = body.readEntry();
+    this.emit(record, entry, wallMs, encodeLeftOut(record.epoch, entry));
   }
 
   /** Each change of a large collection is a version without a value. */
   onElementsChanged(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
     if (!this.isRecorded(record)) return;
-    this.emit(record, body.readEntry(), wallMs, versionWithoutValue('left-out', record));
+    const entry = body.readEntry();
+    this.emit(record, entry, wallMs, encodeLeftOut(record.epoch, entry));
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader, wallMs: number): void {

@@ -30,6 +30,6 @@ export {
   historyRows,
   type HistoricalEntry,
 } from './key-history.js';
-export { encodeVersion, isLive, type KeyVersion, readVersion } from './key-version.js';
+export { encodeLeftOut, encodeVersion, isLive, type KeyVersion, readVersion } from './key-version.js';
 export { BEGINNING, isAfter, type Moment } from './moment.js';
 export { isoText, parseDuration, parseTime } from './times.js';

@@ -2,9 +2,9 @@
  * One version of an entry: what happened to it, and its contents afterwards.
  *
  * Value in the ordered store: format u8, cause u8, epoch u32, then the payload. For `set` and `found` the payload is the engine's entry
- * body; for `expire` it is the expiry (u64, 0 for none).
+ * body, and for `left-out` that body without key and value; for `expire` it is the expiry (u64, 0 for none).
  */
-import { EntryHeader, parseEntryBody } from '#libs/data/engine';
+import { encodeEntryBody, EntryHeader, parseEntryBody, type ValueType } from '#libs/data/engine';
 import { ByteWriter, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { readVersionKey } from './history-keys.js';
 import type { Moment } from './moment.js';
@@ -23,6 +23,7 @@ export type VersionCause = keyof typeof VERSION_CAUSES;
 
 const FORMAT = 1;
 const HEAD_BYTES = 6;
+const NO_BYTES = new Uint8Array(0);
 const CAUSES = new Map<number, VersionCause>(
   Object.entries(VERSION_CAUSES).map(([name, code]) => [code, name as VersionCause]),
 );
@@ -56,6 +57,13 @@ export function encodeVersion(
   return bytes;
 }
 
+/** Encodes a version of a large collection, with its type and expiry but without its elements. */
+export function encodeLeftOut(epoch: number, { database, type, expiresAtMs }: EntryHeader): Uint8Array {
+  const writer = new ByteWriter();
+  encodeEntryBody(writer, database, type as ValueType, expiresAtMs, NO_BYTES, 0, 0, NO_BYTES, 0, 0);
+  return encodeVersion('left-out', epoch, writer.buffer, 0, writer.length);
+}
+
 export function encodeExpiry(epoch: number, expiresAtMs: number): Uint8Array {
   const writer = new ByteWriter();
   writer.u53(expiresAtMs);
@@ -78,9 +86,11 @@ export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
     if (bytes.length !== HEAD_BYTES + 8) throw new DecodeError('a version is of the wrong length');
     return { ...version, expiresAtMs: view.getUint32(6, true) + view.getUint32(10, true) * 0x1_0000_0000 };
   }
-  if (cause !== 'set' && cause !== 'found') return version;
+  const hasBody = cause === 'set' || cause === 'found' || (cause === 'left-out' && bytes.length > HEAD_BYTES);
+  if (!hasBody) return version;
   parseEntryBody(bytes, HEAD_BYTES, bytes.length - HEAD_BYTES, header);
   const { expiresAtMs, type, valueOffset, valueLength } = header;
+  if (cause === 'left-out') return { ...version, expiresAtMs, type };
   return { ...version, expiresAtMs, type, valueLength, value: bytes.subarray(valueOffset, valueOffset + valueLength) };
 }
 

@@ -10,8 +10,8 @@ export interface KeyName {
   readonly key: Uint8Array;
 }
 
-/** The net result: the entry has a new value, has only a new expiry, or was removed. */
-export type EntryState = 'set' | 'expiry' | 'removed';
+/** The net result: the entry has a new string, is a changed collection, has only a new expiry, or was removed. */
+export type EntryState = 'set' | 'collection' | 'expiry' | 'removed';
 
 /** Accumulates the events of one key, in log order. */
 export class KeyChange implements SideOfKey {
@@ -40,6 +40,12 @@ export class KeyChange implements SideOfKey {
     this.expiresAtMs = undefined;
   }
 
+  /** Records a change of a collection. Its elements are not kept, because such a change is never adopted. */
+  changeCollection(at: Moment): void {
+    this.remove(at);
+    this.state = 'collection';
+  }
+
   /** Adds the difference that the last {@link set} made to an integer. Pass undefined for a value that is unknown or not an integer. */
   count(before: bigint | undefined, now: bigint | undefined): void {
     const { increment } = this;
@@ -50,7 +56,7 @@ export class KeyChange implements SideOfKey {
   /** Records a new expiry; 0 removes it. */
   setExpiry(at: Moment, expiresAtMs: number): void {
     this.touch(at);
-    if (this.body === undefined) this.state = 'expiry';
+    if (this.state === 'removed') this.state = 'expiry';
     this.expiresAtMs = expiresAtMs;
   }
 

@@ -1,5 +1,5 @@
 /** Summarizes a range of a group's log by key. Records arrive whole and in log order, with the hybrid times of their batches. */
-import { checkEntryValue, VALUE_TYPE } from '#libs/data/engine';
+import { VALUE_TYPE } from '#libs/data/engine';
 import {
   type EntryBodyReader,
   EVENT_KINDS,
@@ -85,13 +85,12 @@ abstract class KeyChanges implements EventVisitor {
   onEntrySet(record: EventRecord, body: EntryBodyReader): void {
     const { buffer, bodyOffset, bodyLength } = record;
     const entry = body.readEntry();
-    if (this.keepsValues) checkEntryValue(buffer, bodyOffset, bodyLength);
+    if (entry.type !== VALUE_TYPE.STRING) return this.onElementsChanged(record, body);
     const at = this.momentOf(record);
     this.noted = this.changeOf(record, entry, at, false);
     this.noted?.set(at, this.keepsValues ? buffer.slice(bodyOffset, bodyOffset + bodyLength) : NO_BODY);
     this.isCounting = true;
-    this.number =
-      entry.type === VALUE_TYPE.STRING ? parseInt64(buffer, entry.valueOffset, entry.valueLength) : undefined;
+    this.number = parseInt64(buffer, entry.valueOffset, entry.valueLength);
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader): void {
@@ -126,12 +125,14 @@ abstract class KeyChanges implements EventVisitor {
     else noted.count(isLeftOut ? undefined : 0n, this.number);
   }
 
-  onCollectionUnit(): void {
-    // Large collections are not reconciled: a KeyChange holds a value as a single entry body.
+  onCollectionUnit(record: EventRecord, body: EntryBodyReader): void {
+    this.onElementsChanged(record, body);
   }
 
-  onElementsChanged(): void {
-    // Large collections are not reconciled: a KeyChange holds a value as a single entry body.
+  onElementsChanged(record: EventRecord, body: EntryBodyReader): void {
+    const at = this.momentOf(record);
+    this.noted = this.changeOf(record, body.readEntry(), at, false);
+    this.noted?.changeCollection(at);
   }
 
   onEntryCreated(): void {

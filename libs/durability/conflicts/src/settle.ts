@@ -7,8 +7,11 @@ import { parseInt64 } from '#libs/protocol/resp';
 import type { KeyChange } from './key-change.js';
 import { compareMoments, resolve, type SideOfKey } from './resolve.js';
 
-/** How a key was settled. `adopted` means that only the other node changed it, so there was no conflict. */
-export const CONFLICT_OUTCOMES = ['adopted', 'theirs', 'ours', 'merged'] as const;
+/**
+ * How a key was settled. `adopted` means that only the other node changed it, so there was no conflict. `dropped` means that
+ * its change involved a collection and is lost.
+ */
+export const CONFLICT_OUTCOMES = ['adopted', 'theirs', 'ours', 'merged', 'dropped'] as const;
 export type ConflictOutcome = (typeof CONFLICT_OUTCOMES)[number];
 
 /** The type, value and expiry of an entry. */
@@ -22,7 +25,7 @@ export interface EntryContent {
 /** The result of {@link settle}. */
 export interface Settlement {
   readonly outcome: ConflictOutcome;
-  /** The resulting entry, or undefined if it is to be removed. If the outcome is `ours`, this is the current entry. */
+  /** The resulting entry, or undefined if it is to be removed. If the outcome is `ours` or `dropped`, this is the current entry. */
   readonly entry: EntryContent | undefined;
   /** The origin to log with the event that applies the result. */
   readonly origin: ChangeOrigin;
@@ -36,6 +39,7 @@ export function settle(
   current: EntryContent | undefined,
 ): Settlement {
   const origin = originOf(ours, theirs);
+  if (isDropped(ours, theirs, current)) return { outcome: 'dropped', entry: current, origin };
   const verdict = resolve(policy, ours, theirs);
   // An entry that expired or was evicted on this node must not be treated as 0.
   const isGone = ours === undefined && current === undefined;
@@ -59,6 +63,16 @@ export function contentOf(
   const { type, valueOffset, valueLength } = header;
   const value = body.subarray(valueOffset, valueOffset + valueLength);
   return { type, value, expiresAtMs: expiresAtMs ?? header.expiresAtMs };
+}
+
+/**
+ * The other node's version of a collection would bring back elements that have been consumed here, such as finished jobs,
+ * and its removal of one would discard elements that were added here. A collection that this node has not changed may be
+ * removed or overwritten.
+ */
+function isDropped(ours: SideOfKey | undefined, { state }: KeyChange, current: EntryContent | undefined): boolean {
+  if (state === 'collection') return true;
+  return current !== undefined && current.type !== VALUE_TYPE.STRING && (ours !== undefined || state === 'expiry');
 }
 
 function sumOf(current: EntryContent | undefined, theirs: KeyChange): EntryContent | undefined {

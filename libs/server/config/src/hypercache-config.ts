@@ -2,6 +2,7 @@ import { ChangesConfig } from './changes-config.js';
 import { ClusterConfig } from './cluster-config.js';
 import { DebugConfig } from './debug-config.js';
 import { DiagnosticsConfig } from './diagnostics-config.js';
+import { EncodingsConfig } from './encodings-config.js';
 import { HttpConfig } from './http-config.js';
 import { LimitsConfig } from './limits-config.js';
 import { NatsConfig } from './nats-config.js';
@@ -81,6 +82,9 @@ export class HyperCacheConfig {
 
   @SectionOf(ChangesConfig, 'Change feeds and keyspace notifications')
   changes = new ChangesConfig();
+
+  @SectionOf(EncodingsConfig, 'What OBJECT ENCODING reports; storage does not depend on it')
+  encodings = new EncodingsConfig();
 
   /** Where the settings came from. Not a setting. */
   origin: ConfigOrigin = { file: undefined, warnings: [], values: new Map() };

@@ -64,6 +64,28 @@ function oneOf(names: Iterable<string>): SettingRefusal {
   return new SettingRefusal(`argument(s) must be one of the following: ${[...new Set(names)].join(', ')}`);
 }
 
+const ENCODING_THRESHOLDS = [
+  'hash-max-listpack-entries',
+  'hash-max-listpack-value',
+  'set-max-intset-entries',
+  'set-max-listpack-entries',
+  'set-max-listpack-value',
+  'zset-max-listpack-entries',
+  'zset-max-listpack-value',
+  'list-max-listpack-size',
+];
+
+/** Before Redis 7, the thresholds of all types but sets had `ziplist` in their names. Redis still accepts those. */
+function encodingAliases(name: string): (readonly [string, AliasRow])[] {
+  const row: AliasRow = {
+    path: `encodings.${name.replaceAll('-', '_')}`,
+    toRedis: same,
+    fromRedis: (value) => (/^-\d$/.test(value) ? value : whole(value)),
+  };
+  const names = name.startsWith('set-') ? [name] : [name, name.replace('listpack', 'ziplist')];
+  return names.map((each) => [each, row]);
+}
+
 export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, AliasRow>([
   ['maxclients', { path: 'limits.max_clients', toRedis: same, fromRedis: whole }],
   ['request-timeout-ms', { path: 'limits.request_timeout_ms', toRedis: same, fromRedis: whole }],
@@ -77,6 +99,7 @@ export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, Alia
   ],
   ['slowlog-max-len', { path: 'diagnostics.slowlog_max_len', toRedis: same, fromRedis: whole }],
   ['latency-monitor-threshold', { path: 'diagnostics.latency_monitor_threshold', toRedis: same, fromRedis: whole }],
+  ...ENCODING_THRESHOLDS.flatMap(encodingAliases),
   ['tcp-keepalive', seconds('limits.tcp_keep_alive_ms')],
   ['timeout', seconds('limits.client_idle_timeout_ms')],
   ['appendfsync', { path: 'persistence.appendfsync', toRedis: same, fromRedis: (value) => value.toLowerCase() }],

@@ -24,6 +24,7 @@ export class ConflictWriter {
     const ref = store.entries.find(partition, database, key, 0, key.length);
     const current = this.contentOf(store, partition, ref, nowMs);
     const { outcome, entry, origin } = settle(store.definition.conflicts, ours, theirs, current);
+    if (outcome === 'dropped') return outcome;
     if (outcome === 'ours') {
       // Nothing changes; whoever follows the store's values is to see the one that was lost.
       const lost = notes.lostValueOf(store, theirs);

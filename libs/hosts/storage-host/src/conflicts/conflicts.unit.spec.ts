@@ -117,6 +117,34 @@ describe('a primary that was cut off while it took writes at ONE', () => {
     expect({ adopted: total('adopted'), ours: total('ours') }).toEqual({ adopted: 2, ours: 1 });
   });
 
+  it('loses its changes of collections, and that is reported', () => {
+    const split = new SplitBench();
+    const many = Array.from({ length: 200 }, (_, i) => [`f${i}`, 'v']).flat();
+    const keys = ['small', 'large', 'emptied', 'expiring', 'deleted', 'new'];
+    split.run('s1', [
+      ...['small', 'emptied', 'deleted'].map((key) => ['hset', key, 'f0', 'v']),
+      ...['large', 'expiring'].map((key) => ['hset', key, ...many]),
+    ]);
+    split.writeAlone('s1', [
+      ...['small', 'large', 'new'].map((key) => ['hset', key, 'lost', 'v']),
+      ['hdel', 'emptied', 'f0'],
+      ['expire', 'expiring', '100'],
+      ['del', 'deleted'],
+    ]);
+    split.rig.lead('s2');
+    split.run('s2', [['hset', 'emptied', 'kept', 'v']]);
+    split.comeBack('s1');
+    expect(split.at('s2').call(...keys.map((key) => ['hlen', key]))).toEqual(
+      [1, 200, 2, 200, 0, 0].map((count) => `:${count}\r\n`),
+    );
+    expect(split.rig.bench.hosts.get('s2')?.stores.get(0)?.statistics.conflicts).toMatchObject({
+      dropped: 5,
+      adopted: 1,
+    });
+    const lost = split.events.filter(({ name }) => name === 'ChangesLost');
+    expect(new Set(lost.map(({ fields }) => fields.reason))).toEqual(new Set(['collections']));
+  });
+
   it('keeps the first write where the store says so', () => {
     const split = new SplitBench({ conflicts: 'first-writer-wins' });
     split.writeAlone('s1', [['set', 'both', 'early']]);

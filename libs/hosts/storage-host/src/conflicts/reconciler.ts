@@ -149,6 +149,7 @@ export class Reconciler {
     if (loss !== undefined) this.logLoss(group, peer, loss);
     else if (Object.values(counts).some((count) => count > 0) || unacknowledged > 0) {
       this.logSettled(group, peer, counts, unacknowledged);
+      if (counts.dropped > 0) this.logLoss(group, peer, 'collections');
     }
     this.parts.resume(group, peer);
   }
@@ -189,6 +190,8 @@ export class Reconciler {
 }
 
 const LOSS_TEXTS: Readonly<Record<LossReason | 'no-primary', string>> = {
+  collections:
+    'changes of hashes, lists, sets, sorted sets and streams are never adopted; its other changes were settled',
   gone: 'its log does not reach back to where it went another way',
   'too-long': 'they are too many',
   'no-history': 'the log here does not reach back to where it went another way',

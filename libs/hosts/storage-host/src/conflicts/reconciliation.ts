@@ -26,9 +26,9 @@ const PAGES_PER_TURN = 4;
 
 /**
  * Why nothing became of a suffix: the replica's log does not reach back so far, or nobody knows where both logs part; there was too much;
- * this node's own log does not reach back; it took too long.
+ * this node's own log does not reach back; it took too long. `collections`: only its changes of collections are lost.
  */
-export type LossReason = 'gone' | 'too-long' | 'no-history' | 'too-slow';
+export type LossReason = 'collections' | 'gone' | 'too-long' | 'no-history' | 'too-slow';
 
 export interface ReconciliationParts {
   readonly positions: GroupPositions;

@@ -9,7 +9,7 @@ import {
 } from '#libs/data/events';
 import { assert, BOUNDS, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
-import { ElementApplier } from '../types/element-applier.js';
+import { ElementApplier, type ElementOutcome } from '../types/element-applier.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -21,6 +21,11 @@ import type { StoreShards } from '../stores/store-shards.js';
  * this code for every event, so it creates objects only under memory pressure and for large collections.
  */
 export class EventApplier implements EventVisitor<boolean, number> {
+  /**
+   * Set when a record is skipped because its collection does not have the stamp that it follows. That is expected during
+   * replay and snapshots. The caller that needs it clears it.
+   */
+  hasMetMismatch = false;
   private readonly decoder = new EventDecoder<boolean, number>(this);
   private readonly elements: ElementApplier;
   private readonly collections: ArrivingCollections;
@@ -68,11 +73,11 @@ export class EventApplier implements EventVisitor<boolean, number> {
 
   onCollectionUnit(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {
     const { store } = this;
-    return this.collections.apply(store, record, body.readEntry(), timeMs) !== 'no-memory';
+    return this.noteOutcome(this.collections.apply(store, record, body.readEntry(), timeMs));
   }
 
   onElementsChanged(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {
-    return this.elements.apply(this.store, record, body.readEntry(), timeMs) !== 'no-memory';
+    return this.noteOutcome(this.elements.apply(this.store, record, body.readEntry(), timeMs));
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader): boolean {
@@ -144,6 +149,11 @@ export class EventApplier implements EventVisitor<boolean, number> {
   /** Skipping the record would let this node's data diverge unnoticed. */
   onUnknownKind(record: EventRecord): never {
     return reject(record);
+  }
+
+  private noteOutcome(outcome: ElementOutcome): boolean {
+    if (outcome === 'mismatch') this.hasMetMismatch = true;
+    return outcome !== 'no-memory';
   }
 
   /** Evicts entries, if the store allows it, until the record fits. Separate, so that only this path allocates the closure. */

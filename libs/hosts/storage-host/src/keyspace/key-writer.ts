@@ -111,7 +111,7 @@ export class KeyWriter {
     const { type, buffer, valueOffset: offset, valueLength: length, expiresAtMs } = entry;
     const partition = this.scope.partitionOf(targetIndex);
     // The target inherits the creation time, so renaming a key does not extend its maximum TTL.
-    const createdAtMs = store.engine.times.createdAtMs(partition, ref);
+    const createdAtMs = store.engine.times.createdAtMs(this.scope.partitionOf(sourceIndex), ref);
     const isCopied = isCollectionRoot(buffer, entry)
       ? this.copyLargeCollection(partition, sourceIndex, targetIndex, targetDatabase)
       : this.setEntry(partition, targetDatabase, type as ValueType, targetIndex, buffer, offset, length, expiresAtMs);
@@ -127,9 +127,9 @@ export class KeyWriter {
   ): boolean {
     const { store, request, database, nowMs } = this.scope;
     if (this.admission.isKeyTooLong(targetIndex)) return false;
-    const source = placeOf(request, sourceIndex, database);
-    const target = placeOf(request, targetIndex, targetDatabase);
-    const [outcome, bytes] = this.largeCopier.copy(store, partition, source, target, nowMs);
+    const source = placeOf(request, sourceIndex, this.scope.partitionOf(sourceIndex), database);
+    const target = placeOf(request, targetIndex, partition, targetDatabase);
+    const [outcome, bytes] = this.largeCopier.copy(store, source, target, nowMs);
     if (outcome !== 'made') return this.admission.refuse(outcome, bytes, targetIndex);
     this.admission.hasChanged = true;
     store.statistics.sets++;

@@ -184,6 +184,10 @@ export class StorageKeyspace implements Keyspace {
     return this.collections.open(keyIndex, this.keys.forWrite(keyIndex), type);
   }
 
+  viewCollection(keyIndex: number, ref: EntryRef, type: CollectionType): Collection | undefined {
+    return this.collections.open(keyIndex, ref, type);
+  }
+
   mutation(keyIndex: number, type: CollectionType): Mutation {
     return this.collections.begin(keyIndex, type, false, KEEP_TTL);
   }

@@ -1,7 +1,8 @@
-import type { EntryRef } from '#libs/data/engine';
+import type { EntryRef, StoreEngine } from '#libs/data/engine';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
+import type { StoreTier } from '../tier/store-tier.js';
 
 /** Entries offered for eviction at a time; memory is looked at in between, so that one write does not pay for many others. */
 const BATCH_ENTRIES = 4;
@@ -9,6 +10,8 @@ const BATCH_ENTRIES = 4;
 const LONG_BYTES = 64 * 1024;
 /** How many evictions cleaning a log page counts for. */
 const PAGE_WORK = 16;
+/** A tiered store counts as full after this many batches in a row that hold only large collections. */
+const MAX_PINNED_BATCHES = 256;
 
 /** Brings stores down to what they may use: by what has expired first, then by what their policies give up. */
 export class Evictor {
@@ -78,8 +81,19 @@ export class Evictor {
     const batch = tier?.disk.isFull === true ? 0 : Math.min(this.batchEntries, maxEntries);
     if (batch === 0) return 0;
     const before = engine.usedBytes;
-    const gone = engine.evict(batch, nowMs, this.visit);
+    const gone = tier === undefined ? engine.evict(batch, nowMs, this.visit) : this.demote(engine, tier, batch, nowMs);
     this.batchEntries = before - engine.usedBytes > LONG_BYTES ? 1 : BATCH_ENTRIES;
     return gone;
+  }
+
+  /** Large collections stay in the memory of a tiered store, so offering one is no progress. */
+  private demote(engine: StoreEngine, tier: StoreTier, batch: number, nowMs: number): number {
+    for (let attempt = 0; attempt < MAX_PINNED_BATCHES; attempt++) {
+      const pinnedBefore = tier.pinnedOffers;
+      const offered = engine.evict(batch, nowMs, this.visit);
+      const gone = offered - (tier.pinnedOffers - pinnedBefore);
+      if (gone > 0 || offered === 0) return gone;
+    }
+    return 0;
   }
 }

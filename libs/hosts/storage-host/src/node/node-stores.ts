@@ -1,3 +1,4 @@
+import { DEFAULT_ENCODING_THRESHOLDS } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { Logger } from '#libs/foundation/ports';
@@ -31,6 +32,7 @@ export class NodeStores {
   tier: NodeTier | undefined;
   /** Undefined while keyspace notifications are off. */
   keyspaceEvents: KeyspaceNotifier | undefined;
+  encodingThresholds = DEFAULT_ENCODING_THRESHOLDS;
   /** Entry history. Undefined if the node has no persistence. */
   entryHistory: EntryHistories | undefined;
   /** The epoch and sequence of each replication group. Replaced once the partition count is known. */

@@ -148,7 +148,7 @@ export class PrimaryIntake implements ReplicaHost {
       if (roleOfKind(reader.kind) === 'epoch-start') continue;
       const group = copyOf ?? groupOf(reader.partition, reader.group);
       if (this.refused.size > 0 && this.refused.has(group)) continue;
-      const reason = this.applyRecord(wallMs);
+      const reason = this.applyRecord(group, wallMs);
       if (reason !== undefined) this.refuse(group, reason);
     }
   }
@@ -157,12 +157,16 @@ export class PrimaryIntake implements ReplicaHost {
    * Why the reader's record could not be applied. One of a store that this node's table does not have yet comes again: its group
    * is copied once the table is here. One that does not read was written by a faulty primary: another copy is the way back.
    */
-  private applyRecord(wallMs: number): RefusalReason | undefined {
+  private applyRecord(group: number, wallMs: number): RefusalReason | undefined {
     const { reader, parts } = this;
     const store = parts.stores.byId.get(reader.storeId);
     if (store === undefined) return REFUSAL_REASONS.notOwner;
     try {
-      return parts.applier.apply(store, reader, wallMs) ? undefined : REFUSAL_REASONS.outOfMemory;
+      parts.applier.hasMetMismatch = false;
+      if (!parts.applier.apply(store, reader, wallMs)) return REFUSAL_REASONS.outOfMemory;
+      // Outside a snapshot, a collection with another stamp has diverged, and only a snapshot can replace it.
+      const hasDiverged = parts.applier.hasMetMismatch && parts.positions.incomplete[group] === 0;
+      return hasDiverged ? REFUSAL_REASONS.incomplete : undefined;
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       return REFUSAL_REASONS.incomplete;

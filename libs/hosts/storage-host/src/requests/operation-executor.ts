@@ -3,6 +3,7 @@ import {
   arityMatches,
   type Checkpoints,
   type CommandTable,
+  type EncodingThresholds,
   type EntryHistory,
   type Outcome,
   type Request,
@@ -120,6 +121,10 @@ export class OperationExecutor implements StorageContext {
 
   get aheadMs(): number {
     return this.shardClock.aheadMs;
+  }
+
+  get encodingThresholds(): EncodingThresholds {
+    return this.nodeStores.encodingThresholds;
   }
 
   get request(): Request {

@@ -42,5 +42,5 @@ export class StoreStatistics {
 }
 
 export function noConflicts(): Record<SettledOutcome, number> {
-  return { adopted: 0, theirs: 0, ours: 0, merged: 0, 'no-room': 0 };
+  return { adopted: 0, theirs: 0, ours: 0, merged: 0, dropped: 0, 'no-room': 0 };
 }

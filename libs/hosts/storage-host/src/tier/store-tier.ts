@@ -35,6 +35,8 @@ export type Demotion = 'on disk' | 'kept' | 'refused';
  * Invariant: an entry is in the store's memory or here, never in both. References to entries here are negative where both may come.
  */
 export class StoreTier {
+  /** How often eviction has offered a large collection, which stays in memory. */
+  pinnedOffers = 0;
   readonly keys: StoreEngine;
   /** Of the values. */
   usedBytes = 0;
@@ -79,8 +81,12 @@ export class StoreTier {
     const { entry, memory, keys, writer } = this;
     memory.read(ref, entry);
     if (this.isHeld(partition)) return 'kept';
-    // Large collections mean something in this process's memory alone.
-    if (isCollectionRoot(entry.buffer, entry) || !this.freeMemory(entry.valueLength)) return 'refused';
+    // The trees of a large collection exist only in memory, and evicting it would lose it while the disk has space.
+    if (isCollectionRoot(entry.buffer, entry)) {
+      this.pinnedOffers++;
+      return 'kept';
+    }
+    if (!this.freeMemory(entry.valueLength)) return 'refused';
     memory.read(ref, entry);
     const { buffer, database, keyOffset, keyLength, valueOffset, valueLength, expiresAtMs, version } = entry;
     this.stub[0] = entry.type;

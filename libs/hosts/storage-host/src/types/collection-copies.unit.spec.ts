@@ -62,7 +62,7 @@ describe('a copy of a collection', () => {
     expect(run('copy', key('a'), key('b'))).toBe(':0\r\n');
     expect(run('copy', key('a'), key('b'), 'replace')).toBe(':1\r\n');
     expect(withoutVersion(contents(store, key('b')))).toEqual(withoutVersion(before));
-    expect(kinds.slice(0, 2)).toEqual([EVENT_KINDS.entryRemoved, EVENT_KINDS.collectionUnit]);
+    expect(kinds.slice(0, 2)).toEqual([EVENT_KINDS.collectionUnit, EVENT_KINDS.collectionUnit]);
     expect(run('rename', key('b'), key('a'))).toBe('+OK\r\n');
     expect(withoutVersion(contents(store, key('a')))).toEqual(withoutVersion(before));
     expect(store.engine.count(PARTITION)).toBe(1);

@@ -51,10 +51,10 @@ export function add(
 }
 
 /** The elements of a collection in its order, and the entry around them. */
-export function contents(store: StoreShards, key: string): unknown {
+export function contents(store: StoreShards, key: string, partition = PARTITION): unknown {
   const slot = store.entries.collectionEntry();
   const bytes = latin1Bytes(key);
-  slot.bind(PARTITION, 0, bytes, 0, bytes.length);
+  slot.bind(partition, 0, bytes, 0, bytes.length);
   const { type, expiresAtMs, version } = slot;
   const cursor = store.engine.collections.cursor();
   const elements: unknown[] = [];

@@ -13,6 +13,7 @@ const GRAIN_BYTES = 16 * 1024;
 
 /** A key of a database, as a range of bytes outside the store. */
 export interface KeyPlace {
+  readonly partition: number;
   readonly database: number;
   readonly buffer: Uint8Array;
   readonly offset: number;
@@ -20,14 +21,19 @@ export interface KeyPlace {
 }
 
 /** Where an argument's key lies. */
-export function placeOf({ buffer, offsets, lengths }: Request, keyIndex: number, database: number): KeyPlace {
-  return { database, buffer, offset: offsets[keyIndex], length: lengths[keyIndex] };
+export function placeOf(
+  { buffer, offsets, lengths }: Request,
+  keyIndex: number,
+  partition: number,
+  database: number,
+): KeyPlace {
+  return { partition, database, buffer, offset: offsets[keyIndex], length: lengths[keyIndex] };
 }
 
 /**
- * Copies a large collection to another key of its partition. Its value is the root of trees, so these are built anew from
- * their units, outside any entry first: where memory does not suffice nothing has changed. The events say what
- * replicas must do: remove what is there, and add the units.
+ * Copies a large collection to another key of its store. Its value is the root of trees, so these are built anew from
+ * their units, outside any entry first: where memory does not suffice nothing has changed. Replicas receive the
+ * units, of which the first replaces the target.
  */
 export class LargeCopier {
   private readonly body = new ByteWriter();
@@ -38,33 +44,27 @@ export class LargeCopier {
   ) {}
 
   /** What came of it, and the bytes that it needs. The source must be there, large, and another key than the target. */
-  copy(
-    store: StoreShards,
-    partition: number,
-    source: KeyPlace,
-    target: KeyPlace,
-    nowMs: number,
-  ): [MemoryOutcome, number] {
+  copy(store: StoreShards, source: KeyPlace, target: KeyPlace, nowMs: number): [MemoryOutcome, number] {
+    const { partition } = target;
     const entry = store.engine.collectionEntry();
-    bind(entry, partition, source);
+    bind(entry, source);
     const type = entry.type as ValueType;
     const { expiresAtMs } = entry;
     const { count, bytes } = this.measure(store, entry);
     const neededBytes = Math.ceil(bytes * MEMORY_PER_BYTE) + GRAIN_BYTES;
     if (!this.pressured.freeMemory(store, neededBytes, nowMs)) return ['none', neededBytes];
-    bind(entry, partition, source);
+    bind(entry, source);
     // What makes room may evict the collection itself.
     if (!entry.isPresent) return ['none', neededBytes];
     const draft = this.build(store, entry, type, store.sequenceIn(partition) + 1);
     if (draft === undefined) return ['none', neededBytes];
-    const ref = store.engine.find(partition, target.database, target.buffer, target.offset, target.length);
-    const replaces = ref !== 0;
-    const version = (store.sequenceIn(partition) + count + (replaces ? 1 : 0)) & 0xffff;
+    const version = (store.sequenceIn(partition) + count) & 0xffff;
     if (!this.store(store, partition, version, type, expiresAtMs, target, draft, nowMs)) {
       store.engine.collections.release(draft.buffer, 0);
       return ['none', neededBytes];
     }
-    this.record(store, partition, target, replaces);
+    bind(entry, target);
+    logUnits(this.batch, store, partition, entry);
     return ['made', neededBytes];
   }
 
@@ -117,20 +117,8 @@ export class LargeCopier {
     encodeEntryBody(body, database, type, expiresAtMs, buffer, offset, length, value, 0, valueLength);
     return store.entries.setBuilt(partition, version, body.buffer, body.length, nowMs);
   }
-
-  private record(store: StoreShards, partition: number, target: KeyPlace, replaces: boolean): void {
-    const { batch } = this;
-    const { id } = store.definition;
-    const { database, buffer, offset, length } = target;
-    if (replaces) {
-      batch.entryRemoved(id, partition, store.nextSequence(partition), 'deleted', database, buffer, offset, length);
-    }
-    const entry = store.engine.collectionEntry();
-    bind(entry, partition, target);
-    logUnits(batch, store, partition, entry);
-  }
 }
 
-function bind(entry: CollectionEntry, partition: number, { database, buffer, offset, length }: KeyPlace): void {
+function bind(entry: CollectionEntry, { partition, database, buffer, offset, length }: KeyPlace): void {
   entry.bind(partition, database, buffer, offset, length);
 }

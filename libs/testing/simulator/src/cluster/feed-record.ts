@@ -3,7 +3,7 @@
  * counts where it is in line with the last one of its partition; what another epoch did not go on behind is no part of the history.
  */
 import { DEFAULT_STORE_ID } from '#libs/control/cluster';
-import { EVENT_KINDS, EventReader, readEpochStarted, tableByKind } from '#libs/data/events';
+import { EVENT_KINDS, EventReader, FIRST_UNIT, readEpochStarted, tableByKind } from '#libs/data/events';
 
 export interface EventPlace {
   readonly epoch: number;
@@ -42,6 +42,10 @@ const IS_CHANGE = tableByKind(
   false,
 );
 
+function isChange({ kind, detail }: EventReader): boolean {
+  return IS_CHANGE[kind] || (kind === EVENT_KINDS.collectionUnit && detail === FIRST_UNIT);
+}
+
 export class FeedRecord {
   /** Changes of all partitions. */
   count = 0;
@@ -63,7 +67,7 @@ export class FeedRecord {
       if (events.group !== this.factor) continue;
       const epoch = this.epochOf(events.partition, events.epoch);
       if (events.kind === EVENT_KINDS.epochStarted) epoch.before = readEpochStarted(events);
-      else if (events.storeId === DEFAULT_STORE_ID && IS_CHANGE[events.kind]) {
+      else if (events.storeId === DEFAULT_STORE_ID && isChange(events)) {
         // What a copy brings has happened before.
         const { sequence } = events;
         if (sequence <= (epoch.changes.at(-1)?.sequence ?? 0)) continue;

@@ -3,7 +3,7 @@
  * noticed. They count as older than everything that the log tells meanwhile, so it does not matter when each is met.
  */
 import { EntryView, isCollectionRoot } from '#libs/data/engine';
-import { BEGINNING, encodeVersion, entryPrefix, versionKey } from '#libs/data/history';
+import { BEGINNING, encodeLeftOut, encodeVersion, entryPrefix, versionKey } from '#libs/data/history';
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Timers } from '#libs/foundation/ports';
 import type { NodeState } from '../../context/node-state.js';
@@ -113,7 +113,7 @@ export class FoundEntries {
     const { database, buffer, keyOffset, keyLength, bodyOffset, bodyLength } = this.entry;
     const prefix = entryPrefix(history.storeId, partition, database, buffer, keyOffset, keyLength);
     const value = isCollectionRoot(buffer, this.entry)
-      ? encodeVersion('left-out', 0, buffer, 0, 0)
+      ? encodeLeftOut(0, this.entry)
       : encodeVersion('found', 0, buffer, bodyOffset, bodyLength);
     writes.putVersion(history, partition, BEGINNING, { key: versionKey(prefix, BEGINNING), value });
   }

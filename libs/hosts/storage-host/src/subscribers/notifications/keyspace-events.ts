@@ -42,8 +42,10 @@ export class KeyspaceEvents {
   private readonly notifier: EventNotifier;
   /** The offset up to which the turn's events have been read. */
   private readTo = 0;
-  /** The command that is running, if any. */
+  /** The command that is running, if any, and the store's misses up to which it has been reported. */
   private command: StorageCommand | undefined;
+  private context: StorageContext | undefined;
+  private misses = 0;
   private keys = new Int32Array(16);
 
   constructor(
@@ -58,21 +60,22 @@ export class KeyspaceEvents {
   execute(command: StorageCommand, context: StorageContext, store: StoreShards): Outcome {
     const { writer } = this;
     this.command = command;
-    const misses = store.statistics.misses;
-    const isWrite = command.flags.includes('write');
-    if (isWrite && writer.wants(EVENT_CLASSES.new)) this.noteAbsent(command, context);
-    const outcome = command.execute(context);
-    if (store.statistics.misses > misses && writer.wants(EVENT_CLASSES.miss))
-      this.publishMisses(command, context, store);
-    this.readEvents(command, context.request);
-    this.notifier.absentKeys.clear();
-    this.command = undefined;
-    return outcome;
+    this.context = context;
+    this.misses = store.statistics.misses;
+    try {
+      if (command.flags.includes('write') && writer.wants(EVENT_CLASSES.new)) this.noteAbsent(command, context);
+      const outcome = command.execute(context);
+      this.report(store);
+      return outcome;
+    } finally {
+      this.notifier.absentKeys.clear();
+      this.command = undefined;
+    }
   }
 
-  /** Reports the events that precede a mutation, such as the evictions that it caused. */
-  beforeMutation({ request }: OperationScope): void {
-    this.readEvents(this.command, request);
+  /** Reports what precedes a mutation, such as missing source keys and the evictions that it caused. */
+  beforeMutation({ store }: OperationScope): void {
+    this.report(store);
   }
 
   /** Reports the mutation under its own names, in place of its events. */
@@ -91,6 +94,16 @@ export class KeyspaceEvents {
     durability.whenDurable(() => {
       for (const frame of frames) bus.publish(subject, frame);
     });
+  }
+
+  /** Reports the misses and events since the last call. */
+  private report(store: StoreShards): void {
+    const { command, context } = this;
+    if (command === undefined || context === undefined) return this.readEvents();
+    const hasMissed = store.statistics.misses > this.misses;
+    this.misses = store.statistics.misses;
+    if (hasMissed && this.writer.wants(EVENT_CLASSES.miss)) this.publishMisses(command, context, store);
+    this.readEvents(command, context.request);
   }
 
   private readEvents(command?: StorageCommand, request?: Request): void {
@@ -117,7 +130,9 @@ export class KeyspaceEvents {
     const { buffer, offsets, lengths } = request;
     const count = this.findKeys(command, request);
     const space = this.notifier.spaceOf(store.definition.id, database);
-    for (let i = 0; i < count; i++) {
+    // A command that stores its result in its first key does not read that key.
+    const first = command.keyAccess.length > 1 && !command.keyAccess[0].includes('access') ? 1 : 0;
+    for (let i = first; i < count; i++) {
       const key = this.keys[i];
       if (count > 1 && keyspace.lookupInDatabase(key, database) !== ABSENT) continue;
       this.writer.write('keymiss', space, buffer, offsets[key], lengths[key]);

@@ -1,0 +1,69 @@
+/** What the change feed and the history say about collections. */
+import { ChangeExtractor, ChangeReader, FEED_LEVELS, readableChange } from '#libs/data/change-feed';
+import { ByteWriter } from '#libs/foundation/kernel';
+import { StorageBench } from '../storage-bench.support.spec.js';
+import { HistoryRig } from '../subscribers/history/history-rig.support.spec.js';
+
+const MANY = Array.from({ length: 2_000 }, (_, i) => [`f${i}`, 'v']).flat();
+
+describe('the change feed', () => {
+  it('reports each command on a collection once, without a value', () => {
+    const bench = new StorageBench(1);
+    const host = bench.node('s1');
+    bench.publishTable();
+    const extractor = new ChangeExtractor(1, new Uint8Array(1).fill(FEED_LEVELS.values), () => false);
+    const found = new ByteWriter();
+    host.onEvents = ({ writer, length }) => extractor.extract(writer.buffer, 0, length, 1, 0, found);
+    bench
+      .gateway()
+      .call(
+        ['hset', 'a', 'f0', 'v'],
+        ['hset', 'a', ...MANY],
+        ['hdel', 'a', 'none'],
+        ['hdel', 'a', 'f0'],
+        ['copy', 'a', 'b'],
+        ['hdel', 'b', ...MANY],
+      );
+    const reader = new ChangeReader();
+    const changes = [];
+    for (reader.open(found.toBytes()); reader.advance();) changes.push(readableChange(reader, 'default'));
+    expect(changes.map(({ cause, key }) => `${cause} ${key}`)).toEqual([
+      'set a',
+      'set a',
+      'set a',
+      'set b',
+      'deleted b',
+    ]);
+    expect(changes.map(({ value }) => value)).toEqual(changes.map(() => undefined));
+  });
+});
+
+describe('the history', () => {
+  it('shows the type of a collection, restores a packed one and counts a large one as skipped', () => {
+    const rig = new HistoryRig();
+    rig.run([
+      ['hset', 'small', 'f', 'old'],
+      ['hset', 'large', ...MANY],
+    ]);
+    rig.bench.time.advance(1_000);
+    const beforeMs = rig.nowMs;
+    rig.bench.time.advance(1_000);
+    rig.run([
+      ['hset', 'small', 'f', 'new'],
+      ['hset', 'large', 'f0', 'new'],
+    ]);
+    rig.bench.time.advance(1_000);
+    expect(rig.one('history', 'large', 'count', '1')).toMatch(
+      /type\r\n\$4\r\nhash\r\n\$11\r\nvalue_bytes\r\n\$-1\r\n$/,
+    );
+    expect(rig.one('history', 'small', 'count', '1')).toMatch(/hash\r\n\$11\r\nvalue_bytes\r\n:\d+\r\n$/);
+    expect(rig.one('getat', 'large', `${beforeMs}`)).toMatch(/^-WRONGTYPE/);
+    expect(rig.restore(beforeMs)).toEqual([1, 0, 0, 1]);
+    expect(
+      rig.run([
+        ['hget', 'small', 'f'],
+        ['hget', 'large', 'f0'],
+      ]),
+    ).toEqual(['$3\r\nold\r\n', '$3\r\nnew\r\n']);
+  });
+});
