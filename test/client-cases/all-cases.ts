@@ -10,6 +10,7 @@ import { passwordCases } from './password-cases.js';
 import { redisToolsCases } from './redis-tools-cases.js';
 import { serverCases } from './server-cases.js';
 import { sizeCases } from './size-cases.js';
+import { streamCases } from './stream-cases.js';
 import { withRaw, type AskTarget } from './target.js';
 
 /** Settings of the services that the cases count on; 40 MiB take their time on a machine that does other things too. */
@@ -32,6 +33,7 @@ export function allCases(target: AskTarget): void {
   serverCases(target);
   diagnosticsCases(target);
   sizeCases(target);
+  streamCases(target);
   passwordCases(target);
   aclCases(target);
 }

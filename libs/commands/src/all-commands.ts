@@ -3,7 +3,6 @@ import { BITMAP_COMMANDS } from './bitmap/index.js';
 import { CLUSTER_COMMANDS } from './cluster/index.js';
 import { CONNECTION_COMMANDS } from './connection/index.js';
 import { DIAGNOSTIC_COMMANDS } from './diagnostics/index.js';
-import { FEED_COMMANDS } from './feed/index.js';
 import { GENERIC_COMMANDS } from './generic/index.js';
 import { HASH_COMMANDS } from './hash/index.js';
 import { GEO_COMMANDS } from './geo/index.js';
@@ -17,6 +16,7 @@ import { SET_COMMANDS } from './set/index.js';
 import { SORT_COMMANDS } from './sort/index.js';
 import { SORTED_SET_COMMANDS } from './sorted-set/index.js';
 import { STORE_COMMANDS } from './store/index.js';
+import { STREAM_COMMANDS } from './stream/index.js';
 import { STRING_COMMANDS } from './string/index.js';
 import type { Command } from './table/command.js';
 
@@ -43,6 +43,6 @@ export const ALL_COMMANDS: readonly Command[] = [
   ...PUBSUB_COMMANDS,
   ...HYPERCACHE_COMMANDS,
   ...STORE_COMMANDS,
-  ...FEED_COMMANDS,
+  ...STREAM_COMMANDS,
   ...HISTORY_COMMANDS,
 ];

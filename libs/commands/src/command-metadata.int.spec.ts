@@ -16,8 +16,6 @@ const KNOWN = ALL_COMMANDS.filter((row) => row.since !== 'hypercache' && !UNKNOW
 const OTHER_TIPS = new Set(['msetnx']);
 /** Arguments that the reference shows by other names, or that Redis 7.0 documents without one. */
 const OTHER_ARGUMENTS = new Set(['hscan', 'client|kill', 'client|list', 'command|getkeys']);
-/** These accept less than in Redis: no ENTRIESREAD, and one stream at a time. */
-const FEWER_ARGUMENTS = new Set(['xgroup|create', 'xreadgroup']);
 
 /** COMMAND INFO's row with its sets sorted and without its subcommands. */
 function infoRow(row: Plain, withTips: boolean): Plain {
@@ -107,7 +105,7 @@ describeBesideRedis('metadata beside redis-server 7.0', () => {
     const [[ourName, ourDocs]] = decoded(bench.run(`COMMAND DOCS ${name}`)) as [string, Plain][];
     const [[theirName, theirDocs]] = decoded(theirs) as [string, Plain][];
     expect(ourName).toBe(theirName);
-    if (OTHER_ARGUMENTS.has(name) || FEWER_ARGUMENTS.has(name)) return;
+    if (OTHER_ARGUMENTS.has(name)) return;
     expect(argumentShapes(ourDocs)).toEqual(argumentShapes(theirDocs));
   });
 

@@ -3,6 +3,7 @@ import { ALL_COMMANDS } from '../all-commands.js';
 import { aclCategories } from '../table/acl-categories.js';
 import { hasKeys } from '../table/command-keys.js';
 import type { CommandRow } from '../table/command-row.js';
+import { requestOf } from '../testing/request-text.js';
 
 const namesOf = (test: (row: CommandRow) => boolean): string[] =>
   ALL_COMMANDS.filter(test)
@@ -16,12 +17,19 @@ describe('the rows of commands', () => {
     expect(namesOf(isUnchecked)).toEqual(['dbsize', 'flushall', 'flushdb', 'hc.awaitreplicas', 'hc.lastcheckpoint']);
   });
 
-  it('state what they use if they take a store, a channel or a feed', () => {
+  it('state what they use if they take a store or a channel', () => {
     const takesName = (row: CommandRow): boolean =>
-      (row.group === 'stream' && hasKeys(row)) ||
       /^[ps]?(subscribe|publish)$/.test(row.name) ||
       row.arguments.some(({ name }) => name === 'store' || (name === 'name' && row.group === 'store'));
     expect(namesOf((row) => takesName(row) && row.uses === undefined)).toEqual([]);
+  });
+
+  it('state what they use if they name a feed', () => {
+    const feed = '__changes__:default';
+    const request = requestOf('command', feed, feed, 'group', 'streams', 'streams', 'streams', feed, '0');
+    const streamRows = ALL_COMMANDS.filter((row) => row.group === 'stream' && hasKeys(row));
+    const unchecked = streamRows.filter((row) => row.route === 'gateway' || !row.gatewayVariant?.(request)?.uses);
+    expect(unchecked.map(({ name }) => name)).toEqual([]);
   });
 
   it('say what a request does with its keys if that varies', () => {

@@ -1,4 +1,5 @@
 import type { TableStore } from '#libs/control/cluster';
+import { equalBytes, latin1Bytes } from '#libs/foundation/kernel';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentText, type Request } from '../arguments/request.js';
@@ -6,12 +7,18 @@ import { READS_ALL_KEYS, type Use } from '../table/request-uses.js';
 import { knowsStores } from '../store/known-store.js';
 
 const PREFIX = '__changes__:';
+const PREFIX_BYTES = latin1Bytes(PREFIX);
+
+/** Whether the key at `index` belongs to the change feeds instead of the keyspace. */
+export function isFeedKey({ buffer, offsets, lengths }: Request, index: number): boolean {
+  return lengths[index] >= PREFIX.length && equalBytes(buffer, offsets[index], PREFIX_BYTES, 0, PREFIX.length);
+}
 
 /** The store whose changes the key at `index` names; undefined where there is none, which is answered then. */
 export function feedStore(context: GatewayContext, index: number): TableStore | undefined {
   const key = argumentText(context.request, index);
   if (!key.startsWith(PREFIX)) {
-    failWith(context, `ERR streams are change feeds alone: use the key ${PREFIX}<store>`);
+    failWith(context, 'ERR change feeds and streams cannot be read in one command');
     return undefined;
   }
   if (!knowsStores(context)) return undefined;

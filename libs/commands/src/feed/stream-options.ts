@@ -1,4 +1,4 @@
-/** Arguments that the commands of streams share. */
+/** Arguments that the commands on change feeds share. */
 import { type ChangeId, idPreceding, LAST_ID, parseId } from '#libs/data/change-feed';
 import { errorText } from '#libs/foundation/kernel';
 import type { FeedRange } from './feed-request.js';
@@ -6,11 +6,11 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
+import { INVALID_ID } from '../stream/stream-id.js';
 import { feedStore } from './feed-key.js';
 
 /** Where nothing is said, and at most. */
 export const MAX_COUNT = 100_000;
-export const INVALID_ID = 'ERR Invalid stream ID specified as stream command argument';
 const MAX_STREAMS = 64;
 
 export interface ReadOptions {

@@ -1,37 +1,14 @@
 import { errorText } from '#libs/foundation/kernel';
-import { ONE_KEY } from '../table/command-row.js';
-import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
-import { feedStore, feedUses } from './feed-key.js';
+import { INVALID_ID } from '../stream/stream-id.js';
+import { feedStore } from './feed-key.js';
 import { replyChanges, replyNoChanges } from './reply-changes.js';
-import { idBeforeStart, idOfEnd, INVALID_ID, MAX_COUNT, refuse } from './stream-options.js';
+import { idBeforeStart, idOfEnd, MAX_COUNT, refuse } from './stream-options.js';
 
-/** XRANGE __changes__:store start end [COUNT n]: the changes between two ids. */
-export const xrange = defineGatewayCommand({
-  id: 960,
-  name: 'xrange',
-  arity: -4,
-  flags: ['readonly'],
-  keys: ONE_KEY,
-  keyAccess: [['RO', 'access']],
-  group: 'stream',
-  since: '5.0.0',
-  uses: feedUses,
-  summary: 'Returns the changes of a store between two ids.',
-  complexity: 'O(N) where N is the number of changes returned, and of those skipped in the log for older ones.',
-  arguments: [
-    { name: 'key', type: 'key' },
-    { name: 'start', type: 'string' },
-    { name: 'end', type: 'string' },
-    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-  ],
-  tips: ['nondeterministic_output'],
-  run,
-});
-
-function run(context: GatewayContext): void {
+/** XRANGE __changes__:store start end [COUNT n] */
+export function readFeedRange(context: GatewayContext): void {
   const { request } = context;
   const store = feedStore(context, 1);
   if (store === undefined) return;

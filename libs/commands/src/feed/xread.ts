@@ -1,43 +1,12 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { streamKeys } from '../table/command-row.js';
-import { defineGatewayCommand } from '../table/define-command.js';
 import type { FeedOutcome, FeedRange } from './feed-request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { feedKey, feedUses } from './feed-key.js';
+import { feedKey } from './feed-key.js';
 import { replyChanges, replyNoChanges } from './reply-changes.js';
 import { readOptions, streamRanges } from './stream-options.js';
 
-/** XREAD [COUNT n] [BLOCK ms] STREAMS __changes__:store … id …: the changes behind an id, or those to come. */
-export const xread = defineGatewayCommand({
-  id: 961,
-  name: 'xread',
-  arity: -4,
-  flags: ['readonly', 'blocking', 'movablekeys'],
-  keys: streamKeys(1),
-  keyAccess: [['RO', 'access']],
-  group: 'stream',
-  since: '5.0.0',
-  uses: feedUses,
-  summary: 'Returns the changes of stores behind the given ids, and waits for them with BLOCK.',
-  complexity: 'O(N) where N is the number of changes returned, and of those skipped in the log for older ones.',
-  arguments: [
-    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-    { name: 'milliseconds', type: 'integer', token: 'BLOCK', optional: true },
-    {
-      name: 'streams',
-      type: 'block',
-      token: 'STREAMS',
-      arguments: [
-        { name: 'key', type: 'key', multiple: true },
-        { name: 'id', type: 'string', multiple: true },
-      ],
-    },
-  ],
-  tips: ['nondeterministic_output'],
-  run,
-});
-
-function run(context: GatewayContext): void {
+/** XREAD [COUNT n] [BLOCK ms] STREAMS __changes__:store [...] id [...] */
+export function readFeeds(context: GatewayContext): void {
   const options = readOptions(context, 1);
   if (options === undefined) return;
   const ranges = streamRanges(context, options.streamsAt, '$');

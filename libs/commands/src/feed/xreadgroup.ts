@@ -1,54 +1,12 @@
 import { utf8Text } from '#libs/foundation/kernel';
-import { streamKeys } from '../table/command-row.js';
-import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentBytes, argumentIs } from '../arguments/request.js';
-import { feedUses } from './feed-key.js';
 import { replyGroupFailure } from './reply-group.js';
 import { readOptions, refuse, streamRanges } from './stream-options.js';
 import { replyStreams } from './xread.js';
 
-/** XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [NOACK] STREAMS __changes__:store id: consumers share the changes. */
-export const xreadgroup = defineGatewayCommand({
-  id: 962,
-  name: 'xreadgroup',
-  arity: -7,
-  flags: ['write', 'blocking', 'movablekeys'],
-  keys: streamKeys(4),
-  keyAccess: [['RO', 'access']],
-  group: 'stream',
-  since: '5.0.0',
-  uses: feedUses,
-  summary: 'Returns changes of a store that no other consumer of the group has got, or those not acknowledged yet.',
-  complexity: 'O(N+M) where N is the number of changes returned, and M that of the changes not acknowledged.',
-  arguments: [
-    {
-      name: 'group-block',
-      type: 'block',
-      token: 'GROUP',
-      arguments: [
-        { name: 'group', type: 'string' },
-        { name: 'consumer', type: 'string' },
-      ],
-    },
-    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-    { name: 'milliseconds', type: 'integer', token: 'BLOCK', optional: true },
-    { name: 'noack', type: 'pure-token', token: 'NOACK', optional: true },
-    {
-      name: 'streams',
-      type: 'block',
-      token: 'STREAMS',
-      arguments: [
-        { name: 'key', type: 'key' },
-        { name: 'id', type: 'string' },
-      ],
-    },
-  ],
-  tips: ['nondeterministic_output'],
-  run,
-});
-
-function run(context: GatewayContext): void {
+/** XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [NOACK] STREAMS __changes__:store id */
+export function readFeedAsGroup(context: GatewayContext): void {
   const { request } = context;
   if (!argumentIs(request, 1, 'group')) return refuse(context, 'ERR syntax error');
   const options = readOptions(context, 4);

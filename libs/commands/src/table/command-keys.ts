@@ -16,7 +16,7 @@ export function hasKeys({ keys }: CommandRow): boolean {
  */
 export function keyIndexes(command: CommandRow, request: Request, out: Int32Array): number {
   const { first, last, step, numkeysIndex, streamsFrom } = command.keys;
-  if (streamsFrom !== undefined) return streamKeyIndexes(request, streamsFrom, out);
+  if (streamsFrom !== undefined) return streamKeyIndexes(request, out);
   let found = 0;
   if (first > 0) {
     const end = Math.min(last < 0 ? request.count + last : last, request.count - 1);
@@ -36,9 +36,11 @@ export function keyIndexes(command: CommandRow, request: Request, out: Int32Arra
   return found + count;
 }
 
-function streamKeyIndexes(request: Request, from: number, out: Int32Array): number {
-  let word = from;
-  while (word < request.count && !argumentIs(request, word, 'streams')) word++;
+/** The options may come in any order, and a group or consumer may itself be named STREAMS. */
+function streamKeyIndexes(request: Request, out: Int32Array): number {
+  let word = 1;
+  while (word < request.count && !argumentIs(request, word, 'streams'))
+    word += argumentIs(request, word, 'group') ? 3 : 1;
   const count = Math.max(0, request.count - word - 1) >> 1;
   for (let i = 0; i < count && i < out.length; i++) out[i] = word + 1 + i;
   return count;

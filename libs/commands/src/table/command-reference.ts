@@ -17,7 +17,7 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
   server: 'Server',
   cluster: 'Cluster',
   pubsub: 'Pub/sub',
-  stream: 'Change feeds',
+  stream: 'Streams and change feeds',
   store: 'Stores',
   hypercache: 'HyperCache',
 };

@@ -1,6 +1,6 @@
 import { assert, equalsIgnoreCase } from '#libs/foundation/kernel';
 import type { CommandRow } from './command-row.js';
-import type { Command } from './command.js';
+import type { Command, StorageCommand } from './command.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
 import type { Request } from '../arguments/request.js';
 
@@ -22,6 +22,7 @@ export class CommandTable implements CommandDirectory {
   private readonly parents: Int32Array;
   /** For each row, the last word of its name: `setname` for `client|setname`. */
   private readonly words: readonly string[];
+  private readonly variants: readonly StorageCommand['gatewayVariant'][];
   private readonly rowOfId: Int32Array;
   private readonly slots: Int32Array;
   private readonly mask: number;
@@ -33,6 +34,7 @@ export class CommandTable implements CommandDirectory {
     this.rowOfId = new Int32Array(this.maxId + 1).fill(-1);
     this.parents = new Int32Array(this.size).fill(-1);
     this.words = this.rows.map((row) => row.name.slice(row.name.indexOf('|') + 1));
+    this.variants = this.rows.map((row) => (row.route === 'gateway' ? undefined : row.gatewayVariant));
     this.mask = tableSize(this.size) - 1;
     this.slots = new Int32Array(this.mask + 1).fill(-1);
     this.topRows = this.rows.filter((row) => !row.name.includes('|'));
@@ -43,7 +45,8 @@ export class CommandTable implements CommandDirectory {
 
   /**
    * Returns the command that a request names. For a container, returns the subcommand in argument 1, undefined if that
-   * is unknown, or the container itself if there is no argument 1.
+   * is unknown, or the container itself if there is no argument 1. Returns a storage command's gateway variant if
+   * the request selects it.
    */
   lookup(request: Request): Command | undefined {
     if (request.count === 0) return undefined;
@@ -51,10 +54,10 @@ export class CommandTable implements CommandDirectory {
     const hash = foldedHash(HASH_START, buffer, offsets[0], lengths[0]);
     const row = this.find(hash, -1, buffer, offsets[0], lengths[0]);
     if (row < 0) return undefined;
-    if (request.count === 1 || this.subRows[row].length === 0) return this.rows[row];
+    if (request.count === 1 || this.subRows[row].length === 0) return this.variantOf(row, request);
     const subHash = foldedHash(hash, buffer, offsets[1], lengths[1]);
     const subRow = this.find(subHash, row, buffer, offsets[1], lengths[1]);
-    return subRow < 0 ? undefined : this.rows[subRow];
+    return subRow < 0 ? undefined : this.variantOf(subRow, request);
   }
 
   /** Finds a command by its row name, such as `client|setname`, ignoring case. */
@@ -87,6 +90,10 @@ export class CommandTable implements CommandDirectory {
     const hash = foldedHash(HASH_START, buffer, offsets[0], lengths[0]);
     const row = this.find(hash, -1, buffer, offsets[0], lengths[0]);
     return row >= 0 && this.subRows[row].length > 0;
+  }
+
+  private variantOf(row: number, request: Request): Command {
+    return this.variants[row]?.(request) ?? this.rows[row];
   }
 
   private parentRow(row: Command): number {

@@ -1,3 +1,4 @@
+import type { Request } from '../arguments/request.js';
 import type { CommandRoute, CommandRow } from './command-row.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -17,6 +18,11 @@ export interface GatewayCommand extends CommandRow {
 export interface StorageCommand extends CommandRow {
   readonly route: Exclude<CommandRoute, 'gateway'>;
   readonly execute: (context: StorageContext) => Outcome;
+  /**
+   * Returns the gateway command that serves this request instead, if any. It has the same id and name. The request's
+   * arity has not been checked yet.
+   */
+  readonly gatewayVariant?: (request: Request) => GatewayCommand | undefined;
 }
 
 /** A command that only has subcommands, such as CLIENT. */

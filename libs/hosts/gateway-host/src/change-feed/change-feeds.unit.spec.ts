@@ -340,7 +340,11 @@ describe('change feeds over RESP', () => {
   });
 
   it.each([
-    ['XRANGE other - +', /^-ERR streams are change feeds alone/],
+    ['XREAD STREAMS __changes__:default other 0 0', /^-ERR change feeds and streams cannot be read in one command/],
+    ['XREAD STREAMS other __changes__:default 0 0', /^-ERR change feeds and streams cannot be read in one command/],
+    ['XADD __changes__:default * f v', /^-ERR XADD is not supported on a change feed/],
+    ['XGROUP SETID __changes__:default g 0', /^-ERR XGROUP SETID is not supported on a change feed/],
+    ['XLEN __changes__:default', /^-ERR XLEN is not supported on a change feed/],
     ['XRANGE __changes__:nosuch - +', /^-ERR no such store/],
     [`XRANGE ${FEED} x +`, /^-ERR Invalid stream ID/],
     [`XRANGE ${FEED} - + COUNT`, /^-ERR syntax error/],

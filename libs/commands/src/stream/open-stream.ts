@@ -1,0 +1,31 @@
+/** Opens the stream of a key argument. */
+import { type Collection, STREAM_TYPE } from '../context/collections.js';
+import { fail } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
+import { StreamChanges } from './stream-changes.js';
+import { Stream } from './stream.js';
+
+/** Returns undefined after replying with WRONGTYPE. */
+export function readStream(context: StorageContext, keyIndex: number): Stream | undefined {
+  return streamOrError(context, context.keyspace.readCollection(keyIndex, STREAM_TYPE));
+}
+
+/** Like {@link readStream}, but counts no hit or miss. */
+export function readStreamForWrite(context: StorageContext, keyIndex: number): Stream | undefined {
+  return streamOrError(context, context.keyspace.writeCollection(keyIndex, STREAM_TYPE));
+}
+
+/** Opens a key again after a change. The command must already have checked its type. */
+export function reopenStream({ keyspace }: StorageContext, keyIndex: number): Stream {
+  return new Stream(keyspace.writeCollection(keyIndex, STREAM_TYPE)!);
+}
+
+export function changeStream({ keyspace }: StorageContext, keyIndex: number): StreamChanges {
+  return new StreamChanges(keyspace, keyspace.mutation(keyIndex, STREAM_TYPE));
+}
+
+function streamOrError(context: StorageContext, elements: Collection | undefined): Stream | undefined {
+  if (elements !== undefined) return new Stream(elements);
+  fail(context, 'WRONG_TYPE');
+  return undefined;
+}

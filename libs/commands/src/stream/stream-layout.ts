@@ -1,0 +1,153 @@
+/**
+ * How a stream is stored in an ordered map. This is a stored and replicated format.
+ *
+ * | element       | key                             | value                                              |
+ * | ------------- | ------------------------------- | -------------------------------------------------- |
+ * | header        | 0                               | last id, greatest deleted id, entries added        |
+ * | group         | 1, group                        | last delivered id, entries read + 1 (0 = unknown)  |
+ * | consumer      | 2, [group], 0, consumer         | time last seen, time last active + 1 (0 = never)   |
+ * | pending entry | 2, [group], 1, id               | delivery time, delivery count, consumer            |
+ * | owned entry   | 2, [group], 2, [consumer], id   | empty; it indexes the pending entries by consumer  |
+ * | entry         | 3, id                           | number of fields and values, then each as [bytes]  |
+ *
+ * An integer is one byte for its length followed by its big-endian bytes without leading zeros, so byte order equals
+ * numeric order. An id is two integers. Brackets mean that the length precedes the bytes, as an integer.
+ *
+ * The header keeps an empty stream in existence. Entries come last, so XADD appends to the tree and fills its nodes.
+ * Lengths and counts are not stored: they are differences of ranks. Names are Latin-1 text, one character per byte.
+ */
+import { type ByteWriter, latin1Text } from '#libs/foundation/kernel';
+import { type Int64, narrowed } from './int64.js';
+import type { StreamId } from './stream-id.js';
+
+/** The longest name of a group or consumer. Every pending entry repeats both names. */
+export const MAX_NAME_BYTES = 1024;
+
+export interface StreamHeader {
+  readonly lastId: StreamId;
+  /** The greatest id that XDEL has removed, or 0-0. */
+  readonly maxDeletedId: StreamId;
+  readonly entriesAdded: Int64;
+}
+
+export interface Group {
+  readonly name: string;
+  readonly lastId: StreamId;
+  /** How many of the entries ever added lie at or before `lastId`. Undefined if that is unknown. */
+  readonly entriesRead: Int64 | undefined;
+}
+
+export interface Consumer {
+  readonly name: string;
+  /** When the consumer last tried to read or claim. */
+  readonly seenAtMs: number;
+  /** When the consumer last received an entry. Undefined if it never has. */
+  readonly activeAtMs: number | undefined;
+}
+
+/** An entry that was delivered and is not acknowledged yet. */
+export interface Pending {
+  readonly id: StreamId;
+  readonly consumer: string;
+  readonly deliveredAtMs: number;
+  readonly deliveries: Int64;
+}
+
+/** A section is the common start of the keys of one kind of element, as Latin-1 text. An id or a name follows it. */
+export const HEADER = '\x00';
+export const GROUPS = '\x01';
+export const ENTRIES = '\x03';
+
+/** The section with all consumers, pending entries and owned entries of a group. */
+export function groupSection(group: string): string {
+  return `\x02${withLength(group)}`;
+}
+
+export function consumerSection(group: string): string {
+  return `${groupSection(group)}\x00`;
+}
+
+export function pendingSection(group: string): string {
+  return `${groupSection(group)}\x01`;
+}
+
+export function ownedSection(group: string, consumer: string): string {
+  return `${groupSection(group)}\x02${withLength(consumer)}`;
+}
+
+/** Returns the smallest key that is greater than all keys of a section. */
+export function sectionEnd(section: string): string {
+  let last = section.length - 1;
+  while (section.charCodeAt(last) === 0xff) last--;
+  return section.slice(0, last) + String.fromCharCode(section.charCodeAt(last) + 1);
+}
+
+function withLength(name: string): string {
+  const { length } = name;
+  if (length === 0) return '\x00';
+  return (length < 0x100 ? String.fromCharCode(1, length) : String.fromCharCode(2, length >>> 8, length & 0xff)) + name;
+}
+
+/** Replaces the writer's contents with a key. */
+export function writeKey(out: ByteWriter, start: string, id?: StreamId): void {
+  out.reset();
+  writeText(out, start);
+  if (id !== undefined) writeId(out, id);
+}
+
+export function writeText(out: ByteWriter, text: string): void {
+  for (let i = 0; i < text.length; i++) out.u8(text.charCodeAt(i));
+}
+
+export function writeId(out: ByteWriter, { ms, sequence }: StreamId): void {
+  writeInteger(out, ms);
+  writeInteger(out, sequence);
+}
+
+export function writeInteger(out: ByteWriter, value: Int64): void {
+  let length = 0;
+  for (let limit = 1; value >= limit; limit *= 256) length++;
+  out.u8(length);
+  out.reserve(length);
+  let rest = value;
+  for (let at = out.length + length - 1; at >= out.length; at--) {
+    out.buffer[at] = typeof rest === 'number' ? rest % 256 : Number(rest & 0xffn);
+    rest = typeof rest === 'number' ? Math.floor(rest / 256) : rest >> 8n;
+  }
+  out.length += length;
+}
+
+/** Reads the parts of one key or value in sequence. */
+export class PartReader {
+  buffer: Uint8Array = new Uint8Array(0);
+  at = 0;
+  private end = 0;
+
+  open(buffer: Uint8Array, start: number, end: number): this {
+    this.buffer = buffer;
+    this.at = start;
+    this.end = end;
+    return this;
+  }
+
+  integer(): Int64 {
+    const { buffer } = this;
+    const start = this.at + 1;
+    this.at = start + buffer[this.at];
+    let value = 0;
+    for (let i = start; i < this.at; i++) value = value * 256 + buffer[i];
+    if (Number.isSafeInteger(value)) return value;
+    let wide = 0n;
+    for (let i = start; i < this.at; i++) wide = (wide << 8n) | BigInt(buffer[i]);
+    return narrowed(wide);
+  }
+
+  id(): StreamId {
+    return { ms: this.integer(), sequence: this.integer() };
+  }
+
+  /** Returns the remaining bytes as a name. */
+  name(): string {
+    return latin1Text(this.buffer, this.at, this.end - this.at);
+  }
+}

@@ -1,0 +1,227 @@
+/**
+ * Reads one stream: its header, entries, groups, consumers and pending entries. A missing key reads as an empty stream
+ * that does not exist. An instance is valid until the keyspace changes.
+ */
+import { ByteWriter } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import type { Collection, Element } from '../context/collections.js';
+import type { StreamExtent } from './group-progress.js';
+import { plus } from './int64.js';
+import { idText, MIN_ID, nextId, type StreamId } from './stream-id.js';
+import {
+  type Consumer,
+  consumerSection,
+  ENTRIES,
+  type Group,
+  GROUPS,
+  HEADER,
+  ownedSection,
+  PartReader,
+  type Pending,
+  pendingSection,
+  sectionEnd,
+  type StreamHeader,
+  writeKey,
+} from './stream-layout.js';
+
+/** Consecutive elements of the ordered map. */
+export interface RankRange {
+  readonly rank: number;
+  readonly count: number;
+}
+
+export const EMPTY_HEADER: StreamHeader = { lastId: MIN_ID, maxDeletedId: MIN_ID, entriesAdded: 0 };
+
+const key = new ByteWriter();
+const parts = new PartReader();
+
+export class Stream {
+  constructor(private readonly elements: Collection) {}
+
+  get exists(): boolean {
+    return this.elements.count > 0;
+  }
+
+  header(): StreamHeader {
+    const value = this.find(HEADER);
+    if (value === undefined) return EMPTY_HEADER;
+    return { lastId: value.id(), maxDeletedId: value.id(), entriesAdded: value.integer() };
+  }
+
+  extent(): StreamExtent {
+    const entries = this.entries();
+    const firstId = entries.count === 0 ? MIN_ID : this.entryIdAt(entries.rank);
+    return { ...this.header(), length: entries.count, firstId };
+  }
+
+  /** Returns the entries with ids from `start` to `end`, both included. */
+  entries(start: StreamId = MIN_ID, end?: StreamId): RankRange {
+    return this.idRange(ENTRIES, start, end);
+  }
+
+  entriesAfter(id: StreamId): RankRange {
+    const start = nextId(id);
+    return start === undefined ? { rank: this.elements.count, count: 0 } : this.entries(start);
+  }
+
+  hasEntry(id: StreamId): boolean {
+    return this.find(ENTRIES, id) !== undefined;
+  }
+
+  entryIdAt(rank: number): StreamId {
+    return this.entryIds({ rank, count: 1 })[0];
+  }
+
+  /** Returns the id of the last entry, or undefined if there is none. It can be below the header's last id. */
+  lastEntryId(): StreamId | undefined {
+    return this.entries().count === 0 ? undefined : this.entryIdAt(this.elements.count - 1);
+  }
+
+  entryIds(range: RankRange): StreamId[] {
+    return this.map(range, (element) => keyAfter(ENTRIES, element).id());
+  }
+
+  /** Writes an array of the range's first `limit` entries, or of its last ones in reverse order. */
+  replyEntries(reply: ReplyWriter, range: RankRange, limit: number, isReversed = false): void {
+    const count = Math.min(range.count, limit);
+    const { elements } = this;
+    reply.arrayHeader(count);
+    if (count === 0) return;
+    replyEntry(reply, elements.at(isReversed ? range.rank + range.count - 1 : range.rank)!);
+    for (let i = 1; i < count; i++) replyEntry(reply, (isReversed ? elements.previous() : elements.next())!);
+  }
+
+  /** Writes an array of the entries with these ids, or of the ids alone. */
+  replyByIds(reply: ReplyWriter, ids: readonly StreamId[], isIdOnly: boolean): void {
+    reply.arrayHeader(ids.length);
+    for (const id of ids) {
+      if (isIdOnly) reply.bulkText(idText(id));
+      else this.replyEntry(reply, id);
+    }
+  }
+
+  /** Writes one entry. An entry that no longer exists has nil in place of its fields. */
+  replyEntry(reply: ReplyWriter, id: StreamId): void {
+    writeKey(key, ENTRIES, id);
+    const element = this.elements.find(key.buffer, 0, key.length);
+    if (element !== undefined) return replyEntry(reply, element);
+    reply.arrayHeader(2);
+    reply.bulkText(idText(id));
+    reply.nullArray();
+  }
+
+  group(name: string): Group | undefined {
+    const value = this.find(GROUPS + name);
+    return value === undefined ? undefined : readGroup(name, value);
+  }
+
+  /** Returns the groups in the order of their names. */
+  groups(): Group[] {
+    return this.map(this.section(GROUPS), (element) => readGroup(keyAfter(GROUPS, element).name(), valueOf(element)));
+  }
+
+  consumer(group: string, name: string): Consumer | undefined {
+    const value = this.find(consumerSection(group) + name);
+    return value === undefined ? undefined : readConsumer(name, value);
+  }
+
+  /** Returns a group's consumers in the order of their names. */
+  consumers(group: string): Consumer[] {
+    const section = consumerSection(group);
+    const read = (element: Element): Consumer => readConsumer(keyAfter(section, element).name(), valueOf(element));
+    return this.map(this.section(section), read);
+  }
+
+  pending(group: string, id: StreamId): Pending | undefined {
+    const value = this.find(pendingSection(group), id);
+    return value === undefined ? undefined : readPending(id, value);
+  }
+
+  /** Returns the pending entries of a group, or of one of its consumers, with ids from `start` to `end`. */
+  pendingList(group: string, consumer?: string, start: StreamId = MIN_ID, end?: StreamId): PendingList {
+    const section = consumer === undefined ? pendingSection(group) : ownedSection(group, consumer);
+    const range = this.idRange(section, start, end);
+    const slice = (from: number, limit: number): Pending[] => {
+      const part = { rank: range.rank + from, count: Math.min(limit, range.count - from) };
+      if (consumer === undefined) {
+        return this.map(part, (element) => readPending(keyAfter(section, element).id(), valueOf(element)));
+      }
+      return this.map(part, (element) => keyAfter(section, element).id()).map((id) => this.pending(group, id)!);
+    };
+    return { ...range, slice };
+  }
+
+  /** Returns all elements of a section of stream-layout.ts. */
+  section(section: string): RankRange {
+    const rank = this.countBelow(section);
+    return { rank, count: this.countBelow(sectionEnd(section)) - rank };
+  }
+
+  private idRange(section: string, start: StreamId, end: StreamId | undefined): RankRange {
+    const rank = this.countBelow(section, start);
+    const afterEnd = end === undefined ? undefined : nextId(end);
+    const endRank = afterEnd === undefined ? this.countBelow(sectionEnd(section)) : this.countBelow(section, afterEnd);
+    return { rank, count: Math.max(0, endRank - rank) };
+  }
+
+  private countBelow(start: string, id?: StreamId): number {
+    writeKey(key, start, id);
+    return this.elements.countBelowKey(key.buffer, 0, key.length);
+  }
+
+  /** Returns a reader for the value of an element, if it exists. */
+  private find(start: string, id?: StreamId): PartReader | undefined {
+    writeKey(key, start, id);
+    const element = this.elements.find(key.buffer, 0, key.length);
+    return element === undefined ? undefined : valueOf(element);
+  }
+
+  private map<T>({ rank, count }: RankRange, read: (element: Element) => T): T[] {
+    const results: T[] = [];
+    for (let i = 0; i < count; i++) results.push(read((i === 0 ? this.elements.at(rank) : this.elements.next())!));
+    return results;
+  }
+}
+
+/** Pending entries in the order of their ids. They are read only on request. */
+export interface PendingList extends RankRange {
+  /** Reads up to `limit` entries, after skipping the first `from`. */
+  slice(from: number, limit: number): Pending[];
+}
+
+function keyAfter(section: string, { keyBuffer, keyOffset, keyLength }: Element): PartReader {
+  return parts.open(keyBuffer, keyOffset + section.length, keyOffset + keyLength);
+}
+
+function valueOf({ valueBuffer, valueOffset, valueLength }: Element): PartReader {
+  return parts.open(valueBuffer, valueOffset, valueOffset + valueLength);
+}
+
+function readGroup(name: string, value: PartReader): Group {
+  const lastId = value.id();
+  const stored = value.integer();
+  return { name, lastId, entriesRead: stored === 0 ? undefined : plus(stored, -1) };
+}
+
+function readConsumer(name: string, value: PartReader): Consumer {
+  const seenAtMs = Number(value.integer());
+  const stored = Number(value.integer());
+  return { name, seenAtMs, activeAtMs: stored === 0 ? undefined : stored - 1 };
+}
+
+function readPending(id: StreamId, value: PartReader): Pending {
+  return { id, deliveredAtMs: Number(value.integer()), deliveries: value.integer(), consumer: value.name() };
+}
+
+function replyEntry(reply: ReplyWriter, element: Element): void {
+  reply.arrayHeader(2);
+  reply.bulkText(idText(keyAfter(ENTRIES, element).id()));
+  const value = valueOf(element);
+  const count = Number(value.integer());
+  reply.arrayHeader(count);
+  for (let i = 0; i < count; i++) {
+    const length = Number(value.integer());
+    reply.bulk(value.buffer, value.at, length);
+    value.at += length;
+  }
+}

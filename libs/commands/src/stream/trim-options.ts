@@ -1,0 +1,118 @@
+/** The trimming options of XADD and XTRIM, and how many entries they remove. */
+import { errorText } from '#libs/foundation/kernel';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { argumentIs, type Request } from '../arguments/request.js';
+import type { ArgumentDoc } from '../table/command-row.js';
+import { compareIds, idArgument, INVALID_ID, type StreamId } from './stream-id.js';
+import type { RankRange, Stream } from './stream.js';
+
+/** `~` removes entries in multiples of this number, which is the default size of a stream node in Redis. */
+export const TRIM_BATCH_ENTRIES = 100;
+const DEFAULT_TRIM_LIMIT = 100 * TRIM_BATCH_ENTRIES;
+
+export const TRIM_DIFFERENCE = `With \`~\`, entries are removed in multiples of ${TRIM_BATCH_ENTRIES} whatever their size, or all at once.`;
+
+export const TRIM_ARGUMENT: ArgumentDoc = {
+  name: 'trim',
+  type: 'block',
+  arguments: [
+    {
+      name: 'strategy',
+      type: 'oneof',
+      arguments: [
+        { name: 'maxlen', type: 'pure-token', token: 'MAXLEN' },
+        { name: 'minid', type: 'pure-token', token: 'MINID', since: '6.2.0' },
+      ],
+    },
+    {
+      name: 'operator',
+      type: 'oneof',
+      optional: true,
+      arguments: [
+        { name: 'equal', type: 'pure-token', token: '=' },
+        { name: 'approximately', type: 'pure-token', token: '~' },
+      ],
+    },
+    { name: 'threshold', type: 'string' },
+    { name: 'count', type: 'integer', token: 'LIMIT', since: '6.2.0', optional: true },
+  ],
+};
+
+export interface TrimPlan {
+  /** The existing entries to remove. */
+  readonly older: RankRange;
+  /** Whether the entry that is being added is trimmed at once. */
+  readonly removesAdded: boolean;
+}
+
+const NO_TRIM: TrimPlan = { older: { rank: 0, count: 0 }, removesAdded: false };
+
+export class TrimOptions {
+  private maxLength: number | undefined;
+  private minId: StreamId | undefined;
+  private isApproximate = false;
+  private limit: number | undefined;
+
+  private get hasStrategy(): boolean {
+    return this.maxLength !== undefined || this.minId !== undefined;
+  }
+
+  /** Reads the option at `index`. Returns the index after it, `index` if no trimming option is there, or an error. */
+  read(request: Request, index: number): number | string {
+    if (index + 1 >= request.count) return index;
+    if (argumentIs(request, index, 'limit')) return this.readLimit(request, index + 1);
+    const isMaxLength = argumentIs(request, index, 'maxlen');
+    if (!isMaxLength && !argumentIs(request, index, 'minid')) return index;
+    if (this.hasStrategy) return 'ERR syntax error, MAXLEN and MINID options at the same time are not compatible';
+    let at = index + 1;
+    if (at + 1 < request.count) {
+      this.isApproximate = argumentIs(request, at, '~');
+      if (this.isApproximate || argumentIs(request, at, '=')) at++;
+    }
+    if (!isMaxLength) {
+      this.minId = idArgument(request, at);
+      return this.minId === undefined ? INVALID_ID : at + 1;
+    }
+    this.maxLength = integerArgument(request, at);
+    if (this.maxLength === undefined) return errorText('NOT_AN_INTEGER');
+    return this.maxLength < 0 ? 'ERR The MAXLEN argument must be >= 0.' : at + 1;
+  }
+
+  /** Returns the error for an invalid combination of options, if any. */
+  conflict(needsStrategy: boolean): string | undefined {
+    const { limit, hasStrategy } = this;
+    if (!hasStrategy && limit !== undefined && limit > 0) {
+      return 'ERR syntax error, LIMIT cannot be used without specifying a trimming strategy';
+    }
+    if (!hasStrategy && needsStrategy) return 'ERR syntax error, XTRIM must be called with a trimming strategy';
+    if (limit === undefined || this.isApproximate) return undefined;
+    return 'ERR syntax error, LIMIT cannot be used without the special ~ option';
+  }
+
+  /** Decides what to remove from the stream. `addedId` is the id of the entry that XADD is about to append. */
+  plan(stream: Stream, addedId?: StreamId): TrimPlan {
+    const { maxLength, minId } = this;
+    if (!this.hasStrategy) return NO_TRIM;
+    const { rank, count } = stream.entries();
+    const length = addedId === undefined ? count : count + 1;
+    let kept = Math.min(length, maxLength ?? length);
+    if (minId !== undefined) {
+      kept = stream.entries(minId).count + (addedId !== undefined && compareIds(addedId, minId) >= 0 ? 1 : 0);
+    }
+    const removed = this.removedCount(length, length - kept);
+    return { older: { rank, count: Math.min(removed, count) }, removesAdded: removed > count };
+  }
+
+  private removedCount(length: number, excess: number): number {
+    if (!this.isApproximate) return excess;
+    const { limit = DEFAULT_TRIM_LIMIT } = this;
+    const allowed = limit === 0 ? excess : Math.min(excess, limit);
+    return allowed === length ? length : allowed - (allowed % TRIM_BATCH_ENTRIES);
+  }
+
+  private readLimit(request: Request, index: number): number | string {
+    this.limit = integerArgument(request, index);
+    if (this.limit === undefined) return errorText('NOT_AN_INTEGER');
+    return this.limit < 0 ? 'ERR The LIMIT argument must be >= 0.' : index + 1;
+  }
+}

@@ -1,0 +1,44 @@
+/** XINFO GROUPS: describes the groups of a stream. */
+import { fail } from '../context/replies.js';
+import type { StorageContext } from '../context/storage-context.js';
+import { KEY } from '../table/argument-docs.js';
+import { keyRange } from '../table/command-row.js';
+import type { Outcome } from '../table/command.js';
+import { defineStreamCommand } from './define-stream-command.js';
+import { replyInteger, replyProgress, replyText } from './info-replies.js';
+import { readStream } from './open-stream.js';
+import { consumerSection } from './stream-layout.js';
+
+export const xinfoGroups = defineStreamCommand({
+  id: 834,
+  name: 'xinfo|groups',
+  arity: 3,
+  flags: ['readonly'],
+  keys: keyRange(2, 2, 1),
+  keyAccess: [['RO', 'access']],
+  route: 'key',
+  group: 'stream',
+  since: '5.0.0',
+  summary: 'Lists the consumer groups of a stream, with their progress and lag.',
+  complexity: 'O(log N) per group, where N is the size of the stream.',
+  arguments: [KEY],
+  execute,
+});
+
+function execute(context: StorageContext): Outcome {
+  const { reply } = context;
+  const stream = readStream(context, 2);
+  if (stream === undefined) return 'done';
+  if (!stream.exists) return fail(context, 'NO_SUCH_KEY');
+  const extent = stream.extent();
+  const groups = stream.groups();
+  reply.arrayHeader(groups.length);
+  for (const group of groups) {
+    reply.mapHeader(6);
+    replyText(reply, 'name', group.name);
+    replyInteger(reply, 'consumers', stream.section(consumerSection(group.name)).count);
+    replyInteger(reply, 'pending', stream.pendingList(group.name).count);
+    replyProgress(reply, extent, group);
+  }
+  return 'done';
+}

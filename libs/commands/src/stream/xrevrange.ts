@@ -1,0 +1,26 @@
+/** XREVRANGE: reads a range of entries, newest first. */
+import { KEY } from '../table/argument-docs.js';
+import { ONE_KEY } from '../table/command-row.js';
+import { defineStreamCommand } from './define-stream-command.js';
+import { replyRange } from './range-query.js';
+
+export const xrevrange = defineStreamCommand({
+  id: 822,
+  name: 'xrevrange',
+  arity: -4,
+  flags: ['readonly'],
+  keys: ONE_KEY,
+  keyAccess: [['RO', 'access']],
+  route: 'key',
+  group: 'stream',
+  since: '5.0.0',
+  summary: 'Returns the entries of a stream between two ids, newest first.',
+  complexity: 'O(log N + M) where N is the length of the stream and M the number of entries returned.',
+  arguments: [
+    KEY,
+    { name: 'end', type: 'string' },
+    { name: 'start', type: 'string' },
+    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
+  ],
+  execute: (context) => replyRange(context, true),
+});
