@@ -1,6 +1,7 @@
 // The one list of what every client must be able to do, in both ways of running HyperCache.
 import { aclCases } from './acl-cases.js';
 import { channelCases } from './channel-cases.js';
+import { collectionCases } from './collection-cases.js';
 import { commandCases } from './command-cases.js';
 import { connectionCases } from './connection-cases.js';
 import { diagnosticsCases } from './diagnostics-cases.js';
@@ -25,6 +26,7 @@ export function allCases(target: AskTarget): void {
     if (flushed !== 'OK') throw new Error(`FLUSHALL answered ${String(flushed)}`);
   });
   commandCases(target);
+  collectionCases(target);
   connectionCases(target);
   channelCases(target);
   ioredisCases(target);

@@ -2,13 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createLogger } from '#libs/adapters/logger-pino';
-import { loadConfig } from '#libs/server/config';
-import { setUpRest } from '#libs/server/rest';
-import { inProcessBuses, type RunningService, startService } from '#libs/server/service';
+import type { RunningService } from '#libs/server/service';
 import { RawConnection } from '../../../test/support/raw-connection.js';
-import { makeApi } from './api.js';
-import { StandaloneAppModule } from './standalone.module.js';
+import { startInProcess } from './in-process.support.spec.js';
 
 const KEYS = 'stores/default/keys';
 const TOKEN = 'token-of-tests';
@@ -26,27 +22,7 @@ async function stop(): Promise<void> {
 /** Starts a service on the folder of the previous one. */
 async function restart(more: Record<string, string> = {}, argv: string[] = []): Promise<void> {
   await stop();
-  const env = {
-    HC_RESP_PORT: '0',
-    HC_HTTP_PORT: '0',
-    HC_ADMIN_PORT: '0',
-    HC_DATA_DIR: folder,
-    HC_PARTITIONS: '4',
-    ...more,
-  };
-  service = await startService(
-    {
-      role: 'standalone',
-      connectBuses: inProcessBuses,
-      modules: [StandaloneAppModule],
-      hasBusControllers: true,
-      api: makeApi,
-      setUpApi: setUpRest,
-    },
-    loadConfig({ argv, env, role: 'standalone' }),
-    createLogger({ level: 'ERROR', bindings: { nodeId: 'test' } }),
-  );
-  await service.whenReady();
+  service = await startInProcess({ HC_DATA_DIR: folder, ...more }, argv);
   admin = await RawConnection.open(service.report.respPort);
   if ('HC_PASSWORD' in more) await run(`AUTH ${Buffer.from(more['HC_PASSWORD']).toString('latin1')}`);
 }

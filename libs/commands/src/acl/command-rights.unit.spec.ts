@@ -3,6 +3,7 @@ import { ALL_COMMANDS } from '../all-commands.js';
 import { aclCategories } from '../table/acl-categories.js';
 import { hasKeys } from '../table/command-keys.js';
 import type { CommandRow } from '../table/command-row.js';
+import { READS_ALL_KEYS } from '../table/request-uses.js';
 import { requestOf } from '../testing/request-text.js';
 
 const namesOf = (test: (row: CommandRow) => boolean): string[] =>
@@ -48,4 +49,12 @@ describe('the rows of commands', () => {
     const wide = ['flushall', 'flushdb', 'hc.filtercopy', 'hc.restore', 'restore-to'];
     expect(namesOf((row) => wide.includes(row.name) && aclCategories(row).includes('dangerous'))).toEqual(wide);
   });
+});
+
+it.each(['sort', 'sort_ro'])('%s needs the right to read every key if a pattern names other keys', (name) => {
+  const { uses } = ALL_COMMANDS.find((row) => row.name === name)!;
+  const usesOf = (options: string) => uses!(requestOf(name, 'k', ...options.split(' ')), 'default');
+  for (const options of ['BY w*', 'GET # GET h*->f', 'BY nosort GET *'])
+    expect(usesOf(options)).toEqual([READS_ALL_KEYS]);
+  for (const options of ['ALPHA', 'BY nosort GET #']) expect(usesOf(options)).toEqual([]);
 });

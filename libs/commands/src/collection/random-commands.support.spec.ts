@@ -193,7 +193,7 @@ const SORTED_KEYS: Words[] = [
   ]),
 ];
 const sortOption = fc.oneof(
-  oneOf(['ASC'], ['desc'], ['ALPHA'], ['STORE', 'out'], ['BY']),
+  oneOf(['ASC'], ['desc'], ['ALPHA'], ['STORE', 'out'], ['unknown']),
   words('LIMIT', integer, integer),
   words('GET', oneOf('#', 'w_*', 'h_*->f', 'h_*->g', 'h_*', 'w_*->', 'plain')),
 );

@@ -1,5 +1,6 @@
 import { EVENT_KINDS } from '#libs/control/cluster';
 import { IsIn, IsOptional, IsString, Matches } from '#libs/server/validation';
+import { TEXT_ENCODINGS, type TextEncoding } from './batch-entries.js';
 
 /** How a key stands in the path. */
 export const KEY_PATH_ENCODINGS = ['percent', 'base64url'] as const;
@@ -33,6 +34,17 @@ export class HistoryQuery extends KeyQuery {
   @IsOptional()
   @Matches(/^(?:[1-9][0-9]{0,2}|1000)$/, { message: 'an integer from 1 to 1000' })
   count?: string;
+}
+
+/** Query of a collection's page. */
+export class CollectionQuery extends HistoryQuery {
+  @IsOptional()
+  @IsString({ message: 'the next_cursor of the previous page' })
+  cursor?: string;
+
+  @IsOptional()
+  @IsIn(TEXT_ENCODINGS, { message: TEXT_ENCODINGS.join(' or ') })
+  element_encoding?: TextEncoding;
 }
 
 /** Query of a PUT. */

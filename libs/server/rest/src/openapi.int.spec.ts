@@ -69,6 +69,7 @@ describe('the OpenAPI document', () => {
       '/api/v1/stores/{store}/batch/get',
       '/api/v1/stores/{store}/batch/set',
       '/api/v1/stores/{store}/changes',
+      '/api/v1/stores/{store}/collections/{key}',
       '/api/v1/stores/{store}/filter',
       '/api/v1/stores/{store}/history/{key}',
       '/api/v1/stores/{store}/keys/{key}',

@@ -6,6 +6,7 @@ import { BatchController } from './batch-controller.js';
 import { ChangesController } from './changes-controller.js';
 import { ClusterController } from './cluster-controller.js';
 import { ClusterOperationsController } from './cluster-operations-controller.js';
+import { CollectionsController } from './collections-controller.js';
 import { CommandRunner } from './command-runner.js';
 import { PreconditionInterceptor } from './conditional/precondition-interceptor.js';
 import { ConfigController } from './config-controller.js';
@@ -27,6 +28,7 @@ const CONTROLLERS = [
   ClusterController,
   ClusterOperationsController,
   HotKeysController,
+  CollectionsController,
   PoliciesController,
   ConfigController,
 ];

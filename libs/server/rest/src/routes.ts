@@ -17,6 +17,7 @@ const ROUTES: readonly Route[] = [
   route('stores/[^/]+/changes', READ),
   route('policies', READ),
   route('stores/[^/]+/keys/.+', KEY),
+  route('stores/[^/]+/collections/.+', READ),
   route('stores/[^/]+/history/.+', READ),
   route('stores/[^/]+/restore', ['POST']),
   route('stores/[^/]+/batch/(?:get|set|delete)', ['POST']),

@@ -41,6 +41,7 @@ const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string, RouteC
   ['GET stores/:store/keys/:key', (request) => withKey(request.query['at'] === undefined ? 'GET' : 'GETAT', request)],
   ['PUT stores/:store/keys/:key', (request) => withKey('SET', request)],
   ['DELETE stores/:store/keys/:key', (request) => withKey('DEL', request)],
+  ['GET stores/:store/collections/:key', (request) => withKey('TYPE', request)],
   ['GET stores/:store/history/:key', (request) => withKey('HISTORY', request)],
   ['POST stores/:store/restore', plain('RESTORE-TO')],
   ['POST stores/:store/batch/get', plain('GET')],

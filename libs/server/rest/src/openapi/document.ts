@@ -5,6 +5,7 @@ import { RestModule } from '../rest-module.js';
 import { describeBatches } from './batch-api.js';
 import { describeCluster } from './cluster-api.js';
 import { describeClusterOperations } from './cluster-operations-api.js';
+import { describeCollections } from './collections-api.js';
 import { describeConfig } from './config-api.js';
 import { describeHistory } from './history-api.js';
 import { describeHotKeys } from './hot-keys-api.js';
@@ -59,5 +60,6 @@ function describeOnce(): void {
   describeCluster();
   describeClusterOperations();
   describeHotKeys();
+  describeCollections();
   describeConfig();
 }

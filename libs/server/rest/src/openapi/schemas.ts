@@ -23,6 +23,7 @@ import {
 import { KEY_PATH_ENCODINGS } from '../key-queries.js';
 import { REST_BOUNDS } from '../rest-options.js';
 import { filterStatisticsReply } from '../store-replies.js';
+import { COLLECTION_SCHEMAS } from './collection-schemas.js';
 import { OPERATION_SCHEMAS } from './operation-schemas.js';
 import { RING_SCHEMAS } from './ring-schemas.js';
 import {
@@ -167,6 +168,7 @@ export const SCHEMAS = {
     modified_at_ms: nullable('integer', 'When it was changed last, of whole seconds; null as above.'),
   }),
   ...HISTORY_SCHEMAS,
+  ...COLLECTION_SCHEMAS,
   GetEntry: object('A key to read.', { ...KEY_FIELDS, encoding: encoding('How the value is wanted.') }, [
     'key_encoding',
     'encoding',

@@ -17,6 +17,10 @@ export function faultsOf(value: unknown, schema: Record<string, unknown>, schema
   const { $ref } = schema;
   if (typeof $ref === 'string')
     return faultsOf(value, schemas[$ref.slice('#/components/schemas/'.length)], schemas, path);
+  if (Array.isArray(schema.oneOf)) {
+    const matches = schema.oneOf.filter((choice) => faultsOf(value, choice, schemas, path).length === 0);
+    return matches.length === 1 ? [] : [`${path} matches ${matches.length} choices of oneOf`];
+  }
   const faults = Object.entries(schema).flatMap(([keyword, setting]) =>
     holds(keyword, setting, value)
       ? []

@@ -1,0 +1,80 @@
+/** Collections over REST, against a whole standalone service in this process. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { RawConnection } from '../../../test/support/raw-connection.js';
+import { rest } from '../../../test/support/rest-client.js';
+import { startInProcess } from './in-process.support.spec.js';
+
+const NAMES = Array.from({ length: 300 }, (_, i) => `e${i}`);
+const folder = mkdtempSync(join(tmpdir(), 'hc-collections-'));
+let service;
+let redis;
+
+beforeAll(async () => {
+  service = await startInProcess({ HC_DATA_DIR: folder });
+  redis = await RawConnection.open(service.report.respPort);
+});
+afterAll(async () => {
+  redis?.close();
+  await service?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+async function get(path, headers = {}) {
+  const { status, body } = await rest(service.report.httpPort, 'GET', `stores/default/collections/${path}`, {
+    headers,
+  });
+  return { status, ...JSON.parse(body) };
+}
+
+async function readAll(key) {
+  const pages = [await get(`${key}?count=100`)];
+  while (pages.at(-1).next_cursor !== null)
+    pages.push(await get(`${key}?count=100&cursor=${pages.at(-1).next_cursor}`));
+  expect(pages).toHaveLength(3);
+  expect(pages[0]).toMatchObject({ type: key, encoding: 'utf8' });
+  return pages.flatMap(({ elements }) => elements);
+}
+
+it('pages through every type', async () => {
+  await redis.run('RPUSH', 'list', ...NAMES);
+  await redis.run('SADD', 'set', ...NAMES);
+  await redis.run('HSET', 'hash', ...NAMES.flatMap((name) => [name, `v${name}`]));
+  await redis.run('ZADD', 'zset', ...NAMES.flatMap((name, i) => [String(i / 2), name]));
+  NAMES.forEach((name, i) => redis.send('XADD', 'stream', `1-${i}`, 'name', name));
+  await redis.replies(NAMES.length);
+  expect(await readAll('list')).toEqual(NAMES);
+  expect((await readAll('set')).toSorted()).toEqual(NAMES.toSorted());
+  expect(new Set(await readAll('hash'))).toEqual(new Set(NAMES.map((field) => ({ field, value: `v${field}` }))));
+  expect(await readAll('zset')).toEqual(NAMES.map((member, i) => ({ member, score: i / 2 })));
+  expect(await readAll('stream')).toEqual(
+    NAMES.map((value, i) => ({ id: `1-${i}`, fields: [{ field: 'name', value }] })),
+  );
+});
+
+it('keeps binary members and infinite scores', async () => {
+  await redis.run('ZADD', 'a/b', '-inf', '\xff', '1', 'x');
+  expect(await get('a/b')).toMatchObject({
+    encoding: 'base64',
+    elements: [
+      { member: '/w==', score: '-inf' },
+      { member: 'eA==', score: 1 },
+    ],
+  });
+  expect(await get('list?count=1&element_encoding=base64')).toMatchObject({ elements: ['ZTA='], next_cursor: '1' });
+});
+
+it('refuses missing keys, strings and bad queries', async () => {
+  await redis.run('SET', 'text', 'v');
+  const paths = ['none', 'text', 'list?cursor=1-1', 'stream?cursor=-', 'list?count=1001', 'list?cursor=1&cursor=2'];
+  const problems = await Promise.all(paths.map((path) => get(path)));
+  expect(problems.map(({ code }) => code)).toEqual(['NO_SUCH_KEY', 'WRONG_TYPE', ...Array(4).fill('INVALID_REQUEST')]);
+});
+
+it('needs the rights of the command that reads the type', async () => {
+  await redis.run(...'ACL SETUSER app on >pw %R~list %R~hash %W~set +type +@list +@set'.split(' '));
+  const headers = { authorization: `Basic ${btoa('app:pw')}` };
+  const replies = await Promise.all(['list', 'hash', 'set', 'zset'].map((key) => get(key, headers)));
+  expect(replies.map(({ status }) => status)).toEqual([200, 403, 403, 403]);
+});
