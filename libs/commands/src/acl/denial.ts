@@ -10,6 +10,8 @@ export interface Denial {
   readonly object: string;
   /** True if `object` is a pattern that the request needs completely. */
   readonly isPattern?: true;
+  /** The index of the refused key argument. */
+  readonly argument?: number;
 }
 
 /** Returns the error line of a refused request. */

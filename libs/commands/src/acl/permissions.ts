@@ -52,6 +52,6 @@ export class Permissions {
   }
 }
 
-function rankOf({ reason }: Denial): number {
-  return DENIAL_REASONS.indexOf(reason);
+function rankOf({ reason, argument = 0 }: Denial): number {
+  return DENIAL_REASONS.indexOf(reason) * 2 ** 32 + argument;
 }

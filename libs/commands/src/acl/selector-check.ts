@@ -113,7 +113,7 @@ export class SelectorCheck {
       const access = ofRequest ?? accessOfKey(command, nth, index);
       if (access.includes('not_key')) continue;
       if (this.allowsKey(modeOf(access), request.buffer, request.offsets[index], request.lengths[index])) continue;
-      return { reason: 'key', object: argumentText(request, index) };
+      return { reason: 'key', object: argumentText(request, index), argument: index };
     }
     return undefined;
   }
