@@ -205,7 +205,7 @@ describe('forming a cluster', () => {
       ['s2', 'storage-node'],
     ]);
     expect(world.table.clusterId).toMatch(/^[0-9a-f]{32}$/);
-    expect(world.eventNames()).toEqual(['ClusterFormed']);
+    expect(world.eventNames()).toEqual(['ClusterFormed', 'FeatureLevelRaised']);
   });
 
   it('does not wait longer once the expected storage nodes are there', () => {
@@ -262,7 +262,8 @@ describe('forming a cluster', () => {
     [{ isStandalone: true }, FEATURE_LEVEL],
     [{ isStandalone: true, partitionCount: 16384 }, FEATURE_LEVEL],
     [{ isStandalone: true, featureLevel: FIRST_FEATURE_LEVEL }, FIRST_FEATURE_LEVEL],
-    [{ isStandalone: false }, FIRST_FEATURE_LEVEL],
+    [{ isStandalone: false }, FEATURE_LEVEL],
+    [{ isStandalone: false, featureLevel: FIRST_FEATURE_LEVEL }, FIRST_FEATURE_LEVEL],
   ])('with %j publishes its first table at feature level %i', (options, level) => {
     const world = new World(options);
     world.start();
@@ -283,7 +284,7 @@ describe('forming a cluster', () => {
     end();
     world.member('s3');
     world.run(100);
-    expect(versions).toEqual([1, 2, 3]);
+    expect(versions).toEqual([2, 3]);
   });
 
   it('does the same for the same inputs', () => {
@@ -310,9 +311,9 @@ describe('durability', () => {
     expect(world.disk.waitingOperations).toBe(1);
     expect(world.tables).toEqual([]);
     world.disk.settle();
-    expect(world.tables.map((table) => table.tableVersion)).toEqual([1, 5]);
+    expect(world.tables.map((table) => table.tableVersion)).toEqual([2, 5]);
     const joined = ['NodeJoined', 'NodeJoined', 'NodeJoined'];
-    expect(world.eventNames()).toEqual(['ClusterFormed', ...joined, 'FeatureLevelRaised']);
+    expect(world.eventNames()).toEqual(['ClusterFormed', 'FeatureLevelRaised', ...joined]);
   });
 
   it('comes back with the same cluster after a restart', () => {

@@ -117,12 +117,13 @@ export class Admission {
       owners: placement.map((ids) => ids.map((id) => indexOf.get(id) as number)),
       stores,
     });
-    if (this.options.isStandalone) this.raiseToLevelOf(members);
+    const coordinators = [...this.options.coordinators, ...this.coordinators.enrolled.keys()];
+    if (this.options.isStandalone || coordinators.every((nodeId) => indexOf.has(nodeId))) this.raiseToLevelOf(members);
   }
 
   /**
-   * No member of an earlier release can join a standalone process, so there is no reason to wait for further
-   * heartbeats. The new level is committed together with the formation, before the gateway accepts commands.
+   * When the founders include every coordinator, all levels are known. The new level is committed together with the
+   * formation, so that the first commands can use every feature.
    */
   private raiseToLevelOf(members: readonly Heartbeat[]): void {
     const level = Math.min(this.options.featureLevel, ...members.map(({ featureLevel }) => featureLevel));
