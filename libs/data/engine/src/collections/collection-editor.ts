@@ -8,7 +8,7 @@ import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import type { ValueType } from '../records/record.js';
 import type { CollectionForms } from './collection-forms.js';
 import { CHANGE, type CollectionSlot } from './collection-slot.js';
-import { isLargeHead } from './collection-value.js';
+import { isLargeHead, writeStamp } from './collection-value.js';
 import type { DataType } from './data-type.js';
 import { OPERATION, OperationReader } from './element-operations.js';
 
@@ -77,6 +77,11 @@ export class CollectionEditor implements CollectionSlot {
     }
     this.removed = countBefore + this.added - forms.count(this);
     return appliedTo - offset;
+  }
+
+  /** The collection must be large. */
+  setStamp(stamp: number): void {
+    writeStamp(this.value.buffer, 0, stamp);
   }
 
   store(_type: ValueType, value: Uint8Array, offset: number, length: number): boolean {

@@ -74,7 +74,7 @@ export class RootRecord {
     this.count = readU32(buffer, offset + 1);
     this.tree = readU32(buffer, offset + 5);
     this.scores = readU32(buffer, offset + 9);
-    this.stamp = readU53(buffer, offset + STAMP_AT);
+    this.stamp = readStamp(buffer, offset);
   }
 
   clear(type: number): void {
@@ -91,17 +91,22 @@ export class RootRecord {
     writeU32(this.bytes, 1, this.count);
     writeU32(this.bytes, 5, this.tree);
     writeU32(this.bytes, 9, this.scores);
-    writeU32(this.bytes, STAMP_AT, this.stamp >>> 0);
-    writeU32(this.bytes, STAMP_AT + 4, Math.floor(this.stamp / 2 ** 32));
+    writeStamp(this.bytes, 0, this.stamp);
   }
+}
+
+/** Returns the stamp of the root record at `offset`. */
+export function readStamp(buffer: Uint8Array, offset: number): number {
+  return readU32(buffer, offset + STAMP_AT + 4) * 2 ** 32 + readU32(buffer, offset + STAMP_AT);
+}
+
+export function writeStamp(buffer: Uint8Array, offset: number, stamp: number): void {
+  writeU32(buffer, offset + STAMP_AT, stamp >>> 0);
+  writeU32(buffer, offset + STAMP_AT + 4, Math.floor(stamp / 2 ** 32));
 }
 
 export function readU32(buffer: Uint8Array, at: number): number {
   return (buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24)) >>> 0;
-}
-
-export function readU53(buffer: Uint8Array, at: number): number {
-  return readU32(buffer, at + 4) * 2 ** 32 + readU32(buffer, at);
 }
 
 export function writeU32(buffer: Uint8Array, at: number, value: number): void {

@@ -16,7 +16,15 @@ import { CollectionRebuilder } from './collection-rebuilder.js';
 import type { CollectionSlot } from './collection-slot.js';
 import { CollectionTrees } from './collection-trees.js';
 import { type UnitPosition, UnitWriter } from './collection-units.js';
-import { type CollectionType, isLargeHead, readU32, RootRecord, TREES_AT, writeU32 } from './collection-value.js';
+import {
+  type CollectionType,
+  isLargeHead,
+  readStamp,
+  readU32,
+  RootRecord,
+  TREES_AT,
+  writeU32,
+} from './collection-value.js';
 import type { DataType } from './data-type.js';
 import { type FrozenCollection, FrozenCollections } from './frozen-collections.js';
 import { Hash } from './hash.js';
@@ -112,7 +120,7 @@ export class Collections {
 
   /** Returns the number of elements in the slot's collection, or 0 if it has none. */
   count(slot: CollectionSlot): number {
-    return this.forms.count(slot);
+    return slot.valueLength === 0 ? 0 : this.countOf(slot.buffer, slot.valueOffset, slot.valueLength);
   }
 
   /** Like {@link count}, for an entry's value. */
@@ -122,9 +130,7 @@ export class Collections {
 
   /** Returns the stamp of a large collection, or -1 for a packed value, which has none. */
   stampOf(value: Uint8Array, offset: number): number {
-    if (!isLargeHead(value[offset])) return -1;
-    this.root.read(value, offset);
-    return this.root.stamp;
+    return isLargeHead(value[offset]) ? readStamp(value, offset) : -1;
   }
 
   /** Whether the value is a large collection with this stamp. */

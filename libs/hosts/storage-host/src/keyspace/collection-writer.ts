@@ -37,7 +37,7 @@ export class CollectionWriter {
   private readonly batch: EventBatch;
   private readonly remover: EntryRemover;
   private readonly creationTimes: CreationTimes;
-  /** The key's entry before the change. */
+  /** The entry that the mutation continues. Its value length is 0 if there is none. */
   private readonly old = new EntryView();
   private readonly body = new ByteWriter();
   /** The value of the elementsChanged event. */
@@ -130,20 +130,18 @@ export class CollectionWriter {
 
   /** Stores the editor's value in the key's entry and records the event. */
   private store(mutation: KeyMutation, ref: EntryRef, appliedBytes: number): boolean {
-    const { scope, expiry, batch, body, partition, follows } = this;
+    const { scope, batch, body, partition, follows } = this;
     const { store, database, nowMs } = scope;
-    const { collections } = store.engine;
-    const { editor } = collections;
+    const { editor } = store.engine.collections;
     const { keyIndex } = mutation;
-    const createdAtMs = expiry.creationTimeMs(partition, keyIndex);
-    const expiresAtMs = expiry.forWrite(partition, keyIndex, mutation.expiresAtMs, createdAtMs);
+    const expiresAtMs = this.expiryOf(mutation);
     const oldValue = store.isNoted ? this.remover.notes.valueOf(store, ref) : undefined;
     const sequence = store.nextSequence(partition);
     const kind = editor.isLarge ? EVENT_KINDS.elementsChanged : EVENT_KINDS.entrySet;
     batch.begin(kind, 0, store.definition.id, partition, sequence);
     if (editor.isLarge) {
       this.encodeChange(mutation, appliedBytes, expiresAtMs);
-      collections.setStamp(editor, stampAfter(follows, sequence));
+      editor.setStamp(stampAfter(follows, sequence));
     }
     body.reset();
     this.encode(body, mutation, expiresAtMs, editor.buffer, editor.valueLength);
@@ -159,6 +157,13 @@ export class CollectionWriter {
     store.statistics.sets++;
     mutation.hasCreatedKey = ref === ABSENT;
     return true;
+  }
+
+  private expiryOf({ keyIndex, expiresAtMs }: KeyMutation): number {
+    const { scope, expiry, old, partition } = this;
+    // The common case needs no further lookup: an existing collection keeps its expiry.
+    if (old.valueLength > 0 && !scope.store.ttlRules.needCreation) return old.expiresAtMs;
+    return expiry.forWrite(partition, keyIndex, expiresAtMs, expiry.creationTimeMs(partition, keyIndex));
   }
 
   private encodeChange(mutation: KeyMutation, appliedBytes: number, expiresAtMs: number): void {
