@@ -208,3 +208,13 @@ changes: # Change feeds and keyspace notifications
   stream_max_bytes: 1gb # Maximum size of the JetStream stream, applied when it is created; 0 for no limit.
   stream_max_age_ms: 0 # How long the JetStream stream keeps changes; 0 for no limit.
   stream_replicas: 1 # Number of NATS servers that hold the JetStream stream.
+
+encodings: # What OBJECT ENCODING reports; storage does not depend on it
+  hash_max_listpack_entries: 512 # Most fields of a hash that is reported as listpack.
+  hash_max_listpack_value: 64 # Longest field or value, in bytes, of a hash that is reported as listpack.
+  set_max_intset_entries: 512 # Most members of a set of integers that is reported as intset.
+  set_max_listpack_entries: 128 # Most members of a set that is reported as listpack.
+  set_max_listpack_value: 64 # Longest member, in bytes, of a set that is reported as listpack.
+  zset_max_listpack_entries: 128 # Most members of a sorted set that is reported as listpack.
+  zset_max_listpack_value: 64 # Longest member, in bytes, of a sorted set that is reported as listpack.
+  list_max_listpack_size: -2 # Most elements of a list that is reported as listpack, or -1 to -5 for a size of 4, 8, 16, 32 or 64 KiB.

@@ -20,7 +20,8 @@ export const pfadd = defineStorageCommand({
   notifications: { stored: 'pfadd' },
   group: 'hyperloglog',
   since: '2.8.9',
-  summary: 'Adds elements to a HyperLogLog, and returns 1 if that changed it. The value is a string in Redis’s format.',
+  summary:
+    'Adds elements to a HyperLogLog, and returns 1 if that changed it. The value is a string in the format of Redis.',
   differences:
     'The size at which it becomes dense is fixed at 3,000 bytes, and a corrupt sparse value is always rejected.',
   complexity: 'O(N) where N is the number of elements.',

@@ -110,6 +110,7 @@ describe('many entries that expire together', () => {
       ports: { clock: time, timers: time },
       options: STORAGE_DEFAULTS,
       stores: host.nodeStores,
+      fields: { step: () => false },
       durability,
       shardTimeMs: () => time.wallMs(),
       afterSlice: () => undefined,

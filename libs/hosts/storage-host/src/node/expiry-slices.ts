@@ -17,7 +17,7 @@ const STEP_ENTRIES = 64;
 export interface ExpirySlicesParts {
   readonly ports: { readonly clock: Clock; readonly timers: Timers };
   readonly stores: NodeStores;
-  readonly fields: FieldExpiryWalk;
+  readonly fields: Pick<FieldExpiryWalk, 'step'>;
   /** While the log takes no more, expired entries wait, as operations do. */
   readonly durability: { readonly isFull: boolean };
   readonly options: Pick<StorageOptions, 'expirySweepEntries'>;
