@@ -1,53 +1,51 @@
-// Makes comparisons that hold cost nothing. Jest's `expect` prepares an error with its whole stack for each call, a tenth of a
-// millisecond, and property tests compare hundreds of thousands of times. Here comparisons by value are made first, and Jest is asked,
-// for its message, only where one fails; everything else goes to Jest as it is.
+// Makes assertions that hold cheap. Jest's `expect` builds all its matchers and an error with a whole stack for each call, and
+// property tests assert hundreds of thousands of times. Common assertions are decided here first. Jest gets every assertion that
+// fails or that is not certain here, so it alone reports failures.
+import { CERTAINLY_FAILS, CERTAINLY_HOLDS } from './quick-matchers.mjs';
+
 const jestExpect = globalThis.expect;
 
 class Expectation {
   constructor(actual) {
     this.actual = actual;
   }
+
+  get not() {
+    return new Negation(this.actual);
+  }
+
+  get resolves() {
+    return jestExpect(this.actual).resolves;
+  }
+
+  get rejects() {
+    return jestExpect(this.actual).rejects;
+  }
 }
 
-/** Matchers that compare two values, and when they hold. */
-const COMPARISONS = {
-  toBe: (actual, expected) => Object.is(actual, expected),
-  toBeGreaterThan: (actual, expected) => areNumbers(actual, expected) && actual > expected,
-  toBeGreaterThanOrEqual: (actual, expected) => areNumbers(actual, expected) && actual >= expected,
-  toBeLessThan: (actual, expected) => areNumbers(actual, expected) && actual < expected,
-  toBeLessThanOrEqual: (actual, expected) => areNumbers(actual, expected) && actual <= expected,
-};
-
-function areNumbers(actual, expected) {
-  return typeof actual === 'number' && typeof expected === 'number';
+class Negation {
+  constructor(actual) {
+    this.actual = actual;
+  }
 }
 
-for (const [name, holds] of Object.entries(COMPARISONS)) {
-  Expectation.prototype[name] = function compare(expected) {
-    if (holds(this.actual, expected)) jestExpect.getState().assertionCalls++;
-    else ask(this.actual, name, [expected], compare);
-  };
-}
-
-for (const name of Object.keys(jestExpect(0))) {
-  if (Object.hasOwn(COMPARISONS, name)) continue;
-  if (['not', 'resolves', 'rejects'].includes(name)) {
-    Object.defineProperty(Expectation.prototype, name, {
-      get() {
-        return jestExpect(this.actual)[name];
-      },
-    });
-  } else {
-    Expectation.prototype[name] = function match(...expected) {
-      ask(this.actual, name, expected, match);
+function addMatchers({ prototype }, shortcuts, expectation) {
+  for (const name of Object.keys(jestExpect(0).not)) {
+    const passes = shortcuts[name];
+    prototype[name] = function match(...expected) {
+      if (passes?.(this.actual, ...expected)) jestExpect.getState().assertionCalls++;
+      else ask(expectation(this.actual), name, expected, match);
     };
   }
 }
 
+addMatchers(Expectation, CERTAINLY_HOLDS, jestExpect);
+addMatchers(Negation, CERTAINLY_FAILS, (actual) => jestExpect(actual).not);
+
 /** The error's stack begins where the test called the matcher. */
-function ask(actual, name, expected, matcher) {
+function ask(expectation, name, expected, matcher) {
   try {
-    jestExpect(actual)[name](...expected);
+    expectation[name](...expected);
   } catch (error) {
     Error.captureStackTrace(error, matcher);
     throw error;
