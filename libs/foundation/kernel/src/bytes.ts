@@ -80,18 +80,35 @@ export function equalsIgnoreCase(buffer: Uint8Array, offset: number, length: num
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: false });
 
+/** Up to this many characters, a loop converts text faster than a call to the platform. */
+const LOOP_TEXT_CHARS = 64;
+/** The most arguments that are passed to `String.fromCharCode` in one call. */
+const MAX_CHAR_CODES = 8192;
+
+function isAscii(text: string): boolean {
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 127) return false;
+  return true;
+}
+
 export function utf8Bytes(text: string): Uint8Array {
-  return encoder.encode(text);
+  return text.length <= LOOP_TEXT_CHARS && isAscii(text) ? latin1Bytes(text) : encoder.encode(text);
 }
 
 export function utf8Text(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** Decodes one character per byte, which is lossless and correct for ASCII. For short ranges (names, numbers). */
+/** Decodes one character per byte, which is lossless and correct for ASCII. */
 export function latin1Text(buffer: Uint8Array, offset: number, length: number): string {
   let text = '';
-  for (let i = 0; i < length; i++) text += String.fromCharCode(buffer[offset + i]);
+  if (length <= LOOP_TEXT_CHARS) {
+    for (let i = 0; i < length; i++) text += String.fromCharCode(buffer[offset + i]);
+    return text;
+  }
+  const end = offset + length;
+  for (let at = offset; at < end; at += MAX_CHAR_CODES) {
+    text += Reflect.apply(String.fromCharCode, undefined, buffer.subarray(at, Math.min(end, at + MAX_CHAR_CODES)));
+  }
   return text;
 }
 

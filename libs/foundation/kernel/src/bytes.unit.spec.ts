@@ -65,4 +65,13 @@ describe('byte ranges', () => {
     expect(concatBytes([latin1Bytes('a'), new Uint8Array(0), latin1Bytes('bc')])).toEqual(latin1Bytes('abc'));
     expect(concatBytes([])).toEqual(new Uint8Array(0));
   });
+
+  it.each([0, 64, 65, 8192, 8193, 20_000])('decodes a range of %i bytes as Latin-1', (length) => {
+    const bytes = Buffer.from(Array.from({ length: length + 5 }, (_, i) => (i * 7) % 256));
+    expect(latin1Text(bytes, 3, length)).toBe(bytes.toString('latin1', 3, 3 + length));
+  });
+
+  it.each(['', 'ascii\x7f', '\x80', 'lone \ud800', 'a'.repeat(65)])('encodes %j as UTF-8', (text) => {
+    expect(utf8Bytes(text)).toEqual(new TextEncoder().encode(text));
+  });
 });

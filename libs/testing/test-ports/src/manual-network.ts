@@ -19,6 +19,8 @@ export class ManualNetwork implements Medium {
   rule: Rule = () => 'deliver';
   private queue: BusMessage[] = [];
   private readonly subscribers = new Set<Subscriber>();
+  /** The subscribers of each subject, until a subscription changes. */
+  private readonly receivers = new Map<string, readonly Subscriber[]>();
   private clients = 0;
 
   constructor(
@@ -62,10 +64,12 @@ export class ManualNetwork implements Medium {
 
   add(subscriber: Subscriber): void {
     this.subscribers.add(subscriber);
+    this.receivers.clear();
   }
 
   remove(subscriber: Subscriber): void {
     this.subscribers.delete(subscriber);
+    this.receivers.clear();
   }
 
   /** Returns the payloads published to a subject. A subject that ends in `.` is matched as a prefix. */
@@ -86,10 +90,18 @@ export class ManualNetwork implements Medium {
       this.kept.push(message);
       return;
     }
-    const tokens = message.subject.split('.');
-    const receivers = fate === 'unheard' ? [] : [...this.subscribers].filter(({ pattern }) => matches(pattern, tokens));
+    const receivers = fate === 'unheard' ? [] : this.receiversOf(message.subject);
     for (const { handler } of receivers) handler(message);
     if (receivers.length === 0 && message.replyTo !== undefined) this.noResponders(message.replyTo);
+  }
+
+  private receiversOf(subject: string): readonly Subscriber[] {
+    const known = this.receivers.get(subject);
+    if (known !== undefined) return known;
+    const tokens = subject.split('.');
+    const receivers = [...this.subscribers].filter(({ pattern }) => matches(pattern, tokens));
+    this.receivers.set(subject, receivers);
+    return receivers;
   }
 
   private noResponders(subject: string): void {

@@ -2,7 +2,6 @@ import type { Clock, TimerHandle, Timers } from '#libs/foundation/ports';
 
 interface Alarm {
   atMs: number;
-  readonly order: number;
   readonly run: () => void;
 }
 
@@ -13,9 +12,8 @@ export class ManualTime implements Clock, Timers {
   /** Called after each timer, so that the work it started finishes before time advances. */
   afterEach: () => void = () => this.runTurn();
   private nowMs = 1000;
-  private alarms: Alarm[] = [];
+  private readonly alarms: Alarm[] = [];
   private turn: (() => void)[] = [];
-  private order = 0;
 
   wallMs(): number {
     return 1_700_000_000_000 + this.nowMs + this.wallOffsetMs;
@@ -26,7 +24,7 @@ export class ManualTime implements Clock, Timers {
   }
 
   after(delayMs: number, callback: () => void): TimerHandle {
-    const alarm: Alarm = { atMs: this.nowMs + delayMs, order: this.order++, run: callback };
+    const alarm: Alarm = { atMs: this.nowMs + delayMs, run: callback };
     this.alarms.push(alarm);
     return { cancel: () => this.remove(alarm) };
   }
@@ -60,9 +58,10 @@ export class ManualTime implements Clock, Timers {
 
   /** Runs the end-of-turn callbacks. Returns false if there were none. */
   runTurn(): boolean {
+    if (this.turn.length === 0) return false;
     const callbacks = this.turn.splice(0);
     for (const callback of callbacks) callback();
-    return callbacks.length > 0;
+    return true;
   }
 
   /** Advances the clock by `ms` and runs the timers that become due, in order. */
@@ -88,10 +87,14 @@ export class ManualTime implements Clock, Timers {
   }
 
   private nextAlarm(): Alarm | undefined {
-    return this.alarms.toSorted((a, b) => a.atMs - b.atMs || a.order - b.order).at(0);
+    // Alarms are in the order of their creation, so the first of several with the same time wins.
+    let next: Alarm | undefined;
+    for (const alarm of this.alarms) if (next === undefined || alarm.atMs < next.atMs) next = alarm;
+    return next;
   }
 
   private remove(alarm: Alarm): void {
-    this.alarms = this.alarms.filter((other) => other !== alarm);
+    const index = this.alarms.indexOf(alarm);
+    if (index >= 0) this.alarms.splice(index, 1);
   }
 }
