@@ -1,7 +1,7 @@
 // Joins the modules of services and of their packages, some 2,000 files, in a few: a service starts in two thirds of the time.
 // The bundler's program is an optional package: where that is missing, services load their modules one by one.
 import { existsSync, rmSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { inRoot } from './paths.mjs';
 
@@ -22,15 +22,33 @@ const APART = ['classic-level', 'class-validator', 'reflect-metadata'];
 /** CommonJS packages ask for modules of Node by `require`, which ES modules do not have. */
 const BANNER = "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);";
 
+/** The folder of the installed package that contains `folder`, or '' for the project's own code. */
+const packageOf = (folder) => /^.*node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(folder)?.[0] ?? '';
+
 /** Nest names packages that it loads only where they are installed. */
 const absentPackages = {
   name: 'absent-packages',
   setup({ onResolve, resolve }) {
+    // Each call of `resolve` reads the folders again, so a path is looked up once for each package that imports it.
+    const lookups = new Map();
     onResolve({ filter: /^[^./#]/ }, async ({ path, pluginData, ...from }) => {
-      if (pluginData === 'asked') return undefined;
-      const { errors } = await resolve(path, { ...from, pluginData: 'asked' });
-      return errors.length > 0 ? { path, external: true } : undefined;
+      if (pluginData === 'asked' || isBuiltin(path)) return undefined;
+      const lookUp = async () => (await resolve(path, { ...from, pluginData: 'asked' })).errors.length === 0;
+      const key = `${path} ${from.kind} ${packageOf(from.resolveDir)}`;
+      if (!lookups.has(key)) lookups.set(key, lookUp());
+      return (await lookups.get(key)) ? undefined : { path, external: true };
     });
+  },
+};
+
+/** An `import` of node:http reads all its getters, which loads Node's WebSocket client. A `require` does not. */
+const requiredHttp = {
+  name: 'required-http',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^(node:)?http$/ }, ({ kind }) =>
+      kind === 'import-statement' ? { path: 'http', namespace: 'required' } : undefined,
+    );
+    onLoad({ filter: /^http$/, namespace: 'required' }, () => ({ contents: "module.exports = require('node:http');" }));
   },
 };
 
@@ -75,7 +93,7 @@ async function bundleGroup(bundler, entryPoints, chunkPrefix) {
     sourcesContent: false,
     external: APART,
     banner: { js: BANNER },
-    plugins: [absentPackages],
+    plugins: [requiredHttp, absentPackages],
     logLevel: 'silent',
   });
 }
