@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { build } from './build.mjs';
 import { run } from './child.mjs';
 import { CACHE_DIR, inRoot } from './paths.mjs';
+import { checkFormat } from './test-format.mjs';
 
 /** Least line coverage of apps and libs, in per cent, over all suites together. */
 export const MIN_LINE_COVERAGE_PERCENT = 90;
@@ -15,7 +16,6 @@ const JEST_TIMEOUT_MS = 45 * 60_000;
 /** The kinds of specs, by the middle of their file names. */
 export const SUITES = ['unit', 'int', 'sim', 'e2e'];
 
-const TYPES_CACHE = join(CACHE_DIR, 'types.tsbuildinfo');
 /** Specs that only `npm run test:long` runs. */
 const LONG_SPECS = '\\.long\\.\\w+\\.spec\\.ts$';
 
@@ -31,11 +31,19 @@ async function buildStep() {
   }
 }
 
-/** name → check; the slowest first, so that two lanes end at about the same time. */
+/** The native compiler takes a fifth of the time of tsc. It is a preview, so `npm run test:long` uses tsc. */
+function checkTypes() {
+  const args = ['--noEmit', '-p', 'tsconfig.build.json', '--tsBuildInfoFile'];
+  return process.env.TEST_LONG === '1'
+    ? node('typescript/bin/tsc', ...args, join(CACHE_DIR, 'types.tsbuildinfo'))
+    : node('@typescript/native-preview/bin/tsgo', ...args, join(CACHE_DIR, 'native-types.tsbuildinfo'));
+}
+
+/** name → check, in the order in which they start. */
 export const CHECKS = {
   build: buildStep,
-  types: () => node('typescript/bin/tsc', '--noEmit', '-p', 'tsconfig.build.json', '--tsBuildInfoFile', TYPES_CACHE),
-  format: () => node('prettier/bin/prettier.cjs', '--check', '.', '--log-level', 'warn'),
+  types: checkTypes,
+  format: () => checkFormat(node),
   imports: () =>
     node(
       'dependency-cruiser/bin/dependency-cruiser.mjs',
