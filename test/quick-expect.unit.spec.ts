@@ -37,7 +37,7 @@ describe('the shortcuts of expect', () => {
     const drawn = fc.sample(fc.anything({ maxDepth: 2, withTypedArray: true, withSparseArray: true }), 100);
     const pairs = [...SPECIAL.flatMap((a) => SPECIAL.map((b) => [a, b])), ...drawn.map((a) => [a, structuredClone(a)])];
     const wrong = pairs.flatMap(([a, b]) => {
-      const jest = jestExpect(a) as any;
+      const jest = jestExpect(a);
       const holds = Object.keys(CERTAINLY_HOLDS).filter(
         (name) => CERTAINLY_HOLDS[name](a, b) && !passes(() => jest[name](b)),
       );
