@@ -2,6 +2,7 @@
 export default {
   runtime: './scripts/lib/test-runtime.mjs',
   testEnvironment: './scripts/lib/test-environment.mjs',
+  testSequencer: './scripts/lib/test-sequencer.mjs',
   setupFilesAfterEnv: ['./scripts/lib/quick-expect.mjs', './test/support/seed-properties.ts'],
   transform: { '^.+\\.ts$': './scripts/lib/test-transformer.mjs' },
   testMatch: ['**/*.{unit,int,sim,e2e}.spec.ts'],

@@ -49,10 +49,11 @@ export default class SharedModulesRuntime {
   getAllCoverageInfoCopy() {
     const news = {};
     for (const [path, file] of Object.entries(globalThis.__coverage__ ?? {})) {
-      const statements = Object.values(file.s).filter((mark) => mark > 0).length;
+      const statements = file.s.reduce((sum, mark) => sum + mark, 0);
       if (reported.get(path) === statements) continue;
       reported.set(path, statements);
-      news[path] = structuredClone(file);
+      // Only statements are marked, so Jest need not copy and merge the maps of functions and branches.
+      news[path] = { path, statementMap: file.statementMap, s: { ...file.s }, fnMap: {}, f: {}, branchMap: {}, b: {} };
     }
     return news;
   }
