@@ -3,13 +3,30 @@ import { MEMORY_SCENARIOS } from './memory-scenarios.js';
 import { SCENARIOS } from './scenarios.js';
 import { runScenario, type Scenario } from './stage.js';
 
-const MAX_SEEDS = explorationSize({ short: 3, long: Infinity });
+/** Scenarios that take about a second or more per seed, and whose seed changes only the timing. */
+const SLOW = [
+  'a-store-of-one-copy-is-back-with-its-node',
+  'a-node-that-was-forgotten-while-it-was-cut-off-takes-new-keys-along',
+  'the-last-copy-takes-over-where-stores-are-available',
+  'the-last-copy-counts-once-the-others-are-forgotten',
+  'flapping-node-changes-the-table-ever-less',
+  'copies-of-filters-hide-nothing-for-long',
+  'replicas-answer-within-the-bound',
+  'entries-expire-after-clocks-were-set-back',
+  'node-with-the-wrong-time-leads-nothing',
+  'node-with-the-right-time-leads-again',
+  'changes-are-seen-beside-a-node-that-is-ahead',
+  'changes-are-seen-beside-a-node-that-is-behind',
+];
+
+const seedsOf = ({ name, seeds }: Scenario): number =>
+  explorationSize({ short: Math.min(seeds, SLOW.includes(name) ? 1 : 3), long: seeds });
 
 describe('scenarios', () => {
   it.each(SCENARIOS.map((scenario) => [`${scenario.name}: ${scenario.promise}`, scenario] as const))(
     '%s',
     (_name, scenario) => {
-      expect(runScenario({ ...scenario, seeds: Math.min(scenario.seeds, MAX_SEEDS) })).toEqual([]);
+      expect(runScenario({ ...scenario, seeds: seedsOf(scenario) })).toEqual([]);
     },
   );
 });

@@ -1,7 +1,7 @@
 import { explorationSeed, explorationSize } from '../../../../test/support/long-run.js';
 import { runSeed } from './sim-run.js';
 
-const FIXED_SEEDS = Array.from({ length: explorationSize({ short: 6, long: 20 }) }, (_, i) => i + 1);
+const FIXED_SEEDS = Array.from({ length: explorationSize({ short: 3, long: 20 }) }, (_, i) => i + 1);
 /** Printed, so that a failure can be replayed: npm run sim -- --seed N. */
 const RANDOM_SEEDS = Array.from(
   { length: explorationSize({ short: 1, long: 5 }) },

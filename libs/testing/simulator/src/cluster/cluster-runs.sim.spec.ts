@@ -2,7 +2,7 @@ import { explorationSeed, explorationSize } from '../../../../../test/support/lo
 import { simulateCluster, type ClusterRunResult } from './cluster-run.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
 
-const FIXED = explorationSize({ short: 6, long: 60 });
+const FIXED = explorationSize({ short: 3, long: 60 });
 const RANDOM = explorationSize({ short: 1, long: 20 });
 /** In the title of its test, so that a failure can be replayed: npm run sim -- --suite cluster --copies 1 --seed N. */
 const RANDOM_START = explorationSeed();

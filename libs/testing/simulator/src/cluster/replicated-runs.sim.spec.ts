@@ -5,7 +5,7 @@ import { drawClusterPlan } from './draw-cluster-plan.js';
 /** Runs with disks cost twice as much as others, so these are shorter and fewer. */
 const SECONDS = 8;
 const REPLICAS = 3;
-const FIXED = explorationSize({ short: 3, long: 6 });
+const FIXED = explorationSize({ short: 1, long: 6 });
 const RANDOM = explorationSize({ short: 1, long: 3 });
 const RANDOM_START = explorationSeed();
 const TIMEOUT_MS = 600_000;

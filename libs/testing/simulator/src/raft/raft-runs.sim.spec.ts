@@ -2,7 +2,7 @@ import { explorationSeed, explorationSize } from '../../../../../test/support/lo
 import { drawPlan } from './raft-plan.js';
 import { simulateRaft } from './raft-run.js';
 
-const FIXED = explorationSize({ short: 12, long: 60 });
+const FIXED = explorationSize({ short: 6, long: 60 });
 const RANDOM = explorationSize({ short: 2, long: 20 });
 /** In the title of its test, so that a failure can be replayed: npm run sim -- --suite raft --seed N. */
 const RANDOM_START = explorationSeed();
