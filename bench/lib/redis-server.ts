@@ -12,14 +12,18 @@ export interface ReadyRedis {
 }
 
 /** Keeps nothing on disk unless `settings`, as on redis-server's command line, say so. */
-export async function startRedis(resources: Resources, settings: readonly string[] = []): Promise<ReadyRedis> {
+export async function startRedis(
+  resources: Resources,
+  settings: readonly string[] = [],
+  program = findProgram('redis-server'),
+): Promise<ReadyRedis> {
   const folder = resources.temporaryFolder('redis');
   const port = await freePort();
   const own = ['--bind', LOOPBACK, '--port', String(port), '--dir', folder, '--save', '', '--appendonly', 'no'];
   const server = BenchProcess.start(
     {
       name: 'redis-server',
-      command: findProgram('redis-server'),
+      command: program,
       args: [...own, ...settings],
       logFile: `${folder}/redis.log`,
     },

@@ -5,7 +5,8 @@ import { parseRedisBenchmarkCsv, type LoadResult } from './redis-benchmark-csv.j
 
 export interface Load {
   readonly port: number;
-  readonly test: 'set' | 'get';
+  /** The name of one of redis-benchmark's tests, or a command. */
+  readonly test: string | readonly string[];
   readonly requests: number;
   readonly clients: number;
   readonly pipeline: number;
@@ -19,7 +20,6 @@ export async function redisBenchmark(load: Load): Promise<LoadResult> {
   const flags = {
     '-h': LOOPBACK,
     '-p': load.port,
-    '-t': load.test,
     '-n': load.requests,
     '-c': load.clients,
     '-P': load.pipeline,
@@ -27,7 +27,8 @@ export async function redisBenchmark(load: Load): Promise<LoadResult> {
     '-r': load.keys,
   };
   const args = Object.entries(flags).flatMap(([flag, value]) => [flag, String(value)]);
-  const output = await outputOf(findProgram('redis-benchmark'), [...args, '--csv']);
+  const test = typeof load.test === 'string' ? ['-t', load.test] : load.test;
+  const output = await outputOf(findProgram('redis-benchmark'), [...args, '--csv', ...test]);
   return parseRedisBenchmarkCsv(output)[0];
 }
 
