@@ -183,6 +183,7 @@ debug: # Extra logging for troubleshooting
   # components: [] # Components to debug. A more verbose level in logging still applies. Default: all.
   correlation_tracking: false # Whether to log each REST request (component HTTP_API, level DEBUG), and to send its correlation id to the storage nodes at any log level.
   max_lines_per_second: 1000 # DEBUG lines, and TRACE lines, that each component of a process may log per second. A warning counts the rest.
+  performance_profiling: false # Whether administrators may record CPU and heap profiles with hypercache profile.
 
 diagnostics: # The slow log and latency events
   slowlog_log_slower_than: 10000 # Microseconds at the gateway from which a request enters the slow log; 0 for all requests, -1 for none.

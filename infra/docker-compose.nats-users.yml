@@ -1,4 +1,4 @@
-# One NATS user per role, each limited to its own subjects. Set the three passwords in the shell or in .env, then:
+# One NATS user per role, each limited to its own subjects. Set the four passwords in the shell or in .env, then:
 #   docker compose -f docker-compose.yml -f infra/docker-compose.nats-users.yml up --build
 # Paths are relative to the repository's root.
 x-coordinator: &coordinator
@@ -16,6 +16,7 @@ services:
       COORDINATOR_NATS_PASSWORD: ${COORDINATOR_NATS_PASSWORD:?}
       STORAGE_NODE_NATS_PASSWORD: ${STORAGE_NODE_NATS_PASSWORD:?}
       GATEWAY_NATS_PASSWORD: ${GATEWAY_NATS_PASSWORD:?}
+      OPERATOR_NATS_PASSWORD: ${OPERATOR_NATS_PASSWORD:?}
     volumes:
       - ./infra/nats:/etc/nats/users:ro
   coordinator-1: { environment: *coordinator }

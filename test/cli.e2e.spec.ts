@@ -58,6 +58,9 @@ describe('hypercache', () => {
       'cluster',
       'sanity',
       'config',
+      'profile',
+      'frames',
+      'inspect',
     ]);
   });
 

@@ -1,4 +1,5 @@
 // A cluster under the shipped NATS users and the lowest max_payload that it accepts.
+import { spawnSync } from 'node:child_process';
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect, errors, type NatsConnection } from '@nats-io/transport-node';
 import { subjectsOf } from '#libs/protocol/wire';
@@ -99,10 +100,27 @@ describe('a cluster with one NATS user per role and a max_payload of 128KB', () 
     await inBothStores(async (raw, key) => expect((await raw.run('GET', key)) === value).toBe(true));
   }, 90_000);
 
+  it('returns the state of every role through a gateway', async () => {
+    for (const node of ['gateway-2', 'storage-2', 'coordinator-1']) {
+      const url = `http://127.0.0.1:${cluster.gateways[0].ports.httpPort}/api/v1/cluster/nodes/${node}/state`;
+      expect(await (await fetch(url)).json()).toMatchObject({ node });
+    }
+  });
+
   it('has needed no other permission and no larger message', () => {
     expect(rejections(cluster)).toEqual([]);
     expect(cluster.nats.log()).not.toContain('Violation');
   });
+
+  it('shows frames to the operator, and not to the user of a service', () => {
+    const frames = (user: string) =>
+      spawnSync(process.execPath, ['dist/apps/cli/src/main.js', 'frames', 'own.*', '--count', '1'], {
+        env: { HC_NATS_SERVERS: cluster.nats.url, HC_NATS_USER: user, HC_NATS_PASSWORD: passwordOf(user) },
+        encoding: 'utf8',
+      });
+    expect(frames('operator')).toMatchObject({ status: 0, stdout: expect.stringContaining('subject=own.storage-') });
+    expect(frames('gateway')).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('Violation') });
+  }, 60_000);
 
   const inbox = (role: string, kind: string): string => `hc.hypercache.v1.in.${role}.x.${kind}.1`;
   const ofStorageNodes = [
@@ -117,7 +135,7 @@ describe('a cluster with one NATS user per role and a max_payload of 128KB', () 
     inbox('storage-node', 'suf'),
   ];
   const ofCoordinators = [SUBJECTS.raft(1), SUBJECTS.table, SUBJECTS.idLost('n'), inbox('gateway', 'ctl')];
-  const ofGateways = [SUBJECTS.operations('n'), SUBJECTS.change];
+  const ofGateways = [SUBJECTS.operations('n'), SUBJECTS.change, SUBJECTS.tools('n')];
 
   it.each([
     [
@@ -126,6 +144,7 @@ describe('a cluster with one NATS user per role and a max_payload of 128KB', () 
     ],
     ['storage-node', [...ofCoordinators, ...ofGateways]],
     ['coordinator', [...ofStorageNodes, ...ofGateways]],
+    ['operator', [...ofStorageNodes, ...ofCoordinators, ...ofGateways]],
   ])('denies the user %s the subjects of other roles', async (user, subjects) => {
     const client = await connectAs(user);
     const denied: string[] = [];

@@ -3,7 +3,7 @@ import type { HyperCacheCluster } from './hypercache.js';
 import type { ServiceProcess } from './service-process.js';
 import { readText } from './source-tree.js';
 
-const ROLES = ['gateway', 'storage-node', 'coordinator'] as const;
+const ROLES = ['gateway', 'storage-node', 'coordinator', 'operator'] as const;
 
 export const passwordOf = (role: string): string => `secret-of-${role}`;
 

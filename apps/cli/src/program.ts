@@ -8,6 +8,7 @@ import { addConfigCommand } from './config-command.js';
 import type { Invocation } from './invocation.js';
 import { addSanityCommand } from './sanity/sanity-command.js';
 import { addServiceCommands } from './service-commands.js';
+import { addToolCommands } from './tools/tool-commands.js';
 import { USAGE_EXIT_CODE, UsageError } from './usage-error.js';
 
 function packageVersion(): string {
@@ -35,6 +36,7 @@ function createProgram(invocation: Invocation): Command {
   addClusterCommand(program, invocation);
   addSanityCommand(program, invocation);
   addConfigCommand(program, invocation);
+  addToolCommands(program, invocation);
   return program;
 }
 

@@ -3,3 +3,8 @@
 export { RAFT_LOG_BOUNDS } from './bounds.js';
 export { RaftLogError, type RaftLogErrorCode } from './raft-log-error.js';
 export { RaftLogFiles, type RaftLogCallback } from './raft-log-files.js';
+
+// The file formats, for tools that read a log without opening it.
+export { HARD_STATE_NAME, LOSS_NAME, segmentName, segmentsIn, snapshotName, snapshotsIn } from './file-names.js';
+export { decodeSegment } from './segment-format.js';
+export { decodeHardState, decodeLoss, decodeSnapshot } from './state-records.js';

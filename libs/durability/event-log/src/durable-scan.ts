@@ -27,28 +27,33 @@ import {
 } from './segment-format.js';
 
 export class DurableScan implements BehindStop {
-  durable: LogPosition | undefined;
-  hasBatches = false;
-  /** The end of the piece before, which may hold the beginning of a header. */
-  private tail = new Uint8Array(0);
+  private readonly search: DurableSearch;
 
   constructor(
     private readonly disk: Disk,
     private readonly names: FileNames,
-    private readonly logId: number,
+    logId: number,
     private readonly stop: LogPosition,
-  ) {}
+  ) {
+    this.search = new DurableSearch(logId, stop);
+  }
+
+  get durable(): LogPosition | undefined {
+    return this.search.durable;
+  }
+
+  get hasBatches(): boolean {
+    return this.search.hasBatches;
+  }
 
   /** Segments from the stop's on; what a detached one says does not concern those before it. */
   run(segments: readonly FoundSegment[], done: (error: EventLogError | undefined) => void, at = 0): void {
     const segment = segments[at];
     if (this.durable !== undefined || segment === undefined || this.isDetached(segment)) return done(undefined);
     const { number, fileBytes } = segment;
-    const from = number === this.stop.segment ? this.stop.bytes + 1 : SEGMENT_HEADER_BYTES;
-    const seed = segmentSeed({ number, logId: this.logId });
-    this.tail = new Uint8Array(0);
+    const from = this.search.enter(number);
     const scan = (file: DiskFile, finish: DiskCallback): void => {
-      const take = (piece: Uint8Array): boolean => this.take(piece, number, seed);
+      const take = (piece: Uint8Array): boolean => this.search.take(piece);
       readInSteps(file, from, fileBytes, EVENT_LOG_BOUNDS.recoveryReadBytes, take, finish);
     };
     withFile(this.disk, this.names.segment(number), scan, (error) => {
@@ -60,8 +65,33 @@ export class DurableScan implements BehindStop {
   private isDetached({ number, head }: FoundSegment): boolean {
     return typeof head !== 'string' && head.neededCheckpoint > 0 && number > this.stop.segment;
   }
+}
 
-  private take(piece: Uint8Array, number: number, seed: number): boolean {
+/** The search itself, over consecutive pieces of segments. */
+export class DurableSearch implements BehindStop {
+  durable: LogPosition | undefined;
+  hasBatches = false;
+  /** The end of the previous piece, which may hold the start of a header. */
+  private tail = new Uint8Array(0);
+  private number = 0;
+  private seed = 0;
+
+  constructor(
+    private readonly logId: number,
+    private readonly stop: LogPosition,
+  ) {}
+
+  /** Continues in this segment. Returns the offset from which to read it. */
+  enter(number: number): number {
+    this.number = number;
+    this.seed = segmentSeed({ number, logId: this.logId });
+    this.tail = new Uint8Array(0);
+    return number === this.stop.segment ? this.stop.bytes + 1 : SEGMENT_HEADER_BYTES;
+  }
+
+  /** Returns false once a proof is found. */
+  take(piece: Uint8Array): boolean {
+    const { number, seed } = this;
     const bytes = new Uint8Array(this.tail.length + piece.length);
     bytes.set(this.tail);
     bytes.set(piece, this.tail.length);

@@ -17,3 +17,21 @@ export type { EventLogOptions, SyncPolicy } from './options.js';
 export { RetryClock } from './retry-clock.js';
 export { ReplayFilter } from './replay-filter.js';
 export type { CheckpointFault, LogCut, OnDamage, RecoveryReport, RecoveryVisitor } from './recovery-visitor.js';
+
+// The file formats, for tools that read a log without opening it.
+export { BlockParser } from './block-parser.js';
+export { CHECKPOINT_HEADER_BYTES, readCheckpointHead } from './checkpoint-format.js';
+export { CheckpointParser } from './checkpoint-parser.js';
+export { DurableSearch } from './durable-scan.js';
+export { checkpointsIn, FileNames, segmentsIn, setAsideIn } from './file-names.js';
+export { isBefore } from './log-position.js';
+export { BATCH_FORMAT } from './log-replay.js';
+export { decodeManifest, type Manifest } from './manifest-format.js';
+export {
+  BATCH_HEADER_BYTES,
+  batchWallMs,
+  readSegmentHead,
+  SEGMENT_HEADER_BYTES,
+  type SegmentHead,
+  segmentSeed,
+} from './segment-format.js';

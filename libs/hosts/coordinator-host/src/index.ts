@@ -14,3 +14,4 @@ export type { RaftMember } from './raft/raft-member.js';
 export { decodeCommand, type ReplicatedCommand } from './state/commands.js';
 export { COORDINATOR_SUBJECTS, type CoordinatorSubject } from './inbox/coordinator-subjects.js';
 export { loadLogReports } from './members/log-reports-file.js';
+export { ReplicatedState } from './state/replicated-state.js';

@@ -7,6 +7,8 @@ export type { NodeMemory } from './memory/node-memory.js';
 export { NodeStores } from './node/node-stores.js';
 export { type PersistenceOptions, STORAGE_DEFAULTS, type StorageOptions } from './context/options.js';
 export type { LogReport } from './persistence/node-log.js';
+export { LOG_FOLDER } from './persistence/node-persistence.js';
+export { decodeSavedTable, TABLE_FILE } from './persistence/saved-table.js';
 export { PRESSURE_LEVELS, type PressureLevels } from './context/pressure-levels.js';
 export type { Pressure } from './stores/pressure-marks.js';
 export type { RepairOptions } from './context/repair-options.js';

@@ -75,6 +75,8 @@ export interface Subjects {
   diagnostics(gatewayId: string): string;
   /** The commands of other gateways, for the MONITOR clients of this one (data connection). */
   monitor(gatewayId: string): string;
+  /** Request from a gateway: the state or a profile of any process (data connection). */
+  tools(nodeId: string): string;
 }
 
 /** The receiver of a subject's frames, and whether they travel between two storage nodes. */
@@ -144,6 +146,7 @@ export function subjectsOf(cluster: string): Subjects {
     repair: (nodeId) => `${prefix}.fix.${nodeId}`,
     diagnostics: (gatewayId) => `${prefix}.diag.${gatewayId}`,
     monitor: (gatewayId) => `${prefix}.mon.${gatewayId}`,
+    tools: (nodeId) => `${prefix}.tool.${nodeId}`,
   };
 }
 

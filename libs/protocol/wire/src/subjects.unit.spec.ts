@@ -30,8 +30,10 @@ describe('subjects', () => {
       repair: subjects.repair('s1'),
       diagnostics: subjects.diagnostics('s1'),
       monitor: subjects.monitor('s1'),
+      tools: subjects.tools('s1'),
       refused: subjects.refused('s1'),
     }).toEqual({
+      tools: 'hc.prod-1.v1.tool.s1',
       heartbeat: 'hc.prod-1.v1.ctl.heartbeat',
       table: 'hc.prod-1.v1.ctl.table',
       tableRequest: 'hc.prod-1.v1.ctl.table.get',

@@ -43,6 +43,12 @@ export class DebugConfig {
     runtime: true,
   })
   maxLinesPerSecond = 1_000;
+
+  @BooleanSetting({
+    doc: 'Whether administrators may record CPU and heap profiles with `hypercache profile`.',
+    runtime: true,
+  })
+  performanceProfiling = false;
 }
 
 export interface LogLevels {

@@ -2,6 +2,15 @@
 
 export { browserGuard } from './browser-guard.js';
 export type { BrowserPolicy } from './browser-policy.js';
+export {
+  MAX_PROFILE_SECONDS,
+  PROFILE_TYPES,
+  SELF_NODE,
+  type ProfileRequest,
+  type ProfileType,
+  type ToolOutcome,
+  type ToolRequest,
+} from './node-tools.js';
 export { RestModule } from './rest-module.js';
 export { REST_OPTIONS, type RestOptions } from './rest-options.js';
 export type { ExecuteOptions, RestGateway } from './rest-gateway.js';

@@ -56,6 +56,8 @@ describe('the OpenAPI document', () => {
       '/api/v1/cluster/nodes/{node}',
       '/api/v1/cluster/nodes/{node}/drain',
       '/api/v1/cluster/nodes/{node}/failover',
+      '/api/v1/cluster/nodes/{node}/profile',
+      '/api/v1/cluster/nodes/{node}/state',
       '/api/v1/cluster/partitions',
       '/api/v1/cluster/partitions/{partition}/failover',
       '/api/v1/cluster/rebalance',

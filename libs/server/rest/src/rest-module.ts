@@ -13,6 +13,7 @@ import { ConfigController } from './config-controller.js';
 import { HistoryController } from './history-controller.js';
 import { HotKeysController } from './hot-keys-controller.js';
 import { KeysController } from './keys-controller.js';
+import { NodeToolsController } from './node-tools-controller.js';
 import { ProblemFilter } from './problem-filter.js';
 import { BodyReader } from './request-body.js';
 import { REST_OPTIONS, type RestOptions } from './rest-options.js';
@@ -29,6 +30,7 @@ const CONTROLLERS = [
   ClusterOperationsController,
   HotKeysController,
   CollectionsController,
+  NodeToolsController,
   PoliciesController,
   ConfigController,
 ];

@@ -1,11 +1,13 @@
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Clock, Logger, Telemetry } from '#libs/foundation/ports';
 import type { BrowserPolicy } from './browser-policy.js';
+import type { RunTool } from './node-tools.js';
 import type { RestGateway } from './rest-gateway.js';
 
 /** The dependencies and settings of the REST API, provided by the app. */
 export interface RestOptions {
   readonly gateway: RestGateway;
+  readonly runTool: RunTool;
   /** The accepted bearer tokens. */
   readonly tokens: readonly string[];
   /** Serves requests without credentials even if the user `default` needs a password (`security.rest_open`). */

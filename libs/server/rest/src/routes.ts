@@ -30,6 +30,8 @@ const ROUTES: readonly Route[] = [
   route('cluster/nodes/[^/]+', ['DELETE']),
   route('cluster/nodes/[^/]+/drain', ['POST', 'DELETE']),
   route('cluster/nodes/[^/]+/failover', ['POST']),
+  route('cluster/nodes/[^/]+/state', READ),
+  route('cluster/nodes/[^/]+/profile', ['POST']),
   route('cluster/rebalance', ['POST', 'DELETE']),
   route('cluster/moves', READ),
   route('cluster/repair', [...READ, 'POST']),

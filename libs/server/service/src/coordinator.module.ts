@@ -13,6 +13,7 @@ import { addRaftMetrics } from './raft-metrics.js';
 import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
 import { stopHost } from './stop-host.js';
 import { addTableVersionMetric } from './table-version-metric.js';
+import { coordinatorState } from './tools/node-state.js';
 
 /** Coordinators answer the question whether they are there at once; the rest is for a machine that is busy. */
 const FOUNDING_LISTEN_MS = 500;
@@ -105,6 +106,7 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
   health.addCheck(() => host.trouble);
   addCoordinatorMetrics(context.metrics, host);
   addRaftMetrics(context.metrics, host);
+  context.tools.addHost({ role: 'coordinator', table: () => host.clusterTable(), state: () => coordinatorState(host) });
   addTableVersionMetric(context, 'coordinator', () => host.clusterTable()?.tableVersion);
   return host;
 }

@@ -12,6 +12,7 @@ import { RespServer } from './resp-server.js';
 import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
 import { stopHost } from './stop-host.js';
 import { addTableVersionMetric } from './table-version-metric.js';
+import { gatewayState } from './tools/node-state.js';
 
 /** The gateway host with its RESP listener. The host is exported for the REST application on the HTTP port. */
 @Module({
@@ -41,6 +42,7 @@ function makeGateway(context: ServiceContext): GatewayHost {
   }
   health.addCheck(() => host.unreadyReasons()[0]);
   addGatewayMetrics(metrics, host, commands);
+  context.tools.addHost({ role: 'gateway', table: () => host.routing?.table, state: () => gatewayState(host) });
   addTableVersionMetric(context, 'gateway', () => host.view.tableVersion);
   return host;
 }

@@ -12,6 +12,7 @@ export { HealthController } from './health.controller.js';
 export { StartError } from './ports.js';
 export type { ReadyReport } from './ready-report.js';
 export { makeRest } from './make-rest.js';
+export { natsOptions } from './nats-settings.js';
 export { runService, type RunOptions, type ServiceProcess } from './run-service.js';
 export {
   CONFIG,

@@ -4,12 +4,14 @@ import { GatewayHost } from '#libs/hosts/gateway-host';
 import { RestModule, type RestGateway } from '#libs/server/rest';
 import { browserPolicy } from './browser-policy.js';
 import type { ServiceContext } from './service-context.js';
+import { runTool } from './tools/tool-client.js';
 
 /** Creates the REST module for the gateway host of `app`. */
 export function makeRest(context: ServiceContext, app: INestApplication): DynamicModule {
   const { config, settings, clock, telemetry, logger, softwareVersion } = context;
   return RestModule.register({
     gateway: restGateway(app.get<GatewayHost>(GatewayHost, { strict: false }), settings),
+    runTool: (nodeId, request) => runTool(context, nodeId, request),
     tokens: config.security.restTokens,
     isOpen: config.security.restOpen,
     maxValueBytes: config.limits.maxValueBytes,

@@ -47,7 +47,7 @@ function probedSubjects(cluster: string, role: Role): readonly string[] {
   const { ownership, moves, publishedBy, suffixOf, historyOf, positionsOf, compare } = subjects;
   switch (role) {
     case 'gateway':
-      return toNode(ping, operations, changesOf, repair, subjects.diagnostics, subjects.monitor);
+      return toNode(ping, operations, changesOf, repair, subjects.diagnostics, subjects.monitor, subjects.tools);
     case 'storage-node':
       return [
         ...toNode(ping, ownership, moves, publishedBy, suffixOf, historyOf, positionsOf, compare),

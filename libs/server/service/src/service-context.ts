@@ -18,6 +18,7 @@ import type {
 import type { ListenerTls, TlsProtocol } from './listener-tls.js';
 import type { ServiceHealth } from './service-health.js';
 import type { ServiceLifecycle } from './service-lifecycle.js';
+import type { ProcessTools } from './tools/process-tools.js';
 
 export interface ServiceContext {
   readonly role: Role;
@@ -51,6 +52,7 @@ export interface ServiceContext {
   readonly metrics: MetricsRegistry;
   readonly health: ServiceHealth;
   readonly lifecycle: ServiceLifecycle;
+  readonly tools: ProcessTools;
 }
 
 /** Injection tokens for the context and for the parts of it that are injected separately. */

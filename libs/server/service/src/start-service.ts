@@ -35,6 +35,7 @@ import { ServiceLifecycle } from './service-lifecycle.js';
 import { ServiceModule } from './service.module.js';
 import { SOFTWARE_VERSION } from './software-version.js';
 import { telemetryOptions } from './telemetry-options.js';
+import { NodeTools } from './tools/node-tools.js';
 import { whenReady } from './when-ready.js';
 
 /** How long requests at the admin port may still take when all else has stopped. */
@@ -86,6 +87,7 @@ export async function startService(
   const data = new LoggingBus(buses.data, logger);
   const compression = compressingBus(definition.role, data, settings, logger);
   const ordered = config.persistence.enabled ? new LevelOrderedStores(config.persistence.dataDir) : undefined;
+  const tools = new NodeTools();
   const context: ServiceContext = {
     role: definition.role,
     config,
@@ -110,8 +112,10 @@ export async function startService(
     metrics: new MetricsRegistry({ node: nodeId, role: definition.role }),
     health: new ServiceHealth(),
     lifecycle: new ServiceLifecycle(logger),
+    tools,
   };
   followSettings(settings, logger, telemetry);
+  tools.attach(context);
   addBusMetrics(context.metrics, buses);
   if (compression !== undefined) addCompressionMetrics(context.metrics, compression);
   registerLastSteps(context, telemetry, buses);

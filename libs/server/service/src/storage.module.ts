@@ -21,6 +21,7 @@ import { addRingMetrics } from './ring-metrics.js';
 import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
 import { stopHost } from './stop-host.js';
 import { addTableVersionMetric } from './table-version-metric.js';
+import { storageState } from './tools/node-state.js';
 import { addReplicationMetrics } from './replication-metrics.js';
 import { addStorageMetrics } from './storage-metrics.js';
 
@@ -94,6 +95,7 @@ function makeStorage(context: ServiceContext): StorageHost {
   addReplicationMetrics(context.metrics, host, memberId(context, 'storage-node'));
   addPersistenceMetrics(context.metrics, host);
   addRingMetrics(context.metrics, () => host.routing?.table, memberId(context, 'storage-node'));
+  context.tools.addHost({ role: 'storage-node', table: () => host.routing?.table, state: () => storageState(host) });
   addTableVersionMetric(context, 'storage-node', () => host.routing?.tableVersion);
   return host;
 }

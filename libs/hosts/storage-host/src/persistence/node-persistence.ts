@@ -21,7 +21,7 @@ import { SavedTable } from './saved-table.js';
 import { TableSaver } from './table-saver.js';
 
 /** Below the node's data folder. */
-const LOG_FOLDER = 'events';
+export const LOG_FOLDER = 'events';
 
 export interface NodePersistenceParts {
   readonly ports: {

@@ -17,7 +17,13 @@ import type { Disk } from '#libs/foundation/ports';
 import { checked, withChecksum } from './checked-bytes.js';
 import { decodeFirstStarts, encodeFirstStarts, isFirstStarts } from './first-starts.js';
 
-const TABLE_FILE = 'stores.table';
+export const TABLE_FILE = 'stores.table';
+
+/** Decodes the file. Returns undefined if its node has not joined a cluster yet. Throws DecodeError. */
+export function decodeSavedTable(bytes: Uint8Array): ClusterTable | undefined {
+  const content = checked(bytes);
+  return isFirstStarts(content) ? undefined : decodeClusterTable(content);
+}
 
 export class SavedTable {
   /** Of the table that was there at the start; empty where none was. */

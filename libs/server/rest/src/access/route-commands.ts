@@ -59,6 +59,9 @@ const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string, RouteC
   ['POST cluster/nodes/:node/drain', plain('CLUSTER', 'DRAIN')],
   ['DELETE cluster/nodes/:node/drain', plain('CLUSTER', 'DRAIN')],
   ['DELETE cluster/nodes/:node', plain('CLUSTER', 'FORGET')],
+  // The state includes settings, and profiling is turned on by a setting.
+  ['GET cluster/nodes/:node/state', plain('CONFIG', 'GET')],
+  ['POST cluster/nodes/:node/profile', plain('CONFIG', 'SET')],
   ['POST cluster/rebalance', plain('CLUSTER', 'REBALANCE')],
   ['DELETE cluster/rebalance', plain('CLUSTER', 'REBALANCE')],
   ['GET cluster/moves', plain('CLUSTER', 'MOVES')],

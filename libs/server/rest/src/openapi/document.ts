@@ -10,6 +10,7 @@ import { describeConfig } from './config-api.js';
 import { describeHistory } from './history-api.js';
 import { describeHotKeys } from './hot-keys-api.js';
 import { describeKeys } from './keys-api.js';
+import { describeNodeTools } from './node-tools-api.js';
 import { describeStores } from './stores-api.js';
 import { SCHEMAS } from './schemas.js';
 
@@ -61,5 +62,6 @@ function describeOnce(): void {
   describeClusterOperations();
   describeHotKeys();
   describeCollections();
+  describeNodeTools();
   describeConfig();
 }

@@ -49,5 +49,14 @@ export const OPERATION_SCHEMAS = {
     requests: count('The estimated number of requests.'),
     requests_per_second: count('The estimated rate.'),
   }),
+  NodeState: {
+    ...object('The state of a process and of its hosts.', { node: text('The node id.'), role: text('Its role.') }),
+    additionalProperties: {},
+  },
+  Profile: {
+    type: 'object',
+    description: 'The contents of a `.cpuprofile` or `.heapprofile` file for Chrome DevTools.',
+    additionalProperties: {},
+  },
   HotKeys: object('The most requested keys.', { keys: list(schemaRef('HotKey'), 'Most requested first.') }),
 } as const;

@@ -101,6 +101,10 @@ export class RestFixture {
     const clock = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
     const defaults = {
       gateway,
+      runTool: async (node: string, request: object) => ({
+        ok: true as const,
+        json: Buffer.from(JSON.stringify({ node, ...request })),
+      }),
       logger,
       telemetry,
       clock,

@@ -1,0 +1,110 @@
+/** Describes event records, as they occur in log segments, checkpoints, replication and partition moves. */
+import { VALUE_TYPES } from '#libs/commands';
+import { EntryHeader, parseEntryBody } from '#libs/data/engine';
+import {
+  EVENT_KINDS,
+  EventReader,
+  type EventRecord,
+  isAwaited,
+  readChangeNote,
+  readEpochStarted,
+  readKeyedBody,
+  removalCauseOf,
+  roleOfKind,
+} from '#libs/data/events';
+import { ALL_DATABASES, hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
+import { bytesText, type Line, nameOf, timeText } from './printer.js';
+
+export interface DecodeOptions {
+  readonly showsValues: boolean;
+  /** A store that is not listed prints as its id. */
+  readonly storeNames: ReadonlyMap<number, string>;
+}
+
+export interface ByteRange {
+  readonly buffer: Uint8Array;
+  readonly offset: number;
+  readonly length: number;
+}
+
+/** The bits of a record's detail without the flag for awaited writes. */
+const DETAIL_BITS = 0x7f;
+
+/** `common` holds the fields that precede each record's own. Throws DecodeError at the first malformed record. */
+export function* eventLines(range: ByteRange, options: DecodeOptions, common: object = {}): Generator<Line> {
+  const record = new EventReader();
+  record.open(range.buffer, range.offset, range.length);
+  while (record.advance()) {
+    const { kind, storeId, partition, epoch, sequence } = record;
+    const belongsToStore = roleOfKind(kind) === 'data' || roleOfKind(kind) === 'note';
+    const fields = {
+      ...common,
+      kind: nameOf(EVENT_KINDS, kind),
+      store: belongsToStore ? (options.storeNames.get(storeId) ?? storeId) : undefined,
+      partition,
+      epoch,
+      sequence,
+      awaited: isAwaited(record) || undefined,
+      ...bodyFields(record, options.showsValues),
+    };
+    yield { type: 'event', fields, isDetail: true };
+  }
+}
+
+function bodyFields(record: EventRecord, showsValues: boolean): object {
+  const { buffer, detail, bodyOffset, bodyLength } = record;
+  switch (record.kind) {
+    case EVENT_KINDS.entrySet:
+    case EVENT_KINDS.collectionUnit:
+    case EVENT_KINDS.elementsChanged:
+      return entryFields(record, showsValues);
+    case EVENT_KINDS.entryRemoved:
+      return { ...keyedFields(record), cause: removalCauseOf(detail & DETAIL_BITS) };
+    case EVENT_KINDS.entryExpirySet:
+      return keyedFields(record, 'expires');
+    case EVENT_KINDS.entryCreated:
+    case EVENT_KINDS.entryModified:
+      return keyedFields(record, 'at');
+    case EVENT_KINDS.shardCleared:
+      return { db: detail === ALL_DATABASES ? 'all' : detail };
+    case EVENT_KINDS.epochStarted:
+      return { previous: readEpochStarted(record) };
+    case EVENT_KINDS.changeNoted:
+      return noteFields(record, showsValues);
+    default: {
+      const body = showsValues && bodyLength > 0 ? bytesText(buffer, bodyOffset, bodyLength) : undefined;
+      return { detail, bodyBytes: bodyLength, body };
+    }
+  }
+}
+
+function entryFields({ buffer, bodyOffset, bodyLength }: EventRecord, showsValues: boolean): object {
+  const entry = new EntryHeader();
+  parseEntryBody(buffer, bodyOffset, bodyLength, entry);
+  return {
+    db: entry.database,
+    key: bytesText(buffer, entry.keyOffset, entry.keyLength),
+    valueType: VALUE_TYPES[entry.type] ?? entry.type,
+    expires: entry.expiresAtMs === 0 ? undefined : timeText(entry.expiresAtMs),
+    valueBytes: entry.valueLength,
+    value: showsValues ? bytesText(buffer, entry.valueOffset, entry.valueLength) : undefined,
+  };
+}
+
+function keyedFields(record: EventRecord, timeField?: string): object {
+  const body = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
+  readKeyedBody(record, body);
+  const fields = { db: body.database, key: bytesText(record.buffer, body.keyOffset, body.keyLength) };
+  return timeField === undefined
+    ? fields
+    : { ...fields, [timeField]: body.timeMs === 0 ? null : timeText(body.timeMs) };
+}
+
+function noteFields(record: EventRecord, showsValues: boolean): object {
+  const { hasTrace, traceOffset, hasValue, valueOffset, valueLength } = readChangeNote(record);
+  return {
+    trace: hasTrace ? hexText(record.buffer.subarray(traceOffset, traceOffset + TRACE_ID_BYTES)) : undefined,
+    previousBytes: hasValue ? valueLength : undefined,
+    previous: hasValue && showsValues ? bytesText(record.buffer, valueOffset, valueLength) : undefined,
+  };
+}

@@ -1,0 +1,87 @@
+/** Prints the output of the tools: one line per item, as `type name=value ...` or as JSON. */
+import { isUtf8 } from 'node:buffer';
+import { once } from 'node:events';
+import type { Writable } from 'node:stream';
+
+export interface Line {
+  readonly type: string;
+  /** Undefined fields are left out. */
+  readonly fields: object;
+  /** Indents the line below the previous one in text output. */
+  readonly isDetail?: boolean;
+}
+
+/** Fields of decoded messages that are never printed: password hashes, edits that hold them, and the key hash's seed. */
+const SECRET_FIELDS: ReadonlySet<string> = new Set(['passwordHashes', 'edits', 'hashSeed']);
+/** Keys and values are cut to this length. */
+export const MAX_SHOWN_BYTES = 1024;
+const PLAIN_TEXT = /^[\w.:/@*>|~,+-]+$/;
+/** Characters that JSON leaves as they are, but that a terminal may interpret. */
+const CONTROL_CHARACTERS = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g;
+
+export class Printer {
+  constructor(
+    private readonly stream: Writable,
+    private readonly isJson: boolean,
+  ) {}
+
+  /** The output that the reader has not taken yet. */
+  get pendingBytes(): number {
+    return this.stream.writableLength;
+  }
+
+  print(line: Line): void {
+    this.stream.write(`${this.isJson ? jsonText({ type: line.type, ...line.fields }) : lineText(line)}\n`);
+  }
+
+  /** Resolves once the reader has caught up. */
+  async drained(): Promise<void> {
+    if (this.stream.writableNeedDrain) await once(this.stream, 'drain');
+  }
+}
+
+function lineText({ type, fields, isDetail }: Line): string {
+  const shown = Object.entries(fields).filter(([name, value]) => value !== undefined && !SECRET_FIELDS.has(name));
+  const pairs = shown.map(([name, value]) => `${name}=${valueText(value)}`);
+  return `${isDetail === true ? '  ' : ''}${[type, ...pairs].join(' ')}`;
+}
+
+function valueText(value: unknown): string {
+  return typeof value === 'string' && PLAIN_TEXT.test(value) ? value : jsonText(value);
+}
+
+/** Raw bytes print as their length, so a value appears only where a decoder has converted it with {@link bytesText}. */
+export function jsonText(data: unknown, indent?: number): string {
+  const replace = function (this: Record<string, unknown>, name: string, value: unknown): unknown {
+    if (SECRET_FIELDS.has(name)) return undefined;
+    // The holder has the value before `toJSON`, which turns a Buffer into its bytes.
+    const original = this[name];
+    return original instanceof Uint8Array ? hiddenText(original.length) : value;
+  };
+  return JSON.stringify(data, replace, indent).replace(
+    CONTROL_CHARACTERS,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
+
+export function hiddenText(length: number): string {
+  return `<${length} bytes>`;
+}
+
+/** Returns UTF-8 as text, and other bytes in hexadecimal after `0x`. */
+export function bytesText(buffer: Uint8Array, offset = 0, length = buffer.length - offset): string {
+  const bytes = Buffer.from(buffer.buffer, buffer.byteOffset + offset, length);
+  const shown = bytes.subarray(0, MAX_SHOWN_BYTES);
+  const text = isUtf8(bytes) ? shown.toString() : `0x${shown.toString('hex')}`;
+  return length > shown.length ? `${text}...${hiddenText(length)}` : text;
+}
+
+/** A time beyond the range of dates prints as its number. */
+export function timeText(wallMs: number): string {
+  return new Date(wallMs).toJSON() ?? String(wallMs);
+}
+
+/** Returns the name that a table of constants has for a code, or the code if this release does not know it. */
+export function nameOf(table: Readonly<Record<string, number>>, code: number): string {
+  return Object.keys(table).find((name) => table[name] === code) ?? String(code);
+}
