@@ -127,6 +127,27 @@ function messagesIn(text: string): string[] {
   return Array.from(found, ([, channel, message]) => `${channel} ${message}`);
 }
 
+describe('keyspace events of hash fields', () => {
+  it('name each change of an expiry, and report fields that expire unread', () => {
+    const cluster = new Cluster({ nodes: 1 });
+    cluster.addGateway('g1', { mode: 'standalone' });
+    cluster.advance(2_000);
+    for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KA', buses[1]);
+    const client = cluster.client();
+    client.call('hello 3', 'psubscribe __key*');
+    let text = client.call(
+      'hsetex h px 1000 fields 3 a 1 b 2 c 3',
+      'hpersist h fields 1 b',
+      'hexpire h 0 fields 1 c',
+      'hgetex h px 2000 fields 1 b',
+    );
+    cluster.advance(3_000);
+    text += client.call('ping');
+    const names = ['hset', 'hexpire', 'hpersist', 'hdel', 'hexpire', 'hexpired', 'hexpired', 'del'];
+    expect(messagesIn(text)).toEqual(names.map((name) => `__keyspace@0__:h ${name}`));
+  });
+});
+
 describeBesideRedis('keyspace events beside redis-server 7.0', () => {
   let redis: RealRedis;
   beforeAll(async () => {

@@ -5,8 +5,8 @@
 import { type Request, requestOfWords } from '#libs/commands';
 import { EntryView, SCAN_END, VALUE_TYPE } from '#libs/data/engine';
 import { ALL_DATABASES } from '#libs/foundation/kernel';
-import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import type { MutationListener } from './collection-writer.js';
 import type { StorageKeyspace } from './keyspace.js';
 
 /** Scanning an entry is this many times cheaper than expiring one. */
@@ -36,7 +36,7 @@ export class FieldExpiryWalk {
 
   constructor(
     private readonly keyspace: StorageKeyspace,
-    private readonly stores: Pick<NodeStores, 'keyspaceEvents'>,
+    private readonly stores: { readonly keyspaceEvents: MutationListener | undefined },
   ) {}
 
   /** Does about as much work as expiring `maxEntries` keys. Returns whether more can be done at once. */
