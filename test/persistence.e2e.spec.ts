@@ -1,10 +1,13 @@
 // Entries outlive the processes that hold them: every write that was acknowledged before a kill -9 is there afterwards.
 import { withRaw } from './client-cases/target.js';
 import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from './support/hypercache.js';
+import { explorationSize } from './support/long-run.js';
 import { encoded, RawConnection } from './support/raw-connection.js';
 import type { ServiceProcess } from './support/service-process.js';
 import { eventually } from './support/until.js';
 
+/** The second kill shows that a recovered log can be continued. */
+const KILLS = explorationSize({ short: 2, long: 3 });
 const BATCH = 50;
 const BATCHES_BEFORE_THE_KILL = 40;
 
@@ -57,7 +60,7 @@ describe('a standalone HyperCache', () => {
       standalone = await startStandalone(environment);
       const { service } = standalone;
       const counts: number[] = [];
-      for (let round = 0; round < 3; round++) {
+      for (let round = 0; round < KILLS; round++) {
         counts.push(await writeUntilKilled(service.ports.respPort, round, () => service.kill()));
         expect(counts[round]).toBeGreaterThanOrEqual(BATCHES_BEFORE_THE_KILL * BATCH);
         await service.start();

@@ -1,6 +1,7 @@
 /** Shards of thousands of entries at a tight limit: pages split and merge, logs are cleaned, and nothing is lost. */
 import fc from 'fast-check';
 import { ALL_DATABASES, ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { explorationSize } from '../../../../test/support/long-run.js';
 import { EntryView } from './records/entry-view.js';
 import { encodeEntryBody } from './records/record.js';
 import { ABSENT } from './records/entry-ref.js';
@@ -169,7 +170,7 @@ describe('StoreEngine under pressure', () => {
           expect(run.engine.stats()).toMatchObject({ entries: 0, payloadBytes: 0, entryBytes: 0, reclaimableBytes: 0 });
         },
       ),
-      { numRuns: 20 },
+      { numRuns: explorationSize({ short: 10, long: 20 }) },
     );
   });
 

@@ -1,5 +1,6 @@
 /** Every policy under random operations: whatever goes, what stays is right, and so are the accounts. */
 import fc from 'fast-check';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { PolicyRun, START_MS } from './policy-run.support.spec.js';
 import { POLICY_NAMES, type PolicyOptions } from './registry.js';
 
@@ -135,7 +136,7 @@ describe('eviction policies against a model', () => {
           run.finish();
         },
       ),
-      { numRuns: 40, interruptAfterTimeLimit: 20_000 },
+      { numRuns: explorationSize({ short: 20, long: 40 }), interruptAfterTimeLimit: 20_000 },
     );
   });
 

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { storeFromPreset, type StoreFilter, type TableStore } from '#libs/control/cluster';
 import { FilterCopy } from '#libs/data/filter';
 import { latin1Bytes } from '#libs/foundation/kernel';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { STORAGE_DEFAULTS } from '../index.js';
 import { MemoryRig, OK, storeOf } from '../memory/memory-rig.support.spec.js';
 import { DEFAULT_STORE, MIB, StorageBench, type TestGateway } from '../storage-bench.support.spec.js';
@@ -318,7 +319,7 @@ describe('a store with a filter', () => {
         negatives += filtered.negatives;
         for (let i = 0; i < KEYS; i++) expect(filtered.run('get', `k${i}`)).toBe(plain.run('get', `k${i}`));
       }),
-      { numRuns: 20 },
+      { numRuns: explorationSize({ short: 8, long: 20 }) },
     );
     expect(negatives).toBeGreaterThan(1_000);
   });

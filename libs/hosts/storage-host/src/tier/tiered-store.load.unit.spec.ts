@@ -1,5 +1,6 @@
 /** A store that is larger than its memory. */
 import { errorText } from '#libs/foundation/kernel';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { SUBJECTS } from '../storage-bench.support.spec.js';
 import { entries, NIL, OK, text, TIERED, tieredStore, TierRig } from './tier-rig.support.spec.js';
 
@@ -69,7 +70,7 @@ describe('a tiered store', () => {
     const sync = 'everysec';
     const rig = new TierRig(tieredStore(), { persistence: { sync, segmentBytes: 2 ** 20, checkpointBytes: 2 ** 20 } });
     const all = entries(count, bytes);
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < explorationSize({ short: 2, long: 3 }); round++) {
       fill(rig, all);
       rig.bench.time.advance(2_000);
     }

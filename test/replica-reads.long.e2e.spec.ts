@@ -10,7 +10,10 @@ describe('a store that permits reads by replicas', () => {
   afterAll(() => cluster?.stop());
 
   it('has all owners answer them, and shows each connection its own writes', async () => {
-    cluster = await startCluster({ storageNodes: 3, environment: { HC_CLUSTER_REPLICATION_FACTOR: '3' } });
+    cluster = await startCluster({
+      storageNodes: 3,
+      environment: { HC_CLUSTER_REPLICATION_FACTOR: '3', HC_PARTITIONS: '16' },
+    });
     await cluster.whenReady();
     const port = cluster.gateways[0].ports.respPort;
     await withRaw(port, async (raw) => {
