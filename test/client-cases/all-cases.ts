@@ -1,5 +1,6 @@
 // The one list of what every client must be able to do, in both ways of running HyperCache.
 import { aclCases } from './acl-cases.js';
+import { blockingCases } from './blocking-cases.js';
 import { channelCases } from './channel-cases.js';
 import { collectionCases } from './collection-cases.js';
 import { commandCases } from './command-cases.js';
@@ -36,6 +37,7 @@ export function allCases(target: AskTarget): void {
   diagnosticsCases(target);
   sizeCases(target);
   streamCases(target);
+  blockingCases(target);
   passwordCases(target);
   aclCases(target);
 }

@@ -71,7 +71,10 @@ describeBesideRedis('metadata beside redis-server 7.0', () => {
     const [theirs] = await redis.run([['COMMAND', 'INFO', name]]);
     const isStorage = bench.table.byName(name)!.route !== 'gateway' && !OTHER_TIPS.has(name);
     const [ourRow] = decoded(bench.run(`COMMAND INFO ${name}`)) as Plain[];
-    const [theirRow] = decoded(theirs) as Plain[];
+    const [theirRow] = decoded(theirs) as Plain[][];
+    // Since Redis 7.2, scripts may call blocking commands.
+    const flags = theirRow[2] as string[];
+    if (flags.includes('blocking')) theirRow[2] = flags.filter((flag) => flag !== 'noscript');
     expect(infoRow(ourRow, isStorage)).toEqual(infoRow(theirRow, isStorage));
   });
 

@@ -11,6 +11,7 @@ export { AclLog } from './acl/acl-log-entries.js';
 export { type Denial, denialError, denialText } from './acl/denial.js';
 export { Permissions } from './acl/permissions.js';
 export { parseConfiguredRules } from './acl/read-rules.js';
+export { type BlockingForm, type BlockingPlan, OTHER_TYPE, wordsOf } from './blocking/blocking-form.js';
 export { clientLine } from './connection/client-line.js';
 export type { CheckpointAnswer, Checkpoints } from './context/checkpoints.js';
 export type { Collection, CollectionType, Element, Mutation } from './context/collections.js';
@@ -43,6 +44,7 @@ export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } fr
 export type {
   ClientSession,
   ClientBuffers,
+  ClientWait,
   AbsentMember,
   AnnouncedShard,
   ClusterNodeView,

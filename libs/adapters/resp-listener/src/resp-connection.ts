@@ -33,7 +33,10 @@ export class RespConnection<Session> {
       reader.onChunk = this.onData;
       socket.resume();
     }
-    socket.on('end', () => onEnd(this));
+    socket.on('end', () => {
+      this.guard(() => handler.onEnd?.(this.session));
+      onEnd(this);
+    });
     socket.on('close', () => {
       this.closed = true;
       onClose(this);

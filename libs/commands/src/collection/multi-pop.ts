@@ -1,5 +1,6 @@
-/** What LMPOP and ZMPOP have in common: `numkeys key [key ...] <end> [COUNT count]`. */
-import { argumentIs } from '../arguments/request.js';
+/** What LMPOP, ZMPOP and their blocking forms have in common: `numkeys key [key ...] <end> [COUNT count]`. */
+import { errorText } from '#libs/foundation/kernel';
+import { argumentIs, type Request } from '../arguments/request.js';
 import type { Collection, CollectionType } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -21,24 +22,49 @@ export interface PopSource {
   readonly isFromEnd: boolean;
 }
 
-/** Pops from the first key that has elements. */
-export function popFromFirstKey(context: StorageContext, { type, ends, pop }: MultiPop): Outcome {
-  const { keyspace, reply, request } = context;
-  const keyCount = countArgument(request, 1, 1);
-  if (keyCount === undefined) return failWith(context, NO_KEY_COUNT);
-  const endIndex = 2 + keyCount;
-  if (endIndex >= request.count) return fail(context, 'SYNTAX');
+/** The keys from `firstKey` up to but not including `endIndex`, and what to pop from them. */
+export interface PopRequest {
+  readonly firstKey: number;
+  readonly endIndex: number;
+  readonly isFromEnd: boolean;
+  readonly count: number;
+}
+
+/** Parses the arguments from `numkeys` on. Returns an error text if they are invalid. */
+export function parseMultiPop(request: Request, { ends }: MultiPop, numkeysIndex: number): PopRequest | string {
+  const keyCount = countArgument(request, numkeysIndex, 1);
+  if (keyCount === undefined) return NO_KEY_COUNT;
+  const firstKey = numkeysIndex + 1;
+  const endIndex = firstKey + keyCount;
+  if (endIndex >= request.count) return errorText('SYNTAX');
   const isFromEnd = argumentIs(request, endIndex, ends[1]);
-  if (!isFromEnd && !argumentIs(request, endIndex, ends[0])) return fail(context, 'SYNTAX');
+  if (!isFromEnd && !argumentIs(request, endIndex, ends[0])) return errorText('SYNTAX');
   const hasCount = endIndex + 2 < request.count && argumentIs(request, endIndex + 1, 'count');
   const count = hasCount ? countArgument(request, endIndex + 2, 1) : 1;
-  if (count === undefined) return failWith(context, 'ERR count should be greater than 0');
-  if (request.count !== endIndex + (hasCount ? 3 : 1)) return fail(context, 'SYNTAX');
-  for (let keyIndex = 2; keyIndex < endIndex; keyIndex++) {
+  if (count === undefined) return 'ERR count should be greater than 0';
+  if (request.count !== endIndex + (hasCount ? 3 : 1)) return errorText('SYNTAX');
+  return { firstKey, endIndex, isFromEnd, count };
+}
+
+/** Runs LMPOP or ZMPOP. */
+export function popFromFirstKey(context: StorageContext, multi: MultiPop): Outcome {
+  const keys = parseMultiPop(context.request, multi, 1);
+  return typeof keys === 'string' ? failWith(context, keys) : popFromKeys(context, multi, keys);
+}
+
+/** Pops from the first key that has elements. The reply is an array of `replyLength` items that starts with the key. */
+export function popFromKeys(
+  context: StorageContext,
+  { type, pop }: Pick<MultiPop, 'type' | 'pop'>,
+  { firstKey, endIndex, isFromEnd, count }: PopRequest,
+  replyLength = 2,
+): Outcome {
+  const { keyspace, reply, request } = context;
+  for (let keyIndex = firstKey; keyIndex < endIndex; keyIndex++) {
     const collection = keyspace.writeCollection(keyIndex, type);
     if (collection === undefined) return fail(context, 'WRONG_TYPE');
     if (collection.count === 0) continue;
-    reply.arrayHeader(2);
+    reply.arrayHeader(replyLength);
     reply.bulk(request.buffer, request.offsets[keyIndex], request.lengths[keyIndex]);
     pop(context, { keyIndex, collection, isFromEnd }, Math.min(count, collection.count));
     return 'done';

@@ -26,4 +26,6 @@ export const clientHelp = defineHelpCommand({ id: 21, container: 'client', group
   '    Set what the connection tells about its client library.',
   'SETNAME <name>',
   '    Name the connection.',
+  'UNBLOCK <id> [TIMEOUT|ERROR]',
+  '    End the blocking command of a connection of this gateway.',
 ]);

@@ -42,10 +42,13 @@ export function clientLine(session: ClientSession, nowMs: number): string {
 }
 
 function flagLetters(session: ClientSession): string {
-  const { subscriptions, noEvict, noTouch, isMonitor } = session;
+  const { subscriptions, noEvict, noTouch, isMonitor, wait } = session;
   return (
-    (isMonitor ? 'O' : '') + (subscriptions === undefined ? '' : 'P') + (noEvict ? 'e' : '') + (noTouch ? 'T' : '') ||
-    'N'
+    (isMonitor ? 'O' : '') +
+      (subscriptions === undefined ? '' : 'P') +
+      (wait?.isWaiting === true ? 'b' : '') +
+      (noEvict ? 'e' : '') +
+      (noTouch ? 'T' : '') || 'N'
   );
 }
 

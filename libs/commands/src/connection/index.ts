@@ -11,6 +11,7 @@ import { clientNoTouch } from './client-no-touch.js';
 import { clientReply } from './client-reply.js';
 import { clientSetinfo } from './client-setinfo.js';
 import { clientSetname } from './client-setname.js';
+import { clientUnblock } from './client-unblock.js';
 import { client } from './client.js';
 import { consistency } from './consistency.js';
 import { echo } from './echo.js';
@@ -45,5 +46,6 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
   clientNoEvict,
   clientNoTouch,
   clientReply,
+  clientUnblock,
   clientHelp,
 ];

@@ -39,6 +39,16 @@ export interface ClientBuffers {
   readonly totalBytes: number;
 }
 
+/** A blocking command in progress. */
+export interface ClientWait {
+  /** False until the command has checked all of its keys once. */
+  readonly isWaiting: boolean;
+  /** Ends the wait as a timeout would, or with an error. Returns false if it is already ending. */
+  interrupt(error?: string): boolean;
+  /** Called when the client disconnects or closes its sending side. */
+  onClientLeft?(): void;
+}
+
 /** The state of one client connection, which commands can read and change. */
 export interface ClientSession {
   readonly id: number;
@@ -57,6 +67,8 @@ export interface ClientSession {
   readonly isReadPaused: boolean;
   /** True after MONITOR. */
   readonly isMonitor: boolean;
+  /** The client's blocking command, if it has one in progress. */
+  readonly wait?: ClientWait | undefined;
   name: string;
   libraryName: string;
   libraryVersion: string;

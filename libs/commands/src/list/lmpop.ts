@@ -30,7 +30,7 @@ function execute(context: StorageContext): Outcome {
   return popFromFirstKey(context, LIST_POP);
 }
 
-const LIST_POP: MultiPop = {
+export const LIST_POP: MultiPop = {
   type: LIST_TYPE,
   ends: ['left', 'right'],
   pop: (context, { keyIndex, collection, isFromEnd }, count) => {

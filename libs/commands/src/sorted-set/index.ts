@@ -1,4 +1,7 @@
 import type { Command } from '../table/command.js';
+import { bzmpop } from './bzmpop.js';
+import { bzpopmax } from './bzpopmax.js';
+import { bzpopmin } from './bzpopmin.js';
 import { zadd } from './zadd.js';
 import { zcard } from './zcard.js';
 import { zcount } from './zcount.js';
@@ -33,6 +36,9 @@ import { zunion } from './zunion.js';
 import { zunionstore } from './zunionstore.js';
 
 export const SORTED_SET_COMMANDS: readonly Command[] = [
+  bzmpop,
+  bzpopmax,
+  bzpopmin,
   zadd,
   zcard,
   zcount,

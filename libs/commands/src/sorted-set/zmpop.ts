@@ -30,7 +30,7 @@ function execute(context: StorageContext): Outcome {
   return popFromFirstKey(context, SORTED_SET_POP);
 }
 
-const SORTED_SET_POP: MultiPop = {
+export const SORTED_SET_POP: MultiPop = {
   type: ZSET_TYPE,
   ends: ['min', 'max'],
   pop: (context, source, count) => {

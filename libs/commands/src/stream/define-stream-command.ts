@@ -13,7 +13,7 @@ let keys = new Int32Array(64);
 
 /** `runOnFeed` serves requests for change feeds. Without it they are rejected. */
 export function defineStreamCommand(row: StorageRow, runOnFeed?: (context: GatewayContext) => void): StorageCommand {
-  const { execute: _execute, route: _route, ...shared } = row;
+  const { execute: _execute, route: _route, blocking: _blocking, ...shared } = row;
   const refusal = `ERR ${row.name.replace('|', ' ').toUpperCase()} is not supported on a change feed`;
   const run = runOnFeed ?? ((context: GatewayContext): void => context.reply.error(refusal));
   const onFeed = defineGatewayCommand({ ...shared, uses: feedUses, run });

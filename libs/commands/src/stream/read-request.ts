@@ -35,7 +35,7 @@ export const STREAMS_ARGUMENT: ArgumentDoc = {
   ],
 };
 
-type ReadCommand = 'xread' | 'xreadgroup';
+export type ReadCommand = 'xread' | 'xreadgroup';
 type Options = { -readonly [Name in 'count' | 'blockMs' | 'isAcknowledged' | 'groupIndex']: ReadRequest[Name] };
 
 /** Returns the parsed request or an error text. */

@@ -1,15 +1,14 @@
 /** XREAD: reads the entries after an id from one or more streams. It always runs on the primary. */
-import { argumentText } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { readFeeds } from '../feed/xread.js';
 import { streamKeys } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
+import { BLOCKING_READ, positionAt } from './blocking-reads.js';
 import { defineStreamCommand } from './define-stream-command.js';
 import { readStream } from './open-stream.js';
 import { replyStreamKey, replyStreamsHeader } from './read-replies.js';
 import { parseReadRequest, READ_OPTIONS, STREAMS_ARGUMENT } from './read-request.js';
-import { INVALID_ID, parseId, previousId, type StreamId } from './stream-id.js';
 import type { RankRange, Stream } from './stream.js';
 
 export const xread = defineStreamCommand(
@@ -25,10 +24,11 @@ export const xread = defineStreamCommand(
     group: 'stream',
     since: '5.0.0',
     summary: 'Returns the entries of streams, or the changes of change feeds, after the given ids.',
-    differences: 'BLOCK waits only on change feeds. Streams and change feeds cannot be mixed.',
+    differences: 'Streams and change feeds cannot be mixed.',
     complexity: 'O(log N + M) where N is the length of the stream and M the number of entries returned.',
     arguments: [...READ_OPTIONS, STREAMS_ARGUMENT],
     execute,
+    blocking: BLOCKING_READ,
   },
   readFeeds,
 );
@@ -41,7 +41,7 @@ function execute(context: StorageContext): Outcome {
   for (let keyIndex = read.firstKey; keyIndex < read.firstKey + read.streams; keyIndex++) {
     const stream = readStream(context, keyIndex);
     if (stream === undefined) return 'done';
-    const position = resolvePosition(stream, argumentText(request, keyIndex + read.streams));
+    const position = positionAt(request, stream, keyIndex + read.streams);
     if (typeof position === 'string') return failWith(context, position);
     const entries = stream.entriesAfter(position);
     if (entries.count > 0) unread.push({ keyIndex, stream, entries });
@@ -52,16 +52,4 @@ function execute(context: StorageContext): Outcome {
     stream.replyEntries(reply, entries, read.count);
   }
   return 'done';
-}
-
-/**
- * Returns the id after which a stream is read, or an error text. `$` and `+` depend on the stream's current state, so a
- * retry must use the returned id in their place.
- */
-function resolvePosition(stream: Stream, word: string): StreamId | string {
-  if (word === '>')
-    return 'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.';
-  if (word !== '$' && word !== '+') return parseId(word) ?? INVALID_ID;
-  const lastEntryId = word === '+' ? stream.lastEntryId() : undefined;
-  return lastEntryId === undefined ? stream.header().lastId : previousId(lastEntryId)!;
 }

@@ -5,6 +5,7 @@ import type { StorageContext } from '../context/storage-context.js';
 import { readFeedAsGroup } from '../feed/xreadgroup.js';
 import { streamKeys } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
+import { BLOCKING_GROUP_READ } from './blocking-reads.js';
 import { ConsumerVisit, MAX_DELIVERIES } from './consumer-visit.js';
 import { defineStreamCommand } from './define-stream-command.js';
 import { afterReading } from './group-progress.js';
@@ -31,7 +32,7 @@ export const xreadgroup = defineStreamCommand(
     since: '5.0.0',
     summary:
       'Delivers new entries of streams or of a change feed to a consumer of a group, or returns its pending entries.',
-    differences: `Returns at most ${MAX_DELIVERIES} entries per stream. BLOCK waits only on a change feed, which must be the only key.`,
+    differences: `Returns at most ${MAX_DELIVERIES} entries per stream. A change feed must be the only key.`,
     complexity: 'O(log N) per entry returned, where N is the length of the stream.',
     arguments: [
       {
@@ -48,6 +49,7 @@ export const xreadgroup = defineStreamCommand(
       STREAMS_ARGUMENT,
     ],
     execute,
+    blocking: BLOCKING_GROUP_READ,
   },
   readFeedAsGroup,
 );

@@ -1,4 +1,5 @@
 import type { Request } from '../arguments/request.js';
+import type { BlockingForm } from '../blocking/blocking-form.js';
 import type { CommandRoute, CommandRow } from './command-row.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -18,6 +19,8 @@ export interface GatewayCommand extends CommandRow {
 export interface StorageCommand extends CommandRow {
   readonly route: Exclude<CommandRoute, 'gateway'>;
   readonly execute: (context: StorageContext) => Outcome;
+  /** Lets the gateway block the client while `execute` would reply nil. */
+  readonly blocking?: BlockingForm;
   /**
    * Returns the gateway command that serves this request instead, if any. It has the same id and name. The request's
    * arity has not been checked yet.

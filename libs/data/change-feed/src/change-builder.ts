@@ -78,6 +78,11 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     return true;
   }
 
+  /** A kept reply is not a change. */
+  onReplyKept(): boolean {
+    return false;
+  }
+
   /** Adds the trace id and the previous value to the change in {@link fields}. The note is not a change itself. */
   onChangeNoted(_record: EventRecord, body: NoteBodyReader, hasValues: boolean): boolean {
     const { fields } = this;

@@ -36,6 +36,7 @@ const FLAG_LOCATIONS = tableByKind<'detail' | 'detail-if-deleted' | 'group' | 'n
     snapshotBegun: 'none',
     snapshotEnded: 'none',
     changeNoted: 'none',
+    replyKept: 'none',
   },
   'none',
 );

@@ -54,6 +54,7 @@ export interface EventVisitor<Result = void, Context = void> extends MethodPerKi
   onSnapshotBegun(record: EventRecord, factor: number, context: Context): Result;
   onSnapshotEnded(record: EventRecord, factor: number, context: Context): Result;
   onChangeNoted(record: EventRecord, body: NoteBodyReader, context: Context): Result;
+  onReplyKept(record: EventRecord, context: Context): Result;
   /** Called for a code that is not in {@link EVENT_KINDS}: the bytes are damaged or come from a newer release. */
   onUnknownKind(record: EventRecord, context: Context): Result;
 }
@@ -96,6 +97,8 @@ export class EventDecoder<Result = void, Context = void> {
         return visitor.onSnapshotEnded(record, record.detail, context);
       case EVENT_KINDS.changeNoted:
         return visitor.onChangeNoted(record, body, context);
+      case EVENT_KINDS.replyKept:
+        return visitor.onReplyKept(record, context);
       default:
         // A known kind without a case is a compile error here.
         kind satisfies never;

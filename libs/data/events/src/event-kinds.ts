@@ -15,6 +15,7 @@
  * | snapshotBegun | replication factor | none | The node discards the group's data, and a snapshot follows. A log that reaches the header's position contains all discarded data. |
  * | snapshotEnded | replication factor | none | The snapshot is complete up to the header's position. Without this record the node has only part of the group. |
  * | changeNoted | | see change-note.ts and change-origin.ts | Adds information to the previous event. |
+ * | replyKept | | see kept-reply.ts | Keeps the reply of the blocking command that caused the previous event. Snapshots contain it too. |
  *
  * partitionDropped, snapshotBegun and snapshotEnded are local to a node's log: their group is 0, so they are never replicated.
  * The highest bit of some details is a flag; see awaited-records.ts.
@@ -35,6 +36,7 @@ export const EVENT_KINDS = {
   snapshotEnded: 11,
   changeNoted: 12,
   elementsChanged: 13,
+  replyKept: 21,
 } as const;
 
 /**
@@ -90,6 +92,7 @@ const ROLES = tableByKind<EventRole>(
     snapshotBegun: 'snapshot-begin',
     snapshotEnded: 'snapshot-end',
     changeNoted: 'note',
+    replyKept: 'note',
   },
   'data',
 );

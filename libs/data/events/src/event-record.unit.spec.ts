@@ -119,7 +119,8 @@ function readBack(reader: EventReader): Event {
   if (kind === 'snapshotBegun' || kind === 'snapshotEnded')
     return { ...place, kind, copied: reader.detail, epoch: reader.epoch };
   if (kind === 'epochStarted') return { ...place, kind, previous: readEpochStarted(reader) };
-  if (kind === 'changeNoted' || kind === 'elementsChanged') throw new Error('none is written here');
+  if (kind === 'changeNoted' || kind === 'replyKept' || kind === 'elementsChanged')
+    throw new Error('none is written here');
   const body: KeyedBody = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
   readKeyedBody(reader, body);
   const { database, timeMs } = body;

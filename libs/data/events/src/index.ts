@@ -32,3 +32,4 @@ export {
   readEpochStarted,
   readKeyedBody,
 } from './event-record.js';
+export { type KeptReply, readKeptReply, writeKeptReply } from './kept-reply.js';

@@ -122,6 +122,10 @@ class VersionBuilder implements EventVisitor<void, number> {
     // The previous value is already in the history, and versions store no trace id or origin.
   }
 
+  onReplyKept(): void {
+    // A kept reply changes no entry.
+  }
+
   onUnknownKind(): void {
     // Skipped: rejecting an unknown record is the applier's job.
   }

@@ -159,6 +159,10 @@ abstract class KeyChanges implements EventVisitor {
     // Local to one node, so it is not part of a group's log.
   }
 
+  onReplyKept(): void {
+    // A kept reply changes no entry.
+  }
+
   onUnknownKind(): void {
     // Skipped: the key that it changes, if any, cannot be determined.
   }

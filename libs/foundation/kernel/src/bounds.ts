@@ -71,8 +71,28 @@ export const BOUNDS = {
   maxClientFeedReads: 4,
   /** Unfinished pipelined commands of one client before its requests are no longer read. */
   maxPipelinedCommands: 64 * KIB,
-  /** Bytes a client may send while blocked by WAIT or a cluster change before the gateway stops reading from it. */
+  /** Bytes a client may send while blocked by a command or a cluster change before the gateway stops reading from it. */
   maxBlockedInputBytes: MIB,
+  /** Maximum memory of a gateway's blocking commands, and of the registrations at a storage node. */
+  maxBlockedCommandBytes: 128 * MIB,
+  maxRegisteredWaiterBytes: 256 * MIB,
+  /** The memory that each key of a blocking command counts for, in addition to the command's bytes. */
+  blockedKeyBytes: KIB,
+  /** How long a primary keeps the registration of a blocked client, and how often the gateway renews it. */
+  waiterLeaseMs: 30_000,
+  waiterRenewalMs: 10_000,
+  /** How long later waiters wait for a client that has received a hint. The hint is then sent again. */
+  hintTimeoutMs: 500,
+  /** The pause before an attempt of a blocking command is repeated after an error. */
+  attemptPauseMs: 100,
+  /** How long a client waits for an unknown outcome of its pop to be resolved, and how long the gateway keeps trying. */
+  maxUnknownPopWaitMs: 15_000,
+  maxPopRecoveryMs: 240_000,
+  /** How long a shard keeps the reply of a blocking pop for a retry. */
+  keptReplyMs: 300_000,
+  /** Maximum size of one kept reply, and of all that a store keeps on one node. */
+  maxKeptReplyBytes: 2 * MIB,
+  maxKeptRepliesBytes: 64 * MIB,
   /** Maximum duration of WAIT, including a WAIT without a timeout. */
   maxReplicaWaitMs: 3_600_000,
   /** Minimum interval between two polls of one WAIT. */
@@ -116,6 +136,7 @@ export const BOUNDS = {
 } as const;
 
 assert(BOUNDS.maxChannelBytes < BOUNDS.minPayloadBytes, 'a keyspace notification must fit any bus message');
+assert(BOUNDS.maxPopRecoveryMs < BOUNDS.keptReplyMs, 'a reply is kept for as long as its pop may be retried');
 assert(BOUNDS.partBytes < BOUNDS.maxFrameBytes, 'a part must fit a frame');
 assert(BOUNDS.flushFrameBytes < BOUNDS.maxFrameBytes, 'a batch is flushed before it exceeds a frame');
 assert(BOUNDS.maxFrameBytes < BOUNDS.linkCreditBytes, 'a link must be able to send one frame');

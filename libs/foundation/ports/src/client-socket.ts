@@ -25,5 +25,7 @@ export interface ClientSocketHandler<Session> {
   onData(session: Session, chunk: Uint8Array): void;
   /** Called when the operating system has accepted all queued bytes. */
   onDrain(session: Session): void;
+  /** Called when the client has closed its sending side. It may have gone, or may still read replies. */
+  onEnd?(session: Session): void;
   onClose(session: Session): void;
 }

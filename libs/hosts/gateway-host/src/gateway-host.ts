@@ -96,6 +96,10 @@ export class GatewayHost {
       onConnect: (socket) => connections.connect(socket),
       onData: (session, chunk) => connections.receive(session, chunk),
       onDrain: (session) => connections.onDrain(session),
+      onEnd: (session) => {
+        session.hasEndedInput = true;
+        session.wait?.onClientLeft?.();
+      },
       onClose: (session) => connections.disconnect(session),
     };
   }
@@ -144,10 +148,11 @@ export class GatewayHost {
 
   /** Subscribes to the bus and joins the cluster. */
   start(): void {
-    const { ports, options, subjects, router, member } = this.parts;
+    const { ports, options, subjects, router, member, blocked, guard } = this.parts;
     const { data, control, timers, clock } = ports;
     this.subscriptions.push(
       data.subscribe(subjects.allReplies(options.nodeId), (message) => this.onReplies(message)),
+      data.subscribe(subjects.hints(options.nodeId), ({ payload }) => guard(() => blocked.onHints(payload))),
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
       ...this.parts.diagnostics.subscribe(),
     );
@@ -166,6 +171,7 @@ export class GatewayHost {
   stop(onStopped: () => void): void {
     const { feeds, restores, saves, retries, member, turn } = this.parts;
     this.lifecycle.isStopping = true;
+    this.endBlockingCommands();
     feeds.stop();
     restores.stop();
     saves.stop();
@@ -178,6 +184,11 @@ export class GatewayHost {
       onStopped();
     };
     turn.open();
+  }
+
+  /** Ends current and future blocking commands as if they had timed out, so that their connections can close. */
+  endBlockingCommands(): void {
+    this.parts.blocked.stop();
   }
 
   /**
@@ -225,6 +236,7 @@ export class GatewayHost {
     if (!isStopping) this.view.sweep(nowMs);
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
+    this.parts.blocked.sweep(nowMs);
     connections.sweep(nowMs);
   }
 
@@ -245,16 +257,17 @@ export class GatewayHost {
    * turn's frames. Paused connections resume last, because flushing their replies can lift the backpressure.
    */
   private endTurn(): void {
-    const { nested, router, pubsub, connections, changes, questions, waits } = this.parts;
+    const { nested, router, pubsub, connections, changes, questions, waits, blocked } = this.parts;
     this.statistics.localTimes.endTurn(this.parts.ports.clock, this.parts.turn.nowMs);
     nested.run(this);
+    blocked.endTurn();
     router.flush();
     pubsub.flush();
     this.parts.diagnostics.monitors.flush();
     connections.flush();
     connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
-    if (inFlight + this.parts.diagnostics.queries.count === 0) this.onIdle?.();
+    if (inFlight + blocked.count + this.parts.diagnostics.queries.count === 0) this.onIdle?.();
   }
 
   private onTable(routing: RoutingTable): void {
@@ -265,6 +278,10 @@ export class GatewayHost {
     if (router.routing === undefined) nested.run(this);
     for (const part of [view, router, nearFilters, connections]) part.onTable(routing);
     connections.runner = nearFilters.isActive ? nearRunner : runner;
+    const { blocked, context, ports } = this.parts;
+    blocked.onTable(routing, ({ session, command, request }) =>
+      context.refusalOf(session, command, request, ports.clock.wallMs()),
+    );
     changes.onTable(routing.tableVersion);
   }
 }

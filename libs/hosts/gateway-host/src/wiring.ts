@@ -30,6 +30,7 @@ import { NodeStatsRequests } from './admin/node-stats-requests.js';
 import { Restores } from './admin/restores.js';
 import { Saves } from './admin/saves.js';
 import { StorageReports } from './admin/storage-reports.js';
+import { BlockedClients } from './blocking/blocked-clients.js';
 import { GatewayFeeds, type GatewayFeedsParts } from './change-feed/gateway-feeds.js';
 import type { GatewayPorts } from './context/gateway-ports.js';
 import type { GatewayOptions } from './context/options.js';
@@ -102,6 +103,7 @@ interface DataPath {
   readonly waits: ReplicaWaits;
   readonly nearFilters: NearFilters;
   readonly connections: ClientConnections;
+  readonly blocked: BlockedClients;
 }
 
 /** The components behind CLUSTER, CONFIG and INFO. */
@@ -128,6 +130,7 @@ interface Runners {
   /** Replaces `runner` while any store allows near filters. */
   readonly nearRunner: CommandRunner;
   readonly tracer: RequestTracer;
+  readonly context: CommandContext;
 }
 
 export type GatewayParts = Base & DataPath & Admin & LongRunning & Runners;
@@ -215,10 +218,11 @@ function wireDataPath(base: Base): DataPath {
       diagnostics.monitors.remove(session);
     },
   });
-  return { diagnostics, pubsub, router, retries, planner, waits, nearFilters, connections };
+  const blocked = new BlockedClients({ ...base, router, near: nearFilters, connections });
+  return { diagnostics, pubsub, router, retries, planner, waits, nearFilters, connections, blocked };
 }
 
-function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics }: DataPath): Admin {
+function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics, connections }: DataPath): Admin {
   const { ports, options, commands, subjects, statistics, turn, member, routing, stores, guard } = base;
   const { control, data, clock, timers, rng } = ports;
   const view = new GatewayClusterView(options, clock, {
@@ -246,6 +250,7 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics }: Dat
     settings,
     clock,
     inFlight,
+    blockedClients: () => [...connections.sessions()].filter(({ wait }) => wait?.isWaiting === true).length,
     stores,
     process: ports.processUsage,
     listeners: pubsub.listeners,
@@ -327,13 +332,14 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     context,
     router,
     planner,
+    blocked: dataPath.blocked,
     statistics,
     diagnostics,
     clock,
     logger,
     tracer,
   };
-  return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters), tracer };
+  return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters), tracer, context };
 }
 
 /** Collects the asynchronous operations that a gateway command can wait for before it replies. */
@@ -361,8 +367,8 @@ function deferredReplies(
     run: (words, onValue) => nested.add(DEFAULT_STORE_NAME, words, onValue),
     awaitReplicas: (session, replicas, timeoutMs, onReached) => {
       connections.block(session);
-      waits.begin(session, replicas, timeoutMs, (reached) => {
-        onReached(reached);
+      waits.begin(session, replicas, timeoutMs, (reached, error) => {
+        onReached(reached, error);
         connections.unblock(session);
         turn.open();
       });

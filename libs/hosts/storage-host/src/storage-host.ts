@@ -114,6 +114,11 @@ export class StorageHost {
     return this.parts.moveSource.bytesSent;
   }
 
+  /** The number of registrations of blocked clients at this node. */
+  get waiterCount(): number {
+    return this.parts.intake.hints.registry.size;
+  }
+
   /** Returns the status of each node that this node replicates to. */
   replicas(): readonly ReplicaReport[] {
     return this.replication?.replicas() ?? [];
@@ -150,6 +155,10 @@ export class StorageHost {
     const { data, timers } = ports;
     this.subscriptions.push(
       data.subscribe(subjects.operations(options.nodeId), (message) => intake.onOperations(message)),
+      data.subscribe(subjects.cancellations(options.nodeId), (message) => {
+        intake.guard(() => intake.hints.onCancellations(message.payload));
+        pipeline.endTurn();
+      }),
       data.subscribe(subjects.moves(options.nodeId), (message) => {
         intake.guard(() => moveEndpoint.onMessage(message));
         pipeline.endTurn();
@@ -247,6 +256,7 @@ export class StorageHost {
     moveSource.tick(nowMs);
     drain.check(this.routing);
     intake.tick(nowMs);
+    if (intake.hints.tick()) this.parts.pipeline.endTurn();
     if (this.replicated !== undefined) this.tickReplication(this.replicated);
     this.tickHealth(nowMs);
   }

@@ -18,6 +18,7 @@
  * This code runs once per frame and must not allocate.
  */
 import type { EventBatch } from '#libs/data/events';
+import type { WaiterHints } from './blocking/waiter-hints.js';
 import type { MoveSource } from './migration/move-source.js';
 import type { NodeStores } from './node/node-stores.js';
 import type { Durability } from './persistence/durability.js';
@@ -42,6 +43,7 @@ export interface TurnPipelineParts {
 
 export class TurnPipeline {
   private replication: TurnReplication | undefined;
+  private waiters: Pick<WaiterHints, 'onTurn'> | undefined;
   private isRunning = false;
   private isDue = false;
 
@@ -50,6 +52,11 @@ export class TurnPipeline {
   /** Adds replication to the stages. Without it, an event is committed as soon as it is durable. */
   attachReplication(replication: TurnReplication): void {
     this.replication = replication;
+  }
+
+  /** Adds the hints for blocked clients. They precede the stages, because checking a key can add its expiry to the batch. */
+  attachWaiters(waiters: Pick<WaiterHints, 'onTurn'>): void {
+    this.waiters = waiters;
   }
 
   /**
@@ -65,6 +72,7 @@ export class TurnPipeline {
     try {
       while (this.isDue) {
         this.isDue = false;
+        this.waiters?.onTurn(this.parts.events);
         this.applied();
         this.durable();
         this.committed();

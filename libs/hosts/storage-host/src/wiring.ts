@@ -270,10 +270,11 @@ function wireInputs(
     nodeStores: stores,
     statistics: parts.statistics,
     shardClock: parts.shardClock,
-    subject: subjects.operations(options.nodeId),
+    subjects,
     requestTable: listener.onTableNeeded,
     endTurn,
   });
+  pipeline.attachWaiters(intake.hints);
   const fields = new FieldExpiryWalk(intake.keyspace, stores);
   const history = historyOf({
     ports,

@@ -60,6 +60,8 @@ export const FRAME_TYPES = {
   REQUESTS: 0x2d,
   TIMINGS: 0x2e,
   PUBLICATIONS: 0x30,
+  HINTS: 0x32,
+  CANCELLATIONS: 0x33,
   COMPRESSED: 0x40,
 } as const;
 

@@ -93,3 +93,14 @@ export {
   type ReplicatedRequest,
   type StepTiming,
 } from './tracing-frames.js';
+export {
+  type Attempt,
+  type AttemptMode,
+  BLOCKED_REPLY,
+  decodeAttempt,
+  decodeWaiters,
+  encodeAttempt,
+  encodeWaiters,
+  type WaiterAddress,
+  type WaiterList,
+} from './blocking-frames.js';

@@ -77,6 +77,10 @@ export interface Subjects {
   monitor(gatewayId: string): string;
   /** Request from a gateway: the state or a profile of any process (data connection). */
   tools(nodeId: string): string;
+  /** Tells a gateway which of its blocked clients can proceed (data connection). */
+  hints(gatewayId: string): string;
+  /** Tells a storage node which blocked clients no longer wait (data connection). */
+  cancellations(nodeId: string): string;
 }
 
 /** The receiver of a subject's frames, and whether they travel between two storage nodes. */
@@ -145,6 +149,8 @@ export function subjectsOf(cluster: string): Subjects {
     compare: (nodeId) => `${prefix}.cmp.${nodeId}`,
     repair: (nodeId) => `${prefix}.fix.${nodeId}`,
     diagnostics: (gatewayId) => `${prefix}.diag.${gatewayId}`,
+    hints: (gatewayId) => `${prefix}.hint.${gatewayId}`,
+    cancellations: (nodeId) => `${prefix}.cancel.${nodeId}`,
     monitor: (gatewayId) => `${prefix}.mon.${gatewayId}`,
     tools: (nodeId) => `${prefix}.tool.${nodeId}`,
   };

@@ -31,6 +31,8 @@ describe('subjects', () => {
       diagnostics: subjects.diagnostics('s1'),
       monitor: subjects.monitor('s1'),
       tools: subjects.tools('s1'),
+      hints: subjects.hints('g1'),
+      cancellations: subjects.cancellations('s1'),
       refused: subjects.refused('s1'),
     }).toEqual({
       tools: 'hc.prod-1.v1.tool.s1',
@@ -70,6 +72,8 @@ describe('subjects', () => {
       compare: 'hc.prod-1.v1.cmp.s1',
       repair: 'hc.prod-1.v1.fix.s1',
       diagnostics: 'hc.prod-1.v1.diag.s1',
+      hints: 'hc.prod-1.v1.hint.g1',
+      cancellations: 'hc.prod-1.v1.cancel.s1',
       monitor: 'hc.prod-1.v1.mon.s1',
       refused: 'hc.prod-1.v1.node.s1.refused',
     });

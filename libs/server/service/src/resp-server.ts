@@ -26,6 +26,7 @@ export class RespServer {
     const graceMs = config.limits.shutdownTimeoutMs / 2;
     lifecycle.onStop('close-listeners', 'RESP', () => {
       context.tls.resp?.stop();
+      gateway.endBlockingCommands();
       return listener.close({ graceMs });
     });
     addListenerMetrics(metrics, listener.traffic);

@@ -29,6 +29,7 @@ export interface GatewayInfoParts {
   readonly process: ProcessInfo | undefined;
   readonly listeners: PubSub['listeners'];
   inFlight(): number;
+  blockedClients(): number;
   stores(): readonly TableStore[];
 }
 
@@ -130,7 +131,7 @@ export class GatewayInfo implements ServerInfo {
     return [
       ['connected_clients', this.parts.statistics.connectionsOpen],
       ['maxclients', this.parts.options.maxClients],
-      ['blocked_clients', 0],
+      ['blocked_clients', this.parts.blockedClients()],
     ];
   }
 

@@ -138,6 +138,7 @@ export class ClientConnections implements ClientRegistry {
   disconnect(session: GatewaySession): void {
     if (session.isClosed) return;
     session.close();
+    session.wait?.onClientLeft?.();
     this.parts.budget.update(session);
     if (session.subscriptions !== undefined || session.isMonitor) this.parts.onListenerGone(session);
     this.stalled.delete(session);

@@ -41,6 +41,8 @@ import type { GatewayOptions } from '../context/options.js';
 import { ClientChannels } from '../pubsub/client-channels.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { Restores } from '../admin/restores.js';
+import { FeedWait } from './feed-wait.js';
+import type { OnReached } from './replica-waits.js';
 import { DEFAULT_USER, loginOf, type UserDirectory, WITHOUT_PASSWORD } from '../sessions/user-directory.js';
 
 /** What the host lets gateway commands do to connections. */
@@ -67,12 +69,7 @@ export interface LaterAnswers {
   readonly diagnostics: Diagnostics;
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
-  awaitReplicas(
-    session: GatewaySession,
-    replicas: number,
-    timeoutMs: number,
-    onReached: (reached: number) => void,
-  ): void;
+  awaitReplicas(session: GatewaySession, replicas: number, timeoutMs: number, onReached: OnReached): void;
 }
 
 /** Begins what a command waits for; `finish` gives the reply to write. */
@@ -234,8 +231,9 @@ export class CommandContext implements GatewayContext {
 
   readFeeds(request: FeedRequest, answer: (reply: ReplyWriter, outcome: FeedOutcome) => void): void {
     const { target } = this;
-    const asked = { ...request, isGone: () => target.isClosed };
-    const checked = whileFeedsAllowed(target, request.ranges, answer);
+    const wait = new FeedWait(target, request.blockMs !== undefined);
+    const asked = { ...request, isGone: wait.isOver };
+    const checked = wait.ending(whileFeedsAllowed(target, request.ranges, answer));
     this.readBounded((done) => this.later.feeds.read(asked, done), checked);
   }
 
@@ -256,9 +254,10 @@ export class CommandContext implements GatewayContext {
 
   useGroup(request: GroupRequest, answer: (reply: ReplyWriter, outcome: GroupOutcome) => void): void {
     const { target } = this;
-    const isGone = (): boolean => target.isClosed;
-    const begin = (done: (outcome: GroupOutcome) => void): void => this.later.feeds.useGroup(request, isGone, done);
-    if (request.type === 'read') this.readBounded(begin, whileFeedsAllowed(target, [request], answer));
+    const wait = new FeedWait(target, request.type === 'read' && request.blockMs !== undefined);
+    const begin = (done: (outcome: GroupOutcome) => void): void =>
+      this.later.feeds.useGroup(request, wait.isOver, done);
+    if (request.type === 'read') this.readBounded(begin, wait.ending(whileFeedsAllowed(target, [request], answer)));
     else this.deferred = (finish) => begin((outcome) => finish((reply) => answer(reply, outcome)));
   }
 
@@ -272,7 +271,9 @@ export class CommandContext implements GatewayContext {
   awaitReplicas(replicas: number, timeoutMs: number): void {
     const { target } = this;
     this.deferred = (finish) =>
-      this.later.awaitReplicas(target, replicas, timeoutMs, (reached) => finish((reply) => reply.integer(reached)));
+      this.later.awaitReplicas(target, replicas, timeoutMs, (reached, error) =>
+        finish((reply) => (error === undefined ? reply.integer(reached) : reply.error(error))),
+      );
   }
 
   /** What the command that has just run waits for, if it does. */

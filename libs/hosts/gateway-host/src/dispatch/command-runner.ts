@@ -20,6 +20,7 @@ import { BOUNDS, equalsIgnoreCase, errorText } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
+import type { BlockedClients, BlockingRequest } from '../blocking/blocked-clients.js';
 import type { CommandContext, Deferred } from './command-context.js';
 import type { CommandPlanner } from './command-planner.js';
 import { errorWord } from '../context/error-word.js';
@@ -59,6 +60,7 @@ export interface CommandRunnerParts {
   readonly context: CommandContext;
   readonly router: OperationRouter;
   readonly planner: CommandPlanner;
+  readonly blocked: BlockedClients;
   readonly statistics: GatewayStatistics;
   readonly diagnostics: GatewayDiagnostics;
   readonly clock: Clock;
@@ -276,6 +278,7 @@ export class CommandRunner {
     const isWrite = this.writes[command.id] === 1;
     // Nobody will know when it was answered, and so from when on replicas have it.
     if (isWrite && !isHeard) session.readsPrimary = true;
+    if (command.blocking !== undefined && this.block({ session, command, request: scanner, sink, position })) return;
     if (command.route === 'key' && command.keys.isSingleKey) {
       const partition = this.partitionOf(routing, firstKey);
       if (isWrite) {
@@ -293,6 +296,21 @@ export class CommandRunner {
     const writer = isWrite ? session : undefined;
     if (isWrite && session.reads !== undefined) router.reads.beforeWrite(session);
     planner.plan({ command, scanner, sink, position, version, startedMs: turnMs, writer }, routing);
+  }
+
+  /** Returns false if the request does not ask to block. */
+  private block(asked: BlockingRequest): boolean {
+    const { command, request, sink, position } = asked;
+    const { blocked, reply, statistics } = this.parts;
+    const plan = command.blocking?.plan(request);
+    if (plan === undefined) return false;
+    const error = typeof plan === 'string' ? plan : blocked.begin(asked, plan);
+    if (error === undefined) return true;
+    statistics.errors[command.id]++;
+    reply.reset();
+    reply.error(error);
+    sink.onReply(position, reply.buffer, 0, reply.length);
+    return true;
   }
 
   /** On its way of its own it would overtake what its client has sent before it. */

@@ -19,7 +19,7 @@ export class ReplicaWait implements ReplySink {
     /** By store; undefined for all partitions. */
     readonly stores: readonly (readonly [storeId: number, partitions: PartitionSet | undefined])[],
     readonly replicas: number,
-    readonly deadlineMs: number,
+    public deadlineMs: number,
     /** WAIT is part of its client's flow, so that it cannot overtake a deferred write. */
     readonly flow: ClientFlow,
     readonly finish: (reached: number) => void,

@@ -9,6 +9,9 @@ import type { GatewayOptions } from '../context/options.js';
 import { ReplicaWait } from './replica-wait.js';
 import type { PartitionsByStore } from '../sessions/written-partitions.js';
 
+/** `error` is set if CLIENT UNBLOCK has asked for an error reply. */
+export type OnReached = (reached: number, error?: string) => void;
+
 /** The part of the operations in flight that may belong to WAIT; further ones are asked a little later. */
 const SHARE_IN_FLIGHT = 1 / 4;
 
@@ -32,20 +35,30 @@ export class ReplicaWaits {
   }
 
   /** `onReached` hears once how many replicas have it, possibly before this returns. */
-  begin(session: GatewaySession, replicas: number, timeoutMs: number, onReached: (reached: number) => void): void {
+  begin(session: GatewaySession, replicas: number, timeoutMs: number, onReached: OnReached): void {
     const { written } = session;
     const asked = written?.toAsk(replicas);
     if (written !== undefined && asked?.size === 0) return onReached(written.settle(Infinity));
     const nowMs = this.clock.monotonicMs();
+    let error: string | undefined;
     const wait = new ReplicaWait(
       this.storesOf(session, asked),
       replicas,
       nowMs + Math.min(timeoutMs === 0 ? Infinity : timeoutMs, BOUNDS.maxReplicaWaitMs),
       session.flow,
-      (reached) => onReached(written === undefined ? reached : written.settle(reached)),
+      (reached) => {
+        session.wait = undefined;
+        onReached(written === undefined ? reached : written.settle(reached), error);
+      },
       (answered) => this.onAnswered(answered),
     );
     this.waits.add(wait);
+    const interrupt = (text?: string): boolean => {
+      error = text;
+      wait.deadlineMs = 0;
+      return true;
+    };
+    session.wait = { isWaiting: true, interrupt };
     this.ask(wait, nowMs);
   }
 

@@ -1,5 +1,5 @@
 import type { ConsistencyLevel } from '#libs/control/cluster';
-import type { ClientBuffers, ClientSession, Permissions } from '#libs/commands';
+import type { ClientBuffers, ClientSession, ClientWait, Permissions } from '#libs/commands';
 import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput, type RespVersion } from '#libs/protocol/resp';
@@ -89,8 +89,11 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   isAlone = false;
   /** Sends a large command that waits for the replies to earlier commands, which it could otherwise overtake. */
   sendDelayed: (() => void) | undefined;
-  /** True while WAIT or a cluster change blocks the client's later commands. */
+  /** True while a blocking command or a cluster change holds back the client's later commands. */
   isBlocked = false;
+  wait: ClientWait | undefined;
+  /** True once the client has closed its sending side. */
+  hasEndedInput = false;
   /** True while the client's socket is not read. */
   isReadPaused = false;
   /** True while the client's commands run although it does not read its replies. See `OutputBudget`. */

@@ -6,6 +6,7 @@ import {
   type EventVisitor,
   type KeyedBody,
   type KeyedBodyReader,
+  readKeptReply,
 } from '#libs/data/events';
 import { assert, BOUNDS, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
@@ -123,6 +124,11 @@ export class EventApplier implements EventVisitor<boolean, number> {
 
   /** A note describes the previous event and changes no entry. */
   onChangeNoted(): boolean {
+    return true;
+  }
+
+  onReplyKept(record: EventRecord): boolean {
+    this.store.keptReplies.add(readKeptReply(record));
     return true;
   }
 

@@ -7,6 +7,7 @@ import {
   type EntryHistory,
   type Outcome,
   type Request,
+  type StorageCommand,
   type StorageContext,
   type StoreReport,
 } from '#libs/commands';
@@ -14,7 +15,16 @@ import type { MemberStats } from '#libs/control/cluster';
 import { BOUNDS, DecodeError, type ErrorCode, errorText } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import { RequestScanner, type ReplyWriter } from '#libs/protocol/resp';
-import { beginReply, endReply, OPERATION_FLAGS, type OperationsReader, REPLY_STATUS } from '#libs/protocol/wire';
+import {
+  type Attempt,
+  beginReply,
+  decodeAttempt,
+  endReply,
+  OPERATION_FLAGS,
+  type OperationsReader,
+  REPLY_STATUS,
+} from '#libs/protocol/wire';
+import type { AttemptRunner } from '../blocking/attempt-runner.js';
 import type { ReplyBudget } from '../gateways/reply-budget.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -43,6 +53,7 @@ class ReplyMustWait extends Error {}
 export interface OperationExecutorParts {
   readonly commands: CommandTable;
   readonly keyspace: StorageKeyspace;
+  readonly attempts: AttemptRunner;
   readonly reply: ReplyWriter;
   readonly options: StorageOptions;
   readonly nodeStores: NodeStores;
@@ -77,6 +88,7 @@ export class OperationExecutor implements StorageContext {
   readonly log: OperationLog;
   readonly storeReports = (): readonly StoreReport[] => storeReports(this.nodeStores.byId.values());
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
+  private readonly attempts: AttemptRunner;
   private readonly commands: CommandTable;
   private readonly options: StorageOptions;
   private readonly nodeStores: NodeStores;
@@ -99,6 +111,7 @@ export class OperationExecutor implements StorageContext {
     this.keyspace = parts.keyspace;
     this.reply = parts.reply;
     this.nodeStats = parts.nodeStats;
+    this.attempts = parts.attempts;
     this.commands = parts.commands;
     this.options = parts.options;
     this.nodeStores = parts.nodeStores;
@@ -235,9 +248,13 @@ export class OperationExecutor implements StorageContext {
     }
     const { commandOffset, commandLength, buffer } = reader;
     const consumed = this.scanner.scan(buffer, commandOffset, commandOffset + commandLength);
-    if (consumed !== commandLength || !arityMatches(command, this.scanner.count)) {
+    if (consumed <= 0 || !arityMatches(command, this.scanner.count)) {
       throw new DecodeError('operation does not hold exactly one command');
     }
+    const attempt =
+      consumed === commandLength
+        ? undefined
+        : decodeAttempt(buffer, commandOffset + consumed, commandLength - consumed);
     const { refusal } = this.durability;
     if (refusal !== undefined && command.flags.includes('write')) {
       this.reply.error(errorText(refusal));
@@ -261,12 +278,21 @@ export class OperationExecutor implements StorageContext {
     for (let i = 0; i < reader.routeCount; i++) this.keyspace.addPartition(reader.routePartition(i));
     if (budget.isTight(reader) && !budget.allows(reader, this.estimator.estimate(command, this))) return 'deferred';
     this.statistics.operations[reader.commandId]++;
-    const { keyspaceEvents } = this.nodeStores;
-    this.keyspace.reportMutationsTo(keyspaceEvents);
-    const outcome = keyspaceEvents === undefined ? command.execute(this) : keyspaceEvents.execute(command, this, store);
+    const outcome = attempt === undefined ? this.runHandler(command, store) : this.runAttempt(attempt, command, store);
     if (!this.keyspace.awaitsMemory) return outcome;
     this.statistics.operations[reader.commandId]--;
     return 'wait-memory';
+  }
+
+  private runHandler(command: StorageCommand, store: StoreShards): Outcome {
+    const { keyspaceEvents } = this.nodeStores;
+    this.keyspace.reportMutationsTo(keyspaceEvents);
+    return keyspaceEvents === undefined ? command.execute(this) : keyspaceEvents.execute(command, this, store);
+  }
+
+  /** Separate, so that only blocking commands allocate the closure. */
+  private runAttempt(attempt: Attempt, command: StorageCommand, store: StoreShards): Outcome {
+    return this.attempts.run(attempt, command, () => this.runHandler(command, store));
   }
 
   /**

@@ -3,6 +3,9 @@ import type { EventBatch } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { BusMessage } from '#libs/foundation/ports';
 import { ReplyWriter } from '#libs/protocol/resp';
+import type { Subjects } from '#libs/protocol/wire';
+import { AttemptRunner } from '../blocking/attempt-runner.js';
+import { WaiterHints } from '../blocking/waiter-hints.js';
 import type { StorageOptions } from '../context/options.js';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoragePorts } from '../context/storage-ports.js';
@@ -22,7 +25,7 @@ import { LookAhead } from './look-ahead.js';
 import { MalformedFrames } from './malformed-frames.js';
 import { memberStats } from './member-stats.js';
 import { OperationAdmission } from './operation-admission.js';
-import { createScanner, OperationExecutor } from './operation-executor.js';
+import { createScanner, OperationExecutor, type OperationExecutorParts } from './operation-executor.js';
 import { OperationRunner } from './operation-runner.js';
 import { ReplicaReadHandler } from './replica-read-handler.js';
 import { TableView } from './table-view.js';
@@ -39,8 +42,7 @@ export interface OperationIntakeParts {
   readonly shardClock: ShardClock;
   readonly durability: Durability;
   readonly traces: OperationTraces;
-  /** The subject that gateways send operations to. */
-  readonly subject: string;
+  readonly subjects: Subjects;
   /** Asks the coordinator for a newer cluster table. */
   requestTable(): void;
   /** Called when the turn's events are complete. */
@@ -58,6 +60,7 @@ export interface OperationIntakeParts {
  */
 export class OperationIntake {
   readonly links: GatewayLinks;
+  readonly hints: WaiterHints;
   readonly missed = new MissedNotices();
   private readonly table = new TableView();
   private readonly malformed: MalformedFrames;
@@ -75,11 +78,30 @@ export class OperationIntake {
     const { memory } = nodeStores;
     const { table } = this;
     const reply = new ReplyWriter(BOUNDS.flushFrameBytes);
-    const executor = createExecutor(parts, reply, table.ownership, () => this.links);
+    const { remover, pressured } = nodeStores;
+    const { ownership } = table;
+    const keyspace = new StorageKeyspace({ events, reply, ownership, rng: ports.rng, statistics, remover, pressured });
+    const shardTimeMs = (): number => shardClock.nowMs();
+    const { subjects } = parts;
+    this.hints = new WaiterHints({
+      nodeId: options.nodeId,
+      bus: ports.data,
+      subjects,
+      stores: nodeStores,
+      keyspace,
+      shardTimeMs,
+    });
+    const attempts = new AttemptRunner({ hints: this.hints, keyspace, reply, events });
+    const executor = createExecutor(parts, { reply, keyspace, attempts }, () => this.links);
     const waiting = new WaitingOperations(commands, createScanner(options), () =>
       maxWaitingBytes(options.maxValueBytes, memory.limitBytes),
     );
-    this.links = new GatewayLinks(ports.data, ports.rng, ports.data.maxPayloadBytes, parts.subject);
+    this.links = new GatewayLinks(
+      ports.data,
+      ports.rng,
+      ports.data.maxPayloadBytes,
+      subjects.operations(options.nodeId),
+    );
     this.malformed = new MalformedFrames(statistics, ports.logger);
     this.executor = executor;
     this.waiting = waiting;
@@ -185,17 +207,15 @@ export class OperationIntake {
 
 function createExecutor(
   parts: OperationIntakeParts,
-  reply: ReplyWriter,
-  ownership: PartitionOwnership,
+  { reply, keyspace, attempts }: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts'>,
   links: () => GatewayLinks,
 ): OperationExecutor {
-  const { ports, options, commands, events, nodeStores, statistics, durability, shardClock } = parts;
-  const { clock, rng, logger, processUsage } = ports;
-  const { remover, pressured } = nodeStores;
-  const keyspace = new StorageKeyspace({ events, reply, ownership, rng, statistics, remover, pressured });
+  const { ports, options, commands, nodeStores, statistics, durability, shardClock } = parts;
+  const { clock, logger, processUsage } = ports;
   return new OperationExecutor({
     commands,
     keyspace,
+    attempts,
     reply,
     options,
     nodeStores,

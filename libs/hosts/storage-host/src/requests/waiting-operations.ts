@@ -175,7 +175,7 @@ export class WaitingOperations {
     const { buffer, commandOffset, commandLength, storeId, database } = operation;
     const command = this.table.byId(operation.commandId);
     const taken = this.scanner.scan(buffer, commandOffset, commandOffset + commandLength);
-    if (command === undefined || taken !== commandLength) return [];
+    if (command === undefined || taken <= 0) return [];
     const request: Request = this.scanner;
     const count = keyIndexes(command, request, this.keys);
     if (count > this.keys.length) {

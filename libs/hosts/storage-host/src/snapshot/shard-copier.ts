@@ -6,7 +6,7 @@ import {
   isCollectionRoot,
   type ValueType,
 } from '#libs/data/engine';
-import { EVENT_KINDS, type EventBatch } from '#libs/data/events';
+import { EVENT_KINDS, type EventBatch, type KeptReply, writeKeptReply } from '#libs/data/events';
 import { BOUNDS, DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 import { TierSnapshot } from '../tier/tier-snapshot.js';
@@ -35,6 +35,8 @@ export class SnapshotPosition {
   readonly onDisk = new TierSnapshot();
   /** The copy of the first of {@link large}, once it has begun. */
   collection: CollectionCopy | undefined;
+  /** The store's kept replies that remain to be copied, once its entries are complete. */
+  replies: KeptReply[] | undefined;
 
   constructor(readonly partition: number) {}
 
@@ -82,14 +84,28 @@ export class ShardCopier {
       if (isLeftOut(store)) {
         position.prefix = 0;
         position.large.length = 0;
+        position.replies = undefined;
         position.release();
         continue;
       }
       for (; position.database < DATABASE_COUNT; position.database++, position.prefix = 0) {
         if (this.collectDatabase(position, store)) return true;
       }
+      if (this.collectReplies(position, store)) return true;
     }
     return this.records.count > 0;
+  }
+
+  /** Returns true when the chunk is full. A reply that was replaced or discarded meanwhile is skipped. */
+  private collectReplies(position: SnapshotPosition, { keptReplies, definition }: StoreShards): boolean {
+    const replies = (position.replies ??= keptReplies.inPartition(position.partition));
+    while (replies.length > 0) {
+      if (this.isFull && this.records.count > 0) return true;
+      const kept = replies.pop()!;
+      if (keptReplies.find(kept) === kept) writeKeptReply(this.records, definition.id, 0, kept);
+    }
+    position.replies = undefined;
+    return false;
   }
 
   /** True when the chunk is full; the place to go on from is kept in the position. */

@@ -3,6 +3,7 @@ import { BudgetShare, type EntryRef, type EntryView, type PolicyOptions, StoreEn
 import { groupOf, GroupPositions } from '#libs/durability/replication';
 import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
 import { FilteredEngine } from './filtered-engine.js';
+import { KeptReplies } from './kept-replies.js';
 import { OwnGrowth } from './own-growth.js';
 import { OwnPart } from './own-part.js';
 import { PressureMarks, type Pressure } from './pressure-marks.js';
@@ -23,6 +24,7 @@ export class StoreShards {
   readonly entries: FilteredEngine;
   /** The store's disk tier. Undefined if the store uses memory only. */
   readonly tier: StoreTier | undefined;
+  readonly keptReplies = new KeptReplies();
   readonly statistics = new StoreStatistics();
   /** The store's share of the node's memory. NodeMemory maintains it and {@link marks}. */
   readonly share = new BudgetShare();
@@ -71,6 +73,7 @@ export class StoreShards {
         : undefined;
     this.entries =
       this.tier === undefined ? new FilteredEngine(this.engine) : new TieredEntries(this.engine, this.tier);
+    this.entries.onShardCleared = (partition) => this.keptReplies.clear(partition);
     this.factor = definition.replicas;
     this.ownPart = new OwnPart(this.engine, this.entries.storedAtMs, this.factor > 1);
     this.consistency = CONSISTENCY[definition.consistency];

@@ -56,7 +56,7 @@ export class OperationLog {
     const { ports, commands, scanner } = this.parts;
     const { buffer, commandOffset, commandLength, partition, database } = reader;
     const command = commands.byId(reader.commandId);
-    const isWhole = scanner.scan(buffer, commandOffset, commandOffset + commandLength) === commandLength;
+    const isWhole = scanner.scan(buffer, commandOffset, commandOffset + commandLength) > 0;
     const key = command !== undefined && isWhole ? loggedKey(command, scanner) : undefined;
     const role = (reader.flags & OPERATION_FLAGS.replica) === 0 ? 'primary' : 'replica';
     const isDetailed = store !== undefined && ports.logger.isEnabled('TRACE', 'STORAGE_ENGINE');

@@ -38,6 +38,7 @@ const IS_CHANGE = tableByKind(
     snapshotBegun: false,
     snapshotEnded: false,
     changeNoted: false,
+    replyKept: false,
   },
   false,
 );

@@ -151,6 +151,10 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     // A notification carries no previous value, trace id or origin.
   }
 
+  onReplyKept(): void {
+    // A kept reply changes no entry.
+  }
+
   onUnknownKind(): void {
     // Skipped: rejecting an unknown record is the applier's job.
   }

@@ -1,0 +1,44 @@
+/**
+ * What a command adds to its row in order to block. Its `execute` never blocks: it replies nil if there is nothing to
+ * take. The gateway holds the client and repeats the command when a primary reports that it can succeed.
+ */
+import type { RespValue } from '#libs/protocol/resp';
+import type { Request } from '../arguments/request.js';
+import type { StorageContext } from '../context/storage-context.js';
+
+/** As a supply: the key has another type. That is an error for a new request, but a blocked client keeps waiting. */
+export const OTHER_TYPE = -1;
+
+export type Words = readonly (Uint8Array | string)[];
+export type KeyProbe = Pick<StorageContext, 'request' | 'keyspace'>;
+
+export interface BlockingPlan {
+  /** Infinity blocks indefinitely. */
+  readonly timeoutMs: number;
+  /** Requests of the same command, in order of preference. The first with a result ends the wait. */
+  readonly requests: readonly Words[];
+}
+
+/** `plan` receives the client's request. The other methods receive one of the plan's requests. */
+export interface BlockingForm {
+  /** Returns an error text for invalid arguments, and undefined if the request does not ask to block. */
+  plan(request: Request): BlockingPlan | string | undefined;
+  /** Returns the indexes of the keys whose changes can end the wait. */
+  awaitedKeys(request: Request): readonly number[];
+  /**
+   * Requests with the same line compete for a key's elements, and are served in order of arrival. Returns undefined for a
+   * request that takes nothing from others.
+   */
+  line(request: Request): string | undefined;
+  /** Returns the number of elements available at a key, OTHER_TYPE, or Infinity if the request has a reply in any case. */
+  supply(probe: KeyProbe, keyIndex: number): number;
+  /** Returns replacements for the last arguments, if their meaning depends on when the client blocked. */
+  pinnedArguments?(probe: KeyProbe): readonly string[];
+  /** Returns the command that puts back the elements of a reply that no client received. */
+  undo?(request: Request, reply: RespValue): Words;
+}
+
+/** Returns the arguments as views of the request's buffer. */
+export function wordsOf({ buffer, offsets, lengths, count }: Request): Uint8Array[] {
+  return Array.from({ length: count }, (_, i) => buffer.subarray(offsets[i], offsets[i] + lengths[i]));
+}

@@ -1,0 +1,43 @@
+/** The handlers of the blocking list commands. */
+import type { Request } from '../arguments/request.js';
+import { errorText } from '#libs/foundation/kernel';
+import { wordsOf } from '../blocking/blocking-form.js';
+import { awaitingElements, blockingPop, type Handlers, timeoutArgument } from '../blocking/blocking-pops.js';
+import { LIST_TYPE } from '../context/collections.js';
+import { failWith } from '../context/replies.js';
+import { type ListEnd, moveElement, takeElements } from './list-ends.js';
+
+export function blockingListPop(end: ListEnd): Handlers {
+  return blockingPop({
+    type: LIST_TYPE,
+    isFromEnd: end === 'right',
+    replyLength: 2,
+    pop: (context, { keyIndex, collection }) => takeElements(context, keyIndex, collection, end, 1),
+    undo: (_request, reply) => [end === 'left' ? 'lpush' : 'rpush', ...(reply as Uint8Array[])],
+  });
+}
+
+type Ends = readonly [from: ListEnd | undefined, to: ListEnd | undefined];
+
+/** A move has no undo: its element is in the destination, where a consumer of a reliable queue looks for it. */
+export function blockingMove(endsOf: (request: Request) => Ends): Handlers {
+  const parse = (request: Request): { from: ListEnd; to: ListEnd; timeoutMs: number } | string => {
+    const [from, to] = endsOf(request);
+    if (from === undefined || to === undefined) return errorText('SYNTAX');
+    const timeoutMs = timeoutArgument(request, request.count - 1);
+    return typeof timeoutMs === 'string' ? timeoutMs : { from, to, timeoutMs };
+  };
+  return {
+    execute: (context) => {
+      const move = parse(context.request);
+      return typeof move === 'string' ? failWith(context, move) : moveElement(context, move.from, move.to);
+    },
+    blocking: {
+      ...awaitingElements(LIST_TYPE, 1),
+      plan: (request) => {
+        const move = parse(request);
+        return typeof move === 'string' ? move : { timeoutMs: move.timeoutMs, requests: [wordsOf(request)] };
+      },
+    },
+  };
+}

@@ -1,0 +1,79 @@
+/** How XREAD and XREADGROUP block. All streams of a request stay in one operation, because its reply covers them all. */
+import { assert } from '#libs/foundation/kernel';
+import { argumentIs, argumentText, type Request } from '../arguments/request.js';
+import { type BlockingForm, type KeyProbe, OTHER_TYPE, wordsOf } from '../blocking/blocking-form.js';
+import { STREAM_TYPE } from '../context/collections.js';
+import { parseReadRequest, type ReadCommand, type ReadRequest } from './read-request.js';
+import { idText, INVALID_ID, parseId, previousId, type StreamId } from './stream-id.js';
+import { Stream } from './stream.js';
+
+export const BLOCKING_READ: BlockingForm = {
+  plan: (request) => planOf(request, 'xread'),
+  awaitedKeys: (request) => keysOf(planned(request, 'xread')),
+  line: () => undefined,
+  supply: (probe, keyIndex) => {
+    const stream = streamAt(probe, keyIndex);
+    if (stream === undefined) return OTHER_TYPE;
+    const position = positionAt(probe.request, stream, keyIndex + planned(probe.request, 'xread').streams);
+    return typeof position === 'string' ? Infinity : stream.entriesAfter(position).count;
+  },
+  pinnedArguments: (probe) => {
+    const read = planned(probe.request, 'xread');
+    return keysOf(read).map((keyIndex) => {
+      const position = positionAt(probe.request, streamAt(probe, keyIndex)!, keyIndex + read.streams);
+      return idText(position as StreamId);
+    });
+  },
+};
+
+/** A missing stream or group is an error, also for a client that is already blocked. */
+export const BLOCKING_GROUP_READ: BlockingForm = {
+  plan: (request) => planOf(request, 'xreadgroup'),
+  awaitedKeys: (request) => keysOf(planned(request, 'xreadgroup')),
+  line: (request) => `group ${groupOf(request)}`,
+  supply: (probe, keyIndex) => {
+    const stream = streamAt(probe, keyIndex);
+    const group = stream?.group(groupOf(probe.request));
+    return stream === undefined || group === undefined ? Infinity : stream.entriesAfter(group.lastId).count;
+  },
+};
+
+/** Returns the id after which XREAD reads a stream, or an error text. `$` and `+` depend on the stream's current state. */
+export function positionAt(request: Request, stream: Stream, idIndex: number): StreamId | string {
+  const word = argumentText(request, idIndex);
+  if (word === '>')
+    return 'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.';
+  if (word !== '$' && word !== '+') return parseId(word) ?? INVALID_ID;
+  const lastEntryId = word === '+' ? stream.lastEntryId() : undefined;
+  return lastEntryId === undefined ? stream.header().lastId : previousId(lastEntryId)!;
+}
+
+/** A consumer that asks for its pending entries never blocks. */
+function planOf(request: Request, command: ReadCommand): ReturnType<BlockingForm['plan']> {
+  const read = parseReadRequest(request, command);
+  if (typeof read === 'string') return read;
+  if (read.blockMs === undefined) return undefined;
+  if (command === 'xreadgroup' && !keysOf(read).every((key) => argumentIs(request, key + read.streams, '>')))
+    return undefined;
+  return { timeoutMs: read.blockMs || Infinity, requests: [wordsOf(request)] };
+}
+
+function planned(request: Request, command: ReadCommand): ReadRequest {
+  const read = parseReadRequest(request, command);
+  assert(typeof read !== 'string', 'only a valid request blocks');
+  return read;
+}
+
+function keysOf({ firstKey, streams }: ReadRequest): number[] {
+  return Array.from({ length: streams }, (_, i) => firstKey + i);
+}
+
+function groupOf(request: Request): string {
+  return argumentText(request, planned(request, 'xreadgroup').groupIndex);
+}
+
+/** Counts no hit or miss. Returns undefined if the key has another type. */
+function streamAt({ keyspace }: KeyProbe, keyIndex: number): Stream | undefined {
+  const elements = keyspace.writeCollection(keyIndex, STREAM_TYPE);
+  return elements && new Stream(elements);
+}

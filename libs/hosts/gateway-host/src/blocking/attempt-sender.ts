@@ -1,0 +1,72 @@
+/** Sends the attempts of blocked commands as operations, with the store, database and level of the client's request. */
+import { type CommandTable, keyIndexes, type Request, type StorageCommand } from '#libs/commands';
+import { assert, BOUNDS, errorText } from '#libs/foundation/kernel';
+import { RequestScanner } from '#libs/protocol/resp';
+import { type Attempt, encodeAttempt } from '#libs/protocol/wire';
+import type { NearFilters } from '../near-filter/near-filters.js';
+import type { OperationRouter } from '../routing/operation-router.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
+
+/** The operation fields of the client's request. */
+export type RequestFields = Pick<OperationRouter['fields'], 'flags' | 'database' | 'storeId' | 'trace'>;
+
+export interface AttemptSenderParts {
+  readonly commands: CommandTable;
+  readonly router: OperationRouter;
+  readonly near: NearFilters;
+}
+
+export interface OutgoingAttempt {
+  readonly bytes: Uint8Array;
+  readonly attempt: Attempt;
+  readonly fields: RequestFields;
+  /** Undefined once the client has its reply. */
+  readonly session: GatewaySession | undefined;
+  readonly sink: ReplySink;
+  readonly nowMs: number;
+}
+
+/** Parses a command that the gateway has encoded itself. */
+export function requestOf(bytes: Uint8Array): Request {
+  const scanner = new RequestScanner({ maxArguments: Math.max(bytes.length, BOUNDS.maxArguments) });
+  scanner.scan(bytes, 0, bytes.length);
+  return scanner;
+}
+
+export class AttemptSender {
+  constructor(private readonly parts: AttemptSenderParts) {}
+
+  /** Returns the distinct partitions of a request's keys, or an error text if one operation cannot serve them. */
+  partitionsOf(command: StorageCommand, bytes: Uint8Array): number[] | string {
+    const { routing, options } = this.parts.router;
+    const request = requestOf(bytes);
+    assert(routing !== undefined, 'a command blocks only with a cluster table');
+    const keys = new Int32Array(request.count);
+    const { buffer, offsets, lengths } = request;
+    const found = keys.subarray(0, keyIndexes(command, request, keys));
+    if (found.some((key) => lengths[key] > BOUNDS.maxKeyBytes)) return `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
+    const partitions = new Set(Array.from(found, (key) => routing.partitionOf(buffer, offsets[key], lengths[key])));
+    return partitions.size > 1 && options.mode !== 'standalone' ? errorText('CROSS_SLOT') : [...partitions];
+  }
+
+  /** Returns false if the attempt must wait, because the router is full or it would overtake a deferred operation. */
+  send({ bytes, attempt, fields, session, sink, nowMs }: OutgoingAttempt, partitions: readonly number[]): boolean {
+    const { router, near, commands } = this.parts;
+    if (router.isSaturated || session?.flow.isDeferring === true) return false;
+    if (partitions.length > 1 && partitions.some((partition) => router.routes.isHeld(partition))) return false;
+    const command = commands.lookup(requestOf(bytes))!;
+    const buffer = encodeAttempt(bytes, attempt);
+    // Renewals would add to the request's trace without bound.
+    const trace = attempt.mode === 'first' ? fields.trace : undefined;
+    Object.assign(router.fields, fields, { commandId: command.id, trace, buffer, offset: 0, length: buffer.length });
+    router.deferred.join(session?.flow);
+    if (attempt.mode !== 'renew' && command.flags.includes('denyoom')) near.noteAny(fields.storeId, partitions);
+    if (session !== undefined && command.flags.includes('write')) {
+      if (session.reads !== undefined) router.reads.beforeWrite(session);
+      for (const partition of partitions) session.noteWrite(partition);
+    }
+    router.sendMulti(sink, 0, partitions, nowMs);
+    return true;
+  }
+}

@@ -1,0 +1,232 @@
+/**
+ * The blocking commands of this gateway's clients. The gateway holds each client and its timeout; primaries only keep
+ * registrations and send hints. See ADR 0042.
+ */
+import { type BlockingPlan, type Request, requestOfWords, type StorageCommand, wordsOf } from '#libs/commands';
+import { FEATURES, isUsed, type RoutingTable } from '#libs/control/cluster';
+import { BOUNDS, errorText } from '#libs/foundation/kernel';
+import { encodeCommand } from '#libs/protocol/resp';
+import { decodeWaiters, encodeWaiters, FRAME_TYPES, type Subjects, type WaiterAddress } from '#libs/protocol/wire';
+import type { GatewayPorts } from '../context/gateway-ports.js';
+import type { Turn } from '../context/turn.js';
+import { hasSameRoute } from '../in-flight/partition-routes.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
+import { AttemptSender, type AttemptSenderParts, type RequestFields } from './attempt-sender.js';
+import { BlockedCommand, type BlockedCommandHost, type OpenAttempt, Target } from './blocked-command.js';
+
+/** How long a gateway that is stopping retries unknown outcomes. */
+const STOPPING_RECOVERY_MS = 3_000;
+const FEATURE_ERROR = `ERR this data type needs feature level ${FEATURES.collections}: upgrade all nodes and remove cluster.feature_level`;
+
+export interface BlockedClientsParts extends AttemptSenderParts {
+  readonly ports: Pick<GatewayPorts, 'data' | 'clock' | 'logger'>;
+  readonly subjects: Subjects;
+  readonly turn: Turn;
+  readonly member: { readonly incarnation: number };
+  readonly connections: Record<'block' | 'unblock', (session: GatewaySession) => void>;
+}
+
+/** A client's request, whose operation fields are in the router. */
+export interface BlockingRequest {
+  readonly session: GatewaySession;
+  readonly command: StorageCommand;
+  readonly request: Request;
+  readonly sink: ReplySink;
+  readonly position: number;
+}
+
+/** What the gateway keeps about a command besides its state. */
+interface Entry extends Pick<BlockingRequest, 'sink' | 'position'> {
+  readonly waiter: number;
+  readonly slot: number;
+  readonly sinceMs: number;
+  readonly fields: RequestFields;
+  readonly bytes: number;
+  isAnswered: boolean;
+}
+
+export class BlockedClients implements BlockedCommandHost {
+  private readonly entries = new Map<BlockedCommand, Entry>();
+  private readonly byWaiter = new Map<number, BlockedCommand>();
+  private readonly due = new Set<BlockedCommand>();
+  private readonly freeSlots: number[] = [];
+  /** The waiters that have ended in this turn, by the id of a primary that may have them registered. */
+  private readonly cancellations = new Map<string, WaiterAddress[]>();
+  private readonly sender: AttemptSender;
+  private routing: RoutingTable | undefined;
+  private lastNumber = 0;
+  private bytes = 0;
+  private isStopping = false;
+
+  constructor(private readonly parts: BlockedClientsParts) {
+    this.sender = new AttemptSender(parts);
+  }
+
+  /** The commands that are blocked, or whose last attempt is not resolved yet. */
+  get count(): number {
+    return this.entries.size;
+  }
+
+  get recoveryMs(): number {
+    return this.isStopping ? STOPPING_RECOVERY_MS : BOUNDS.maxPopRecoveryMs;
+  }
+
+  /** Blocks the client until the command has its reply. Returns an error text instead if it cannot block. */
+  begin({ session, command, request, sink, position }: BlockingRequest, plan: BlockingPlan): string | undefined {
+    const { router, ports, connections } = this.parts;
+    const bytes = 2 * router.fields.length + plan.requests.length * BOUNDS.blockedKeyBytes;
+    if (!isUsed('collections', router.routing?.table.featureLevel ?? 0)) return FEATURE_ERROR;
+    if (this.bytes + bytes > BOUNDS.maxBlockedCommandBytes) return errorText('BUSY');
+    const targets = this.targetsOf(command, plan);
+    if (typeof targets === 'string') return targets;
+
+    const deadlineMs = ports.clock.monotonicMs() + plan.timeoutMs;
+    const asked = { session, command, request: requestOfWords(wordsOf(request)), targets, deadlineMs };
+    const blocked = new BlockedCommand(asked, this);
+    const { flags, database, storeId, trace } = router.fields;
+    const waiter = this.nextNumber();
+    const ids = { waiter, slot: this.freeSlots.pop() ?? this.entries.size, sinceMs: Math.floor(ports.clock.wallMs()) };
+    const fields = { flags, database, storeId, trace };
+    this.entries.set(blocked, { ...ids, sink, position, fields, bytes, isAnswered: false });
+    this.byWaiter.set(waiter, blocked);
+    this.bytes += bytes;
+    session.wait = blocked;
+    connections.block(session);
+    // The first attempt keeps its place among the operations of other clients.
+    blocked.step(ports.clock.monotonicMs());
+    return undefined;
+  }
+
+  /** A hint for a waiter that has ended is returned, so that the primary passes it on. Throws DecodeError. */
+  onHints(frame: Uint8Array): void {
+    const { senderId, incarnation, waiters } = decodeWaiters(FRAME_TYPES.HINTS, frame);
+    if (incarnation !== this.parts.member.incarnation) return this.sendCancellations(senderId, incarnation, waiters);
+    for (const address of waiters) {
+      const blocked = this.byWaiter.get(address.waiter);
+      if (blocked === undefined) this.cancel(senderId, address);
+      else blocked.onHint(address.target);
+    }
+  }
+
+  /** Registers waiters with new primaries, and ends those whose store or permissions are gone. Users must be up to date. */
+  onTable(routing: RoutingTable, refusalOf: (asked: BlockedCommand['asked']) => string | undefined): void {
+    const before = this.routing ?? routing;
+    this.routing = routing;
+    const storeIds = new Set(routing.table.stores.map(({ id }) => id));
+    for (const [blocked, { fields, isAnswered }] of this.entries) {
+      const refusal = isAnswered || blocked.isEnding ? undefined : refusalOf(blocked.asked);
+      if (refusal !== undefined) blocked.interrupt(refusal);
+      for (const target of blocked.asked.targets) {
+        const hasMoved = target.partitions.some((partition) => !hasSameRoute(before, routing, partition));
+        if (hasMoved || !storeIds.has(fields.storeId)) blocked.makeDue(target);
+      }
+    }
+  }
+
+  /** From the next sweep on, every wait ends as if it had timed out. */
+  stop(): void {
+    this.isStopping = true;
+  }
+
+  sweep(nowMs: number): void {
+    for (const blocked of this.entries.keys()) {
+      if (this.isStopping && blocked.isWaiting) blocked.interrupt();
+      if (blocked.wakeAtMs <= nowMs) this.schedule(blocked);
+    }
+  }
+
+  /** Call this before the router flushes. */
+  endTurn(): void {
+    const { due, cancellations } = this;
+    if (due.size === 0 && cancellations.size === 0) return;
+    const nowMs = this.parts.ports.clock.monotonicMs();
+    for (const blocked of due) {
+      due.delete(blocked);
+      blocked.step(nowMs);
+    }
+    for (const [nodeId, waiters] of cancellations)
+      this.sendCancellations(nodeId, this.parts.member.incarnation, waiters);
+    cancellations.clear();
+  }
+
+  nextNumber(): number {
+    return ++this.lastNumber;
+  }
+
+  schedule(blocked: BlockedCommand): void {
+    this.due.add(blocked);
+    this.parts.turn.open();
+  }
+
+  send(blocked: BlockedCommand, { target, mode, number }: OpenAttempt): boolean {
+    const { ports, router, member } = this.parts;
+    const { clock } = ports;
+    const { waiter, slot, sinceMs, fields, isAnswered } = this.entries.get(blocked)!;
+    const sender = { gatewayId: router.options.nodeId, incarnation: member.incarnation };
+    const attempt = { ...sender, mode, number, waiter, slot, sinceMs, target: target.index };
+    const sink: ReplySink = {
+      onReply: (_position, buffer, offset, length) =>
+        blocked.onReply(buffer.subarray(offset, offset + length), clock.monotonicMs()),
+    };
+    const session = isAnswered ? undefined : blocked.asked.session;
+    const outgoing = { bytes: target.bytes, attempt, fields, session, sink, nowMs: clock.monotonicMs() };
+    return this.sender.send(outgoing, target.partitions);
+  }
+
+  /** The commands behind that of a client that has left do not run. */
+  answer(blocked: BlockedCommand, reply: Uint8Array): void {
+    const entry = this.entries.get(blocked)!;
+    const { session } = blocked.asked;
+    entry.isAnswered = true;
+    session.wait = undefined;
+    if (reply.length === 0) session.closeAfterReplies();
+    else this.parts.connections.unblock(session);
+    entry.sink.onReply(entry.position, reply, 0, reply.length);
+    this.parts.turn.open();
+  }
+
+  release(blocked: BlockedCommand, loss?: string): void {
+    const { waiter, slot, bytes } = this.entries.get(blocked)!;
+    const { command, targets } = blocked.asked;
+    this.entries.delete(blocked);
+    this.byWaiter.delete(waiter);
+    this.due.delete(blocked);
+    this.freeSlots.push(slot);
+    this.bytes -= bytes;
+    const { routing } = this.parts.router;
+    for (const { index, partitions, isChecked } of targets) {
+      const nodeId = isChecked ? routing?.nodes[routing.servingOf[partitions[0]]]?.nodeId : undefined;
+      if (nodeId !== undefined) this.cancel(nodeId, { waiter, target: index });
+    }
+    if (loss === undefined) return;
+    const message = `elements that ${command.name.toUpperCase()} took for no client may be lost: ${loss}`;
+    this.parts.ports.logger.log('WARN', 'GATEWAY', message);
+  }
+
+  private targetsOf(command: StorageCommand, { requests }: BlockingPlan): Target[] | string {
+    const targets: Target[] = [];
+    for (const words of requests) {
+      const bytes = encodeCommand(words);
+      const partitions = this.sender.partitionsOf(command, bytes);
+      if (typeof partitions === 'string') return partitions;
+      targets.push(new Target(targets.length, bytes, partitions));
+    }
+    return targets;
+  }
+
+  private cancel(nodeId: string, address: WaiterAddress): void {
+    const waiters = this.cancellations.get(nodeId);
+    if (waiters === undefined) this.cancellations.set(nodeId, [address]);
+    else waiters.push(address);
+    this.parts.turn.open();
+  }
+
+  private sendCancellations(nodeId: string, incarnation: number, waiters: readonly WaiterAddress[]): void {
+    const { ports, subjects, router } = this.parts;
+    const list = { senderId: router.options.nodeId, incarnation, waiters };
+    for (const frame of encodeWaiters(FRAME_TYPES.CANCELLATIONS, list)) {
+      ports.data.publish(subjects.cancellations(nodeId), frame);
+    }
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * The state machine of one blocking command at its gateway. It has at most one attempt in flight, so it never takes elements
+ * from two keys. An attempt whose outcome is unknown is repeated under the same number before any other is made.
+ */
+import { type ClientWait, type Request, type StorageCommand, wordsOf } from '#libs/commands';
+import { BOUNDS, errorCodeOf, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { decodeReply, encodeCommand } from '#libs/protocol/resp';
+import { type AttemptMode, BLOCKED_REPLY } from '#libs/protocol/wire';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import { requestOf } from './attempt-sender.js';
+
+const PLUS = 0x2b;
+const MINUS = 0x2d;
+const NO_REPLY = new Uint8Array(0);
+const NIL = { 2: latin1Bytes('*-1\r\n'), 3: latin1Bytes('_\r\n') } as const;
+
+/** One request of the command's plan, or the request that undoes its result. */
+export class Target {
+  /** True once a primary has registered it. */
+  isChecked = false;
+  /** True once its first attempt has ended, even with an error. */
+  isTried = false;
+  isHinted = false;
+  /** When the next attempt is due. 0 means at once. */
+  dueAtMs = 0;
+
+  constructor(
+    readonly index: number,
+    public bytes: Uint8Array,
+    readonly partitions: readonly number[],
+  ) {}
+}
+
+export interface OpenAttempt {
+  readonly target: Target;
+  readonly mode: AttemptMode;
+  readonly number: number;
+}
+
+export interface BlockedCommandHost {
+  nextNumber(): number;
+  /** Sends the attempt, whose reply goes to {@link BlockedCommand.onReply}. Returns false if it must be sent later. */
+  send(blocked: BlockedCommand, attempt: OpenAttempt): boolean;
+  /** Asks for a call of {@link BlockedCommand.step} at the end of the turn. */
+  schedule(blocked: BlockedCommand): void;
+  /** Called once, with the client's reply. It is empty if the client has left. */
+  answer(blocked: BlockedCommand, reply: Uint8Array): void;
+  /** Called when no attempt will follow. `loss` says why elements may have been lost. */
+  release(blocked: BlockedCommand, loss?: string): void;
+  /** How long an unknown outcome or an undo is retried. */
+  readonly recoveryMs: number;
+}
+
+export interface BlockedRequest {
+  readonly session: GatewaySession;
+  readonly command: StorageCommand;
+  /** A copy of the client's request. */
+  readonly request: Request;
+  readonly targets: readonly Target[];
+  readonly deadlineMs: number;
+}
+
+export class BlockedCommand implements ClientWait {
+  /** When {@link step} has something to do, unless an event comes first. */
+  wakeAtMs = 0;
+  private inFlight: OpenAttempt | undefined;
+  /** The attempt that must be repeated: its outcome is unknown, or it is an undo that has not succeeded yet. */
+  private unresolved: { readonly attempt: OpenAttempt; readonly sinceMs: number; retryAtMs: number } | undefined;
+  /** The reply that ends the wait unless an attempt in flight has a result. */
+  private ending: Uint8Array | undefined;
+  /** The last error that did not end the wait. */
+  private failure: Uint8Array | undefined;
+  private untried: number;
+  private isAnswered = false;
+
+  constructor(
+    readonly asked: BlockedRequest,
+    private readonly host: BlockedCommandHost,
+  ) {
+    this.untried = asked.targets.length;
+  }
+
+  get isWaiting(): boolean {
+    return this.untried === 0;
+  }
+
+  get isEnding(): boolean {
+    return this.ending !== undefined;
+  }
+
+  /** A client that has only closed its sending side still gets elements that are available at once, as in Redis. */
+  private get hasLeft(): boolean {
+    const { session } = this.asked;
+    return session.isClosed || (session.hasEndedInput && this.isWaiting);
+  }
+
+  interrupt(error?: string): boolean {
+    if (this.isEnding) return false;
+    this.ending = error === undefined ? NIL[this.asked.session.protocol] : errorReply(error);
+    this.host.schedule(this);
+    return true;
+  }
+
+  onClientLeft(): void {
+    this.host.schedule(this);
+  }
+
+  onHint(index: number): void {
+    const target = this.asked.targets.at(index);
+    if (target === undefined) return;
+    target.isHinted = true;
+    this.makeDue(target);
+  }
+
+  makeDue(target: Target): void {
+    target.dueAtMs = 0;
+    this.host.schedule(this);
+  }
+
+  step(nowMs: number): void {
+    const { unresolved, asked } = this;
+    this.wakeAtMs = Infinity;
+    if (this.hasLeft) this.answer(NO_REPLY);
+    if (this.inFlight !== undefined) return;
+    if (unresolved !== undefined) return this.recover(unresolved, nowMs);
+    if (this.isAnswered || this.ending !== undefined) return this.finish(this.ending ?? NO_REPLY);
+    if (this.isWaiting && nowMs >= asked.deadlineMs) return this.finish(this.timeoutReply());
+    const target = this.nextTarget();
+    this.wakeAtMs = Math.min(target.dueAtMs, asked.deadlineMs);
+    if (target.dueAtMs > nowMs) return;
+    const mode = target.isChecked ? (target.isHinted ? 'take' : 'renew') : 'first';
+    this.send({ target, mode, number: this.host.nextNumber() });
+  }
+
+  /** The reply is valid during the call only. */
+  onReply(reply: Uint8Array, nowMs: number): void {
+    const attempt = this.inFlight!;
+    this.inFlight = undefined;
+    if (reply[0] === MINUS) this.onError(attempt, reply, nowMs);
+    else if (attempt.mode === 'undo') this.host.release(this);
+    else if (reply[0] === PLUS) this.onRegistered(attempt.target, reply, nowMs);
+    else this.onResult(attempt.target, reply, nowMs);
+  }
+
+  /** The first pass follows the client's order. Later, the target that is due first is next, and ties keep that order. */
+  private nextTarget(): Target {
+    const { targets } = this.asked;
+    if (!this.isWaiting) return targets[targets.length - this.untried];
+    return targets.reduce((first, each) => (each.dueAtMs < first.dueAtMs ? each : first));
+  }
+
+  private send(attempt: OpenAttempt): void {
+    const { target } = attempt;
+    const { isHinted, dueAtMs } = target;
+    this.inFlight = attempt;
+    target.isHinted = false;
+    target.dueAtMs = this.wakeAtMs = Infinity;
+    if (this.host.send(this, attempt)) return;
+    this.inFlight = undefined;
+    Object.assign(target, { isHinted, dueAtMs });
+    this.wakeAtMs = 0;
+  }
+
+  /** Once the wait is over, the attempt only asks for its kept reply, so that it takes nothing new. */
+  private recover(unresolved: NonNullable<BlockedCommand['unresolved']>, nowMs: number): void {
+    const { attempt, sinceMs, retryAtMs } = unresolved;
+    const hasExpired = nowMs >= sinceMs + this.host.recoveryMs;
+    if (hasExpired || nowMs >= sinceMs + BOUNDS.maxUnknownPopWaitMs) this.answer(errorReply(errorText('TIMEOUT')));
+    if (hasExpired) return this.host.release(this, 'its partition was unavailable for too long');
+    this.wakeAtMs = retryAtMs;
+    if (nowMs < retryAtMs) return;
+    const isOver = this.isAnswered || this.ending !== undefined || nowMs >= this.asked.deadlineMs;
+    this.send(isOver && attempt.mode !== 'undo' ? { ...attempt, mode: 'renew' } : attempt);
+  }
+
+  private onRegistered(target: Target, reply: Uint8Array, nowMs: number): void {
+    if (reply.length > BLOCKED_REPLY.length + 3) {
+      const [, ...pinned] = latin1Text(reply, 1, reply.length - 3).split(' ');
+      target.bytes = encodeCommand([...wordsOf(requestOf(target.bytes)).slice(0, -pinned.length), ...pinned]);
+    }
+    this.unresolved = undefined;
+    target.isChecked = true;
+    this.endAttempt(target, nowMs + BOUNDS.waiterRenewalMs);
+  }
+
+  private onResult(target: Target, reply: Uint8Array, nowMs: number): void {
+    if (this.hasLeft) this.answer(NO_REPLY);
+    const form = this.asked.command.blocking;
+    if (!this.isAnswered || form?.undo === undefined) return this.finish(reply);
+    const words = form.undo(requestOf(target.bytes), decodeReply(reply));
+    const undo = new Target(target.index, encodeCommand(words), target.partitions);
+    const attempt = { target: undo, mode: 'undo', number: this.host.nextNumber() } as const;
+    this.unresolved = { attempt, sinceMs: nowMs, retryAtMs: 0 };
+    this.host.schedule(this);
+  }
+
+  private onError(attempt: OpenAttempt, reply: Uint8Array, nowMs: number): void {
+    const { target, mode } = attempt;
+    const line = latin1Text(reply, 1, reply.length - 3);
+    const kind = errorKind(line);
+    const retryAtMs = nowMs + BOUNDS.attemptPauseMs;
+    if (kind === 'final' || (kind === 'refused' && this.unresolved === undefined)) {
+      return this.finish(reply, mode === 'undo' ? line : undefined);
+    }
+    const mayHaveTaken = kind === 'unknown' && mode !== 'renew' && this.asked.command.flags.includes('write');
+    if (mayHaveTaken) this.unresolved ??= { attempt, sinceMs: nowMs, retryAtMs };
+    if (this.unresolved !== undefined) {
+      this.unresolved.retryAtMs = retryAtMs;
+      return this.host.schedule(this);
+    }
+    this.failure = reply.slice();
+    target.isHinted ||= mode === 'take';
+    this.endAttempt(target, retryAtMs);
+  }
+
+  private endAttempt(target: Target, dueAtMs: number): void {
+    if (!target.isTried) this.untried--;
+    target.isTried = true;
+    target.dueAtMs = Math.min(target.dueAtMs, dueAtMs);
+    this.host.schedule(this);
+  }
+
+  /** Nil would claim that the keys were empty, so a key that could never be checked gives its error instead. */
+  private timeoutReply(): Uint8Array {
+    const { targets, session } = this.asked;
+    return (targets.every(({ isChecked }) => isChecked) ? undefined : this.failure) ?? NIL[session.protocol];
+  }
+
+  private finish(reply: Uint8Array, loss?: string): void {
+    this.answer(reply);
+    this.host.release(this, loss);
+  }
+
+  private answer(reply: Uint8Array): void {
+    if (this.isAnswered) return;
+    this.isAnswered = true;
+    this.host.answer(this, reply);
+  }
+}
+
+/**
+ * - `unknown`: the attempt may have been executed.
+ * - `transient`: it was not executed, and the partition may be available soon.
+ * - `refused`: it was not executed, and the primary did not look for its kept reply.
+ * - `final`: the command itself failed.
+ */
+function errorKind(line: string): 'unknown' | 'transient' | 'refused' | 'final' {
+  const [prefix] = line.split(' ', 1);
+  if (prefix === 'TIMEOUT' || prefix === 'NOREPLICAS' || errorCodeOf(line) === 'LOG_FAILED') return 'unknown';
+  if (prefix === 'CLUSTERDOWN' || prefix === 'TRYAGAIN' || prefix === 'BUSY') return 'transient';
+  return prefix === 'MISCONF' || prefix === 'IOERR' ? 'refused' : 'final';
+}
+
+function errorReply(text: string): Uint8Array {
+  return latin1Bytes(`-${text.replaceAll(/[\r\n]/g, ' ')}\r\n`);
+}

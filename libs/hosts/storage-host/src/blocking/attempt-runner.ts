@@ -1,0 +1,110 @@
+/**
+ * Runs one attempt of a blocking command on the primary. It checks for elements and registers the waiter in one step, and
+ * keeps the reply of an attempt that changed the shard. See ADR 0042.
+ */
+import { type BlockingForm, type Outcome, OTHER_TYPE, type StorageCommand } from '#libs/commands';
+import { type EventBatch, writeKeptReply } from '#libs/data/events';
+import { BOUNDS, DecodeError, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import { type Attempt, BLOCKED_REPLY } from '#libs/protocol/wire';
+import type { StorageKeyspace } from '../keyspace/keyspace.js';
+import type { WaiterHints } from './waiter-hints.js';
+
+const MINUS = 0x2d;
+const UNDERSCORE = 0x5f;
+/**
+ * Waiters are served one per round trip. Once a key has this many more elements than waiters, any client may take one,
+ * so that a busy queue is not limited to that rate.
+ */
+const BACKLOG_ELEMENTS = 16;
+const NOT_KEPT = latin1Bytes('-ERR the command was executed, but its reply was lost and was too large to keep\r\n');
+
+export interface AttemptRunnerParts {
+  readonly hints: WaiterHints;
+  readonly keyspace: StorageKeyspace;
+  readonly reply: ReplyWriter;
+  readonly events: EventBatch;
+}
+
+export class AttemptRunner {
+  constructor(private readonly parts: AttemptRunnerParts) {}
+
+  /** The keyspace must be bound to the operation. `execute` runs the command's handler. Throws DecodeError. */
+  run(attempt: Attempt, command: StorageCommand, execute: () => Outcome): Outcome {
+    const { hints, keyspace, reply, events } = this.parts;
+    const form = attempt.mode === 'undo' ? undefined : command.blocking;
+    if (form === undefined && attempt.mode !== 'undo') throw new DecodeError('attempt of a command that cannot block');
+    hints.onHeardFrom(attempt.incarnation);
+    if (this.repeatReply(attempt)) return 'done';
+    if (form !== undefined && !this.mayExecute(attempt, form)) return this.register(attempt, form);
+
+    const { length: replyAt, zeroCopyBytes } = reply;
+    const eventsAt = events.length;
+    const outcome = execute();
+    if (outcome !== 'done' || keyspace.awaitsMemory) return outcome;
+    const { buffer } = reply;
+    if (form !== undefined && (buffer[replyAt] === UNDERSCORE || buffer[replyAt + 1] === MINUS)) {
+      reply.truncate(replyAt);
+      return this.register(attempt, form);
+    }
+    hints.registry.cancel(attempt.incarnation, attempt.waiter);
+    if (events.length === eventsAt || buffer[replyAt] === MINUS || !command.flags.includes('write')) return 'done';
+    const fits = reply.zeroCopyBytes === zeroCopyBytes && reply.length - replyAt <= BOUNDS.maxKeptReplyBytes;
+    this.keep(attempt, fits ? buffer.slice(replyAt, reply.length) : NOT_KEPT);
+    return 'done';
+  }
+
+  /** Returns false if the attempt has not been executed before. */
+  private repeatReply({ incarnation, slot, number, waiter }: Attempt): boolean {
+    const { keyspace, reply, hints } = this.parts;
+    const { store, partitions } = keyspace.scope;
+    const kept = store.keptReplies.find({ partition: partitions[0], incarnation, slot });
+    if (kept === undefined || kept.number < number) return false;
+    if (kept.number === number) reply.bytes(kept.reply);
+    else reply.error('ERR the gateway has abandoned this attempt');
+    hints.registry.cancel(incarnation, waiter);
+    return true;
+  }
+
+  /** A first attempt also runs if there is nothing to take, because it may fail or create a consumer. */
+  private mayExecute(attempt: Attempt, form: BlockingForm): boolean {
+    if (attempt.mode === 'renew') return false;
+    const { keyspace, hints } = this.parts;
+    const { scope } = keyspace;
+    const { request } = scope;
+    const isFirst = attempt.mode === 'first';
+    let isEmpty = true;
+    for (const keyIndex of form.awaitedKeys(request)) {
+      const supply = form.supply({ request, keyspace }, keyIndex);
+      if (supply === OTHER_TYPE && isFirst) return true;
+      if (supply <= 0) continue;
+      isEmpty = false;
+      const line = hints.registry.lineAt(scope, form, keyIndex);
+      if (line === undefined || line.key.isShared || supply >= line.size + BACKLOG_ELEMENTS) return true;
+      if (hints.isNext(line, hints.registry.find(attempt))) return true;
+    }
+    return isFirst && isEmpty;
+  }
+
+  private register(attempt: Attempt, form: BlockingForm): Outcome {
+    const { keyspace, hints, reply } = this.parts;
+    const { scope } = keyspace;
+    const probe = { request: scope.request, keyspace };
+    const pinned = (attempt.mode === 'first' ? form.pinnedArguments?.(probe) : undefined) ?? [];
+    const words = pinned.map((word) => latin1Bytes(word));
+    if (!hints.registry.register(scope, form, attempt, words)) reply.error(errorText('NODE_BUSY'));
+    else reply.bytes(latin1Bytes(`+${[BLOCKED_REPLY, ...pinned].join(' ')}\r\n`));
+    return 'done';
+  }
+
+  /** The record directly follows the command's events, so a replica that has the change also has the reply. */
+  private keep({ incarnation, slot, number }: Attempt, reply: Uint8Array): void {
+    const { keyspace, events } = this.parts;
+    const { store, partitions, nowMs } = keyspace.scope;
+    const kept = { partition: partitions[0], incarnation, slot, number, keptAtMs: Math.floor(nowMs), reply };
+    store.keptReplies.add(kept);
+    writeKeptReply(events, store.definition.id, store.nextSequence(kept.partition), kept);
+    // The record changes no entry.
+    events.count--;
+  }
+}

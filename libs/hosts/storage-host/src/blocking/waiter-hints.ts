@@ -1,0 +1,176 @@
+/**
+ * Tells gateways which of their blocked clients can proceed. A hint carries no element, so losing or repeating one is safe.
+ * Hints follow from a turn's events, so every command that changes a key wakes its waiters.
+ */
+import { ABSENT, EntryHeader, parseEntryBody } from '#libs/data/engine';
+import { type EventBatch, EventReader, type KeyedBody, readKeyedBody, tableByKind } from '#libs/data/events';
+import { BOUNDS } from '#libs/foundation/kernel';
+import type { Bus } from '#libs/foundation/ports';
+import { decodeWaiters, encodeWaiters, FRAME_TYPES, type Attempt, type Subjects } from '#libs/protocol/wire';
+import type { StorageKeyspace } from '../keyspace/keyspace.js';
+import type { NodeStores } from '../node/node-stores.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { Registration, WaiterLine } from './waiter-line.js';
+import { WaiterRegistry } from './waiter-registry.js';
+
+/** Where a record names the key that it changes. `shard` changes any key. */
+const KEY_LOCATIONS = tableByKind<'entry' | 'keyed' | 'shard' | 'none'>(
+  {
+    entrySet: 'entry',
+    elementsChanged: 'entry',
+    collectionUnit: 'entry',
+    entryRemoved: 'keyed',
+    shardCleared: 'shard',
+    entryExpirySet: 'none',
+    entryCreated: 'none',
+    entryModified: 'none',
+    epochStarted: 'none',
+    partitionDropped: 'none',
+    snapshotBegun: 'none',
+    snapshotEnded: 'none',
+    changeNoted: 'none',
+    replyKept: 'none',
+  },
+  'none',
+);
+
+export interface WaiterHintsParts {
+  readonly nodeId: string;
+  readonly bus: Bus;
+  readonly subjects: Subjects;
+  readonly stores: NodeStores;
+  readonly keyspace: StorageKeyspace;
+  shardTimeMs(): number;
+}
+
+export class WaiterHints {
+  readonly registry = new WaiterRegistry();
+  /** The lines with an unanswered hint or a partition that is not served. Each tick checks them again. */
+  private readonly unsettled = new Set<WaiterLine>();
+  /** When each gateway incarnation last missed a hint. Until it is heard from, none of its waiters delays others. */
+  private readonly silent = new Map<number, number>();
+  /** The hints of this turn, by gateway incarnation. */
+  private readonly outgoing = new Map<number, Attempt[]>();
+  private readonly reader = new EventReader();
+  private readonly entry = new EntryHeader();
+  private readonly keyed: KeyedBody = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
+
+  constructor(private readonly parts: WaiterHintsParts) {}
+
+  onHeardFrom(incarnation: number): void {
+    this.silent.delete(incarnation);
+  }
+
+  /** Whether no responsive waiter is ahead of `own`, which is undefined for a client that is not in the line. */
+  isNext(line: WaiterLine, own: Registration | undefined): boolean {
+    for (const { registration } of line.inOrder()) {
+      if (registration === own) return true;
+      if (this.isResponsive(registration)) return false;
+    }
+    return true;
+  }
+
+  /** Throws DecodeError. */
+  onCancellations(frame: Uint8Array): void {
+    const { incarnation, waiters } = decodeWaiters(FRAME_TYPES.CANCELLATIONS, frame);
+    this.onHeardFrom(incarnation);
+    for (const { waiter } of waiters) this.registry.cancel(incarnation, waiter);
+  }
+
+  /** Call between operations, before the batch leaves the node: looking up a key can add its expiry to the batch. */
+  onTurn(events: EventBatch): void {
+    const { registry } = this;
+    if (registry.size === 0) return;
+    if (events.length > 0) this.readEvents(events);
+    if (registry.changed.size === 0) return;
+    const nowMs = this.parts.shardTimeMs();
+    for (const line of registry.changed) if (this.hintLine(line, nowMs)) this.unsettled.add(line);
+    registry.changed.clear();
+    this.send();
+  }
+
+  /** Ends leases and discards old replies. Returns true if a turn must follow. */
+  tick(): boolean {
+    const { registry, silent, unsettled } = this;
+    const nowMs = this.parts.shardTimeMs();
+    for (const store of this.parts.stores.byId.values()) store.keptReplies.expire(nowMs);
+    for (const [incarnation, atMs] of silent) if (atMs + BOUNDS.waiterLeaseMs <= nowMs) silent.delete(incarnation);
+    registry.expire(nowMs);
+    for (const line of unsettled) if (line.size > 0) registry.changed.add(line);
+    unsettled.clear();
+    return registry.changed.size > 0;
+  }
+
+  private readEvents(events: EventBatch): void {
+    const { reader, entry, keyed, registry } = this;
+    const { buffer } = events.writer;
+    let isCleared = false;
+    reader.open(buffer, 0, events.length);
+    while (reader.advance()) {
+      if (!this.parts.keyspace.scope.ownership.isServing(reader.partition)) continue;
+      const location = KEY_LOCATIONS[reader.kind];
+      if (location === 'entry') {
+        parseEntryBody(buffer, reader.bodyOffset, reader.bodyLength, entry);
+        registry.onKeyChanged(buffer, entry.keyOffset, entry.keyLength);
+      } else if (location === 'keyed') {
+        readKeyedBody(reader, keyed);
+        registry.onKeyChanged(buffer, keyed.keyOffset, keyed.keyLength);
+      } else isCleared ||= location === 'shard';
+    }
+    if (isCleared) registry.onAllChanged();
+  }
+
+  /** Hints the first responsive waiter and those before it, or every reader. Returns true if the line is unsettled. */
+  private hintLine(line: WaiterLine, nowMs: number): boolean {
+    const { storeId, partition, isShared } = line.key;
+    const store = this.parts.stores.byId.get(storeId);
+    if (store === undefined) return false;
+    if (!this.parts.keyspace.scope.ownership.decides(partition, store.factor)) return true;
+    let hasHinted = false;
+    for (const { registration, keyIndex } of line.inOrder()) {
+      const canProceed = this.canProceed(store, line, registration, keyIndex, nowMs);
+      if (canProceed) this.hint(registration, nowMs);
+      hasHinted ||= canProceed;
+      if (!isShared && (!canProceed || this.isResponsive(registration))) break;
+    }
+    return hasHinted;
+  }
+
+  /** A value on disk counts as available, because only an attempt can load it. */
+  private canProceed(store: StoreShards, line: WaiterLine, waiter: Registration, key: number, nowMs: number): boolean {
+    const { keyspace } = this.parts;
+    const { database, partition } = line.key;
+    const { request, form } = waiter;
+    const { buffer, offsets, lengths } = request;
+    if ((store.tier?.find(partition, database, buffer, offsets[key], lengths[key]) ?? ABSENT) !== ABSENT) return true;
+    keyspace.bind(store, request, database, partition, nowMs);
+    return form.supply({ request, keyspace }, key) > 0;
+  }
+
+  private hint(registration: Registration, nowMs: number): void {
+    const { hintedAtMs, attempt } = registration;
+    if (hintedAtMs !== undefined) {
+      if (nowMs < hintedAtMs + BOUNDS.hintTimeoutMs) return;
+      if (!registration.isLate) this.silent.set(attempt.incarnation, nowMs);
+      registration.isLate = true;
+    }
+    registration.hintedAtMs = nowMs;
+    const hints = this.outgoing.get(attempt.incarnation);
+    if (hints === undefined) this.outgoing.set(attempt.incarnation, [attempt]);
+    else hints.push(attempt);
+  }
+
+  private isResponsive({ isLate, attempt }: Registration): boolean {
+    return !isLate && !this.silent.has(attempt.incarnation);
+  }
+
+  private send(): void {
+    const { bus, subjects, nodeId: senderId } = this.parts;
+    for (const [incarnation, waiters] of this.outgoing) {
+      const subject = subjects.hints(waiters[0].gatewayId);
+      for (const frame of encodeWaiters(FRAME_TYPES.HINTS, { senderId, incarnation, waiters }))
+        bus.publish(subject, frame);
+    }
+    this.outgoing.clear();
+  }
+}
