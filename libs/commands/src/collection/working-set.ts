@@ -1,5 +1,5 @@
 /** Members and scores that a command collects outside the store, to combine or sort them. */
-import { ByteWriter, equalBytes } from '#libs/foundation/kernel';
+import { ByteWriter, equalBytes, compareBytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { Keyspace } from '../context/storage-context.js';
 
@@ -8,22 +8,6 @@ const MAX_BYTES = 256 * 1024 * 1024;
 
 export const WORKING_SET_ERROR = `ERR the command would hold more than ${MAX_ELEMENTS} elements or ${MAX_BYTES} bytes`;
 export const WORKING_SET_DIFFERENCE = `It is refused if it needs more than ${MAX_ELEMENTS} elements or 256 MiB.`;
-
-/** Compares two byte ranges in lexicographic order. */
-export function compareRanges(
-  a: Uint8Array,
-  aOffset: number,
-  aLength: number,
-  b: Uint8Array,
-  bOffset: number,
-  bLength: number,
-): number {
-  const length = Math.min(aLength, bLength);
-  for (let i = 0; i < length; i++) {
-    if (a[aOffset + i] !== b[bOffset + i]) return a[aOffset + i] - b[bOffset + i];
-  }
-  return aLength - bLength;
-}
 
 /** A list of byte strings with a score each, numbered in the order in which they were added. */
 export class WorkingSet {
@@ -88,7 +72,7 @@ export class WorkingSet {
 
   compare(a: number, b: number): number {
     const { buffer, offsets } = this;
-    return compareRanges(buffer, offsets[a], this.lengthOf(a), buffer, offsets[b], this.lengthOf(b));
+    return compareBytes(buffer, offsets[a], this.lengthOf(a), buffer, offsets[b], this.lengthOf(b));
   }
 
   /** Returns the members' numbers in the order of addition. */

@@ -1,3 +1,4 @@
+/** The list commands. */
 import type { Command } from '../table/command.js';
 import { blmove } from './blmove.js';
 import { blmpop } from './blmpop.js';

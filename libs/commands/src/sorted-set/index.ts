@@ -1,3 +1,4 @@
+/** The sorted set commands. */
 import type { Command } from '../table/command.js';
 import { bzmpop } from './bzmpop.js';
 import { bzpopmax } from './bzpopmax.js';

@@ -1,10 +1,9 @@
 /** Ranges of a sorted set by rank, by score and by member. */
-import { errorText } from '#libs/foundation/kernel';
+import { errorText, compareBytes } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import type { Request } from '../arguments/request.js';
 import { rangeLength, rangeStart } from '../collection/collection-arguments.js';
 import { parseLooseDouble } from '../collection/loose-double.js';
-import { compareRanges } from '../collection/working-set.js';
 import { type Collection, ZSET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -134,7 +133,7 @@ function countBelowMember(
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
     const { keyBuffer, keyOffset, keyLength } = set.at(middle)!;
-    const order = compareRanges(keyBuffer, keyOffset, keyLength, buffer, offsets[index] + 1, lengths[index] - 1);
+    const order = compareBytes(keyBuffer, keyOffset, keyLength, buffer, offsets[index] + 1, lengths[index] - 1);
     if (order < 0 || (isInclusive && order === 0)) low = middle + 1;
     else high = middle;
   }

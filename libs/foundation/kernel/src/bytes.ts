@@ -146,3 +146,20 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   }
   return joined;
 }
+
+/** Compares two ranges in lexicographic order. The result is negative, 0 or positive. */
+export function compareBytes(
+  a: Uint8Array,
+  aOffset: number,
+  aLength: number,
+  b: Uint8Array,
+  bOffset: number,
+  bLength: number,
+): number {
+  const length = Math.min(aLength, bLength);
+  for (let i = 0; i < length; i++) {
+    const difference = a[aOffset + i] - b[bOffset + i];
+    if (difference !== 0) return difference;
+  }
+  return aLength - bLength;
+}

@@ -6,6 +6,7 @@ export { ByteReader, DecodeError } from './byte-reader.js';
 export { parseByteSize } from './byte-size.js';
 export { ByteWriter } from './byte-writer.js';
 export {
+  compareBytes,
   concatBytes,
   copyBytes,
   copyWords,

@@ -1,12 +1,11 @@
 // What the specs of collections share: an entry outside any engine, a store's memory, and a check of whole trees.
-import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { latin1Bytes, latin1Text, compareBytes } from '#libs/foundation/kernel';
 import { Arena, MIN_SEGMENT_BYTES } from '../memory/arena.js';
 import { MemoryBudget } from '../memory/memory-budget.js';
 import { VALUE_TYPE, type ValueType } from '../records/record.js';
 import type { CollectionSlot } from './collection-slot.js';
 import { isLargeHead, RootRecord } from './collection-value.js';
 import { Collections } from './collections.js';
-import { compareBytes } from './compare-bytes.js';
 import { ElementView } from './element-view.js';
 import * as node from './node-layout.js';
 

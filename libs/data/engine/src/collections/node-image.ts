@@ -9,6 +9,8 @@ import {
   cellAt,
   cellCount,
   CHILD_BYTES,
+  copyCompactNode,
+  deadBytes,
   HEADER_BYTES,
   initNode,
   INNER_FLAG,
@@ -18,6 +20,7 @@ import {
   SHAPE,
   SHAPE_BITS,
   SLOT_BYTES,
+  unitsOf,
 } from './node-layout.js';
 
 const { nodeBytes, nodeStepBytes } = COLLECTION_BOUNDS;
@@ -47,6 +50,8 @@ export class NodeImage {
 
   /** Makes the image a copy of a node. */
   load(bytes: Uint8Array, at: number): void {
+    if (deadBytes(bytes, at) === 0)
+      return copyCompactNode(bytes, at, blockBytesOf(unitsOf(bytes, at)), this.bytes, 0, IMAGE_BYTES);
     this.begin(bytes[at]);
     this.append(bytes, at, 0);
   }
@@ -63,6 +68,7 @@ export class NodeImage {
 
   /** Bytes of a node of these cells; `keyless` as for {@link write}. */
   bytesOf(from: number, to: number, keyless: boolean): number {
+    if (this.isWhole(from, to, keyless)) return this.sizeBytes;
     let sizeBytes = HEADER_BYTES;
     for (let slot = from; slot < to; slot++) {
       readCell(this.bytes, 0, slot, this.cell);
@@ -78,6 +84,9 @@ export class NodeImage {
    */
   write(from: number, to: number, keyless: boolean, bytes: Uint8Array, at: number, blockBytes: number): void {
     const { cell } = this;
+    if (this.isWhole(from, to, keyless) && deadBytes(this.bytes, 0) === 0) {
+      return copyCompactNode(this.bytes, 0, IMAGE_BYTES, bytes, at, blockBytes);
+    }
     initNode(bytes, at, blockBytes, this.flags);
     for (let slot = from; slot < to; slot++) {
       readCell(this.bytes, 0, slot, cell);
@@ -106,6 +115,10 @@ export class NodeImage {
   /** Where a cell begins in the image. */
   cellAt(slot: number): number {
     return cellAt(this.bytes, 0, slot);
+  }
+
+  private isWhole(from: number, to: number, keyless: boolean): boolean {
+    return from === 0 && to === this.count && !keyless;
   }
 
   private get hasSeparators(): boolean {

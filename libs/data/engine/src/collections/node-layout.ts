@@ -17,6 +17,7 @@
  * the shortest such prefix, as in Bayer and Unterauer, "Prefix B-Trees", ACM TODS 1977. A key or value longer than its
  * bound has a block of its own, and the cell 4 bytes of address in its place.
  */
+import { copyBytes } from '#libs/foundation/kernel';
 import { readVarint, varintLength } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { readU32, writeU32 } from './collection-value.js';
@@ -135,12 +136,33 @@ export function insertCell(
 ): void {
   const count = cellCount(bytes, at);
   const top = readU16(bytes, at + 4) - length;
-  for (let i = 0; i < length; i++) bytes[at + top + i] = source[offset + i];
+  copyBytes(source, offset, bytes, at + top, length);
   const slotAt = at + HEADER_BYTES + SLOT_BYTES * slot;
   if (slot < count) bytes.copyWithin(slotAt + SLOT_BYTES, slotAt, at + HEADER_BYTES + SLOT_BYTES * count);
   writeU16(bytes, slotAt, top);
   writeU16(bytes, at + 2, count + 1);
   writeU16(bytes, at + 4, top);
+}
+
+/** Copies a node without dead bytes from a block of `sourceBytes` into one of `blockBytes`, with its cells in one piece. */
+export function copyCompactNode(
+  source: Uint8Array,
+  sourceAt: number,
+  sourceBytes: number,
+  bytes: Uint8Array,
+  at: number,
+  blockBytes: number,
+): void {
+  const count = cellCount(source, sourceAt);
+  const top = readU16(source, sourceAt + 4);
+  const shift = blockBytes - sourceBytes;
+  initNode(bytes, at, blockBytes, source[sourceAt]);
+  writeU16(bytes, at + 2, count);
+  writeU16(bytes, at + 4, top + shift);
+  for (let slotAt = HEADER_BYTES; slotAt < HEADER_BYTES + SLOT_BYTES * count; slotAt += SLOT_BYTES) {
+    writeU16(bytes, at + slotAt, readU16(source, sourceAt + slotAt) + shift);
+  }
+  copyBytes(source, sourceAt + top, bytes, at + top + shift, sourceBytes - top);
 }
 
 /** Removes a cell of `length` bytes. */

@@ -2,10 +2,10 @@
  * A map in the byte order of its keys, which is how a stream is stored. The engine gives the keys and values no meaning.
  * An element's index is its rank in that order.
  */
+import { compareBytes } from '#libs/foundation/kernel';
 import { VALUE_TYPE } from '../records/record.js';
 import type { CollectionForms } from './collection-forms.js';
 import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
-import { compareBytes } from './compare-bytes.js';
 import { OPERATION, type OperationCode, type OperationReader } from './element-operations.js';
 import type { ElementView } from './element-view.js';
 import { KeyedCollection } from './keyed-collection.js';

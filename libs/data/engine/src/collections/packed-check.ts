@@ -1,9 +1,8 @@
 /** Strictly validates packed collections from outside the engine: each collection has exactly one valid encoding. */
-import { DecodeError, equalBytes } from '#libs/foundation/kernel';
+import { DecodeError, equalBytes, compareBytes } from '#libs/foundation/kernel';
 import { VALUE_TYPE, varintLength } from '../records/record.js';
 import { checkHead, FORM, isCollectionType } from './collection-value.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
-import { compareBytes } from './compare-bytes.js';
 import { PackedReader } from './packed-reader.js';
 import { isInteger } from './packed-writer.js';
 

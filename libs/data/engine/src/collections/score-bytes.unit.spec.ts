@@ -1,5 +1,5 @@
+import { compareBytes } from '#libs/foundation/kernel';
 import fc from 'fast-check';
-import { compareBytes } from './compare-bytes.js';
 import { readScore, readScoreKey, SCORE_BYTES, writeScore, writeScoreKey } from './score-bytes.js';
 
 function keyOf(score: number): Uint8Array {

@@ -1,9 +1,8 @@
 /** Sorted sets: keyed collections whose elements also have a rank, by (score, member). Scores are not NaN, and 0 for -0. */
-import { ByteWriter } from '#libs/foundation/kernel';
+import { ByteWriter, compareBytes } from '#libs/foundation/kernel';
 import { VALUE_TYPE } from '../records/record.js';
 import type { CollectionForms } from './collection-forms.js';
 import { CHANGE, type Change, type CollectionSlot } from './collection-slot.js';
-import { compareBytes } from './compare-bytes.js';
 import { OPERATION, type OperationCode, type OperationReader } from './element-operations.js';
 import { ElementView } from './element-view.js';
 import { KeyedCollection } from './keyed-collection.js';

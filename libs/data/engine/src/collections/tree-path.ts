@@ -1,7 +1,7 @@
 /** A position in a collection's tree: the nodes from the root to a leaf and a slot in each. One path serves many trees. */
+import { compareBytes } from '#libs/foundation/kernel';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { readU32 } from './collection-value.js';
-import { compareBytes } from './compare-bytes.js';
 import type { ElementView } from './element-view.js';
 import {
   belowOf,

@@ -3,10 +3,11 @@
  * written anew, larger or as two, and its parent changed, level by level until there is room. No old node is touched
  * before all new ones have their memory, so a refusal leaves the tree as it was.
  */
+import { copyBytes } from '#libs/foundation/kernel';
 import { writeVarint } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { readU32, writeU32 } from './collection-value.js';
-import { commonPrefix } from './compare-bytes.js';
+import { commonPrefix } from './common-prefix.js';
 import { blockBytesFor, blockBytesOf, NodeImage } from './node-image.js';
 import {
   belowOf,
@@ -115,7 +116,7 @@ export class TreeWriter {
       this.cellLength += 4;
       return true;
     }
-    for (let i = 0; i < length; i++) this.cell[this.cellLength + i] = source[offset + i];
+    copyBytes(source, offset, this.cell, this.cellLength, length);
     this.cellLength += length;
     return true;
   }
@@ -169,7 +170,7 @@ export class TreeWriter {
     if (replace) {
       readCell(bytes, at, slot, this.old);
       if (this.old.length === this.cellLength) {
-        for (let i = 0; i < this.cellLength; i++) bytes[this.old.at + i] = this.cell[i];
+        copyBytes(this.cell, 0, bytes, this.old.at, this.cellLength);
         return true;
       }
       needed -= SLOT_BYTES;

@@ -1,0 +1,14 @@
+/** Bytes that both ranges begin with. */
+export function commonPrefix(
+  a: Uint8Array,
+  aOffset: number,
+  aLength: number,
+  b: Uint8Array,
+  bOffset: number,
+  bLength: number,
+): number {
+  const length = Math.min(aLength, bLength);
+  let same = 0;
+  while (same < length && a[aOffset + same] === b[bOffset + same]) same++;
+  return same;
+}
