@@ -154,6 +154,8 @@ export class CollectionForms {
       trees.fillRanked(path, element);
       if (element.keyLength > inlineKeyBytes || element.valueLength > inlineValueBytes) return false;
       writeElement(out, root.type, element);
+      // The leaf's size is no bound: a key that is too long with its hash or score prefix is stored outside the leaf.
+      if (out.length > repackBytes) return false;
     } while (path.forward());
     const { tree, scores } = root;
     if (!this.storePacked(slot, root.type)) return false;
