@@ -7,6 +7,7 @@ import { commandCases } from './command-cases.js';
 import { connectionCases } from './connection-cases.js';
 import { diagnosticsCases } from './diagnostics-cases.js';
 import { ioredisCases } from './ioredis-cases.js';
+import { migrateCases } from './migrate-cases.js';
 import { nodeRedisCases } from './node-redis-cases.js';
 import { passwordCases } from './password-cases.js';
 import { redisToolsCases } from './redis-tools-cases.js';
@@ -33,6 +34,7 @@ export function allCases(target: AskTarget): void {
   ioredisCases(target);
   nodeRedisCases(target);
   redisToolsCases(target);
+  migrateCases(target);
   serverCases(target);
   diagnosticsCases(target);
   sizeCases(target);

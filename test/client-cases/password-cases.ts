@@ -1,6 +1,7 @@
 // A gateway with a password: who is let in, over each way of saying it.
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
+import { describeBesideRedis, RealRedis } from '../support/real-redis.js';
 import { PASSWORD, withRaw, type AskTarget, type Guarded } from './target.js';
 
 export function passwordCases(target: AskTarget): void {
@@ -38,6 +39,24 @@ export function passwordCases(target: AskTarget): void {
         raw.write('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1000000\r\n');
         expect(await raw.untilEnd()).toMatch(/^-ERR Protocol error: unauthenticated bulk length/);
       }));
+
+    describeBesideRedis('beside Redis', () => {
+      it('is given by MIGRATE', async () => {
+        const redis = await RealRedis.start();
+        const migrate = ['MIGRATE', '127.0.0.1', `${guarded.respPort}`, 'migrated', '0', '30000'];
+        try {
+          const replies = await redis.run([
+            ['SET', 'migrated', 'v'],
+            [...migrate, 'AUTH', 'wrong'],
+            [...migrate, 'COPY', 'AUTH', PASSWORD],
+            [...migrate, 'REPLACE', 'AUTH2', 'default', PASSWORD],
+          ]);
+          expect(replies).toEqual(['+OK\r\n', expect.stringContaining('WRONGPASS'), '+OK\r\n', '+OK\r\n']);
+        } finally {
+          await redis.stop();
+        }
+      });
+    });
 
     it('is given by ioredis', async () => {
       const redis = new Redis({ port: guarded.respPort, password: PASSWORD });

@@ -3,6 +3,7 @@ import { BITMAP_COMMANDS } from './bitmap/index.js';
 import { CLUSTER_COMMANDS } from './cluster/index.js';
 import { CONNECTION_COMMANDS } from './connection/index.js';
 import { DIAGNOSTIC_COMMANDS } from './diagnostics/index.js';
+import { DUMP_COMMANDS } from './dump/index.js';
 import { GENERIC_COMMANDS } from './generic/index.js';
 import { HASH_COMMANDS } from './hash/index.js';
 import { GEO_COMMANDS } from './geo/index.js';
@@ -38,6 +39,7 @@ export const ALL_COMMANDS: readonly Command[] = [
   ...GEO_COMMANDS,
   ...SORT_COMMANDS,
   ...GENERIC_COMMANDS,
+  ...DUMP_COMMANDS,
   ...BITMAP_COMMANDS,
   ...HYPERLOGLOG_COMMANDS,
   ...PUBSUB_COMMANDS,

@@ -62,6 +62,19 @@ export class StreamChanges {
     if (value.length > RETAINED_BYTES) value = new ByteWriter();
   }
 
+  /** Adds an entry with `count` fields and values, which `stringAt` returns by index. */
+  addEntryOf(id: StreamId, count: number, stringAt: (index: number) => Uint8Array): void {
+    value.reset();
+    writeInteger(value, count);
+    for (let index = 0; index < count; index++) {
+      const bytes = stringAt(index);
+      writeInteger(value, bytes.length);
+      value.bytes(bytes);
+    }
+    this.put(ENTRIES, id);
+    if (value.length > RETAINED_BYTES) value = new ByteWriter();
+  }
+
   removeEntry(id: StreamId): void {
     this.remove(ENTRIES, id);
   }

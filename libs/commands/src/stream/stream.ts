@@ -81,6 +81,23 @@ export class Stream {
     return this.map(range, (element) => keyAfter(ENTRIES, element).id());
   }
 
+  /** For each entry, visits its fields and values and then its id. The visitors must not use the stream. */
+  forEachEntry(
+    visitString: (buffer: Uint8Array, offset: number, length: number) => void,
+    visitId: (id: StreamId) => void,
+  ): void {
+    const { elements } = this;
+    for (let element = elements.at(this.entries().rank); element !== undefined; element = elements.next()) {
+      const value = valueOf(element);
+      for (let left = Number(value.integer()); left > 0; left--) {
+        const length = Number(value.integer());
+        visitString(value.buffer, value.at, length);
+        value.at += length;
+      }
+      visitId(keyAfter(ENTRIES, element).id());
+    }
+  }
+
   /** Writes an array of the range's first `limit` entries, or of its last ones in reverse order. */
   replyEntries(reply: ReplyWriter, range: RankRange, limit: number, isReversed = false): void {
     const count = Math.min(range.count, limit);

@@ -8,7 +8,7 @@ const READS = ALL_COMMANDS.filter(({ absentReply }) => absentReply !== undefined
 describe('replies for absent keys', () => {
   it('are known of the reads that answer the same whatever else they say', () => {
     expect(READS.map(({ name }) => name).toSorted()).toEqual(
-      ['exists', 'expiretime', 'get', 'hc.get', 'pexpiretime', 'pttl', 'strlen', 'ttl', 'type', 'xlen']
+      ['dump', 'exists', 'expiretime', 'get', 'hc.get', 'pexpiretime', 'pttl', 'strlen', 'ttl', 'type', 'xlen']
         .concat(['hget', 'hlen', 'hexists', 'hstrlen', 'lindex', 'llen', 'scard', 'sismember', 'zcard', 'zscore'])
         .toSorted(),
     );

@@ -21,6 +21,7 @@ export type CommandFlag =
   | 'allow_busy'
   | 'sentinel'
   | 'no_multi'
+  | 'asking'
   | 'blocking'
   | 'movablekeys'
   | 'pubsub';

@@ -7,7 +7,7 @@ const PAYLOAD_FLAGS = ['sanitize-payload', 'skip-sanitize-payload'] as const;
 export interface UserRules {
   readonly root: Selector;
   readonly selectors: readonly Selector[];
-  /** Kept so that Redis's rules can be replayed. It has no effect, because there is no RESTORE command. */
+  /** Kept so that Redis's rules can be replayed. It has no effect, because RESTORE checks every payload. */
   readonly payloadFlag?: (typeof PAYLOAD_FLAGS)[number];
 }
 

@@ -1,5 +1,5 @@
 // Every collection type, packed and as trees, behaves the same in every subsystem of a storage node.
-import { latin1Text } from '#libs/foundation/kernel';
+import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { groupOf } from '#libs/durability/replication';
 import { PublicationsReader } from '#libs/protocol/wire';
 import { MIB, SUBJECTS } from '../storage-bench.support.spec.js';
@@ -131,6 +131,22 @@ describe.each(CASES)('a $name in $form form', ({ type, form, elements }) => {
     const rig = replicated();
     const other = `{${rig.key}}other`;
     rig.run(['copy', rig.key, other], ['del', rig.key], ['rename', other, rig.key]);
+    expectConverged(rig);
+    expectSameAfterRestart(rig, 's3');
+  });
+
+  it('is dumped, and restored on all replicas with the same elements', () => {
+    const rig = replicated();
+    const elementsOf = (node) => {
+      const state = { ...JSON.parse(rig.state(node)), stamp: undefined };
+      // The order of fields with the same expiry is not defined.
+      return type.name === 'hash with field expiry' ? { ...state, elements: new Set(state.elements) } : state;
+    };
+    const before = elementsOf('s1');
+    const [reply] = rig.run(['dump', rig.key]);
+    const payload = latin1Bytes(reply.slice(reply.indexOf('\n') + 1, -2));
+    expect(rig.run(['set', rig.key, 'other'], ['restore', rig.key, '0', payload, 'replace'])[1]).toBe('+OK\r\n');
+    expect(elementsOf('s1')).toEqual(before);
     expectConverged(rig);
     expectSameAfterRestart(rig, 's3');
   });

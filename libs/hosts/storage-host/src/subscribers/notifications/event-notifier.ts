@@ -169,8 +169,8 @@ export class EventNotifier implements EventVisitor<void, Pass> {
   private publishWrite(record: EventRecord, entry: EntryHeader): void {
     const { command, request, absentKeys } = this;
     assert(command !== undefined && request !== undefined, 'writes are reported only for a command');
-    const isGeneric = command.group === 'generic';
-    // As in Redis, the target of RENAME or COPY is new even if it replaces a key.
+    const isGeneric = command.group === 'generic' || command.categories.includes('keyspace');
+    // As in Redis, the target of RENAME, COPY or RESTORE is new even if it replaces a key.
     const isNew =
       isGeneric ||
       (absentKeys.size > 0 && absentKeys.delete(latin1Text(record.buffer, entry.keyOffset, entry.keyLength)));

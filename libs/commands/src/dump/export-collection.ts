@@ -1,0 +1,47 @@
+/** Copies a stored collection into the form that the RDB library writes. */
+import { ByteStrings, type RdbEntry, type RdbStream, type RdbValue } from '#libs/protocol/rdb';
+import {
+  type Collection,
+  type CollectionType,
+  HASH_TYPE,
+  LIST_TYPE,
+  SET_TYPE,
+  STREAM_TYPE,
+} from '../context/collections.js';
+import { Stream } from '../stream/stream.js';
+
+/** `aheadMs` is that of the context: a payload has wall-clock times. */
+export function exportCollection(collection: Collection, type: CollectionType, aheadMs: number): RdbValue {
+  if (type === STREAM_TYPE) return exportStream(new Stream(collection));
+  const keys = new ByteStrings();
+  const values = new ByteStrings();
+  const scores: number[] = [];
+  for (let element = collection.at(0); element !== undefined; element = collection.next()) {
+    if (type !== LIST_TYPE) keys.add(element.keyBuffer, element.keyOffset, element.keyLength);
+    if (type === LIST_TYPE || type === HASH_TYPE)
+      values.add(element.valueBuffer, element.valueOffset, element.valueLength);
+    if (type !== LIST_TYPE && type !== SET_TYPE) scores.push(element.score);
+  }
+  if (type === LIST_TYPE) return { type: 'list', elements: values };
+  if (type === SET_TYPE) return { type: 'set', elements: keys };
+  if (type !== HASH_TYPE) return { type: 'zset', members: keys, scores };
+  const expiries = scores.map((timeMs) => (timeMs === 0 ? 0 : Math.max(1, Math.ceil(timeMs - aheadMs))));
+  return { type: 'hash', fields: keys, values, expiries };
+}
+
+function exportStream(stream: Stream): RdbStream {
+  const entries: RdbEntry[] = [];
+  const strings = new ByteStrings();
+  stream.forEachEntry(
+    (buffer, offset, length) => strings.add(buffer, offset, length),
+    (id) => entries.push({ id, start: entries.at(-1)?.end ?? 0, end: strings.count }),
+  );
+  const groups = stream.groups().map(({ name, lastId, entriesRead }) => ({
+    name,
+    lastId,
+    entriesRead,
+    consumers: stream.consumers(name),
+    pending: stream.pendingList(name).slice(0, Infinity),
+  }));
+  return { type: 'stream', ...stream.header(), entries, strings, groups };
+}

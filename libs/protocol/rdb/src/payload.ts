@@ -1,0 +1,78 @@
+/**
+ * The payload of DUMP and RESTORE: a type byte, a value, an optional appendix, a 2-byte version and a CRC-64.
+ *
+ * The appendix holds the times for which Redis 7.0's encodings have no place. Redis and Valkey ignore bytes between the
+ * value and the version, so they accept the payload without those times. It is the mark `HCT1` and then 8 bytes per
+ * hash field (its expiry, or 0) or per stream consumer (its active time, or -1). Clients store payloads, so the layout
+ * must not change.
+ */
+import { equalBytes, latin1Bytes } from '#libs/foundation/kernel';
+import { crc64 } from './crc64.js';
+import { check, MAX_REDIS_VERSION, RdbError, VALKEY_VERSION, WRITTEN_VERSION } from './format.js';
+import { RdbReader, type ReadOptions } from './rdb-reader.js';
+import { RdbWriter } from './rdb-writer.js';
+import { NEVER_ACTIVE, readActiveTime } from './read-groups.js';
+import { checkedExpiry } from './read-hash.js';
+import { readValue } from './read-value.js';
+import type { RdbConsumer, RdbStream, RdbValue } from './value.js';
+import { writeValue } from './write-value.js';
+
+const CHECKSUM_BYTES = 8;
+const FOOTER_BYTES = 2 + CHECKSUM_BYTES;
+const APPENDIX_MARK = latin1Bytes('HCT1');
+
+export function encodePayload(value: RdbValue): Uint8Array {
+  const out = new RdbWriter();
+  writeValue(out, value);
+  const times = appendixTimes(value);
+  if (times.length > 0) out.bytes(APPENDIX_MARK);
+  for (const timeMs of times) out.i64(timeMs);
+  out.u16(WRITTEN_VERSION);
+  out.i64(crc64(out.written()));
+  return out.written();
+}
+
+/** Throws an `RdbError`. A string value may be a view of the payload. */
+export function decodePayload(payload: Uint8Array, options: ReadOptions): RdbValue {
+  const version = verifiedVersion(payload);
+  const input = new RdbReader(payload.subarray(0, -FOOTER_BYTES), options);
+  const value = readValue(input, input.u8(), version);
+  if (input.remaining > 0) readAppendix(input, value);
+  check(input.remaining === 0, 'bytes follow the value');
+  return value;
+}
+
+function verifiedVersion(payload: Uint8Array): number {
+  if (payload.length < FOOTER_BYTES) throw new RdbError('footer', 'the payload is too short');
+  const footer = new DataView(payload.buffer, payload.byteOffset + payload.length - FOOTER_BYTES, FOOTER_BYTES);
+  const version = footer.getUint16(0, true);
+  if (version > MAX_REDIS_VERSION && version !== VALKEY_VERSION) throw new RdbError('footer', 'the version is unknown');
+  if (footer.getBigUint64(2, true) !== crc64(payload.subarray(0, -CHECKSUM_BYTES))) {
+    throw new RdbError('footer', 'the checksum is wrong');
+  }
+  return version;
+}
+
+/** Returns no times if a reader's defaults are right: no expiry, and an active time that equals the seen time. */
+function appendixTimes(value: RdbValue): readonly number[] {
+  if (value.type === 'hash') return value.expiries.some((timeMs) => timeMs !== 0) ? value.expiries : [];
+  if (value.type !== 'stream') return [];
+  const consumers = consumersOf(value);
+  if (consumers.every(({ seenAtMs, activeAtMs }) => activeAtMs === seenAtMs)) return [];
+  return consumers.map(({ activeAtMs }) => activeAtMs ?? NEVER_ACTIVE);
+}
+
+function readAppendix(input: RdbReader, value: RdbValue): void {
+  const { length } = APPENDIX_MARK;
+  check(equalBytes(input.bytes(length), 0, APPENDIX_MARK, 0, length), 'bytes follow the value');
+  if (value.type === 'hash') {
+    for (let i = 0; i < value.expiries.length; i++) value.expiries[i] = checkedExpiry(input.signed(8));
+  } else {
+    check(value.type === 'stream', 'bytes follow the value');
+    for (const consumer of consumersOf(value)) consumer.activeAtMs = readActiveTime(input);
+  }
+}
+
+function consumersOf({ groups }: RdbStream): RdbConsumer[] {
+  return groups.flatMap((group) => group.consumers);
+}

@@ -1,0 +1,124 @@
+/**
+ * Reads streams: the nodes with the entries, the header and the groups.
+ *
+ * | version | since     | adds                                                                  |
+ * | ------- | --------- | --------------------------------------------------------------------- |
+ * | 1       | Redis 5   |                                                                       |
+ * | 2       | Redis 7.0 | first id, greatest deleted id, entries added, a group's entries read  |
+ * | 3       | Redis 7.2 | a consumer's active time                                              |
+ * | 4       | Redis 8.6 | the state of idempotent producers, which is skipped                   |
+ * | 5       | Redis 8.8 | a group's pending entries that XNACK has released                     |
+ *
+ * A node is a base id and a listpack. The listpack starts with the numbers of live and deleted entries, the number of
+ * shared fields, those fields and 0. Each entry has flags, its id as two differences from the base id, either one value
+ * per shared field or a count and its own fields and values, and finally the number of items that it has used.
+ */
+import { INT64_MAX } from '#libs/foundation/kernel';
+import { ByteCursor } from './byte-cursor.js';
+import { ByteStrings } from './byte-strings.js';
+import { check, ENTRY_FLAGS, ENTRY_HEAD_ITEMS } from './format.js';
+import { type Int64, wrappingSum } from './int64.js';
+import { integerOf, type Items } from './items.js';
+import { ListpackItems } from './listpack.js';
+import type { RdbReader } from './rdb-reader.js';
+import { readGroups } from './read-groups.js';
+import { compareIds, RAW_ID_BYTES, readId, readRawId, ZERO_ID } from './stream-id.js';
+import type { RdbEntry, RdbId, RdbStream } from './value.js';
+
+export function readStream(input: RdbReader, version: number): RdbStream {
+  const nodes = new NodeReader(input);
+  for (let left = input.count(); left > 0; left--) nodes.read();
+  const { entries, strings } = nodes;
+  check(input.unsigned() === entries.length, 'a stream has another length than it declares');
+  const lastId = readId(input);
+  let maxDeletedId = ZERO_ID;
+  let entriesAdded: Int64 = entries.length;
+  if (version >= 2) {
+    // The id of the first entry follows from the entries.
+    readId(input);
+    maxDeletedId = readId(input);
+    entriesAdded = input.unsigned();
+  }
+  check(compareIds(entries.at(-1)?.id ?? ZERO_ID, lastId) <= 0, "an entry is after the stream's last id");
+  check(compareIds(maxDeletedId, lastId) <= 0, "a deleted entry is after the stream's last id");
+  check(entriesAdded >= entries.length && entriesAdded <= INT64_MAX, 'the count of added entries is out of range');
+  const groups = readGroups(input, version, { entries, lastId });
+  if (version >= 4) skipProducers(input);
+  return { type: 'stream', entries, strings, lastId, maxDeletedId, entriesAdded, groups };
+}
+
+/** Collects the live entries of consecutive nodes. */
+class NodeReader {
+  readonly entries: RdbEntry[] = [];
+  readonly strings = new ByteStrings();
+
+  constructor(private readonly input: RdbReader) {}
+
+  read(): void {
+    const { input, entries } = this;
+    const key = input.string();
+    check(key.length === RAW_ID_BYTES, 'the key of a stream node is not an id');
+    const baseId = readRawId(new ByteCursor(key));
+    const items = new ListpackItems(input.string());
+    const liveCount = nextCount(items);
+    const deletedCount = nextCount(items);
+    const shared = new ByteStrings();
+    for (let left = nextCount(items); left > 0; left--) shared.add(input.admit(items.next()));
+    check(items.next() === 0, 'the shared fields of a stream node do not end');
+    const before = entries.length;
+    let count = 0;
+    for (; items.hasNext(); count++) this.readEntry(items, baseId, shared);
+    check(
+      entries.length - before === liveCount && count === liveCount + deletedCount,
+      'a stream node has wrong counts',
+    );
+  }
+
+  private readEntry(items: Items, baseId: RdbId, shared: ByteStrings): void {
+    const { input, entries, strings } = this;
+    const flags = nextCount(items);
+    check(flags <= (ENTRY_FLAGS.deleted | ENTRY_FLAGS.sameFields), 'a stream entry has unknown flags');
+    const ms = wrappingSum(baseId.ms, integerOf(items.next()));
+    const id = { ms, sequence: wrappingSum(baseId.sequence, integerOf(items.next())) };
+    const isLive = (flags & ENTRY_FLAGS.deleted) === 0;
+    const isShared = (flags & ENTRY_FLAGS.sameFields) !== 0;
+    const fieldCount = isShared ? shared.count : nextCount(items);
+    check(fieldCount > 0, 'a stream entry has no fields');
+    const start = strings.count;
+    for (let i = 0; i < fieldCount; i++) {
+      const field = isShared ? shared.at(i) : items.next();
+      const value = items.next();
+      if (!isLive) continue;
+      strings.add(input.admit(field));
+      strings.add(input.admit(value));
+    }
+    const itemCount = ENTRY_HEAD_ITEMS + (isShared ? fieldCount : 1 + 2 * fieldCount);
+    check(items.next() === itemCount, 'a stream entry has a wrong count of items');
+    if (!isLive) return;
+    check(compareIds(entries.at(-1)?.id ?? ZERO_ID, id) < 0, 'the ids of a stream do not ascend');
+    input.countElement();
+    entries.push({ id, start, end: strings.count });
+  }
+}
+
+/** A loop over the count must consume an item per step, so that it ends with the listpack at the latest. */
+function nextCount(items: Items): number {
+  const count = integerOf(items.next());
+  check(typeof count === 'number' && count >= 0, 'a count in a stream node is out of range');
+  return count;
+}
+
+/** Two settings, each producer's name and its pairs of a message name and an entry id, and two counters. */
+function skipProducers(input: RdbReader): void {
+  input.unsigned();
+  input.unsigned();
+  for (let producers = input.count(); producers > 0; producers--) {
+    input.item();
+    for (let messages = input.count(); messages > 0; messages--) {
+      input.item();
+      readId(input);
+    }
+  }
+  input.unsigned();
+  input.unsigned();
+}

@@ -1,0 +1,67 @@
+/** Decoded values. They do not depend on the encoding that they were read from. */
+import type { ByteStrings } from './byte-strings.js';
+import type { Int64 } from './int64.js';
+
+export type RdbValue =
+  | { readonly type: 'string'; readonly bytes: Uint8Array }
+  | { readonly type: 'list' | 'set'; readonly elements: ByteStrings }
+  | { readonly type: 'zset'; readonly members: ByteStrings; readonly scores: number[] }
+  | RdbHash
+  | RdbStream;
+
+export interface RdbHash {
+  readonly type: 'hash';
+  readonly fields: ByteStrings;
+  readonly values: ByteStrings;
+  /** Each field's expiry in Unix milliseconds, or 0. */
+  readonly expiries: number[];
+}
+
+export interface RdbId {
+  readonly ms: Int64;
+  readonly sequence: Int64;
+}
+
+export interface RdbStream {
+  readonly type: 'stream';
+  /** In the order of their ids. */
+  readonly entries: RdbEntry[];
+  /** The fields and values of all entries, alternating. */
+  readonly strings: ByteStrings;
+  readonly lastId: RdbId;
+  readonly maxDeletedId: RdbId;
+  readonly entriesAdded: Int64;
+  readonly groups: RdbGroup[];
+}
+
+/** An entry's fields and values are the stream's strings from `start` up to, but not including, `end`. */
+export interface RdbEntry {
+  readonly id: RdbId;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Names are Latin-1 text, one character per byte. */
+export interface RdbGroup {
+  readonly name: string;
+  readonly lastId: RdbId;
+  /** Undefined if it is unknown. */
+  readonly entriesRead: Int64 | undefined;
+  readonly consumers: RdbConsumer[];
+  /** In the order of their ids. Each belongs to one of the consumers. */
+  readonly pending: RdbPending[];
+}
+
+export interface RdbConsumer {
+  readonly name: string;
+  readonly seenAtMs: number;
+  /** Undefined if the consumer has never received an entry. */
+  activeAtMs: number | undefined;
+}
+
+export interface RdbPending {
+  readonly id: RdbId;
+  readonly consumer: string;
+  readonly deliveredAtMs: number;
+  readonly deliveries: Int64;
+}
