@@ -27,11 +27,12 @@ export interface OutgoingAttempt {
   readonly nowMs: number;
 }
 
-/** Parses a command that the gateway has encoded itself. */
+const SCANNER = new RequestScanner();
+
+/** Parses a command that the gateway has encoded itself. The result is valid until the next call. */
 export function requestOf(bytes: Uint8Array): Request {
-  const scanner = new RequestScanner({ maxArguments: Math.max(bytes.length, BOUNDS.maxArguments) });
-  scanner.scan(bytes, 0, bytes.length);
-  return scanner;
+  SCANNER.scan(bytes, 0, bytes.length);
+  return SCANNER;
 }
 
 export class AttemptSender {

@@ -1,6 +1,6 @@
 // Blocking commands while messages are lost, nodes fail and partitions move.
 import { BOUNDS } from '#libs/foundation/kernel';
-import { manyKeys } from '../whole-stack.support.spec.js';
+import { Cluster, manyKeys } from '../whole-stack.support.spec.js';
 import { NIL, resp, rig } from './blocking-rig.support.spec.js';
 
 const REPLICATED = 'REPLICAS 3 CONSISTENCY quorum';
@@ -18,7 +18,7 @@ function withLostReply({ blocked, client, intercept, cluster }: ReturnType<typeo
 
 describe('a pop whose reply is lost', () => {
   it('gets its element from the next primary, and takes no second one', () => {
-    const stack = rig({ isKept: true }, REPLICATED);
+    const stack = rig({ isKept: true, partitionCount: 2 }, REPLICATED);
     const { waiter, rest } = withLostReply(stack);
     stack.cluster.cutOff(stack.primaryOf('q'), true);
     stack.cluster.network.release();
@@ -27,7 +27,7 @@ describe('a pop whose reply is lost', () => {
   });
 
   it.each([false, true])('gets its element after a restart (from a checkpoint: %s)', (isSaved) => {
-    const stack = rig({ isKept: true, nodes: 1 });
+    const stack = rig({ isKept: true, nodes: 1, partitionCount: 2 });
     const { waiter, rest } = withLostReply(stack);
     if (isSaved) stack.client('g2').post('SAVE');
     stack.cluster.advance(1200);
@@ -40,7 +40,7 @@ describe('a pop whose reply is lost', () => {
   });
 
   it('gets its element after the partition has moved', () => {
-    const stack = rig({ nodes: 2 });
+    const stack = rig({ nodes: 2, partitionCount: 2 });
     const { waiter, rest } = withLostReply(stack);
     const source = stack.primaryOf('q');
     stack.client('g2').post(`CLUSTER DRAIN ${source}`);
@@ -49,6 +49,17 @@ describe('a pop whose reply is lost', () => {
     stack.cluster.network.release();
     stack.cluster.advance(6000);
     expect([waiter.take(), rest()]).toEqual([resp(['q', '1']), resp(['2'])]);
+  });
+
+  it('gets an error if the reply was too large to keep, and takes no second element', () => {
+    const { cluster, blocked, client, intercept } = rig({ nodes: 1 });
+    const waiter = blocked('g1', 'BLPOP q 0');
+    intercept('.re.g1.', 'drop');
+    client('g2').call(['RPUSH', 'q', 'x'.repeat(BOUNDS.maxKeptReplyBytes), '2']);
+    cluster.network.release();
+    cluster.advance(6000);
+    expect(waiter.take()).toMatch(/^-ERR the command was executed/);
+    expect(client().call('LLEN q')).toBe(':1\r\n');
   });
 
   it('fails after a while, and its element is put back once the outcome is known', () => {
@@ -74,7 +85,7 @@ describe('a pop whose reply is lost', () => {
 
 describe('blocked clients', () => {
   it('keep their order and their stream position through a failover', () => {
-    const { cluster, blocked, client, primaryOf } = rig({}, REPLICATED);
+    const { cluster, blocked, client, primaryOf } = rig({ partitionCount: 2 }, REPLICATED);
     const waiters = ['g2', 'g1', 'g2', 'g1'].map((gateway) => blocked(gateway, 'BLPOP q 0'));
     client().call('XADD {q}s 1-1 f v');
     const reader = blocked('g1', 'XREAD BLOCK 0 STREAMS {q}s $');
@@ -124,7 +135,7 @@ describe('blocked clients', () => {
   });
 
   it('use the keys that are available, and get an error for one that never was', () => {
-    const { cluster, blocked, client, primaryOf } = rig({ nodes: 2 });
+    const { cluster, blocked, client, primaryOf } = rig({ nodes: 2, partitionCount: 2 });
     const other = manyKeys(20).find((key) => primaryOf(key) !== primaryOf('q'))!;
     cluster.cutOff(primaryOf('q'), true);
     cluster.advance(5000);
@@ -148,6 +159,14 @@ describe('blocked clients', () => {
     cluster.advance(100);
     expect(stopped.socket.take()).toBe(NIL);
     expect(isStopped).toBe(true);
+  });
+
+  it('are refused while a node of an older release is a member', () => {
+    const cluster = new Cluster({ nodes: 1 });
+    cluster.addStorage('old', { featureLevel: 2 });
+    cluster.addGateway();
+    cluster.advance(2000);
+    expect(cluster.client().call('BLPOP q 0')).toMatch(/^-ERR this data type needs feature level 3/);
   });
 
   it('are refused once their commands fill the memory of the gateway', () => {
