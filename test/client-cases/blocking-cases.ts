@@ -46,6 +46,17 @@ export function blockingCases(target: AskTarget): void {
       expect(await consumer.next()).toEqual([['s', [['1-1', ['f', 'v']]]]]);
     });
 
+    it('use several partitions at once only on a standalone server', async () => {
+      const move = 'BLMOVE a b LEFT LEFT 0';
+      if (target().mode === 'cluster') return expect(String(await run(move))).toMatch(/CROSSSLOT/);
+      const mover = await block(move);
+      const reader = await block('XREAD BLOCK 0 STREAMS s t $ $');
+      await run('RPUSH a 1');
+      await run('XADD t 1-1 f v');
+      expect([await mover.next(), await run('LRANGE b 0 -1')]).toEqual(['1', ['1']]);
+      expect(await reader.next()).toEqual([['t', [['1-1', ['f', 'v']]]]]);
+    });
+
     it.each([2, 3] as const)('serve node-redis over RESP%i on keys in several partitions', async (RESP) => {
       const url = `redis://127.0.0.1:${target().respPorts[0]}`;
       const client = await createClient({ url, RESP, socket: { reconnectStrategy: false } }).connect();

@@ -134,6 +134,20 @@ describe('blocking pops', () => {
     expect(waiter.take()).toBe(resp(['q', '1']));
   });
 
+  it('is woken by RESTORE and ZUNIONSTORE', () => {
+    const waiters = [shared.blocked('g1', 'BZPOPMIN q 0'), shared.blocked('g1', 'BZPOPMIN {s}2 0')];
+    writer.call('ZADD s 1 m');
+    const payload = Buffer.from(
+      writer
+        .call('DUMP s')
+        .replace(/^\$\d+\r\n/, '')
+        .slice(0, -2),
+      'latin1',
+    );
+    writer.call(['RESTORE', 'q', '0', payload as never], 'ZUNIONSTORE {s}2 1 s');
+    expect(waiters.map(({ take }) => take())).toEqual([resp(['q', 'm', '1']), resp(['{s}2', 'm', '1'])]);
+  });
+
   it('serves a half-closed client only if an element is there at once', () => {
     writer.call('RPUSH q 1');
     const client = shared.client();
