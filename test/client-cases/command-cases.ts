@@ -29,6 +29,14 @@ const STRINGS: readonly Step[] = [
   ['SUBSTR a 0 4', 'hello'],
   ['SETRANGE a 6 there', 11],
   ['GET a', 'hello-there'],
+  ['SETBIT bits 99999 1', 0],
+  ['SETBIT bits 7 1', 0],
+  ['BITFIELD bits INCRBY u8 0 2', [3]],
+  ['BITCOUNT bits', 3],
+  ['PFADD {h}1 x y', 1],
+  ['PFMERGE {h}2 {h}1', 'OK'],
+  ['PFCOUNT {h}2', 2],
+  ['DEL bits {h}1 {h}2', 3],
   ['INCR i', 1],
   ['INCRBY i 41', 42],
   ['DECR i', 41],
@@ -205,6 +213,9 @@ export function commandCases(target: AskTarget): void {
         expect(await raw.run('RENAME', 'from', 'to')).toBe(isCluster ? crossSlot : 'OK');
         expect(await raw.run('MGET', 'x1', 'x3', 'to')).toEqual(isCluster ? [null, null, null] : ['a', 'c', 'v']);
         expect(await raw.run('COPY', isCluster ? 'from' : 'to', 'copy')).toBe(isCluster ? crossSlot : 1);
+        expect(await raw.run('SWAPDB', '14', '15')).toBe(
+          isCluster ? '-ERR SWAPDB is not allowed in cluster mode' : 'OK',
+        );
       }));
 
     it('show one value at every gateway', async () => {

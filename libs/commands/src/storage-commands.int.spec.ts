@@ -126,6 +126,7 @@ const storageCommand = fc.oneof(
   { weight: 3, arbitrary: words('INCRBYFLOAT', key, float) },
   words(fc.constantFrom('DEL', 'UNLINK', 'EXISTS', 'TOUCH'), keys),
   words('TYPE', key),
+  words('SWAPDB', fc.constantFrom('0', '1', '16', 'x'), fc.constantFrom('0', '1', '-1', '99999999999')),
   words('MOVE', key, fc.constantFrom('0', '1', '16', '-1', 'x', '99999999999')),
   words(
     fc.constantFrom('EXPIRE', 'PEXPIRE'),

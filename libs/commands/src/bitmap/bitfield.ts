@@ -37,8 +37,8 @@ export const bitfield = defineStorageCommand({
   group: 'bitmap',
   since: '3.2.0',
   summary: 'Reads, sets and increments integer fields in a string.',
-  differences: 'One command has at most 65,536 operations and extends a string by at most 64 MiB.',
-  complexity: 'O(N) where N is the length of the string.',
+  differences: 'One command has at most 16,384 operations and extends a string by at most 64 MiB.',
+  complexity: 'O(N) where N is the distance between the written fields, or the length of the string if it is copied.',
   arguments: [KEY, oneOf('operation', [GET_FIELD, WRITE_FIELD], { optional: true, multiple: true })],
   execute,
 });
@@ -65,7 +65,8 @@ function execute(context: StorageContext): Outcome {
 export function runOperations(context: StorageContext, operations: readonly FieldOperation[]): Outcome {
   const { keyspace, reply } = context;
   const writes = operations.filter(isWrite);
-  const value = stringValue(context, writes.length > 0 ? keyspace.lookupForWrite(1) : keyspace.lookup(1));
+  const ref = writes.length > 0 ? keyspace.lookupForWrite(1) : keyspace.lookup(1);
+  const value = stringValue(context, ref);
   if (value === undefined) return fail(context, 'WRONG_TYPE');
   const end = writes.reduce((highest, field) => Math.max(highest, endByte(field)), 0);
   const start = writes.reduce((lowest, field) => Math.min(lowest, field.offset >>> 3), end);
@@ -74,7 +75,7 @@ export function runOperations(context: StorageContext, operations: readonly Fiel
   const results = operations.map((operation) => editor.run(operation));
   // As in Redis, even a write that fails with OVERFLOW FAIL extends the string.
   const mustStore = editor.hasChanged || end > value.valueLength;
-  if (mustStore && !writeRange(context, value, start, editor.patch)) return 'done';
+  if (mustStore && !writeRange(context, ref, start, editor.patch)) return 'done';
   reply.arrayHeader(results.length);
   for (const result of results) {
     if (result === undefined) reply.nullBulk();

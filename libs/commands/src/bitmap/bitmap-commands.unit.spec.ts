@@ -69,7 +69,7 @@ describe('bitmap commands', () => {
   it('bound the work of one command', () => {
     bench.run('SETBIT k 400000 1');
     expect(bench.run(`BITOP OR out${' k'.repeat(6_000)}`)).toMatch(/^-ERR BITOP sources exceed/);
-    const words = `BITFIELD k${' GET u8 0'.repeat(65_537)}`.split(' ').map((word) => latin1Bytes(word));
+    const words = `BITFIELD k${' GET u8 0'.repeat(16_385)}`.split(' ').map((word) => latin1Bytes(word));
     expect(parseOperations(requestOfWords(words))).toMatch(/^ERR BITFIELD accepts at most/);
   });
 

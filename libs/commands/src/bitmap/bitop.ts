@@ -1,5 +1,4 @@
 /** BITOP combines strings bit by bit. A shorter or missing string counts as padded with zeros. */
-import { BOUNDS } from '#libs/foundation/kernel';
 import { argumentIs } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
 import { NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
@@ -11,7 +10,7 @@ import { bytesOf, stringValue } from '../string/string-value.js';
 
 /** These limits keep one command well within the node's lease. */
 const MAX_SOURCE_BYTES = 256 * 1024 * 1024;
-const MAX_RESULT_BYTES = BOUNDS.maxValueBytes;
+const MAX_RESULT_BYTES = 32 * 1024 * 1024;
 
 const OPERATIONS = ['and', 'or', 'xor', 'not'] as const;
 type Operation = (typeof OPERATIONS)[number];
@@ -34,7 +33,7 @@ export const bitop = defineStorageCommand({
   group: 'bitmap',
   since: '2.6.0',
   summary: 'Stores the bitwise AND, OR, XOR or NOT of strings and returns its length.',
-  differences: 'The sources may have at most 64 MiB each and 256 MiB in total.',
+  differences: 'The sources may have at most 32 MiB each and 256 MiB in total.',
   complexity: 'O(N) where N is the total length of the sources.',
   arguments: [
     { name: 'operation', type: 'string' },
@@ -87,15 +86,18 @@ function compute(context: StorageContext, operation: Operation, length: number):
 function combineInto(result: Uint8Array, source: Uint8Array, operation: Operation): void {
   const resultWords = new DataView(result.buffer, result.byteOffset);
   const sourceWords = new DataView(source.buffer, source.byteOffset);
+  // Masks select the operation without a branch in the loop: OR is the union of AND and XOR.
+  const andMask = operation === 'and' || operation === 'or' ? -1 : 0;
+  const xorMask = operation === 'and' ? 0 : -1;
   const { length } = source;
   let at = 0;
   for (; at + 4 <= length; at += 4) {
-    resultWords.setInt32(at, combine(operation, resultWords.getInt32(at, true), sourceWords.getInt32(at, true)), true);
+    const bits = combine(resultWords.getInt32(at, true), sourceWords.getInt32(at, true), andMask, xorMask);
+    resultWords.setInt32(at, bits, true);
   }
-  for (; at < length; at++) result[at] = combine(operation, result[at], source[at]);
+  for (; at < length; at++) result[at] = combine(result[at], source[at], andMask, xorMask);
 }
 
-function combine(operation: Operation, a: number, b: number): number {
-  if (operation === 'and') return a & b;
-  return operation === 'or' ? a | b : a ^ b;
+function combine(a: number, b: number, andMask: number, xorMask: number): number {
+  return (a & b & andMask) | ((a ^ b) & xorMask);
 }

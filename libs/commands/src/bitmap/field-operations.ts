@@ -5,7 +5,7 @@ import { argumentIs, type Request } from '../arguments/request.js';
 import { BIT_OFFSET_ERROR, bitOffsetArgument } from './bit-arguments.js';
 
 /** Keeps one command well within the node's lease. */
-const MAX_OPERATIONS = 65_536;
+const MAX_OPERATIONS = 16_384;
 const TYPE_ERROR = 'ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.';
 const ACTIONS = ['get', 'set', 'incrby'] as const;
 const OVERFLOWS = ['wrap', 'sat', 'fail'] as const;

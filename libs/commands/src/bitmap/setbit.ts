@@ -24,7 +24,7 @@ export const setbit = defineStorageCommand({
   since: '2.2.0',
   summary: 'Sets or clears one bit of a string and returns its previous value.',
   differences: 'One command extends a string by at most 64 MiB.',
-  complexity: 'O(N) where N is the length of the string.',
+  complexity: 'O(1) within a long string. O(N) if the string is copied, as when it grows.',
   arguments: [KEY, OFFSET, { name: 'value', type: 'integer' }],
   execute,
 });
@@ -37,13 +37,14 @@ function execute(context: StorageContext): Outcome {
   if (offset === undefined) return failWith(context, BIT_OFFSET_ERROR);
   const bit = integerArgument(request, 3);
   if (bit !== 0 && bit !== 1) return failWith(context, 'ERR bit is not an integer or out of range');
-  const value = stringValue(context, keyspace.lookupForWrite(1));
+  const ref = keyspace.lookupForWrite(1);
+  const value = stringValue(context, ref);
   if (value === undefined) return fail(context, 'WRONG_TYPE');
   const index = offset >>> 3;
   const previous = bitAt(value, offset);
   if (previous !== bit || index >= value.valueLength) {
     changedByte[0] = byteAt(value, index) ^ ((previous ^ bit) << (7 - (offset & 7)));
-    if (!admitsLength(context, value, index + 1) || !writeRange(context, value, index, changedByte)) return 'done';
+    if (!admitsLength(context, value, index + 1) || !writeRange(context, ref, index, changedByte)) return 'done';
   }
   reply.integer(previous);
   return 'done';

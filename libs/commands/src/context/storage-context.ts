@@ -85,6 +85,11 @@ export interface Keyspace extends CollectionAccess {
    */
   setString(keyIndex: number, value: Uint8Array, offset: number, length: number, expiresAtMs: number): boolean;
   /**
+   * Overwrites a string that a lookup returned, from index `start` on. A shorter string is first padded with zeros, and
+   * the expiry is kept. Of a long string, only the changed bytes are logged. Returns false as `setString` does.
+   */
+  setRange(keyIndex: number, ref: EntryRef, start: number, bytes: Uint8Array): boolean;
+  /**
    * Reserves memory for all key-value pairs of the request, so that either all or none of them are stored. Call it
    * before setting the first pair. Returns false as `setString` does.
    */
@@ -101,6 +106,11 @@ export interface Keyspace extends CollectionAccess {
   size(): number;
   /** Empties the connection's database, or the whole store, in the operation's partitions. */
   clear(scope: 'database' | 'store'): void;
+  /**
+   * Exchanges the entries of two different databases. The operation must cover all partitions. Returns the text of an
+   * error, with nothing changed, if the databases are too large.
+   */
+  swapDatabases(first: number, second: number): string | undefined;
   /** Returns a random entry of the connection's database in the operation's partitions, or ABSENT. */
   random(): EntryRef;
   /**

@@ -132,6 +132,17 @@ describe('the whole keyspace', () => {
   });
 });
 
+describe('SWAPDB', () => {
+  it('works in a full store', () => {
+    bench.fillStoreAndExpiryReserve();
+    const size = bench.run('DBSIZE');
+    expect(bench.run('SWAPDB 0 1')).toBe('+OK\r\n');
+    expect(bench.run('DBSIZE')).toBe(':0\r\n');
+    bench.database = 1;
+    expect(bench.run('DBSIZE')).toBe(size);
+  });
+});
+
 describe('MOVE', () => {
   it('moves a key with its expiry, unless the other database has the key', () => {
     bench.run('SET k v EX 10');

@@ -20,7 +20,8 @@ export const move = defineStorageCommand({
   group: 'generic',
   since: '1.0.0',
   summary: 'Moves a key and its expiry to another database, unless the key exists there.',
-  differences: 'It also works in a cluster, and it needs free memory for a copy of the value.',
+  differences:
+    'It also works in a cluster, and it needs free memory for a copy of the value. The `new` notification follows `move_from` instead of preceding it.',
   complexity: 'O(N) where N is the size of the value.',
   arguments: [KEY, { name: 'db', type: 'integer' }],
   execute,

@@ -19,5 +19,5 @@ export function setsExpiry(command: CommandRow, request: Request): boolean {
 
 function namedNotifications(command: CommandRow | undefined): NamedNotifications | undefined {
   const notifications = command?.notifications;
-  return notifications === 'implied' ? undefined : notifications;
+  return typeof notifications === 'object' ? notifications : undefined;
 }

@@ -20,6 +20,7 @@ import { flushdb } from './flushdb.js';
 import { info } from './info.js';
 import { lastsave } from './lastsave.js';
 import { save } from './save.js';
+import { swapdb } from './swapdb.js';
 import { time } from './time.js';
 
 /** Commands that inspect and administer the server. */
@@ -41,6 +42,7 @@ export const SERVER_COMMANDS: readonly Command[] = [
   time,
   dbsize,
   flushdb,
+  swapdb,
   flushall,
   save,
   bgsave,

@@ -1,7 +1,7 @@
-import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
+import { BOUNDS } from '#libs/foundation/kernel';
 import { fail, failWith } from '../context/replies.js';
-import { KEEP_TTL, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
-import { MISSING, type StringValue } from './string-value.js';
+import { ABSENT, type EntryRef, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
+import type { StringValue } from './string-value.js';
 
 /** One command extends a string by at most this much, because allocating more blocks the node for too long. */
 const MAX_GROWTH_BYTES = BOUNDS.maxValueBytes;
@@ -14,16 +14,11 @@ export function admitsLength(context: StorageContext, value: StringValue, length
   return false;
 }
 
-/**
- * Overwrites the string of argument 1 with `bytes`, starting at `start`. A shorter string is first padded with zeros,
- * and the expiry is kept. Returns false as `Keyspace.setString` does.
- */
-export function writeRange(context: StorageContext, value: StringValue, start: number, bytes: Uint8Array): boolean {
-  const { valueLength } = value;
-  const length = Math.max(valueLength, start + bytes.length);
-  const changed = context.scratch(length);
-  copyBytes(value.buffer, value.valueOffset, changed, 0, valueLength);
-  if (start > valueLength) changed.fill(0, valueLength, start);
-  changed.set(bytes, start);
-  return context.keyspace.setString(1, changed, 0, length, value === MISSING ? NO_EXPIRY : KEEP_TTL);
+/** Like `Keyspace.setRange` for the key in argument 1, but also creates a missing key. */
+export function writeRange(context: StorageContext, ref: EntryRef, start: number, bytes: Uint8Array): boolean {
+  if (ref !== ABSENT) return context.keyspace.setRange(1, ref, start, bytes);
+  const length = start + bytes.length;
+  const value = context.scratch(length).fill(0, 0, start);
+  value.set(bytes, start);
+  return context.keyspace.setString(1, value, 0, length, NO_EXPIRY);
 }

@@ -49,7 +49,7 @@ function renderCommand(row: CommandRow): string {
   const facts = [
     `- since: ${row.since === 'hypercache' ? 'HyperCache' : `Redis ${row.since}`}`,
     `- complexity: ${row.complexity}`,
-    `- where: ${ROUTE_NOTES[row.route]}`,
+    `- where: ${row.needsStandalone ? 'standalone mode only' : ROUTE_NOTES[row.route]}`,
   ];
   if (row.differences !== undefined) facts.push(`- differs from Redis: ${row.differences}`);
   if (row.deprecated) facts.push(`- deprecated since Redis ${row.deprecated.since}: use ${row.deprecated.replacedBy}`);

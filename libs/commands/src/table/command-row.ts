@@ -160,9 +160,9 @@ export interface NamedNotifications {
 
 /**
  * The keyspace notifications of a write command. `implied` is for a command that stores no value: its `del`, `expire`
- * and `persist` events follow from the changes that it makes.
+ * and `persist` events follow from the changes that it makes. `none` is for a command whose changes Redis does not report.
  */
-export type Notifications = NamedNotifications | 'implied';
+export type Notifications = NamedNotifications | 'implied' | 'none';
 
 /** Everything about a command except its handler. */
 export interface CommandRow {
@@ -205,6 +205,8 @@ export interface CommandRow {
   readonly crossesDatabases?: true;
   /** The request reads keys that it does not name. On a standalone server, it runs with all partitions. */
   readonly readsOtherKeys?: RequestCondition;
+  /** The command must change all partitions atomically, so the gateways of a cluster refuse it. */
+  readonly needsStandalone?: true;
   /** The command reads no entries, so a node runs it even for partitions in which it holds no replica of the store. */
   readonly ignoresEntries?: true;
   /** The read returns metadata that replicas lack, so it always runs on the primary. */

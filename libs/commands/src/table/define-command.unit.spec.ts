@@ -61,9 +61,10 @@ describe('the rows', () => {
     for (const name of names.split(' ')) expect(writeEventName(table.byName(name)!)).toBe(event);
   });
 
-  it('name a removal del, except in a rename', () => {
+  it('name a removal del, except in a rename or a move', () => {
     const others = ALL_COMMANDS.filter((row) => removalEventName(row) !== 'del');
     expect(others.map((row) => `${row.name} ${removalEventName(row)}`).toSorted()).toEqual([
+      'move move_from',
       'rename rename_from',
       'renamenx rename_from',
     ]);

@@ -14,6 +14,11 @@ import { requestOf, wordsOf } from './request-text.js';
 import { SingleNode } from './single-node.support.spec.js';
 
 const TABLE = new CommandTable(ALL_COMMANDS);
+const WRITE_NAMES = new Map<number, string>([
+  [EVENT_KINDS.entrySet, 'set'],
+  [EVENT_KINDS.elementsChanged, 'elements'],
+  [EVENT_KINDS.entryRangeSet, 'range'],
+]);
 const CAUSE_NAMES = new Map<number, string>(Object.entries(REMOVAL_CAUSES).map(([name, code]) => [code, name]));
 
 /**
@@ -142,7 +147,7 @@ function checkedKeyspace(command: StorageCommand, { keyspace, database }: Storag
     get:
       (target, method: keyof Keyspace) =>
       (...args: unknown[]): unknown => {
-        if (method === 'setString' || method === 'copy' || method === 'mutate') checkStore();
+        if (method === 'setString' || method === 'setRange' || method === 'copy' || method === 'mutate') checkStore();
         if (method === 'lookupInDatabase' || method === 'copy') checkDatabase(args.at(-1));
         return Reflect.apply(target[method], target, args);
       },
@@ -152,10 +157,10 @@ function checkedKeyspace(command: StorageCommand, { keyspace, database }: Storag
 /** Returns undefined for an event that changes no single key. */
 function describeChange(reader: EventReader): string | undefined {
   const { kind, detail, buffer, bodyOffset, bodyLength } = reader;
-  if (kind === EVENT_KINDS.entrySet || kind === EVENT_KINDS.elementsChanged) {
+  if (WRITE_NAMES.has(kind)) {
     const header = new EntryHeader();
     parseEntryBody(buffer, bodyOffset, bodyLength, header);
-    return `${kind === EVENT_KINDS.entrySet ? 'set' : 'elements'} ${latin1Text(buffer, header.keyOffset, header.keyLength)}`;
+    return `${WRITE_NAMES.get(kind)} ${latin1Text(buffer, header.keyOffset, header.keyLength)}`;
   }
   if (kind !== EVENT_KINDS.entryRemoved && kind !== EVENT_KINDS.entryExpirySet) return undefined;
   const body = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };

@@ -46,6 +46,8 @@ export const FEATURES = {
   requestContexts: 3,
   /** Hashes, lists, sets, sorted sets and streams, and the elementsChanged records that change them. */
   collections: 3,
+  /** entryRangeSet records, which change a part of a long string. */
+  rangeEvents: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

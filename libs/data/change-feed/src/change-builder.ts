@@ -60,6 +60,12 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     return this.onEntrySet(record, body, hasValues);
   }
 
+  /** The record lacks the whole value. In a feed with values, only strings that are too long for it get such records. */
+  onEntryRangeSet(record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
+    if (hasValues) this.fields.flags |= CHANGE_FLAGS.leftOut;
+    return this.onEntrySet(record, body, false);
+  }
+
   onEntryRemoved({ detail }: EventRecord, body: KeyedBodyReader): boolean {
     this.setKeyed(CHANGE_CAUSES[removalCauseOf(detail)], body.readKeyed());
     return true;

@@ -272,6 +272,22 @@ export class StoreEngine {
     return this.activePolicy.options;
   }
 
+  /**
+   * Overwrites a part of a long string in place. Returns false, with nothing changed, if that is not possible; the
+   * caller must then store the whole value.
+   */
+  applyRange(
+    partition: number,
+    ref: EntryRef,
+    version: number,
+    start: number,
+    range: Uint8Array,
+    nowMs: number,
+  ): boolean {
+    this.activePolicy.hear(nowMs);
+    return this.entries.overwriteRange(partition * SHARD_WORDS, ref, version, start, range);
+  }
+
   /** Removes an entry of this partition. */
   applyRemove(partition: number, ref: EntryRef): void {
     this.entries.remove(partition * SHARD_WORDS, ref, false);

@@ -11,7 +11,16 @@ import type { ExpiryHeap } from './expiry/expiry-heap.js';
 import type { MemoryBudget } from './memory/memory-budget.js';
 import type { PageTable } from './records/page-table.js';
 import type { ActivePolicy } from './eviction/active-policy.js';
-import { expiryBytes, EXPIRY_FLAG, EntryHeader, parseEntryBody, POLICY_BITS, TYPE_BITS } from './records/record.js';
+import {
+  expiryBytes,
+  EXPIRY_FLAG,
+  EntryHeader,
+  parseEntryBody,
+  POLICY_BITS,
+  TYPE_BITS,
+  varintLength,
+  writeVarint,
+} from './records/record.js';
 import { PAGE_SHIFT, type RecordLog } from './records/record-log.js';
 import { ENTRIES, EXPIRING, SHARD_WORDS, type ShardState } from './records/shard-state.js';
 import type { SlotIndex } from './index/slot-index.js';
@@ -111,6 +120,36 @@ export class StoredEntries {
       this.state.words[shard + EXPIRING]++;
       this.heap.add(shard, address >>> PAGE_SHIFT, header.expiresAtMs);
     }
+    return true;
+  }
+
+  /**
+   * Overwrites a part of a long string in place, and pads it with zeros up to `start`. Returns false, with nothing
+   * changed, if others may be reading the string's block or the result needs another one.
+   */
+  overwriteRange(shard: number, ref: number, version: number, start: number, range: Uint8Array): boolean {
+    const { log, locator } = this;
+    const slot = this.finder.slotOf(shard, ref);
+    assert(slot >= 0, 'only an existing entry can be overwritten');
+    const address = this.index.addressAt(slot);
+    log.locate(shard, address);
+    if (!isOutside(log.bytes[log.at]) || locator.isShared(log.bytes, log.at)) return false;
+    const { keyLength, valueOffset, valueLength, bodyLength } = locator.parse(log.bytes, log.at);
+    const { buffer, bodyOffset } = locator;
+    const growth = Math.max(0, start + range.length - valueLength);
+    if (outsideUnits(bodyLength + growth) !== outsideUnits(bodyLength)) return false;
+    if (varintLength(valueLength + growth) !== varintLength(valueLength)) return false;
+
+    this.activePolicy.resizing(shard, address, log.bytes, log.at, -1);
+    writeVarint(buffer, bodyOffset + 1 + varintLength(keyLength), valueLength + growth);
+    buffer.fill(0, valueOffset + valueLength, valueOffset + start);
+    buffer.set(range, valueOffset + start);
+    writeVersion(buffer, bodyOffset + bodyLength + growth, version);
+    this.payloadBytes += growth;
+    log.locate(shard, address);
+    this.activePolicy.resizing(shard, address, log.bytes, log.at, 1);
+    log.locate(shard, address);
+    this.hit(shard, address);
     return true;
   }
 

@@ -40,6 +40,7 @@ type MethodPerKind<Result> = Record<`on${Capitalize<EventKindName>}`, (...parame
  */
 export interface EventVisitor<Result = void, Context = void> extends MethodPerKind<Result> {
   onEntrySet(record: EventRecord, body: EntryBodyReader, context: Context): Result;
+  onEntryRangeSet(record: EventRecord, body: EntryBodyReader, context: Context): Result;
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader, context: Context): Result;
   onEntryExpirySet(record: EventRecord, body: KeyedBodyReader, context: Context): Result;
   /** `database` is ALL_DATABASES when the whole shard was cleared. */
@@ -73,6 +74,8 @@ export class EventDecoder<Result = void, Context = void> {
     switch (kind) {
       case EVENT_KINDS.entrySet:
         return visitor.onEntrySet(record, body, context);
+      case EVENT_KINDS.entryRangeSet:
+        return visitor.onEntryRangeSet(record, body, context);
       case EVENT_KINDS.entryRemoved:
         return visitor.onEntryRemoved(record, body, context);
       case EVENT_KINDS.entryExpirySet:

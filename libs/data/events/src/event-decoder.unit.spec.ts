@@ -144,6 +144,7 @@ describe('EventDecoder', () => {
   it.each([
     ['entrySet', 'readEntry'],
     ['collectionUnit', 'readEntry'],
+    ['entryRangeSet', 'readEntry'],
     ['entryRemoved', 'readKeyed'],
     ['entryExpirySet', 'readKeyed'],
     ['changeNoted', 'readNote'],

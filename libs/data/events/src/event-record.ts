@@ -61,6 +61,8 @@ export class EventBatch {
   marksFlushes = true;
   /** Whether entryCreated records may appear outside snapshots. Every receiver of the records must then expect them. */
   recordsCreation = true;
+  /** Whether the cluster's feature level allows entryRangeSet records. */
+  recordsRanges = true;
   /** Whether collections may be written. Every receiver of the records must then support them. */
   recordsCollections = true;
   /** The number of events that changed entries. */

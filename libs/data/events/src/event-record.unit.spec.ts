@@ -119,7 +119,7 @@ function readBack(reader: EventReader): Event {
   if (kind === 'snapshotBegun' || kind === 'snapshotEnded')
     return { ...place, kind, copied: reader.detail, epoch: reader.epoch };
   if (kind === 'epochStarted') return { ...place, kind, previous: readEpochStarted(reader) };
-  if (kind === 'changeNoted' || kind === 'replyKept' || kind === 'elementsChanged')
+  if (kind === 'changeNoted' || kind === 'replyKept' || kind === 'elementsChanged' || kind === 'entryRangeSet')
     throw new Error('none is written here');
   const body: KeyedBody = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
   readKeyedBody(reader, body);

@@ -33,3 +33,4 @@ export {
   readKeyedBody,
 } from './event-record.js';
 export { type KeptReply, readKeptReply, writeKeptReply } from './kept-reply.js';
+export { bodyWithRange, type RangeChange, readRangeChange, writeRangeChange } from './range-change.js';

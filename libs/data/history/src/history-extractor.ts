@@ -78,6 +78,12 @@ class VersionBuilder implements EventVisitor<void, number> {
     this.emit(record, entry, wallMs, encodeLeftOut(record.epoch, entry));
   }
 
+  /** A store with a history logs whole strings. This record can only be from just before the history was enabled. */
+  onEntryRangeSet(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
+    if (!this.isRecorded(record)) return;
+    this.emit(record, body.readEntry(), wallMs, versionWithoutValue('left-out', record));
+  }
+
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader, wallMs: number): void {
     if (!this.isRecorded(record)) return;
     this.emit(record, body.readKeyed(), wallMs, versionWithoutValue(removalCauseOf(record.detail), record));

@@ -40,7 +40,7 @@ export class KeyChange implements SideOfKey {
     this.expiresAtMs = undefined;
   }
 
-  /** Records a change of a collection. Its elements are not kept, because such a change is never adopted. */
+  /** Records a change of a collection, or of a part of an unknown string. The data is not kept, because such a change is never adopted. */
   changeCollection(at: Moment): void {
     this.remove(at);
     this.state = 'collection';

@@ -1,6 +1,7 @@
 /** Summarizes a range of a group's log by key. Records arrive whole and in log order, with the hybrid times of their batches. */
-import { VALUE_TYPE } from '#libs/data/engine';
+import { EntryHeader, parseEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import {
+  bodyWithRange,
   type EntryBodyReader,
   EVENT_KINDS,
   EventDecoder,
@@ -13,6 +14,8 @@ import {
   MINORITY_EPOCH,
   type Moment,
   type NoteBodyReader,
+  type RangeChange,
+  readRangeChange,
   removalCauseOf,
   roleOfKind,
 } from '#libs/data/events';
@@ -91,6 +94,21 @@ abstract class KeyChanges implements EventVisitor {
     this.noted?.set(at, this.keepsValues ? buffer.slice(bodyOffset, bodyOffset + bodyLength) : NO_BODY);
     this.isCounting = true;
     this.number = parseInt64(buffer, entry.valueOffset, entry.valueLength);
+  }
+
+  /** A side that needs values must have the string from an earlier entrySet. Otherwise the change is dropped, like a collection's. */
+  onEntryRangeSet(record: EventRecord, body: EntryBodyReader): void {
+    const entry = body.readEntry();
+    let value: Uint8Array = NO_BODY;
+    if (this.keepsValues) {
+      const earlier = this.byName.get(nameOf(record, entry));
+      if (earlier?.body === undefined) return this.onElementsChanged(record, body);
+      value = withRange(earlier.body, entry.expiresAtMs, readRangeChange(record.buffer, entry));
+    }
+    const at = this.momentOf(record);
+    this.noted = this.changeOf(record, entry, at, false);
+    this.noted?.set(at, value);
+    this.noted?.count(undefined, undefined);
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader): void {
@@ -253,6 +271,18 @@ export class OurChanges extends KeyChanges {
     this.byName.set(name, change);
     return change;
   }
+}
+
+/** Applies a range to an entry body. It changes the body in place if it can, so that many ranges cost little. */
+function withRange(body: Uint8Array, expiresAtMs: number, change: RangeChange): Uint8Array {
+  const header = new EntryHeader();
+  parseEntryBody(body, 0, body.length, header);
+  if (header.expiresAtMs === expiresAtMs && change.start + change.bytes.length <= header.valueLength) {
+    body.set(change.bytes, header.valueOffset + change.start);
+    return body;
+  }
+  header.expiresAtMs = expiresAtMs;
+  return bodyWithRange(body, header, change);
 }
 
 function nameOf({ storeId, buffer }: EventRecord, { database, keyOffset, keyLength }: KeyLocation): string {

@@ -9,7 +9,7 @@ import { compareMoments, resolve, type SideOfKey } from './resolve.js';
 
 /**
  * How a key was settled. `adopted` means that only the other node changed it, so there was no conflict. `dropped` means that
- * its change involved a collection and is lost.
+ * its change involved a collection or a part of a long string, and is lost.
  */
 export const CONFLICT_OUTCOMES = ['adopted', 'theirs', 'ours', 'merged', 'dropped'] as const;
 export type ConflictOutcome = (typeof CONFLICT_OUTCOMES)[number];

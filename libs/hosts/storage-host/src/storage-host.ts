@@ -215,6 +215,7 @@ export class StorageHost {
     roles.resize(routing.partitionCount);
     events.marksFlushes = isUsed('flushMarks', routing.table.featureLevel);
     events.recordsCollections = isUsed('collections', routing.table.featureLevel);
+    events.recordsRanges = isUsed('rangeEvents', routing.table.featureLevel);
     events.recordsCreation = isUsed('creationEvents', routing.table.featureLevel);
     moveSource.clusterId = routing.table.clusterId;
     state.isMember = state.isListedIn(routing);

@@ -64,6 +64,9 @@ export class CommandPlanner {
   plan(request: PlannedRequest, routing: RoutingTable): void {
     switch (request.command.route) {
       case 'all':
+        if (request.command.needsStandalone && !this.isStandalone) {
+          return answerText(request, `ERR ${request.command.name.toUpperCase()} is not allowed in cluster mode`);
+        }
         return this.planAll(request, routing);
       case 'cursor':
         return this.planCursor(request, routing);

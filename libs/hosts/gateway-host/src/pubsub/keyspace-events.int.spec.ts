@@ -20,6 +20,18 @@ const COMMANDS = [
   'append g x',
   'setrange a 1 y',
   'setrange h 0 z',
+  'setbit bits 7 1',
+  'setbit bits 7 1',
+  'setbit bits 99999 1',
+  'setbit bits 8 1',
+  'bitfield bits incrby u8 0 1',
+  'bitop not inverse bits',
+  'bitop or inverse missing',
+  'pfadd hll x',
+  'pfadd hll x',
+  'pfmerge union hll',
+  'move union 1',
+  'swapdb 1 2',
   'incr n',
   'decr n',
   'incrby n 5',
@@ -169,7 +181,7 @@ describeBesideRedis('keyspace events beside redis-server 7.0', () => {
       const ours = messagesIn(client.call(...commands));
       const theirs = messagesIn(await redis.talk(commands.map((command) => command.split(' '))));
       // Redis tells of the new name's key before the old name.
-      const isSorted = line.startsWith('rename') && classes.includes('n');
+      const isSorted = /^(rename|move )/.test(line) && classes.includes('n');
       if (isSorted) for (const messages of [ours, theirs]) messages.sort();
       expect([line, ...ours]).toEqual([line, ...theirs]);
     }

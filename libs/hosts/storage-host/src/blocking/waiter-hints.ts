@@ -22,6 +22,7 @@ const KEY_LOCATIONS = tableByKind<'entry' | 'keyed' | 'shard' | 'none'>(
     entryRemoved: 'keyed',
     shardCleared: 'shard',
     entryExpirySet: 'none',
+    entryRangeSet: 'none',
     entryCreated: 'none',
     entryModified: 'none',
     epochStarted: 'none',

@@ -1,5 +1,6 @@
-import { ABSENT, checkEntryValue } from '#libs/data/engine';
+import { ABSENT, checkEntryValue, EntryView, VALUE_TYPE } from '#libs/data/engine';
 import {
+  bodyWithRange,
   type EntryBodyReader,
   EventDecoder,
   type EventRecord,
@@ -7,6 +8,7 @@ import {
   type KeyedBody,
   type KeyedBodyReader,
   readKeptReply,
+  readRangeChange,
 } from '#libs/data/events';
 import { assert, BOUNDS, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
@@ -19,7 +21,7 @@ import type { StoreShards } from '../stores/store-shards.js';
  * A record may be applied twice, provided that all later records are applied again as well; the result is the same.
  *
  * Call {@link apply}, not the visitor methods. Each returns false if the change does not fit in memory. Replay and replication run
- * this code for every event, so it creates objects only under memory pressure and for large collections.
+ * this code for every event, so it creates objects only under memory pressure and for large values.
  */
 export class EventApplier implements EventVisitor<boolean, number> {
   /**
@@ -29,6 +31,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
   hasMetMismatch = false;
   private readonly decoder = new EventDecoder<boolean, number>(this);
   private readonly elements: ElementApplier;
+  private readonly entry = new EntryView();
   private readonly collections: ArrivingCollections;
   /**
    * The store of the current record; unset between records, so that a dropped store can be collected. The record's time is the
@@ -79,6 +82,23 @@ export class EventApplier implements EventVisitor<boolean, number> {
 
   onElementsChanged(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {
     return this.noteOutcome(this.elements.apply(this.store, record, body.readEntry(), timeMs));
+  }
+
+  /** Skips a key that is missing, shorter or no string: a snapshot has yet to deliver it, or a later record replaces it. */
+  onEntryRangeSet(record: EventRecord, body: EntryBodyReader, timeMs: number): boolean {
+    const { store, entry } = this;
+    const { partition, sequence, buffer } = record;
+    const header = body.readEntry();
+    const change = readRangeChange(buffer, header);
+    const ref = store.engine.find(partition, header.database, buffer, header.keyOffset, header.keyLength);
+    if (ref === ABSENT) return true;
+    store.engine.read(ref, entry);
+    if (entry.type !== VALUE_TYPE.STRING || entry.valueLength < change.previousLength) return true;
+    if (store.entries.setRange(partition, ref, sequence & 0xffff, change.start, change.bytes, timeMs)) return true;
+    const whole = bodyWithRange(entry.buffer, entry, change);
+    const set = (): boolean => store.entries.set(partition, sequence & 0xffff, whole, 0, whole.length, timeMs);
+    const hasFreeMemory = store.engine.usedBytes < store.marks.backPressureBytes;
+    return (hasFreeMemory && set()) || this.pressured.applyDecided(store, whole.length, timeMs, set);
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader): boolean {

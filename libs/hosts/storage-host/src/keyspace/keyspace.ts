@@ -21,6 +21,7 @@ import type { StorageStatistics } from '../stats/statistics.js';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { MutationListener } from './collection-writer.js';
+import { DatabaseSwapper } from './database-swapper.js';
 import { ExpiryWriter } from './expiry-writer.js';
 import { KeyCollections } from './key-collections.js';
 import { KeyExpiry } from './key-expiry.js';
@@ -29,6 +30,7 @@ import type { KeyMutation } from './key-mutation.js';
 import { KeyScanner } from './key-scanner.js';
 import { KeyWriter } from './key-writer.js';
 import { OperationScope } from './operation-scope.js';
+import { RangeWriter } from './range-writer.js';
 import { WriteAdmission } from './write-admission.js';
 
 export interface StorageKeyspaceParts {
@@ -54,6 +56,8 @@ export class StorageKeyspace implements Keyspace {
   private readonly expiry: KeyExpiry;
   private readonly scanner: KeyScanner;
   private readonly writer: KeyWriter;
+  private readonly swapper: DatabaseSwapper;
+  private readonly ranges: RangeWriter;
   private readonly collections: KeyCollections;
   private readonly rng: Rng;
 
@@ -70,6 +74,8 @@ export class StorageKeyspace implements Keyspace {
     this.rng = rng;
     const writerParts = { scope, lookup, expiry, admission, events, remover, pressured };
     this.writer = new KeyWriter(writerParts);
+    this.swapper = new DatabaseSwapper(writerParts);
+    this.ranges = new RangeWriter(writerParts, this.writer);
     this.collections = new KeyCollections(writerParts, reply);
   }
 
@@ -217,6 +223,10 @@ export class StorageKeyspace implements Keyspace {
     return this.writer.setString(keyIndex, value, offset, length, expiresAtMs);
   }
 
+  setRange(keyIndex: number, ref: EntryRef, start: number, bytes: Uint8Array): boolean {
+    return this.ranges.write(keyIndex, ref, start, bytes);
+  }
+
   copy(sourceIndex: number, ref: EntryRef, targetIndex: number, targetDatabase: number): boolean {
     return this.writer.copy(sourceIndex, ref, targetIndex, targetDatabase);
   }
@@ -227,6 +237,10 @@ export class StorageKeyspace implements Keyspace {
 
   delete(keyIndex: number): boolean {
     return this.writer.delete(keyIndex);
+  }
+
+  swapDatabases(first: number, second: number): string | undefined {
+    return this.swapper.swap(first, second);
   }
 
   clear(scope: 'database' | 'store'): void {

@@ -85,6 +85,19 @@ export class FilteredEngine {
     return true;
   }
 
+  /** As {@link StoreEngine.applyRange}. */
+  setRange(
+    partition: number,
+    ref: EntryRef,
+    version: number,
+    start: number,
+    range: Uint8Array,
+    nowMs: number,
+  ): boolean {
+    this.storedAtMs[partition] = nowMs;
+    return this.engine.applyRange(partition, ref, version, start, range, nowMs);
+  }
+
   /** As {@link StoreEngine.applyKept}. */
   setKept(
     partition: number,

@@ -29,6 +29,7 @@ const IS_CHANGE = tableByKind(
     entryRemoved: true,
     entryExpirySet: true,
     elementsChanged: true,
+    entryRangeSet: true,
     shardCleared: true,
     entryCreated: false,
     collectionUnit: false,

@@ -43,7 +43,7 @@ type Pass = 'removals' | 'writes';
 
 /** Defines which keyspace notifications each event kind produces. */
 export class EventNotifier implements EventVisitor<void, Pass> {
-  /** The keys of the current command that did not exist before it ran. Filled only if the class `new` is enabled. */
+  /** The keys of the current command that did not exist before it ran. Filled only if the class `new` or `miss` is enabled. */
   readonly absentKeys = new Set<string>();
   private readonly reader = new EventReader();
   private readonly decoder = new EventDecoder<void, Pass>(this);
@@ -60,7 +60,7 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     this.command = command;
     this.request = request;
     this.read(events, from, 'removals');
-    if (command !== undefined) this.read(events, from, 'writes');
+    if (command !== undefined && command.notifications !== 'none') this.read(events, from, 'writes');
   }
 
   /** Writes the notifications of a mutation that has changed its key. Redis sends `del` after the command's own events. */
@@ -95,9 +95,14 @@ export class EventNotifier implements EventVisitor<void, Pass> {
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader, pass: Pass): void {
     if (pass !== 'removals') return;
     const cause = removalCauseOf(record.detail);
-    if (cause === 'deleted')
+    if (cause !== 'deleted') this.publish(EVENT_CLASSES[cause], cause, record, body.readKeyed());
+    else if (this.command?.notifications !== 'none') {
       this.publish(EVENT_CLASSES.generic, removalEventName(this.command), record, body.readKeyed());
-    else this.publish(EVENT_CLASSES[cause], cause, record, body.readKeyed());
+    }
+  }
+
+  onEntryRangeSet(record: EventRecord, body: EntryBodyReader, pass: Pass): void {
+    this.onEntrySet(record, body, pass);
   }
 
   onEntrySet(record: EventRecord, body: EntryBodyReader, pass: Pass): void {

@@ -63,7 +63,8 @@ export class KeyspaceEvents {
     this.context = context;
     this.misses = store.statistics.misses;
     try {
-      if (command.flags.includes('write') && writer.wants(EVENT_CLASSES.new)) this.noteAbsent(command, context);
+      if (command.flags.includes('write') && (writer.wants(EVENT_CLASSES.new) || writer.wants(EVENT_CLASSES.miss)))
+        this.noteAbsent(command, context);
       const outcome = command.execute(context);
       this.report(store);
       return outcome;
@@ -134,7 +135,10 @@ export class KeyspaceEvents {
     const first = command.keyAccess.length > 1 && !command.keyAccess[0].includes('access') ? 1 : 0;
     for (let i = first; i < count; i++) {
       const key = this.keys[i];
-      if (count > 1 && keyspace.lookupInDatabase(key, database) !== ABSENT) continue;
+      const isPresent = count > 1 && keyspace.lookupInDatabase(key, database) !== ABSENT;
+      // The first key may have been read and then created, like the destination of PFMERGE.
+      if (isPresent && !(i === 0 && this.notifier.absentKeys.has(latin1Text(buffer, offsets[key], lengths[key]))))
+        continue;
       this.writer.write('keymiss', space, buffer, offsets[key], lengths[key]);
     }
   }

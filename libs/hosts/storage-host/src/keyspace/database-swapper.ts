@@ -1,0 +1,201 @@
+/**
+ * Exchanges the entries of two databases. The database is a part of each stored key, so every entry is removed and
+ * stored again, with ordinary events. Replay, the change feed and the history therefore need no special case, and the
+ * swap is atomic because the log stores the events of one turn as a unit. The price is that its size must be bounded.
+ */
+import {
+  type EntryRef,
+  encodeEntryBody,
+  EntryHeader,
+  EntryView,
+  isCollectionRoot,
+  parseEntryBody,
+  VALUE_TYPE,
+  type ValueType,
+} from '#libs/data/engine';
+import { EVENT_KINDS } from '#libs/data/events';
+import { assert, ByteWriter, errorText } from '#libs/foundation/kernel';
+import { logUnits } from '../types/unit-records.js';
+import type { KeyWriterParts } from './key-writer.js';
+
+/** These limits keep a swap well within the node's lease. The first two are for both databases together. */
+const MAX_SWAPPED_KEYS = 20_000;
+const MAX_SWAPPED_BYTES = 16 * 1024 * 1024;
+/** Finding a database's entries visits those of all databases in the same partitions. */
+const MAX_VISITED_KEYS = 500_000;
+
+/** An entry on its way to the other database. */
+interface MovedEntry {
+  readonly partition: number;
+  readonly oldDatabase: number;
+  /** An expired entry is only removed. */
+  readonly isExpired: boolean;
+  /** The range of its new body in the swap's buffer. */
+  readonly offset: number;
+  readonly length: number;
+  /** 0 if the store does not track it. */
+  readonly createdAtMs: number;
+}
+
+export class DatabaseSwapper {
+  private readonly entry = new EntryView();
+  private readonly header = new EntryHeader();
+
+  constructor(private readonly parts: KeyWriterParts) {}
+
+  /** See `Keyspace.swapDatabases`. */
+  swap(first: number, second: number): string | undefined {
+    const { store, partitionCount, ownership } = this.parts.scope;
+    // The gateway splits the command while some partitions are not ready.
+    if (partitionCount < ownership.partitionCount) return errorText('TRY_AGAIN');
+    const partitions = Array.from({ length: partitionCount }, (_, partition) => partition).filter(
+      (partition) => store.count(partition, first) + store.count(partition, second) > 0,
+    );
+    const refusal = this.checkCounts(partitions, first, second);
+    if (refusal !== undefined) return refusal;
+    const refs = partitions.map((partition) => this.entriesOf(partition, first, second));
+    if (this.bytesOf(refs.flat()) > MAX_SWAPPED_BYTES) {
+      return `ERR SWAPDB is limited to ${MAX_SWAPPED_BYTES} bytes in both databases together`;
+    }
+    const bodies = new ByteWriter();
+    const moved = partitions.flatMap((partition, i) => this.encode(partition, refs[i], first + second, bodies));
+    // The entries need as much memory as before, but the space that they leave may be reclaimed only later.
+    const { limitBytes } = store.engine;
+    store.engine.setLimit(Infinity);
+    try {
+      for (const each of moved) this.removeOld(each, bodies.buffer);
+      for (const each of moved) if (!each.isExpired) this.storeNew(each, bodies.buffer);
+    } finally {
+      store.engine.setLimit(limitBytes);
+    }
+    return undefined;
+  }
+
+  private checkCounts(partitions: readonly number[], first: number, second: number): string | undefined {
+    const { engine, tier } = this.parts.scope.store;
+    let swapped = 0;
+    let visited = 0;
+    for (const partition of partitions) {
+      if (tier !== undefined && tier.keys.count(partition, first) + tier.keys.count(partition, second) > 0) {
+        return 'ERR SWAPDB cannot swap databases that have values in the disk tier';
+      }
+      if (engine.isFull(partition)) return errorText('PARTITION_FULL');
+      swapped += engine.count(partition, first) + engine.count(partition, second);
+      visited += engine.count(partition);
+    }
+    if (swapped > MAX_SWAPPED_KEYS)
+      return `ERR SWAPDB is limited to ${MAX_SWAPPED_KEYS} keys in both databases together`;
+    if (visited > MAX_VISITED_KEYS) return `ERR SWAPDB is limited to stores with ${MAX_VISITED_KEYS} keys`;
+    return undefined;
+  }
+
+  private entriesOf(partition: number, first: number, second: number): readonly EntryRef[] {
+    const { entry } = this;
+    const { engine } = this.parts.scope.store;
+    const refs: EntryRef[] = [];
+    engine.forEach(partition, (ref) => {
+      engine.read(ref, entry);
+      if (entry.database === first || entry.database === second) refs.push(ref);
+    });
+    return refs;
+  }
+
+  private bytesOf(refs: readonly EntryRef[]): number {
+    const { entry } = this;
+    const { engine } = this.parts.scope.store;
+    return refs.reduce((bytes, ref) => {
+      engine.read(ref, entry);
+      const isString = entry.type === VALUE_TYPE.STRING;
+      return (
+        bytes + entry.bodyLength + (isString ? 0 : engine.collections.treeBytesOf(entry.buffer, entry.valueOffset))
+      );
+    }, 0);
+  }
+
+  /** Encodes the entries for their new databases. References are valid only until the first change, so this comes first. */
+  private encode(partition: number, refs: readonly EntryRef[], databaseSum: number, out: ByteWriter): MovedEntry[] {
+    const { entry } = this;
+    const { store, nowMs } = this.parts.scope;
+    return refs.map((ref) => {
+      store.read(ref, entry);
+      const { database, expiresAtMs, buffer, keyOffset, keyLength, valueOffset, valueLength } = entry;
+      const offset = out.length;
+      const type = entry.type as ValueType;
+      encodeEntryBody(
+        out,
+        databaseSum - database,
+        type,
+        expiresAtMs,
+        buffer,
+        keyOffset,
+        keyLength,
+        buffer,
+        valueOffset,
+        valueLength,
+      );
+      const createdAtMs = store.engine.times.createdAtMs(partition, ref);
+      const isExpired = store.isExpired(partition, ref, nowMs);
+      return { partition, oldDatabase: database, offset, length: out.length - offset, createdAtMs, isExpired };
+    });
+  }
+
+  private removeOld({ partition, oldDatabase, offset, length, isExpired }: MovedEntry, bodies: Uint8Array): void {
+    const { entry, header } = this;
+    const { store } = this.parts.scope;
+    parseEntryBody(bodies, offset, length, header);
+    const { keyOffset, keyLength } = header;
+    const ref = store.engine.find(partition, oldDatabase, bodies, keyOffset, keyLength);
+    if (!isExpired && isCollectionRoot(bodies, header)) {
+      // The new entry takes over the trees of a large collection.
+      store.read(ref, entry);
+      store.engine.collections.disown(entry.buffer, entry.valueOffset);
+    }
+    const cause = isExpired ? 'expired' : 'deleted';
+    this.parts.remover.remove(store, partition, ref, cause, oldDatabase, bodies, keyOffset, keyLength);
+  }
+
+  private storeNew({ partition, offset, length, createdAtMs }: MovedEntry, bodies: Uint8Array): void {
+    const { header } = this;
+    const { scope, events, remover } = this.parts;
+    const { store, nowMs } = scope;
+    const { engine, definition } = store;
+    const body = bodies.subarray(offset, offset + length);
+    const isStored = store.entries.setBuilt(partition, (store.sequenceIn(partition) + 1) & 0xffff, body, length, nowMs);
+    assert(isStored, 'an entry fits in the partition from which it was removed');
+    parseEntryBody(body, 0, length, header);
+    const { database, keyOffset, keyLength } = header;
+    if (isCollectionRoot(body, header)) this.recordLargeCollection(partition, body);
+    else {
+      events.begin(EVENT_KINDS.entrySet, 0, definition.id, partition, store.nextSequence(partition));
+      events.writer.bytes(body);
+      events.end();
+      if (store.isNoted) remover.notes.add(store, partition, undefined);
+    }
+    if (createdAtMs === 0) return;
+    engine.times.setCreated(partition, engine.find(partition, database, body, keyOffset, keyLength), createdAtMs);
+    const sequence = store.nextSequence(partition);
+    events.entryTime(
+      EVENT_KINDS.entryCreated,
+      definition.id,
+      partition,
+      sequence,
+      database,
+      createdAtMs,
+      body,
+      keyOffset,
+      keyLength,
+    );
+  }
+
+  private recordLargeCollection(partition: number, body: Uint8Array): void {
+    const { database, keyOffset, keyLength, expiresAtMs } = this.header;
+    const { store } = this.parts.scope;
+    const { engine } = store;
+    const collection = engine.collectionEntry();
+    collection.bind(partition, database, body, keyOffset, keyLength);
+    logUnits(this.parts.events, store, partition, collection);
+    // Replay gives the entry the version of its last unit.
+    const ref = engine.find(partition, database, body, keyOffset, keyLength);
+    engine.applyExpiry(partition, ref, store.sequenceIn(partition) & 0xffff, expiresAtMs);
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * Changes a part of a string. For a long string it records only that part and, if possible, changes the entry in place.
+ * Otherwise it stores and records the whole value.
+ */
+import { type EntryRef, KEEP_TTL } from '#libs/commands';
+import { MAX_CHANGE_VALUE_BYTES } from '#libs/data/change-feed';
+import { EntryView } from '#libs/data/engine';
+import { bodyWithRange, EVENT_KINDS, type RangeChange, writeRangeChange } from '#libs/data/events';
+import type { KeyWriter, KeyWriterParts } from './key-writer.js';
+
+/** A string of at most this length is recorded whole, which also lets conflict resolution keep its changes. */
+const MAX_WHOLE_BYTES = 4 * 1024;
+
+export class RangeWriter {
+  private readonly entry = new EntryView();
+
+  constructor(
+    private readonly parts: KeyWriterParts,
+    private readonly writer: KeyWriter,
+  ) {}
+
+  /** See `Keyspace.setRange`. */
+  write(keyIndex: number, ref: EntryRef, start: number, bytes: Uint8Array): boolean {
+    const { entry } = this;
+    const { scope } = this.parts;
+    const partition = scope.partitionOf(keyIndex);
+    scope.store.read(ref, entry);
+    const change = { previousLength: entry.valueLength, start, bytes };
+    if (this.mayRecordRange(keyIndex) && this.recordAndApply(partition, ref, change)) return true;
+    // A refused attempt may have moved the entry.
+    scope.store.read(this.parts.lookup.findLive(partition, keyIndex, scope.database), entry);
+    const body = bodyWithRange(entry.buffer, entry, change);
+    const length = Math.max(change.previousLength, start + bytes.length);
+    return this.writer.setString(keyIndex, body, body.length - length, length, KEEP_TTL);
+  }
+
+  private mayRecordRange(keyIndex: number): boolean {
+    const { scope, events, expiry } = this.parts;
+    const { tier, definition } = scope.store;
+    // A history stores every value, and a replica of a tiered store may have the string on disk.
+    if (!events.recordsRanges || definition.historyMs > 0 || tier !== undefined) return false;
+    if (this.entry.valueLength <= (definition.changes === 'values' ? MAX_CHANGE_VALUE_BYTES : MAX_WHOLE_BYTES))
+      return false;
+    // A range record keeps the expiry, but a lowered maximum TTL may have to shorten it.
+    const partition = scope.partitionOf(keyIndex);
+    const createdAtMs = expiry.creationTimeMs(partition, keyIndex);
+    return expiry.forWrite(partition, keyIndex, KEEP_TTL, createdAtMs) === this.entry.expiresAtMs;
+  }
+
+  /** Returns false, with nothing changed, if the string needs a new block and memory must be freed for it. */
+  private recordAndApply(partition: number, ref: EntryRef, change: RangeChange): boolean {
+    const { entry } = this;
+    const { scope, events, remover, admission } = this.parts;
+    const { store } = scope;
+    const sequence = store.nextSequence(partition);
+    events.begin(EVENT_KINDS.entryRangeSet, 0, store.definition.id, partition, sequence);
+    writeRangeChange(events.writer, entry.buffer, entry, change);
+    if (!this.apply(partition, ref, sequence & 0xffff, change)) {
+      events.cancel();
+      store.returnSequence(partition);
+      return false;
+    }
+    events.end();
+    if (store.isNoted) {
+      const needsOldValue = store.isMerged || store.definition.changes === 'values';
+      remover.notes.add(store, partition, needsOldValue ? 'left out' : undefined);
+    }
+    store.statistics.sets++;
+    admission.hasChanged = true;
+    return true;
+  }
+
+  private apply(partition: number, ref: EntryRef, version: number, change: RangeChange): boolean {
+    const { entry } = this;
+    const { store, nowMs } = this.parts.scope;
+    const { start, bytes } = change;
+    if (store.entries.setRange(partition, ref, version, start, bytes, nowMs)) return true;
+    const growth = Math.max(0, start + bytes.length - entry.valueLength);
+    if (!store.hasCapacityFor(growth) || entry.bodyLength + growth > store.marks.largestEntryBytes) return false;
+    const body = bodyWithRange(entry.buffer, entry, change);
+    return store.entries.set(partition, version, body, 0, body.length, nowMs);
+  }
+}

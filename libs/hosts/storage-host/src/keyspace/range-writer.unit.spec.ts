@@ -1,0 +1,110 @@
+/** SETBIT and BITFIELD on long strings: what is recorded, and what replicas and a restart make of it. */
+import fc from 'fast-check';
+import { EntryView } from '#libs/data/engine';
+import { crc32, latin1Bytes } from '#libs/foundation/kernel';
+import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
+import type { StorageBench } from '../storage-bench.support.spec.js';
+import { HistoryRig } from '../subscribers/history/history-rig.support.spec.js';
+
+const KEY = latin1Bytes('k');
+
+/** The version, length and checksum of the entry `k` on a node with one partition. */
+function entryOn(bench: StorageBench, node: string): unknown {
+  const { engine } = bench.hosts.get(node)!.stores.get(0)!;
+  const ref = engine.find(0, 0, KEY, 0, KEY.length);
+  if (ref === 0) return undefined;
+  const view = new EntryView();
+  engine.read(ref, view);
+  const { version, expiresAtMs, buffer, valueOffset, valueLength } = view;
+  return [version, expiresAtMs, valueLength, crc32(buffer, valueOffset, valueLength), engine.stats().payloadBytes];
+}
+
+/** Returns the bytes of the events that one SETBIT records for a string of `length` bytes. */
+function recordedBytes(rig: HistoryRig, length: number, bitOffset: number): number {
+  rig.one('setrange', 'k', String(length - 1), 'x');
+  const host = rig.bench.hosts.get('s1')!;
+  let bytes = 0;
+  host.onEvents = (batch) => void (bytes += batch.length);
+  expect(rig.one('setbit', 'k', String(bitOffset), '1')).toBe(':0\r\n');
+  expect(rig.one('getbit', 'k', String(bitOffset))).toBe(':1\r\n');
+  return bytes;
+}
+
+/** The length's varint grows at 16,384 bytes. */
+const offset = fc.oneof(fc.nat(200_000), fc.integer({ min: 130_900, max: 131_200 })).map(String);
+const command = fc.oneof(
+  { weight: 6, arbitrary: offset.map((at) => ['setbit', 'k', at, '1']) },
+  {
+    weight: 3,
+    arbitrary: fc
+      .tuple(offset, offset)
+      .map(([a, b]) => ['bitfield', 'k', 'incrby', 'i64', a, '-3', 'set', 'u5', b, '9']),
+  },
+  fc.constantFrom(
+    ['del', 'k'],
+    ['set', 'k', 'short'],
+    ['expire', 'k', '9999'],
+    ['hset', 'k', 'f', 'v'],
+    ['hc.checkpoint'],
+  ),
+);
+
+describe('a change to a part of a long string', () => {
+  it.each([
+    ['inside it', 5],
+    ['after its end', 50_000_000],
+  ])('records only the part, %s', (_, bitOffset) => {
+    expect(recordedBytes(new HistoryRig({ historyMs: 0 }, 1), 5_000_000, bitOffset)).toBeLessThan(100);
+  });
+
+  it.each([
+    ['a history', {}, 3],
+    ['values in its feed', { historyMs: 0, changes: 'values' }, 3],
+    ['an older feature level', { historyMs: 0 }, 2],
+  ] as const)('records the whole value in a store with %s', (_, store, featureLevel) => {
+    const rig = new HistoryRig(store, 1);
+    rig.bench.featureLevel = featureLevel;
+    rig.kill();
+    expect(recordedBytes(rig, 20_000, 5)).toBeGreaterThan(20_000);
+  });
+
+  it('leaves a value alone that is being read without a copy', () => {
+    const rig = new HistoryRig({ historyMs: 0 }, 1);
+    rig.one('setbit', 'k', '80000000', '1');
+    const { engine } = rig.bench.hosts.get('s1')!.stores.get(0)!;
+    const ref = engine.find(0, 0, KEY, 0, KEY.length);
+    const view = new EntryView();
+    engine.read(ref, view);
+    expect(engine.share(ref)).toBe(true);
+    rig.one('setbit', 'k', '0', '1');
+    expect(view.buffer[view.valueOffset]).toBe(0);
+    expect(rig.one('bitcount', 'k')).toBe(':2\r\n');
+  });
+
+  it('gives the same entry on every replica', () => {
+    const rig = new ReplicatedBench({}, {}, 1);
+    const gateway = rig.bench.gateway('s1');
+    const property = fc.property(fc.array(command, { minLength: 5, maxLength: 20 }), (commands) => {
+      gateway.call(['del', 'k'], ...commands);
+      rig.wait(50);
+      for (const node of NODES) expect(entryOn(rig.bench, node)).toEqual(entryOn(rig.bench, 's1'));
+    });
+    fc.assert(property, { numRuns: 25 });
+  });
+
+  it('gives the same entry after a crash, also if a checkpoint contains later changes', () => {
+    const rig = new HistoryRig({ historyMs: 0 }, 1);
+    const property = fc.property(fc.array(command, { minLength: 5, maxLength: 20 }), (commands) => {
+      rig.run([
+        ['del', 'k'],
+        ['setbit', 'k', '100000', '1'],
+      ]);
+      rig.run([['hc.checkpoint'], ...commands]);
+      rig.bench.time.advance(1_000);
+      const before = entryOn(rig.bench, 's1');
+      rig.kill();
+      expect(entryOn(rig.bench, 's1')).toEqual(before);
+    });
+    fc.assert(property, { numRuns: 15 });
+  });
+});
