@@ -115,7 +115,8 @@ export async function contentsOf(run: Run): Promise<unknown> {
     contents.expiries = await call('HPEXPIRETIME', KEY, 'FIELDS', `${pairs.length}`, ...pairs.map(([field]) => field));
   }
   if (type === 'stream') contents.value = streamOf(await call('XINFO', 'STREAM', KEY, 'FULL', 'COUNT', '0'));
-  return JSON.parse(JSON.stringify(contents).replaceAll(/([xz])\1{50,}/g, (text) => `${text[0]}*${text.length}`));
+  const json = JSON.stringify(contents, (_, value) => (typeof value === 'bigint' ? String(value) : value));
+  return JSON.parse(json.replaceAll(/([xz])\1{50,}/g, (text) => `${text[0]}*${text.length}`));
 }
 
 function pairsOf<T>(list: T[]): [string, T][] {
