@@ -148,6 +148,15 @@ describe('blocking pops', () => {
     expect(waiters.map(({ take }) => take())).toEqual([resp(['q', 'm', '1']), resp(['{s}2', 'm', '1'])]);
   });
 
+  it('is woken by SWAPDB on a standalone server', () => {
+    const { cluster, blocked, client } = rig({ nodes: 1 });
+    cluster.addGateway('alone', { mode: 'standalone' });
+    cluster.advance(1000);
+    const waiter = blocked('alone', 'BLPOP q 0');
+    client('alone').call('SELECT 1', 'RPUSH q 1', 'SWAPDB 0 1');
+    expect(waiter.take()).toBe(resp(['q', '1']));
+  });
+
   it('serves a half-closed client only if an element is there at once', () => {
     writer.call('RPUSH q 1');
     const client = shared.client();
