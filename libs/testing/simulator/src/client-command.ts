@@ -12,6 +12,8 @@ export interface ClientCommand {
   readonly words: readonly string[];
   /** What it does to each of its keys; empty for commands without keys. */
   readonly steps: readonly KeyStep[];
+  /** Whether it is a collection's command, whose answers are all strings in its reply. */
+  readonly isCollection?: boolean;
 }
 
 export const set = (key: string, value: string): ClientCommand => ({
@@ -70,7 +72,7 @@ export const NO_ANSWER: CommandResult = { outcome: 'unknown', answers: [], findi
 
 export function interpret(command: ClientCommand, reply: RespValue): CommandResult {
   if (reply instanceof RespError) return interpretError(command, reply);
-  const answers = answersOf(command, reply);
+  const answers = command.isCollection === true ? textsOf(reply) : answersOf(command, reply);
   if (answers === undefined) return { ...NO_ANSWER, finding: `${command.words.join(' ')} answered ${printed(reply)}` };
   return { outcome: 'ok', answers, finding: undefined };
 }
@@ -112,14 +114,15 @@ function answersOf({ words, steps }: ClientCommand, reply: RespValue): Answer[] 
 /** Of one stream, entries of an id, and fields and values by turns. */
 function changesOf(reply: RespValue): Answer[] | undefined {
   if (reply === null) return [];
-  const texts = (value: RespValue): string[] => {
-    if (value instanceof Uint8Array) return [utf8Text(value)];
-    return Array.isArray(value) ? value.flatMap(texts) : [];
-  };
   const entries = Array.isArray(reply) && Array.isArray(reply[0]) ? reply[0][1] : undefined;
   if (!Array.isArray(entries)) return undefined;
-  const words = entries.map(texts);
+  const words = entries.map(textsOf);
   return [words.at(-1)?.[0] ?? null, ...words.map((each) => each[each.indexOf('key') + 1])];
+}
+
+function textsOf(value: RespValue): string[] {
+  if (value instanceof Uint8Array) return [utf8Text(value)];
+  return Array.isArray(value) ? value.flatMap(textsOf) : [];
 }
 
 function isText(reply: RespValue): reply is Uint8Array | null {

@@ -1,11 +1,12 @@
 /**
- * The entry point of `npm run sim`. `--suite cluster` simulates whole clusters in long runs, `--suite raft` only Raft,
- * and `--suite ownership` seals and leases. The default suite runs the hosts for a few seconds, and the named
- * scenarios.
+ * The entry point of `npm run sim`. `--suite cluster` simulates whole clusters in long runs, `--suite collections` the
+ * same with collections, `--suite raft` only Raft, and `--suite ownership` seals and leases. The default suite runs the
+ * hosts for a few seconds, and the named scenarios.
  */
 import { randomInt } from 'node:crypto';
 import { runCli } from './cli.js';
 import { CLUSTER_SUITE } from './cluster/cluster-suite.js';
+import { COLLECTION_SUITE } from './collections/collection-suite.js';
 import { runOwnershipCli } from './ownership/ownership-cli.js';
 import { runSuiteCli } from './runs/suite-cli.js';
 import { RAFT_SUITE } from './raft/raft-suite.js';
@@ -24,10 +25,11 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 const ports = { print, randomSeed, nowMs: () => performance.now() };
 if (suite === 'raft') process.exitCode = await runSuiteCli(RAFT_SUITE, args, ports);
 else if (suite === 'cluster') process.exitCode = await runSuiteCli(CLUSTER_SUITE, args, ports);
+else if (suite === 'collections') process.exitCode = await runSuiteCli(COLLECTION_SUITE, args, ports);
 else if (suite === 'ownership') process.exitCode = runOwnershipCli(args, print, randomSeed);
 else if (suite === undefined || suite === 'hosts') process.exitCode = runCli(withoutSuite(args), print, randomSeed);
 else {
-  print(`--suite ${suite}: use hosts, cluster, raft or ownership`);
+  print(`--suite ${suite}: use hosts, cluster, collections, raft or ownership`);
   process.exitCode = 2;
 }
 

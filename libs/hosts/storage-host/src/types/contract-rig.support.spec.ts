@@ -31,6 +31,24 @@ export const CONTRACT_TYPES: readonly ContractType[] = [
     remove: (id) => ['hdel', `f${id}`],
     notifications: ['hset', 'hexpire', 'hdel'],
   },
+  {
+    name: 'list',
+    add: (ids) => [['rpush', ...ids.map(textOf)]],
+    remove: () => ['lpop'],
+    notifications: ['rpush', 'lpop'],
+  },
+  {
+    name: 'set',
+    add: (ids) => [['sadd', ...ids.map(textOf)]],
+    remove: () => ['spop'],
+    notifications: ['sadd', 'spop'],
+  },
+  {
+    name: 'sorted set',
+    add: (ids) => [['zadd', ...ids.flatMap((id) => [`${id}`, textOf(id)])]],
+    remove: () => ['zremrangebyrank', '0', '0'],
+    notifications: ['zadd', 'zremrangebyrank'],
+  },
 ];
 
 export const NODES = ['s1', 's2', 's3'];

@@ -80,6 +80,8 @@ export interface ClusterPlan {
   readonly hasSingleStore: boolean;
   /** Whether every other client only reads, all of them through the last gateway, which the others leave to them. */
   readonly hasReaders: boolean;
+  /** Whether further clients use collections as queues. */
+  readonly hasQueues?: boolean;
   /** When these logs are forced to the disk; but for `always` storage nodes do not lose their power. */
   readonly sync: 'always' | 'everysec';
   readonly tuning: StorageTuning;

@@ -5,6 +5,7 @@
 import { smallestFactor, type ClusterTable, type TablePartition } from '#libs/control/cluster';
 import { get, select } from '../client-command.js';
 import { type ClusterSettings, DEFAULT_CLUSTER, gatewayName, SINGLE_STORE } from '../cluster-settings.js';
+import { QueueLoad } from '../collections/queue-load.js';
 import type { Answer } from '../history.js';
 import { must } from '../raft/safety-checks.js';
 import { SimCluster } from '../sim-cluster.js';
@@ -52,6 +53,8 @@ export interface ClusterRunResult {
   /** Changes that a follower was shown, and how often it was told that some were gone. */
   readonly followed: number;
   readonly gaps: number;
+  /** Elements that clients popped from collections. */
+  readonly popped: number;
 }
 
 export interface ClusterRunOptions {
@@ -78,6 +81,7 @@ class ClusterRun {
   private readonly checks = new ClusterChecks();
   /** One for each store. */
   private readonly loads: readonly ClusterLoad[];
+  private readonly queues: QueueLoad | undefined;
   private readonly operator: ClusterOperator;
   private readonly steps: ClusterSteps;
   private readonly follower: FeedFollower;
@@ -112,6 +116,7 @@ class ClusterRun {
       new ClusterLoad(this.cluster, rng.fork('load')),
       ...(plan.hasSingleStore ? [new ClusterLoad(this.cluster, rng.fork('single load'), SINGLE_STORE)] : []),
     ];
+    this.queues = plan.hasQueues === true ? new QueueLoad(this.cluster, rng.fork('queues')) : undefined;
     this.operator = new ClusterOperator(this.cluster);
     this.steps = new ClusterSteps(this.cluster, this.operator);
     this.follower = new FeedFollower(this.cluster);
@@ -135,6 +140,7 @@ class ClusterRun {
       });
     }
     for (const load of loads) load.start(plan.clients, plan.hasReaders);
+    this.queues?.start();
     this.follower.start();
     this.runUntil(beginMs + plan.endMs);
     this.heal();
@@ -165,6 +171,7 @@ class ClusterRun {
       undecided: this.undecided,
       followed: this.follower.seen,
       gaps: this.follower.gaps,
+      popped: this.queues?.popped ?? 0,
     };
   }
 
@@ -179,6 +186,7 @@ class ClusterRun {
     steps.heal();
     this.runUntil(cluster.queue.nowMs + LOAD_AFTER_HEALING_MS);
     for (const load of loads) load.isOn = false;
+    if (this.queues !== undefined) this.queues.isOn = false;
     steps.heal();
     this.await(
       () => !operator.isBusy && this.whyUneasy() === undefined,
@@ -246,6 +254,23 @@ class ClusterRun {
     for (let i = 0; i < this.cluster.settings.gateways; i++) {
       for (const load of this.loads) this.readAllOf(load, gatewayName(i));
     }
+    if (this.queues !== undefined) this.verifyQueues(this.queues);
+  }
+
+  private verifyQueues(queues: QueueLoad): void {
+    const client = this.cluster.connect(gatewayName(0));
+    must(client !== undefined, 'the first gateway takes no connection in the end');
+    this.await(
+      () => !queues.hasUnanswered,
+      READ_LIMIT_MS,
+      () => 'a command on a collection has no reply',
+    );
+    this.await(queues.verify(client), READ_LIMIT_MS, () => 'a collection cannot be read');
+    this.await(
+      () => queues.divergence() === undefined,
+      HEALING_LIMIT_MS,
+      () => queues.divergence() ?? '',
+    );
   }
 
   private readAllOf(load: ClusterLoad, name: string): void {

@@ -45,3 +45,13 @@ export function forgetsEntries(host: StorageHost): void {
     };
   };
 }
+
+/** Replay, snapshots and moves apply an element event to a large collection whatever its stamp. */
+export function ignoresStamps({ nodeStores }: StorageHost): void {
+  const add = nodeStores.add.bind(nodeStores);
+  nodeStores.add = (definition, hashSeed) => {
+    add(definition, hashSeed);
+    const collections = nodeStores.byId.get(definition.id)?.engine.collections;
+    if (collections !== undefined) collections.hasStamp = (value, offset) => collections.isLarge(value, offset);
+  };
+}

@@ -1,0 +1,47 @@
+/** The cluster suite with collections as its workload, at QUORUM and with persistence, so that nothing may be lost. */
+import type { ClusterPlan, ClusterStep } from '../cluster/cluster-plan.js';
+import { simulateCluster } from '../cluster/cluster-run.js';
+import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
+import { drawClusterPlan } from '../cluster/draw-cluster-plan.js';
+import { ignoresStamps } from '../cluster/storage-bugs.js';
+import type { RunSize, RunSuite } from '../runs/run-suite.js';
+import { SimRng } from '../sim-rng.js';
+
+/** The share of runs with three replicas. In the others, partitions move between sole owners. */
+const REPLICATED_RUNS = 0.7;
+const REPLICAS = 3;
+
+const MUTANTS = [
+  {
+    name: 'stamp-ignored',
+    description: 'applies an element event whatever the stamp of its collection',
+    make: () => ({ storageNode: ignoresStamps }),
+  },
+];
+
+export const COLLECTION_SUITE: RunSuite<ClusterPlan> = {
+  ...CLUSTER_SUITE,
+  name: 'collections',
+  description: 'whole clusters whose clients push to and pop from collections',
+  version: 1,
+  mutants: MUTANTS,
+  counts: { popped: 'elements popped', tables: 'tables', moves: 'moves', followed: 'changes followed' },
+  draw: drawCollectionPlan,
+  live: (plan, mutant, logLine) => {
+    const mutation = MUTANTS.find(({ name }) => name === mutant);
+    return simulateCluster(plan, { ...(mutation && { mutation }), ...(logLine && { logLine }) });
+  },
+};
+
+function drawCollectionPlan(seed: number, size: RunSize): ClusterPlan {
+  const drawn = new SimRng(seed).fork('collections').chance(REPLICATED_RUNS) ? REPLICAS : 1;
+  const copies = size.copies === 0 ? drawn : size.copies;
+  const plan = drawClusterPlan(seed, size.seconds, copies);
+  const steps = copies === 1 ? plan.steps.filter((step) => !forgetsNode(step)) : plan.steps;
+  return { ...plan, steps, hasQueues: true, isKept: true, hasSingleStore: false, hasReaders: false, clients: 1 };
+}
+
+/** Forgetting a sole owner loses its keys. */
+function forgetsNode(step: ClusterStep): boolean {
+  return step.kind === 'ask' && step.change.type === 'ForgetNode';
+}

@@ -1,0 +1,159 @@
+/**
+ * Clients that push to and pop from one queue of each collection type. Each queue's length follows a target that changes
+ * every two seconds, so that it is emptied, packed, converted to trees, and large enough for copies of many chunks.
+ */
+import { isUsed } from '#libs/control/cluster';
+import { latin1Text, utf8Bytes } from '#libs/foundation/kernel';
+import type { StoreShards } from '#libs/hosts/storage-host';
+import type { ClientCommand, CommandResult } from '../client-command.js';
+import { gatewayName } from '../cluster-settings.js';
+import type { SimClient } from '../sim-client.js';
+import type { SimCluster } from '../sim-cluster.js';
+import type { SimRng } from '../sim-rng.js';
+import { QueueLedger } from './queue-ledger.js';
+import { elementNamed, isElement, QUEUE_TYPES, type QueueType } from './queue-types.js';
+
+const CLIENTS = 2;
+const MAX_UNANSWERED = 3;
+const TARGET_MS = 2_000;
+const TARGET_LENGTHS = [0, 16, 60, 200, 200];
+/** The share of commands that move a queue towards its target length. */
+const TOWARDS_TARGET = 0.7;
+/** Pops are short, because each unanswered one excuses the loss of so many elements. */
+const MAX_POPPED = 3;
+const MAX_PUSHED = 12;
+const RETRY_MS = 20;
+
+interface Queue {
+  readonly type: QueueType;
+  readonly ledger: QueueLedger;
+  /** The elements that the first read after the load returned. */
+  settled: string | undefined;
+}
+
+export class QueueLoad {
+  isOn = false;
+  private readonly queues: readonly Queue[];
+  private readonly clients = new Set<SimClient>();
+  private elements = 0;
+
+  constructor(
+    private readonly cluster: SimCluster,
+    private readonly rng: SimRng,
+  ) {
+    this.queues = QUEUE_TYPES.map((type) => {
+      return { type, ledger: new QueueLedger(type.name, (finding) => cluster.find(finding)), settled: undefined };
+    });
+  }
+
+  get popped(): number {
+    return this.queues.reduce((sum, { ledger }) => sum + ledger.poppedCount, 0);
+  }
+
+  get hasUnanswered(): boolean {
+    return [...this.clients].some(({ pending }) => pending > 0);
+  }
+
+  start(): void {
+    this.isOn = true;
+    for (let client = 0; client < CLIENTS; client++) this.connect(this.rng.fork(`client ${client}`));
+  }
+
+  /** Reads and checks every queue. Returns a function that tells whether all replies have arrived. */
+  verify(client: SimClient): () => boolean {
+    const unread = new Set(this.queues);
+    const read = (queue: Queue): void =>
+      client.send([commandOf(queue.type.read)], (result) => {
+        if (result.outcome !== 'ok') return void this.cluster.queue.after(RETRY_MS, () => read(queue));
+        const elements = elementsOf(result);
+        queue.ledger.verify(elements);
+        queue.settled ??= elements.join();
+        if (queue.settled !== elements.join()) this.cluster.find(`${queue.type.name} changed after the load ended`);
+        unread.delete(queue);
+      });
+    for (const queue of this.queues) read(queue);
+    return () => unread.size === 0;
+  }
+
+  /** Names a queue whose owners hold different elements or stamps. Returns undefined if all have converged. */
+  divergence(): string | undefined {
+    const { cluster } = this;
+    const table = cluster.leader?.coordinator?.agreed.table;
+    if (table === undefined) return 'no coordinator leads';
+    for (const { type } of this.queues) {
+      const partition = cluster.partitionOf(type.name);
+      const owners = table.partitions[partition].owners.map((owner) => table.nodes[owner].nodeId);
+      const stores = owners.map((owner) => cluster.machine(owner).storageNode?.stores.get(0));
+      const states = new Set(stores.map((store) => store && stateOf(store, partition, type.name)));
+      if (states.size > 1) return `${owners.join(', ')} differ in ${type.name}`;
+    }
+    return undefined;
+  }
+
+  /** A new cluster accepts collections once its storage nodes know that its feature level has risen. */
+  private get mayWrite(): boolean {
+    const tables = this.cluster.of('storage-node').flatMap(({ storageNode }) => storageNode?.routing?.table ?? []);
+    return tables.length > 0 && tables.every(({ featureLevel }) => isUsed('collections', featureLevel));
+  }
+
+  /** A client reconnects, to a random gateway, whenever its connection breaks. */
+  private connect(rng: SimRng): void {
+    if (!this.isOn) return;
+    const { cluster } = this;
+    const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(rng));
+    if (!this.mayWrite) return retry();
+    const client = cluster.connect(gatewayName(rng.below(cluster.settings.gateways)), retry);
+    if (client === undefined) return retry();
+    this.clients.add(client);
+    const resume = (): void => {
+      if (!client.isOpen || !this.isOn) return;
+      if (client.pending < MAX_UNANSWERED) this.send(client, rng);
+      cluster.queue.after(rng.chance(0.4) ? rng.between(0, 2) : rng.between(5, 30), resume);
+    };
+    resume();
+  }
+
+  private send(client: SimClient, rng: SimRng): void {
+    const { type, ledger } = rng.pick(this.queues);
+    const period = Math.floor(this.cluster.queue.nowMs / TARGET_MS);
+    const target = this.rng.fork(`${type.name} ${period}`).pick(TARGET_LENGTHS);
+    const isShort = ledger.waiting.size < target;
+    const choice = rng.below(100);
+    if (rng.chance(TOWARDS_TARGET) === isShort || ledger.waiting.size === 0) {
+      const elements = Array.from({ length: isShort ? 1 + rng.below(MAX_PUSHED) : 1 }, () =>
+        elementNamed(++this.elements),
+      );
+      const settle = ledger.push(elements);
+      return client.send([commandOf(type.push(elements, choice))], ({ outcome }) => settle(outcome));
+    }
+    const waiting = [...ledger.waiting];
+    const known = Array.from({ length: isShort ? 1 : MAX_POPPED }, () => rng.pick(waiting));
+    const settle = ledger.pop(known.length);
+    client.send([commandOf(type.pop(known, choice))], (result) => settle(result.outcome, elementsOf(result)));
+  }
+}
+
+function commandOf(words: readonly string[]): ClientCommand {
+  return { words, steps: [], isCollection: true };
+}
+
+function elementsOf({ answers }: CommandResult): string[] {
+  return answers.filter(isElement);
+}
+
+/** Returns a collection's stamp and elements in one node's memory. */
+function stateOf({ engine }: StoreShards, partition: number, key: string): string {
+  const entry = engine.collectionEntry();
+  entry.bind(partition, 0, utf8Bytes(key), 0, key.length);
+  const cursor = engine.collections.cursor();
+  const parts = entry.isPresent ? [`${engine.collections.stampOf(entry.buffer, entry.valueOffset)}`] : [];
+  for (let isMore = cursor.open(entry); isMore; isMore = cursor.forward()) {
+    const { keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength, score } = cursor.element;
+    parts.push(
+      latin1Text(keyBuffer, keyOffset, keyLength),
+      latin1Text(valueBuffer, valueOffset, valueLength),
+      `${score}`,
+    );
+  }
+  return parts.join();
+}
