@@ -6,7 +6,8 @@
  *   piece reaches what is held, that follows it, and the group is live. Where too much would be held it is dropped and will be
  *   read as well.
  * - A copy needs nothing held: each chunk shows the entries as they are when it is sent, behind the records that led there, and
- *   later records follow. (A snapshot at one position would make the primary keep old values while it lasts.)
+ *   later records follow. (A snapshot at one position would make the primary keep old values while it lasts.) The host makes
+ *   an exception for a large collection, which takes several chunks.
  */
 import { assert } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
