@@ -47,6 +47,21 @@ function put(store: TestStore, type: number, key: string, value: string, score: 
 }
 
 describe('the forms of a collection', () => {
+  it.each([
+    ['sortedSets', 250],
+    ['sets', 254],
+    ['hashes', 254],
+  ] as const)('never pack %s beyond 4 KiB whose keys of %i bytes have blocks of their own', (type, keyBytes) => {
+    const { collections, slot } = new TestStore();
+    const keys = Array.from({ length: 40 }, (_, i) => `${i}`.padEnd(keyBytes, '.'));
+    for (const key of keys) collections[type].put(slot, elementOf(key));
+    for (const key of keys.slice(1)) {
+      collections[type].remove(slot, latin1Bytes(key), 0, keyBytes);
+      expect(slot.valueLength).toBeLessThanOrEqual(4096);
+    }
+    expect(slot.isLarge).toBe(false);
+  });
+
   it('change at 128 elements and come back at 64', () => {
     const store = new TestStore();
     fillSet(store, 0, 128);
