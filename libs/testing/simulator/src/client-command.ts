@@ -79,6 +79,8 @@ export function interpret(command: ClientCommand, reply: RespValue): CommandResu
 
 function interpretError(command: ClientCommand, { code, message }: RespError): CommandResult {
   if (OUTCOME_UNKNOWN.has(code)) return NO_ANSWER;
+  // Another attempt has created the consumer group.
+  if (code === 'BUSYGROUP') return { outcome: 'ok', answers: [], finding: undefined };
   // The table that a gateway starts with may be from before the store; in the end all keys are read through each of them.
   const isEarly = command.words[0] === 'SELECT' && message.includes('unknown store');
   if (isEarly) return { outcome: 'failed', answers: [], finding: undefined };

@@ -49,6 +49,12 @@ export const CONTRACT_TYPES: readonly ContractType[] = [
     remove: () => ['zremrangebyrank', '0', '0'],
     notifications: ['zadd', 'zremrangebyrank'],
   },
+  {
+    name: 'stream',
+    add: (ids) => ids.map((id) => ['xadd', `${id}-1`, 'f', textOf(id)]),
+    remove: (id) => ['xtrim', 'minid', `${id + 1}`],
+    notifications: ['xadd', 'xtrim'],
+  },
 ];
 
 export const NODES = ['s1', 's2', 's3'];

@@ -47,6 +47,14 @@ export class QueueLedger {
     };
   }
 
+  /** Checks the contents of a stream, which must have every acknowledged or delivered element exactly once. */
+  verifyKept(elements: readonly string[]): void {
+    const kept = new Set(elements);
+    if (kept.size < elements.length) this.report(`${this.name}: an element remains twice`);
+    for (const element of [...this.waiting, ...this.popped]) if (!kept.has(element)) this.find(element, 'is lost');
+    this.verify([...kept].filter((element) => !this.popped.has(element)));
+  }
+
   /** Checks the queue's contents after all clients have stopped. */
   verify(elements: readonly string[]): void {
     const remaining = new Set<string>();

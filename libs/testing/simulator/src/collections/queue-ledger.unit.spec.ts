@@ -21,4 +21,14 @@ describe('the ledger of a queue', () => {
     ledger.verify(rest);
     expect(findings).toEqual(expected);
   });
+
+  it('expects a stream to keep what it has delivered', () => {
+    const findings: string[] = [];
+    const ledger = new QueueLedger('q', (finding) => findings.push(finding));
+    ledger.push([A, B])('ok');
+    ledger.pop(1)('ok', [A]);
+    ledger.verifyKept([A, B]);
+    ledger.verifyKept([B, B]);
+    expect(findings).toEqual(['q: an element remains twice', 'q: e1 is lost']);
+  });
 });

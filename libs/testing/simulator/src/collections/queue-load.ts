@@ -2,7 +2,6 @@
  * Clients that push to and pop from one queue of each collection type. Each queue's length follows a target that changes
  * every two seconds, so that it is emptied, packed, converted to trees, and large enough for copies of many chunks.
  */
-import { isUsed } from '#libs/control/cluster';
 import { latin1Text, utf8Bytes } from '#libs/foundation/kernel';
 import type { StoreShards } from '#libs/hosts/storage-host';
 import type { ClientCommand, CommandResult } from '../client-command.js';
@@ -27,6 +26,7 @@ const RETRY_MS = 20;
 interface Queue {
   readonly type: QueueType;
   readonly ledger: QueueLedger;
+  isSetUp: boolean;
   /** The elements that the first read after the load returned. */
   settled: string | undefined;
 }
@@ -42,7 +42,8 @@ export class QueueLoad {
     private readonly rng: SimRng,
   ) {
     this.queues = QUEUE_TYPES.map((type) => {
-      return { type, ledger: new QueueLedger(type.name, (finding) => cluster.find(finding)), settled: undefined };
+      const ledger = new QueueLedger(type.name, (finding) => cluster.find(finding));
+      return { type, ledger, isSetUp: false, settled: undefined };
     });
   }
 
@@ -66,7 +67,8 @@ export class QueueLoad {
       client.send([commandOf(queue.type.read)], (result) => {
         if (result.outcome !== 'ok') return void this.cluster.queue.after(RETRY_MS, () => read(queue));
         const elements = elementsOf(result);
-        queue.ledger.verify(elements);
+        if (queue.type.keepsPopped === true) queue.ledger.verifyKept(elements);
+        else queue.ledger.verify(elements);
         queue.settled ??= elements.join();
         if (queue.settled !== elements.join()) this.cluster.find(`${queue.type.name} changed after the load ended`);
         unread.delete(queue);
@@ -90,18 +92,11 @@ export class QueueLoad {
     return undefined;
   }
 
-  /** A new cluster accepts collections once its storage nodes know that its feature level has risen. */
-  private get mayWrite(): boolean {
-    const tables = this.cluster.of('storage-node').flatMap(({ storageNode }) => storageNode?.routing?.table ?? []);
-    return tables.length > 0 && tables.every(({ featureLevel }) => isUsed('collections', featureLevel));
-  }
-
   /** A client reconnects, to a random gateway, whenever its connection breaks. */
   private connect(rng: SimRng): void {
     if (!this.isOn) return;
     const { cluster } = this;
     const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(rng));
-    if (!this.mayWrite) return retry();
     const client = cluster.connect(gatewayName(rng.below(cluster.settings.gateways)), retry);
     if (client === undefined) return retry();
     this.clients.add(client);
@@ -114,7 +109,11 @@ export class QueueLoad {
   }
 
   private send(client: SimClient, rng: SimRng): void {
-    const { type, ledger } = rng.pick(this.queues);
+    const queue = rng.pick(this.queues);
+    const { type, ledger } = queue;
+    if (type.setUp !== undefined && !queue.isSetUp) {
+      return client.send([commandOf(type.setUp)], ({ outcome }) => (queue.isSetUp ||= outcome === 'ok'));
+    }
     const period = Math.floor(this.cluster.queue.nowMs / TARGET_MS);
     const target = this.rng.fork(`${type.name} ${period}`).pick(TARGET_LENGTHS);
     const isShort = ledger.waiting.size < target;

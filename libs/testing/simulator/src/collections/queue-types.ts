@@ -9,6 +9,10 @@ export interface QueueType {
   pop(known: readonly string[], choice: number): string[];
   /** Returns all elements. */
   readonly read: readonly string[];
+  /** Must succeed before the first pop. */
+  readonly setUp?: readonly string[];
+  /** Whether a pop only delivers elements, so that {@link read} still returns them. */
+  readonly keepsPopped?: boolean;
 }
 
 export const QUEUE_TYPES: readonly QueueType[] = [
@@ -35,6 +39,24 @@ export const QUEUE_TYPES: readonly QueueType[] = [
     push: (elements, choice) => ['ZADD', 'zset', ...elements.flatMap((element) => [`${choice}`, element])],
     pop: (known, choice) => [choice % 2 === 0 ? 'ZPOPMIN' : 'ZPOPMAX', 'zset', `${known.length}`],
     read: ['ZRANGE', 'zset', '0', '-1'],
+  },
+  {
+    name: 'stream',
+    setUp: ['XGROUP', 'CREATE', 'stream', 'group', '0', 'MKSTREAM'],
+    push: (elements) => ['XADD', 'stream', '*', ...elements.flatMap((element) => ['element', element])],
+    pop: (_known, choice) => [
+      'XREADGROUP',
+      'GROUP',
+      'group',
+      `consumer${choice % 3}`,
+      'COUNT',
+      '1',
+      'STREAMS',
+      'stream',
+      '>',
+    ],
+    read: ['XRANGE', 'stream', '-', '+'],
+    keepsPopped: true,
   },
 ];
 
