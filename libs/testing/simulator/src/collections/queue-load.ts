@@ -2,6 +2,7 @@
  * Clients that push to and pop from one queue of each collection type. Each queue's length follows a target that changes
  * every two seconds, so that it is emptied, packed, converted to trees, and large enough for copies of many chunks.
  */
+import { isUsed } from '#libs/control/cluster';
 import { latin1Text, utf8Bytes } from '#libs/foundation/kernel';
 import type { StoreShards } from '#libs/hosts/storage-host';
 import type { ClientCommand, CommandResult } from '../client-command.js';
@@ -92,11 +93,18 @@ export class QueueLoad {
     return undefined;
   }
 
+  /** A cluster that forms before it has heard every coordinator raises its feature level a moment later. */
+  private get mayWrite(): boolean {
+    const tables = this.cluster.of('storage-node').flatMap(({ storageNode }) => storageNode?.routing?.table ?? []);
+    return tables.length > 0 && tables.every(({ featureLevel }) => isUsed('collections', featureLevel));
+  }
+
   /** A client reconnects, to a random gateway, whenever its connection breaks. */
   private connect(rng: SimRng): void {
     if (!this.isOn) return;
     const { cluster } = this;
     const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(rng));
+    if (!this.mayWrite) return retry();
     const client = cluster.connect(gatewayName(rng.below(cluster.settings.gateways)), retry);
     if (client === undefined) return retry();
     this.clients.add(client);
