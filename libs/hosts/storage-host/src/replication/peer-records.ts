@@ -65,7 +65,8 @@ export class PeerRecords {
   /** Records behind one that {@link find} has answered, or that was read here. */
   read({ group, after, maxBytes }: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void {
     const common = this.common.get(group);
-    if (common === undefined) return done('gone');
+    // Peers supply records only up to the common one. An empty answer would make the reader wait forever.
+    if (common === undefined || after.sequence >= common.sequence) return done('gone');
     const bytes = Math.min(maxBytes, CONFLICT_BOUNDS.pageBytes);
     this.ask({ group, after, maxBytes: bytes, vector: this.vectorFrom(group, common), sinceMs: 0 }, (answer) => {
       const isThere = answer !== undefined && answer.outcome !== 'gone';
