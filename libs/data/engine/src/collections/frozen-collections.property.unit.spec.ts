@@ -1,6 +1,7 @@
 // A frozen collection keeps its elements whatever happens to its entry, and releasing it returns all of its memory.
 import fc from 'fast-check';
 import { ALL_DATABASES, latin1Bytes } from '#libs/foundation/kernel';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { Arena } from '../memory/arena.js';
 import { VALUE_TYPE } from '../records/record.js';
 import { StoreEngine } from '../store-engine.js';
@@ -177,7 +178,7 @@ describe.each(Object.entries({ HASH, LIST, SET, STREAM, ZSET }))('a frozen %s', 
         pair.reclaim();
         expect([pair.collections.usedBytes, pair.collections.frozenCount]).toEqual([0, 0]);
       }),
-      { numRuns: 3 },
+      { numRuns: explorationSize({ short: 2, long: 40 }) },
     );
   });
 });

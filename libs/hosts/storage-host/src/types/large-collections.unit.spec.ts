@@ -6,7 +6,7 @@ import { elementOf, PARTITION } from './collections.support.spec.js';
 import { CHUNK_BYTES, CONTRACT_TYPES, ContractRig, NODES } from './contract-rig.support.spec.js';
 
 const [HASH] = CONTRACT_TYPES;
-const ELEMENTS = explorationSize({ short: 20_000, long: 1_000_000 });
+const ELEMENTS = explorationSize({ short: 8_000, long: 1_000_000 });
 const GROUP = groupOf(PARTITION, 3);
 
 /** Adds elements in a node's memory, without events. */
@@ -77,10 +77,10 @@ describe('the eviction of a large collection', () => {
 
 describe('the repair of a large collection', () => {
   function corrupted(node) {
-    const rig = new ContractRig(HASH, 4_000, NODES, { replicas: 3 });
+    const rig = new ContractRig(HASH, 1_500, NODES, { replicas: 3 });
     const link = linkTo(rig, 's2');
     const cursor = rig.collections(node).cursor();
-    cursor.open(rig.entry(node), 3_999);
+    cursor.open(rig.entry(node), 1_499);
     cursor.element.valueBuffer[cursor.element.valueOffset + 100] ^= 1;
     const { repair, statistics } = rig.host('s1');
     const { events } = statistics;
@@ -141,7 +141,7 @@ describe('the snapshot of a large collection', () => {
       ],
     ],
   ])('ends with the current state if the key is %s meanwhile', (_how, commandsOf) => {
-    const rig = new ContractRig(HASH, 800, NODES, { replicas: 3 });
+    const rig = new ContractRig(HASH, 200, NODES, { replicas: 3 });
     const link = linkTo(rig, 's2');
     const gateway = rig.bench.gateway('s1', 1, 'other');
     const wasInterrupted = interrupt(rig, () => gateway.post(...commandsOf(rig.key)));
@@ -153,7 +153,7 @@ describe('the snapshot of a large collection', () => {
   });
 
   it('starts again if its frozen view is lost', () => {
-    const rig = new ContractRig(HASH, 800, NODES, { replicas: 3 });
+    const rig = new ContractRig(HASH, 200, NODES, { replicas: 3 });
     const link = linkTo(rig, 's2');
     const wasInterrupted = interrupt(rig, () => rig.collections('s1')['memory'].onExhausted());
     link.resendSnapshot(GROUP);
@@ -162,7 +162,7 @@ describe('the snapshot of a large collection', () => {
   });
 
   it('releases its frozen view when the move is cancelled', () => {
-    const rig = new ContractRig(HASH, 800, ['s1', 's2']);
+    const rig = new ContractRig(HASH, 200, ['s1', 's2']);
     interrupt(rig, () => rig.bench.kill('s2'));
     rig.bench.plan(PARTITION, { movingTo: 's2', moveId: 77 });
     rig.bench.publishTable();

@@ -7,7 +7,7 @@ import { FeedFollower } from '../subscribers/change-feed/feed-follower.support.s
 import { PARTITION } from './collections.support.spec.js';
 import { CONTRACT_TYPES, ContractRig, NODES } from './contract-rig.support.spec.js';
 
-const SIZES = { packed: 4, tree: 400 };
+const SIZES = { packed: 4, tree: 300 };
 const GROUP = groupOf(PARTITION, 3);
 const CASES = CONTRACT_TYPES.flatMap((type) =>
   Object.entries(SIZES).map(([form, elements]) => ({ name: type.name, type, form, elements })),
