@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
+import { decodeSegment } from '#libs/control/raft-log';
 import { crc32 } from '#libs/foundation/kernel';
 import { Printer } from '../printer.js';
 import { ToolError } from '../tool-error.js';
@@ -46,6 +47,7 @@ describe('inspecting the data folder of release 0.1.0', () => {
     fs.writeFileSync(at(name), bytes);
   }
   const flip = (name: string, offset: number) => edit(name, (bytes) => (bytes[offset] ^= 1));
+  const overwrite = (name: string, from: number) => edit(name, (bytes) => bytes.fill(0xff, from));
   const cut = (name: string, bytes: number) => fs.truncateSync(at(name), fs.statSync(at(name)).size - bytes);
 
   it('verifies every file and changes none', async () => {
@@ -90,11 +92,46 @@ describe('inspecting the data folder of release 0.1.0', () => {
     ['a damaged manifest', MANIFEST, () => flip(MANIFEST, 30), { status: 'damaged' }],
     ['a damaged table', 'stores.table', () => flip('stores.table', 30), { status: 'damaged' }],
     ['a damaged Raft segment', RAFT_SEGMENT, () => flip(RAFT_SEGMENT, 30), { status: 'damaged', offset: 16 }],
+    ['a deleted Raft segment', RAFT_SEGMENT, () => fs.rmSync(at(RAFT_SEGMENT)), { status: 'missing' }],
+    ['an emptied Raft segment', RAFT_SEGMENT, () => fs.truncateSync(at(RAFT_SEGMENT), 0), { status: 'damaged' }],
+    [
+      'a Raft segment without batches',
+      RAFT_SEGMENT,
+      () => fs.truncateSync(at(RAFT_SEGMENT), 16),
+      { status: 'damaged' },
+    ],
+    ['an overwritten Raft segment', RAFT_SEGMENT, () => overwrite(RAFT_SEGMENT, 32), { status: 'damaged', offset: 16 }],
+    [
+      'a Raft segment with only its first entry',
+      RAFT_SEGMENT,
+      () => overwrite(RAFT_SEGMENT, 64),
+      { status: 'damaged' },
+    ],
   ])('reports %s, and still reads the other files', async (_, name, damage, expected) => {
     damage();
     const { lineOf, error } = await inspect('folder');
     expect(lineOf(name)).toMatchObject(expected);
     expect(error).toBe('1 of 8 files are damaged, missing or unreadable');
+  });
+
+  it('reports a deleted Raft folder', async () => {
+    fs.rmSync(at('coordinator/raft'), { recursive: true });
+    expect((await inspect('folder')).lineOf('coordinator/raft/hard-state.bin')).toMatchObject({ status: 'missing' });
+  });
+
+  it('reports a lost Raft log in a folder without a storage node', async () => {
+    for (const name of [RAFT_SEGMENT, 'stores.table', 'events']) fs.rmSync(at(name), { recursive: true });
+    expect((await inspect('raft')).lineOf(RAFT_SEGMENT)).toMatchObject({ status: 'missing' });
+  });
+
+  it('reports Raft entries that are missing after the snapshot or within a segment', async () => {
+    const bytes = fs.readFileSync(at(RAFT_SEGMENT));
+    const { offsets } = decodeSegment(bytes, 1);
+    for (const batch of [0, 1]) {
+      const rest = [bytes.subarray(0, offsets[batch]), bytes.subarray(offsets[batch + 1])];
+      fs.writeFileSync(at(RAFT_SEGMENT), Buffer.concat(rest));
+      expect((await inspect('raft')).error).toMatch(/^1 of/);
+    }
   });
 
   it('recognizes damage by later batches if there is no manifest', async () => {
