@@ -10,12 +10,15 @@ export interface ShownLimits {
 }
 
 const REDACTED = '(redacted)';
-/** Commands that run another command, with the number of words in front of that command. */
-const WRAPPERS = [
-  ['consistency', 2],
-  ['traceparent', 2],
-  ['explain', 1],
-] as const;
+/** Commands whose arguments are another command: their names, and the number of words in front of that command. */
+const WRAPPERS: readonly (readonly [names: readonly string[], words: number])[] = [
+  [['consistency'], 2],
+  [['traceparent'], 2],
+  [['explain'], 1],
+  [['acl', 'dryrun'], 3],
+  [['command', 'getkeys'], 2],
+  [['command', 'getkeysandflags'], 2],
+];
 /** Settings that are secrets, or can contain one, as a URL can. */
 const SECRET_SETTING = /pass|secret|token|auth|users|url|servers|endpoint|headers/i;
 
@@ -39,12 +42,15 @@ function secretsOf(request: Request): ((index: number) => boolean) | undefined {
   const is = (index: number, word: string): boolean => index < request.count && argumentIs(request, index, word);
   let name = 0;
   for (;;) {
-    const wrapper = WRAPPERS.find(([word]) => is(name, word));
+    const wrapper = WRAPPERS.find(([names]) => names.every((word, i) => is(name + i, word)));
     if (wrapper === undefined) break;
     name += wrapper[1];
   }
   if (is(name, 'auth')) return (i) => i > name;
   if (is(name, 'hello')) return (i) => i > name + 1 && (is(i - 1, 'auth') || is(i - 2, 'auth'));
+  // MIGRATE is not implemented, but a wrapper can name it.
+  if (is(name, 'migrate'))
+    return (i) => i > name + 1 && (is(i - 1, 'auth') || is(i - 1, 'auth2') || is(i - 2, 'auth2'));
   if (is(name, 'acl') && is(name + 1, 'setuser')) return (i) => i > name + 1;
   if (!is(name, 'config') || !is(name + 1, 'set')) return undefined;
   return (i) => i > name + 2 && (i - name) % 2 === 1 && SECRET_SETTING.test(argumentText(request, i - 1));

@@ -33,15 +33,36 @@ const MAX_SHOWN_LENGTH = 80;
 const MISPLACED_SECRET = /(?:pass|password|tokens?|secret|users)"?[:=\s]/i;
 /** The password in an invalid address may contain any character, so everything before the last `@` is hidden. */
 const USER_INFO = /^(\[?"?(?:[a-z]+:\/\/)?).*@/is;
+/** The query of an invalid address is hidden as a whole. */
+const QUERY = /([:/.][^?]*\?).+?("?\]?)$/s;
+/** The `@` may end a password or be part of a query value, so neither side of it may be shown. */
+const QUERY_OR_USER_INFO = /\?.*=.*@/s;
+/** An address, split before its query. */
+const URL_WITH_QUERY = /^([a-z][a-z\d+.-]*:\/\/)([^?]*)\?(.+)$/is;
 
 function show(value: unknown): string {
   // JSON has no numbers like .nan and .inf, and would say null.
   const json = typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? String(value));
-  const text = MISPLACED_SECRET.test(json) ? '"***"' : json.replace(USER_INFO, '$1***@');
+  const isHidden = MISPLACED_SECRET.test(json) || QUERY_OR_USER_INFO.test(json);
+  const text = isHidden ? '"***"' : json.replace(USER_INFO, '$1***@').replace(QUERY, '$1***$2');
   return text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
 }
 
-/** Addresses may carry a user and a password: `nats://joe:secret@host` as `nats://***@host`. */
+/**
+ * Masks the user, the password and the query values of addresses: `http://joe:secret@host/?key=secret` becomes
+ * `http://***@host/?key=***`.
+ */
 export function withoutCredentials(text: string): string {
+  const match = URL_WITH_QUERY.exec(text);
+  if (match === null) return withoutUserInfo(text);
+  const [, scheme, location, query] = match;
+  // The `?` may be part of a password, or the `@` part of a query value.
+  if (!location.includes('/') && query.includes('@')) return `${scheme}***`;
+  // A parameter without a value may be a token itself.
+  const parameters = query.split('&').map((parameter) => `${/^[^=]+=(?=[^=])/.exec(parameter)?.[0] ?? ''}***`);
+  return `${withoutUserInfo(scheme + location)}?${parameters.join('&')}`;
+}
+
+function withoutUserInfo(text: string): string {
   return text.replace(/(^|[\s,"]|\/\/)[^/\s,"]+@/g, '$1***@');
 }

@@ -117,6 +117,25 @@ describe('views', () => {
     });
   });
 
+  it.each([
+    ['http://a:1/v1/traces?api_key=hidden', 'http://a:1/v1/traces?api_key=***'],
+    ['https://joe:hidden@a/?x=hidden,"hidden&hidden&y=hidden=@hidden#hidden', 'https://***@a/?x=***&***&y=***'],
+    ['http://a?key=hidden@hidden', 'http://***'],
+    ['http://a?aGlkZGVu==', 'http://a?***'],
+    ['http://a:1/v1/traces', 'http://a:1/v1/traces'],
+  ])('mask the query values of %s', (url, shown) => {
+    const config = runtime([], { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: url, OTEL_EXPORTER_ZIPKIN_ENDPOINT: url });
+    const views = config.views().filter(({ path }) => /^tracing.*endpoint$/.test(path));
+    expect(views.map(({ value }) => value)).toEqual([shown, shown]);
+    expect(config.current.tracing.endpoint).toBe(url);
+  });
+
+  it.each(['grpc://a/?api_key=hidden', 'a:4318?key=x@hidden'])('keep the query of %s out of the error', (url) => {
+    const load = () => runtime([], { HC_TRACING_ENDPOINT: url });
+    expect(load).toThrow(/tracing\.endpoint/);
+    expect(load).not.toThrow(/hidden/);
+  });
+
   it('show no secrets, and lists with the keys of the file', () => {
     const users = '[{name: joe, password: hidden}]';
     const servers = 'nats://joe:hidden@a:4222,joe:hidden@b';

@@ -92,6 +92,23 @@ describe('SLOWLOG', () => {
     expect(shown('config set nats.token secret timeout 0 requirepass secret')).toBe(
       'config set nats.token _ timeout 0 requirepass _',
     );
+    for (const wrapper of ['acl dryrun default', 'command getkeys', 'command getkeys explain']) {
+      expect(shown(`${wrapper} AUTH secret`)).toBe(`${wrapper} AUTH _`);
+      expect(shown(`${wrapper} config set requirepass secret`)).toBe(`${wrapper} config set requirepass _`);
+      expect(shown(`${wrapper} migrate h 1 k 0 5 AUTH secret copy`)).toBe(`${wrapper} migrate h 1 k 0 5 AUTH _ copy`);
+      expect(shown(`${wrapper} migrate h 1 k 0 5 auth2 me secret`)).toBe(`${wrapper} migrate h 1 k 0 5 auth2 _ _`);
+      expect(shown(`${wrapper} get auth`)).toBe(`${wrapper} get auth`);
+    }
+    expect(shown('migrate h 1 k 0 5 AUTH secret')).not.toContain('secret');
+  });
+
+  it('shares its redaction with MONITOR', () => {
+    const { one, two } = twoGateways();
+    two.call('monitor');
+    one.call('command getkeys auth secret', 'migrate h 1 k 0 5 auth secret');
+    const lines = two.socket.take();
+    expect(lines).toContain('"command" "getkeys" "auth" "(redacted)"');
+    expect(lines).not.toContain('secret');
   });
 
   it('records a bounded number of requests per node and second', () => {
