@@ -143,6 +143,18 @@ describe('REST with a password', () => {
     });
   });
 
+  it('lists only the hot keys that the user may read', async () => {
+    await run('ACL SETUSER dan on >pw ~shop:* store=other +hotkeys');
+    await run('CONFIG RESETSTAT');
+    for (const line of ['GET shop:1', 'GET shop:1', 'SELECT other', 'GET private', 'GET private', 'GET shop:2'])
+      await run(line);
+    await run('SELECT default');
+    const reply = await (await send('dan:pw', 'GET cluster/hotkeys?count=1')).json();
+    expect(reply).toMatchObject({ keys: [{ key: 'shop:2', store: 'other' }] });
+    expect(await status('dan:pw', 'GET cluster/hotkeys?store=other')).toBe(200);
+    expect(await status('dan:pw', 'GET cluster/hotkeys?store=default')).toBe(403);
+  });
+
   it('needs CONSISTENCY for the consistency header', async () => {
     await run('ACL SETUSER getter on >pw ~* +get');
     expect(await status('getter:pw', `GET ${KEYS}/a1`)).toBe(200);

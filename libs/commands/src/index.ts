@@ -9,7 +9,7 @@ export { aclCategories } from './table/acl-categories.js';
 export { ACL_CATEGORIES } from './table/command-row.js';
 export { AclLog } from './acl/acl-log-entries.js';
 export { type Denial, denialError, denialText } from './acl/denial.js';
-export { Permissions } from './acl/permissions.js';
+export { Permissions, type VisibleKeys } from './acl/permissions.js';
 export { parseConfiguredRules } from './acl/read-rules.js';
 export { type BlockingForm, type BlockingPlan, OTHER_TYPE, wordsOf } from './blocking/blocking-form.js';
 export { clientLine } from './connection/client-line.js';

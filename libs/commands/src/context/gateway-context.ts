@@ -13,6 +13,7 @@ import type { RepairAsked, RepairReport } from '#libs/durability/replication';
 import type { ReplyWriter, RespValue, RespVersion } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
 import type { AclLog } from '../acl/acl-log-entries.js';
+import type { VisibleKeys } from '../acl/permissions.js';
 import type { CommandRow } from '../table/command-row.js';
 import type { Diagnostics, NodeMemory } from '../diagnostics/diagnostics.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
@@ -320,6 +321,8 @@ export interface GatewayContext {
   closeClient(id: number): void;
   /** The stores in this gateway's latest cluster table that the connection's user may use. */
   stores(): readonly TableStore[];
+  /** The keys that the user of this request may learn of. Undefined if the user is not restricted. */
+  visibleKeys(): VisibleKeys | undefined;
   /** Returns zeros if this gateway has no near filter for the store. */
   nearFilter(storeId: number): NearFilterFigures;
   /**

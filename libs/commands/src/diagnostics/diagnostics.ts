@@ -1,4 +1,5 @@
 /** What the diagnostic commands read. All text from clients has one character per byte. */
+import type { VisibleKeys } from '../acl/permissions.js';
 
 export interface SlowLogEntry {
   /** Grows with each entry. */
@@ -40,6 +41,8 @@ export interface HotKeysQuery {
   readonly count: number;
   /** Empty for all stores. */
   readonly store: string;
+  /** Undefined for all keys. */
+  readonly visible: VisibleKeys | undefined;
 }
 
 export interface HotKey {

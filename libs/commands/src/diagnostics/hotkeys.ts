@@ -43,7 +43,7 @@ function run(context: GatewayContext): void {
   }
   if (count === undefined || count < 1 || count > MAX_HOT_KEYS)
     return reply.error(`ERR COUNT must be an integer from 1 to ${MAX_HOT_KEYS}`);
-  const query = { count, store };
+  const query = { count, store, visible: context.visibleKeys() };
   context.diagnose((diagnostics, done) => diagnostics.hotKeys(query, done), writeKeys);
 }
 

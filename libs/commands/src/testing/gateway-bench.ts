@@ -248,6 +248,7 @@ export class GatewayBench {
       clients: () => [session, ...this.otherSessions],
       closeClient: (id) => void this.closed.push(id),
       stores: () => this.stores,
+      visibleKeys: () => undefined,
       nearFilter: () => this.nearFigures,
       changeCluster: (changes, answer) => {
         this.changes.push(...changes);

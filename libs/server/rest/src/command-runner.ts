@@ -7,7 +7,7 @@ import type {
   EventsRequest,
   TableStore,
 } from '#libs/control/cluster';
-import type { RepairView } from '#libs/commands';
+import type { RepairView, VisibleKeys } from '#libs/commands';
 import type { RepairAsked } from '#libs/durability/replication';
 import { decodeReply, encodeCommand, RespError, type RespValue } from '#libs/protocol/resp';
 import { failure, type ProblemCode } from './problem.js';
@@ -35,6 +35,8 @@ export interface CommandTarget {
   /** Of requests for entries that ask for one. */
   readonly consistency?: ConsistencyLevel | undefined;
   readonly origin: RequestOrigin;
+  /** Limits the keys that HOTKEYS lists. */
+  readonly visibleKeys?: VisibleKeys | undefined;
 }
 
 /** Runs commands at the gateway: from callbacks to promises, from error replies to problems. */
@@ -44,8 +46,8 @@ export class CommandRunner {
 
   /** Rejects with a ProblemException where the reply is an error. */
   run(target: CommandTarget, parts: readonly (Uint8Array | string)[]): Promise<RespValue> {
-    const { store, database, consistency, origin } = target;
-    const options = { store, database, consistency, ...origin };
+    const { store, database, consistency, origin, visibleKeys } = target;
+    const options = { store, database, consistency, ...origin, ...(visibleKeys !== undefined && { visibleKeys }) };
     return new Promise((resolve, reject) => {
       this.options.gateway.execute(encodeCommand(parts), options, (reply) => {
         try {

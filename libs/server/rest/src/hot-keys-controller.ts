@@ -2,10 +2,12 @@ import { Controller, Get, Inject, Query, Req } from '@nestjs/common';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
+import { callerOf } from './access/authorize.js';
 import type { TextEncoding } from './batch-entries.js';
 import { textOfBytes } from './batch-text.js';
 import { CommandRunner } from './command-runner.js';
 import { HotKeysQuery } from './key-queries.js';
+import { failure } from './problem.js';
 import { contextOf, type RestRequest } from './request-context.js';
 import { API_PREFIX } from './rest-options.js';
 import { validated } from './validation.js';
@@ -31,10 +33,18 @@ export class HotKeysController {
     @Query() query: Record<string, unknown>,
   ): Promise<{ readonly keys: readonly HotKeyReply[] }> {
     const { count, store } = validated(HotKeysQuery, query);
+    const caller = callerOf(request);
+    if (store !== undefined && !caller.allowsStore(store))
+      throw failure('NO_PERMISSION', 'this user may not use that store');
     const words = ['HOTKEYS'];
     if (count !== undefined) words.push('COUNT', count);
     if (store !== undefined) words.push('STORE', this.commands.store(store).name);
-    const target = { store: DEFAULT_STORE_NAME, database: 0, origin: contextOf(request).origin };
+    const target = {
+      store: DEFAULT_STORE_NAME,
+      database: 0,
+      origin: contextOf(request).origin,
+      visibleKeys: caller.visibleKeys(),
+    };
     const keys = (await this.commands.run(target, words)) as readonly RespValue[];
     return { keys: keys.map(hotKeyReply) };
   }

@@ -13,6 +13,7 @@ import type {
   FeedRequest,
   NearFilterFigures,
   RepairView,
+  VisibleKeys,
 } from '#libs/commands';
 import type { SettingChange, SettingFault, SettingView, TraceContext } from '#libs/foundation/ports';
 import type { RepairAsked } from '#libs/durability/replication';
@@ -65,6 +66,8 @@ export interface RestCaller {
   /** Returns the NOPERM error line if the user may not run the command in the store. */
   refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
   allowsStore(name: string): boolean;
+  /** Undefined if the user is not restricted. */
+  visibleKeys(): VisibleKeys | undefined;
 }
 
 export interface ExecuteOptions {
@@ -78,6 +81,8 @@ export interface ExecuteOptions {
   readonly isUnsampled?: boolean;
   /** The id in the log lines of the gateway, the primary and the replicas. */
   readonly correlationId?: string;
+  /** Limits the keys that HOTKEYS lists. */
+  readonly visibleKeys?: VisibleKeys | undefined;
 }
 
 /** The gateway's settings, for reading and for checking changes; they are made by CONFIG SET. */

@@ -10,9 +10,10 @@ import {
   keyIndexes,
   MAX_HOT_KEYS,
   type Request,
+  type VisibleKeys,
 } from '#libs/commands';
 import type { RoutingTable, TableStore } from '#libs/control/cluster';
-import { latin1Text } from '#libs/foundation/kernel';
+import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
@@ -59,7 +60,7 @@ export class HotKeys {
   ) {
     this.currentSinceMs = this.previousSinceMs = parts.clock.monotonicMs();
     this.queries = {
-      top: queries.define('hotkeys', (parameters) => this.rows(textAt(parameters, 0))),
+      top: queries.define('hotkeys', (parameters) => this.rows(textAt(parameters, 0), numberAt(parameters, 1) === 1)),
       reset: queries.define('hotkeys-reset', () => {
         const nowMs = parts.clock.monotonicMs();
         this.rotate(nowMs);
@@ -98,8 +99,12 @@ export class HotKeys {
     if (nowMs - this.currentSinceMs >= WINDOW_MS) this.rotate(nowMs);
   }
 
-  top({ count, store }: HotKeysQuery, done: (keys: readonly HotKey[]) => void): void {
-    this.queries.top([store], (rows) => done(this.merge(rows).slice(0, count)));
+  /** For a restricted user, gateways report all their counters, because the hottest keys may all be hidden. */
+  top({ count, store, visible }: HotKeysQuery, done: (keys: readonly HotKey[]) => void): void {
+    this.queries.top([store, visible === undefined ? 0 : 1], (rows) => {
+      const shown = visible === undefined ? rows : rows.filter((row) => isVisible(row, visible));
+      done(this.merge(shown).slice(0, count));
+    });
   }
 
   reset(): void {
@@ -133,7 +138,7 @@ export class HotKeys {
   }
 
   /** A row holds the store, the database, the partition, the key, the requests and the milliseconds that they cover. */
-  private rows(wantedStore: string): Row[] {
+  private rows(wantedStore: string, wantsAll: boolean): Row[] {
     const totals = new Map(this.previous.counts());
     for (const [item, weight] of this.current.counts()) totals.set(item, (totals.get(item) ?? 0) + weight);
     const names = new Map(this.parts.stores().map(({ id, name }) => [id, name]));
@@ -144,7 +149,7 @@ export class HotKeys {
       return [[store, item.charCodeAt(1), item.charCodeAt(2), item.slice(KEY_AT), Math.round(weight), spanMs]];
     });
     // A key just below one gateway's top can still be in the cluster's, so each reports more than can be asked for.
-    return rows.toSorted((a, b) => numberAt(b, 4) - numberAt(a, 4)).slice(0, 2 * MAX_HOT_KEYS);
+    return rows.toSorted((a, b) => numberAt(b, 4) - numberAt(a, 4)).slice(0, wantsAll ? undefined : 2 * MAX_HOT_KEYS);
   }
 
   private merge(rows: readonly Row[]): HotKey[] {
@@ -165,4 +170,11 @@ export class HotKeys {
     const rounded = [...keys.values()].map((key) => ({ ...key, perSecond: Math.round(key.perSecond) }));
     return rounded.toSorted((a, b) => b.requests - a.requests);
   }
+}
+
+/** A key that may have been cut cannot be matched against patterns, so it needs the right to all keys of its store. */
+function isVisible(row: Row, visible: VisibleKeys): boolean {
+  const store = textAt(row, 0);
+  const key = latin1Bytes(textAt(row, 3));
+  return key.length < MAX_KEY_BYTES ? visible.showsKey(store, key, 0, key.length) : visible.showsAllKeys(store);
 }

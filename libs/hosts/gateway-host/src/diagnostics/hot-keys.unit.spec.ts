@@ -37,6 +37,20 @@ describe('HOTKEYS', () => {
     expect(one.ask('hotkeys')).toEqual([]);
   });
 
+  it('shows a restricted user only the keys that it may read, however many others are hotter', () => {
+    const { cluster, one, two } = twoGateways();
+    one.call('store create s1');
+    expect(one.ask('acl setuser dan on >pw ~shop:* ~*x store=s1 +@connection +hotkeys')).toBe('OK');
+    one.call('select s1', 'get shop:1', 'get private', `get ${'x'.repeat(600)}y`, 'select default', 'get shop:2');
+    for (let second = 0; second < 2; second++) {
+      cluster.advance(1000);
+      one.call(...Array.from({ length: 220 }, (_, i) => `get busy:${i}`));
+    }
+    expect(two.ask('auth dan pw')).toBe('OK');
+    expect(two.ask('hotkeys count 1').map(fieldsOf)).toMatchObject([{ key: 'shop:1', store: 's1' }]);
+    expect(two.ask('hotkeys count 100')).toHaveLength(1);
+  });
+
   it('rejects bad arguments', () => {
     const { one } = twoGateways();
     for (const words of ['count', 'other 1']) expect(one.ask(`hotkeys ${words}`)).toBe('-ERR syntax error');

@@ -21,6 +21,7 @@ import type {
   RestoreRequest,
   RuntimeSettings,
   ServerInfo,
+  VisibleKeys,
 } from '#libs/commands';
 import {
   DEFAULT_STORE_NAME,
@@ -41,6 +42,7 @@ import type { GatewayOptions } from '../context/options.js';
 import { ClientChannels } from '../pubsub/client-channels.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { Restores } from '../admin/restores.js';
+import { DirectClient } from './direct-client.js';
 import { FeedWait } from './feed-wait.js';
 import type { OnReached } from './replica-waits.js';
 import { DEFAULT_USER, loginOf, type UserDirectory, WITHOUT_PASSWORD } from '../sessions/user-directory.js';
@@ -170,6 +172,11 @@ export class CommandContext implements GatewayContext {
     const { permissions } = this.target;
     const stores = this.registry.stores();
     return permissions === undefined ? stores : stores.filter(({ name }) => permissions.allowsStore(name));
+  }
+
+  visibleKeys(): VisibleKeys | undefined {
+    const { socket, permissions } = this.target;
+    return socket instanceof DirectClient ? socket.options.visibleKeys : permissions;
   }
 
   nearFilter(storeId: number): NearFilterFigures {

@@ -1,3 +1,4 @@
+import type { VisibleKeys } from '#libs/commands';
 import type { ConsistencyLevel } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { ClientSocket, TraceContext } from '#libs/foundation/ports';
@@ -15,6 +16,8 @@ export interface ExecuteOptions {
   readonly isUnsampled?: boolean;
   /** Makes the operations carry this id to the primary and the replicas, even if the request is not sampled. */
   readonly correlationId?: string | undefined;
+  /** Limits the keys that HOTKEYS lists. The caller has checked all other rights itself. */
+  readonly visibleKeys?: VisibleKeys | undefined;
 }
 
 /** Takes the place of a client socket for a caller in this process. It receives one reply. */

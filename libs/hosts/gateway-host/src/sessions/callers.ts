@@ -1,5 +1,5 @@
 /** Logins and permission checks for callers without a RESP connection, such as REST requests. */
-import { type CommandDirectory, denialError, requestOfWords } from '#libs/commands';
+import { type CommandDirectory, denialError, requestOfWords, type VisibleKeys } from '#libs/commands';
 import { assert } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { DEFAULT_USER, type Login, loginOf, type UserDirectory } from './user-directory.js';
@@ -12,6 +12,8 @@ export interface Caller {
   /** Returns the NOPERM error line if the user may not run the command in the store, and logs the refusal. */
   refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
   allowsStore(name: string): boolean;
+  /** Undefined if the user is not restricted. */
+  visibleKeys(): VisibleKeys | undefined;
 }
 
 /** `client` describes the caller in ACL LOG. Names and passwords have one character per byte. */
@@ -54,6 +56,7 @@ export class Callers {
       isAdmitted: () => login === undefined || users.admits(login),
       isRestricted: () => users.permissionsOf(name) !== undefined,
       allowsStore: (store) => users.permissionsOf(name)?.allowsStore(store) !== false,
+      visibleKeys: () => users.permissionsOf(name),
       refusalOf: (words, store) => {
         const permissions = users.permissionsOf(name);
         if (permissions === undefined) return undefined;

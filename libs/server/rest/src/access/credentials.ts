@@ -18,6 +18,7 @@ export const ALL_RIGHTS: RestCaller = {
   isRestricted: () => false,
   refusalOf: () => undefined,
   allowsStore: () => true,
+  visibleKeys: () => undefined,
 };
 
 export class Credentials {

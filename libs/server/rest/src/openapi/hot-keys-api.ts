@@ -22,7 +22,8 @@ export function describeHotKeys(): void {
     ApiOperation({
       operationId: 'listHotKeys',
       summary: 'List the most requested keys',
-      description: 'Estimated from samples of the last one to two minutes, over all gateways.',
+      description:
+        'Estimated from samples of the last one to two minutes, over all gateways. Lists only the keys that the user may read.',
     }),
     ...commonHeaders(),
     query(
