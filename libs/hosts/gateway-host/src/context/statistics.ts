@@ -23,7 +23,12 @@ export class GatewayStatistics {
   readonly localTimes: LocalTimes;
   /** Finer histograms of all commands, for percentiles. */
   readonly histograms: LatencyHistograms;
-  /** The latency histogram of commands that storage nodes executed: one row per command id, one column per bucket. */
+  /** The total duration of the commands that storage nodes executed, each counted once. */
+  readonly callSumSeconds: Float64Array;
+  /**
+   * The latency histogram of operations, so a split command counts once per share. It has one row per command id and one
+   * column per bucket.
+   */
   readonly latencyCounts: Float64Array;
   readonly latencySumSeconds: Float64Array;
   connectionsOpened = 0;
@@ -49,15 +54,22 @@ export class GatewayStatistics {
     this.rejected = new Float64Array(commandIds);
     this.histograms = new LatencyHistograms(commandIds);
     this.localTimes = new LocalTimes(commandIds, this.histograms);
+    this.callSumSeconds = new Float64Array(commandIds);
     this.latencyCounts = new Float64Array(commandIds * BUCKETS);
     this.latencySumSeconds = new Float64Array(commandIds);
   }
 
+  /** Records the time from reading a command to the reply to one of its operations. */
   observeLatency(commandId: number, ms: number): void {
     let bucket = 0;
     while (bucket < BUCKETS - 1 && ms > BOUNDS_MS[bucket]) bucket++;
     this.latencyCounts[commandId * BUCKETS + bucket]++;
     this.latencySumSeconds[commandId] += ms / 1000;
+  }
+
+  /** Records the duration of a whole command. */
+  observeCall(commandId: number, ms: number): void {
+    this.callSumSeconds[commandId] += ms / 1000;
     this.histograms.add(commandId, ms, 1);
   }
 
@@ -74,6 +86,7 @@ export class GatewayStatistics {
     this.rejected.fill(0);
     this.errorReplies.reset();
     this.localTimes.sumSeconds.fill(0);
+    this.callSumSeconds.fill(0);
     this.latencyCounts.fill(0);
     this.latencySumSeconds.fill(0);
     this.connectionsOpened = 0;

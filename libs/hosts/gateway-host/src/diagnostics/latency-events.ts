@@ -20,7 +20,7 @@ export class LatencyEvents {
   private readonly events = new Map<string, Series>();
   private readonly queries: Readonly<Record<'all' | 'reset', Query>>;
   private tickedAtMs = Infinity;
-  /** The longest request of each node since the last tick. A request is not worth a clock read of its own. */
+  /** The longest delay of each event since the last tick. A request is not worth a clock read of its own. */
   private readonly pending = new Map<string, number>();
 
   constructor(
@@ -43,9 +43,13 @@ export class LatencyEvents {
     return this.options.latencyEventMs || Infinity;
   }
 
-  /** `nodeId` is empty for a request that involved no storage node. */
-  onRequest(nodeId: string, ms: number): void {
-    if (ms >= this.thresholdMs && ms > (this.pending.get(nodeId) ?? 0)) this.pending.set(nodeId, ms);
+  onRequest(ms: number): void {
+    if (ms >= this.thresholdMs) this.note(LATENCY_EVENTS.command, ms);
+  }
+
+  /** `ms` is the part of a request's time that it waited for that node. */
+  onNodeDelay(nodeId: string, ms: number): void {
+    if (ms >= this.thresholdMs && nodeId !== '') this.note(LATENCY_EVENTS.nodePrefix + nodeId, ms);
   }
 
   /** A late tick shows that the event loop was blocked. */
@@ -66,11 +70,12 @@ export class LatencyEvents {
     );
   }
 
+  private note(name: string, ms: number): void {
+    if (ms > (this.pending.get(name) ?? 0)) this.pending.set(name, ms);
+  }
+
   private recordPending(): void {
-    for (const [nodeId, ms] of this.pending) {
-      this.record(LATENCY_EVENTS.command, ms);
-      if (nodeId !== '') this.record(LATENCY_EVENTS.nodePrefix + nodeId, ms);
-    }
+    for (const [name, ms] of this.pending) this.record(name, ms);
     this.pending.clear();
   }
 

@@ -1,16 +1,23 @@
 /**
  * The one place where a gateway learns of slow requests. The router reports each slow operation, whether it was answered
- * or failed, so a command that is split over several nodes is reported once for each slow share. The command runner
- * reports the commands that the gateway executes itself.
+ * or failed, so a command that is split over several nodes is reported once for each slow share. A command that runs
+ * in steps is reported once, as a whole. The command runner reports the commands that the gateway executes itself.
  */
-import { type CommandRow, type CommandTable, type Request, type ShownLimits, shownWords } from '#libs/commands';
+import {
+  type CommandRow,
+  type CommandTable,
+  type Request,
+  requestOfWords,
+  type ShownLimits,
+  shownWords,
+} from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
 import { hexText } from '#libs/foundation/kernel';
 import type { TraceContext } from '#libs/foundation/ports';
 import { RequestScanner } from '#libs/protocol/resp';
 import { decodeRequestContext, OperationsReader } from '#libs/protocol/wire';
 import type { GatewayOptions } from '../context/options.js';
-import type { RoutedOperations, SlowOperations } from '../routing/router-events.js';
+import type { RoutedOperations, SlowOperations, SteppedCommand } from '../routing/router-events.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
 import { clientAddress } from './client-address.js';
 import type { LatencyEvents } from './latency-events.js';
@@ -34,10 +41,10 @@ export interface SlowRequest {
   readonly durationMs: number;
   /** Undefined if the client is not known. */
   readonly session: GatewaySession | undefined;
-  /** The storage node that was to execute it. Empty for a gateway command, or if its partition has no primary. */
+  /** The storage node that was to execute it. Empty for a gateway command, if its partition has no primary, or if no single step was the cause. */
   readonly nodeId: string;
   readonly store: string;
-  /** The operation's slot in the router, valid during the hook only, and its partition. Both are -1 for a gateway command. */
+  /** The operation's slot in the router, valid during the hook only, and its partition. Both are -1 for a gateway command and for steps. */
   readonly slot: number;
   readonly partition: number;
   /** The first word of the error reply, such as `TIMEOUT`. Empty if the request succeeded. */
@@ -98,7 +105,7 @@ export class SlowRequests implements SlowOperations {
     trace?: TraceContext,
   ): void {
     const durationMs = nowMs - startedMs;
-    this.parts.events.onRequest('', durationMs);
+    this.parts.events.onRequest(durationMs);
     if (!this.admits('', durationMs, nowMs)) return;
     const place = { nodeId: '', store: session.store, slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : hexText(trace.traceId);
@@ -113,7 +120,11 @@ export class SlowRequests implements SlowOperations {
     const nodeId = frame?.link.nodeId ?? routing?.nodes[routing.servingOf[partition]]?.nodeId ?? '';
     const startedMs = operations.startedMs[slot];
     const durationMs = nowMs - startedMs;
-    this.parts.events.onRequest(nodeId, durationMs);
+    // An operation that was held or sent again has spent its earlier time elsewhere.
+    this.parts.events.onNodeDelay(nodeId, frame?.bytes === undefined ? durationMs : nowMs - frame.sentAtMs);
+    const steps = operations.sinks[slot]?.steps;
+    if (steps !== undefined) return steps.noteSlow(nodeId, durationMs);
+    this.parts.events.onRequest(durationMs);
     const bytes = frame?.bytes ?? operations.records[slot];
     if (bytes === undefined || !this.admits(nodeId, durationMs, nowMs)) return;
     // A reader and a scanner retain their buffer, which may hold a large value, so they are not kept.
@@ -122,13 +133,31 @@ export class SlowRequests implements SlowOperations {
     reader.openRecord(bytes, frame === undefined ? 0 : operations.recordOffsets[slot]);
     scanner.scan(bytes, reader.commandOffset, reader.commandOffset + reader.commandLength);
     const { traceOffset, storeId } = reader;
-    const context = traceOffset < 0 ? undefined : decodeRequestContext(bytes, traceOffset);
-    const traceId = context?.isSampled === true ? hexText(context.traceId) : '';
-    const store = this.parts.stores().find(({ id }) => id === storeId)?.name ?? '';
+    const traceId = traceOffset < 0 ? '' : sampledTraceId(bytes, traceOffset);
+    const store = this.storeName(storeId);
     const client = operations.flows[slot]?.client ?? operations.sinks[slot];
     const session = client instanceof GatewaySession ? client : undefined;
     const request = { command, session, startedMs, durationMs, nodeId, store, slot, partition, error, traceId };
     this.record(request, shownWords(scanner, SHOWN));
+  }
+
+  /** The entry names a node only if one step took at least half of the time. */
+  onSlowSteps({ steps, commandId, storeId, words, trace, client, error }: SteppedCommand, nowMs: number): void {
+    const command = this.parts.commands.byId(commandId);
+    const { startedMs } = steps;
+    const durationMs = nowMs - startedMs;
+    const nodeId = steps.slowestMs * 2 >= durationMs ? steps.slowestNodeId : '';
+    this.parts.events.onRequest(durationMs);
+    if (command === undefined || !this.admits(nodeId, durationMs, nowMs)) return;
+    const session = client instanceof GatewaySession ? client : undefined;
+    const place = { nodeId, store: this.storeName(storeId), slot: -1, partition: -1 };
+    const traceId = trace === undefined ? '' : sampledTraceId(trace, 0);
+    const request = { command, session, startedMs, durationMs, ...place, error, traceId };
+    this.record(request, shownWords(requestOfWords(words), SHOWN));
+  }
+
+  private storeName(storeId: number): string {
+    return this.parts.stores().find(({ id }) => id === storeId)?.name ?? '';
   }
 
   private get logThresholdMs(): number {
@@ -162,4 +191,10 @@ export class SlowRequests implements SlowOperations {
       description: [session?.name ?? '', ...pairs].join(' ').trimStart(),
     });
   }
+}
+
+/** Returns the trace id of an encoded request context in hex, or an empty text if the request was not sampled. */
+function sampledTraceId(bytes: Uint8Array, offset: number): string {
+  const context = decodeRequestContext(bytes, offset);
+  return context.isSampled ? hexText(context.traceId) : '';
 }

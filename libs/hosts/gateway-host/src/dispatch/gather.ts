@@ -35,6 +35,11 @@ export class Gather implements ReplySink {
     private readonly flow?: ClientFlow,
   ) {}
 
+  /** The last reply gives the duration of the whole command. */
+  get countsAsCall(): boolean {
+    return this.missing === 1;
+  }
+
   /** Adds a part and answers its position; replies may come before {@link seal} but nothing is handed on until then. */
   addPart(elements: readonly number[] = []): number {
     this.missing++;

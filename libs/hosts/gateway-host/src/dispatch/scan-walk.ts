@@ -5,12 +5,15 @@
 import { CURSOR_PREFIX_SPAN, equalsIgnoreCase, latin1Bytes } from '#libs/foundation/kernel';
 import { encodeCommand, parseInteger, ReplyReader, ReplyWriter, type RequestScanner } from '#libs/protocol/resp';
 import { DEFAULT_SCAN_COUNT } from '#libs/commands';
-import type { OperationFields } from '#libs/protocol/wire';
+import { errorWord } from '../context/error-word.js';
 import type { OperationRouter } from '../routing/operation-router.js';
+import { CommandSteps } from '../sessions/command-steps.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** The limit on further operations for one SCAN. */
 const MAX_HOPS = 512;
+/** No further operation starts after this share of the request timeout. */
+const MAX_TIMEOUT_SHARE = 1 / 2;
 /** The walk ends once it holds this many bytes of keys, whatever COUNT is. */
 const MAX_COLLECTED_BYTES = 64 * 1024;
 
@@ -23,12 +26,13 @@ interface Page {
 }
 
 export class ScanWalk implements ReplySink {
+  readonly steps: CommandSteps;
   private hops = 0;
   private cursor = 0;
   private count = 0;
   /** The keys of the earlier pages. Undefined while there are none. */
   private collected: ReplyWriter | undefined;
-  private readonly fields: OperationFields;
+  private readonly fields: OperationRouter['fields'];
   private readonly words: Uint8Array[];
 
   constructor(
@@ -36,8 +40,9 @@ export class ScanWalk implements ReplySink {
     scanner: RequestScanner,
     private readonly sink: ReplySink,
     private readonly position: number,
-    private readonly startedMs: number,
+    startedMs: number,
   ) {
+    this.steps = new CommandSteps(startedMs);
     this.fields = { ...router.fields };
     this.words = [];
     for (let i = 0; i < scanner.count; i++) {
@@ -48,7 +53,7 @@ export class ScanWalk implements ReplySink {
   onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
     const page = readPage(buffer, offset, offset + length);
     const continues = page !== undefined && this.continuesAfter(page);
-    if (!continues && this.collected === undefined) return this.sink.onReply(this.position, buffer, offset, length);
+    if (!continues && this.collected === undefined) return this.reply(buffer, offset, length);
     // After an error the client gets the keys so far, and its next call repeats the step that failed.
     if (page !== undefined) this.collect(page);
     if (continues) this.askNext();
@@ -57,6 +62,8 @@ export class ScanWalk implements ReplySink {
 
   private continuesAfter({ cursor, count, keys }: Page): boolean {
     if (cursor <= 0 || this.hops >= MAX_HOPS) return false;
+    const { clock, options } = this.router;
+    if (clock.monotonicMs() - this.steps.startedMs >= options.requestTimeoutMs * MAX_TIMEOUT_SHARE) return false;
     if (this.count + count === 0) return true;
     // A cursor inside a partition means that the node has examined COUNT entries.
     if (cursor % CURSOR_PREFIX_SPAN !== 0) return false;
@@ -72,10 +79,9 @@ export class ScanWalk implements ReplySink {
 
   private askNext(): void {
     this.hops++;
-    this.words[1] = latin1Bytes(String(this.cursor));
-    const command = encodeCommand(this.words);
+    const command = encodeCommand([this.words[0], latin1Bytes(String(this.cursor)), ...this.words.slice(2)]);
     Object.assign(this.router.fields, this.fields, { buffer: command, offset: 0, length: command.length });
-    this.router.send(this, 0, Math.floor(this.cursor / CURSOR_PREFIX_SPAN), this.startedMs);
+    this.router.send(this, 0, Math.floor(this.cursor / CURSOR_PREFIX_SPAN), this.router.clock.monotonicMs());
   }
 
   private finish(): void {
@@ -85,7 +91,16 @@ export class ScanWalk implements ReplySink {
     reply.bulkText(String(this.cursor));
     reply.arrayHeader(this.count);
     if (collected !== undefined) reply.bytes(collected.buffer, 0, collected.length);
-    this.sink.onReply(this.position, reply.buffer, 0, reply.length);
+    this.reply(reply.buffer, 0, reply.length);
+  }
+
+  private reply(buffer: Uint8Array, offset: number, length: number): void {
+    const { steps, words, sink } = this;
+    const { commandId, storeId, trace, flow } = this.fields;
+    const error = errorWord(buffer, offset, length);
+    const isAnswered = error === '' || steps.answered > this.hops;
+    this.router.endSteps({ steps, commandId, storeId, words, trace, client: flow?.client ?? sink, error, isAnswered });
+    sink.onReply(this.position, buffer, offset, length);
   }
 }
 

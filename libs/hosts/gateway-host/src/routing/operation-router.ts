@@ -28,7 +28,7 @@ import type { ClientFlow } from '../sessions/client-flow.js';
 import { DeferredOperations } from './deferred-operations.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { LostMessages } from './lost-messages.js';
-import type { RejectedPlan, RouterEvents } from './router-events.js';
+import type { RejectedPlan, RouterEvents, SteppedCommand } from './router-events.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 
 const MINUS = 0x2d;
@@ -57,7 +57,7 @@ export class OperationRouter {
 
   constructor(
     private readonly bus: Bus,
-    private readonly clock: Clock,
+    readonly clock: Clock,
     rng: Rng,
     subjects: Subjects,
     /** Some change at run time, so they are read when they are needed. */
@@ -136,6 +136,14 @@ export class OperationRouter {
     );
     this.routes.hold(partition, this.clock.monotonicMs() + this.options.retryMs);
     this.hold(slot, this.encodeRecord(partition));
+  }
+
+  /** Records a command whose sink has {@link ReplySink.steps}. Call this once, before its reply is passed on. */
+  endSteps(command: SteppedCommand): void {
+    const nowMs = this.clock.monotonicMs();
+    const durationMs = nowMs - command.steps.startedMs;
+    if (command.isAnswered) this.statistics.observeCall(command.commandId, durationMs);
+    if (durationMs >= this.events.slow.thresholdMs) this.events.slow.onSlowSteps(command, nowMs);
   }
 
   /** Sends every frame that this turn has filled. */
@@ -285,12 +293,12 @@ export class OperationRouter {
       this.hops.end(slot, replies.status === REPLY_STATUS.executed ? undefined : 'not executed');
       if (replies.status !== REPLY_STATUS.executed && !this.onUnusualStatus(slot, replies.status, nowMs)) continue;
       const commandId = operations.commandIds[slot];
-      this.statistics.observeLatency(commandId, nowMs - operations.startedMs[slot]);
+      const sink = operations.sinks[slot] as ReplySink;
+      this.observe(sink, commandId, startedMs, nowMs);
       if (replies.buffer[replies.replyOffset] === MINUS) this.statistics.errors[commandId]++;
       if (nowMs - startedMs >= slowMs) {
         slow.onSlowOperation(this, slot, nowMs, errorWord(replies.buffer, replies.replyOffset, replies.replyLength));
       }
-      const sink = operations.sinks[slot] as ReplySink;
       const position = operations.positions[slot];
       if (this.routes.heldCount > 0 && operations.readPlaces[slot] !== READ_PLACES.replica) this.noteExecuted(slot);
       this.settle(slot, nowMs);
@@ -299,6 +307,13 @@ export class OperationRouter {
     }
     link.heard(startedMs, nowMs);
     if (countedBytes > 0 && this.deferred.isEnabled) link.acknowledge(countedBytes);
+  }
+
+  private observe(sink: ReplySink, commandId: number, startedMs: number, nowMs: number): void {
+    const { steps } = sink;
+    this.statistics.observeLatency(commandId, nowMs - (steps === undefined ? startedMs : steps.startedMs));
+    if (steps !== undefined) steps.answered++;
+    else if (sink.countsAsCall !== false) this.statistics.observeCall(commandId, nowMs - startedMs);
   }
 
   /** Handles a status other than `executed`. Returns true if the record still holds a reply for the client. */

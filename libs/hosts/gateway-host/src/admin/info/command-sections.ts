@@ -4,13 +4,13 @@ import type { Rows } from './rows.js';
 
 /** INFO commandstats: the commands that this gateway has received. */
 export function commandSection(commands: CommandDirectory, statistics: GatewayStatistics): Rows {
-  const { requests, errors, rejected, latencySumSeconds, localTimes } = statistics;
+  const { requests, errors, rejected, callSumSeconds, localTimes } = statistics;
   const received = commands.all().filter(({ id }) => requests[id] > 0);
   return received.map(({ id, name }) => {
     const calls = requests[id] - rejected[id];
     // A command that is split over several nodes counts an error for each part.
     const failed = Math.min(calls, errors[id] - rejected[id]);
-    const usec = Math.round((latencySumSeconds[id] + localTimes.sumSeconds[id]) * 1e6);
+    const usec = Math.round((callSumSeconds[id] + localTimes.sumSeconds[id]) * 1e6);
     const times = `usec=${usec},usec_per_call=${(calls === 0 ? 0 : usec / calls).toFixed(2)}`;
     return [`cmdstat_${name}`, `calls=${calls},${times},rejected_calls=${rejected[id]},failed_calls=${failed}`];
   });
