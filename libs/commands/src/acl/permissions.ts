@@ -8,9 +8,6 @@ import type { CommandRow } from '../table/command-row.js';
 import { type Denial, DENIAL_REASONS } from './denial.js';
 import { SelectorCheck } from './selector-check.js';
 
-/** Which keys a user may learn of. */
-export type VisibleKeys = Pick<Permissions, 'showsKey' | 'showsAllKeys'>;
-
 export class Permissions {
   private constructor(private readonly selectors: readonly SelectorCheck[]) {}
 

@@ -13,7 +13,7 @@ import type { RepairAsked, RepairReport } from '#libs/durability/replication';
 import type { ReplyWriter, RespValue, RespVersion } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
 import type { AclLog } from '../acl/acl-log-entries.js';
-import type { VisibleKeys } from '../acl/permissions.js';
+import type { VisibleKeys } from '../acl/visible-keys.js';
 import type { CommandRow } from '../table/command-row.js';
 import type { Diagnostics, NodeMemory } from '../diagnostics/diagnostics.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';

@@ -1,5 +1,5 @@
 /** What the diagnostic commands read. All text from clients has one character per byte. */
-import type { VisibleKeys } from '../acl/permissions.js';
+import type { VisibleKeys } from '../acl/visible-keys.js';
 
 export interface SlowLogEntry {
   /** Grows with each entry. */

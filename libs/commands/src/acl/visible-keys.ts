@@ -1,0 +1,5 @@
+/** Which keys a user may learn of. `Permissions` implements it. */
+export interface VisibleKeys {
+  showsKey(store: string, buffer: Uint8Array, offset: number, length: number): boolean;
+  showsAllKeys(store: string): boolean;
+}
