@@ -14,6 +14,8 @@ export interface ClientCommand {
   readonly steps: readonly KeyStep[];
   /** Whether it is a collection's command, whose answers are all strings in its reply. */
   readonly isCollection?: boolean;
+  /** Whether it may take longer than the request timeout. */
+  readonly isBlocking?: boolean;
 }
 
 export const set = (key: string, value: string): ClientCommand => ({

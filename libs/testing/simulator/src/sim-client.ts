@@ -114,7 +114,7 @@ export class SimClient {
   private checkDuration({ invokeMs, pausedMs, command }: Unanswered): void {
     const { queue, replyWithinMs } = this.setting;
     const tookMs = queue.nowMs - invokeMs - (this.setting.gatewayPausedMs() - pausedMs);
-    if (tookMs <= replyWithinMs) return;
+    if (tookMs <= replyWithinMs || command.isBlocking === true) return;
     this.setting.onFinding(
       `connection ${this.id}: ${command.words.join(' ')} was answered after ${tookMs.toFixed(0)} ms`,
     );

@@ -33,6 +33,7 @@ export interface Sabotage {
   /** A host before its start; `incarnation` counts the processes of its machine. */
   coordinator?(host: CoordinatorHost, incarnation: number): void;
   storageNode?(host: StorageHost): void;
+  gateway?(host: GatewayHost): void;
 }
 
 export const HEALTHY_SABOTAGE: Sabotage = {};
@@ -175,6 +176,7 @@ export class SimMachine {
       this.gateway = new GatewayHost(ports, { ...gatewaySettings(world.settings, name), featureLevel }, COMMANDS);
       const { gateway } = this;
       gateway.onIdLost = () => world.queue.after(0, () => this.gateway === gateway && world.onIdLost(this));
+      world.sabotage.gateway?.(gateway);
       gateway.start();
     } else if (role === 'storage-node') {
       const { bootId, acceptsRollback } = this;

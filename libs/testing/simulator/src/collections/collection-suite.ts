@@ -6,6 +6,7 @@ import { drawClusterPlan } from '../cluster/draw-cluster-plan.js';
 import { ignoresStamps } from '../cluster/storage-bugs.js';
 import type { RunSize, RunSuite } from '../runs/run-suite.js';
 import { SimRng } from '../sim-rng.js';
+import { retriesPopWithoutId } from './gateway-bugs.js';
 
 /** The share of runs with three replicas. In the others, partitions move between sole owners. */
 const REPLICATED_RUNS = 0.7;
@@ -16,6 +17,11 @@ const MUTANTS = [
     name: 'stamp-ignored',
     description: 'applies an element event whatever the stamp of its collection',
     make: () => ({ storageNode: ignoresStamps }),
+  },
+  {
+    name: 'pop-without-id',
+    description: 'retries a blocking pop without its id',
+    make: () => ({ gateway: retriesPopWithoutId }),
   },
 ];
 

@@ -12,6 +12,7 @@ import type { SimCluster } from '../sim-cluster.js';
 import type { SimRng } from '../sim-rng.js';
 import { QueueLedger } from './queue-ledger.js';
 import { elementNamed, isElement, QUEUE_TYPES, type QueueType } from './queue-types.js';
+import { WorkerLoad } from './worker-load.js';
 
 const CLIENTS = 2;
 const MAX_UNANSWERED = 3;
@@ -36,6 +37,7 @@ export class QueueLoad {
   isOn = false;
   private readonly queues: readonly Queue[];
   private readonly clients = new Set<SimClient>();
+  private readonly workers: WorkerLoad;
   private elements = 0;
 
   constructor(
@@ -46,18 +48,25 @@ export class QueueLoad {
       const ledger = new QueueLedger(type.name, (finding) => cluster.find(finding));
       return { type, ledger, isSetUp: false, settled: undefined };
     });
+    this.workers = new WorkerLoad({
+      cluster,
+      rng: rng.fork('workers'),
+      isOn: () => this.isOn,
+      mayWrite: () => this.mayWrite,
+    });
   }
 
   get popped(): number {
-    return this.queues.reduce((sum, { ledger }) => sum + ledger.poppedCount, 0);
+    return this.queues.reduce((sum, { ledger }) => sum + ledger.poppedCount, this.workers.popped);
   }
 
   get hasUnanswered(): boolean {
-    return [...this.clients].some(({ pending }) => pending > 0);
+    return this.workers.hasUnanswered || [...this.clients].some(({ pending }) => pending > 0);
   }
 
   start(): void {
     this.isOn = true;
+    this.workers.start();
     for (let client = 0; client < CLIENTS; client++) this.connect(this.rng.fork(`client ${client}`));
   }
 
@@ -75,7 +84,8 @@ export class QueueLoad {
         unread.delete(queue);
       });
     for (const queue of this.queues) read(queue);
-    return () => unread.size === 0;
+    const areJobsRead = this.workers.verify(client);
+    return () => unread.size === 0 && areJobsRead();
   }
 
   /** Names a queue whose owners hold different elements or stamps. Returns undefined if all have converged. */
@@ -95,7 +105,8 @@ export class QueueLoad {
 
   /** A cluster that forms before it has heard every coordinator raises its feature level a moment later. */
   private get mayWrite(): boolean {
-    const tables = this.cluster.of('storage-node').flatMap(({ storageNode }) => storageNode?.routing?.table ?? []);
+    const machines = [...this.cluster.of('storage-node'), ...this.cluster.of('gateway')];
+    const tables = machines.flatMap(({ storageNode, gateway }) => (storageNode ?? gateway)?.routing?.table ?? []);
     return tables.length > 0 && tables.every(({ featureLevel }) => isUsed('collections', featureLevel));
   }
 
