@@ -92,3 +92,18 @@ it('a full store refuses whole commands, and still pops', () => {
     ['a', '1'],
   ]);
 });
+
+describe('a command that repeats a large operand', () => {
+  const bench = new StorageBench(64 * 1024 * 1024);
+  const large = 'x'.repeat(1_000_000);
+
+  it.each(['ZUNION', 'ZINTER', 'ZINTERCARD', 'SINTERCARD'])('%s is refused when it has done too much work', (name) => {
+    bench.runWords(['SADD', 's', large]);
+    expect(bench.runWords([name, '200', ...Array(200).fill('s')])).toMatch(/^-ERR the command would examine/);
+    expect(bench.runWords([name, '2', 's', 's'])).not.toMatch(/^-/);
+  });
+
+  it('is refused if it names too many keys', () => {
+    expect(bench.runWords(['SUNION', ...Array(40_000).fill('none')])).toMatch(/^-ERR at most 32768 keys/);
+  });
+});

@@ -1,9 +1,20 @@
 /** Union, intersection and difference of sets and sorted sets. A set's members count as having the score 1. */
+import { errorText } from '#libs/foundation/kernel';
 import { type Collection, type CollectionType, type Element, SET_TYPE } from '../context/collections.js';
 import { failWith } from '../context/replies.js';
 import { ABSENT, type Keyspace, type StorageContext } from '../context/storage-context.js';
 import type { Outcome } from '../table/command.js';
-import { hashedWorkingSet, WORKING_SET_ERROR, WorkingSet } from './working-set.js';
+import { hashedWorkingSet, WORKING_SET_DIFFERENCE, WORKING_SET_ERROR, WorkingSet } from './working-set.js';
+
+const MAX_SOURCES = 32 * 1024;
+/** The bounds of one command's work: members that it reads or looks up, and their total length. */
+const MAX_STEPS = 8 * 1024 * 1024;
+const MAX_STEP_BYTES = 128 * 1024 * 1024;
+const TOO_MUCH_WORK = `ERR the command would examine more than ${MAX_STEPS} members or ${MAX_STEP_BYTES} bytes`;
+
+export const COMBINE_DIFFERENCE =
+  `It takes at most ${MAX_SOURCES} keys, and examines at most ${MAX_STEPS} members or 128 MiB. ` +
+  WORKING_SET_DIFFERENCE;
 
 export type Combination = 'union' | 'intersection' | 'difference';
 export type Aggregate = 'sum' | 'min' | 'max';
@@ -16,47 +27,53 @@ export interface Source {
 
 /**
  * Opens the keys from argument `first` to before `end`. They must be sets, or may also be sorted sets if `type` is
- * ZSET_TYPE. Returns undefined if one has another type.
+ * ZSET_TYPE. Returns the text of an error otherwise.
  */
 export function openSources(
   context: StorageContext,
   first: number,
   end: number,
   type: CollectionType,
-): Source[] | undefined {
+): Source[] | string {
   const { keyspace, database } = context;
+  if (end - first > MAX_SOURCES) return `ERR at most ${MAX_SOURCES} keys can be combined`;
   const sources: Source[] = [];
   for (let i = first; i < end; i++) {
     const ref = keyspace.lookupInDatabase(i, database);
     const isSet = ref !== ABSENT && keyspace.view(ref).type === SET_TYPE;
     const collection = keyspace.readCollection(i, isSet ? SET_TYPE : type);
-    if (collection === undefined) return undefined;
+    if (collection === undefined) return errorText('WRONG_TYPE');
     sources.push({ collection, hasScores: !isSet, weight: 1 });
   }
   return sources;
 }
 
-/** Check `isOverLimit` on the result. */
+/** Returns the members, or the text of an error. */
 export function combine(
   keyspace: Keyspace,
   combination: Combination,
   sources: Source[],
   aggregate: Aggregate = 'sum',
-): WorkingSet {
+): WorkingSet | string {
   const result = hashedWorkingSet(keyspace);
+  const work = new Work();
   const add = ({ keyBuffer, keyOffset, keyLength }: Element, score: number): boolean =>
     result.add(keyBuffer, keyOffset, keyLength, score);
-  if (combination === 'union') addUnion(result, sources, aggregate);
-  else if (combination === 'intersection') visitIntersection(sources, aggregate, add);
-  else visitDifference(sources, add);
-  return result;
+  if (combination === 'union') addUnion(result, sources, aggregate, work);
+  else if (combination === 'intersection') visitIntersection(sources, aggregate, work, add);
+  else visitDifference(sources, work, add);
+  if (work.isOverLimit) return TOO_MUCH_WORK;
+  return result.isOverLimit ? WORKING_SET_ERROR : result;
 }
 
-/** Counts the members of the intersection, up to `limit` unless that is 0. */
-export function countIntersection(sources: Source[], limit: number): number {
+/** Replies with the size of the intersection, up to `limit` unless that is 0. */
+export function replyIntersectionSize(context: StorageContext, sources: Source[], limit: number): Outcome {
+  const work = new Work();
   let count = 0;
-  visitIntersection(sources, 'sum', () => ++count !== limit);
-  return count;
+  visitIntersection(sources, 'sum', work, () => ++count !== limit);
+  if (work.isOverLimit) return failWith(context, TOO_MUCH_WORK);
+  context.reply.integer(count);
+  return 'done';
 }
 
 /** Replaces a key with the members, and replies with their number. */
@@ -67,7 +84,6 @@ export function storeMembers(
   members: WorkingSet,
 ): Outcome {
   const { keyspace, reply } = context;
-  if (members.isOverLimit) return failWith(context, WORKING_SET_ERROR);
   const mutation = keyspace.replacement(keyIndex, type);
   for (let i = 0; i < members.count; i++) {
     mutation.putMember(members.buffer, members.offsetOf(i), members.lengthOf(i), members.scores[i]);
@@ -76,14 +92,32 @@ export function storeMembers(
   return 'done';
 }
 
+/** A request can name one large key many times, so the size of the data does not bound the work. */
+class Work {
+  private steps = 0;
+  private bytes = 0;
+
+  get isOverLimit(): boolean {
+    return this.steps > MAX_STEPS || this.bytes > MAX_STEP_BYTES;
+  }
+
+  /** Counts one use of a member. Returns false if the command must stop. */
+  allows(member: Element): boolean {
+    this.steps++;
+    this.bytes += member.keyLength;
+    return !this.isOverLimit;
+  }
+}
+
 /** Returns false to stop. */
 type MemberVisitor = (element: Element, score: number) => boolean;
 
-function addUnion(result: WorkingSet, sources: Source[], aggregate: Aggregate): void {
+function addUnion(result: WorkingSet, sources: Source[], aggregate: Aggregate, work: Work): void {
   const { scores } = result;
   for (const source of smallestFirst(sources)) {
     const { collection } = source;
     for (let element = collection.at(0); element !== undefined; element = collection.next()) {
+      if (!work.allows(element)) return;
       const index = result.intern(element.keyBuffer, element.keyOffset, element.keyLength);
       if (index < 0) return;
       const score = weighted(source, element) || 0;
@@ -92,12 +126,13 @@ function addUnion(result: WorkingSet, sources: Source[], aggregate: Aggregate): 
   }
 }
 
-function visitIntersection(sources: Source[], aggregate: Aggregate, visit: MemberVisitor): void {
+function visitIntersection(sources: Source[], aggregate: Aggregate, work: Work, visit: MemberVisitor): void {
   const [first, ...others] = smallestFirst(sources);
   for (let element = first.collection.at(0); element !== undefined; element = first.collection.next()) {
     let score = weighted(first, element) || 0;
     let matches = 0;
     for (const other of others) {
+      if (!work.allows(element)) return;
       const found = other.collection.find(element.keyBuffer, element.keyOffset, element.keyLength);
       if (found === undefined) break;
       score = aggregated(aggregate, score, weighted(other, found));
@@ -107,12 +142,15 @@ function visitIntersection(sources: Source[], aggregate: Aggregate, visit: Membe
   }
 }
 
-function visitDifference([first, ...rest]: Source[], visit: MemberVisitor): void {
+function visitDifference([first, ...rest]: Source[], work: Work, visit: MemberVisitor): void {
   const others = rest.filter(({ collection }) => collection.count > 0);
   for (let element = first.collection.at(0); element !== undefined; element = first.collection.next()) {
-    const { keyBuffer, keyOffset, keyLength } = element;
-    if (others.some(({ collection }) => collection.find(keyBuffer, keyOffset, keyLength) !== undefined)) continue;
-    if (!visit(element, weighted(first, element))) return;
+    let isFound = false;
+    for (let i = 0; i < others.length && !isFound; i++) {
+      if (!work.allows(element)) return;
+      isFound = others[i].collection.find(element.keyBuffer, element.keyOffset, element.keyLength) !== undefined;
+    }
+    if (!isFound && !visit(element, weighted(first, element))) return;
   }
 }
 

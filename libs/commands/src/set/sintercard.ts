@@ -1,7 +1,7 @@
 import { argumentIs } from '../arguments/request.js';
 import { countArgument, NEGATIVE_LIMIT, NO_KEY_COUNT } from '../collection/collection-arguments.js';
 import { NUMKEYS } from '../collection/collection-docs.js';
-import { countIntersection, openSources } from '../collection/combine.js';
+import { COMBINE_DIFFERENCE, openSources, replyIntersectionSize } from '../collection/combine.js';
 import { SET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -19,6 +19,7 @@ export const sintercard = defineStorageCommand({
   flags: ['readonly', 'movablekeys'],
   keys: countedKeys(1),
   keyAccess: [['RO', 'access']],
+  differences: COMBINE_DIFFERENCE,
   group: 'set',
   since: '7.0.0',
   summary: 'Returns the size of the intersection of sets.',
@@ -28,7 +29,7 @@ export const sintercard = defineStorageCommand({
 });
 
 function execute(context: StorageContext): Outcome {
-  const { reply, request } = context;
+  const { request } = context;
   const keyCount = countArgument(request, 1, 1);
   if (keyCount === undefined) return failWith(context, NO_KEY_COUNT);
   const end = 2 + keyCount;
@@ -40,7 +41,6 @@ function execute(context: StorageContext): Outcome {
     if (limit === undefined) return failWith(context, NEGATIVE_LIMIT);
   }
   const sources = openSources(context, 2, end, SET_TYPE);
-  if (sources === undefined) return fail(context, 'WRONG_TYPE');
-  reply.integer(countIntersection(sources, limit));
-  return 'done';
+  if (typeof sources === 'string') return failWith(context, sources);
+  return replyIntersectionSize(context, sources, limit);
 }

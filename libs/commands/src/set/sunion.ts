@@ -1,4 +1,4 @@
-import { WORKING_SET_DIFFERENCE } from '../collection/working-set.js';
+import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { KEYS } from '../table/argument-docs.js';
 import { ALL_KEYS } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
@@ -13,7 +13,7 @@ export const sunion = defineStorageCommand({
   flags: ['readonly'],
   keys: ALL_KEYS,
   keyAccess: [['RO', 'access']],
-  differences: WORKING_SET_DIFFERENCE,
+  differences: COMBINE_DIFFERENCE,
   group: 'set',
   since: '1.0.0',
   summary: 'Returns the union of sets.',

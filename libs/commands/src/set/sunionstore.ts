@@ -1,5 +1,5 @@
 import { DESTINATION } from '../collection/collection-docs.js';
-import { WORKING_SET_DIFFERENCE } from '../collection/working-set.js';
+import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { ALL_KEYS } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { storeCombinedSets } from './combine-sets.js';
@@ -17,7 +17,7 @@ export const sunionstore = defineStorageCommand({
     ['RO', 'access'],
   ],
   notifications: { stored: 'sunionstore' },
-  differences: WORKING_SET_DIFFERENCE,
+  differences: COMBINE_DIFFERENCE,
   group: 'set',
   since: '1.0.0',
   summary: 'Stores the union of sets in a key.',

@@ -8,13 +8,12 @@ import {
   type Aggregate,
   type Combination,
   combine,
-  countIntersection,
+  replyIntersectionSize,
   openSources,
   type Source,
   storeMembers,
 } from '../collection/combine.js';
 import { beginPair, pairsHeader, replyScore } from '../collection/element-replies.js';
-import { WORKING_SET_ERROR } from '../collection/working-set.js';
 import { ZSET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -45,16 +44,13 @@ export function combineSortedSets(context: StorageContext, form: Form): Outcome 
   if (keyCount < 1) return failWith(context, `ERR at least 1 input key is needed for '${form.name}' command`);
   if (first + keyCount > request.count) return fail(context, 'SYNTAX');
   const sources = openSources(context, first, first + keyCount, ZSET_TYPE);
-  if (sources === undefined) return fail(context, 'WRONG_TYPE');
+  if (typeof sources === 'string') return failWith(context, sources);
   const options = parseOptions(request, first + keyCount, form, sources);
   if (typeof options === 'string') return failWith(context, options);
-  if (form.output === 'count') {
-    reply.integer(countIntersection(sources, options.limit));
-    return 'done';
-  }
+  if (form.output === 'count') return replyIntersectionSize(context, sources, options.limit);
   const members = combine(keyspace, form.combination, sources, options.aggregate);
+  if (typeof members === 'string') return failWith(context, members);
   if (form.output === 'store') return storeMembers(context, 1, ZSET_TYPE, members);
-  if (members.isOverLimit) return failWith(context, WORKING_SET_ERROR);
   if (options.withScores) pairsHeader(reply, members.count);
   else reply.arrayHeader(members.count);
   for (const index of members.orderByScore()) {

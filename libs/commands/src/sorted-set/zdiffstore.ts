@@ -1,5 +1,5 @@
 import { DESTINATION, NUMKEYS } from '../collection/collection-docs.js';
-import { WORKING_SET_DIFFERENCE } from '../collection/working-set.js';
+import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { countedKeys, ONE_KEY } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { combineSortedSets } from './combine-sorted-sets.js';
@@ -17,7 +17,7 @@ export const zdiffstore = defineStorageCommand({
     ['RO', 'access'],
   ],
   notifications: { stored: 'zdiffstore' },
-  differences: WORKING_SET_DIFFERENCE,
+  differences: COMBINE_DIFFERENCE,
   group: 'sorted-set',
   since: '6.2.0',
   summary: 'Stores the difference of sorted sets in a key.',

@@ -1,3 +1,4 @@
+import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { NUMKEYS } from '../collection/collection-docs.js';
 import { KEYS } from '../table/argument-docs.js';
 import { countedKeys } from '../table/command-row.js';
@@ -13,6 +14,7 @@ export const zintercard = defineStorageCommand({
   flags: ['readonly', 'movablekeys'],
   keys: countedKeys(1),
   keyAccess: [['RO', 'access']],
+  differences: COMBINE_DIFFERENCE,
   group: 'sorted-set',
   since: '7.0.0',
   summary: 'Returns the size of the intersection of sorted sets.',

@@ -1,5 +1,5 @@
 import { DESTINATION, NUMKEYS } from '../collection/collection-docs.js';
-import { WORKING_SET_DIFFERENCE } from '../collection/working-set.js';
+import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { countedKeys, ONE_KEY } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
@@ -18,7 +18,7 @@ export const zinterstore = defineStorageCommand({
     ['RO', 'access'],
   ],
   notifications: { stored: 'zinterstore' },
-  differences: WORKING_SET_DIFFERENCE,
+  differences: COMBINE_DIFFERENCE,
   group: 'sorted-set',
   since: '2.0.0',
   summary: 'Stores the intersection of sorted sets in a key.',

@@ -1,5 +1,5 @@
 import { NUMKEYS, WITHSCORES } from '../collection/collection-docs.js';
-import { WORKING_SET_DIFFERENCE } from '../collection/working-set.js';
+import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { KEYS, oneOf, word } from '../table/argument-docs.js';
 import { countedKeys } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
@@ -14,7 +14,7 @@ export const zunion = defineStorageCommand({
   flags: ['readonly', 'movablekeys'],
   keys: countedKeys(1),
   keyAccess: [['RO', 'access']],
-  differences: WORKING_SET_DIFFERENCE,
+  differences: COMBINE_DIFFERENCE,
   group: 'sorted-set',
   since: '6.2.0',
   summary: 'Returns the union of sorted sets.',

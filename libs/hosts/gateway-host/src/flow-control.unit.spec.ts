@@ -348,3 +348,11 @@ describe('one reply above the limit', () => {
     expect(other.call('keys big')).toBe(`*1\r\n${bulk('big')}`);
   });
 });
+
+it('ends the reply of a stream write that repeats a large entry at the output limit', () => {
+  const { cluster, other } = setUp({ maxClientOutputBytes: MIB }, 1);
+  other.call(['xadd', 's', '1-1', 'f', VALUE], 'xgroup create s g 0', 'xreadgroup group g c streams s >');
+  cluster.network.published.length = 0;
+  expect(other.call(['xclaim', 's', 'g', 'c', '0', ...Array(100).fill('1-1')])).toBe(OVER_LIMIT);
+  expect(cluster.network.published.reduce((sum, { payload }) => sum + payload.length, 0)).toBeLessThan(MIB);
+});

@@ -54,6 +54,13 @@ describe('the feature level of a cluster', () => {
     expect(world.events('c3').map(({ name }) => name)).toContain('FeatureLevelRaised');
   });
 
+  it('is the highest in the first table that any coordinator has', () => {
+    const world = new Coordinators();
+    for (const nodeId of NAMES) world.start(nodeId);
+    world.until(() => levels(world).some((level) => level !== undefined));
+    expect(levels(world)).not.toContain(FIRST_FEATURE_LEVEL);
+  });
+
   it('stays as long as one coordinator is of an earlier release, also while that is down, and rises when it has been updated', () => {
     const world = mixed();
     const expectEarlier = (...running: string[]): void => {

@@ -3,6 +3,7 @@ import { CLUSTER_LIMITS, type Heartbeat } from '#libs/control/cluster';
 
 export interface FormationOptions {
   readonly expectedStorageNodes: number;
+  readonly coordinators: readonly string[];
   readonly formationDelayMs: number;
   readonly downAfterMs: number;
 }
@@ -38,8 +39,10 @@ export class Formation {
       this.firstStorageNodeAtMs = undefined;
       return undefined;
     }
-    const { expectedStorageNodes, formationDelayMs } = this.options;
-    const complete = expectedStorageNodes > 0 && storageNodes >= expectedStorageNodes;
+    const { coordinators, expectedStorageNodes, formationDelayMs } = this.options;
+    // With all coordinators among the founders, the cluster can start at its full feature level.
+    const hasCoordinators = coordinators.length < 2 || coordinators.every((nodeId) => this.byId.has(nodeId));
+    const complete = hasCoordinators && expectedStorageNodes > 0 && storageNodes >= expectedStorageNodes;
     const waitedMs = nowMs - (this.firstStorageNodeAtMs ?? nowMs);
     if (!complete && waitedMs < formationDelayMs) return undefined;
     return members.toSorted((a, b) => (a.nodeId < b.nodeId ? -1 : 1));

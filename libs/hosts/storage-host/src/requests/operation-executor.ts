@@ -225,12 +225,18 @@ export class OperationExecutor implements StorageContext {
     return outcome;
   }
 
-  /** Only a read can be ended halfway. An operation without a flow is limited to what a frame can carry. */
+  /**
+   * Only a read can be ended halfway and run again. A stream write is ended too, because it can repeat a large entry, and
+   * what it has delivered stays pending. An operation without a flow is limited to what a frame can carry.
+   */
   private checkReplyLength(length: number): void {
     const { running } = this;
-    if (running === undefined || this.commands.byId(running.commandId)?.flags.includes('readonly') !== true) return;
+    const command = running === undefined ? undefined : this.commands.byId(running.commandId);
+    if (running === undefined || command === undefined) return;
+    const isRead = command.flags.includes('readonly');
+    if (!isRead && command.group !== 'stream') return;
     if (length > (running.maxReplyBytes || BOUNDS.maxAssemblyBytes)) throw new ReplyTooLarge();
-    if (length <= BOUNDS.hugeReplyBytes || running.flowId === 0) return;
+    if (!isRead || length <= BOUNDS.hugeReplyBytes || running.flowId === 0) return;
     if (!running.isGranted || this.isSendingHugeReply()) throw new ReplyMustWait();
   }
 
