@@ -14,6 +14,7 @@ export const zincrby = defineStorageCommand({
   keys: ONE_KEY,
   keyAccess: [['RW', 'access', 'update']],
   notifications: { stored: 'zincr' },
+  differences: 'The score -0 is stored and returned as 0.',
   group: 'sorted-set',
   since: '1.2.0',
   summary: 'Adds to the score of a member of a sorted set.',

@@ -356,3 +356,21 @@ it('ends the reply of a stream write that repeats a large entry at the output li
   expect(other.call(['xclaim', 's', 'g', 'c', '0', ...Array(100).fill('1-1')])).toBe(OVER_LIMIT);
   expect(cluster.network.published.reduce((sum, { payload }) => sum + payload.length, 0)).toBeLessThan(MIB);
 });
+
+it.each([
+  [['rpush', 'k', ...times(11, () => VALUE)], 'lpop k 11', 'llen k', 11],
+  [['sadd', 'k', ...times(11, (i) => `${i}${VALUE}`)], 'spop k 11', 'scard k', 11],
+  [
+    ['zadd', 'k', ...times(11, (i) => `${i}${VALUE}`).flatMap((member) => ['1', member])],
+    'zpopmin k 11',
+    'zcard k',
+    11,
+  ],
+  [['hset', 'k', 'f', VALUE], `hgetex k px 1 fields 11${' f'.repeat(11)}`, 'hlen k', 1],
+])('a write whose reply is just above the output limit changes nothing: %#', (fill, write, count, size) => {
+  const { cluster, other } = setUp({ maxClientOutputBytes: MIB }, 1);
+  other.call(fill);
+  expect(cluster.client().call(write)).toBe(OVER_LIMIT);
+  cluster.advance(10);
+  expect(other.call(count)).toBe(`:${size}\r\n`);
+});

@@ -68,6 +68,8 @@ export class KeyCollections {
   mutate(first: KeyMutation, second: KeyMutation | undefined): boolean {
     const { reply } = this;
     const errorAt = reply.length;
+    // Throws if the elements that the command has written to its reply could not be delivered.
+    if (errorAt > this.replyAt) reply.beforeGrowth?.(errorAt);
     const isApplied = this.admission.admit(first, second) && this.write(first) && this.write(second);
     if (!isApplied) dropReply(reply, this.replyAt, errorAt);
     this.mutationCount = 0;

@@ -226,15 +226,16 @@ export class OperationExecutor implements StorageContext {
   }
 
   /**
-   * Only a read can be ended halfway and run again. A stream write is ended too, because it can repeat a large entry, and
-   * what it has delivered stays pending. An operation without a flow is limited to what a frame can carry.
+   * Only a read can be ended halfway and run again. A write to a collection is ended at the limit too: a pop replies before
+   * it changes anything, and what a stream has delivered stays pending. A write to a string returns at most one value.
+   * An operation without a flow is limited to what a frame can carry.
    */
   private checkReplyLength(length: number): void {
     const { running } = this;
     const command = running === undefined ? undefined : this.commands.byId(running.commandId);
     if (running === undefined || command === undefined) return;
     const isRead = command.flags.includes('readonly');
-    if (!isRead && command.group !== 'stream') return;
+    if (!isRead && (command.group === 'string' || command.group === 'hypercache')) return;
     if (length > (running.maxReplyBytes || BOUNDS.maxAssemblyBytes)) throw new ReplyTooLarge();
     if (!isRead || length <= BOUNDS.hugeReplyBytes || running.flowId === 0) return;
     if (!running.isGranted || this.isSendingHugeReply()) throw new ReplyMustWait();
