@@ -6,6 +6,7 @@ import { createLogger } from '#libs/adapters/logger-pino';
 import { loadConfig } from '#libs/server/config';
 import { setUpRest } from '#libs/server/rest';
 import * as service from '#libs/server/service';
+import { RawConnection } from '../../../../test/support/raw-connection.js';
 import { runProgram } from '../program.js';
 
 const CONFIG = `security:
@@ -106,6 +107,11 @@ describe('the developer tools', () => {
   });
 
   it('write profiles in the formats of Chrome DevTools, and overwrite no file', async () => {
+    // The server takes its settings from each new cluster table, so they must be set there too.
+    const admin = await RawConnection.open(server.report.respPort);
+    await admin.run('AUTH', 'admin-secret');
+    expect(await admin.run('CONFIG', 'SET', 'debug.performance_profiling', 'yes')).toBe('OK');
+    admin.close();
     setProfiling('yes');
     const profile = (type: string, node: string) =>
       asAdmin('profile', type, node, '--seconds', '1', '--output', file(type));

@@ -15,7 +15,14 @@ describe('the rows of commands', () => {
   it('state what they use if they read or write without key arguments, unless they show no key', () => {
     const isUnchecked = (row: CommandRow): boolean =>
       row.flags.some((flag) => flag === 'readonly' || flag === 'write') && !hasKeys(row) && !row.uses && !row.listsKeys;
-    expect(namesOf(isUnchecked)).toEqual(['dbsize', 'flushall', 'flushdb', 'hc.awaitreplicas', 'hc.lastcheckpoint']);
+    expect(namesOf(isUnchecked)).toEqual([
+      'dbsize',
+      'flushall',
+      'flushdb',
+      'hc.awaitreplicas',
+      'hc.lastcheckpoint',
+      'swapdb',
+    ]);
   });
 
   it('state what they use if they take a store or a channel', () => {
@@ -46,7 +53,7 @@ describe('the rows of commands', () => {
   });
 
   it('put every command that writes or copies a whole store into @dangerous', () => {
-    const wide = ['flushall', 'flushdb', 'hc.filtercopy', 'hc.restore', 'restore-to'];
+    const wide = ['flushall', 'flushdb', 'hc.filtercopy', 'hc.restore', 'restore-to', 'swapdb'];
     expect(namesOf((row) => wide.includes(row.name) && aclCategories(row).includes('dangerous'))).toEqual(wide);
   });
 });

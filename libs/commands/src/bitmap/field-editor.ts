@@ -26,7 +26,7 @@ export class FieldEditor {
     if (action === 'get') return previous;
     // As in Redis, a negative value for an unsigned field is read as a large 64-bit number.
     const assigned = isSigned ? operand : BigInt.asUintN(64, operand);
-    const next = fit(operation, action === 'set' ? assigned : previous + operand);
+    const next = applyOverflow(operation, action === 'set' ? assigned : previous + operand);
     if (next === undefined) return undefined;
     if (next !== previous) this.flip(operation, next ^ previous);
     return action === 'set' ? previous : next;
@@ -67,7 +67,7 @@ function wrap({ isSigned, bits }: FieldOperation, number: bigint): bigint {
 }
 
 /** Applies the overflow rule to a number that may not fit the field. */
-function fit(field: FieldOperation, number: bigint): bigint | undefined {
+function applyOverflow(field: FieldOperation, number: bigint): bigint | undefined {
   const wrapped = wrap(field, number);
   if (wrapped === number || field.overflow === 'wrap') return wrapped;
   if (field.overflow === 'fail') return undefined;

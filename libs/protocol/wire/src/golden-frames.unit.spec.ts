@@ -316,6 +316,8 @@ describe('the envelope', () => {
       MISSED: 31,
       REQUESTS: 45,
       TIMINGS: 46,
+      HINTS: 50,
+      CANCELLATIONS: 51,
       HEARTBEAT: 5,
       ELECTION: 6,
       APPEND: 7,

@@ -21,8 +21,8 @@ const command = fc.oneof(
   { weight: 2, arbitrary: fc.tuple(fc.constantFrom('del', 'exists', 'getdel', 'strlen', 'persist', 'type'), key) },
   { weight: 1, arbitrary: fc.tuple(fc.constant('append'), key, fc.constant('more')) },
   { weight: 1, arbitrary: fc.tuple(fc.constant('pexpire'), key, ttl) },
-  { weight: 1, arbitrary: fc.tuple(fc.constantFrom('move'), key, fc.constantFrom('0', '3')) },
-  // A named store refuses other targets. Steps in database 3 still copy across databases.
+  // A named store refuses other targets. Steps in database 3 still move and copy across databases.
+  { weight: 1, arbitrary: fc.tuple(fc.constant('move'), key, fc.constant('0')) },
   { weight: 1, arbitrary: fc.tuple(fc.constant('copy'), key, key, fc.constant('db'), fc.constant('0')) },
   { weight: 1, arbitrary: fc.tuple(fc.constantFrom('rename', 'copy'), key, key) },
   {
