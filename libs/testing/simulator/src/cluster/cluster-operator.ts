@@ -117,11 +117,15 @@ export class ClusterOperator {
     return outgoing.length === 0 && voters.length >= LEAST_VOTERS && isMember && this.outlives(machine, voters);
   }
 
-  /** Whether a majority knows of these voters without this machine: a leader alone may have just proposed them. */
+  /**
+   * Returns whether a majority without this machine knows these voters, which the leader may have only just proposed.
+   * A member whose damaged log is not repaired yet does not count: this machine may hold the last copy of a committed entry.
+   */
   private outlives(machine: SimMachine, voters: readonly number[]): boolean {
     const others = [...this.cluster.of('coordinator')].filter((other) => {
       const status = other.coordinator?.raft?.status;
       if (other === machine || status === undefined || !voters.includes(status.id)) return false;
+      if (other.coordinator?.raft?.isIncomplete === true) return false;
       return voters.every((voter) => isVoter(status.configuration, voter));
     });
     return others.length > voters.length / 2;
