@@ -6,6 +6,7 @@ import { EventBatch } from '#libs/data/events';
 import { factorOf, partitionOf, type Backlog } from '#libs/durability/replication';
 import type { Durability } from '../persistence/durability.js';
 import { HybridClock } from '../persistence/hybrid-clock.js';
+import type { TurnClock } from '../persistence/turn-clock.js';
 
 export class ReplicatedLog {
   /** Markers are no events of a turn. */
@@ -16,7 +17,7 @@ export class ReplicatedLog {
   constructor(
     private readonly durability: Durability,
     private readonly backlog: Backlog,
-    private readonly clock: HybridClock,
+    private readonly clock: TurnClock,
     /** The latest time of another node that this one's clock follows. */
     private readonly latestMs: () => number,
   ) {}
@@ -41,6 +42,9 @@ export class ReplicatedLog {
   }
 
   snapshotEnded(group: number, epoch: number, sequence: number): void {
+    // Change feeds assume that the snapshot replaces no record later than its time. An empty snapshot carries no
+    // timestamp, and the clock stands still on an idle node, so advance it. Sequence 0 replaces no records.
+    if (sequence > 0) this.clock.witness(this.clock.nowMs(), 0);
     // What came while entries were being copied is there already.
     if (this.backlog.lastOf(group) !== sequence) this.backlog.begin(group, epoch, sequence, this.clock.wallMs);
     this.backlog.noteSnapshot(group, this.clock.wallMs);

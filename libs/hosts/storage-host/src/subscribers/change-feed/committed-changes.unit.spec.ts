@@ -85,6 +85,26 @@ describe('the changes of a store with copies', () => {
     expect(follower.keys).toEqual(keysFrom(0, 35));
   });
 
+  it('include those that preceded an empty snapshot of the primary', () => {
+    const rig = new ReplicatedBench({ persistence: PERSISTENCE, backlogBytes: 64 }, { changes: 'keys' });
+    const follower = new FeedFollower(rig.bench);
+    const keys = keysFrom(0, 8);
+    rig.own(['s1', 's2']);
+    write(rig, 's1', keys.slice(0, 2));
+    follower.poll(NODES);
+    rig.wait(50);
+    write(rig, 's1', keys.slice(2));
+    const gateway = rig.bench.gateway('s1', 1, `g${++gateways}`);
+    for (const key of keys) expect(gateway.call(['del', key])).toEqual([':1\r\n']);
+    rig.learn('s3', 1);
+    rig.wait(1_000);
+    rig.own(NODES);
+    rig.lead('s3');
+    for (let i = 0; i < 5; i++) follower.poll(NODES);
+    expect(follower.trimmed).toBeUndefined();
+    expect(follower.keys).toEqual([...keys, ...keys]);
+  });
+
   it.each([
     ['many epochs', 20, []],
     ['a checkpoint and a restart', 2, NODES],
