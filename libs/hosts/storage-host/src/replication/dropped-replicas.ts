@@ -4,7 +4,7 @@
  * group's owners were forgotten.
  */
 import type { RoutingTable } from '#libs/control/cluster';
-import { groupOf, partitionOf } from '#libs/durability/replication';
+import { factorOf, groupOf, partitionOf } from '#libs/durability/replication';
 import type { NodeStores } from '../node/node-stores.js';
 import { holdsGroup } from './group-roles.js';
 import type { ReplicatedLog } from './replicated-log.js';
@@ -26,10 +26,29 @@ export function dropReplicas(
     // A snapshot can arrive before the table that announces its move. A move does not outlast its epoch.
     const isUnannounced = before !== undefined && !holdsGroup(before, partition, factor, nodeId);
     if (isUnannounced && positions.epochs[group] >= routing.epochOf[partition]) continue;
-    for (const store of stores.ofGroup(group)) store.entries.clear(partitionOf(group));
-    positions.forgetGroup(group);
-    // The log records the drop as an empty snapshot.
-    log.snapshotBegun(group, 0, 0);
-    log.snapshotEnded(group, 0, 0);
+    dropGroup(group, stores, log);
   }
+}
+
+/**
+ * Drops a partial snapshot of a group in which this node has never acknowledged a record. Call it when the node has
+ * failed as a candidate. An incomplete owner cannot lead, so a group would have no primary for good if its first
+ * primary lost its log while sending the first snapshots. An empty owner can lead, and reports the same position.
+ *
+ * This applies only to `safe` groups whose owners are not being replaced. There, a majority has every committed record.
+ * In other groups, the snapshot's source may have the only copy, and an empty owner must not take over from it.
+ */
+export function dropFirstSnapshot(routing: RoutingTable, group: number, stores: NodeStores, log: ReplicatedLog): void {
+  const { positions } = stores;
+  if (positions.incomplete[group] === 0 || positions.floor(group).epoch !== 0) return;
+  const { outgoing } = routing.table.partitions[partitionOf(group)];
+  if (outgoing.length === 0 && stores.isSafe(factorOf(group))) dropGroup(group, stores, log);
+}
+
+function dropGroup(group: number, stores: NodeStores, log: ReplicatedLog): void {
+  for (const store of stores.ofGroup(group)) store.entries.clear(partitionOf(group));
+  stores.positions.forgetGroup(group);
+  // The log records the drop as an empty snapshot.
+  log.snapshotBegun(group, 0, 0);
+  log.snapshotEnded(group, 0, 0);
 }

@@ -94,3 +94,49 @@ describe('the target of an aborted move', () => {
     expect(sizeAfterForgetting(rig)).toEqual([':0\r\n']);
   });
 });
+
+describe('owners whose snapshots were interrupted by the loss of the primary', () => {
+  const THREE = { ...DEFAULT_STORE, id: 1, name: 'three', replicas: 3 };
+  const OTHERS = ['s2', 's3'];
+  const isIncomplete = ({ bench }: ReplicatedBench, node: string): boolean =>
+    bench.hosts.get(node)!.nodeStores.positions.incomplete[groupOf(0, 3)] === 1;
+
+  /** s1 stops while it sends snapshots to both others. With `hasAcknowledged`, they had a committed write before. */
+  function interrupted(failover: 'safe' | 'available', hasAcknowledged = false): ReplicatedBench {
+    const rig = new ReplicatedBench({}, { replicas: 2 }, 1);
+    const { bench } = rig;
+    const links = hasAcknowledged ? [] : OTHERS.map((node) => SUBJECTS.replicate(node, 's1'));
+    bench.network.rule = ({ subject }) => (links.includes(subject) ? 'drop' : 'deliver');
+    bench.stores = [...bench.stores, { ...THREE, failover }];
+    rig.lead('s1');
+    if (hasAcknowledged) {
+      bench.gateway('s1').call({ command: ['set', 'key', 'value'], store: THREE.id });
+      rig.wait(100);
+      expect(OTHERS.map((node) => entriesOf(rig, node))).toEqual([1, 1]);
+    }
+    bench.kill('s1');
+    for (const node of OTHERS) {
+      bench.hosts.get(node)!.nodeStores.positions.beginSnapshot(groupOf(0, 3), { epoch: 3, sequence: 5 });
+    }
+    for (const node of [...OTHERS, ...OTHERS]) rig.lead(node);
+    return rig;
+  }
+
+  it('start over from an empty log if they had acknowledged nothing', () => {
+    const rig = interrupted('safe');
+    expect(OTHERS.map((node) => isIncomplete(rig, node))).toEqual([false, false]);
+    rig.bench.gateway('s3').call({ command: ['set', 'key', 'value'], store: THREE.id });
+    rig.wait(100);
+    expect(OTHERS.map((node) => entriesOf(rig, node))).toEqual([1, 1]);
+  });
+
+  it('wait for the primary if they had acknowledged records', () => {
+    const rig = interrupted('safe', true);
+    expect(OTHERS.map((node) => isIncomplete(rig, node))).toEqual([true, true]);
+  });
+
+  it('wait for the primary of an available store, which may have served alone', () => {
+    const rig = interrupted('available');
+    expect(OTHERS.map((node) => isIncomplete(rig, node))).toEqual([true, true]);
+  });
+});

@@ -21,7 +21,7 @@ import type { ReplyFrames } from '../gateways/reply-frames.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import { CommittedReplies } from './committed-replies.js';
-import { dropReplicas } from './dropped-replicas.js';
+import { dropFirstSnapshot, dropReplicas } from './dropped-replicas.js';
 import { EpochReporter } from './epoch-reporter.js';
 import { GroupLeadership } from './group-leadership.js';
 import { GroupRecords } from './group-records.js';
@@ -376,6 +376,10 @@ export class NodeReplication {
     this.transfers.forget(group);
     this.links.leave(group);
     this.replies.abandon(group, this.parts.stores.positions.sequences[group]);
+    // Under a later epoch, a new snapshot may already be arriving.
+    if (reason === 'no-tail' && this.routing !== undefined && this.leadership.node.sealedEpoch(group) === epoch) {
+      dropFirstSnapshot(this.routing, group, this.parts.stores, this.log);
+    }
     this.reporter.stopped(partition, epoch, reason);
     this.parts.onRole(partition);
   }
