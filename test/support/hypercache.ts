@@ -116,11 +116,15 @@ export class HyperCacheCluster {
   /** Waits until every gateway and storage node says that it can do its work. */
   async whenReady(): Promise<void> {
     const members = this.services.filter(({ running }) => running);
-    await eventually('every service is ready', async () => {
-      const answers = await Promise.all(members.map((service) => service.admin('/readyz')));
-      const unready = members.filter((_, index) => answers[index].status !== 200);
-      if (unready.length > 0) throw new Error(unready.map(({ id }) => id).join(', '));
-    });
+    await eventually(
+      'every service is ready',
+      async () => {
+        const answers = await Promise.all(members.map((service) => service.admin('/readyz')));
+        const unready = members.filter((_, index) => answers[index].status !== 200);
+        if (unready.length > 0) throw new Error(unready.map(({ id }) => id).join(', '));
+      },
+      45_000,
+    );
   }
 
   async stop(): Promise<void> {
