@@ -10,13 +10,13 @@ import { median } from './lib/statistics.js';
 import { progress, runSuite } from './lib/suite.js';
 import { formatCount, formatRatio, formatTable, left, right } from './lib/table.js';
 
-const ROUNDS = 7;
+const ROUNDS = 5;
 const LOAD = { clients: 50, valueBytes: 100, keys: 100_000 };
 const RUNS = [
-  { test: 'set', pipeline: 1, requests: 80_000 },
-  { test: 'get', pipeline: 1, requests: 80_000 },
-  { test: 'set', pipeline: 16, requests: 500_000 },
-  { test: 'get', pipeline: 16, requests: 500_000 },
+  { test: 'set', pipeline: 1, requests: 40_000 },
+  { test: 'get', pipeline: 1, requests: 40_000 },
+  { test: 'set', pipeline: 16, requests: 250_000 },
+  { test: 'get', pipeline: 16, requests: 250_000 },
 ] as const;
 const OFF = [
   '--tracing-disabled=true',

@@ -11,7 +11,7 @@ type PerServer = Readonly<Record<(typeof SERVERS)[number], number>>;
 type Row = PerServer & { readonly name: string };
 
 const ROUNDS = 3;
-const LOAD = { requests: 400_000, clients: 50, pipeline: 16, valueBytes: 100, keys: 100_000 };
+const LOAD = { requests: 200_000, clients: 50, pipeline: 16, valueBytes: 100, keys: 100_000 };
 /** LPOP removes what LPUSH has added. */
 const TESTS = ['set', 'lpush', 'lpop', 'sadd', 'hset', 'zadd'] as const;
 const ELEMENTS = 1_000_000;
@@ -79,7 +79,7 @@ export async function measureGrowth(port: number): Promise<{ name: string; micro
       await fill(port, command, size, size);
       const rates = [];
       for (let round = 0; round < ROUNDS; round++) {
-        rates.push((await redisBenchmark({ ...LOAD, requests: 200_000, port, test, keys: size })).opsPerSecond);
+        rates.push((await redisBenchmark({ ...LOAD, port, test, keys: size })).opsPerSecond);
       }
       micros.push(1e6 / median(rates));
     }
