@@ -69,7 +69,7 @@ export function measureKeySpread(count: number): KeySpread {
   const ownersIn = (placement: Placement): string[] => {
     const routing = routingOf(nodesOf(6), placement);
     return Array.from({ length: count }, (_, i) => {
-      const partition = routing.partitionOf(keys, i * KEY_BYTES, KEY_BYTES);
+      const partition = routing.partitionOf(0, keys, i * KEY_BYTES, KEY_BYTES);
       return routing.nodes[routing.primaryOf[partition]].nodeId;
     });
   };

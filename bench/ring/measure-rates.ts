@@ -94,13 +94,14 @@ export class RateMeasurer {
 
   private lookUp(from: number, to: number): void {
     const { routing, keys } = this;
-    for (let i = from; i < to; i++) this.sum += routing.servingOf[routing.partitionOf(keys, i * KEY_BYTES, KEY_BYTES)];
+    for (let i = from; i < to; i++)
+      this.sum += routing.servingOf[routing.partitionOf(0, keys, i * KEY_BYTES, KEY_BYTES)];
   }
 
   private lookUpReplicas(): void {
     const { routing, keys } = this;
     for (let i = 0; i < LOOKUPS_PER_BATCH; i++) {
-      const owners = routing.ownersOf(routing.partitionOf(keys, i * KEY_BYTES, KEY_BYTES));
+      const owners = routing.ownersOf(routing.partitionOf(0, keys, i * KEY_BYTES, KEY_BYTES));
       for (let rank = 0; rank < owners.length; rank++) this.sum += owners[rank];
     }
   }

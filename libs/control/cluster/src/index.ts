@@ -268,3 +268,4 @@ export type {
   MembershipProvider,
 } from './messages/services.js';
 export { TableDecoder } from './codec/table-decoder.js';
+export { slotPrefixesOf } from './stores/store-placement.js';

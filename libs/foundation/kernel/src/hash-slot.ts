@@ -2,6 +2,7 @@
  * Redis Cluster's key → slot mapping: CRC16 (XMODEM: polynomial 0x1021, initial value 0) of the key, or of its
  * `{hash tag}`, modulo 16384. Source: the Redis Cluster specification, "Key distribution model".
  */
+import { NO_SLOT, type SlotPrefixes } from './slot-prefixes.js';
 
 export const SLOT_COUNT = 16384;
 
@@ -28,17 +29,28 @@ export function crc16(buffer: Uint8Array, offset: number, length: number): numbe
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
-/** Returns the slot of a key, 0..16383. A hash tag is the non-empty text between the first `{` and the next `}`. */
-export function slotOfKey(buffer: Uint8Array, offset: number, length: number): number {
+/**
+ * Returns the slot of a key, 0..16383. A hash tag is the non-empty text between the first `{` and the next `}`.
+ * `prefixes` are matched against the text that would be hashed: the hash tag if there is one, otherwise the key.
+ */
+export function slotOfKey(buffer: Uint8Array, offset: number, length: number, prefixes?: SlotPrefixes): number {
   const end = offset + length;
   for (let open = offset; open < end; open++) {
     if (buffer[open] !== OPEN_BRACE) continue;
     for (let close = open + 1; close < end; close++) {
       if (buffer[close] !== CLOSE_BRACE) continue;
       if (close === open + 1) break;
-      return crc16(buffer, open + 1, close - open - 1) & (SLOT_COUNT - 1);
+      return slotOfText(buffer, open + 1, close - open - 1, prefixes);
     }
     break;
+  }
+  return slotOfText(buffer, offset, length, prefixes);
+}
+
+function slotOfText(buffer: Uint8Array, offset: number, length: number, prefixes: SlotPrefixes | undefined): number {
+  if (prefixes !== undefined) {
+    const slot = prefixes.slotOf(buffer, offset, length);
+    if (slot !== NO_SLOT) return slot;
   }
   return crc16(buffer, offset, length) & (SLOT_COUNT - 1);
 }

@@ -25,6 +25,7 @@ export { crc32, type RangeChecksum, useCrc32 } from './crc32.js';
 export { errorCodeOf, ERRORS, errorText, noReplicasText, type ErrorCode, type ErrorRow } from './errors.js';
 export { allocateMessage, hasHeadroom } from './message-memory.js';
 export { crc16, partitionShift, SLOT_COUNT, slotOfKey } from './hash-slot.js';
+export { SlotPrefixes } from './slot-prefixes.js';
 export { FormerIncarnations } from './former-incarnations.js';
 export { RateWindow } from './rate-window.js';
 export { UnsupportedVersionError, versionFault } from './unsupported-version-error.js';

@@ -25,7 +25,8 @@ export function twoGateways(options: Partial<GatewayOptions> = {}) {
     const routing = hosts[0].routing!;
     for (let i = 0; ; i++) {
       const key = Buffer.from(`key:${i}`);
-      if (routing.nodes[routing.servingOf[routing.partitionOf(key, 0, key.length)]].nodeId === nodeId) return `${key}`;
+      if (routing.nodes[routing.servingOf[routing.partitionOf(0, key, 0, key.length)]].nodeId === nodeId)
+        return `${key}`;
     }
   };
   return { cluster, hosts, client, keyOn, one: client('g1'), two: client('g2') };

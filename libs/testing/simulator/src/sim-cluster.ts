@@ -1,5 +1,6 @@
 /** A whole cluster in virtual time: its machines, network and clients, and the violations found in it. */
 import {
+  slotPrefixesOf,
   type ClusterTable,
   DEFAULT_STORE_ID,
   shareDecodedMessages,
@@ -175,9 +176,13 @@ export class SimCluster {
     return client;
   }
 
+  /** Returns the partition of a key in the default store. */
   partitionOf(key: string): number {
     const bytes = utf8Bytes(key);
-    return slotOfKey(bytes, 0, bytes.length) >>> partitionShift(this.settings.partitionCount);
+    const store = this.invariants.durableTable?.stores.find(({ id }) => id === DEFAULT_STORE_ID);
+    return (
+      slotOfKey(bytes, 0, bytes.length, store && slotPrefixesOf(store)) >>> partitionShift(this.settings.partitionCount)
+    );
   }
 
   /** Returns the id of the key's primary according to the durable cluster table. */

@@ -97,6 +97,7 @@ function toStore(message: StoreMessage, ttlPrefixes: readonly TtlPrefix[]): Tabl
     ...limits,
     type,
     ttlPrefixes,
+    together: [],
     policy: toChoice(POLICY_NAMES, message.policy, 'policy'),
     evictionScope: toChoice(EVICTION_SCOPES, message.evictionScope, 'eviction scope'),
     standsForRandom: message.standsForRandom,

@@ -77,6 +77,8 @@ export interface StoreDefinition {
   readonly historyMs: number;
   /** The disk space that the history may use on each storage node, including the current values. */
   readonly maxHistoryBytes: number;
+  /** Keys that begin with the same one of these prefixes (UTF-8) share a partition. Fixed when the store is created. */
+  readonly together: readonly string[];
 }
 
 /** The default replication factor. It is 1 so that a single node can satisfy it. */
@@ -109,6 +111,7 @@ const COMMON = {
   maxDiskBytes: 0,
   historyMs: 0,
   maxHistoryBytes: DEFAULT_HISTORY_BYTES,
+  together: [],
 } as const satisfies Omit<StoreDefinition, 'name' | 'type'>;
 
 /** The default definition of each store type. */

@@ -2,8 +2,9 @@
  * The cluster table compiled for the hot path. It maps a key's bytes to the index of the serving node without
  * allocating an object or a string. It is built once per table and is immutable.
  */
-import { partitionShift, slotOfKey } from '#libs/foundation/kernel';
-import { isReachable, NO_NODE, type ClusterTable, type TableNode } from './cluster-table.js';
+import { partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
+import { slotPrefixesOf } from '../stores/store-placement.js';
+import { isReachable, NO_NODE, type ClusterTable, type TableNode, type TableStore } from './cluster-table.js';
 
 export class RoutingTable {
   readonly tableVersion: number;
@@ -27,6 +28,8 @@ export class RoutingTable {
   /** Primary partitions, grouped by node; those of node i begin at starts[i]. */
   private readonly grouped: Uint16Array;
   private readonly starts: Uint32Array;
+  /** By store id: its TOGETHER prefixes. The array ends at the last store that has any. */
+  private readonly prefixes: readonly (SlotPrefixes | undefined)[];
 
   constructor(readonly table: ClusterTable) {
     const { nodes, partitions } = table;
@@ -52,11 +55,18 @@ export class RoutingTable {
     });
     this.starts = startsOfGroups(this.primaryOf, nodes.length);
     this.grouped = groupPartitions(this.primaryOf, this.starts);
+    this.prefixes = prefixesById(table.stores);
   }
 
-  /** Returns the partition of a key, derived from its CRC16 slot. */
-  partitionOf(buffer: Uint8Array, offset: number, length: number): number {
-    return slotOfKey(buffer, offset, length) >>> this.partitionShift;
+  /** Returns the partition of a key in a store. */
+  partitionOf(storeId: number, buffer: Uint8Array, offset: number, length: number): number {
+    return this.slotOf(storeId, buffer, offset, length) >>> this.partitionShift;
+  }
+
+  /** Returns the slot that places a key in a store. It is Redis's slot unless a TOGETHER prefix matches. */
+  slotOf(storeId: number, buffer: Uint8Array, offset: number, length: number): number {
+    const { prefixes } = this;
+    return slotOfKey(buffer, offset, length, storeId < prefixes.length ? prefixes[storeId] : undefined);
   }
 
   /** Returns the index of a node in this table, or {@link NO_NODE}. */
@@ -78,6 +88,14 @@ export class RoutingTable {
   ownersOf(partition: number): readonly number[] {
     return this.table.partitions[partition].owners;
   }
+}
+
+function prefixesById(stores: readonly TableStore[]): (SlotPrefixes | undefined)[] {
+  const listing = stores.filter(({ together }) => together.length > 0);
+  const length = Math.max(0, ...listing.map(({ id }) => id + 1));
+  const prefixes = Array.from<SlotPrefixes | undefined>({ length });
+  for (const store of listing) prefixes[store.id] = slotPrefixesOf(store);
+  return prefixes;
 }
 
 function startsOfGroups(primaryOf: Int16Array, nodeCount: number): Uint32Array {

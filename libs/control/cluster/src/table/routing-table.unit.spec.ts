@@ -63,7 +63,7 @@ describe('the routing table', () => {
     for (const name of ['a', 'foo', '{user1}.x', 'key:000000000001', '']) {
       const key = utf8Bytes(`__${name}`);
       const slot = slotOfKey(key, 2, key.length - 2);
-      expect(table.partitionOf(key, 2, key.length - 2)).toBe(Math.floor((slot * count) / 16384));
+      expect(table.partitionOf(0, key, 2, key.length - 2)).toBe(Math.floor((slot * count) / 16384));
     }
   });
 });

@@ -39,7 +39,7 @@ export class AttemptSender {
   constructor(private readonly parts: AttemptSenderParts) {}
 
   /** Returns the distinct partitions of a request's keys, or an error text if one operation cannot serve them. */
-  partitionsOf(command: StorageCommand, bytes: Uint8Array): number[] | string {
+  partitionsOf(storeId: number, command: StorageCommand, bytes: Uint8Array): number[] | string {
     const { routing, options } = this.parts.router;
     const request = requestOf(bytes);
     assert(routing !== undefined, 'a command blocks only with a cluster table');
@@ -47,7 +47,9 @@ export class AttemptSender {
     const { buffer, offsets, lengths } = request;
     const found = keys.subarray(0, keyIndexes(command, request, keys));
     if (found.some((key) => lengths[key] > BOUNDS.maxKeyBytes)) return `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
-    const partitions = new Set(Array.from(found, (key) => routing.partitionOf(buffer, offsets[key], lengths[key])));
+    const partitions = new Set(
+      Array.from(found, (key) => routing.partitionOf(storeId, buffer, offsets[key], lengths[key])),
+    );
     return partitions.size > 1 && options.mode !== 'standalone' ? errorText('CROSS_SLOT') : [...partitions];
   }
 

@@ -78,7 +78,7 @@ export class BlockedClients implements BlockedCommandHost {
     const bytes = 2 * router.fields.length + plan.requests.length * BOUNDS.blockedKeyBytes;
     if (!isUsed('collections', router.routing?.table.featureLevel ?? 0)) return FEATURE_ERROR;
     if (this.bytes + bytes > BOUNDS.maxBlockedCommandBytes) return errorText('BUSY');
-    const targets = this.targetsOf(command, plan);
+    const targets = this.targetsOf(session.storeId, command, plan);
     if (typeof targets === 'string') return targets;
 
     const deadlineMs = ports.clock.monotonicMs() + plan.timeoutMs;
@@ -205,11 +205,11 @@ export class BlockedClients implements BlockedCommandHost {
     this.parts.ports.logger.log('WARN', 'GATEWAY', message);
   }
 
-  private targetsOf(command: StorageCommand, { requests }: BlockingPlan): Target[] | string {
+  private targetsOf(storeId: number, command: StorageCommand, { requests }: BlockingPlan): Target[] | string {
     const targets: Target[] = [];
     for (const words of requests) {
       const bytes = encodeCommand(words);
-      const partitions = this.sender.partitionsOf(command, bytes);
+      const partitions = this.sender.partitionsOf(storeId, command, bytes);
       if (typeof partitions === 'string') return partitions;
       targets.push(new Target(targets.length, bytes, partitions));
     }

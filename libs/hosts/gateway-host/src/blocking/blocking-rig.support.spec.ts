@@ -23,7 +23,7 @@ export function rig(options = {}, store = '') {
     return { ...connection, close, take: () => connection.socket.take() };
   };
   const routing = () => cluster.gateways.get('g1')!.routing!;
-  const partitionOf = (key: string): number => routing().partitionOf(Buffer.from(key), 0, key.length);
+  const partitionOf = (key: string): number => routing().partitionOf(0, Buffer.from(key), 0, key.length);
   return {
     cluster,
     client,

@@ -78,7 +78,7 @@ export class HotKeys {
     for (let i = 0; routing !== undefined && i < taken; i++) {
       const index = this.keys[(first + i) % count];
       const [offset, length] = [request.offsets[index], request.lengths[index]];
-      const partition = routing.partitionOf(request.buffer, offset, length);
+      const partition = routing.partitionOf(session.storeId, request.buffer, offset, length);
       const key = latin1Text(request.buffer, offset, Math.min(length, MAX_KEY_BYTES));
       this.current.add(
         String.fromCharCode(session.storeId, session.database, partition) + key,

@@ -214,9 +214,10 @@ export class CommandPlanner {
       this.partitions = new Uint16Array(count);
       count = keyIndexes(command, scanner, this.keys);
     }
+    const { storeId } = this.router.fields;
     for (let i = 0; i < count; i++) {
       const key = this.keys[i];
-      this.partitions[i] = routing.partitionOf(scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
+      this.partitions[i] = routing.partitionOf(storeId, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
     }
     return count;
   }

@@ -15,7 +15,6 @@ import {
   unknownLevelText,
   wrongArityText,
 } from '#libs/commands';
-import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, equalsIgnoreCase, errorText } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
@@ -280,7 +279,12 @@ export class CommandRunner {
     if (isWrite && !isHeard) session.readsPrimary = true;
     if (command.blocking !== undefined && this.block({ session, command, request: scanner, sink, position })) return;
     if (command.route === 'key' && command.keys.isSingleKey) {
-      const partition = this.partitionOf(routing, firstKey);
+      const partition = routing.partitionOf(
+        session.storeId,
+        scanner.buffer,
+        scanner.offsets[firstKey],
+        scanner.lengths[firstKey],
+      );
       if (isWrite) {
         if (session.reads !== undefined) router.reads.beforeWrite(session, partition);
         session.noteWrite(partition);
@@ -334,10 +338,5 @@ export class CommandRunner {
     fields.offset = scanner.commandOffset;
     fields.length = scanner.commandLength;
     router.deferred.join(session.flow);
-  }
-
-  private partitionOf(routing: RoutingTable, keyIndex: number): number {
-    const { scanner } = this.parts;
-    return routing.partitionOf(scanner.buffer, scanner.offsets[keyIndex], scanner.lengths[keyIndex]);
   }
 }

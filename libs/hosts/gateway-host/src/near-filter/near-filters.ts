@@ -187,7 +187,7 @@ export class NearFilters {
     const length = scanner.lengths[key];
     const isOneKey = command.keys.isSingleKey || scanner.count === key + 1;
     if (!isOneKey || length > BOUNDS.maxKeyBytes || command.absentReply === undefined) return undefined;
-    const partition = routing.partitionOf(scanner.buffer, scanner.offsets[key], length);
+    const partition = routing.partitionOf(store.storeId, scanner.buffer, scanner.offsets[key], length);
     const hash = hasher.hash(database, scanner.buffer, scanner.offsets[key], length);
     if (!store.isAbsent(partition, routing.epochOf[partition], hash, hasher.low)) return undefined;
     // Not the turn's time: the process may have slept since the turn began.
@@ -212,7 +212,7 @@ export class NearFilters {
     const isElsewhere = command.crossesDatabases === true;
     for (let i = 0; i < count; i++) {
       const key = this.keys[i];
-      const partition = routing.partitionOf(scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
+      const partition = routing.partitionOf(store.storeId, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
       if (isElsewhere) store.noteAny(partition);
       else {
         const hash = hasher.hash(database, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);

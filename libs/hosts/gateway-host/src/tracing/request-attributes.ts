@@ -1,7 +1,7 @@
 /** The name and attributes of a request's span, following the OpenTelemetry conventions for databases. */
 import { type Command, type CommandRow, keyIndexes } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
-import { slotOfKey, utf8Text } from '#libs/foundation/kernel';
+import { utf8Text } from '#libs/foundation/kernel';
 import type { SpanAttributes } from '#libs/foundation/ports';
 import type { RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
@@ -63,14 +63,18 @@ export function levelOf({ session, routing }: ScannedRequest): string {
 export function firstPartitionOf(request: ScannedRequest): number | undefined {
   const { buffer, offsets, lengths } = request.scanner;
   const key = firstKeyOf(request);
-  return key === undefined ? undefined : request.routing?.partitionOf(buffer, offsets[key], lengths[key]);
+  return key === undefined
+    ? undefined
+    : request.routing?.partitionOf(request.session.storeId, buffer, offsets[key], lengths[key]);
 }
 
-/** The hash slot of the request's first key, if it has keys. */
+/** The slot that places the request's first key, if it has keys. */
 export function firstSlotOf(request: ScannedRequest): number | undefined {
   const { buffer, offsets, lengths } = request.scanner;
   const key = firstKeyOf(request);
-  return key === undefined ? undefined : slotOfKey(buffer, offsets[key], lengths[key]);
+  return key === undefined
+    ? undefined
+    : request.routing?.slotOf(request.session.storeId, buffer, offsets[key], lengths[key]);
 }
 
 function firstKeyOf({ command, scanner }: ScannedRequest): number | undefined {

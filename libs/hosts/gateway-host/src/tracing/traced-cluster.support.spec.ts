@@ -33,7 +33,7 @@ export function tracedCluster({ featureLevel = FEATURE_LEVEL, isSampling = false
   const routing = () => cluster.gateways.get('g1')!.routing!;
   /** The partition of a key, its primary and its replicas. */
   const placeOf = (key: string) => {
-    const partition = routing().partitionOf(Buffer.from(key), 0, key.length);
+    const partition = routing().partitionOf(0, Buffer.from(key), 0, key.length);
     const primary = routing().nodes[routing().servingOf[partition]].nodeId;
     const owners = routing().table.partitions[partition].owners.map((index) => routing().nodes[index].nodeId);
     return { partition, primary, owners, replicas: owners.filter((owner) => owner !== primary) };

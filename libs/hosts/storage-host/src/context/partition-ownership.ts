@@ -1,5 +1,4 @@
 import type { ClusterTable } from '#libs/control/cluster';
-import { partitionShift } from '#libs/foundation/kernel';
 
 /** What this node is to a partition. */
 export const PARTITION_STATES = {
@@ -34,7 +33,6 @@ export class PartitionOwnership {
   readonly firstPlaces: Uint8Array;
   /** The last place from which this node leads a partition: stores of a larger factor are whole wherever it serves. */
   lastPlace = 0;
-  readonly partitionShift: number;
   /** The table that was followed last. */
   applied: ClusterTable | undefined;
 
@@ -43,7 +41,6 @@ export class PartitionOwnership {
     this.epochs = new Uint32Array(partitionCount);
     this.places = new Uint8Array(partitionCount);
     this.firstPlaces = new Uint8Array(partitionCount);
-    this.partitionShift = partitionShift(partitionCount);
   }
 
   isServing(partition: number): boolean {

@@ -1,6 +1,6 @@
 import { type Request, requestOfWords } from '#libs/commands';
 import { EntryView } from '#libs/data/engine';
-import { assert, errorText, slotOfKey } from '#libs/foundation/kernel';
+import { assert, errorText } from '#libs/foundation/kernel';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -57,7 +57,7 @@ export class OperationScope {
   withOtherKey(key: Uint8Array, read: () => void): string | undefined {
     const { request, partitions, partitionCount } = this;
     if (this.store.tier !== undefined) return 'ERR a tiered store cannot read keys that the request does not name';
-    const partition = slotOfKey(key, 0, key.length) >>> this.ownership.partitionShift;
+    const partition = this.store.partitionOf(key, 0, key.length);
     if (!partitions.subarray(0, partitionCount).includes(partition)) return errorText('CROSS_SLOT');
     this.request = requestOfWords([key]);
     try {
@@ -72,7 +72,7 @@ export class OperationScope {
   partitionOf(keyIndex: number): number {
     if (this.partition >= 0) return this.partition;
     const { buffer, offsets, lengths } = this.request;
-    const partition = slotOfKey(buffer, offsets[keyIndex], lengths[keyIndex]) >>> this.ownership.partitionShift;
+    const partition = this.store.partitionOf(buffer, offsets[keyIndex], lengths[keyIndex]);
     assert(this.ownership.isServing(partition), 'a key is in a partition that this node does not serve');
     return partition;
   }

@@ -1,6 +1,6 @@
 import { type Command, holdsFor, keyIndexes, type Request } from '#libs/commands';
 import { ABSENT, encodeEntryBody, EntryView, type ValueType } from '#libs/data/engine';
-import { ByteWriter, DATABASE_COUNT, type ErrorCode, SLOT_COUNT, slotOfKey } from '#libs/foundation/kernel';
+import { ByteWriter, DATABASE_COUNT, type ErrorCode } from '#libs/foundation/kernel';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -74,19 +74,26 @@ export class TierGate {
     }
     if (tier.count === 0) return 'done';
     if (holdsFor(command.overwritesValue, request)) return 'done';
-    if (!this.isAnyOnDisk(command, count, request, tier, database)) return 'done';
+    if (!this.isAnyOnDisk(command, count, request, store, database)) return 'done';
     const keys = this.keys.slice(0, count);
     return this.bringBack({ command, keys, request, store, tier, database, nowMs });
   }
 
   /** Whether one of the operation's keys, which have just been read, is on disk. For nearly all operations that is all, so it makes no objects. */
-  private isAnyOnDisk(command: Command, count: number, request: Request, tier: StoreTier, database: number): boolean {
+  private isAnyOnDisk(
+    command: Command,
+    count: number,
+    request: Request,
+    store: StoreShards,
+    database: number,
+  ): boolean {
+    const tier = store.tier!;
     const { buffer, offsets, lengths } = request;
     const isAcross = command.crossesDatabases === true;
     const end = isAcross ? DATABASE_COUNT : database + 1;
     for (let i = 0; i < count; i++) {
       const index = this.keys[i];
-      const partition = partitionOf(request, index, tier.keys.partitionCount);
+      const partition = store.partitionOf(buffer, offsets[index], lengths[index]);
       for (let each = isAcross ? 0 : database; each < end; each++) {
         if (tier.find(partition, each, buffer, offsets[index], lengths[index]) !== ABSENT) return true;
       }
@@ -130,7 +137,7 @@ export class TierGate {
     const isAcross = command.crossesDatabases === true;
     const [first, end] = isAcross ? [0, DATABASE_COUNT] : [database, database + 1];
     for (const index of keys) {
-      const partition = partitionOf(request, index, store.engine.partitionCount);
+      const partition = store.partitionOf(request.buffer, request.offsets[index], request.lengths[index]);
       for (let each = first; each < end; each++) visit(partition, each, index);
     }
   }
@@ -256,8 +263,4 @@ export class TierGate {
 
 function nameOf(store: StoreShards, { buffer, offsets, lengths }: Request, database: number, index: number): string {
   return keyName(store.definition.id, database, buffer, offsets[index], lengths[index]);
-}
-
-function partitionOf({ buffer, offsets, lengths }: Request, index: number, partitionCount: number): number {
-  return Math.floor((slotOfKey(buffer, offsets[index], lengths[index]) * partitionCount) / SLOT_COUNT);
 }

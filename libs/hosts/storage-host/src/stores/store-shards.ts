@@ -1,6 +1,7 @@
-import type { TableStore } from '#libs/control/cluster';
+import { slotPrefixesOf, type TableStore } from '#libs/control/cluster';
 import { BudgetShare, type EntryRef, type EntryView, type PolicyOptions, StoreEngine } from '#libs/data/engine';
 import { groupOf, GroupPositions } from '#libs/durability/replication';
+import { partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
 import { FilteredEngine } from './filtered-engine.js';
 import { KeptReplies } from './kept-replies.js';
@@ -49,6 +50,8 @@ export class StoreShards {
   frameOperations = 0;
   /** Whether memory is reserved for writes that other primaries have accepted, because nothing can be evicted. */
   private isBounded = false;
+  private readonly prefixes: SlotPrefixes | undefined;
+  private readonly partitionShift: number;
 
   constructor(
     public definition: TableStore,
@@ -75,6 +78,8 @@ export class StoreShards {
       this.tier === undefined ? new FilteredEngine(this.engine) : new TieredEntries(this.engine, this.tier);
     this.entries.onShardCleared = (partition) => this.keptReplies.clear(partition);
     this.factor = definition.replicas;
+    this.prefixes = slotPrefixesOf(definition);
+    this.partitionShift = partitionShift(partitionCount);
     this.ownPart = new OwnPart(this.engine, this.entries.storedAtMs, this.factor > 1);
     this.consistency = CONSISTENCY[definition.consistency];
     this.entries.configure(definition.filter);
@@ -84,6 +89,11 @@ export class StoreShards {
     this.idleTtlMs = idleTtlOf(definition);
     this.share.ownLimitBytes = memoryLimitBytes;
     for (let partition = 0; partition < partitionCount; partition++) this.setDecides(partition, false);
+  }
+
+  /** Returns the partition of a key in this store. */
+  partitionOf(buffer: Uint8Array, offset: number, length: number): number {
+    return slotOfKey(buffer, offset, length, this.prefixes) >>> this.partitionShift;
   }
 
   /** Applies a changed definition. NodeMemory enforces a lower limit gradually. */
