@@ -27,7 +27,21 @@ export { allocateMessage, hasHeadroom } from './message-memory.js';
 export { crc16, partitionShift, SLOT_COUNT, slotOfKey } from './hash-slot.js';
 export { SlotPrefixes } from './slot-prefixes.js';
 export { FormerIncarnations } from './former-incarnations.js';
+export { formatDouble } from './format-double.js';
 export { RateWindow } from './rate-window.js';
+export {
+  INVALID_LIBRARY_NAME,
+  isLibraryName,
+  type LibraryShebang,
+  parseLibraryShebang,
+  parseScriptShebang,
+  SCRIPT_FLAGS,
+  type ScriptFlag,
+  type ScriptFunction,
+  type ScriptLibrary,
+  type ScriptShebang,
+} from './script-metadata.js';
+export { sha1Hex } from './sha1.js';
 export { UnsupportedVersionError, versionFault } from './unsupported-version-error.js';
 export {
   ALL_DATABASES,

@@ -45,6 +45,17 @@ export type {
 } from './ordered-store.js';
 export type { ProcessInfo, ProcessUsage } from './process-usage.js';
 export type { Rng } from './rng.js';
+export type {
+  ScriptAccess,
+  ScriptCode,
+  ScriptHost,
+  ScriptLogLevel,
+  ScriptOutcome,
+  ScriptResult,
+  ScriptRun,
+  Scripts,
+  ScriptWords,
+} from './scripts.js';
 export type { SettingChange, SettingFault, SettingView } from './settings.js';
 export type { StreamFault, StreamLimits, StreamOutcome, Streams, StreamTail } from './streams.js';
 export {

@@ -4,7 +4,7 @@
 export { ConnectionInput, feed } from './connection-input.js';
 export { decodeReply, RespError, RespPush, RespVerbatim, type RespValue } from './decode-reply.js';
 export { encodeCommand } from './encode-command.js';
-export { formatDouble } from './format-double.js';
+export { formatDouble } from '#libs/foundation/kernel';
 export { formatScore } from './format-score.js';
 export { fixedPrefixBytes } from './glob-elements.js';
 export { globMatch } from './glob-match.js';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeReply } from './decode-reply.js';
 import { encodeCommand } from './encode-command.js';
-import { formatDouble } from './format-double.js';
+import { formatDouble } from '#libs/foundation/kernel';
 import { globMatch } from './glob-match.js';
 import { replyLength } from './reply-length.js';
 import { RequestScanner } from './request-scanner.js';

@@ -1,0 +1,80 @@
+// The runtime for EVAL scripts and function libraries. It is synchronous and keeps no state between runs: the result
+// of a run depends only on its ScriptRun and on the replies of its ScriptHost.
+
+import type { ScriptLibrary } from '#libs/foundation/kernel';
+
+/** The code of a script or a library, including its shebang line. */
+export interface ScriptCode {
+  /** The SHA1 of `source` in lower-case hex. It identifies the compiled code in the runtime's cache. */
+  readonly sha: string;
+  /** Read only if the compiled code is not cached. */
+  readonly source: Uint8Array;
+}
+
+/** Words as byte ranges of one buffer. */
+export interface ScriptWords {
+  readonly buffer: Uint8Array;
+  readonly count: number;
+  readonly offsets: Int32Array;
+  readonly lengths: Int32Array;
+}
+
+export interface ScriptRun {
+  readonly code: ScriptCode;
+  /** The function to call if `code` is a library, or undefined if it is an EVAL script. */
+  readonly functionName: string | undefined;
+  /** The keys are the `keyCount` words from index `firstKey`, and the arguments are all later words. */
+  readonly words: ScriptWords;
+  readonly firstKey: number;
+  readonly keyCount: number;
+  /** The RESP version of the client, in which the reply is written. */
+  readonly version: 2 | 3;
+  /** A 32-bit seed for `math.random`. */
+  readonly seed: number;
+}
+
+/** The levels of `redis.log`. */
+export type ScriptLogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
+
+export type ScriptAccess = 'allowed' | 'denied' | 'unknown-command' | 'wrong-arity';
+
+/**
+ * What a running script can reach. A `command` is a RESP array of at least one bulk string, and is valid only until
+ * the method returns. The methods must not call the runtime. An exception ends the run and reaches its caller.
+ */
+export interface ScriptHost {
+  /**
+   * Executes a command for `redis.call` or `redis.pcall`. Returns exactly one reply in the given RESP version, which
+   * the runtime reads before it calls the host again. Returning undefined abandons the run.
+   */
+  call(command: Uint8Array, version: 2 | 3): Uint8Array | undefined;
+  /** Answers `redis.acl_check_cmd`. */
+  checkAccess(command: Uint8Array): ScriptAccess;
+  log(level: ScriptLogLevel, message: Uint8Array): void;
+}
+
+/**
+ * | outcome | meaning | reply | the script's changes |
+ * |---|---|---|---|
+ * | returned | The script returned a value, which may be an error table. | The value | Kept |
+ * | raised | The script raised an error or does not compile. | An error | Kept |
+ * | stopped | The script exceeded a limit. | An error | Discarded |
+ * | abandoned | The host abandoned the run. | Empty | Discarded |
+ */
+export type ScriptOutcome = 'returned' | 'raised' | 'stopped' | 'abandoned';
+
+export interface ScriptResult {
+  readonly outcome: ScriptOutcome;
+  /** Finished RESP bytes, valid until the next call of the runtime. */
+  readonly reply: Uint8Array;
+}
+
+/** Errors are Latin-1 text that begins with its prefix (`ERR …`). */
+export interface Scripts {
+  /** Compiles an EVAL script. Returns the error, or undefined if the script and its shebang are valid. */
+  check(code: ScriptCode): string | undefined;
+  /** Runs the top level of a library. Returns what it registered, or the error. `log` receives `redis.log`. */
+  loadLibrary(code: ScriptCode, log?: ScriptHost['log']): ScriptLibrary | string;
+  /** Runs a script or a function. The code is compiled first if it is not cached. */
+  run(run: ScriptRun, host: ScriptHost): ScriptResult;
+}
