@@ -1,6 +1,5 @@
-import { latin1Bytes } from '#libs/foundation/kernel';
+import { formatDouble, latin1Bytes } from '#libs/foundation/kernel';
 import fc from 'fast-check';
-import { formatDouble } from '#libs/foundation/kernel';
 import { parseDouble } from './parse-double.js';
 
 const parse = (text: string) => parseDouble(latin1Bytes(text));
