@@ -45,6 +45,14 @@ repair: # Anti-entropy repair between replicas
   interval_ms: 3600000 # Delay between two passes over the partitions that a storage node leads.
   bytes_per_second: 8mb # Bytes per second that a storage node may read for repair, including requests from other nodes.
 
+transactions: # Transactions
+  max_queued_commands: 100000 # Commands that one client may queue after MULTI.
+  max_bytes: 64mb # Size limit of one transaction. It applies to the queued commands, to the logged changes, and to the values that are copied between partitions.
+  max_watched_keys: 100000 # Keys that one client may watch, and that one storage node tracks for WATCH. Beyond it, the node drops its oldest key, and EXEC fails for the clients that watch it.
+  max_run_ms: 500 # Time for which a transaction or script may occupy a storage node before it is undone. In a cluster with replicas, a value above 500 can cause failovers.
+  lock_wait_ms: 5000 # Time for which a transaction across partitions waits for locks and retries before it fails with TRYAGAIN.
+  lock_timeout_ms: 1000 # Time after which a storage node considers the gateway of an idle transaction gone. It then releases the locks, or asks another gateway to finish the transaction.
+
 raft: # Consensus among coordinators; use the same values on all of them
   election_timeout_min_ms: 150 # Minimum of the random time without a leader after which a coordinator starts an election.
   election_timeout_max_ms: 300 # Maximum of the random election timeout.

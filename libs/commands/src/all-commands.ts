@@ -20,6 +20,7 @@ import { STORE_COMMANDS } from './store/index.js';
 import { STREAM_COMMANDS } from './stream/index.js';
 import { STRING_COMMANDS } from './string/index.js';
 import type { Command } from './table/command.js';
+import { TRANSACTION_COMMANDS } from './transaction/index.js';
 
 /**
  * Every command, joined from the families' lists. The order does not matter: `CommandTable` sorts the rows by id.
@@ -47,4 +48,5 @@ export const ALL_COMMANDS: readonly Command[] = [
   ...STORE_COMMANDS,
   ...STREAM_COMMANDS,
   ...HISTORY_COMMANDS,
+  ...TRANSACTION_COMMANDS,
 ];

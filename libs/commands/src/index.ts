@@ -39,6 +39,7 @@ export { renderCommandReference } from './table/command-reference.js';
 export { CommandTable } from './table/command-table.js';
 export { type CoordinatorsState, coordinatorsState, isGoneUnnoticed } from './cluster/coordinators-state.js';
 export { consistency, levelArgument, unknownLevelText } from './connection/consistency.js';
+export { hcTx } from './transaction/hc-tx.js';
 export { explain } from './connection/explain.js';
 export { traceparent } from './connection/traceparent.js';
 export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } from './table/define-command.js';

@@ -10,6 +10,8 @@ const CATEGORY_OF_GROUP: Partial<Record<CommandGroup, AclCategory>> = {
   hyperloglog: 'hyperloglog',
   geo: 'geo',
   stream: 'stream',
+  transactions: 'transaction',
+  scripting: 'scripting',
   hypercache: 'string',
   generic: 'keyspace',
   connection: 'connection',

@@ -18,6 +18,8 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
   cluster: 'Cluster',
   pubsub: 'Pub/sub',
   stream: 'Streams and change feeds',
+  transactions: 'Transactions',
+  scripting: 'Scripts and functions',
   store: 'Stores',
   hypercache: 'HyperCache',
 };

@@ -42,6 +42,8 @@ export type CommandGroup =
   | 'cluster'
   | 'pubsub'
   | 'stream'
+  | 'transactions'
+  | 'scripting'
   | 'store'
   | 'hypercache';
 

@@ -3,6 +3,7 @@ import type { CommandRow } from './command-row.js';
 import type { Command, StorageCommand } from './command.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
 import type { Request } from '../arguments/request.js';
+import { hcTx } from '../transaction/hc-tx.js';
 
 /**
  * Finds commands by name and by id.
@@ -30,7 +31,7 @@ export class CommandTable implements CommandDirectory {
   constructor(commands: readonly Command[]) {
     this.rows = commands.toSorted((a, b) => a.id - b.id);
     this.size = this.rows.length;
-    this.maxId = this.rows.at(-1)?.id ?? 0;
+    this.maxId = Math.max(this.rows.at(-1)?.id ?? 0, hcTx.id);
     this.rowOfId = new Int32Array(this.maxId + 1).fill(-1);
     this.parents = new Int32Array(this.size).fill(-1);
     this.words = this.rows.map((row) => row.name.slice(row.name.indexOf('|') + 1));
@@ -66,8 +67,10 @@ export class CommandTable implements CommandDirectory {
     return this.rows.find((row) => row.name === lowerCaseName);
   }
 
+  /** Also finds the internal command HC.TX, which no other method returns. */
   byId(id: number): Command | undefined {
-    return id >= 0 && id <= this.maxId && this.rowOfId[id] >= 0 ? this.rows[this.rowOfId[id]] : undefined;
+    if (id >= 0 && id <= this.maxId && this.rowOfId[id] >= 0) return this.rows[this.rowOfId[id]];
+    return id === hcTx.id ? hcTx : undefined;
   }
 
   /** Returns all rows, ordered by id. */

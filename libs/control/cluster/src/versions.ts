@@ -48,6 +48,8 @@ export const FEATURES = {
   collections: 3,
   /** entryRangeSet records, which change a part of a long string. */
   rangeEvents: 3,
+  /** Transactions and scripts: HC.TX operations, joined records, and the records of two-phase commit. */
+  transactions: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -144,6 +144,18 @@ export const ERRORS = {
     httpStatus: 413,
     retriable: false,
   },
+  TRANSACTION_TOO_LARGE: {
+    prefix: 'ERR',
+    text: 'the transaction exceeds transactions.max_bytes; nothing was changed',
+    httpStatus: 413,
+    retriable: false,
+  },
+  TRANSACTION_TOO_SLOW: {
+    prefix: 'ERR',
+    text: 'the transaction ran longer than transactions.max_run_ms; nothing was changed',
+    httpStatus: 400,
+    retriable: false,
+  },
   NO_REPLICAS: { prefix: 'NOREPLICAS', text: 'Not enough good replicas', httpStatus: 503, retriable: false },
   NO_HISTORY: { prefix: 'ERR', text: 'the store keeps no history', httpStatus: 409, retriable: false },
   HISTORY_TRIMMED: {

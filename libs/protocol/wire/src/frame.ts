@@ -62,6 +62,7 @@ export const FRAME_TYPES = {
   PUBLICATIONS: 0x30,
   HINTS: 0x32,
   CANCELLATIONS: 0x33,
+  UNRESOLVED: 0x34,
   COMPRESSED: 0x40,
 } as const;
 

@@ -318,6 +318,7 @@ describe('the envelope', () => {
       TIMINGS: 46,
       HINTS: 50,
       CANCELLATIONS: 51,
+      UNRESOLVED: 52,
       HEARTBEAT: 5,
       ELECTION: 6,
       APPEND: 7,

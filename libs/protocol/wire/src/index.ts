@@ -104,3 +104,26 @@ export {
   type WaiterAddress,
   type WaiterList,
 } from './blocking-frames.js';
+export {
+  beginTransactionReply,
+  endTransactionReply,
+  readTransactionReply,
+  type TransactionReply,
+  type TransactionStatus,
+  writeTransactionStatus,
+} from './transaction-replies.js';
+export {
+  type CommandItem,
+  type DraftStep,
+  type ExecuteRequest,
+  type ExportItem,
+  readTransactionRequest,
+  type RunRequest,
+  type ScriptItem,
+  TRANSACTION_COMMAND,
+  type TransactionItem,
+  type TransactionRequest,
+  type WatchItem,
+  writeTransactionRequest,
+} from './transaction-requests.js';
+export { decodeUnresolved, encodeUnresolved, type UnresolvedTransaction } from './unresolved-frame.js';

@@ -81,6 +81,8 @@ export interface Subjects {
   hints(gatewayId: string): string;
   /** Tells a storage node which blocked clients no longer wait (data connection). */
   cancellations(nodeId: string): string;
+  /** Transactions that wait for a gateway to finish them. Gateways subscribe as one queue group (data connection). */
+  readonly unresolvedTransactions: string;
 }
 
 /** The receiver of a subject's frames, and whether they travel between two storage nodes. */
@@ -151,6 +153,7 @@ export function subjectsOf(cluster: string): Subjects {
     diagnostics: (gatewayId) => `${prefix}.diag.${gatewayId}`,
     hints: (gatewayId) => `${prefix}.hint.${gatewayId}`,
     cancellations: (nodeId) => `${prefix}.cancel.${nodeId}`,
+    unresolvedTransactions: `${prefix}.tx.unresolved`,
     monitor: (gatewayId) => `${prefix}.mon.${gatewayId}`,
     tools: (nodeId) => `${prefix}.tool.${nodeId}`,
   };

@@ -32,6 +32,7 @@ describe('subjects', () => {
       monitor: subjects.monitor('s1'),
       tools: subjects.tools('s1'),
       hints: subjects.hints('g1'),
+      unresolvedTransactions: subjects.unresolvedTransactions,
       cancellations: subjects.cancellations('s1'),
       refused: subjects.refused('s1'),
     }).toEqual({
@@ -73,6 +74,7 @@ describe('subjects', () => {
       repair: 'hc.prod-1.v1.fix.s1',
       diagnostics: 'hc.prod-1.v1.diag.s1',
       hints: 'hc.prod-1.v1.hint.g1',
+      unresolvedTransactions: 'hc.prod-1.v1.tx.unresolved',
       cancellations: 'hc.prod-1.v1.cancel.s1',
       monitor: 'hc.prod-1.v1.mon.s1',
       refused: 'hc.prod-1.v1.node.s1.refused',

@@ -12,6 +12,7 @@ import { LoggingConfig, PersistenceConfig } from './operations-config.js';
 import { RebalanceConfig } from './rebalance-config.js';
 import { RaftConfig } from './raft-config.js';
 import { RepairConfig } from './repair-config.js';
+import { TransactionsConfig } from './transactions-config.js';
 import { SecurityConfig } from './security-config.js';
 import { ListSetting, SectionOf } from './setting-types.js';
 import { defaultStore, StoreConfig, type StoreDefaults } from './stores-config.js';
@@ -31,6 +32,9 @@ export class HyperCacheConfig {
   rebalance = new RebalanceConfig();
   @SectionOf(RepairConfig, 'Anti-entropy repair between replicas')
   repair = new RepairConfig();
+
+  @SectionOf(TransactionsConfig, 'Transactions')
+  transactions = new TransactionsConfig();
 
   @SectionOf(RaftConfig, 'Consensus among coordinators; use the same values on all of them')
   raft = new RaftConfig();

@@ -39,6 +39,7 @@ function makeStorage(context: ServiceContext): StorageHost {
     context,
     {
       ...STORAGE_DEFAULTS,
+      transactions: config.transactions,
       cluster: config.cluster.name,
       clusterId: config.cluster.id,
       nodeId: memberId(context, 'storage-node'),

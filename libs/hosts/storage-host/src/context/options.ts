@@ -59,8 +59,17 @@ export interface StorageOptions {
   readonly maxClockSkewMs: number;
   readonly changes: ChangeOptions;
   readonly repair: RepairOptions;
+  readonly transactions: TransactionOptions;
   /** Enables the WAL and checkpoints. Without them, the node's data is lost when the process ends. */
   readonly persistence?: PersistenceOptions;
+}
+
+/** The bounds of transactions. The configuration's section `transactions` describes each. */
+export interface TransactionOptions {
+  readonly maxBytes: number;
+  readonly maxWatchedKeys: number;
+  readonly maxRunMs: number;
+  readonly lockTimeoutMs: number;
 }
 
 /** Where the changes of stores with a change feed are published. */
@@ -118,4 +127,5 @@ export const STORAGE_DEFAULTS = {
   lostAfterMs: 15_000,
   changes: { publish: false, stream: undefined },
   repair: { isEnabled: true, intervalMs: 3_600_000, bytesPerSecond: 8 * 1024 * 1024 },
+  transactions: { maxBytes: 64 * 1024 * 1024, maxWatchedKeys: 100_000, maxRunMs: 500, lockTimeoutMs: 1_000 },
 } as const satisfies Partial<StorageOptions>;

@@ -1,0 +1,3 @@
+import type { Command } from '../table/command.js';
+
+export const TRANSACTION_COMMANDS: readonly Command[] = [];

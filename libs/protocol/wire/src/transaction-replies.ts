@@ -1,0 +1,73 @@
+/**
+ * The reply to a transaction request is either a RESP error, or a status u8, flags u8, the length of the replies u32, the
+ * replies, and the commands that scripts have left for the gateway to run after the commit (PUBLISH), as RESP arrays.
+ *
+ * | status | requests | meaning |
+ * |---|---|---|
+ * | done | all | `execute` and `run` have one RESP reply per item, and `watch` has one bulk string per key. |
+ * | watch-failed | execute, run | A watched key has changed, or its registration was lost. |
+ * | spans | execute | An item needs another partition. |
+ * | conflict | run | An older transaction holds a lock. |
+ * | lost | run, release, prepare, commit | The draft no longer exists. |
+ * | committed, aborted | outcome | The decision. |
+ *
+ * A request that gets `watch-failed`, `spans`, `conflict` or `lost` has changed nothing.
+ */
+import { type ByteWriter, DecodeError } from '#libs/foundation/kernel';
+
+/** The position of a name is its code. All codes are below the first byte of a RESP error. */
+const STATUSES = ['done', 'watch-failed', 'spans', 'conflict', 'lost', 'committed', 'aborted'] as const;
+export type TransactionStatus = (typeof STATUSES)[number];
+
+const MINUS = 0x2d;
+const HAS_CHANGES = 1;
+const HEADER_BYTES = 6;
+const NO_BYTES = new Uint8Array(0);
+
+export interface TransactionReply {
+  readonly status: TransactionStatus | 'error';
+  /** Whether `execute` changed entries, or the draft has changes after `run`. */
+  readonly hasChanges: boolean;
+  /** Consecutive RESP replies. For `error`, the RESP error. */
+  readonly replies: Uint8Array;
+  readonly afterCommit: Uint8Array;
+}
+
+/** Begins a reply and returns its offset. Write the RESP replies, then call {@link endTransactionReply}. */
+export function beginTransactionReply(out: ByteWriter): number {
+  const at = out.length;
+  out.u16(0);
+  out.u32(0);
+  return at;
+}
+
+/** Completes a reply with the status `done`. The commands for the gateway may follow. */
+export function endTransactionReply(out: ByteWriter, at: number, hasChanges: boolean): void {
+  out.buffer[at + 1] = hasChanges ? HAS_CHANGES : 0;
+  out.view.setUint32(at + 2, out.length - at - HEADER_BYTES, true);
+}
+
+/** Writes a reply that consists of a status. */
+export function writeTransactionStatus(out: ByteWriter, status: TransactionStatus): void {
+  const at = beginTransactionReply(out);
+  out.buffer[at] = STATUSES.indexOf(status);
+}
+
+/** The result refers to `buffer`. Throws DecodeError. */
+export function readTransactionReply(buffer: Uint8Array, offset: number, length: number): TransactionReply {
+  const end = offset + length;
+  if (buffer[offset] === MINUS) {
+    return { status: 'error', hasChanges: false, replies: buffer.subarray(offset, end), afterCommit: NO_BYTES };
+  }
+  const status: TransactionStatus | undefined = STATUSES[buffer[offset]];
+  const bytes =
+    buffer[offset + 2] | (buffer[offset + 3] << 8) | (buffer[offset + 4] << 16) | (buffer[offset + 5] << 24);
+  const repliesEnd = offset + HEADER_BYTES + (bytes >>> 0);
+  if (status === undefined || repliesEnd > end) throw new DecodeError('malformed reply to a transaction request');
+  return {
+    status,
+    hasChanges: (buffer[offset + 1] & HAS_CHANGES) !== 0,
+    replies: buffer.subarray(offset + HEADER_BYTES, repliesEnd),
+    afterCommit: repliesEnd === end ? NO_BYTES : buffer.subarray(repliesEnd, end),
+  };
+}

@@ -1,0 +1,288 @@
+/**
+ * The requests of transactions. Each is an ordinary operation on one partition: the internal command HC.TX without
+ * arguments, followed by a kind u8 and that kind's fields. A byte string is a length u32 and the bytes.
+ *
+ * | kind | fields | action |
+ * |---|---|---|
+ * | execute | spans all u8, items | Runs the items and commits them, in one turn. |
+ * | run | id, start time u64, step u32, holds no locks u8, items | Locks the items' keys and runs the items on a draft. |
+ * | release | id, step u32 | Confirms that the draft still exists, and discards it. |
+ * | prepare | id, step u32, home u16 | Logs the draft. From then on, only `resolve` ends it. |
+ * | commit | id, step u32, count u16, participants u16 each | Applies the draft, and logs the decision if there are participants. |
+ * | resolve | id, is committed u8 | Applies or discards a prepared draft. Discards one that is not prepared. |
+ * | outcome | id | Reports the home's decision. Without one, discards the draft, so that there never is one. |
+ * | forget | id | Removes the decision. |
+ * | watch | database u8, count u32, keys | Registers the keys and returns a token for each. |
+ * | unwatch | items | Ends the registrations of the `watch` items. |
+ *
+ * Items are a count u32, then for each a kind u8, a database u8, flags u8 and its byte strings. See ADR 0043.
+ */
+import {
+  assertNever,
+  ByteReader,
+  type ByteWriter,
+  DecodeError,
+  latin1Bytes,
+  latin1Text,
+} from '#libs/foundation/kernel';
+
+/** The RESP command that precedes every request. */
+export const TRANSACTION_COMMAND: Uint8Array = latin1Bytes('*1\r\n$5\r\nHC.TX\r\n');
+
+/** A storage command, as a RESP array. */
+export interface CommandItem {
+  readonly kind: 'command';
+  readonly database: number;
+  readonly isResp3: boolean;
+  readonly command: Uint8Array;
+  /** Sends no keyspace notifications. */
+  readonly isSilent?: boolean;
+  /**
+   * The results of `export` items, for the command's keys in other partitions. Changes to these keys are discarded. Only
+   * the last item of a `run` may have imports. Keys in other partitions without an import count as absent.
+   */
+  readonly imports?: readonly Uint8Array[] | undefined;
+}
+
+/** A call of a script or function, as the script host encodes it. Only in `execute`. */
+export interface ScriptItem {
+  readonly kind: 'script';
+  readonly database: number;
+  readonly isResp3: boolean;
+  readonly call: Uint8Array;
+}
+
+/** Replies with a key's entry as a bulk string for {@link CommandItem.imports}, or nil. Only in `run`. */
+export interface ExportItem {
+  readonly kind: 'export';
+  readonly database: number;
+  readonly key: Uint8Array;
+}
+
+/** Fails the transaction unless the key is unchanged since `watch` returned the token. Has no reply, and precedes other items. */
+export interface WatchItem {
+  readonly kind: 'watch';
+  readonly database: number;
+  readonly key: Uint8Array;
+  readonly token: string;
+}
+
+export type TransactionItem = CommandItem | ScriptItem | ExportItem | WatchItem;
+
+/** A step of a transaction that spans partitions. */
+export interface DraftStep {
+  /** Identifies one attempt of the transaction in the whole cluster. Latin-1 text of at most 255 characters. */
+  readonly id: string;
+  /** The number of `run` requests that have succeeded on this partition. A draft with another count has been lost. */
+  readonly step: number;
+}
+
+export interface ExecuteRequest {
+  readonly kind: 'execute';
+  /** The items may use every partition. Only a standalone gateway sets this. */
+  readonly spansAll: boolean;
+  readonly items: readonly TransactionItem[];
+}
+
+export interface RunRequest extends DraftStep {
+  readonly kind: 'run';
+  /** The start of the transaction's first attempt, in whole Unix milliseconds. The older transaction may wait for a lock. */
+  readonly startedAtMs: number;
+  /** The transaction has no locks and no other request in flight, so it may wait for any lock. */
+  readonly holdsNoLocks: boolean;
+  readonly items: readonly TransactionItem[];
+}
+
+export type TransactionRequest =
+  | ExecuteRequest
+  | RunRequest
+  | (DraftStep & { readonly kind: 'release' })
+  | (DraftStep & { readonly kind: 'prepare'; readonly home: number })
+  | (DraftStep & { readonly kind: 'commit'; readonly participants: readonly number[] })
+  | { readonly kind: 'resolve'; readonly id: string; readonly isCommitted: boolean }
+  | { readonly kind: 'outcome'; readonly id: string }
+  | { readonly kind: 'forget'; readonly id: string }
+  | { readonly kind: 'watch'; readonly database: number; readonly keys: readonly Uint8Array[] }
+  | { readonly kind: 'unwatch'; readonly items: readonly TransactionItem[] };
+
+/** The position of a name is its code. */
+const REQUEST_KINDS = [
+  'execute',
+  'run',
+  'release',
+  'prepare',
+  'commit',
+  'resolve',
+  'outcome',
+  'forget',
+  'watch',
+  'unwatch',
+] as const satisfies readonly TransactionRequest['kind'][];
+const ITEM_KINDS = ['command', 'script', 'export', 'watch'] as const satisfies readonly TransactionItem['kind'][];
+const ITEM_FLAGS = { resp3: 1, silent: 2, imports: 4 } as const;
+
+/** Appends the bytes of an operation, including {@link TRANSACTION_COMMAND}. */
+export function writeTransactionRequest(out: ByteWriter, request: TransactionRequest): void {
+  out.bytes(TRANSACTION_COMMAND);
+  out.u8(REQUEST_KINDS.indexOf(request.kind));
+  if ('id' in request) writeText(out, request.id);
+  switch (request.kind) {
+    case 'execute':
+      out.u8(request.spansAll ? 1 : 0);
+      return writeItems(out, request.items);
+    case 'run':
+      out.u53(request.startedAtMs);
+      out.u32(request.step);
+      out.u8(request.holdsNoLocks ? 1 : 0);
+      return writeItems(out, request.items);
+    case 'release':
+      return out.u32(request.step);
+    case 'prepare':
+      out.u32(request.step);
+      return out.u16(request.home);
+    case 'commit':
+      out.u32(request.step);
+      return writePartitions(out, request.participants);
+    case 'resolve':
+      return out.u8(request.isCommitted ? 1 : 0);
+    case 'outcome':
+    case 'forget':
+      return;
+    case 'watch':
+      out.u8(request.database);
+      return writeStrings(out, request.keys);
+    case 'unwatch':
+      return writeItems(out, request.items);
+    default:
+      return assertNever(request);
+  }
+}
+
+/** Parses what follows {@link TRANSACTION_COMMAND}. The result refers to `buffer`. Throws DecodeError. */
+export function readTransactionRequest(buffer: Uint8Array, offset: number, length: number): TransactionRequest {
+  const reader = new ByteReader(buffer, offset, length);
+  const request = readRequest(reader);
+  if (reader.remaining > 0) throw new DecodeError('bytes after a transaction request');
+  return request;
+}
+
+function readRequest(reader: ByteReader): TransactionRequest {
+  const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[reader.u8()];
+  switch (kind) {
+    case 'execute':
+      return { kind, spansAll: reader.u8() === 1, items: readItems(reader) };
+    case 'run': {
+      const head = { id: readText(reader), startedAtMs: reader.u53(), step: reader.u32() };
+      return { kind, ...head, holdsNoLocks: reader.u8() === 1, items: readItems(reader) };
+    }
+    case 'release':
+      return { kind, id: readText(reader), step: reader.u32() };
+    case 'prepare':
+      return { kind, id: readText(reader), step: reader.u32(), home: reader.u16() };
+    case 'commit':
+      return { kind, id: readText(reader), step: reader.u32(), participants: readPartitions(reader) };
+    case 'resolve':
+      return { kind, id: readText(reader), isCommitted: reader.u8() === 1 };
+    case 'outcome':
+    case 'forget':
+      return { kind, id: readText(reader) };
+    case 'watch':
+      return { kind, database: reader.u8(), keys: readStrings(reader) };
+    case 'unwatch':
+      return { kind, items: readItems(reader) };
+    default:
+      kind satisfies undefined;
+      throw new DecodeError('transaction request of an unknown kind');
+  }
+}
+
+function writeItems(out: ByteWriter, items: readonly TransactionItem[]): void {
+  out.u32(items.length);
+  for (const item of items) {
+    out.u8(ITEM_KINDS.indexOf(item.kind));
+    out.u8(item.database);
+    out.u8(flagsOf(item));
+    if (item.kind === 'command') {
+      writeString(out, item.command);
+      if (item.imports !== undefined) writeStrings(out, item.imports);
+    } else writeString(out, item.kind === 'script' ? item.call : item.key);
+    if (item.kind === 'watch') writeText(out, item.token);
+  }
+}
+
+function flagsOf(item: TransactionItem): number {
+  if (item.kind === 'export' || item.kind === 'watch') return 0;
+  const resp3 = item.isResp3 ? ITEM_FLAGS.resp3 : 0;
+  if (item.kind === 'script') return resp3;
+  return resp3 | (item.isSilent === true ? ITEM_FLAGS.silent : 0) | (item.imports ? ITEM_FLAGS.imports : 0);
+}
+
+function readItems(reader: ByteReader): TransactionItem[] {
+  const items: TransactionItem[] = [];
+  for (let left = reader.u32(); left > 0; left--) items.push(readItem(reader));
+  return items;
+}
+
+function readItem(reader: ByteReader): TransactionItem {
+  const kind: TransactionItem['kind'] | undefined = ITEM_KINDS[reader.u8()];
+  const database = reader.u8();
+  const flags = reader.u8();
+  const isResp3 = (flags & ITEM_FLAGS.resp3) !== 0;
+  const bytes = readString(reader);
+  switch (kind) {
+    case 'command': {
+      const imports = (flags & ITEM_FLAGS.imports) === 0 ? undefined : readStrings(reader);
+      return { kind, database, isResp3, command: bytes, isSilent: (flags & ITEM_FLAGS.silent) !== 0, imports };
+    }
+    case 'script':
+      return { kind, database, isResp3, call: bytes };
+    case 'export':
+      return { kind, database, key: bytes };
+    case 'watch':
+      return { kind, database, key: bytes, token: readText(reader) };
+    default:
+      kind satisfies undefined;
+      throw new DecodeError('transaction item of an unknown kind');
+  }
+}
+
+function writeString(out: ByteWriter, bytes: Uint8Array): void {
+  out.u32(bytes.length);
+  out.bytes(bytes);
+}
+
+function readString(reader: ByteReader): Uint8Array {
+  const at = reader.skip(reader.u32());
+  return reader.buffer.subarray(at, reader.offset);
+}
+
+function writeStrings(out: ByteWriter, strings: readonly Uint8Array[]): void {
+  out.u32(strings.length);
+  for (const bytes of strings) writeString(out, bytes);
+}
+
+function readStrings(reader: ByteReader): Uint8Array[] {
+  const strings: Uint8Array[] = [];
+  for (let left = reader.u32(); left > 0; left--) strings.push(readString(reader));
+  return strings;
+}
+
+/** Writes a length u8 and Latin-1 text. */
+export function writeText(out: ByteWriter, text: string): void {
+  out.u8(text.length);
+  out.bytes(latin1Bytes(text));
+}
+
+export function readText(reader: ByteReader): string {
+  const length = reader.u8();
+  return latin1Text(reader.buffer, reader.skip(length), length);
+}
+
+export function writePartitions(out: ByteWriter, partitions: readonly number[]): void {
+  out.u16(partitions.length);
+  for (const partition of partitions) out.u16(partition);
+}
+
+export function readPartitions(reader: ByteReader): number[] {
+  return Array.from({ length: reader.u16() }, () => reader.u16());
+}
