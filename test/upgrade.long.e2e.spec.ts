@@ -11,6 +11,8 @@ const RELEASE = process.env['HC_PREVIOUS_RELEASE'];
 const EARLIER_LEVEL = String(RELEASE === undefined ? FIRST_FEATURE_LEVEL : FEATURE_LEVEL - 1);
 const LEVEL = String(FEATURE_LEVEL);
 const KEYS = 200;
+/** Half of the keys have the prefix that a new cluster of this release keeps together. */
+const keyOf = (i: number): string => (i % 2 === 0 ? `key${i}` : `bull:${i}`);
 
 let cluster: HyperCacheCluster;
 /** Of every key. */
@@ -42,13 +44,13 @@ async function useAll(next: string): Promise<void> {
   const [reader, writer] = cluster.gateways.map(({ ports }) => ports.respPort);
   await eventually(`every key is "${value}"`, () =>
     withRaw(reader, async (raw) => {
-      for (let i = 0; i < KEYS; i++) raw.send('GET', `key${i}`);
+      for (let i = 0; i < KEYS; i++) raw.send('GET', keyOf(i));
       for (let i = 0; i < KEYS; i++) expect(await raw.next()).toBe(value === '' ? null : value);
     }),
   );
   await eventually('every key is written', () =>
     withRaw(writer, async (raw) => {
-      for (let i = 0; i < KEYS; i++) raw.send('SET', `key${i}`, next);
+      for (let i = 0; i < KEYS; i++) raw.send('SET', keyOf(i), next);
       for (let i = 0; i < KEYS; i++) expect(await raw.next()).toBe('OK');
     }),
   );
@@ -107,6 +109,7 @@ describe('a cluster that is updated node by node', () => {
     // The gateway first: it tells the test how the others are.
     for (const service of [gateways[1], ...coordinators.slice(1), ...storageNodes.slice(1)]) await update(service);
     await expectLevel(EARLIER_LEVEL);
+    expect(await run('STORE', 'CREATE', 'jobs', 'TOGETHER', 'job:')).toContain('TOGETHER: needs feature level 3');
   }, 120_000);
 
   it('lets nodes of either release take over from the other, and loses nothing', async () => {
@@ -148,6 +151,9 @@ describe('a cluster that is updated node by node', () => {
     );
     await first.start();
     await useAll('in the end');
+    await eventually('a store can have prefixes', async () =>
+      expect(await run('STORE', 'CREATE', 'jobs', 'TOGETHER', 'job:')).toMatch(/^OK$|already/),
+    );
   }, 180_000);
 
   it('refuses a node that does not know it any more, and the node says why', async () => {

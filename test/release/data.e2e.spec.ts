@@ -1,10 +1,10 @@
 // The current build opens the data folders that each release wrote, serves every item, and keeps new writes.
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { withRaw } from '../client-cases/target.js';
 import { ensureBuilt } from '../support/hypercache.js';
 import { ROOT } from '../support/source-tree.js';
-import { expectContents, featureLevelOf, run } from './checks.js';
+import { expectContents, featureLevelOf, run, storeDefinition } from './checks.js';
 import { deploy, expectCheckpointAndLog, FIXTURES, releases, unpack, type Expected } from './fixture.js';
 
 const LIMIT_MS = 180_000;
@@ -43,6 +43,9 @@ describe('released data', () => {
         storageNodes.forEach(expectCheckpointAndLog);
         await deployment.start();
         await expectContents(gateway, expected);
+        // Only new clusters get the default prefix `bull:`.
+        const together = expected.stores['default']?.['together'] ?? [];
+        expect(await storeDefinition(gateway, 'default')).toMatchObject({ together });
         if ('HC_FEATURE_LEVEL' in expected.topology.environment) {
           expect(await featureLevelOf(gateway)).toBe(expected.featureLevel);
         } else if (expected.featureLevel !== null) {
@@ -60,6 +63,37 @@ describe('released data', () => {
         await deployment.kill();
         await deployment.start();
         await expectContents(gateway, withNewKey(expected));
+      } finally {
+        await deployment.stop();
+      }
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'keeps its placement if the settings list other prefixes, also after the coordinator’s folder is lost',
+    async () => {
+      const { folder, expected } = unpack(join(FIXTURES, '0.1.0/standalone.tar.gz'));
+      const deployment = await deploy(ROOT, folder, expected.topology);
+      const { gateway } = deployment;
+      const expectDefaultStore = async (warning: string): Promise<void> => {
+        await deployment.start();
+        const checks = expected.checks.filter(
+          ({ database, command }) => /^\d+$/.test(database) && !['ACL', 'CONFIG'].includes(command[0]),
+        );
+        await expectContents(gateway, { ...expected, stores: { default: { together: [] } }, logins: [], checks });
+        expect(gateway.log()).toContainEqual(
+          expect.objectContaining({ level: 'WARN', message: expect.stringContaining(warning) }),
+        );
+      };
+      try {
+        // The empty prefix would move every key.
+        gateway.configure({ HC_STORES: '[{"name": "default", "together": [""]}]' });
+        await expectDefaultStore('was created with together [] and keeps it');
+        await deployment.kill();
+        rmSync(join(gateway.dataFolder, 'coordinator'), { recursive: true });
+        gateway.configure({ HC_PERSISTENCE_ACCEPT_LOSS: 'yes' });
+        await expectDefaultStore('keeps the together prefixes [] of the entries in the data folders');
       } finally {
         await deployment.stop();
       }

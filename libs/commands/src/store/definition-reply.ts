@@ -3,7 +3,7 @@ import { redisPolicyName, type StoreDefinition } from '#libs/control/cluster';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 
-export type FieldValue = string | number | readonly (readonly [string, number])[];
+export type FieldValue = string | number | readonly (readonly [string, number])[] | ReadonlySet<string>;
 export type Field = readonly [name: string, value: FieldValue];
 
 export function definitionFields(store: StoreDefinition): readonly Field[] {
@@ -31,6 +31,7 @@ export function definitionFields(store: StoreDefinition): readonly Field[] {
     ['conflicts', store.conflicts],
     ['replica_staleness_ms', store.replicaStalenessMs],
     ...filterFields(store),
+    ['together', new Set(store.together)],
   ];
 }
 
@@ -54,6 +55,11 @@ export function replyFields(reply: ReplyWriter, fields: readonly Field[]): void 
 function replyValue(reply: ReplyWriter, value: FieldValue): void {
   if (typeof value === 'number') return reply.integer(value);
   if (typeof value === 'string') return reply.bulk(utf8Bytes(value));
+  if ('size' in value) {
+    reply.arrayHeader(value.size);
+    for (const text of value) reply.bulk(utf8Bytes(text));
+    return;
+  }
   reply.mapHeader(value.length);
   for (const [name, number] of value) {
     reply.bulk(utf8Bytes(name));

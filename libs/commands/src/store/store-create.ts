@@ -17,7 +17,8 @@ export const storeCreate = defineGatewayCommand({
   group: 'store',
   since: 'hypercache',
   uses: namedStore(2),
-  summary: 'Creates a store; what is not given follows from its type.',
+  summary:
+    'Creates a store; what is not given follows from its type. Keys with the same TOGETHER prefix share a partition, which holds about 256 MiB of short entries.',
   complexity: 'O(1)',
   arguments: [{ name: 'name', type: 'string' }, ...STORE_OPTION_DOCS],
   run,

@@ -46,6 +46,8 @@ export const storeHelp = defineHelpCommand({ id: 917, container: 'store', group:
   '      Answer absent keys from a filter that is wrong at that rate.',
   '    * NEAR-FILTER-STALENESS-MS <milliseconds>',
   '      How late gateways with copies of the filter may learn of new keys; 0 for no copies.',
+  '    * TOGETHER <prefix> [<prefix> ...]',
+  '      Keys with the same prefix share a partition, which holds about 256 MiB of short entries. Fixed at creation.',
   'ALTER <name> <option> <value> [<option> <value> ...]',
   '    Change a store while it is in use, by the same options.',
   'DROP <name>',

@@ -1,16 +1,19 @@
 /** The options of STORE CREATE and STORE ALTER, in any order, read into changes of a definition. */
 import {
   CHANGE_LEVELS,
+  CLUSTER_LIMITS,
   CONFLICT_POLICIES,
   CONSISTENCY_LEVELS,
   EVICTION_SCOPES,
   FAILOVER_MODES,
+  isTogetherPrefix,
   isTtlPrefix,
   POLICY_CHOICES,
   policyByName,
   STORE_ENGINES,
   STORE_NUMBERS,
   STORE_TYPES,
+  TOGETHER_PREFIX_ADVICE,
   TTL_PREFIX_ADVICE,
   type StoreChanges,
   type StoreNumber,
@@ -34,6 +37,8 @@ interface Option {
   readonly argumentCount: number;
   /** Whether it may be given several times, each time for something else. */
   readonly isMultiple?: boolean;
+  /** Whether it takes further values, up to the next option's name. */
+  readonly isVariadic?: boolean;
   readonly read: Reader;
 }
 
@@ -59,6 +64,7 @@ const OPTIONS: readonly Option[] = [
   { name: 'REPLICA-STALENESS-MS', argumentCount: 1, read: integer('replicaStalenessMs') },
   { name: 'FILTER', argumentCount: 1, read: filter },
   { name: 'NEAR-FILTER-STALENESS-MS', argumentCount: 1, read: nearStaleness },
+  { name: 'TOGETHER', argumentCount: 1, isMultiple: true, isVariadic: true, read: together },
 ];
 
 export const STORE_OPTION_NAMES: readonly string[] = OPTIONS.map(({ name }) => name);
@@ -68,25 +74,29 @@ export function storeOptions(request: Request, first: number): StoreChanges | st
   const draft: Draft = {};
   const given = new Map<string, number>();
   let at = first;
+  let variadic: Option | undefined;
   for (let options = 0; at < request.count; options++) {
     const index = at;
-    const option = OPTIONS.find(({ name }) => argumentIs(request, index, name.toLowerCase()));
+    const named = OPTIONS.find(({ name }) => argumentIs(request, index, name.toLowerCase()));
+    const option = named ?? variadic;
     if (option === undefined || options >= MAX_OPTIONS) {
       return `unknown option '${quotedText(request, at, MAX_QUOTED)}'; use ${STORE_OPTION_NAMES.join(', ')}`;
     }
-    if (at + option.argumentCount >= request.count) return `${option.name}: its value is missing`;
+    if (named !== undefined) at++;
+    if (at + option.argumentCount > request.count) return `${option.name}: its value is missing`;
     if (given.has(option.name) && option.isMultiple !== true) return `${option.name}: is given twice`;
-    given.set(option.name, at + 1);
-    const advice = option.read(draft, request, at + 1);
+    given.set(option.name, at);
+    const advice = option.read(draft, request, at);
     if (advice !== undefined) return `${asWritten(option, request, at)}: ${advice}`;
-    at += 1 + option.argumentCount;
+    at += option.argumentCount;
+    variadic = option.isVariadic === true ? option : undefined;
   }
   return scopeFault(request, given) ?? draft;
 }
 
 /** `TTLPREFIX 'price:' 'never'`: an option with the arguments that the client gave it. */
 function asWritten({ name, argumentCount }: Option, request: Request, at: number): string {
-  const given = Array.from({ length: argumentCount }, (_, i) => `'${quotedText(request, at + 1 + i, MAX_QUOTED)}'`);
+  const given = Array.from({ length: argumentCount }, (_, i) => `'${quotedText(request, at + i, MAX_QUOTED)}'`);
   return [name, ...given].join(' ');
 }
 
@@ -146,11 +156,25 @@ function history(draft: Draft, request: Request, at: number): string | undefined
   return undefined;
 }
 
-function ttlPrefix(draft: Draft, request: Request, at: number): string | undefined {
+/** Returns undefined if the argument is not valid UTF-8. */
+function utf8Argument(request: Request, at: number): string | undefined {
   const bytes = argumentBytes(request, at);
-  const prefix = utf8Text(bytes);
-  const back = utf8Bytes(prefix);
-  if (back.length !== bytes.length || !equalBytes(back, 0, bytes, 0, bytes.length)) return 'use a prefix in UTF-8';
+  const text = utf8Text(bytes);
+  const back = utf8Bytes(text);
+  return back.length === bytes.length && equalBytes(back, 0, bytes, 0, bytes.length) ? text : undefined;
+}
+
+function together(draft: Draft, request: Request, at: number): string | undefined {
+  const prefix = utf8Argument(request, at);
+  if (prefix === undefined || !isTogetherPrefix(prefix)) return TOGETHER_PREFIX_ADVICE;
+  const { maxTogetherPrefixes } = CLUSTER_LIMITS;
+  draft.together = [...(draft.together ?? []), prefix];
+  return draft.together.length > maxTogetherPrefixes ? `use at most ${maxTogetherPrefixes} prefixes` : undefined;
+}
+
+function ttlPrefix(draft: Draft, request: Request, at: number): string | undefined {
+  const prefix = utf8Argument(request, at);
+  if (prefix === undefined) return 'use a prefix in UTF-8';
   if (!isTtlPrefix(prefix)) return `${TTL_PREFIX_ADVICE} as the prefix`;
   const isOff = argumentIs(request, at + 1, 'off');
   const ttlMs = isOff ? undefined : allowed('ttlPrefixes.ttlMs', integerArgument(request, at + 1));

@@ -29,6 +29,7 @@ const REFUSED: Readonly<Record<string, readonly [advice: string, ...wrong: strin
   'REPLICA-STALENESS-MS': ['use 0 (off) or 100 to 60000 milliseconds', 'soon', '-1', '99', '60001', '4294967296'],
   FILTER: ['use 0.0001 to 0.1, ON or OFF', '1%', '0', '0.5', '7'],
   'NEAR-FILTER-STALENESS-MS': ['use 0 (off) or 100 to 60000 milliseconds', 'soon', '-1', '99', '60001', '4294967296'],
+  TOGETHER: ['use at most 64 bytes of UTF-8 without control characters'],
 };
 
 /** What is wrong with a store that each field alone would allow, with what the client then reads. */
@@ -90,6 +91,17 @@ describe('the options of stores', () => {
     ['a'.repeat(65), 'use 1 to 64 bytes without control characters as the prefix'],
   ])('a prefix %j is refused', (prefix, advice) => {
     expect(bench.run(`STORE CREATE s TTLPREFIX ${prefix} 5`)).toMatch(new RegExp(`TTLPREFIX '.*' '5': ${advice}`));
+  });
+
+  it.each([
+    ['TOGETHER', 'TOGETHER: its value is missing'],
+    ['TOGETHER a: b\xff', 'use at most 64 bytes of UTF-8'],
+    [`TOGETHER ${'a'.repeat(65)}`, 'use at most 64 bytes of UTF-8'],
+    [`TOGETHER ${Array.from({ length: 17 }, (_, i) => i).join(' ')}`, "TOGETHER '16': use at most 16 prefixes"],
+    ['TOGETHER a: TTL 5 b:', "unknown option 'b:'"],
+  ])('%j is refused', (options, advice) => {
+    expect(bench.run(`STORE CREATE s ${options}`)).toContain(advice);
+    expect(bench.changes).toEqual([]);
   });
 
   it.each(UNFIT)('%s has the names of options where the coordinator refuses it', (options, type, changes, reported) => {

@@ -268,4 +268,4 @@ export type {
   MembershipProvider,
 } from './messages/services.js';
 export { TableDecoder } from './codec/table-decoder.js';
-export { slotPrefixesOf } from './stores/store-placement.js';
+export { isSamePlacement, isTogetherPrefix, slotPrefixesOf, TOGETHER_PREFIX_ADVICE } from './stores/store-placement.js';

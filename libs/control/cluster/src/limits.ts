@@ -23,6 +23,10 @@ export const CLUSTER_LIMITS = {
   maxTtlPrefixes: 32,
   maxTtlPrefixesInAll: 512,
   maxTtlPrefixBytes: 64,
+  /** TOGETHER prefixes: per store, and across all stores. */
+  maxTogetherPrefixes: 16,
+  maxTogetherPrefixesInAll: 256,
+  maxTogetherPrefixBytes: 64,
   /** Settings that are changed at run time. */
   maxSettings: 128,
   maxSettingPathLength: 64,
@@ -102,7 +106,9 @@ const LARGEST_MOVE_BYTES = 16;
 const LARGEST_COPY_BYTES = 2;
 /** While one owner more or less is taking effect, the owners before count too. */
 const LARGEST_OUTGOING = CLUSTER_LIMITS.maxReplicas + CLUSTER_LIMITS.maxPartitions;
-const LARGEST_STORE_BYTES = 4 * 64 + 96;
+/** The name, and 181 bytes for all other fields at their longest. */
+const LARGEST_STORE_BYTES = 64 + 200;
+const LARGEST_TOGETHER_PREFIX_BYTES = CLUSTER_LIMITS.maxTogetherPrefixBytes + 8;
 const LARGEST_TTL_PREFIX_BYTES = CLUSTER_LIMITS.maxTtlPrefixBytes + 24;
 const LARGEST_USER_BYTES = CLUSTER_LIMITS.maxUserNameLength + 34 * CLUSTER_LIMITS.maxPasswords + 16;
 const LARGEST_SETTING_BYTES = CLUSTER_LIMITS.maxSettingPathLength + CLUSTER_LIMITS.maxSettingValueBytes + 12;
@@ -114,6 +120,7 @@ assert(
     CLUSTER_LIMITS.maxMoves * LARGEST_MOVE_BYTES +
     CLUSTER_LIMITS.maxStores * LARGEST_STORE_BYTES +
     CLUSTER_LIMITS.maxTtlPrefixesInAll * LARGEST_TTL_PREFIX_BYTES +
+    CLUSTER_LIMITS.maxTogetherPrefixesInAll * LARGEST_TOGETHER_PREFIX_BYTES +
     CLUSTER_LIMITS.maxUsers * LARGEST_USER_BYTES +
     CLUSTER_LIMITS.maxUserRulesBytesInAll +
     CLUSTER_LIMITS.maxSettings * LARGEST_SETTING_BYTES <

@@ -50,6 +50,8 @@ export const FEATURES = {
   rangeEvents: 3,
   /** Transactions and scripts: HC.TX operations, joined records, and the records of two-phase commit. */
   transactions: 3,
+  /** Stores with TOGETHER prefixes, whose keys an earlier release would look for in other partitions. */
+  together: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -290,7 +290,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
       this.raiseStandaloneLevel();
       this.recordElection(table);
       alterDefaultStore(this.options.defaultStoreChanges, stateManager, log);
-      addConfiguredStores(this.options.stores, stateManager, log);
+      addConfiguredStores(this.options, stateManager, log);
       warnOfPartitionCount(table, this.options.partitionCount, log);
     }
     waiting.release((request, onDone) => this.change(request, onDone));

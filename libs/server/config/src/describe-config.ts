@@ -23,6 +23,7 @@ function describeStore(store: ReturnType<typeof storeDefinition>): string {
     ...lifetime('idle time', store.idleTtlMs),
     ...lifetime('longest life', store.maxTtlMs),
     ...(ttlPrefixes.length === 0 ? [] : [`${ttlPrefixes.length} prefixes with a time to live`]),
+    ...(store.together.length === 0 ? [] : [`together ${JSON.stringify(store.together)}`]),
     ...(store.replicas > 1 ? [`${store.replicas} copies`] : []),
     ...(store.engine === 'tiered' ? [`tiered, ${limitOnDisk(store.maxDiskBytes)}`] : []),
     ...(store.consistency === 'one' ? [] : [`consistency ${store.consistency}`]),

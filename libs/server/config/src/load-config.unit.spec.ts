@@ -50,7 +50,11 @@ describe('layers', () => {
     expect(config.network).toEqual({ host: '127.0.0.1', respPort: 6379, httpPort: 8080, adminPort: 6380 });
     expect(config.persistence.dataDir).toBe('data/gateway');
     expect(config.stores.map((store) => storeDefinition(store, storeDefaults(config)))).toEqual([
-      storeFromPreset('general', { name: 'default', memoryLimitBytes: config.memory.defaultLimit }),
+      storeFromPreset('general', {
+        name: 'default',
+        memoryLimitBytes: config.memory.defaultLimit,
+        together: ['bull:'],
+      }),
     ]);
   });
 

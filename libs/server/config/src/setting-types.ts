@@ -86,6 +86,13 @@ export function TextListSetting(
   return settingDecorator({ allowed: notes.allowed, isText: true, parse }, notes);
 }
 
+/** A list of key prefixes. Unlike {@link TextListSetting}, it keeps empty elements and does not split a text at commas. */
+export function PrefixListSetting(notes: SettingNotes & { readonly allowed: string }): PropertyDecorator {
+  const parse = (raw: unknown): readonly string[] | undefined =>
+    Array.isArray(raw) && raw.every((prefix) => typeof prefix === 'string') ? raw : undefined;
+  return settingDecorator({ allowed: notes.allowed, isText: true, parse }, notes);
+}
+
 /** Levels of components: a mapping, or one text such as `RAFT=DEBUG,GATEWAY=TRACE`. */
 export function LevelsSetting(
   notes: SettingNotes & {

@@ -2,10 +2,14 @@
 import { CLUSTER_LIMITS, DEFAULT_STORE_NAME, policyByName, storeFaults, storeSettingName } from '#libs/control/cluster';
 import type { HyperCacheConfig } from './hypercache-config.js';
 import type { Fault, OriginOf } from './fault.js';
-import { storeDefinition, type StoreConfig } from './stores-config.js';
+import { defaultStore, storeDefinition, togetherOf, type StoreConfig } from './stores-config.js';
 
 export function storeRelations(config: HyperCacheConfig, fault: Fault, originOf: OriginOf): string[] {
-  return [...countFaults(config, fault), ...definitionFaults(config, fault, originOf)];
+  return [
+    ...countFaults(config, fault),
+    ...togetherCountFaults(config, fault),
+    ...definitionFaults(config, fault, originOf),
+  ];
 }
 
 /** What a cluster's table has room for. The default store takes a place also where it is not listed. */
@@ -21,6 +25,13 @@ function countFaults({ stores }: HyperCacheConfig, fault: Fault): string[] {
       ? [fault(`stores[${over}].ttl_prefixes`, inAll, `at most ${maxTtlPrefixesInAll} prefixes in all stores together`)]
       : []),
   ];
+}
+
+function togetherCountFaults({ stores }: HyperCacheConfig, fault: Fault): string[] {
+  const { maxTogetherPrefixesInAll: most } = CLUSTER_LIMITS;
+  const all = stores.some(({ name }) => name === DEFAULT_STORE_NAME) ? stores : [defaultStore(), ...stores];
+  const count = all.reduce((sum, store) => sum + togetherOf(store).length, 0);
+  return count > most ? [fault('stores', count, `at most ${most} together prefixes over all stores`)] : [];
 }
 
 /** The defaults are left out: they are checked where they were set. */

@@ -32,6 +32,7 @@ import {
   ListSetting,
   MillisecondsSetting,
   NumberSetting,
+  PrefixListSetting,
   SectionOf,
   TextSetting,
 } from './setting-types.js';
@@ -39,6 +40,9 @@ import {
 const { maxTtlMs: MAX_TTL_MS, maxMemoryBytes: MAX_MEMORY_BYTES } = STORE_LIMITS;
 /** Bytes are counted, and the rest is said, where the whole definition is checked. */
 const PREFIX = new RegExp(`^[^]{1,${CLUSTER_LIMITS.maxTtlPrefixBytes}}$`);
+
+/** BullMQ's default prefix. Its scripts use many keys of a queue at once. */
+const DEFAULT_STORE_TOGETHER = ['bull:'];
 
 /** What the types say where a store says nothing: `general: 0, …`. */
 function byType(field: 'policy' | 'evictionScope' | 'defaultTtlMs' | 'idleTtlMs' | 'maxTtlMs'): string {
@@ -228,12 +232,26 @@ export class StoreConfig {
   })
   ttlPrefixes: readonly TtlPrefixConfig[] = [];
 
+  @PrefixListSetting({
+    doc:
+      'Key prefixes whose keys share a partition, unless they have a hash tag. The empty prefix keeps the whole store ' +
+      'together. Fixed at creation. A partition holds at most about 256 MiB of entries of up to 1 KiB, and then replies `OOM`.',
+    defaultText: "`['bull:']` for the store `default`, otherwise none",
+    allowed: "a list of prefixes in quotes, such as ['bull:', 'jobs:'], or [] for none",
+    omittable: true,
+  })
+  together: readonly string[] | undefined;
+
   @SectionOf(FilterConfig, 'The filter that rejects most lookups of absent keys')
   filter = new FilterConfig();
 }
 
 export function defaultStore(): StoreConfig {
   return new StoreConfig();
+}
+
+export function togetherOf({ name, together }: StoreConfig): readonly string[] {
+  return together ?? (name === DEFAULT_STORE_NAME ? DEFAULT_STORE_TOGETHER : []);
 }
 
 /** The defaults for settings that a store omits, regardless of its type. */
@@ -250,6 +268,7 @@ export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): St
     memoryLimitBytes: store.memoryLimit ?? defaults.memoryLimitBytes,
     replicas: replicasOfNew(store, defaults.replicas),
     ttlPrefixes: store.ttlPrefixes.map(({ prefix, ttlMs = 0 }) => ({ prefix, ttlMs })),
+    together: togetherOf(store),
     timestamps: store.timestamps,
     changes: store.changes,
     engine: store.engine,

@@ -69,6 +69,7 @@ describe('stores', () => {
       failover: 'safe',
       conflicts: 'last-writer-wins',
       replicaStalenessMs: 0,
+      together: [],
       ttlPrefixes: [{ prefix: 'user:', ttlMs: 5000 }],
       filter: { enabled: true, falsePositiveRate: 0.001, nearStalenessMs: 250 },
     });
@@ -209,5 +210,37 @@ describe('stores', () => {
   it('tell of the default limit where that was set', () => {
     const load = (): unknown => loadConfig({ argv: [], env: { HC_MEMORY_LIMIT: '5' }, role: 'gateway' });
     expect(load).toThrow(/^memory\.default_limit: 5 is not allowed: use 0 or at least 1mb \(HC_MEMORY_LIMIT\)$/);
+  });
+});
+
+describe('together', () => {
+  it.each([
+    ['  - {name: a}', ['bull:'], []],
+    ['  - {name: default, type: session}\n  - {name: a, together: [""]}', ['bull:'], ['']],
+    ['  - {together: []}\n  - {name: a, together: ["x,y", 007, " z"]}', [], ['x,y', '007', ' z']],
+  ])('is read from %j', (yaml, ofDefault, ofOther) => {
+    const found = stores(yaml);
+    expect([found.get('default')?.together, found.get('a')?.together]).toEqual([ofDefault, ofOther]);
+  });
+
+  it.each(['[bull:]', '\n      - bull:', '\n      -', '""', '"a:,b:"'])(
+    'asks for a list in quotes instead of %j',
+    (value) => {
+      expect(faults(`  - name: a\n    together: ${value}`)).toEqual([
+        expect.stringMatching(/^stores\[0\]\.together: .*a list of prefixes in quotes/),
+      ]);
+    },
+  );
+
+  it('names an invalid prefix and its line', () => {
+    expect(faults('  - name: a\n    together: [x, x]')).toEqual([
+      'stores[0].together: "x": is given twice (test.yaml:3)',
+    ]);
+  });
+
+  it('is bounded over all stores, including the default prefix', () => {
+    const list = Array.from({ length: 16 }, (_, i) => `p${i}`);
+    const yaml = list.map((name) => `  - {name: ${name}, together: [${list}]}`).join('\n');
+    expect(faults(yaml)).toEqual([expect.stringContaining('at most 256 together prefixes over all stores')]);
   });
 });

@@ -39,6 +39,7 @@ describe('stores and cluster over REST', () => {
           failover: 'available',
           conflicts: 'last-writer-wins',
           replica_staleness_ms: 0,
+          together: [],
           filter: { enabled: false, false_positive_rate: 0.01, near_staleness_ms: 0 },
         },
         expect.objectContaining({ name: 'sessions', default_ttl_ms: 60_000, idle_ttl_ms: 1_800_000 }),

@@ -29,6 +29,7 @@ import { validated } from './validation.js';
 const BYTES = { message: 'an integer, 0 for no limit of its own' };
 const TTL = { message: 'an integer of milliseconds, or null for none' };
 const TEXT = { message: 'a text' };
+const PREFIXES = { message: 'a list of texts' };
 
 /** Body of PATCH: what is left out stays. */
 export class StoreChangesBody {
@@ -109,6 +110,11 @@ export class StoreChangesBody {
   replica_staleness_ms?: number | null;
 
   @IsOptional()
+  @IsArray(PREFIXES)
+  @IsString({ ...PREFIXES, each: true })
+  together?: string[] | null;
+
+  @IsOptional()
   @IsObject({ message: 'an object with enabled, false_positive_rate and near_staleness_ms' })
   filter?: object | null;
 }
@@ -176,6 +182,7 @@ export function changesOf(body: StoreChangesBody): StoreChanges {
   if (given(body.conflicts)) changes.conflicts = choice('conflicts', body.conflicts, CONFLICT_POLICIES);
   if (body.replica_staleness_ms !== undefined) changes.replicaStalenessMs = body.replica_staleness_ms ?? 0;
   if (body.ttl_prefixes !== undefined) changes.ttlPrefixes = (body.ttl_prefixes ?? []).map(prefixOf);
+  if (given(body.together)) changes.together = body.together;
   if (given(body.filter)) changes.filter = filterOf(validated(FilterBody, body.filter, 'filter'));
   return changes;
 }

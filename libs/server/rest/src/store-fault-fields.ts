@@ -22,6 +22,7 @@ const OWN = [
   'policy',
   'replicas',
   'engine',
+  'together',
   'consistency',
   'failover',
   'conflicts',

@@ -37,6 +37,7 @@ export interface StoreReply {
   readonly failover: string;
   readonly conflicts: string;
   readonly replica_staleness_ms: number;
+  readonly together: readonly string[];
   readonly filter: FilterReply;
 }
 
@@ -71,6 +72,7 @@ export function storeReply(store: TableStore): StoreReply {
     failover: store.failover,
     conflicts: store.conflicts,
     replica_staleness_ms: store.replicaStalenessMs,
+    together: store.together,
     filter: filterReply(store),
   };
 }

@@ -36,6 +36,17 @@ describe('stores over REST', () => {
     });
   });
 
+  it('are created with TOGETHER prefixes, which cannot be changed', async () => {
+    const together = ['jobs:', ''];
+    expect(await send('POST', 'stores', { name: 'web', together })).toMatchObject({ status: 201, json: { together } });
+    expect(await send('PATCH', 'stores/web', { together })).toMatchObject({ status: 200, json: { together } });
+    const refusal = { status: 400, json: { errors: [{ field: 'together' }] } };
+    expect(await send('PATCH', 'stores/web', { together: [] })).toMatchObject(refusal);
+    for (const wrong of ['jobs:', [1], [null], ['a', 'a'], ['\uFEFF']]) {
+      expect(await send('POST', 'stores', { name: 'other', together: wrong })).toMatchObject(refusal);
+    }
+  });
+
   it('are changed in what is given, null taking a time to live away', async () => {
     const body = { default_ttl_ms: null, policy: 'volatile-lfu', idle_ttl_ms: null };
     expect(await send('PATCH', 'stores/sessions', body)).toMatchObject({

@@ -78,6 +78,7 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
       rebalance: rebalance.enabled,
       maxConcurrentMoves: rebalance.maxConcurrentMoves,
       stores: stores.map((store) => storeDefinition(store, storeDefaults(context.config))),
+      storesWithDefaultPlacement: stores.filter(({ together }) => together === undefined).map(({ name }) => name),
       // In a cluster, every election would undo the changes made at run time.
       defaultStoreChanges: context.role === 'standalone' ? defaultStoreChanges(context.config) : undefined,
     },

@@ -14,7 +14,15 @@ import {
   type StoreFieldsSchema,
 } from '../generated/hypercache/control/v1/changes_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { toPrefix, toNearStaleness, toRate, toReplicas, toReplicaStaleness, toStoreNumber } from './store-codec.js';
+import {
+  toPrefix,
+  toNearStaleness,
+  toRate,
+  toReplicas,
+  toReplicaStaleness,
+  toStoreNumber,
+  toTogether,
+} from './store-codec.js';
 import { CONFLICT_POLICIES, CONSISTENCY_LEVELS, FAILOVER_MODES } from '../stores/store-consistency.js';
 import {
   CHANGE_LEVELS,
@@ -148,6 +156,7 @@ function fromFields(name: string, changes: StoreChanges): MessageInitShape<typeo
     filterFalsePositiveRate: filter?.falsePositiveRate,
     filterNearStalenessMs: filter?.nearStalenessMs,
     changes: changes.changes,
+    together: changes.together && { prefixes: [...changes.together] },
   };
 }
 
@@ -239,6 +248,7 @@ function toChanges(fields: StoreFields): StoreChanges {
   if (fields.replicaStalenessMs !== undefined) {
     changes.replicaStalenessMs = toReplicaStaleness(fields.replicaStalenessMs);
   }
+  if (fields.together !== undefined) changes.together = toTogether(fields.together.prefixes);
   if (fields.replacesTtlPrefixes) changes.ttlPrefixes = fields.ttlPrefixes.map(toPrefix);
   if (fields.ttlPrefixChanges.length > 0) {
     changes.ttlPrefixChanges = fields.ttlPrefixChanges.map(({ prefix, ttlMs }) => {

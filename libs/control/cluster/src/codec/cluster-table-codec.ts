@@ -36,6 +36,7 @@ const BOUNDS_OF_TABLE = {
     11: CLUSTER_LIMITS.maxSettings,
     12: CLUSTER_LIMITS.maxTtlPrefixesInAll,
     14: CLUSTER_LIMITS.maxUsers,
+    15: CLUSTER_LIMITS.maxTogetherPrefixesInAll,
   },
 };
 
@@ -71,7 +72,7 @@ function toClusterTable(bytes: Uint8Array): ClusterTable {
   checkPartitionCount(message);
   const nodes = message.nodes.map(toNode);
   checkDistinct(nodes, (node) => node.nodeId, 'node id');
-  const stores = toStores(message.stores, message.ttlPrefixes);
+  const stores = toStores(message);
   checkDistinct(stores, (store) => store.id, 'store id');
   checkDistinct(stores, (store) => store.name, 'store name');
   const settings = message.settings.map(toSetting);

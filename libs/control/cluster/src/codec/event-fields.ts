@@ -45,7 +45,11 @@ const MAX_NODE_BYTES = 2048;
 const BOUNDS_OF_NODE = { maxBytes: MAX_NODE_BYTES, maxOccurrences: {} };
 const BOUNDS_OF_STORES = {
   maxBytes: CLUSTER_LIMITS.maxTableBytes,
-  maxOccurrences: { 10: CLUSTER_LIMITS.maxStores, 12: CLUSTER_LIMITS.maxTtlPrefixesInAll },
+  maxOccurrences: {
+    10: CLUSTER_LIMITS.maxStores,
+    12: CLUSTER_LIMITS.maxTtlPrefixesInAll,
+    15: CLUSTER_LIMITS.maxTogetherPrefixesInAll,
+  },
 };
 
 const U16: FieldCodec<number> = { write: (writer, value) => writer.u16(value), read: (reader) => reader.u16() };
@@ -126,7 +130,7 @@ const STORES: FieldCodec<readonly TableStore[]> = {
     writeMessage(writer, toBinary(ClusterTableSchema, create(ClusterTableSchema, fromStores(stores)))),
   read: (reader) => {
     const message = decodeMessage(ClusterTableSchema, readMessage(reader), BOUNDS_OF_STORES);
-    return toStores(message.stores, message.ttlPrefixes);
+    return toStores(message);
   },
 };
 

@@ -20,6 +20,7 @@ import { fromFolderPosition, toFolderPosition } from './log-reports-codec.js';
 import { MEMBER_ROLES, REPORTED_STATES } from '../table/member.js';
 import { fromStats, toCount, toStats } from './member-stats-codec.js';
 import { sharing } from './shared-decoding.js';
+import { toTogether } from './store-codec.js';
 import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_HEARTBEAT = {
@@ -48,6 +49,7 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
       })),
       capabilities: [...heartbeat.capabilities],
       ...(heartbeat.keptClusterId === undefined ? {} : { keptClusterId: heartbeat.keptClusterId }),
+      keptTogether: heartbeat.keptTogether && { prefixes: [...heartbeat.keptTogether] },
       predecessors: heartbeat.predecessors?.map(BigInt) ?? [],
       folderPosition: heartbeat.folderPosition && fromFolderPosition(heartbeat.folderPosition),
       laggingCount: heartbeat.replication === undefined ? 0 : heartbeat.replication.laggingCount + 1,
@@ -107,6 +109,7 @@ function toHeartbeat(bytes: Uint8Array): Heartbeat {
     ...(message.keptClusterId === undefined
       ? {}
       : { keptClusterId: message.keptClusterId === '' ? '' : toToken(message.keptClusterId, 'kept cluster id') }),
+    ...(message.keptTogether === undefined ? {} : { keptTogether: toTogether(message.keptTogether.prefixes) }),
     ...(message.predecessors.length === 0 ? {} : { predecessors: toPredecessors(message.predecessors) }),
     ...(message.folderPosition === undefined ? {} : { folderPosition: toFolderPosition(message.folderPosition) }),
     ...(message.delays === undefined ? {} : { delays: toDelayReport(message.delays) }),

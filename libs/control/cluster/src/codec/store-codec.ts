@@ -4,8 +4,8 @@ import { utf8Bytes } from '#libs/foundation/kernel';
 import type { TableStore } from '../table/cluster-table.js';
 import { check, toChoice, toNumber } from './decode.js';
 import type {
+  ClusterTable as DecodedTable,
   ClusterTableSchema,
-  StoreTtlPrefix as PrefixMessage,
   TableStore as StoreMessage,
 } from '../generated/hypercache/control/v1/cluster_table_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
@@ -19,12 +19,13 @@ import {
 } from '../stores/store-definition.js';
 import { isStoreNameShape, TTL_PREFIX_ADVICE } from '../stores/store-faults.js';
 import { STORE_NUMBERS, type StoreNumber } from '../stores/store-numbers.js';
+import { togetherFaults } from '../stores/store-placement.js';
 import { EVICTION_SCOPES, POLICY_NAMES } from '../stores/store-policies.js';
 
 type TableMessage = MessageInitShape<typeof ClusterTableSchema>;
 
 /** The fields of a table's message that hold stores. */
-export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 'stores' | 'ttlPrefixes'> {
+export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 'stores' | 'ttlPrefixes' | 'together'> {
   return {
     stores: stores.map((store) => ({
       id: store.id,
@@ -57,11 +58,12 @@ export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 's
     ttlPrefixes: stores.flatMap(({ id, ttlPrefixes }) =>
       ttlPrefixes.map(({ prefix, ttlMs }) => ({ storeId: id, prefix, ttlMs: BigInt(ttlMs) })),
     ),
+    together: stores.flatMap(({ id, together }) => together.map((prefix) => ({ storeId: id, prefix }))),
   };
 }
 
 /** Throws DecodeError. Whether ids and names are distinct is the caller's to check. */
-export function toStores(messages: readonly StoreMessage[], prefixMessages: readonly PrefixMessage[]): TableStore[] {
+export function toStores({ stores: messages, ttlPrefixes: prefixMessages, together }: DecodedTable): TableStore[] {
   const prefixesOf = new Map<number, TtlPrefix[]>(messages.map(({ id }) => [id, []]));
   for (const message of prefixMessages) {
     const prefixes = prefixesOf.get(message.storeId);
@@ -69,7 +71,17 @@ export function toStores(messages: readonly StoreMessage[], prefixMessages: read
     prefixes.push(toPrefix(message));
     check(prefixes.length <= CLUSTER_LIMITS.maxTtlPrefixes, `store ${message.storeId}: too many TTL prefixes`);
   }
-  return messages.map((message) => toStore(message, prefixesOf.get(message.id) ?? []));
+  for (const { storeId } of together) check(prefixesOf.has(storeId), `TOGETHER prefix of the unknown store ${storeId}`);
+  return messages.map((message) => ({
+    ...toStore(message, prefixesOf.get(message.id) ?? []),
+    together: toTogether(together.filter(({ storeId }) => storeId === message.id).map(({ prefix }) => prefix)),
+  }));
+}
+
+export function toTogether(prefixes: readonly string[]): readonly string[] {
+  const faults = togetherFaults(prefixes);
+  check(faults.length === 0, faults.join('; '));
+  return prefixes;
 }
 
 export function toPrefix({ prefix, ttlMs }: { readonly prefix: string; readonly ttlMs: bigint }): TtlPrefix {
@@ -80,7 +92,7 @@ export function toPrefix({ prefix, ttlMs }: { readonly prefix: string; readonly 
   return { prefix, ttlMs: toStoreNumber('ttlPrefixes.ttlMs', ttlMs, shown) };
 }
 
-function toStore(message: StoreMessage, ttlPrefixes: readonly TtlPrefix[]): TableStore {
+function toStore(message: StoreMessage, ttlPrefixes: readonly TtlPrefix[]): Omit<TableStore, 'together'> {
   check(message.id <= CLUSTER_LIMITS.maxStoreId, `store id ${message.id}: has more than 16 bits`);
   check(isStoreNameShape(message.name), 'store name: use 1 to 64 letters, digits, "_", "." and "-"');
   const type = toChoice(STORE_TYPES, message.type, 'store type');
@@ -97,7 +109,6 @@ function toStore(message: StoreMessage, ttlPrefixes: readonly TtlPrefix[]): Tabl
     ...limits,
     type,
     ttlPrefixes,
-    together: [],
     policy: toChoice(POLICY_NAMES, message.policy, 'policy'),
     evictionScope: toChoice(EVICTION_SCOPES, message.evictionScope, 'eviction scope'),
     standsForRandom: message.standsForRandom,

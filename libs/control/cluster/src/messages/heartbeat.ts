@@ -35,6 +35,8 @@ export interface Heartbeat {
    * process started. Empty if the folder held none.
    */
   readonly keptClusterId?: string;
+  /** Sent by a storage node that offers its entries to a new cluster: the TOGETHER prefixes of its store `default`. */
+  readonly keptTogether?: readonly string[];
   /** If `keptClusterId` is empty: incarnations of earlier processes that used this data folder but saved no table. */
   readonly predecessors?: readonly number[];
   /** Sent by a storage node until it is admitted, unless it already knows that its folder lacks data. */
@@ -52,7 +54,7 @@ export interface DelayReport {
 }
 
 /** What a storage node found in its data folder at startup. */
-export type FolderReport = Pick<Heartbeat, 'keptClusterId' | 'predecessors' | 'folderPosition'>;
+export type FolderReport = Pick<Heartbeat, 'keptClusterId' | 'keptTogether' | 'predecessors' | 'folderPosition'>;
 
 /**
  * The replication status of the partitions of which a storage node is the current or designated primary, under the

@@ -5,7 +5,8 @@ import type { EpochReports, MoveFinished } from '../messages/requests.js';
 
 /** A request to the coordinator's state machine; see `decide`. */
 export type ClusterCommand =
-  | ({ readonly type: 'FormCluster' } & Omit<ClusterFormed, 'type'>)
+  /** `featureLevel` is committed together with the formation. By default the cluster starts at the first level. */
+  | ({ readonly type: 'FormCluster'; readonly featureLevel?: number } & Omit<ClusterFormed, 'type'>)
   /** A ready member sent a heartbeat. Its status in `node` is `up`. */
   | ({ readonly type: 'Announce'; readonly node: TableNode } & MayPromote)
   | { readonly type: 'Suspect'; readonly nodeId: string }

@@ -20,6 +20,8 @@ import {
   type StoreDefinition,
 } from '../stores/store-definition.js';
 import { storeFaults } from '../stores/store-faults.js';
+import { isSamePlacement } from '../stores/store-placement.js';
+import { FEATURES, isUsed } from '../versions.js';
 
 const NOBODY: ReadonlySet<string> = new Set();
 const SETTING_PATH = /^[a-z0-9_]+(\.[a-z0-9_]+)*$/;
@@ -72,6 +74,12 @@ function decideChange(
       if (store.engine !== altered.engine) {
         return refused('invalid', `engine "${altered.engine}": is fixed when a store is created`);
       }
+      if (!isSamePlacement(store.together, altered.together)) {
+        return refused(
+          'invalid',
+          'together: is fixed when a store is created, because it decides where keys are stored',
+        );
+      }
       // Records of a store are replicated in the group of its factor, which holds them from the first one on.
       if (store.replicas !== altered.replicas) {
         return refused('invalid', `replicas ${altered.replicas}: is fixed when a store is created`);
@@ -118,7 +126,9 @@ function createStore(
   const isDefault = definition.name === DEFAULT_STORE_NAME;
   const id = isDefault ? DEFAULT_STORE_ID : nextStoreId(table.stores, state.lastStoreId);
   const store = { ...definition, id };
-  return refusedDefinition(table, store) ?? { type: 'StoreDefined', store, requestId };
+  return (
+    refusedDefinition(table, store) ?? refusedPlacement(table, store) ?? { type: 'StoreDefined', store, requestId }
+  );
 }
 
 function dropStore(table: ClusterTable, requestId: string, name: string): ClusterEvent | Refusal {
@@ -161,6 +171,20 @@ function refusedDefinition(table: ClusterTable, store: TableStore, replicasBefor
   const { maxTtlPrefixesInAll } = CLUSTER_LIMITS;
   if (prefixes <= maxTtlPrefixesInAll) return undefined;
   return refused('full', `${prefixes} TTL prefixes over all stores; at most ${maxTtlPrefixesInAll} are allowed`);
+}
+
+function refusedPlacement({ featureLevel, stores }: ClusterTable, store: TableStore): Refusal | undefined {
+  if (store.together.length > 0 && !isUsed('together', featureLevel)) {
+    const levels = `needs feature level ${FEATURES.together}, and the cluster is at ${featureLevel}`;
+    return refused('invalid', `together: ${levels}: upgrade all nodes and remove cluster.feature_level`);
+  }
+  const prefixes = [...stores, store].reduce((sum, { together }) => sum + together.length, 0);
+  const { maxTogetherPrefixesInAll } = CLUSTER_LIMITS;
+  if (prefixes <= maxTogetherPrefixesInAll) return undefined;
+  return refused(
+    'full',
+    `${prefixes} TOGETHER prefixes over all stores; at most ${maxTogetherPrefixesInAll} are allowed`,
+  );
 }
 
 function find(table: ClusterTable, name: string): TableStore | undefined {

@@ -12,6 +12,7 @@ import { abortMove, finishMove, startMove } from './decide-moves.js';
 import { drainNode } from './decide-node-changes.js';
 import { andFailovers, failovers, handBack, removeOwner, reportServed, retryPromotion } from './decide-primaries.js';
 import { accepted, nodeOf, refused } from './decide-parts.js';
+import { FEATURES, FIRST_FEATURE_LEVEL, isUsed } from '../versions.js';
 
 /** Returns the events for a command, or its rejection. For `unfitNodes`, see {@link KnownOfNodes}. */
 export function decide(
@@ -20,11 +21,8 @@ export function decide(
   unfitNodes: ReadonlySet<string> = new Set(),
 ): Decision {
   const { table } = state;
-  if (command.type === 'FormCluster') {
-    return table === undefined
-      ? accepted({ ...command, type: 'ClusterFormed' })
-      : refused('the cluster exists already');
-  }
+  if (command.type === 'FormCluster')
+    return table === undefined ? form(command) : refused('the cluster exists already');
   if (table === undefined) return refused('there is no cluster yet');
   switch (command.type) {
     case 'Announce':
@@ -64,6 +62,18 @@ export function decide(
     default:
       return assertNever(command);
   }
+}
+
+/** Both events go into one log entry, so no table has stores that its feature level does not allow. */
+function form({
+  featureLevel: level = FIRST_FEATURE_LEVEL,
+  ...founding
+}: Extract<ClusterCommand, { type: 'FormCluster' }>): Decision {
+  if (!isUsed('together', level) && founding.stores.some(({ together }) => together.length > 0)) {
+    return refused(`TOGETHER prefixes need feature level ${FEATURES.together}`);
+  }
+  const formed = { ...founding, type: 'ClusterFormed' } as const;
+  return level > FIRST_FEATURE_LEVEL ? accepted(formed, { type: 'FeatureLevelRaised', level }) : accepted(formed);
 }
 
 /** A process that is about to stop asks for itself alone. */

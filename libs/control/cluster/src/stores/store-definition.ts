@@ -188,6 +188,7 @@ export interface StoreChanges {
   readonly maxDiskBytes?: number;
   readonly historyMs?: number;
   readonly maxHistoryBytes?: number;
+  readonly together?: readonly string[];
 }
 
 export function alteredStore<Store extends StoreDefinition>(store: Store, changes: StoreChanges): Store {
@@ -231,6 +232,7 @@ export function differingFields(a: StoreDefinition, b: StoreDefinition): readonl
 }
 
 function comparable(definition: StoreDefinition, field: keyof StoreDefinition): string {
+  if (field === 'together') return JSON.stringify(definition.together.toSorted());
   if (field !== 'ttlPrefixes') return JSON.stringify(definition[field]);
   const { ttlPrefixes } = definition;
   return JSON.stringify(ttlPrefixes.map(({ prefix, ttlMs }) => [prefix, ttlMs]).toSorted(byPrefix));

@@ -10,6 +10,7 @@ import {
 } from './store-definition.js';
 import { CONFLICT_POLICIES, CONSISTENCY_LEVELS, FAILOVER_MODES } from './store-consistency.js';
 import { STORE_NUMBERS, type StoreNumber } from './store-numbers.js';
+import { togetherFaults } from './store-placement.js';
 import { EVICTION_SCOPES, POLICY_NAMES } from './store-policies.js';
 
 const NAME = /^[A-Za-z0-9_.-]{1,64}$/;
@@ -81,6 +82,7 @@ export function storeFaults(definition: StoreDefinition & { readonly id?: number
     diskFault(definition),
     numberFault('historyMs', definition.historyMs),
     numberFault('maxHistoryBytes', definition.maxHistoryBytes),
+    ...togetherFaults(definition.together),
     ...relationFaults(definition),
   ];
   return faults.filter((fault) => fault !== undefined);

@@ -98,6 +98,8 @@ export interface CoordinatorOptions {
   readonly moveRetryMs: number;
   /** The stores of a new cluster. Any that an existing cluster lacks are added to it. */
   readonly stores: readonly StoreDefinition[];
+  /** The stores whose TOGETHER prefixes are a default, not a setting. An existing store may differ without a warning. */
+  readonly storesWithDefaultPlacement?: readonly string[];
   /** Applied to an existing store `default` whenever this coordinator becomes the leader. */
   readonly defaultStoreChanges?: StoreChanges | undefined;
 }

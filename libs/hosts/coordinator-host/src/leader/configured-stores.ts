@@ -5,6 +5,7 @@
 import {
   DEFAULT_STORE_NAME,
   differingFields,
+  isSamePlacement,
   storeFromPreset,
   storeSettingName,
   type ClusterTable,
@@ -12,6 +13,7 @@ import {
   type StoreDefinition,
 } from '#libs/control/cluster';
 import type { LimitedLog } from '../context/limited-log.js';
+import type { CoordinatorOptions } from '../context/options.js';
 import type { StateManager } from '../state/state-manager.js';
 
 export function alterDefaultStore(
@@ -29,11 +31,11 @@ export function alterDefaultStore(
 }
 
 export function addConfiguredStores(
-  definitions: readonly StoreDefinition[],
+  { stores, storesWithDefaultPlacement = [] }: CoordinatorOptions,
   stateManager: StateManager,
   log: LimitedLog,
 ): void {
-  for (const definition of definitions) {
+  for (const definition of stores) {
     const known = stateManager.state.table?.stores.find(({ name }) => name === definition.name);
     if (known === undefined) {
       const outcome = stateManager.apply({
@@ -44,13 +46,21 @@ export function addConfiguredStores(
       if (!outcome.ok) log.log('ERROR', 'COORDINATOR', `store "${definition.name}" of the settings: ${outcome.reason}`);
       continue;
     }
-    const asked = fieldsAskedFor(definition);
+    if (!storesWithDefaultPlacement.includes(known.name)) warnOfPlacement(known, definition, log);
+    const asked = fieldsAskedFor(definition).filter((field) => field !== 'together');
     const fields = differingFields(known, definition).filter((field) => asked.includes(field));
     if (fields.length === 0) continue;
     const names = fields.map(storeSettingName).join(', ');
     const advice = `those of the settings count for new stores only, and STORE ALTER ${known.name} … changes this one`;
     log.log('WARN', 'COORDINATOR', `store "${known.name}" keeps its own ${names}: ${advice}`);
   }
+}
+
+function warnOfPlacement({ name, together }: StoreDefinition, configured: StoreDefinition, log: LimitedLog): void {
+  if (isSamePlacement(together, configured.together)) return;
+  const [kept, setting] = [together, configured.together].map((prefixes) => JSON.stringify(prefixes));
+  const message = `store "${name}" was created with together ${kept} and keeps it; the setting ${setting} has no effect`;
+  log.log('WARN', 'COORDINATOR', message);
 }
 
 /** A field that is as in every store was most likely left out: whoever changed it at run time contradicts nobody. */

@@ -1,6 +1,7 @@
 /** Who is a member: heartbeats become candidates, then the cluster, then joins, restarts and returns; or are refused. */
 import {
   emptyFolderText,
+  FIRST_FEATURE_LEVEL,
   isLive,
   isReachable,
   lacksFolder,
@@ -16,6 +17,7 @@ import {
 import type { Rng } from '#libs/foundation/ports';
 import { place } from '#libs/control/ring';
 import { Formation } from './formation.js';
+import { foundingStores } from './founding-stores.js';
 import type { HolderState } from './id-holders.js';
 import type { LogPositions } from './log-positions.js';
 import type { LimitedLog } from '../context/limited-log.js';
@@ -100,7 +102,8 @@ export class Admission {
     if (members === undefined) return;
     const nodes = members.map(nodeOf);
     const indexOf = new Map(nodes.map((node, index) => [node.nodeId, index]));
-    const stores = numberedStores(this.options.stores);
+    const featureLevel = this.foundingLevel(members);
+    const stores = numberedStores(foundingStores(this.options.stores, members, featureLevel, this.log));
     const storageNodes = nodes.filter((node) => node.role === 'storage-node');
     const placement = place({
       ...this.options.ring,
@@ -116,18 +119,20 @@ export class Admission {
       nodes,
       owners: placement.map((ids) => ids.map((id) => indexOf.get(id) as number)),
       stores,
+      featureLevel,
     });
-    const coordinators = [...this.options.coordinators, ...this.coordinators.enrolled.keys()];
-    if (this.options.isStandalone || coordinators.every((nodeId) => indexOf.has(nodeId))) this.raiseToLevelOf(members);
   }
 
   /**
-   * When the founders include every coordinator, all levels are known. The new level is committed together with the
-   * formation, so that the first commands can use every feature.
+   * When the founders include every other coordinator, all levels are known, and the first commands can use every
+   * feature. Otherwise the cluster starts at the first level, which rises once the others have been heard.
    */
-  private raiseToLevelOf(members: readonly Heartbeat[]): void {
-    const level = Math.min(this.options.featureLevel, ...members.map(({ featureLevel }) => featureLevel));
-    this.stateManager.apply({ type: 'RaiseFeatureLevel', level });
+  private foundingLevel(members: readonly Heartbeat[]): number {
+    const { options } = this;
+    const known = new Set([options.nodeId, ...members.map(({ nodeId }) => nodeId)]);
+    const coordinators = [...options.coordinators, ...this.coordinators.enrolled.keys()];
+    if (!options.isStandalone && !coordinators.every((nodeId) => known.has(nodeId))) return FIRST_FEATURE_LEVEL;
+    return Math.min(options.featureLevel, ...members.map(({ featureLevel }) => featureLevel));
   }
 
   /** Coordinators have a list of their own. */

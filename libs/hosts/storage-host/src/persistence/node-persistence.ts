@@ -104,11 +104,13 @@ export class NodePersistence {
   /** What was here at the start; nothing is said where that does not matter, as far as the newest table tells. */
   folder(table: ClusterTable | undefined): FolderReport {
     const { settings, nodeId } = this.parts;
-    const { clusterId: keptClusterId, predecessors } = this.savedTable;
+    const { clusterId: keptClusterId, together, predecessors } = this.savedTable;
     const { position } = this.rollback;
     const checked = position === undefined ? {} : { folderPosition: position };
     const report = { keptClusterId, predecessors, ...checked };
     if (settings.acceptsLoss !== true) return report;
+    // A new cluster must place the keys of this folder as the old one did.
+    if (table === undefined && together !== undefined) return { ...checked, keptTogether: together };
     return keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId)) ? checked : report;
   }
 

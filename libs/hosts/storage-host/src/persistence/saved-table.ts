@@ -8,6 +8,7 @@
 import {
   type ClusterTable,
   decodeClusterTable,
+  DEFAULT_STORE_ID,
   encodeClusterTable,
   hasSameRest,
   settledPartition,
@@ -28,6 +29,8 @@ export function decodeSavedTable(bytes: Uint8Array): ClusterTable | undefined {
 export class SavedTable {
   /** Of the table that was there at the start; empty where none was. */
   clusterId = '';
+  /** The TOGETHER prefixes of the store `default` in that table. */
+  together: readonly string[] | undefined;
   /** Where none was: the processes that have had the folder before. */
   predecessors: readonly number[] = [];
   private saved: Uint8Array = new Uint8Array(0);
@@ -63,6 +66,7 @@ export class SavedTable {
     const table = decodeClusterTable(content);
     this.saved = bytes;
     this.clusterId = table.clusterId;
+    this.together = table.stores.find(({ id }) => id === DEFAULT_STORE_ID)?.together;
     return table;
   }
 

@@ -50,7 +50,7 @@ export class StoreShards {
   frameOperations = 0;
   /** Whether memory is reserved for writes that other primaries have accepted, because nothing can be evicted. */
   private isBounded = false;
-  private readonly prefixes: SlotPrefixes | undefined;
+  private prefixes: SlotPrefixes | undefined;
   private readonly partitionShift: number;
 
   constructor(
@@ -100,6 +100,8 @@ export class StoreShards {
   redefine(definition: TableStore): void {
     const { policy, evictionScope, idleTtlMs, maxTtlMs } = this.definition;
     const keptTimes = keepsTimes(this.definition);
+    // The prefixes differ only if a new cluster has taken over this node's data folder and reuses a store id.
+    if (definition !== this.definition) this.prefixes = slotPrefixesOf(definition);
     this.definition = definition;
     this.isMerged = isMerged(definition);
     this.isNoted = this.isMerged || definition.changes !== 'off';

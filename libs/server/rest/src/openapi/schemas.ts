@@ -73,6 +73,11 @@ const STORE_FIELDS = {
     description:
       'safe: what was acknowledged is not lost; available: what is left is served. Safe with quorum and all.',
   },
+  together: list(
+    { type: 'string' },
+    'Key prefixes whose keys share a partition, unless they have a hash tag. Fixed when the store is created. ' +
+      'A partition holds at most about 256 MiB of entries of up to 1 KiB.',
+  ),
   filter: schemaRef('StoreFilter'),
 };
 

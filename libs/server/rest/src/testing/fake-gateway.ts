@@ -3,6 +3,7 @@
  * place. Replies come in a later turn, as a real gateway's do, in a buffer that is used again.
  */
 import {
+  FEATURE_LEVEL,
   type ChangeOutcome,
   type ClusterChange,
   decide,
@@ -288,7 +289,7 @@ function routingTable(): RoutingTable {
     ...(movingTo === NO_NODE ? {} : { movingTo, movingFrom: owner, moveId: 7 }),
   });
   return new RoutingTable({
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL,
     clusterId: 'c1',
     clusterName: 'test',
     hashSeed: 1,

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/cluster_table.proto.
  */
 export const file_hypercache_control_v1_cluster_table: GenFile = /*@__PURE__*/
-  fileDesc("CiloeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2x1c3Rlcl90YWJsZS5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIokECgxDbHVzdGVyVGFibGUSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SFQoNZmVhdHVyZV9sZXZlbBgCIAEoDRISCgpjbHVzdGVyX2lkGAMgASgJEhQKDGNsdXN0ZXJfbmFtZRgEIAEoCRIRCgloYXNoX3NlZWQYBSABKAcSFQoNdGFibGVfdmVyc2lvbhgGIAEoBBIXCg9wYXJ0aXRpb25fY291bnQYByABKA0SLwoFbm9kZXMYCCADKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVOb2RlEjkKCnBhcnRpdGlvbnMYCSADKAsyJS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVQYXJ0aXRpb24SMQoGc3RvcmVzGAogAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRhYmxlU3RvcmUSNQoIc2V0dGluZ3MYCyADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVTZXR0aW5nEjsKDHR0bF9wcmVmaXhlcxgMIAMoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZVR0bFByZWZpeBIZChFyZWJhbGFuY2Vfc3RvcHBlZBgNIAEoCBIvCgV1c2VycxgOIAMoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXIiuwIKCVRhYmxlTm9kZRIPCgdub2RlX2lkGAEgASgJEi8KBHJvbGUYAiABKA4yIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTWVtYmVyUm9sZRITCgtpbmNhcm5hdGlvbhgDIAEoBBIYChBzb2Z0d2FyZV92ZXJzaW9uGAQgASgJEjMKCWVuZHBvaW50cxgFIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5FbmRwb2ludHMSDAoEem9uZRgGIAEoCRIOCgZ3ZWlnaHQYByABKA0SMQoGc3RhdHVzGAggASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVTdGF0dXMSDwoHcmFmdF9pZBgJIAEoDRISCgpyZXBsaWNhdGVzGAogASgIEhIKCnJlYWRzX3pzdGQYCyABKAgioAEKDlRhYmxlUGFydGl0aW9uEg0KBWVwb2NoGAEgASgNEg4KBm93bmVycxgCIAMoDRIRCgltb3ZpbmdfdG8YAyABKA0SDwoHbW92ZV9pZBgEIAEoBBIPCgdwcmltYXJ5GAUgASgNEhAKCG91dGdvaW5nGAYgAygNEhgKC21vdmluZ19mcm9tGAcgASgNSACIAQFCDgoMX21vdmluZ19mcm9tIpsECgpUYWJsZVN0b3JlEgoKAmlkGAEgASgNEgwKBG5hbWUYAiABKAkSDAoEdHlwZRgDIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBCABKAQSFgoOZGVmYXVsdF90dGxfbXMYBSABKAQSDgoGcG9saWN5GAYgASgJEhYKDmV2aWN0aW9uX3Njb3BlGAcgASgJEhMKC2lkbGVfdHRsX21zGAggASgEEhIKCm1heF90dGxfbXMYCSABKAQSFgoOZmlsdGVyX2VuYWJsZWQYCiABKAgSIgoaZmlsdGVyX2ZhbHNlX3Bvc2l0aXZlX3JhdGUYCyABKAESEgoKdGltZXN0YW1wcxgMIAEoCBIgChhmaWx0ZXJfbmVhcl9zdGFsZW5lc3NfbXMYDSABKA0SEAoIcmVwbGljYXMYDiABKA0SEwoLY29uc2lzdGVuY3kYDyABKAkSEAoIZmFpbG92ZXIYECABKAkSDwoHY2hhbmdlcxgRIAEoCRIRCglpc190aWVyZWQYEiABKAgSFgoObWF4X2Rpc2tfYnl0ZXMYEyABKAQSEQoJY29uZmxpY3RzGBogASgJEhIKCmhpc3RvcnlfbXMYFCABKAQSGQoRbWF4X2hpc3RvcnlfYnl0ZXMYFSABKAQSGQoRc3RhbmRzX2Zvcl9yYW5kb20YGyABKAgSHAoUcmVwbGljYV9zdGFsZW5lc3NfbXMYHCABKA0iQgoOU3RvcmVUdGxQcmVmaXgSEAoIc3RvcmVfaWQYASABKA0SDgoGcHJlZml4GAIgASgJEg4KBnR0bF9tcxgDIAEoBCIrCgxUYWJsZVNldHRpbmcSDAoEcGF0aBgBIAEoCRINCgV2YWx1ZRgCIAEoCSJmCglUYWJsZVVzZXISDAoEbmFtZRgBIAEoCRISCgppc19lbmFibGVkGAIgASgIEg8KB2lzX29wZW4YAyABKAgSFwoPcGFzc3dvcmRfaGFzaGVzGAQgAygMEg0KBXJ1bGVzGAUgASgMKrUBCgpOb2RlU3RhdHVzEhsKF05PREVfU1RBVFVTX1VOU1BFQ0lGSUVEEAASEgoOTk9ERV9TVEFUVVNfVVAQARIXChNOT0RFX1NUQVRVU19TVVNQRUNUEAISFAoQTk9ERV9TVEFUVVNfRE9XThADEhQKEE5PREVfU1RBVFVTX0xFRlQQBBIYChROT0RFX1NUQVRVU19EUkFJTklORxAFEhcKE05PREVfU1RBVFVTX0pPSU5JTkcQBmIGcHJvdG8z", [file_hypercache_control_v1_member]);
+  fileDesc("CiloeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2x1c3Rlcl90YWJsZS5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIscECgxDbHVzdGVyVGFibGUSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SFQoNZmVhdHVyZV9sZXZlbBgCIAEoDRISCgpjbHVzdGVyX2lkGAMgASgJEhQKDGNsdXN0ZXJfbmFtZRgEIAEoCRIRCgloYXNoX3NlZWQYBSABKAcSFQoNdGFibGVfdmVyc2lvbhgGIAEoBBIXCg9wYXJ0aXRpb25fY291bnQYByABKA0SLwoFbm9kZXMYCCADKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVOb2RlEjkKCnBhcnRpdGlvbnMYCSADKAsyJS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVQYXJ0aXRpb24SMQoGc3RvcmVzGAogAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRhYmxlU3RvcmUSNQoIc2V0dGluZ3MYCyADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVTZXR0aW5nEjsKDHR0bF9wcmVmaXhlcxgMIAMoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZVR0bFByZWZpeBIZChFyZWJhbGFuY2Vfc3RvcHBlZBgNIAEoCBIvCgV1c2VycxgOIAMoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXISPAoIdG9nZXRoZXIYDyADKAsyKi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVUb2dldGhlclByZWZpeCK7AgoJVGFibGVOb2RlEg8KB25vZGVfaWQYASABKAkSLwoEcm9sZRgCIAEoDjIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5NZW1iZXJSb2xlEhMKC2luY2FybmF0aW9uGAMgASgEEhgKEHNvZnR3YXJlX3ZlcnNpb24YBCABKAkSMwoJZW5kcG9pbnRzGAUgASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLkVuZHBvaW50cxIMCgR6b25lGAYgASgJEg4KBndlaWdodBgHIAEoDRIxCgZzdGF0dXMYCCABKA4yIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZVN0YXR1cxIPCgdyYWZ0X2lkGAkgASgNEhIKCnJlcGxpY2F0ZXMYCiABKAgSEgoKcmVhZHNfenN0ZBgLIAEoCCKgAQoOVGFibGVQYXJ0aXRpb24SDQoFZXBvY2gYASABKA0SDgoGb3duZXJzGAIgAygNEhEKCW1vdmluZ190bxgDIAEoDRIPCgdtb3ZlX2lkGAQgASgEEg8KB3ByaW1hcnkYBSABKA0SEAoIb3V0Z29pbmcYBiADKA0SGAoLbW92aW5nX2Zyb20YByABKA1IAIgBAUIOCgxfbW92aW5nX2Zyb20imwQKClRhYmxlU3RvcmUSCgoCaWQYASABKA0SDAoEbmFtZRgCIAEoCRIMCgR0eXBlGAMgASgJEhoKEm1lbW9yeV9saW1pdF9ieXRlcxgEIAEoBBIWCg5kZWZhdWx0X3R0bF9tcxgFIAEoBBIOCgZwb2xpY3kYBiABKAkSFgoOZXZpY3Rpb25fc2NvcGUYByABKAkSEwoLaWRsZV90dGxfbXMYCCABKAQSEgoKbWF4X3R0bF9tcxgJIAEoBBIWCg5maWx0ZXJfZW5hYmxlZBgKIAEoCBIiChpmaWx0ZXJfZmFsc2VfcG9zaXRpdmVfcmF0ZRgLIAEoARISCgp0aW1lc3RhbXBzGAwgASgIEiAKGGZpbHRlcl9uZWFyX3N0YWxlbmVzc19tcxgNIAEoDRIQCghyZXBsaWNhcxgOIAEoDRITCgtjb25zaXN0ZW5jeRgPIAEoCRIQCghmYWlsb3ZlchgQIAEoCRIPCgdjaGFuZ2VzGBEgASgJEhEKCWlzX3RpZXJlZBgSIAEoCBIWCg5tYXhfZGlza19ieXRlcxgTIAEoBBIRCgljb25mbGljdHMYGiABKAkSEgoKaGlzdG9yeV9tcxgUIAEoBBIZChFtYXhfaGlzdG9yeV9ieXRlcxgVIAEoBBIZChFzdGFuZHNfZm9yX3JhbmRvbRgbIAEoCBIcChRyZXBsaWNhX3N0YWxlbmVzc19tcxgcIAEoDSJCCg5TdG9yZVR0bFByZWZpeBIQCghzdG9yZV9pZBgBIAEoDRIOCgZwcmVmaXgYAiABKAkSDgoGdHRsX21zGAMgASgEIjcKE1N0b3JlVG9nZXRoZXJQcmVmaXgSEAoIc3RvcmVfaWQYASABKA0SDgoGcHJlZml4GAIgASgJIiQKEFRvZ2V0aGVyUHJlZml4ZXMSEAoIcHJlZml4ZXMYASADKAkiKwoMVGFibGVTZXR0aW5nEgwKBHBhdGgYASABKAkSDQoFdmFsdWUYAiABKAkiZgoJVGFibGVVc2VyEgwKBG5hbWUYASABKAkSEgoKaXNfZW5hYmxlZBgCIAEoCBIPCgdpc19vcGVuGAMgASgIEhcKD3Bhc3N3b3JkX2hhc2hlcxgEIAMoDBINCgVydWxlcxgFIAEoDCq1AQoKTm9kZVN0YXR1cxIbChdOT0RFX1NUQVRVU19VTlNQRUNJRklFRBAAEhIKDk5PREVfU1RBVFVTX1VQEAESFwoTTk9ERV9TVEFUVVNfU1VTUEVDVBACEhQKEE5PREVfU1RBVFVTX0RPV04QAxIUChBOT0RFX1NUQVRVU19MRUZUEAQSGAoUTk9ERV9TVEFUVVNfRFJBSU5JTkcQBRIXChNOT0RFX1NUQVRVU19KT0lOSU5HEAZiBnByb3RvMw", [file_hypercache_control_v1_member]);
 
 /**
  * Members, partitions and stores: all that gateways and storage nodes need to work without a coordinator.
@@ -109,6 +109,13 @@ export type ClusterTable = Message<"hypercache.control.v1.ClusterTable"> & {
    * @generated from field: repeated hypercache.control.v1.TableUser users = 14;
    */
   users: TableUser[];
+
+  /**
+   * The TOGETHER prefixes of all stores. Written from feature level 3.
+   *
+   * @generated from field: repeated hypercache.control.v1.StoreTogetherPrefix together = 15;
+   */
+  together: StoreTogetherPrefix[];
 };
 
 /**
@@ -444,6 +451,47 @@ export const StoreTtlPrefixSchema: GenMessage<StoreTtlPrefix> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_cluster_table, 4);
 
 /**
+ * @generated from message hypercache.control.v1.StoreTogetherPrefix
+ */
+export type StoreTogetherPrefix = Message<"hypercache.control.v1.StoreTogetherPrefix"> & {
+  /**
+   * @generated from field: uint32 store_id = 1;
+   */
+  storeId: number;
+
+  /**
+   * @generated from field: string prefix = 2;
+   */
+  prefix: string;
+};
+
+/**
+ * Describes the message hypercache.control.v1.StoreTogetherPrefix.
+ * Use `create(StoreTogetherPrefixSchema)` to create a new message.
+ */
+export const StoreTogetherPrefixSchema: GenMessage<StoreTogetherPrefix> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_cluster_table, 5);
+
+/**
+ * The TOGETHER prefixes of one store. An empty list differs from an absent message.
+ *
+ * @generated from message hypercache.control.v1.TogetherPrefixes
+ */
+export type TogetherPrefixes = Message<"hypercache.control.v1.TogetherPrefixes"> & {
+  /**
+   * @generated from field: repeated string prefixes = 1;
+   */
+  prefixes: string[];
+};
+
+/**
+ * Describes the message hypercache.control.v1.TogetherPrefixes.
+ * Use `create(TogetherPrefixesSchema)` to create a new message.
+ */
+export const TogetherPrefixesSchema: GenMessage<TogetherPrefixes> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_cluster_table, 6);
+
+/**
  * @generated from message hypercache.control.v1.TableSetting
  */
 export type TableSetting = Message<"hypercache.control.v1.TableSetting"> & {
@@ -463,7 +511,7 @@ export type TableSetting = Message<"hypercache.control.v1.TableSetting"> & {
  * Use `create(TableSettingSchema)` to create a new message.
  */
 export const TableSettingSchema: GenMessage<TableSetting> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 5);
+  messageDesc(file_hypercache_control_v1_cluster_table, 7);
 
 /**
  * @generated from message hypercache.control.v1.TableUser
@@ -506,7 +554,7 @@ export type TableUser = Message<"hypercache.control.v1.TableUser"> & {
  * Use `create(TableUserSchema)` to create a new message.
  */
 export const TableUserSchema: GenMessage<TableUser> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 6);
+  messageDesc(file_hypercache_control_v1_cluster_table, 8);
 
 /**
  * What the coordinator holds a member for.

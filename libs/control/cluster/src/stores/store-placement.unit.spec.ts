@@ -1,0 +1,194 @@
+// TOGETHER prefixes: the partitions that they assign, their encoding, and the decisions about them.
+import fc from 'fast-check';
+import { DecodeError, slotOfKey } from '#libs/foundation/kernel';
+import {
+  CLUSTER_LIMITS,
+  type ClusterChange,
+  type ClusterState,
+  type ClusterTable,
+  decide,
+  decodeChangeRequest,
+  decodeClusterTable,
+  EMPTY_CLUSTER_STATE,
+  encodeChangeRequest,
+  encodeClusterTable,
+  evolveAll,
+  FEATURES,
+  numberedStores,
+  RoutingTable,
+  settledPartition,
+  storeFaults,
+  storeFromPreset,
+} from '../index.js';
+
+const store = (name: string, ...together: string[]) => storeFromPreset('general', { name, together });
+const prefixes = (count: number): string[] => Array.from({ length: count }, (_, i) => `${i}:`);
+
+function tableOf(stores: ClusterTable['stores'], featureLevel: number = FEATURES.together): ClusterTable {
+  const partitions = Array.from({ length: 256 }, () => settledPartition(1, []));
+  return {
+    featureLevel,
+    clusterId: 'c',
+    clusterName: 'c',
+    hashSeed: 1,
+    tableVersion: 1,
+    nodes: [],
+    partitions,
+    stores,
+    settings: [],
+  };
+}
+
+function redisSlot(key: string): number {
+  const bytes = Buffer.from(key);
+  return slotOfKey(bytes, 0, bytes.length);
+}
+
+/** CRC16 (XMODEM) modulo 16384, bit by bit. */
+function hash(text: string): number {
+  let crc = 0;
+  for (const byte of Buffer.from(text)) {
+    crc ^= byte << 8;
+    for (let bit = 0; bit < 8; bit++) crc = (crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1) & 0xffff;
+  }
+  return crc % 16_384;
+}
+
+function modelSlot(name: string, together: readonly string[], key: string): number {
+  const hashed = /^[^{]*\{([^}]*)\}/.exec(key)?.[1] || key;
+  const [shortest] = together.filter((prefix) => hashed.startsWith(prefix)).toSorted((a, b) => a.length - b.length);
+  return hash(shortest === '' ? name : (shortest ?? hashed));
+}
+
+describe('the partition of a key', () => {
+  const text = (maxLength: number) => fc.string({ unit: fc.constantFrom('a', 'b', 'é', '{', '}'), maxLength });
+
+  it('follows the model, whatever surrounds the key in its buffer', () => {
+    const lists = fc.uniqueArray(text(3), { maxLength: 4 });
+    fc.assert(
+      fc.property(lists, fc.array(text(6), { minLength: 20 }), text(2), text(2), (together, keys, before, after) => {
+        const routing = new RoutingTable(tableOf(numberedStores([store('default'), store('s', ...together)])));
+        for (const key of keys) {
+          const where = [Buffer.from(before + key + after), Buffer.byteLength(before), Buffer.byteLength(key)] as const;
+          expect(routing.partitionOf(1, ...where)).toBe(modelSlot('s', together, key) >> 6);
+          // A store without prefixes, and one that the table lacks.
+          for (const id of [0, 9]) expect(routing.partitionOf(id, ...where)).toBe(redisSlot(key) >> 6);
+        }
+      }),
+    );
+  });
+
+  // These numbers are part of the data format.
+  it.each([
+    [['bull:'], 'bull:mail:wait', 'bull:'],
+    [['bull:'], 'bull:', 'bull:'],
+    [['bull:'], 'bull', 'bull'],
+    [['bull:'], 'bull:{mail}:wait', 'mail'],
+    [['bull:'], '{bull:mail}:wait', 'bull:'],
+    [['bull:mail:', 'bull:'], 'bull:mail:wait', 'bull:'],
+    [[''], '{tag}key', 'jobs'],
+    [[''], '', 'jobs'],
+  ])('with the prefixes %j, %j has the slot of %j', (together, key, like) => {
+    const routing = new RoutingTable(tableOf([{ id: 65_535, ...store('jobs', ...together) }]));
+    expect(routing.slotOf(65_535, Buffer.from(key), 0, key.length)).toBe(redisSlot(like));
+  });
+});
+
+describe('TOGETHER prefixes', () => {
+  it.each([
+    [['a'.repeat(65)], 'use at most 64 bytes of UTF-8'],
+    [['é'.repeat(33)], 'use at most 64 bytes of UTF-8'],
+    [['a\n'], 'without control characters'],
+    [['\uFEFF'], 'without control characters'],
+    [['\uD800'], 'of UTF-8'],
+    [['a:', 'b:', 'a:'], 'together "a:": is given twice'],
+    [prefixes(17), 'together: use at most 16 prefixes, not 17'],
+  ])('%j are invalid', (together, fault) => {
+    expect(storeFaults(store('s', ...together))).toEqual([expect.stringContaining(fault)]);
+  });
+
+  it('survive the encoding of tables and of changes', () => {
+    const definitions = [
+      store('default', 'bull:'),
+      store('none'),
+      store('all', ''),
+      store('many', ...prefixes(15), '😀'),
+    ];
+    const table = tableOf(numberedStores(definitions));
+    expect(decodeClusterTable(encodeClusterTable(table))).toEqual(table);
+    const changes: ClusterChange[] = [
+      ...definitions.map((definition) => ({ type: 'CreateStore', definition }) as const),
+      { type: 'AlterStore', name: 'all', changes: { together: [] } },
+      { type: 'AlterStore', name: 'all', changes: {} },
+    ];
+    expect(decodeChangeRequest(encodeChangeRequest({ clusterId: 'c', requestId: 'r', changes })).changes).toEqual(
+      changes,
+    );
+  });
+
+  it('are checked when a table is decoded', () => {
+    const bytes = encodeClusterTable(tableOf(numberedStores([store('default', ...prefixes(17))])));
+    expect(() => decodeClusterTable(bytes)).toThrow(DecodeError);
+  });
+});
+
+describe('decisions', () => {
+  const stateOf = (table: ClusterTable): ClusterState => ({ ...EMPTY_CLUSTER_STATE, table });
+  const change = (table: ClusterTable, ...changes: ClusterChange[]) =>
+    decide(stateOf(table), { type: 'Change', requestId: '', changes });
+
+  it('accept the same prefixes in any order as no change, and refuse others', () => {
+    const table = tableOf(numberedStores([store('default', 'a:', 'b:')]));
+    const alter = (...together: string[]) =>
+      change(table, { type: 'AlterStore', name: 'default', changes: { together } });
+    expect(alter('b:', 'a:')).toEqual({ ok: true, events: [] });
+    for (const refusal of [alter(), alter('a:'), alter('a:', 'a:'), alter('a:', 'b:', 'c:')]) {
+      expect(refusal).toMatchObject({ ok: false, reason: expect.stringContaining('is fixed when a store is created') });
+    }
+  });
+
+  it('keep the prefixes when the type changes', () => {
+    const table = tableOf(numberedStores([store('default', 'a:')]));
+    expect(change(table, { type: 'AlterStore', name: 'default', changes: { type: 'session' } })).toMatchObject({
+      events: [{ store: { type: 'session', together: ['a:'] } }],
+    });
+  });
+
+  it('refuse a new store with prefixes below their feature level', () => {
+    const table = tableOf([], FEATURES.together - 1);
+    expect(change(table, { type: 'CreateStore', definition: store('s', 'a:') })).toMatchObject({
+      ok: false,
+      code: 'invalid',
+      reason: expect.stringContaining('together: needs feature level 3, and the cluster is at 2'),
+    });
+    expect(change(table, { type: 'CreateStore', definition: store('s') }).ok).toBe(true);
+  });
+
+  it('bound the prefixes of all stores', () => {
+    const { maxTogetherPrefixes: each, maxTogetherPrefixesInAll: all } = CLUSTER_LIMITS;
+    const table = tableOf(
+      numberedStores(Array.from({ length: all / each }, (_, i) => store(`s${i}`, ...prefixes(each)))),
+    );
+    expect(decodeClusterTable(encodeClusterTable(table))).toEqual(table);
+    expect(change(table, { type: 'CreateStore', definition: store('more', 'a:') })).toMatchObject({ code: 'full' });
+  });
+
+  it('form a cluster with prefixes only together with their feature level', () => {
+    const stores = numberedStores([store('default', 'bull:')]);
+    const form = {
+      type: 'FormCluster',
+      clusterId: 'c',
+      clusterName: 'c',
+      hashSeed: 1,
+      nodes: [],
+      owners: [[]],
+      stores,
+    } as const;
+    expect(decide(EMPTY_CLUSTER_STATE, { ...form, featureLevel: 2 }).ok).toBe(false);
+    const decision = decide(EMPTY_CLUSTER_STATE, { ...form, featureLevel: 3 });
+    expect(evolveAll(EMPTY_CLUSTER_STATE, decision.ok ? decision.events : []).table).toMatchObject({
+      featureLevel: 3,
+      stores,
+    });
+  });
+});

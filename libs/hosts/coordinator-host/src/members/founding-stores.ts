@@ -1,0 +1,37 @@
+import {
+  DEFAULT_STORE_NAME,
+  FEATURES,
+  type Heartbeat,
+  isSamePlacement,
+  isUsed,
+  type StoreDefinition,
+} from '#libs/control/cluster';
+import type { LimitedLog } from '../context/limited-log.js';
+
+/**
+ * Returns the stores of a new cluster: the configured ones, with the TOGETHER prefixes that its founders allow. If the
+ * coordinators have lost their state, the founders still hold entries of the store `default`, which keeps its placement.
+ */
+export function foundingStores(
+  configured: readonly StoreDefinition[],
+  founders: readonly Heartbeat[],
+  featureLevel: number,
+  log: LimitedLog,
+): StoreDefinition[] {
+  const kept = founders.find(({ keptTogether }) => keptTogether !== undefined)?.keptTogether;
+  return configured.map((store) => {
+    const warn = (text: string): void => log.log('WARN', 'COORDINATOR', `store "${store.name}" ${text}`);
+    const together = (store.name === DEFAULT_STORE_NAME ? kept : undefined) ?? store.together;
+    if (together.length > 0 && !isUsed('together', featureLevel)) {
+      warn(
+        `is created without its together prefixes: they need feature level ${FEATURES.together} on all founding ` +
+          `members and all coordinators, and the cluster starts at level ${featureLevel}`,
+      );
+      return { ...store, together: [] };
+    }
+    if (!isSamePlacement(together, store.together)) {
+      warn(`keeps the together prefixes ${JSON.stringify(together)} of the entries in the data folders`);
+    }
+    return { ...store, together };
+  });
+}

@@ -1,0 +1,91 @@
+// The TOGETHER prefixes of configured stores, in new and in existing clusters.
+import { FEATURE_LEVEL, type Heartbeat, storeFromPreset } from '#libs/control/cluster';
+import type { CoordinatorOptions } from '../context/options.js';
+import { Coordinators, NAMES } from '../group/coordinators.support.spec.js';
+
+const store = (name: string, ...together: string[]) => storeFromPreset('general', { name, together });
+const STORES = [store('default', 'bull:'), store('jobs', '')];
+
+function alone(options: Partial<CoordinatorOptions>, storageNode: Partial<Heartbeat> = {}): Coordinators {
+  const world = new Coordinators({ coordinators: ['c1'] });
+  world.start('c1', options);
+  world.run(1000, storageNode);
+  return world;
+}
+
+function restart(world: Coordinators, options: Partial<CoordinatorOptions>): void {
+  world.kill('c1');
+  world.start('c1', options);
+  world.until(() => world.leader !== undefined);
+  world.run(200);
+}
+
+const placements = (world: Coordinators, nodeId = 'c1') => world.table(nodeId).stores.map(({ together }) => together);
+
+describe('a new cluster', () => {
+  it('has the configured prefixes at every coordinator, also after a restart', () => {
+    const world = new Coordinators({ stores: STORES }).formed();
+    world.kill('c2');
+    world.start('c2');
+    world.until(() => world.host('c2').clusterTable() !== undefined);
+    for (const nodeId of NAMES) expect(placements(world, nodeId)).toEqual([['bull:'], ['']]);
+  });
+
+  it.each([
+    ['the coordinator', { featureLevel: 2 }, {}],
+    ['a storage node', {}, { featureLevel: 2 }],
+  ])('has none if %s is at level 2, even after the level has risen', (_, coordinator, storageNode) => {
+    const world = alone({ stores: STORES, ...coordinator }, storageNode);
+    expect(world.table('c1').featureLevel).toBe(2);
+    expect(world.logOf('c1').matching(/"default" is created without its together prefixes/)).toHaveLength(1);
+    restart(world, { stores: STORES });
+    world.until(() => world.table('c1').featureLevel === FEATURE_LEVEL);
+    expect(placements(world)).toEqual([[], []]);
+  });
+
+  it('has none if the level of a coordinator is unknown', () => {
+    const world = new Coordinators({ stores: STORES, formationDelayMs: 100 });
+    for (const nodeId of NAMES) world.start(nodeId);
+    for (let ms = 0; ms < 3000; ms += 10) world.network.time.advance(10);
+    world.kill(NAMES.find((nodeId) => world.host(nodeId) !== world.leader)!);
+    for (let ms = 0; ms < 4000; ms += 10) world.network.time.advance(10);
+    world.until(() => world.leader?.clusterTable() !== undefined);
+    expect(world.leader?.clusterTable()).toMatchObject({
+      featureLevel: 1,
+      stores: [{ together: [] }, { together: [] }],
+    });
+  });
+
+  it.each([[[]], [['old:']]])('keeps the prefixes %j of the store default in a data folder', (keptTogether) => {
+    const world = alone({ stores: STORES }, { keptTogether });
+    expect(placements(world)).toEqual([keptTogether, ['']]);
+    expect(world.logOf('c1').matching(/"default" keeps the together prefixes/)).toHaveLength(1);
+  });
+});
+
+describe('an existing cluster', () => {
+  it.each([
+    [[], ['bull:']],
+    [['bull:'], []],
+  ])('keeps %j and warns if the setting is %j', (kept, configured) => {
+    const world = alone({ stores: [store('default', ...kept)] });
+    restart(world, { stores: [store('default', ...configured)] });
+    expect(placements(world)).toEqual([kept]);
+    expect(world.logOf('c1').matching(/"default" was created with together .* and keeps it/)).toHaveLength(1);
+    expect(world.logOf('c1').matching(/STORE ALTER/)).toEqual([]);
+  });
+
+  it('does not warn about a default that differs, and adds new stores with their prefixes', () => {
+    const world = alone({ stores: [store('default')] });
+    restart(world, { stores: STORES, storesWithDefaultPlacement: ['default'] });
+    expect(placements(world)).toEqual([[], ['']]);
+    expect(world.logOf('c1').matching(/together/)).toEqual([]);
+  });
+
+  it('does not add a store with prefixes at level 2', () => {
+    const world = alone({ stores: [store('default')], featureLevel: 2 });
+    restart(world, { stores: STORES, featureLevel: 2 });
+    expect(placements(world)).toEqual([[]]);
+    expect(world.logOf('c1').matching(/"jobs" of the settings: together: needs feature level 3/)).toHaveLength(1);
+  });
+});
