@@ -67,6 +67,7 @@ export type {
   SettingsPlan,
   ServerInfo,
 } from './context/gateway-context.js';
+export type { ClientTracking, TrackingOptions } from './context/client-tracking.js';
 export type * from './diagnostics/diagnostics.js';
 export { LATENCY_EVENTS, MAX_HOT_KEYS } from './diagnostics/diagnostics.js';
 export { loggedKey } from './diagnostics/logged-key.js';

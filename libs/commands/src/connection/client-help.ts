@@ -2,8 +2,12 @@ import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** CLIENT HELP */
 export const clientHelp = defineHelpCommand({ id: 21, container: 'client', group: 'connection', since: '5.0.0' }, [
+  'CACHING YES|NO',
+  '    Track the keys of the next command in OPTIN mode, or do not track them in OPTOUT mode.',
   'GETNAME',
   '    Return the name of the connection.',
+  'GETREDIR',
+  '    Return the id of the client that receives the invalidation messages.',
   'ID',
   '    Return the id of the connection.',
   'INFO',
@@ -26,6 +30,10 @@ export const clientHelp = defineHelpCommand({ id: 21, container: 'client', group
   '    Set what the connection tells about its client library.',
   'SETNAME <name>',
   '    Name the connection.',
+  'TRACKING ON|OFF [REDIRECT <id>] [BCAST] [PREFIX <prefix> [...]] [OPTIN] [OPTOUT] [NOLOOP]',
+  '    Control the invalidation messages for a client-side cache.',
+  'TRACKINGINFO',
+  '    Return the tracking settings of the connection.',
   'UNBLOCK <id> [TIMEOUT|ERROR]',
   '    End the blocking command of a connection of this gateway.',
 ]);

@@ -34,7 +34,7 @@ export function clientLine(session: ClientSession, nowMs: number): string {
     `events=${session.isReadPaused ? '' : 'r'}${buffers.socketBytes > 0 ? 'w' : ''}`,
     `cmd=${command}`,
     `user=${session.user}`,
-    'redir=-1',
+    `redir=${session.tracking?.options.redirectId ?? -1}`,
     `resp=${session.protocol}`,
     `lib-name=${session.libraryName}`,
     `lib-ver=${session.libraryVersion}`,
@@ -47,9 +47,15 @@ function flagLetters(session: ClientSession): string {
     (isMonitor ? 'O' : '') +
       (subscriptions === undefined ? '' : 'P') +
       (wait?.isWaiting === true ? 'b' : '') +
+      trackingLetters(session) +
       (noEvict ? 'e' : '') +
       (noTouch ? 'T' : '') || 'N'
   );
+}
+
+function trackingLetters({ tracking }: ClientSession): string {
+  if (tracking === undefined) return '';
+  return `t${tracking.isRedirectBroken ? 'R' : ''}${tracking.options.mode === 'bcast' ? 'B' : ''}`;
 }
 
 function seconds(durationMs: number): number {

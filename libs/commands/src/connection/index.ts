@@ -1,6 +1,8 @@
 import type { Command } from '../table/command.js';
 import { auth } from './auth.js';
+import { clientCaching } from './client-caching.js';
 import { clientGetname } from './client-getname.js';
+import { clientGetredir } from './client-getredir.js';
 import { clientHelp } from './client-help.js';
 import { clientId } from './client-id.js';
 import { clientInfo } from './client-info.js';
@@ -11,6 +13,8 @@ import { clientNoTouch } from './client-no-touch.js';
 import { clientReply } from './client-reply.js';
 import { clientSetinfo } from './client-setinfo.js';
 import { clientSetname } from './client-setname.js';
+import { clientTracking } from './client-tracking.js';
+import { clientTrackinginfo } from './client-trackinginfo.js';
 import { clientUnblock } from './client-unblock.js';
 import { client } from './client.js';
 import { consistency } from './consistency.js';
@@ -47,5 +51,9 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
   clientNoTouch,
   clientReply,
   clientUnblock,
+  clientTracking,
+  clientTrackinginfo,
+  clientCaching,
+  clientGetredir,
   clientHelp,
 ];

@@ -21,6 +21,7 @@ import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
 import type { Channels, Subscriptions } from '../pubsub/channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
 import type { Request } from '../arguments/request.js';
+import type { ClientTracking, TrackingOptions } from './client-tracking.js';
 
 /** The buffers of a client connection, in bytes. */
 export interface ClientBuffers {
@@ -85,6 +86,8 @@ export interface ClientSession {
   consistency: ConsistencyLevel | undefined;
   /** The client's subscriptions, or undefined if it has none. */
   readonly subscriptions: Subscriptions | undefined;
+  /** Undefined unless the client has enabled CLIENT TRACKING. */
+  readonly tracking?: ClientTracking | undefined;
   /** The mode set by CLIENT REPLY. Replies are dropped unless it is `on`. */
   replyMode: 'on' | 'off' | 'skip';
 }
@@ -370,6 +373,9 @@ export interface GatewayContext {
    * expires. A timeout of 0 selects a long default. The connection runs no other command meanwhile.
    */
   awaitReplicas(replicas: number, timeoutMs: number): void;
+  /** Enables CLIENT TRACKING or changes its options. Writes the reply, or defers it until the primaries have confirmed. */
+  enableTracking(options: TrackingOptions): void;
+  disableTracking(): void;
   /** Selects a store for the connection. Returns false if the store does not exist. */
   selectStore(name: string): boolean;
   /** The users of this gateway, ordered by name. */

@@ -287,6 +287,11 @@ export class GatewayBench {
         session.store = name;
         return true;
       },
+      enableTracking: (options) => {
+        Object.assign(session, { tracking: { options, isRedirectBroken: false, hasCachingFlag: false } });
+        this.reply.ok();
+      },
+      disableTracking: () => void Object.assign(session, { tracking: undefined }),
       users: () => this.users,
       aclLog: this.aclLog,
       secretBytes: (count) => new Uint8Array(count).fill(0xab),

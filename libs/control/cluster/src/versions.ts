@@ -52,6 +52,8 @@ export const FEATURES = {
   transactions: 3,
   /** Stores with TOGETHER prefixes, whose keys an earlier release would look for in other partitions. */
   together: 3,
+  /** Client-side caching: trackers in operations, and TRACKING and INVALIDATIONS frames. */
+  clientTracking: 3,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -80,6 +80,13 @@ export const BOUNDS = {
   blockedKeyBytes: KIB,
   /** How long a primary keeps the registration of a blocked client, and how often the gateway renews it. */
   waiterLeaseMs: 30_000,
+  /** The default and the highest limit on the keys that a storage node tracks for client-side caching. */
+  trackedKeys: 1_000_000,
+  maxTrackedKeys: 8_000_000,
+  /** The default and the highest limit on a gateway's distinct BCAST prefixes. All of them must fit in one frame. */
+  trackedPrefixes: 1_024,
+  maxTrackedPrefixes: 3_000,
+  maxTrackedPrefixBytes: 256,
   waiterRenewalMs: 10_000,
   /** How long later waiters wait for a client that has received a hint. The hint is then sent again. */
   hintTimeoutMs: 500,

@@ -54,3 +54,4 @@ export {
   RESET_SETTING,
   TRACE_ID_BYTES,
 } from './shared-constants.js';
+export { PrefixSet } from './prefix-set.js';

@@ -153,6 +153,9 @@ export class GatewayHost {
     this.subscriptions.push(
       data.subscribe(subjects.allReplies(options.nodeId), (message) => this.onReplies(message)),
       data.subscribe(subjects.hints(options.nodeId), ({ payload }) => guard(() => blocked.onHints(payload))),
+      data.subscribe(subjects.invalidations(options.nodeId), ({ payload }) =>
+        guard(() => this.parts.tracking.onFrame(payload)),
+      ),
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
       ...this.parts.diagnostics.subscribe(),
     );
@@ -237,12 +240,14 @@ export class GatewayHost {
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
     this.parts.blocked.sweep(nowMs);
+    this.parts.tracking.sweep(nowMs);
     connections.sweep(nowMs);
   }
 
   private onReplies(message: BusMessage): void {
     const { guard, router, connections, turn } = this.parts;
     guard(() => router.onMessage(message));
+    this.parts.tracking.release();
     connections.flush();
     connections.resumeStalled();
     if (this.onIdle !== undefined) turn.open();
@@ -264,6 +269,7 @@ export class GatewayHost {
     router.flush();
     pubsub.flush();
     this.parts.diagnostics.monitors.flush();
+    this.parts.tracking.release();
     connections.flush();
     connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
@@ -282,6 +288,7 @@ export class GatewayHost {
     blocked.onTable(routing, ({ session, command, request }) =>
       context.refusalOf(session, command, request, ports.clock.wallMs()),
     );
+    this.parts.tracking.onTable(routing);
     changes.onTable(routing.tableVersion);
   }
 }

@@ -54,6 +54,7 @@ import { OperationRouter } from './routing/operation-router.js';
 import { RetryTimer } from './routing/retry-timer.js';
 import { OutputBudget } from './sessions/output-budget.js';
 import { LocalTraces } from './tracing/local-traces.js';
+import { GatewayTracking } from './tracking/gateway-tracking.js';
 
 const INITIAL_REPLY_BYTES = 4096;
 
@@ -87,6 +88,7 @@ interface Base extends GatewayInputs {
   readonly reply: ReplyWriter;
   readonly nested: NestedCommands;
   readonly localTraces: LocalTraces;
+  readonly tracking: GatewayTracking;
   routing(): RoutingTable | undefined;
   stores(): readonly TableStore[];
   /** Runs an action that decodes a bus message. A malformed message is counted, logged and dropped. */
@@ -150,15 +152,17 @@ function wireBase(inputs: GatewayInputs): Base {
   const statistics = new GatewayStatistics(commands.maxId + 1);
   const turn = new Turn(ports.clock, ports.timers, events.onEndOfTurn);
   const member = createMember(inputs, statistics);
+  const subjects = subjectsOf(options.cluster);
   return {
     ...inputs,
-    subjects: subjectsOf(options.cluster),
+    subjects,
     statistics,
     turn,
     member,
     scanner: new RequestScanner(requestLimits(options)),
     reply: new ReplyWriter(INITIAL_REPLY_BYTES),
     localTraces: new LocalTraces(),
+    tracking: new GatewayTracking({ ports, options, subjects, turn, member }),
     nested: new NestedCommands(() => turn.open()),
     routing: () => member.routing,
     stores: () => member.routing?.table.stores ?? INITIAL_STORES,
@@ -216,6 +220,7 @@ function wireDataPath(base: Base): DataPath {
     onListenerGone: (session) => {
       pubsub.unsubscribeAll(session);
       diagnostics.monitors.remove(session);
+      base.tracking.disable(session);
     },
   });
   const blocked = new BlockedClients({ ...base, router, near: nearFilters, connections });
@@ -254,6 +259,7 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics, conne
     stores,
     process: ports.processUsage,
     listeners: pubsub.listeners,
+    tracking: base.tracking,
   });
   const isSilent = (nodeId: string): boolean => view.isSilent(nodeId);
   const nodeStats = new NodeStatsRequests({ router, reports, clock, timers, isSilent, guard });
@@ -318,6 +324,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     later: deferredReplies(base, dataPath, admin, longRunning),
     near: nearFilters,
     pubsub,
+    tracking: base.tracking,
     rng: base.ports.rng,
   });
   const { nodeId } = options;

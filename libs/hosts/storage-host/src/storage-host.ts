@@ -136,6 +136,11 @@ export class StorageHost {
     this.persistence?.log.setPolicy(policy);
   }
 
+  /** Limits the keys that this node tracks for client-side caching, as Redis's `tracking-table-max-keys` does. */
+  limitTrackedKeys(maxKeys: number): void {
+    this.parts.intake.tracking.setLimit(maxKeys);
+  }
+
   /** Selects the keyspace notifications to publish, in the letters of Redis's `notify-keyspace-events`. */
   notifyKeyspaceEvents(classes: string, bus: Bus): void {
     const { events, subjects } = this.parts;
@@ -159,6 +164,9 @@ export class StorageHost {
         intake.guard(() => intake.hints.onCancellations(message.payload));
         pipeline.endTurn();
       }),
+      data.subscribe(subjects.tracking(options.nodeId), ({ payload }) =>
+        intake.guard(() => intake.tracking.onRenewal(payload)),
+      ),
       data.subscribe(subjects.moves(options.nodeId), (message) => {
         intake.guard(() => moveEndpoint.onMessage(message));
         pipeline.endTurn();

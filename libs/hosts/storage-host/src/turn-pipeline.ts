@@ -26,6 +26,7 @@ import type { TurnClock } from './persistence/turn-clock.js';
 import type { NodeReplication } from './replication/node-replication.js';
 import type { StorageStatistics } from './stats/statistics.js';
 import type { NodeChanges } from './subscribers/change-feed/node-changes.js';
+import type { KeyTracking } from './tracking/key-tracking.js';
 
 type TurnReplication = Pick<NodeReplication, 'ship' | 'turns' | 'endTurn'>;
 
@@ -44,6 +45,7 @@ export interface TurnPipelineParts {
 export class TurnPipeline {
   private replication: TurnReplication | undefined;
   private waiters: Pick<WaiterHints, 'onTurn'> | undefined;
+  private tracking: Pick<KeyTracking, 'endTurn'> | undefined;
   private isRunning = false;
   private isDue = false;
 
@@ -57,6 +59,11 @@ export class TurnPipeline {
   /** Adds the hints for blocked clients. They precede the stages, because checking a key can add its expiry to the batch. */
   attachWaiters(waiters: Pick<WaiterHints, 'onTurn'>): void {
     this.waiters = waiters;
+  }
+
+  /** Adds the invalidations for client-side caches. They wait for no stage, and read the batch just before its reset. */
+  attachTracking(tracking: Pick<KeyTracking, 'endTurn'>): void {
+    this.tracking = tracking;
   }
 
   /**
@@ -76,6 +83,7 @@ export class TurnPipeline {
         this.applied();
         this.durable();
         this.committed();
+        this.tracking?.endTurn();
         this.startNextTurn();
       }
     } finally {

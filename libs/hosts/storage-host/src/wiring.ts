@@ -275,6 +275,7 @@ function wireInputs(
     endTurn,
   });
   pipeline.attachWaiters(intake.hints);
+  pipeline.attachTracking(intake.tracking);
   const fields = new FieldExpiryWalk(intake.keyspace, stores);
   const history = historyOf({
     ports,
@@ -309,7 +310,13 @@ function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listen
     onFailed: listener.onFailed,
   });
   const drain = new Drain({ clock: ports.clock, logger: ports.logger, options, incarnation, stores });
-  const heartbeat = new HeartbeatReport({ ...parts, gateways: parts.intake.links, drain, tables });
+  const heartbeat = new HeartbeatReport({
+    ...parts,
+    gateways: parts.intake.links,
+    tracked: parts.intake.tracking.table,
+    drain,
+    tables,
+  });
   const delays = new DelayWatch();
   const publish = eventPublisher(ports.control, ports.clock, parts.subjects);
   const nodeEvents = new NodeEvents({ nodeId: options.nodeId, stores, persistence, logger: ports.logger, publish });

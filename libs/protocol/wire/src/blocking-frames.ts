@@ -120,12 +120,12 @@ export function decodeWaiters(type: WaiterFrameType, frame: Uint8Array): WaiterL
   return { senderId, incarnation, waiters };
 }
 
-function writeNodeId(writer: ByteWriter, nodeId: string): void {
+export function writeNodeId(writer: ByteWriter, nodeId: string): void {
   writer.u8(nodeId.length);
   writer.bytes(latin1Bytes(nodeId));
 }
 
-function readNodeId(reader: ByteReader, buffer: Uint8Array): string {
+export function readNodeId(reader: ByteReader, buffer: Uint8Array): string {
   const length = reader.u8();
   const nodeId = latin1Text(buffer, reader.skip(length), length);
   if (!isSubjectToken(nodeId)) throw new DecodeError('invalid node id');

@@ -63,6 +63,8 @@ export const FRAME_TYPES = {
   HINTS: 0x32,
   CANCELLATIONS: 0x33,
   UNRESOLVED: 0x34,
+  TRACKING: 0x3a,
+  INVALIDATIONS: 0x3b,
   COMPRESSED: 0x40,
 } as const;
 

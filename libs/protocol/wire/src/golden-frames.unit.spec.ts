@@ -319,6 +319,8 @@ describe('the envelope', () => {
       HINTS: 50,
       CANCELLATIONS: 51,
       UNRESOLVED: 52,
+      TRACKING: 58,
+      INVALIDATIONS: 59,
       HEARTBEAT: 5,
       ELECTION: 6,
       APPEND: 7,

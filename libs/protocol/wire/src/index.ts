@@ -33,6 +33,7 @@ export {
   type OperationFields,
   type OperationFlow,
   type PartitionRoute,
+  type Tracker,
 } from './operations-frame.js';
 export { beginMessage, endMessage, expectEnd, openMessage } from './message-frame.js';
 export { decodeMissed, encodeMissed, type MissedFrames } from './missed-frame.js';
@@ -127,3 +128,13 @@ export {
   writeTransactionRequest,
 } from './transaction-requests.js';
 export { decodeUnresolved, encodeUnresolved, type UnresolvedTransaction } from './unresolved-frame.js';
+export {
+  decodeInvalidations,
+  decodeTrackingRenewal,
+  encodeInvalidations,
+  encodeTrackingRenewal,
+  type Invalidation,
+  INVALIDATION_BYTES,
+  type Invalidations,
+  type TrackingRenewal,
+} from './tracking-frames.js';

@@ -20,7 +20,7 @@ import { requestContextBytes } from './request-context.js';
  * | 4 | operation id u32, unique among the gateway's operations in flight |
  * | 8 | command id u16 |
  * | 10 | flags u8, see {@link OPERATION_FLAGS} |
- * | 11 | database u8 |
+ * | 11 | database u8 (top bit: the flag `tracked`) |
  * | 12 | store id u16 |
  * | 14 | partition u16 (of the first key) |
  * | 16 | epoch u32 of that partition |
@@ -29,6 +29,7 @@ import { requestContextBytes } from './request-context.js';
  * | 28 | if flow: flow id u32 (not 0), maximum reply length u32 (top bit: grant for a huge reply) |
  * | | if traced: the request context, see request-context.ts |
  * | | if multi: count u16, then per additional partition: partition u16, epoch u32, generation u32 |
+ * | | if tracked: subscription u32, client u32, options u8 (1 register reads, 2 NOLOOP) |
  * | | the command as a RESP multibulk, to the end of the record |
  */
 export const OPERATION_FLAGS = {
@@ -41,7 +42,21 @@ export const OPERATION_FLAGS = {
   flow: 64,
   /** The gateway has no room for long replies. */
   outputFull: 128,
+  /** The operation has a {@link Tracker}. This flag is sent in the top bit of the database. */
+  tracked: 256,
 } as const;
+
+/** Identifies the client of an operation, if that client has enabled CLIENT TRACKING. */
+export interface Tracker {
+  /** The subscription of the client's gateway; see tracking-frames.ts. */
+  readonly subscription: number;
+  /** The client's number within the subscription. It is not 0. */
+  readonly client: number;
+  /** Whether the client may cache what this operation reads. */
+  readonly registersReads: boolean;
+  /** Whether the client wants no invalidations for its own changes. */
+  readonly isNoLoop: boolean;
+}
 
 /** The consistency level of an operation, stored in two bits of its flags. `store` means the store's default. */
 export const CONSISTENCY = { store: 0, one: 1, quorum: 2, all: 3 } as const;
@@ -61,6 +76,10 @@ export function consistencyOf(flags: number): Consistency {
 export const OPERATIONS_HEADER_BYTES = FRAME_HEADER_BYTES + 16;
 export const OPERATION_HEADER_BYTES = 28;
 const FLOW_BYTES = 8;
+const TRACKER_BYTES = 9;
+const TRACKED_BIT = 0x80;
+const REGISTERS_READS = 1;
+const NO_LOOP = 2;
 const GRANT_BIT = 0x80000000;
 export const PARTITION_ROUTE_BYTES = 10;
 
@@ -168,8 +187,8 @@ export class OperationsReader {
     this.recordLength = length;
     this.operationId = view.getUint32(at + 4, true);
     this.commandId = view.getUint16(at + 8, true);
-    this.flags = buffer[at + FLAGS_AT];
-    this.database = buffer[at + 11];
+    this.flags = buffer[at + FLAGS_AT] | ((buffer[at + 11] & TRACKED_BIT) << 1);
+    this.database = buffer[at + 11] & ~TRACKED_BIT;
     this.storeId = view.getUint16(at + 12, true);
     this.partition = view.getUint16(at + 14, true);
     this.epoch = view.getUint32(at + 16, true);
@@ -186,6 +205,19 @@ export class OperationsReader {
   /** Returns all partitions of the operation, starting with that of its first key. */
   partitions(): number[] {
     return [this.partition, ...Array.from({ length: this.routeCount }, (_, i) => this.routePartition(i))];
+  }
+
+  /** Decodes the operation's tracker. Returns undefined if it has none. */
+  tracker(): Tracker | undefined {
+    if ((this.flags & OPERATION_FLAGS.tracked) === 0) return undefined;
+    const at = this.commandOffset - TRACKER_BYTES;
+    const options = this.buffer[at + 8];
+    return {
+      subscription: this.view.getUint32(at, true),
+      client: this.view.getUint32(at + 4, true),
+      registersReads: (options & REGISTERS_READS) !== 0,
+      isNoLoop: (options & NO_LOOP) !== 0,
+    };
   }
 
   routePartition(index: number): number {
@@ -224,11 +256,16 @@ export class OperationsReader {
       this.routesOffset = at + 2;
       at += 2 + this.routeCount * PARTITION_ROUTE_BYTES;
     }
-    return at;
+    return at + trackerBytes(this.flags);
   }
 }
 
 const EMPTY = new Uint8Array(0);
+
+/** Computed without a branch, because every operation needs it. */
+function trackerBytes(flags: number): number {
+  return ((flags >> 8) & 1) * TRACKER_BYTES;
+}
 
 /** The route of an additional partition in a multi-partition operation. */
 export interface PartitionRoute {
@@ -253,6 +290,8 @@ export interface OperationFields<Flow extends OperationFlow = OperationFlow> {
   flow?: Flow | undefined;
   /** The encoded request context, if the `traced` flag is set. */
   trace: Uint8Array | undefined;
+  /** Required if the `tracked` flag is set, and ignored otherwise. */
+  tracker?: Tracker | undefined;
   /** The command as a RESP multibulk. */
   buffer: Uint8Array;
   offset: number;
@@ -268,6 +307,7 @@ export function noFields<Flow extends OperationFlow>(): OperationFields<Flow> {
     storeId: 0,
     flow: undefined,
     trace: undefined,
+    tracker: undefined,
     buffer: EMPTY,
     offset: 0,
     length: 0,
@@ -287,6 +327,7 @@ export function fieldsOfRecord(reader: OperationsReader, fields: OperationFields
   fields.flow = undefined;
   const { buffer, traceOffset: at } = reader;
   fields.trace = at < 0 ? undefined : buffer.slice(at, at + requestContextBytes(buffer, at));
+  fields.tracker = reader.tracker();
   fields.buffer = reader.buffer;
   fields.offset = reader.commandOffset;
   fields.length = reader.commandLength;
@@ -317,7 +358,7 @@ export function appendOperation(
   const routeBytes = routes.length === 0 ? 0 : 2 + routes.length * PARTITION_ROUTE_BYTES;
   const { flow } = fields;
   const flowBytes = flow === undefined ? 0 : FLOW_BYTES;
-  const headerBytes = OPERATION_HEADER_BYTES + flowBytes + traceBytes + routeBytes;
+  const headerBytes = OPERATION_HEADER_BYTES + flowBytes + traceBytes + routeBytes + trackerBytes(fields.flags);
   writer.reserve(headerBytes + fields.length);
   const { view, buffer } = writer;
   view.setUint32(at, headerBytes + fields.length, true);
@@ -325,7 +366,7 @@ export function appendOperation(
   view.setUint16(at + 8, fields.commandId, true);
   buffer[at + FLAGS_AT] =
     fields.flags | (traceBytes === 0 ? 0 : OPERATION_FLAGS.traced) | (routeBytes === 0 ? 0 : OPERATION_FLAGS.multi);
-  buffer[at + 11] = fields.database;
+  buffer[at + 11] = fields.database | ((fields.flags >> 1) & TRACKED_BIT);
   view.setUint16(at + 12, fields.storeId, true);
   view.setUint16(at + 14, partition, true);
   view.setUint32(at + 16, epoch, true);
@@ -343,8 +384,15 @@ export function appendOperation(
   writer.length = at + OPERATION_HEADER_BYTES + flowBytes;
   if (fields.trace !== undefined) writer.bytes(fields.trace);
   if (routes.length > 0) appendRoutes(writer, routes);
+  if (fields.flags & OPERATION_FLAGS.tracked) appendTracker(writer, fields.tracker!);
   writer.bytes(fields.buffer, fields.offset, fields.length);
   return at;
+}
+
+function appendTracker(writer: ByteWriter, { subscription, client, registersReads, isNoLoop }: Tracker): void {
+  writer.u32(subscription);
+  writer.u32(client);
+  writer.u8((registersReads ? REGISTERS_READS : 0) | (isNoLoop ? NO_LOOP : 0));
 }
 
 function appendRoutes(writer: ByteWriter, routes: readonly PartitionRoute[]): void {
@@ -403,7 +451,7 @@ export function recordAround(fields: OperationFields, partition: number): Uint8A
     copyBytes(buffer, offset, copy, 0, length);
     return recordAround({ ...fields, buffer: copy, offset: 0 }, partition);
   }
-  const headerBytes = OPERATION_HEADER_BYTES + (fields.trace?.length ?? 0);
+  const headerBytes = OPERATION_HEADER_BYTES + (fields.trace?.length ?? 0) + trackerBytes(fields.flags);
   const record = new Uint8Array(buffer.buffer, buffer.byteOffset + offset - headerBytes, headerBytes + length);
   const writer = new ByteWriter();
   writer.moveTo(record, 0);

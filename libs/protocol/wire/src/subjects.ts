@@ -83,6 +83,10 @@ export interface Subjects {
   cancellations(nodeId: string): string;
   /** Transactions that wait for a gateway to finish them. Gateways subscribe as one queue group (data connection). */
   readonly unresolvedTransactions: string;
+  /** Tells a storage node that a gateway has tracking clients (data connection). */
+  tracking(nodeId: string): string;
+  /** Tells a gateway which keys its tracking clients must no longer cache (data connection). */
+  invalidations(gatewayId: string): string;
 }
 
 /** The receiver of a subject's frames, and whether they travel between two storage nodes. */
@@ -154,6 +158,8 @@ export function subjectsOf(cluster: string): Subjects {
     hints: (gatewayId) => `${prefix}.hint.${gatewayId}`,
     cancellations: (nodeId) => `${prefix}.cancel.${nodeId}`,
     unresolvedTransactions: `${prefix}.tx.unresolved`,
+    tracking: (nodeId) => `${prefix}.track.${nodeId}`,
+    invalidations: (gatewayId) => `${prefix}.inv.${gatewayId}`,
     monitor: (gatewayId) => `${prefix}.mon.${gatewayId}`,
     tools: (nodeId) => `${prefix}.tool.${nodeId}`,
   };

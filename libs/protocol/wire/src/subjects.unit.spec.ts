@@ -33,6 +33,8 @@ describe('subjects', () => {
       tools: subjects.tools('s1'),
       hints: subjects.hints('g1'),
       unresolvedTransactions: subjects.unresolvedTransactions,
+      tracking: subjects.tracking('s1'),
+      invalidations: subjects.invalidations('g1'),
       cancellations: subjects.cancellations('s1'),
       refused: subjects.refused('s1'),
     }).toEqual({
@@ -75,6 +77,8 @@ describe('subjects', () => {
       diagnostics: 'hc.prod-1.v1.diag.s1',
       hints: 'hc.prod-1.v1.hint.g1',
       unresolvedTransactions: 'hc.prod-1.v1.tx.unresolved',
+      tracking: 'hc.prod-1.v1.track.s1',
+      invalidations: 'hc.prod-1.v1.inv.g1',
       cancellations: 'hc.prod-1.v1.cancel.s1',
       monitor: 'hc.prod-1.v1.mon.s1',
       refused: 'hc.prod-1.v1.node.s1.refused',

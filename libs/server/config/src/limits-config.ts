@@ -76,6 +76,22 @@ export class LimitsConfig {
   })
   maxPipelinedCommands: number = BOUNDS.maxPipelinedCommands;
 
+  @IntegerSetting({
+    doc: 'Keys that a storage node tracks for client-side caching, counted once per client; 0 for the highest limit.',
+    min: 0,
+    max: BOUNDS.maxTrackedKeys,
+    runtime: true,
+  })
+  trackingTableMaxKeys: number = BOUNDS.trackedKeys;
+
+  @IntegerSetting({
+    doc: 'Maximum distinct prefixes of CLIENT TRACKING BCAST per gateway.',
+    min: 1,
+    max: BOUNDS.maxTrackedPrefixes,
+    runtime: true,
+  })
+  trackingMaxPrefixes: number = BOUNDS.trackedPrefixes;
+
   @IntegerSetting({ doc: 'Maximum operations in flight per gateway, over all clients.', min: 1, max: 16 * MIB })
   maxInFlightOperations: number = BOUNDS.maxInFlightOperations;
 

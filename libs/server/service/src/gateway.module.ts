@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { Module } from '@nestjs/common';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import { clientOutputBytes, configuredRules, type HyperCacheConfig, type SecurityConfig } from '#libs/server/config';
@@ -69,9 +70,18 @@ function gatewayOptions(context: ServiceContext): GatewayOptions {
     maxValueBytes: limits.maxValueBytes,
     maxArguments: BOUNDS.maxArguments,
     maxInlineBytes: BOUNDS.maxInlineBytes,
+    clientIdBase: context.role === 'standalone' ? 0 : drawClientIdBase(),
     users: usersOf(security),
     userRules: configuredRules(security.users).rules,
   };
+}
+
+/**
+ * Gives each gateway a random range of client ids. The id of another gateway's client, as in CLIENT TRACKING REDIRECT
+ * behind a load balancer, is then unknown instead of naming an unrelated client.
+ */
+function drawClientIdBase(): number {
+  return randomInt(1, 900_000) * 10 ** 10;
 }
 
 /** A port that is not served stays 0, whatever is configured for it. */
@@ -95,6 +105,7 @@ function gatewayTuning({ limits, diagnostics, tracing }: HyperCacheConfig): Gate
     maxClientOutputBytes: clientOutputBytes(limits),
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
+    maxTrackedPrefixes: limits.trackingMaxPrefixes,
     slowNodeMs: diagnostics.slowNodeMs,
     slowLogMicros: diagnostics.slowlogLogSlowerThan,
     tracesKeys: tracing.includeKeys,

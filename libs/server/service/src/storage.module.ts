@@ -72,10 +72,12 @@ function makeStorage(context: ServiceContext): StorageHost {
   context.settings.onChange((changed) => {
     host.nodeStores.memory.configure(nodeMemoryBytes(changed), changed.memory.pressure);
     host.nodeStores.encodingThresholds = changed.encodings;
+    host.limitTrackedKeys(changed.limits.trackingTableMaxKeys);
     host.setSyncPolicy(changed.persistence.appendfsync);
     host.notifyKeyspaceEvents(changed.changes.notifyKeyspaceEvents, context.data);
   });
   host.nodeStores.encodingThresholds = config.encodings;
+  host.limitTrackedKeys(config.limits.trackingTableMaxKeys);
   host.notifyKeyspaceEvents(config.changes.notifyKeyspaceEvents, context.data);
   host.onIdLost = (to) => endWithoutId(memberId(context, 'storage-node'), context.config.cluster.name, to);
   host.onFailed = (error) => endProcess(error.message);

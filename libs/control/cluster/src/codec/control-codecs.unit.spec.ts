@@ -52,6 +52,8 @@ const HEARTBEAT: Heartbeat = {
       served: [{ storeId: 4, keys: 3, expiringKeys: 2 }],
       databaseExpiringKeys: [1, 0, 0, 5],
       servedSequences: 2 ** 40,
+      trackedKeys: 12,
+      trackedItems: 30,
       isLogging: true,
       logBytes: 11,
       checkpointBytes: 12,

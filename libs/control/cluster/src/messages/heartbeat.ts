@@ -151,6 +151,9 @@ export interface StorageDetails extends PersistenceStats {
   readonly databaseExpiringKeys: readonly number[];
   /** The sum of the log sequences of the partitions that the node serves. */
   readonly servedSequences: number;
+  /** The keys that the node tracks for client-side caching, and the pairs of such a key and a client. */
+  readonly trackedKeys: number;
+  readonly trackedItems: number;
 }
 
 /** A storage node's statistics for one store. */

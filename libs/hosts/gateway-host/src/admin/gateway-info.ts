@@ -28,6 +28,7 @@ export interface GatewayInfoParts {
   readonly clock: Clock;
   readonly process: ProcessInfo | undefined;
   readonly listeners: PubSub['listeners'];
+  readonly tracking: { readonly clientCount: number; readonly prefixCount: number };
   inFlight(): number;
   blockedClients(): number;
   stores(): readonly TableStore[];
@@ -132,6 +133,7 @@ export class GatewayInfo implements ServerInfo {
       ['connected_clients', this.parts.statistics.connectionsOpen],
       ['maxclients', this.parts.options.maxClients],
       ['blocked_clients', this.parts.blockedClients()],
+      ['tracking_clients', this.parts.tracking.clientCount],
     ];
   }
 
@@ -151,6 +153,9 @@ export class GatewayInfo implements ServerInfo {
       ['pubsub_channels', listeners.channels.size],
       ['pubsub_patterns', listeners.patterns.size],
       ['pubsubshard_channels', listeners.shardChannels.size],
+      ['tracking_total_keys', sumOf(nodes, ({ details }) => details?.trackedKeys ?? 0)],
+      ['tracking_total_items', sumOf(nodes, ({ details }) => details?.trackedItems ?? 0)],
+      ['tracking_total_prefixes', this.parts.tracking.prefixCount],
       ['total_error_replies', statistics.errorReplies.total],
     ];
   }

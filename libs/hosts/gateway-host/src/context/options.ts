@@ -65,6 +65,10 @@ export interface GatewayOptions {
   readonly maxInlineBytes: number;
   /** The connection limit that INFO reports. The listener enforces it. */
   readonly maxClients: number;
+  /** The limit on the distinct prefixes of this gateway's BCAST clients. */
+  readonly maxTrackedPrefixes: number;
+  /** Client ids follow this number. Defaults to 0. */
+  readonly clientIdBase?: number;
   /** A request that takes this long enters the slow log. A negative value disables the log. */
   readonly slowLogMicros: number;
   /** The maximum number of entries in the slow log. */
@@ -93,6 +97,7 @@ export type GatewayTuning = Pick<
   | 'maxClientOutputBytes'
   | 'linkCreditBytes'
   | 'maxClients'
+  | 'maxTrackedPrefixes'
   | 'slowLogMicros'
   | 'slowLogLength'
   | 'tracesKeys'
@@ -121,6 +126,7 @@ export const GATEWAY_DEFAULTS = {
   maxArguments: BOUNDS.maxArguments,
   maxInlineBytes: BOUNDS.maxInlineBytes,
   maxClients: BOUNDS.maxClients,
+  maxTrackedPrefixes: BOUNDS.trackedPrefixes,
   slowLogMicros: 10_000,
   slowLogLength: 128,
   tracesKeys: false,

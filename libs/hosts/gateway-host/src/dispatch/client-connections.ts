@@ -39,7 +39,7 @@ export interface ClientConnectionsParts {
   isSaturated(): boolean;
   /** Sends the deferred operations whose clients have room for the replies. */
   resendDeferred(): void;
-  /** A subscriber or a monitor has gone. */
+  /** A subscriber, a monitor or a tracking client has gone. */
   onListenerGone(session: GatewaySession): void;
 }
 
@@ -59,7 +59,7 @@ export class ClientConnections implements ClientRegistry {
   private readonly buffers = new OutputBuffers();
   private dirty: GatewaySession[] = [];
   private hasTable = false;
-  private lastId = 0;
+  private lastId: number;
   private current: GatewaySession | undefined;
   private readonly sessionEvents: SessionEvents = {
     onOutput: (session) => this.markDirty(session),
@@ -69,6 +69,7 @@ export class ClientConnections implements ClientRegistry {
   };
 
   constructor(private readonly parts: ClientConnectionsParts) {
+    this.lastId = parts.options.clientIdBase ?? 0;
     this.users = new UserDirectory(parts.options.users, parts.options.userRules, parts.commands);
   }
 
@@ -140,7 +141,8 @@ export class ClientConnections implements ClientRegistry {
     session.close();
     session.wait?.onClientLeft?.();
     this.parts.budget.update(session);
-    if (session.subscriptions !== undefined || session.isMonitor) this.parts.onListenerGone(session);
+    if (session.subscriptions !== undefined || session.isMonitor || session.tracking !== undefined)
+      this.parts.onListenerGone(session);
     this.stalled.delete(session);
     if (this.open.delete(session.id)) this.parts.statistics.connectionsOpen--;
   }

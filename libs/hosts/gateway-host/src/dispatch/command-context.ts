@@ -21,6 +21,7 @@ import type {
   RestoreRequest,
   RuntimeSettings,
   ServerInfo,
+  TrackingOptions,
   VisibleKeys,
 } from '#libs/commands';
 import {
@@ -42,6 +43,7 @@ import type { GatewayOptions } from '../context/options.js';
 import { ClientChannels } from '../pubsub/client-channels.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { Restores } from '../admin/restores.js';
+import type { GatewayTracking } from '../tracking/gateway-tracking.js';
 import { DirectClient } from './direct-client.js';
 import { FeedWait } from './feed-wait.js';
 import type { OnReached } from './replica-waits.js';
@@ -88,6 +90,7 @@ export interface CommandContextParts {
   readonly later: LaterAnswers;
   readonly near: NearFilters;
   readonly pubsub: PubSub;
+  readonly tracking: GatewayTracking;
   readonly rng: Rng;
 }
 
@@ -108,6 +111,7 @@ export class CommandContext implements GatewayContext {
   private readonly later: LaterAnswers;
   private readonly near: NearFilters;
   private readonly pubsub: PubSub;
+  private readonly tracking: GatewayTracking;
   private readonly rng: Rng;
   private target!: GatewaySession;
   private deferred: Deferred | undefined;
@@ -123,6 +127,7 @@ export class CommandContext implements GatewayContext {
     this.later = parts.later;
     this.near = parts.near;
     this.pubsub = parts.pubsub;
+    this.tracking = parts.tracking;
     this.rng = parts.rng;
     this.channels = new ClientChannels(parts.pubsub, parts.reply);
   }
@@ -283,6 +288,27 @@ export class CommandContext implements GatewayContext {
       );
   }
 
+  enableTracking(options: TrackingOptions): void {
+    const { target, registry, tracking, reply } = this;
+    if (target.socket instanceof DirectClient) return reply.error('ERR CLIENT TRACKING needs a RESP connection');
+    const redirect =
+      options.redirectId === 0 ? undefined : [...registry.sessions()].find(({ id }) => id === options.redirectId);
+    const refusal = tracking.enable(target, options, redirect);
+    if (refusal !== undefined) return reply.error(refusal);
+    if (!tracking.awaitsConfirmation(target)) return reply.ok();
+    this.deferred = (finish) => {
+      registry.block(target);
+      tracking.whenConfirmed(target, () => {
+        finish((later) => later.ok());
+        registry.unblock(target);
+      });
+    };
+  }
+
+  disableTracking(): void {
+    this.tracking.disable(this.target);
+  }
+
   /** What the command that has just run waits for, if it does. */
   takeDeferred(): Deferred | undefined {
     const { deferred } = this;
@@ -331,6 +357,7 @@ export class CommandContext implements GatewayContext {
     const { target } = this;
     this.pubsub.unsubscribeAll(target);
     this.later.monitors.remove(target);
+    this.tracking.disable(target);
     target.name = '';
     target.protocol = 2;
     target.database = 0;

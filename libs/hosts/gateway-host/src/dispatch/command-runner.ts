@@ -94,6 +94,7 @@ export class CommandRunner {
     const { scanner, table, statistics } = this.parts;
     const command = table.lookup(scanner);
     session.totalCommands++;
+    session.tracking?.beginCommand(command);
     session.lastCommandAtMs = wallMs;
     if (command === undefined) return this.refuseUnknown(session);
     session.lastCommandName = command.name;
@@ -278,6 +279,7 @@ export class CommandRunner {
     // Nobody will know when it was answered, and so from when on replicas have it.
     if (isWrite && !isHeard) session.readsPrimary = true;
     if (command.blocking !== undefined && this.block({ session, command, request: scanner, sink, position })) return;
+    session.tracking?.mark(router.fields, command, scanner, position);
     if (command.route === 'key' && command.keys.isSingleKey) {
       const partition = routing.partitionOf(
         session.storeId,

@@ -105,7 +105,8 @@ export class NearFilters {
     if (store === undefined || this.routing === undefined) return undefined;
     switch (this.roles[command.id]) {
       case ROLES.read:
-        return this.absentReply(store, session, command, this.routing);
+        // A tracking client may cache the absence of a key, so the primary must see the read.
+        return session.tracking === undefined ? this.absentReply(store, session, command, this.routing) : undefined;
       case ROLES.write:
         this.noteKeys(store, session, command, this.routing);
         return undefined;

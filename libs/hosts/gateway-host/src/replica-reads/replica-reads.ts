@@ -120,9 +120,9 @@ export class ReplicaReads {
     }
   }
 
-  private mayBeOld({ levelFlags, readsPrimary }: GatewaySession, { consistency }: TableStore): boolean {
+  private mayBeOld({ levelFlags, readsPrimary, tracking }: GatewaySession, { consistency }: TableStore): boolean {
     const level = consistencyOf(levelFlags);
-    if (readsPrimary) return false;
+    if (readsPrimary || tracking !== undefined) return false;
     return level === CONSISTENCY.one || (level === CONSISTENCY.store && consistency === 'one');
   }
 

@@ -8,6 +8,7 @@ import { ClientFlow, type FlowClient } from './client-flow.js';
 import { UnreadInput } from './unread-input.js';
 import type { OutputBuffers } from './output-buffers.js';
 import type { SessionSubscriptions } from './session-subscriptions.js';
+import type { SessionTracking } from './session-tracking.js';
 import { type ReplySink, UnwantedReplies } from './reply-sink.js';
 import type { SessionReads } from './session-reads.js';
 import { type Login, WITHOUT_PASSWORD } from './user-directory.js';
@@ -71,6 +72,8 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   levelFlags = 0;
   /** Undefined while the client has no subscriptions. */
   subscriptions: SessionSubscriptions | undefined;
+  /** Undefined unless the client has enabled CLIENT TRACKING. */
+  tracking: SessionTracking | undefined = undefined;
   /** The partitions that the client has written to, for WAIT. Undefined until its first write. */
   written: WrittenPartitions | undefined;
   /** Undefined until the client reads from a store that allows replica reads. */

@@ -7,6 +7,7 @@ import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import type { StoreShards } from '../stores/store-shards.js';
+import type { TrackingTable } from '../tracking/tracking-table.js';
 
 export interface MemberStatsParts {
   readonly stores: NodeStores;
@@ -15,6 +16,7 @@ export interface MemberStatsParts {
   readonly processUsage: ProcessUsage | undefined;
   /** The number of connected gateways. */
   readonly connections: number;
+  readonly tracked: TrackingTable;
 }
 
 export function memberStats({
@@ -23,6 +25,7 @@ export function memberStats({
   durability,
   processUsage,
   connections,
+  tracked,
 }: MemberStatsParts): MemberStats {
   const { statistics } = stores;
   const all = [...stores.byId.values()];
@@ -50,6 +53,8 @@ export function memberStats({
       served: all.map((store) => servedKeys(store, ownership)),
       databaseExpiringKeys: databases.expiring,
       servedSequences: servedSequences(stores, ownership),
+      trackedKeys: tracked.keyCount,
+      trackedItems: tracked.registrationCount,
     },
   };
 }

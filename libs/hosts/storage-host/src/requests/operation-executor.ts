@@ -23,6 +23,7 @@ import {
   OPERATION_FLAGS,
   type OperationsReader,
   REPLY_STATUS,
+  type Tracker,
 } from '#libs/protocol/wire';
 import type { AttemptRunner } from '../blocking/attempt-runner.js';
 import type { ReplyBudget } from '../gateways/reply-budget.js';
@@ -37,6 +38,7 @@ import { storeReports } from '../stores/store-report.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { OperationLog } from '../tracing/operation-log.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
+import type { KeyTracking } from '../tracking/key-tracking.js';
 import { ReplyEstimator } from './reply-estimator.js';
 
 const MINUS = 0x2d;
@@ -54,6 +56,7 @@ export interface OperationExecutorParts {
   readonly commands: CommandTable;
   readonly keyspace: StorageKeyspace;
   readonly attempts: AttemptRunner;
+  readonly tracking: KeyTracking;
   readonly reply: ReplyWriter;
   readonly options: StorageOptions;
   readonly nodeStores: NodeStores;
@@ -89,6 +92,7 @@ export class OperationExecutor implements StorageContext {
   readonly storeReports = (): readonly StoreReport[] => storeReports(this.nodeStores.byId.values());
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
   private readonly attempts: AttemptRunner;
+  private readonly tracking: KeyTracking;
   private readonly commands: CommandTable;
   private readonly options: StorageOptions;
   private readonly nodeStores: NodeStores;
@@ -112,6 +116,7 @@ export class OperationExecutor implements StorageContext {
     this.reply = parts.reply;
     this.nodeStats = parts.nodeStats;
     this.attempts = parts.attempts;
+    this.tracking = parts.tracking;
     this.commands = parts.commands;
     this.options = parts.options;
     this.nodeStores = parts.nodeStores;
@@ -285,7 +290,10 @@ export class OperationExecutor implements StorageContext {
     for (let i = 0; i < reader.routeCount; i++) this.keyspace.addPartition(reader.routePartition(i));
     if (budget.isTight(reader) && !budget.allows(reader, this.estimator.estimate(command, this))) return 'deferred';
     this.statistics.operations[reader.commandId]++;
-    const outcome = attempt === undefined ? this.runHandler(command, store) : this.runAttempt(attempt, command, store);
+    const tracker = reader.tracker();
+    let outcome: Outcome;
+    if (attempt !== undefined) outcome = this.runAttempt(attempt, command, store);
+    else outcome = tracker === undefined ? this.runHandler(command, store) : this.runTracked(tracker, command, store);
     if (!this.keyspace.awaitsMemory) return outcome;
     this.statistics.operations[reader.commandId]--;
     return 'wait-memory';
@@ -295,6 +303,13 @@ export class OperationExecutor implements StorageContext {
     const { keyspaceEvents } = this.nodeStores;
     this.keyspace.reportMutationsTo(keyspaceEvents);
     return keyspaceEvents === undefined ? command.execute(this) : keyspaceEvents.execute(command, this, store);
+  }
+
+  /** Separate, so that only the commands of tracking clients allocate the closure. */
+  private runTracked(tracker: Tracker, command: StorageCommand, store: StoreShards): Outcome {
+    return this.tracking.run(tracker, command, store.definition.id, this.scanner, () =>
+      this.runHandler(command, store),
+    );
   }
 
   /** Separate, so that only blocking commands allocate the closure. */

@@ -19,6 +19,7 @@ import type { ReplyGate } from '../replication/reply-gate.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
+import { KeyTracking } from '../tracking/key-tracking.js';
 import { reassembleFrame } from './frame-reassembly.js';
 import { FrameSequencer } from './frame-sequencer.js';
 import { LookAhead } from './look-ahead.js';
@@ -61,6 +62,7 @@ export interface OperationIntakeParts {
 export class OperationIntake {
   readonly links: GatewayLinks;
   readonly hints: WaiterHints;
+  readonly tracking: KeyTracking;
   readonly missed = new MissedNotices();
   private readonly table = new TableView();
   private readonly malformed: MalformedFrames;
@@ -91,8 +93,11 @@ export class OperationIntake {
       keyspace,
       shardTimeMs,
     });
+    const { nodeId } = options;
+    const tracking = new KeyTracking({ nodeId, ports, subjects, events, stores: nodeStores.byId, view: table });
+    this.tracking = tracking;
     const attempts = new AttemptRunner({ hints: this.hints, keyspace, reply, events });
-    const executor = createExecutor(parts, { reply, keyspace, attempts }, () => this.links);
+    const executor = createExecutor(parts, { reply, keyspace, attempts, tracking }, () => this.links);
     const waiting = new WaitingOperations(commands, createScanner(options), () =>
       maxWaitingBytes(options.maxValueBytes, memory.limitBytes),
     );
@@ -124,6 +129,7 @@ export class OperationIntake {
       replicaReads: this.replicaReads,
       waiting,
       deadlines: this.deadlines,
+      tracking,
       traces: parts.traces,
       endTurn: () => parts.endTurn(),
     });
@@ -187,6 +193,7 @@ export class OperationIntake {
   tick(nowMs: number): void {
     const { waiting, deadlines, runner } = this;
     this.parts.traces.tick(nowMs);
+    this.tracking.tick(nowMs);
     if (!waiting.isEmpty) {
       deadlines.extendMemoryWaits(nowMs);
       runner.resume(deadlines.takeLateForTransfer(nowMs));
@@ -207,7 +214,7 @@ export class OperationIntake {
 
 function createExecutor(
   parts: OperationIntakeParts,
-  { reply, keyspace, attempts }: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts'>,
+  { reply, keyspace, attempts, tracking }: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts' | 'tracking'>,
   links: () => GatewayLinks,
 ): OperationExecutor {
   const { ports, options, commands, nodeStores, statistics, durability, shardClock } = parts;
@@ -216,6 +223,7 @@ function createExecutor(
     commands,
     keyspace,
     attempts,
+    tracking,
     reply,
     options,
     nodeStores,
@@ -233,6 +241,7 @@ function createExecutor(
         durability,
         processUsage,
         connections: links().size,
+        tracked: tracking.table,
       }),
   });
 }

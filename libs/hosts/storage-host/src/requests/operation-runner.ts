@@ -21,6 +21,7 @@ import type { StorageStatistics } from '../stats/statistics.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
+import type { KeyTracking } from '../tracking/key-tracking.js';
 import type { LookAhead } from './look-ahead.js';
 import type { OperationAdmission } from './operation-admission.js';
 import type { OperationExecutor } from './operation-executor.js';
@@ -46,6 +47,7 @@ export interface OperationRunnerParts {
   readonly waiting: WaitingOperations;
   readonly deadlines: WaitDeadlines;
   readonly traces: OperationTraces;
+  readonly tracking: Pick<KeyTracking, 'flush'>;
   /** Called when the turn's events are complete. */
   endTurn(): void;
 }
@@ -201,6 +203,7 @@ export class OperationRunner {
 
   private sendReplies(link: GatewayLink, incarnation: number, count: number): void {
     const { reply, replyFrames, table, statistics, durability } = this.parts;
+    this.parts.tracking.flush();
     finishRepliesFrame(reply, incarnation, table.version, count);
     statistics.framesOut++;
     durability.reply(link.sender, replyFrames.copy(reply));

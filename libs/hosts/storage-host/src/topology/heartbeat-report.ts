@@ -9,6 +9,7 @@ import type { Durability } from '../persistence/durability.js';
 import type { NodePersistence } from '../persistence/node-persistence.js';
 import type { NodeReplication } from '../replication/node-replication.js';
 import { memberStats } from '../requests/member-stats.js';
+import type { TrackingTable } from '../tracking/tracking-table.js';
 import type { Drain } from './drain.js';
 import type { TableIntake } from './table-intake.js';
 
@@ -20,6 +21,7 @@ export interface HeartbeatReportParts {
   readonly persistence: NodePersistence | undefined;
   readonly durability: Durability;
   readonly moveSource: MoveSource;
+  readonly tracked: TrackingTable;
   readonly drain: Drain;
   readonly tables: TableIntake;
 }
@@ -43,9 +45,16 @@ export class HeartbeatReport {
   }
 
   stats(): MemberStats {
-    const { ports, state, stores, gateways, durability } = this.parts;
+    const { ports, state, stores, gateways, durability, tracked } = this.parts;
     const { ownership } = state;
-    return memberStats({ stores, ownership, durability, processUsage: ports.processUsage, connections: gateways.size });
+    return memberStats({
+      stores,
+      ownership,
+      durability,
+      processUsage: ports.processUsage,
+      connections: gateways.size,
+      tracked,
+    });
   }
 
   moves(): readonly MoveProgress[] {

@@ -32,6 +32,7 @@ export const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
   ['requirepass', { path: 'security.password' }],
   ['appendfsync', { path: 'persistence.appendfsync' }],
   ['maxclients', { path: 'limits.max_clients' }],
+  ['tracking-table-max-keys', { path: 'limits.tracking_table_max_keys' }],
   ['slowlog-log-slower-than', { path: 'diagnostics.slowlog_log_slower_than' }],
   ['slowlog-max-len', { path: 'diagnostics.slowlog_max_len' }],
   ['latency-monitor-threshold', { path: 'diagnostics.latency_monitor_threshold' }],
@@ -107,7 +108,7 @@ const IGNORED: ReadonlySet<string> = new Set(
   maxmemory-eviction-tenacity maxmemory-samples no-appendfsync-on-rewrite pidfile proc-title-template
   propagation-error-behavior proto-max-bulk-len rdbchecksum rdbcompression sanitize-dump-payload server-cpulist
   server_cpulist set-proc-title socket-mark-id stop-writes-on-bgsave-error supervised tcp-backlog
-  tls-prefer-server-ciphers tracking-table-max-keys unixsocket unixsocketperm shutdown-timeout
+  tls-prefer-server-ciphers unixsocket unixsocketperm shutdown-timeout
   cluster-config-file cluster-enabled cluster-link-sendbuf-limit cluster-migration-barrier cluster-node-timeout
   cluster-port cluster-preferred-endpoint-type cluster-require-full-coverage`.split(/\s+/),
 );

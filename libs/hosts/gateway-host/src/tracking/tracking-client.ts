@@ -1,0 +1,122 @@
+/** Sends one connection's invalidation messages, each after the replies that it concerns. */
+import type { Permissions } from '#libs/commands';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { SessionTracking } from '../sessions/session-tracking.js';
+
+const CHANNEL = '__redis__:invalidate';
+/** Beyond this, one message for all keys replaces the messages that wait for a reply. */
+const MAX_HELD_BYTES = 1024 * 1024;
+/** An estimate of the memory of a held key, apart from its text. */
+const HELD_KEY_BYTES = 64;
+
+/** The keys of one message. Undefined stands for all keys. */
+type Keys = readonly string[] | undefined;
+
+interface HeldMessage {
+  /** The position of the reply that the message must follow. */
+  readonly after: number;
+  readonly keys: Keys;
+}
+
+export class TrackingClient {
+  /** The target of REDIRECT. */
+  redirect: GatewaySession | undefined;
+  /** False until the client has been told that tracking is on. */
+  isEstablished = false;
+  /** The rules by which the client's broadcasts have been filtered so far. */
+  permissions: Permissions | undefined;
+  private held: HeldMessage[] = [];
+  private heldBytes = 0;
+  private releasedAtHead = 0;
+
+  constructor(
+    readonly session: GatewaySession,
+    readonly state: SessionTracking,
+    /** Shared by all clients. */
+    private readonly writer: ReplyWriter,
+    private readonly onHeld: (client: TrackingClient) => void,
+  ) {
+    this.permissions = session.permissions;
+  }
+
+  /** Whether the client may have cached keys of this store. */
+  uses(storeId: number): boolean {
+    return this.session.storeId === storeId || this.state.storeIds.has(storeId);
+  }
+
+  invalidate(keys: readonly string[]): void {
+    const after = this.state.unanswered.lastUsing(keys);
+    if (after === undefined) return this.send(keys);
+    this.hold(after, keys);
+    if (this.heldBytes > MAX_HELD_BYTES) this.invalidateAll();
+  }
+
+  invalidateAll(): void {
+    const after = this.state.unanswered.lastUsing(undefined);
+    this.state.mayHaveCached = false;
+    this.release();
+    if (after === undefined) return this.send(undefined);
+    // An earlier message for all keys keeps its place, so that a busy connection cannot postpone it forever.
+    this.held = this.held.filter(({ keys }) => keys === undefined).slice(0, 1);
+    this.heldBytes = 0;
+    if (this.held[0]?.after !== after) this.hold(after, undefined);
+  }
+
+  /** Invalidates all keys, unless the cache is known to be empty. A BCAST client may fill it through other connections. */
+  onLoss(): void {
+    const { state, isEstablished } = this;
+    if (state.mayHaveCached || (isEstablished && state.options.mode === 'bcast')) this.invalidateAll();
+  }
+
+  /** Sends the held messages whose replies have been written. Returns whether any are still held. */
+  release(): boolean {
+    const { held, session, state } = this;
+    if (session.head === this.releasedAtHead) return held.length > 0;
+    this.releasedAtHead = session.head;
+    this.held = held.filter(({ after }) => state.unanswered.isUnanswered(after));
+    this.heldBytes = this.held.reduce((sum, { keys }) => sum + bytesOf(keys), 0);
+    for (const { after, keys } of held) if (!state.unanswered.isUnanswered(after)) this.send(keys);
+    return this.held.length > 0;
+  }
+
+  private hold(after: number, keys: Keys): void {
+    this.held.push({ after, keys });
+    this.heldBytes += bytesOf(keys);
+    this.onHeld(this);
+  }
+
+  /** As in Redis, a RESP2 client gets messages only through REDIRECT, and only while it has a subscription. */
+  private send(keys: Keys): void {
+    const { session, redirect, writer } = this;
+    const target = redirect ?? session;
+    if (redirect?.isClosed === true) return this.reportBrokenRedirect(redirect.id);
+    if (target.protocol === 2 && redirect?.subscriptions === undefined) return;
+    writer.reset();
+    writer.version = target.protocol;
+    writer.pushHeader(target.protocol === 3 ? 2 : 3);
+    if (target.protocol === 2) writer.bulkText('message');
+    writer.bulkText(target.protocol === 3 ? 'invalidate' : CHANNEL);
+    if (keys === undefined) writer.nullBulk();
+    else writer.arrayHeader(keys.length);
+    for (const key of keys ?? []) writer.bulk(latin1Bytes(key));
+    target.push(writer.buffer, writer.length);
+  }
+
+  private reportBrokenRedirect(id: number): void {
+    const { session, writer } = this;
+    this.state.isRedirectBroken = true;
+    if (session.protocol === 2) return;
+    writer.reset();
+    writer.version = 3;
+    writer.pushHeader(2);
+    writer.bulkText('tracking-redir-broken');
+    writer.integer(id);
+    session.push(writer.buffer, writer.length);
+  }
+}
+
+function bytesOf(keys: Keys): number {
+  return keys?.reduce((sum, key) => sum + key.length + HELD_KEY_BYTES, 0) ?? 0;
+}

@@ -1,0 +1,220 @@
+/**
+ * The storage node's part of client-side caching: it registers the keys that tracking clients read, and tells their
+ * gateways when those keys change. See ADR 0045.
+ *
+ * Invalidations do not wait for the log or for replicas. A read at this node already sees the change, and an
+ * invalidation for a change that is later undone only costs the client another read.
+ */
+import { keyIndexes, type Request, type StorageCommand } from '#libs/commands';
+import type { EventBatch } from '#libs/data/events';
+import { BOUNDS, latin1Text } from '#libs/foundation/kernel';
+import { decodeTrackingRenewal, type Subjects, type Tracker, type TrackingRenewal } from '#libs/protocol/wire';
+import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
+import type { StoragePorts } from '../context/storage-ports.js';
+import { ChangedKeys, type ChangeListener } from './changed-keys.js';
+import { Subscriber } from './subscriber.js';
+import { TrackingTable } from './tracking-table.js';
+
+/** A subscription that is not renewed for this long ends. */
+const LEASE_MS = 10_000;
+/** Further gateways get no response, so they keep invalidating their clients' caches. */
+const MAX_SUBSCRIBERS = 1024;
+/** Bounds the work of one tick after the limit has been lowered. */
+const MAX_EVICTIONS_PER_TICK = 10_000;
+/** The table stores a reader as one number: the subscriber's number times this, plus the client's number. */
+const CLIENT_SPAN = 2 ** 32;
+const SUBSCRIBER_SPAN = 2 ** 21;
+
+export interface KeyTrackingParts {
+  readonly nodeId: string;
+  readonly ports: Pick<StoragePorts, 'data' | 'clock' | 'rng'>;
+  readonly subjects: Subjects;
+  readonly events: EventBatch;
+  readonly stores: Pick<ReadonlyMap<number, unknown>, 'has'>;
+  /** The cluster table in effect. */
+  readonly view: { readonly ownership: PartitionOwnership; readonly version: number };
+}
+
+export class KeyTracking implements ChangeListener {
+  readonly table = new TrackingTable();
+  private maxWeight: number = BOUNDS.trackedKeys;
+  private readonly bySubscription = new Map<number, Subscriber>();
+  private readonly byNumber = new Map<number, Subscriber>();
+  private lastNumber = 0;
+  /** The subscribers that have prefixes. */
+  private broadcasts: readonly Subscriber[] = [];
+  private readonly changes = new ChangedKeys(this);
+  /** The offset up to which the turn's events have been read. */
+  private readTo = 0;
+  /** The NOLOOP client that has caused the events being read. */
+  private writer: Tracker | undefined;
+  private keys = new Int32Array(16);
+
+  constructor(private readonly parts: KeyTrackingParts) {}
+
+  /** Sets `tracking-table-max-keys`. 0 selects the highest limit. */
+  setLimit(maxKeys: number): void {
+    this.maxWeight = maxKeys === 0 ? BOUNDS.maxTrackedKeys : maxKeys;
+  }
+
+  /** Handles a TRACKING frame. Throws DecodeError. */
+  onRenewal(frame: Uint8Array): void {
+    const renewal = decodeTrackingRenewal(frame);
+    const known = this.bySubscription.get(renewal.subscription);
+    const isRenewed = renewal.isActive && known?.parts.gatewayId === renewal.gatewayId;
+    if (known !== undefined && !isRenewed) this.remove(known);
+    if (renewal.isActive) (isRenewed ? known : this.add(renewal))?.renew(renewal, this.parts.ports.clock.monotonicMs());
+    this.findBroadcasts();
+  }
+
+  /** Runs a tracking client's command, and registers the keys of a read. */
+  run<Result>(
+    tracker: Tracker,
+    command: StorageCommand,
+    storeId: number,
+    request: Request,
+    execute: () => Result,
+  ): Result {
+    if (!command.flags.includes('readonly')) return this.attribute(tracker, execute);
+    const result = execute();
+    const { buffer, offsets, lengths } = request;
+    const count = this.findKeys(command, request);
+    for (let i = 0; i < count; i++) this.track(tracker, storeId, buffer, offsets[this.keys[i]], lengths[this.keys[i]]);
+    return result;
+  }
+
+  /**
+   * Registers a key that a client has read. Changes that are already in the turn's batch precede the read, and all later
+   * ones invalidate it. Call this only between two event records.
+   *
+   * Does nothing for an unknown subscription: its next renewal starts a new stream, which invalidates all keys.
+   */
+  track(tracker: Tracker, storeId: number, buffer: Uint8Array, offset: number, length: number): void {
+    const subscriber = this.bySubscription.get(tracker.subscription);
+    if (subscriber === undefined || !tracker.registersReads) return;
+    this.readEvents();
+    const { table } = this;
+    const target = Math.max(this.maxWeight, table.weight);
+    table.add(storeId, latin1Text(buffer, offset, length), subscriber.parts.number * CLIENT_SPAN + tracker.client);
+    while (table.weight > target) this.evictOldest();
+  }
+
+  /** Runs `change`. If the client has set NOLOOP, it is not told of the events that `change` adds to the batch. */
+  attribute<Result>(tracker: Tracker, change: () => Result): Result {
+    if (!tracker.isNoLoop || this.bySubscription.size === 0) return change();
+    this.readEvents();
+    const result = change();
+    this.writer = tracker;
+    this.readEvents();
+    this.writer = undefined;
+    return result;
+  }
+
+  /** Sends the invalidations for the events so far. Call this before replies, so that they follow their invalidations. */
+  flush(): void {
+    if (this.bySubscription.size === 0) return;
+    this.readEvents();
+    for (const subscriber of this.bySubscription.values()) subscriber.flush();
+  }
+
+  /** Call this just before the batch is reset. */
+  endTurn(): void {
+    this.flush();
+    this.readTo = 0;
+  }
+
+  /** Ends leases, forgets dropped stores and applies a lowered limit. */
+  tick(nowMs: number): void {
+    const { table, bySubscription } = this;
+    if (bySubscription.size === 0) return;
+    for (const each of bySubscription.values()) if (nowMs - each.renewedAtMs >= LEASE_MS) this.remove(each);
+    this.findBroadcasts();
+    table.removeStores((storeId) => !this.parts.stores.has(storeId));
+    for (let i = 0; i < MAX_EVICTIONS_PER_TICK && table.weight > this.maxWeight; i++) this.evictOldest();
+    table.releaseIterators();
+    this.flush();
+  }
+
+  /** A replica's batch has the primary's events too. A partition can be sealed in the turn that has changed it. */
+  wants(partition: number): boolean {
+    const state = this.parts.view.ownership.states[partition];
+    return (
+      state === PARTITION_STATES.serving || state === PARTITION_STATES.sealed || state === PARTITION_STATES.starting
+    );
+  }
+
+  onKeyChanged(storeId: number, key: string, isRequested: boolean): void {
+    const writer = isRequested ? this.writer : undefined;
+    const readers = this.table.take(storeId, key);
+    if (readers !== undefined) this.invalidate(storeId, key, readers, writer);
+    for (const subscriber of this.broadcasts) {
+      const client = writer?.subscription === subscriber.parts.subscription ? writer.client : 0;
+      if (subscriber.prefixes.matches(key)) subscriber.add({ kind: 'broadcast', storeId, client, key });
+    }
+  }
+
+  onFlushed(storeId: number): void {
+    this.table.removeStores((each) => each === storeId);
+    for (const subscriber of this.bySubscription.values())
+      subscriber.add({ kind: 'flush', storeId, client: 0, key: '' });
+  }
+
+  private readEvents(): void {
+    const { events } = this.parts;
+    const { readTo } = this;
+    this.readTo = events.length;
+    if (events.length > readTo) this.changes.read(events, readTo);
+  }
+
+  private evictOldest(): void {
+    const { storeId, key, readers } = this.table.takeOldest();
+    this.invalidate(storeId, key, readers, undefined);
+  }
+
+  private invalidate(storeId: number, key: string, readers: Iterable<number>, writer: Tracker | undefined): void {
+    for (const reader of readers) {
+      const subscriber = this.byNumber.get(Math.floor(reader / CLIENT_SPAN));
+      const client = reader % CLIENT_SPAN;
+      const isWriter = writer?.client === client && writer.subscription === subscriber?.parts.subscription;
+      if (!isWriter) subscriber?.add({ kind: 'key', storeId, client, key });
+    }
+  }
+
+  private add({ subscription, gatewayId }: TrackingRenewal): Subscriber | undefined {
+    const { nodeId, ports, subjects, view } = this.parts;
+    if (this.bySubscription.size >= MAX_SUBSCRIBERS) return undefined;
+    do this.lastNumber = (this.lastNumber + 1) % SUBSCRIBER_SPAN;
+    while (this.byNumber.has(this.lastNumber));
+    const subject = subjects.invalidations(gatewayId);
+    const subscriber = new Subscriber({
+      number: this.lastNumber,
+      subscription,
+      gatewayId,
+      stream: ports.rng.nextU32(),
+      nodeId,
+      tableVersion: () => view.version,
+      publish: (frame) => ports.data.publish(subject, frame),
+    });
+    this.bySubscription.set(subscription, subscriber);
+    this.byNumber.set(this.lastNumber, subscriber);
+    return subscriber;
+  }
+
+  /** As in Redis, the registrations of a client that has gone stay until their keys change or are the oldest. */
+  private remove({ parts }: Subscriber): void {
+    this.bySubscription.delete(parts.subscription);
+    this.byNumber.delete(parts.number);
+    if (this.bySubscription.size === 0) this.table.removeStores(() => true);
+  }
+
+  private findBroadcasts(): void {
+    this.broadcasts = [...this.bySubscription.values()].filter(({ prefixes }) => prefixes.size > 0);
+  }
+
+  private findKeys(command: StorageCommand, request: Request): number {
+    const count = keyIndexes(command, request, this.keys);
+    if (count <= this.keys.length) return count;
+    this.keys = new Int32Array(count);
+    return keyIndexes(command, request, this.keys);
+  }
+}
