@@ -9,13 +9,10 @@
 import { assertNever } from '#libs/foundation/kernel';
 import { REMOVAL_CAUSES, tableByKind } from './event-kinds.js';
 import { type EventBatch, EventReader, type EventRecord } from './event-record.js';
+import { hasFlag, RECORD_FLAGS, setFlag } from './record-flags.js';
 
 const AWAITED = 0x80;
-const FORMAT_AT = 4;
 const DETAIL_AT = 6;
-const GROUP_AT = 7;
-/** The first format with the flag in the group byte. */
-const FLAGGED_FORMAT = 3;
 const READER = new EventReader();
 
 /** Where each kind carries the flag. `detail-if-deleted` leaves out expiry and eviction, which no client asked for. */
@@ -58,9 +55,7 @@ export function markAwaited({ writer, length, marksFlushes }: EventBatch, from: 
         if (detail === REMOVAL_CAUSES.deleted) buffer[at + DETAIL_AT] |= AWAITED;
         break;
       case 'group':
-        if (!marksFlushes) break;
-        buffer[at + FORMAT_AT] = FLAGGED_FORMAT;
-        buffer[at + GROUP_AT] |= AWAITED;
+        if (marksFlushes) setFlag(buffer, at, RECORD_FLAGS.awaited);
         break;
       case 'none':
         break;
@@ -71,7 +66,7 @@ export function markAwaited({ writer, length, marksFlushes }: EventBatch, from: 
 }
 
 /** Whether the record is flagged as awaited, which means that no client was told of it before it was committed. */
-export function isAwaited({ kind, detail, buffer, recordOffset, format }: EventRecord): boolean {
-  if (format >= FLAGGED_FORMAT) return (buffer[recordOffset + GROUP_AT] & AWAITED) !== 0;
-  return (detail & AWAITED) !== 0 && FLAG_LOCATIONS[kind] !== 'group';
+export function isAwaited(record: EventRecord): boolean {
+  if (FLAG_LOCATIONS[record.kind] === 'group') return hasFlag(record, RECORD_FLAGS.awaited);
+  return (record.detail & AWAITED) !== 0;
 }

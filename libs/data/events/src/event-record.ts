@@ -7,6 +7,7 @@ import {
   UnsupportedVersionError,
 } from '#libs/foundation/kernel';
 import { EVENT_KINDS, MINORITY_EPOCH, REMOVAL_CAUSES, type RemovalCauseName } from './event-kinds.js';
+import { GROUP_BITS } from './record-flags.js';
 
 /**
  * The event record format. An event states a change that has happened, with everything needed to apply it again. Only the primary
@@ -27,18 +28,17 @@ import { EVENT_KINDS, MINORITY_EPOCH, REMOVAL_CAUSES, type RemovalCauseName } fr
  *
  * event-kinds.ts lists the kinds with their details and bodies.
  *
- * Format 3 has a flag in the highest bit of the group; see awaited-records.ts. Records without that flag are written as format 2,
+ * Formats 3 and 4 have flags in the high bits of the group; see record-flags.ts. Records without flags are written as format 2,
  * so that older releases can read them. Format 1 is still read: its body starts at offset 20, and it has no group or epoch.
  */
 
 /** The newest record format that this release reads and writes. */
-export const EVENT_FORMAT_VERSION = 3;
-/** The header length of formats 2 and 3. */
+export const EVENT_FORMAT_VERSION = 4;
+/** The header length of formats 2 to 4. */
 export const EVENT_HEADER_BYTES = 24;
 const UNFLAGGED_FORMAT_VERSION = 2;
 const OLDEST_FORMAT_VERSION = 1;
 const OLDEST_HEADER_BYTES = 20;
-const GROUP_BITS = 0x7f;
 
 /** The header fields that a batch looks up for each record. */
 export interface EventOrigin {
@@ -59,6 +59,8 @@ export class EventBatch {
   origin: EventOrigin = NO_ORIGIN;
   /** Whether flushes may be flagged as awaited. Every receiver of the records must then support format 3. */
   marksFlushes = true;
+  /** Whether records may be joined. Every receiver of the records must then support format 4. */
+  joinsRecords = true;
   /** Whether entryCreated records may appear outside snapshots. Every receiver of the records must then expect them. */
   recordsCreation = true;
   /** Whether the cluster's feature level allows entryRangeSet records. */
@@ -303,8 +305,7 @@ export class EventReader {
     this.format = format;
     this.kind = this.buffer[at + 5];
     this.detail = this.buffer[at + 6];
-    const group = this.buffer[at + 7];
-    this.group = format > UNFLAGGED_FORMAT_VERSION ? group & GROUP_BITS : group;
+    this.group = this.buffer[at + 7] & GROUP_BITS[format];
     this.storeId = this.view.getUint16(at + 8, true);
     this.partition = this.view.getUint16(at + 10, true);
     const high = this.view.getUint32(at + 16, true);
@@ -324,7 +325,7 @@ export class EventReader {
 export type EventRecord = Readonly<Omit<EventReader, 'open' | 'advance'>>;
 
 function headerBytesOf(format: number): number {
-  if (format === UNFLAGGED_FORMAT_VERSION || format === EVENT_FORMAT_VERSION) return EVENT_HEADER_BYTES;
+  if (format >= UNFLAGGED_FORMAT_VERSION && format <= EVENT_FORMAT_VERSION) return EVENT_HEADER_BYTES;
   if (format === OLDEST_FORMAT_VERSION) return OLDEST_HEADER_BYTES;
   throw new UnsupportedVersionError('an event record', format, EVENT_FORMAT_VERSION, OLDEST_FORMAT_VERSION);
 }

@@ -32,5 +32,6 @@ export {
   readEpochStarted,
   readKeyedBody,
 } from './event-record.js';
+export { isInTransaction, isJoinedToNext, joinRecords } from './joined-records.js';
 export { type KeptReply, readKeptReply, writeKeptReply } from './kept-reply.js';
 export { bodyWithRange, type RangeChange, readRangeChange, writeRangeChange } from './range-change.js';

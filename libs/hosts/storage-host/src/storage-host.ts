@@ -222,6 +222,7 @@ export class StorageHost {
     this.onNewTable(routing.table);
     roles.resize(routing.partitionCount);
     events.marksFlushes = isUsed('flushMarks', routing.table.featureLevel);
+    events.joinsRecords = isUsed('transactions', routing.table.featureLevel);
     events.recordsCollections = isUsed('collections', routing.table.featureLevel);
     events.recordsRanges = isUsed('rangeEvents', routing.table.featureLevel);
     events.recordsCreation = isUsed('creationEvents', routing.table.featureLevel);

@@ -1,0 +1,44 @@
+/**
+ * Joined records are logged, replicated and applied together or not at all. They belong to one group and one batch, and each one
+ * except the last is flagged as joined to the next record of that group. A position is therefore inside a transaction exactly if
+ * its record has this flag.
+ *
+ * Where records are replicated, joined records are adjacent. Only a standalone server has transactions that alternate between
+ * partitions; each partition's records are then joined separately.
+ */
+import { type EventBatch, EventReader, type EventRecord } from './event-record.js';
+import { hasFlag, RECORD_FLAGS, setFlag } from './record-flags.js';
+
+const READER = new EventReader();
+
+/**
+ * Flags the records from offset `from` to the end of the batch as one transaction. A single record is flagged too, because it may
+ * depend on other keys. Does nothing below the feature level of transactions.
+ */
+export function joinRecords({ writer, length, joinsRecords }: EventBatch, from: number): void {
+  if (!joinsRecords || length <= from) return;
+  const { buffer } = writer;
+  const previousOffsets = new Map<number, number>();
+  READER.open(buffer, from, length - from);
+  while (READER.advance()) {
+    const group = groupKeyOf(READER);
+    const previous = previousOffsets.get(group);
+    if (previous !== undefined) setFlag(buffer, previous, RECORD_FLAGS.joinedToNext);
+    setFlag(buffer, READER.recordOffset, RECORD_FLAGS.transaction);
+    previousOffsets.set(group, READER.recordOffset);
+  }
+}
+
+/** Whether the next record of the same group must stay with this one. */
+export function isJoinedToNext(record: EventRecord): boolean {
+  return hasFlag(record, RECORD_FLAGS.joinedToNext);
+}
+
+/** Whether a transaction or a script wrote the record. The joined records of a plain command do not have this flag. */
+export function isInTransaction(record: EventRecord): boolean {
+  return hasFlag(record, RECORD_FLAGS.transaction);
+}
+
+function groupKeyOf({ partition, group }: EventRecord): number {
+  return (partition << 8) | group;
+}
