@@ -34,6 +34,7 @@ const HOST_FOLDERS = {
     'diagnostics',
     'health',
     'admin',
+    'transactions',
     'dispatch',
   ],
   'storage-host': [

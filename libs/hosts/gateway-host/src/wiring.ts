@@ -54,6 +54,8 @@ import { OperationRouter } from './routing/operation-router.js';
 import { RetryTimer } from './routing/retry-timer.js';
 import { OutputBudget } from './sessions/output-budget.js';
 import { LocalTraces } from './tracing/local-traces.js';
+import { CrossPartition } from './transactions/cross-partition.js';
+import { TransactionSender } from './transactions/transaction-sender.js';
 import { GatewayTracking } from './tracking/gateway-tracking.js';
 
 const INITIAL_REPLY_BYTES = 4096;
@@ -106,6 +108,8 @@ interface DataPath {
   readonly nearFilters: NearFilters;
   readonly connections: ClientConnections;
   readonly blocked: BlockedClients;
+  readonly transactionSender: TransactionSender;
+  readonly crossPartition: CrossPartition;
 }
 
 /** The components behind CLUSTER, CONFIG and INFO. */
@@ -224,7 +228,21 @@ function wireDataPath(base: Base): DataPath {
     },
   });
   const blocked = new BlockedClients({ ...base, router, near: nearFilters, connections });
-  return { diagnostics, pubsub, router, retries, planner, waits, nearFilters, connections, blocked };
+  const transactionSender = new TransactionSender(router);
+  const crossPartition = new CrossPartition();
+  return {
+    transactionSender,
+    crossPartition,
+    diagnostics,
+    pubsub,
+    router,
+    retries,
+    planner,
+    waits,
+    nearFilters,
+    connections,
+    blocked,
+  };
 }
 
 function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics, connections }: DataPath): Admin {

@@ -73,6 +73,7 @@ function gatewayOptions(context: ServiceContext): GatewayOptions {
     clientIdBase: context.role === 'standalone' ? 0 : drawClientIdBase(),
     users: usersOf(security),
     userRules: configuredRules(security.users).rules,
+    transactions: context.config.transactions,
   };
 }
 

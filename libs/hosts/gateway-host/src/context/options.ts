@@ -83,6 +83,17 @@ export interface GatewayOptions {
   readonly users: ReadonlyMap<string, string>;
   /** The ACL rules of configured users, by name. A user without rules has all rights. */
   readonly userRules?: ReadonlyMap<string, UserRules>;
+  readonly transactions: TransactionOptions;
+}
+
+/** The settings of the section `transactions`. */
+export interface TransactionOptions {
+  readonly maxQueuedCommands: number;
+  readonly maxBytes: number;
+  readonly maxWatchedKeys: number;
+  readonly maxRunMs: number;
+  readonly lockWaitMs: number;
+  readonly lockTimeoutMs: number;
 }
 
 /** The options that can change at run time. */
@@ -132,4 +143,12 @@ export const GATEWAY_DEFAULTS = {
   tracesKeys: false,
   slowTracesPerSecond: 10,
   latencyEventMs: 100,
+  transactions: {
+    maxQueuedCommands: 100_000,
+    maxBytes: 64 * 1_024 ** 2,
+    maxWatchedKeys: 100_000,
+    maxRunMs: 500,
+    lockWaitMs: 5_000,
+    lockTimeoutMs: 1_000,
+  },
 } as const satisfies Partial<GatewayOptions>;

@@ -1,6 +1,7 @@
 import { ErrorCounts } from './error-counts.js';
 import { LatencyHistograms } from './latency-histograms.js';
 import { LocalTimes } from './local-times.js';
+import { TransactionStatistics } from './transaction-statistics.js';
 
 /** The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts all larger values. */
 export const LATENCY_BUCKETS_SECONDS = [
@@ -20,6 +21,7 @@ export class GatewayStatistics {
   /** The errors of commands that were refused before they ran. They are also counted in `errors`. */
   readonly rejected: Float64Array;
   readonly errorReplies = new ErrorCounts();
+  readonly transactions = new TransactionStatistics();
   readonly localTimes: LocalTimes;
   /** Finer histograms of all commands, for percentiles. */
   readonly histograms: LatencyHistograms;

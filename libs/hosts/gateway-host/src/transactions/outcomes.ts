@@ -1,0 +1,20 @@
+import { errorCodeOf, type ErrorCode, latin1Text } from '#libs/foundation/kernel';
+import type { TransactionReply } from '#libs/protocol/wire';
+import type { TransactionOutcome } from '../context/transaction-statistics.js';
+
+/** Enough of an error line to tell its code. */
+const MAX_ERROR_BYTES = 256;
+/** The errors after which a request may or may not have taken effect. */
+const UNKNOWN_CODES: ReadonlySet<ErrorCode | undefined> = new Set(['TIMEOUT', 'NO_REPLICAS', 'LOG_FAILED'] as const);
+
+export function errorCodeOfReply({ status, replies }: TransactionReply): ErrorCode | undefined {
+  if (status !== 'error') return undefined;
+  return errorCodeOf(latin1Text(replies, 1, Math.min(replies.length - 3, MAX_ERROR_BYTES)));
+}
+
+/** Classifies the reply to `execute` or `commit`, or that of a whole transaction. */
+export function outcomeOf(reply: TransactionReply): TransactionOutcome {
+  if (reply.status === 'done') return 'committed';
+  if (reply.status === 'watch-failed') return 'watch_failed';
+  return UNKNOWN_CODES.has(errorCodeOfReply(reply)) ? 'unknown' : 'aborted';
+}

@@ -1,0 +1,19 @@
+import type { TransactionItem, TransactionReply } from '#libs/protocol/wire';
+import type { TransactionKind } from '../context/transaction-statistics.js';
+import type { TransactionFields } from './transaction-sender.js';
+
+export interface CrossPartitionRequest extends Omit<TransactionFields, 'flow'> {
+  readonly kind: TransactionKind;
+  /** Watch items, then commands and scripts, with keys in any partition. Their bytes must not change until the reply. */
+  readonly items: readonly TransactionItem[];
+  /** Delays the reply until all participants have applied their changes, for a client that reads from replicas. */
+  readonly awaitsParticipants?: boolean;
+  /** Called with the partitions that have changes, before the first request that can make them visible. May repeat. */
+  readonly beforeCommit?: (partitions: readonly number[]) => void;
+}
+
+/** The status is `done`, `watch-failed` or `error`. The bytes may be kept. */
+export interface CrossPartitionReply extends TransactionReply {
+  /** The partitions that were changed or, if the outcome is unknown, may have been. */
+  readonly written: readonly number[];
+}

@@ -1,0 +1,80 @@
+/** Sends transaction requests as ordinary operations, so that routing, fencing and deadlines apply to them. */
+import { hcTx } from '#libs/commands';
+import { ByteWriter, DecodeError, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import {
+  readTransactionReply,
+  type TransactionReply,
+  type TransactionRequest,
+  writeTransactionRequest,
+} from '#libs/protocol/wire';
+import type { OperationRouter } from '../routing/operation-router.js';
+import type { ClientFlow } from '../sessions/client-flow.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
+
+const NO_BYTES = new Uint8Array(0);
+
+/** The fields of the operations that carry a transaction's requests. */
+export interface TransactionFields {
+  readonly storeId: number;
+  /** The consistency level, as `consistencyFlags` returns it. */
+  readonly levelFlags: number;
+  /** The encoded request context, if the request is followed. */
+  readonly trace?: Uint8Array | undefined;
+  /** Keeps the request in order with a client's deferred operations. A request that belongs to a draft has none. */
+  readonly flow?: ClientFlow | undefined;
+}
+
+/** The reply's bytes are valid only during the call. */
+export type OnTransactionReply = (reply: TransactionReply) => void;
+
+/** Returns a reply with the status `error`. `text` has no `-` and no CRLF. */
+export function errorReply(text: string): TransactionReply {
+  return { status: 'error', hasChanges: false, replies: latin1Bytes(`-${text}\r\n`), afterCommit: NO_BYTES };
+}
+
+export class TransactionSender {
+  private readonly writer = new ByteWriter();
+
+  constructor(private readonly router: OperationRouter) {}
+
+  /**
+   * Calls back exactly once, possibly before it returns. The request is copied at once. A full router gives BUSY. This
+   * overwrites `router.fields`.
+   */
+  send(fields: TransactionFields, partition: number, request: TransactionRequest, onReply: OnTransactionReply): void {
+    const { router, writer } = this;
+    if (router.routing === undefined) return onReply(errorReply(errorText('CLUSTER_DOWN')));
+    if (!router.hasCapacity(1)) return onReply(errorReply(errorText('BUSY')));
+    writer.reset();
+    writeTransactionRequest(writer, request);
+    const operation = router.fields;
+    operation.commandId = hcTx.id;
+    operation.flags = fields.levelFlags;
+    operation.database = 0;
+    operation.storeId = fields.storeId;
+    operation.trace = fields.trace;
+    operation.buffer = writer.buffer;
+    operation.offset = 0;
+    operation.length = writer.length;
+    router.deferred.join(fields.flow);
+    router.send(new DecodingSink(onReply), 0, partition, router.clock.monotonicMs());
+  }
+}
+
+class DecodingSink implements ReplySink {
+  constructor(private readonly onDecoded: OnTransactionReply) {}
+
+  onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
+    this.onDecoded(decode(buffer, offset, length));
+  }
+}
+
+/** A malformed reply counts as a lost one, because the request may have been executed. */
+function decode(buffer: Uint8Array, offset: number, length: number): TransactionReply {
+  try {
+    return readTransactionReply(buffer, offset, length);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return errorReply(errorText('TIMEOUT'));
+  }
+}
