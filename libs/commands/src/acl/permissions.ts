@@ -9,12 +9,18 @@ import { type Denial, DENIAL_REASONS } from './denial.js';
 import { SelectorCheck } from './selector-check.js';
 
 export class Permissions {
-  private constructor(private readonly selectors: readonly SelectorCheck[]) {}
+  private constructor(
+    readonly rules: UserRules,
+    private readonly selectors: readonly SelectorCheck[],
+  ) {}
 
   /** Returns undefined for rules that allow everything, so that callers skip all checks with one comparison. */
   static of(rules: UserRules | undefined, table: CommandDirectory): Permissions | undefined {
     if (rules === undefined || isUnrestricted(rules)) return undefined;
-    return new Permissions([rules.root, ...rules.selectors].map((selector) => new SelectorCheck(selector, table)));
+    return new Permissions(
+      rules,
+      [rules.root, ...rules.selectors].map((selector) => new SelectorCheck(selector, table)),
+    );
   }
 
   /**

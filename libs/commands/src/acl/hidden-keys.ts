@@ -1,0 +1,34 @@
+/** Removes the keys that a user may not read from the replies of KEYS and SCAN. */
+import { ReplyReader, ReplyWriter } from '#libs/protocol/resp';
+import type { CommandRow } from '../table/command-row.js';
+import type { Permissions } from './permissions.js';
+
+export function withoutHiddenKeys(
+  reply: Uint8Array,
+  listing: NonNullable<CommandRow['listsKeys']>,
+  permissions: Permissions,
+  store: string,
+): Uint8Array {
+  const list = new ReplyReader();
+  if (!list.open(reply, 0, reply.length) || list.isError) return reply;
+  const writer = new ReplyWriter();
+  if (listing === 'page') {
+    // The array header and the cursor stay as they are, and the second element is the list.
+    list.next();
+    list.next();
+    writer.raw(reply.subarray(0, list.elementOffset));
+    list.open(reply, list.elementOffset, reply.length);
+  }
+  const key = new ReplyReader();
+  const keys = new ReplyWriter();
+  let count = 0;
+  while (list.next()) {
+    key.open(reply, list.elementOffset, reply.length);
+    if (!permissions.showsKey(store, reply, key.contentOffset, key.contentLength)) continue;
+    keys.raw(reply.subarray(list.elementOffset, list.elementOffset + list.elementLength));
+    count++;
+  }
+  writer.arrayHeader(count);
+  writer.raw(keys.buffer.subarray(0, keys.length));
+  return writer.buffer.subarray(0, writer.length);
+}

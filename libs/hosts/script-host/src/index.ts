@@ -1,0 +1,13 @@
+// Runs a script or function for a storage node or a gateway: the encoding of a call, and the checks of each command in it.
+
+export {
+  allowsOom,
+  type CallableCode,
+  declaredKeys,
+  FIRST_KEY,
+  flagBits,
+  mayWrite,
+  type ScriptCall,
+  ScriptCallEncoder,
+} from './script-call.js';
+export { type ScriptEnvironment, ScriptRunner, type ScriptRunnerParts } from './script-runner.js';

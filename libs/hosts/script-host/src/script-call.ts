@@ -1,0 +1,186 @@
+/**
+ * The encoding of `ScriptItem.call`. Numbers are little-endian.
+ *
+ * | offset | field |
+ * |---|---|
+ * | 0 | Call flags u8: see `CALL_FLAGS` |
+ * | 1 | The flags that the code declares, u8: one bit for each of `SCRIPT_FLAGS` |
+ * | 2 | Seed u32 |
+ * | 6 | Number of keys u32 |
+ * | 10 | Length of the source u32; 0 for EVAL, whose request has the source |
+ * | 14 | Length of the rights u32; 0 for a user without restrictions |
+ * | 18 | SHA1 of the source, as 40 hex digits |
+ * | 58 | The source, the rights (see `caller-rights.ts`), and the client's request as a RESP array |
+ */
+import type { Permissions, ScriptCallCommand } from '#libs/commands';
+import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import { copyBytes, DecodeError, latin1Text, SCRIPT_FLAGS, type ScriptFlag } from '#libs/foundation/kernel';
+import type { ScriptCode } from '#libs/foundation/ports';
+import { RequestScanner } from '#libs/protocol/resp';
+import type { ScriptItem } from '#libs/protocol/wire';
+import { encodeRights } from './caller-rights.js';
+
+/** The index of the first key in a request of EVAL, EVALSHA or FCALL. */
+export const FIRST_KEY = 3;
+
+const CALL_FLAGS = { readOnly: 1, isFunction: 2, sourceInRequest: 4, namedStore: 8 } as const;
+const AT = { callFlags: 0, codeFlags: 1, seed: 2, keyCount: 6, sourceBytes: 10, rightsBytes: 14, sha: 18 } as const;
+const SHA_CHARS = 40;
+const HEADER_BYTES = AT.sha + SHA_CHARS;
+const NO_WRITES = flagBits(['no-writes']);
+const ALLOW_OOM = flagBits(['allow-oom']);
+const NO_BYTES = new Uint8Array(0);
+
+/** Short calls share a buffer, because allocating one for each costs more than encoding it. */
+const SLAB_BYTES = 64 * 1024;
+const MAX_SHARED_BYTES = SLAB_BYTES / 4;
+/** The number of SHA1 strings that a decoder reuses. A power of two. */
+const SHA_SLOTS = 256;
+
+/** A script, or a function with the code of its library. */
+export interface CallableCode extends ScriptCode {
+  /** The result of {@link flagBits}. */
+  readonly flagBits: number;
+}
+
+export interface ScriptCall {
+  readonly command: ScriptCallCommand;
+  readonly request: RequestScanner;
+  /** The request's `numkeys`, which must be valid. */
+  readonly keyCount: number;
+  readonly code: CallableCode;
+  readonly seed: number;
+  readonly store: string;
+  readonly permissions: Permissions | undefined;
+}
+
+export function flagBits(flags: readonly ScriptFlag[]): number {
+  return flags.reduce((bits, flag) => bits | (1 << SCRIPT_FLAGS.indexOf(flag)), 0);
+}
+
+export class ScriptCallEncoder {
+  private slab = NO_BYTES;
+  private used = 0;
+
+  /** The caller may keep the result. */
+  encode({ command, request, keyCount, code, seed, store, permissions }: ScriptCall): Uint8Array {
+    const source = command.callsBy === 'source' ? NO_BYTES : code.source;
+    const rights = permissions === undefined ? NO_BYTES : encodeRights(permissions, store);
+    const requestAt = HEADER_BYTES + source.length + rights.length;
+    const call = this.allocate(requestAt + request.commandLength);
+    call[AT.callFlags] =
+      (command.isReadOnly ? CALL_FLAGS.readOnly : 0) |
+      (command.callsBy === 'function' ? CALL_FLAGS.isFunction : 0) |
+      (command.callsBy === 'source' ? CALL_FLAGS.sourceInRequest : 0) |
+      (store === DEFAULT_STORE_NAME ? 0 : CALL_FLAGS.namedStore);
+    call[AT.codeFlags] = code.flagBits;
+    writeU32(call, AT.seed, seed);
+    writeU32(call, AT.keyCount, keyCount);
+    writeU32(call, AT.sourceBytes, source.length);
+    writeU32(call, AT.rightsBytes, rights.length);
+    for (let i = 0; i < SHA_CHARS; i++) call[AT.sha + i] = code.sha.charCodeAt(i);
+    call.set(source, HEADER_BYTES);
+    if (rights.length > 0) call.set(rights, HEADER_BYTES + source.length);
+    copyBytes(request.buffer, request.commandOffset, call, requestAt, request.commandLength);
+    return call;
+  }
+
+  private allocate(length: number): Uint8Array {
+    if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
+    if (this.used + length > this.slab.length) {
+      this.slab = new Uint8Array(SLAB_BYTES);
+      this.used = 0;
+    }
+    this.used += length;
+    return this.slab.subarray(this.used - length, this.used);
+  }
+}
+
+/** A view of one call at a time. It is also the call's code, whose source is sliced only if the runtime needs it. */
+export class ScriptCallDecoder implements ScriptCode {
+  readonly request = new RequestScanner();
+  private call: Uint8Array = NO_BYTES;
+  private readonly shas: string[] = Array.from({ length: SHA_SLOTS }, () => '');
+
+  /** Throws DecodeError. */
+  open(call: Uint8Array): void {
+    this.call = call;
+    const requestAt = HEADER_BYTES + readU32(call, AT.sourceBytes) + readU32(call, AT.rightsBytes);
+    const isComplete = requestAt < call.length && this.request.scan(call, requestAt, call.length) > 0;
+    if (!isComplete || FIRST_KEY + this.keyCount > this.request.count) throw new DecodeError('malformed script call');
+  }
+
+  get seed(): number {
+    return readU32(this.call, AT.seed);
+  }
+
+  get keyCount(): number {
+    return readU32(this.call, AT.keyCount);
+  }
+
+  get usesNamedStore(): boolean {
+    return (this.call[AT.callFlags] & CALL_FLAGS.namedStore) !== 0;
+  }
+
+  get functionName(): string | undefined {
+    if ((this.call[AT.callFlags] & CALL_FLAGS.isFunction) === 0) return undefined;
+    return latin1Text(this.request.buffer, this.request.offsets[1], this.request.lengths[1]);
+  }
+
+  /** Returns the same string as for the previous call of this code, so that the runtime need not hash it again. */
+  get sha(): string {
+    const { call } = this;
+    const slot = (Math.imul(readU32(call, AT.sha), 0x9e3779b1) >>> 16) & (SHA_SLOTS - 1);
+    const known = this.shas[slot];
+    let same = 0;
+    while (same < known.length && known.charCodeAt(same) === call[AT.sha + same]) same++;
+    if (same < SHA_CHARS) this.shas[slot] = latin1Text(call, AT.sha, SHA_CHARS);
+    return this.shas[slot];
+  }
+
+  get source(): Uint8Array {
+    if ((this.call[AT.callFlags] & CALL_FLAGS.sourceInRequest) !== 0) return this.word(1);
+    return this.call.subarray(HEADER_BYTES, HEADER_BYTES + readU32(this.call, AT.sourceBytes));
+  }
+
+  /** Undefined for a user without restrictions. */
+  get rights(): Uint8Array | undefined {
+    const length = readU32(this.call, AT.rightsBytes);
+    if (length === 0) return undefined;
+    const at = HEADER_BYTES + readU32(this.call, AT.sourceBytes);
+    return this.call.subarray(at, at + length);
+  }
+
+  word(index: number): Uint8Array {
+    const { buffer, offsets, lengths } = this.request;
+    return buffer.subarray(offsets[index], offsets[index] + lengths[index]);
+  }
+}
+
+const KEY_READER = new ScriptCallDecoder();
+
+/** Returns the keys that the request names. They are views of the item. */
+export function declaredKeys(item: ScriptItem): Uint8Array[] {
+  KEY_READER.open(item.call);
+  const keys: Uint8Array[] = [];
+  for (let i = 0; i < KEY_READER.keyCount; i++) keys.push(KEY_READER.word(FIRST_KEY + i));
+  return keys;
+}
+
+/** False for the read-only commands, and for code with the flag `no-writes`. */
+export function mayWrite({ call }: ScriptItem): boolean {
+  return (call[AT.callFlags] & CALL_FLAGS.readOnly) === 0 && (call[AT.codeFlags] & NO_WRITES) === 0;
+}
+
+/** Whether the code has the flag `allow-oom`, or `no-writes`, which implies it. */
+export function allowsOom({ call }: ScriptItem): boolean {
+  return (call[AT.codeFlags] & (ALLOW_OOM | NO_WRITES)) !== 0;
+}
+
+function writeU32(bytes: Uint8Array, at: number, value: number): void {
+  for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (8 * i);
+}
+
+function readU32(bytes: Uint8Array, at: number): number {
+  return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0;
+}

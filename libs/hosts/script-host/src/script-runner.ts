@@ -1,0 +1,217 @@
+/**
+ * Runs a script item. The runner checks each command that the script calls, answers those that need no keys, and passes
+ * the others to its environment. The error texts are those of Redis 7.0.
+ */
+import {
+  arityMatches,
+  type Command,
+  type CommandTable,
+  DATABASE_ERRORS,
+  databaseArgument,
+  type Denial,
+  denialError,
+  hasKeys,
+  isDatabaseError,
+  type StorageCommand,
+  withoutHiddenKeys,
+  wrongArityText,
+} from '#libs/commands';
+import { BOUNDS, utf8Text } from '#libs/foundation/kernel';
+import type {
+  Logger,
+  LogLevel,
+  ScriptAccess,
+  ScriptHost,
+  ScriptLogLevel,
+  ScriptResult,
+  Scripts,
+} from '#libs/foundation/ports';
+import { REPLIES, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import type { ScriptItem } from '#libs/protocol/wire';
+import { type CallerRights, RightsDecoder } from './caller-rights.js';
+import { FIRST_KEY, mayWrite, ScriptCallDecoder } from './script-call.js';
+
+/** What a host provides to one run of a script. */
+export interface ScriptEnvironment {
+  /** The time that TIME reports, in Unix milliseconds. It is constant during a run. */
+  readonly nowMs: number;
+  /** Returns the RESP reply, or undefined to abandon the run. `request` is valid until the method returns. */
+  call(command: StorageCommand, request: RequestScanner, database: number, version: 2 | 3): Uint8Array | undefined;
+  /** Takes a RESP command for the gateway to run after the commit. `command` is valid until the method returns. */
+  afterCommit(command: Uint8Array): void;
+}
+
+export interface ScriptRunnerParts {
+  readonly scripts: Scripts;
+  readonly commands: CommandTable;
+  readonly logger: Logger;
+}
+
+const UNKNOWN_COMMAND = 'ERR Unknown Redis command called from script';
+const WRONG_ARITY = 'ERR Wrong number of args calling Redis command from script';
+const NOT_ALLOWED = 'ERR This Redis command is not allowed from script';
+const NO_WRITES = 'ERR Write commands are not allowed from read-only scripts.';
+const NO_FEEDS = 'ERR A change feed cannot be used from a script';
+const ONE_STORE = 'ERR A script cannot select another store';
+const TOO_LARGE = 'ERR The command called from script has too many or too large arguments';
+
+const DENIALS: Readonly<Record<Denial['reason'], string | undefined>> = {
+  command: "can't run this command or subcommand",
+  key: "can't access at least one of the keys mentioned in the command arguments",
+  channel: "can't publish to the channel mentioned in the command",
+  store: undefined,
+};
+
+const LOG_LEVELS: Readonly<Record<ScriptLogLevel, LogLevel>> = {
+  debug: 'TRACE',
+  verbose: 'DEBUG',
+  notice: 'INFO',
+  warning: 'WARN',
+};
+/** A longer message of `redis.log` is truncated. */
+const MAX_LOG_BYTES = 1024;
+/** The number of `redis.log` messages that one run may write. Later ones are dropped. */
+const MAX_LOG_LINES = 100;
+
+const TRAITS = { noScript: 1, writes: 2 } as const;
+
+export class ScriptRunner implements ScriptHost {
+  private readonly decoder = new ScriptCallDecoder();
+  private readonly rightsDecoder: RightsDecoder;
+  private readonly request = new RequestScanner();
+  private readonly reply = new ReplyWriter();
+  /** The bits of {@link TRAITS}, by command id. */
+  private readonly traits: Uint8Array;
+  private environment!: ScriptEnvironment;
+  private rights: CallerRights | undefined;
+  private database = 0;
+  private mayWrite = false;
+  private logLines = 0;
+
+  constructor(private readonly parts: ScriptRunnerParts) {
+    const { commands } = parts;
+    this.rightsDecoder = new RightsDecoder(commands);
+    this.traits = new Uint8Array(commands.maxId + 1);
+    for (const { id, flags } of commands.all()) {
+      this.traits[id] =
+        (flags.includes('noscript') ? TRAITS.noScript : 0) | (flags.includes('write') ? TRAITS.writes : 0);
+    }
+  }
+
+  /** The reply is valid until the next run. Throws DecodeError if the item is malformed. */
+  run(item: ScriptItem, environment: ScriptEnvironment): ScriptResult {
+    const { decoder } = this;
+    decoder.open(item.call);
+    const { rights, functionName, request, keyCount, seed } = decoder;
+    this.environment = environment;
+    this.rights = rights === undefined ? undefined : this.rightsDecoder.decode(rights);
+    this.database = item.database;
+    this.mayWrite = mayWrite(item);
+    this.logLines = 0;
+    const version = item.isResp3 ? 3 : 2;
+    return this.parts.scripts.run(
+      { code: decoder, functionName, words: request, firstKey: FIRST_KEY, keyCount, version, seed },
+      this,
+    );
+  }
+
+  call(bytes: Uint8Array, version: 2 | 3): Uint8Array | undefined {
+    const { request, rights } = this;
+    if (request.scan(bytes, 0, bytes.length) <= 0) return this.error(TOO_LARGE);
+    const command = this.parts.commands.lookup(request);
+    if (command === undefined) return this.error(UNKNOWN_COMMAND);
+    if (!arityMatches(command, request.count)) return this.error(arityError(command, request.count));
+    const traits = this.traits[command.id];
+    if ((traits & TRAITS.noScript) !== 0) return this.error(NOT_ALLOWED);
+    const denial = rights?.permissions?.denial(command, request, rights.store);
+    if (denial !== undefined) return this.deny(denial);
+    if ((traits & TRAITS.writes) !== 0 && !this.mayWrite) return this.error(NO_WRITES);
+    if (command.route === 'gateway') return this.callWithoutKeys(command, bytes);
+    const firstKey = command.keys.first;
+    if (firstKey > 0 && request.lengths[firstKey] > BOUNDS.maxKeyBytes) {
+      return this.error(`ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`);
+    }
+    const reply = this.environment.call(command, request, this.database, version);
+    if (rights?.permissions === undefined || command.listsKeys === undefined || reply === undefined) return reply;
+    return withoutHiddenKeys(reply, command.listsKeys, rights.permissions, rights.store);
+  }
+
+  checkAccess(bytes: Uint8Array): ScriptAccess {
+    const { request, rights } = this;
+    if (request.scan(bytes, 0, bytes.length) <= 0) return 'wrong-arity';
+    const command = this.parts.commands.lookup(request);
+    if (command === undefined) return 'unknown-command';
+    if (!arityMatches(command, request.count)) return 'wrong-arity';
+    return rights?.permissions?.denial(command, request, rights.store) === undefined ? 'allowed' : 'denied';
+  }
+
+  log(level: ScriptLogLevel, message: Uint8Array): void {
+    const { logger } = this.parts;
+    if (!logger.isEnabled(LOG_LEVELS[level], 'STORAGE_ENGINE') || ++this.logLines > MAX_LOG_LINES) return;
+    const details = { script: this.decoder.sha, text: utf8Text(message.subarray(0, MAX_LOG_BYTES)) };
+    logger.log(LOG_LEVELS[level], 'STORAGE_ENGINE', 'a script logged a message', { details });
+  }
+
+  /** Of the gateway's commands, a script may call only those that do not depend on a gateway's state. */
+  private callWithoutKeys(command: Command, bytes: Uint8Array): Uint8Array {
+    switch (command.name) {
+      case 'ping':
+        if (this.request.count > 2) return this.error(wrongArityText(command));
+        return this.request.count === 1 ? REPLIES.pong : this.echo();
+      case 'echo':
+        return this.echo();
+      case 'time':
+        return this.time();
+      case 'select':
+        return this.select();
+      case 'publish':
+      case 'spublish':
+        if (!this.mayWrite) return this.error(NO_WRITES);
+        this.environment.afterCommit(bytes);
+        return REPLIES.zero;
+      default:
+        return this.error(command.group === 'stream' && hasKeys(command) ? NO_FEEDS : NOT_ALLOWED);
+    }
+  }
+
+  private echo(): Uint8Array {
+    const { reply, request } = this;
+    reply.reset();
+    reply.bulk(request.buffer, request.offsets[1], request.lengths[1]);
+    return reply.written();
+  }
+
+  private time(): Uint8Array {
+    const { reply } = this;
+    const { nowMs } = this.environment;
+    reply.reset();
+    reply.arrayHeader(2);
+    reply.bulkText(String(Math.floor(nowMs / 1000)));
+    reply.bulkText(String(Math.floor((nowMs % 1000) * 1000)));
+    return reply.written();
+  }
+
+  private select(): Uint8Array {
+    if (this.decoder.usesNamedStore) return this.error(ONE_STORE);
+    const database = databaseArgument(this.request, 1);
+    if (isDatabaseError(database)) return this.error(DATABASE_ERRORS[database]);
+    this.database = database;
+    return REPLIES.ok;
+  }
+
+  private deny(denial: Denial): Uint8Array {
+    const text = DENIALS[denial.reason];
+    return this.error(text === undefined ? denialError(denial) : `ERR The user executing the script ${text}`);
+  }
+
+  private error(text: string): Uint8Array {
+    this.reply.reset();
+    this.reply.error(text);
+    return this.reply.written();
+  }
+}
+
+/** Redis leaves the check for an incomplete key-value pair to the command, whose error has another text. */
+function arityError(command: Command, count: number): string {
+  return command.arity < 0 && count >= -command.arity ? wrongArityText(command) : WRONG_ARITY;
+}
