@@ -20,6 +20,17 @@ export { clientLine } from './connection/client-line.js';
 export type { CheckpointAnswer, Checkpoints } from './context/checkpoints.js';
 export type { Collection, CollectionType, Element, Mutation } from './context/collections.js';
 export { DEFAULT_ENCODING_THRESHOLDS, type EncodingThresholds } from './context/encoding-thresholds.js';
+export {
+  errorReply,
+  isErrorReply,
+  isNilReply,
+  type SpanningContext,
+  SpanningRequest,
+  type Step,
+  type Steps,
+} from './cross-partition/cross-partition-form.js';
+export { importingKeys } from './cross-partition/import-keys.js';
+export { runShares } from './cross-partition/shares.js';
 export { dropReply } from './context/replies.js';
 export { ALL_COMMANDS } from './all-commands.js';
 export { ALL_KEYS, countedKeys, holdsFor, KEY_VALUE_PAIRS, NO_KEYS, ONE_KEY, TWO_KEYS } from './table/command-row.js';

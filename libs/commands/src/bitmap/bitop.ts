@@ -7,6 +7,7 @@ import type { Outcome } from '../table/command.js';
 import { KEYS } from '../table/argument-docs.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { bytesOf, stringValue } from '../string/string-value.js';
+import { storingIn } from '../cross-partition/import-keys.js';
 
 /** These limits keep one command well within the node's lease. */
 const MAX_SOURCE_BYTES = 256 * 1024 * 1024;
@@ -23,6 +24,7 @@ export const bitop = defineStorageCommand({
   name: 'bitop',
   arity: -4,
   route: 'key',
+  crossPartition: storingIn(DESTINATION),
   flags: ['write', 'denyoom'],
   keys: keyRange(DESTINATION, -1, 1),
   keyAccess: [

@@ -8,6 +8,7 @@ import { argumentIs } from '../arguments/request.js';
 import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { sameArguments } from './move-entry.js';
+import { storingIn } from '../cross-partition/import-keys.js';
 
 /** COPY source destination [DB n] [REPLACE]: 1 where copied, with the expiry. */
 export const copy = defineStorageCommand({
@@ -15,6 +16,7 @@ export const copy = defineStorageCommand({
   name: 'copy',
   arity: -3,
   route: 'key',
+  crossPartition: storingIn(2),
   flags: ['write', 'denyoom'],
   keys: TWO_KEYS,
   keyAccess: [

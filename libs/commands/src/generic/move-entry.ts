@@ -1,6 +1,13 @@
 import { equalBytes } from '#libs/foundation/kernel';
 import type { Request } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
+import {
+  isErrorReply,
+  isZeroReply,
+  type SpanningRequest,
+  type Steps,
+} from '../cross-partition/cross-partition-form.js';
+import { runWithImports } from '../cross-partition/import-keys.js';
 
 /** What RENAME, RENAMENX and COPY share. */
 
@@ -18,4 +25,11 @@ export function moveEntry(context: StorageContext): boolean {
   if (!keyspace.copy(1, keyspace.lookupForWrite(1), 2, context.database)) return false;
   keyspace.delete(1);
   return true;
+}
+
+/** The command runs at the destination, which also sends the source's notification. */
+export function* renameAcross(request: SpanningRequest): Steps {
+  const reply = yield* runWithImports(request, 2);
+  if (!isErrorReply(reply) && !isZeroReply(reply)) yield [request.silentStep(1, ['del', request.words[1]])];
+  return reply;
 }

@@ -5,7 +5,7 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { fail } from '../context/replies.js';
 import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { moveEntry, sameArguments } from './move-entry.js';
+import { moveEntry, renameAcross, sameArguments } from './move-entry.js';
 
 /** RENAME key newkey: replaces what newkey held; the expiry moves along. */
 export const rename = defineStorageCommand({
@@ -13,6 +13,7 @@ export const rename = defineStorageCommand({
   name: 'rename',
   arity: 3,
   route: 'key',
+  crossPartition: renameAcross,
   flags: ['write'],
   keys: TWO_KEYS,
   keyAccess: [

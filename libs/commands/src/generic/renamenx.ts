@@ -5,7 +5,7 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { fail } from '../context/replies.js';
 import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { moveEntry, sameArguments } from './move-entry.js';
+import { moveEntry, renameAcross, sameArguments } from './move-entry.js';
 
 /** RENAMENX key newkey: 1 where renamed, 0 where newkey exists. */
 export const renamenx = defineStorageCommand({
@@ -13,6 +13,7 @@ export const renamenx = defineStorageCommand({
   name: 'renamenx',
   arity: 3,
   route: 'key',
+  crossPartition: renameAcross,
   flags: ['write', 'fast'],
   keys: TWO_KEYS,
   keyAccess: [

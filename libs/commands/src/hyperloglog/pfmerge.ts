@@ -4,6 +4,7 @@ import type { Outcome } from '../table/command.js';
 import { KEYS } from '../table/argument-docs.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { emptyUnion } from './union.js';
+import { storingIn } from '../cross-partition/import-keys.js';
 
 /** PFMERGE destkey [sourcekey ...] */
 export const pfmerge = defineStorageCommand({
@@ -11,6 +12,7 @@ export const pfmerge = defineStorageCommand({
   name: 'pfmerge',
   arity: -2,
   route: 'key',
+  crossPartition: storingIn(1),
   flags: ['write', 'denyoom'],
   keys: ALL_KEYS,
   keyAccess: [

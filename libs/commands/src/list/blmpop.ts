@@ -5,6 +5,7 @@ import { KEYS, oneOf, word } from '../table/argument-docs.js';
 import { countedKeys } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { LIST_POP } from './lmpop.js';
+import { onFirstExistingKey } from '../cross-partition/first-existing-key.js';
 
 /** BLMPOP timeout numkeys key [key ...] LEFT|RIGHT [COUNT count]: the key and its elements, or nil. */
 export const blmpop = defineStorageCommand({
@@ -12,6 +13,7 @@ export const blmpop = defineStorageCommand({
   name: 'blmpop',
   arity: -5,
   route: 'key',
+  crossPartition: onFirstExistingKey,
   flags: ['write', 'blocking', 'movablekeys'],
   keys: countedKeys(2),
   keyAccess: [['RW', 'access', 'delete']],

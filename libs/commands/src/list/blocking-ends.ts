@@ -5,7 +5,8 @@ import { wordsOf } from '../blocking/blocking-form.js';
 import { awaitingElements, blockingPop, type Handlers, timeoutArgument } from '../blocking/blocking-pops.js';
 import { LIST_TYPE } from '../context/collections.js';
 import { failWith } from '../context/replies.js';
-import { type ListEnd, moveElement, takeElements } from './list-ends.js';
+import { type ListEnd, moveElement, moveElementAcross, takeElements } from './list-ends.js';
+import { type CrossPartitionForm, errorReply } from '../cross-partition/cross-partition-form.js';
 
 export function blockingListPop(end: ListEnd): Handlers {
   return blockingPop({
@@ -20,7 +21,7 @@ export function blockingListPop(end: ListEnd): Handlers {
 type Ends = readonly [from: ListEnd | undefined, to: ListEnd | undefined];
 
 /** A move has no undo: its element is in the destination, where a consumer of a reliable queue looks for it. */
-export function blockingMove(endsOf: (request: Request) => Ends): Handlers {
+export function blockingMove(endsOf: (request: Request) => Ends): Handlers & { crossPartition: CrossPartitionForm } {
   const parse = (request: Request): { from: ListEnd; to: ListEnd; timeoutMs: number } | string => {
     const [from, to] = endsOf(request);
     if (from === undefined || to === undefined) return errorText('SYNTAX');
@@ -31,6 +32,10 @@ export function blockingMove(endsOf: (request: Request) => Ends): Handlers {
     execute: (context) => {
       const move = parse(context.request);
       return typeof move === 'string' ? failWith(context, move) : moveElement(context, move.from, move.to);
+    },
+    *crossPartition(spanning) {
+      const move = parse(spanning.request);
+      return typeof move === 'string' ? errorReply(move) : yield* moveElementAcross(spanning, move.from, move.to);
     },
     blocking: {
       ...awaitingElements(LIST_TYPE, 1),

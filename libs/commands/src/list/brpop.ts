@@ -3,6 +3,7 @@ import { KEYS } from '../table/argument-docs.js';
 import { keyRange } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { blockingListPop } from './blocking-ends.js';
+import { onFirstExistingKey } from '../cross-partition/first-existing-key.js';
 
 /** BRPOP key [key ...] timeout: the key and the element, or nil. */
 export const brpop = defineStorageCommand({
@@ -10,6 +11,7 @@ export const brpop = defineStorageCommand({
   name: 'brpop',
   arity: -3,
   route: 'key',
+  crossPartition: onFirstExistingKey,
   flags: ['write', 'blocking'],
   keys: keyRange(1, -2, 1),
   keyAccess: [['RW', 'access', 'delete']],

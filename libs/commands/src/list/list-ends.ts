@@ -1,4 +1,5 @@
 /** Pushes, pops and moves at the ends of lists. */
+import { decodeReply } from '#libs/protocol/resp';
 import { argumentIs, type Request } from '../arguments/request.js';
 import { argumentsAreEqual, countArgument, NEGATIVE_COUNT } from '../collection/collection-arguments.js';
 import { replyValue } from '../collection/element-replies.js';
@@ -8,6 +9,7 @@ import type { StorageContext } from '../context/storage-context.js';
 import { wrongArityText } from '../table/command-errors.js';
 import type { CommandRow } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
+import { isErrorReply, isNilReply, type SpanningRequest, type Steps } from '../cross-partition/cross-partition-form.js';
 
 export type ListEnd = 'left' | 'right';
 
@@ -98,4 +100,15 @@ export function moveElement(context: StorageContext, from: ListEnd, to: ListEnd)
   pop.notify(POP_EVENTS[from]);
   keyspace.mutate(push, isRotation ? undefined : pop);
   return 'done';
+}
+
+/** Moves an element between partitions. Only the push can be refused, so the pop comes last. */
+export function* moveElementAcross(request: SpanningRequest, from: ListEnd, to: ListEnd): Steps {
+  const [, source, destination] = request.words;
+  const [element] = yield [request.silentStep(1, ['lindex', source, from === 'left' ? '0' : '-1'])];
+  if (isErrorReply(element) || isNilReply(element)) return element;
+  const [pushed] = yield [request.step(2, [PUSH_EVENTS[to], destination, decodeReply(element) as Uint8Array])];
+  if (isErrorReply(pushed)) return pushed;
+  yield [request.step(1, [POP_EVENTS[from], source])];
+  return element;
 }

@@ -1,10 +1,12 @@
+import { errorText } from '#libs/foundation/kernel';
 import { fail } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { TWO_KEYS } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { endArgument, moveElement } from './list-ends.js';
+import { endArgument, moveElement, moveElementAcross } from './list-ends.js';
+import { errorReply, type SpanningRequest, type Steps } from '../cross-partition/cross-partition-form.js';
 
 /** LMOVE source destination LEFT|RIGHT LEFT|RIGHT: the element, or nil. */
 export const lmove = defineStorageCommand({
@@ -12,6 +14,7 @@ export const lmove = defineStorageCommand({
   name: 'lmove',
   arity: 5,
   route: 'key',
+  crossPartition: runAcross,
   flags: ['write', 'denyoom'],
   keys: TWO_KEYS,
   keyAccess: [
@@ -36,4 +39,11 @@ function execute(context: StorageContext): Outcome {
   const from = endArgument(context.request, 3);
   const to = endArgument(context.request, 4);
   return from === undefined || to === undefined ? fail(context, 'SYNTAX') : moveElement(context, from, to);
+}
+
+function* runAcross(spanning: SpanningRequest): Steps {
+  const from = endArgument(spanning.request, 3);
+  const to = endArgument(spanning.request, 4);
+  if (from === undefined || to === undefined) return errorReply(errorText('SYNTAX'));
+  return yield* moveElementAcross(spanning, from, to);
 }

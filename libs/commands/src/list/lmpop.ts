@@ -7,6 +7,7 @@ import { countedKeys } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { takeElements } from './list-ends.js';
+import { onFirstExistingKey } from '../cross-partition/first-existing-key.js';
 
 /** LMPOP numkeys key [key ...] LEFT|RIGHT [COUNT count]: the key and its elements, or nil. */
 export const lmpop = defineStorageCommand({
@@ -14,6 +15,7 @@ export const lmpop = defineStorageCommand({
   name: 'lmpop',
   arity: -4,
   route: 'key',
+  crossPartition: onFirstExistingKey,
   flags: ['write', 'movablekeys'],
   keys: countedKeys(1),
   keyAccess: [['RW', 'access', 'delete']],

@@ -1,6 +1,6 @@
 import { TWO_KEYS } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { moveElement } from './list-ends.js';
+import { moveElement, moveElementAcross } from './list-ends.js';
 
 /** RPOPLPUSH source destination: the element, or nil. */
 export const rpoplpush = defineStorageCommand({
@@ -8,6 +8,7 @@ export const rpoplpush = defineStorageCommand({
   name: 'rpoplpush',
   arity: 3,
   route: 'key',
+  crossPartition: (request) => moveElementAcross(request, 'right', 'left'),
   flags: ['write', 'denyoom'],
   keys: TWO_KEYS,
   keyAccess: [

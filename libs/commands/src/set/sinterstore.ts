@@ -3,6 +3,7 @@ import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { ALL_KEYS } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { storeCombinedSets } from './combine-sets.js';
+import { storingIn } from '../cross-partition/import-keys.js';
 
 /** SINTERSTORE destination key [key ...]: the size of the result. */
 export const sinterstore = defineStorageCommand({
@@ -10,6 +11,7 @@ export const sinterstore = defineStorageCommand({
   name: 'sinterstore',
   arity: -3,
   route: 'key',
+  crossPartition: storingIn(1),
   flags: ['write', 'denyoom'],
   keys: ALL_KEYS,
   keyAccess: [

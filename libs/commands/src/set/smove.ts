@@ -6,6 +6,12 @@ import type { StorageContext } from '../context/storage-context.js';
 import { TWO_KEYS } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
+import {
+  isErrorReply,
+  isZeroReply,
+  type SpanningRequest,
+  type Steps,
+} from '../cross-partition/cross-partition-form.js';
 
 /** SMOVE source destination member: 1 if the source had the member, otherwise 0. */
 export const smove = defineStorageCommand({
@@ -13,6 +19,7 @@ export const smove = defineStorageCommand({
   name: 'smove',
   arity: 4,
   route: 'key',
+  crossPartition: runAcross,
   flags: ['write', 'fast'],
   keys: TWO_KEYS,
   keyAccess: [
@@ -45,4 +52,21 @@ function execute(context: StorageContext): Outcome {
   }
   reply.integer(isMember ? 1 : 0);
   return 'done';
+}
+
+/** Only the addition can be refused, so the removal comes last. */
+function* runAcross(request: SpanningRequest): Steps {
+  const [, source, destination, member] = request.words;
+  const [sourceSize, isMember, destinationSize] = yield [
+    request.silentStep(1, ['scard', source]),
+    request.silentStep(1, ['sismember', source, member]),
+    request.silentStep(2, ['scard', destination]),
+  ];
+  if (isErrorReply(sourceSize) || isZeroReply(sourceSize)) return sourceSize;
+  if (isErrorReply(destinationSize)) return destinationSize;
+  if (isZeroReply(isMember)) return isMember;
+  const [added] = yield [request.step(2, ['sadd', destination, member])];
+  if (isErrorReply(added)) return added;
+  yield [request.step(1, ['srem', source, member])];
+  return isMember;
 }

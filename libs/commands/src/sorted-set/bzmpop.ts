@@ -6,6 +6,7 @@ import { countedKeys } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { restoreMembers } from './blocking-members.js';
 import { SORTED_SET_POP } from './zmpop.js';
+import { onFirstExistingKey } from '../cross-partition/first-existing-key.js';
 
 /** BZMPOP timeout numkeys key [key ...] MIN|MAX [COUNT count]: the key and its members with their scores, or nil. */
 export const bzmpop = defineStorageCommand({
@@ -13,6 +14,7 @@ export const bzmpop = defineStorageCommand({
   name: 'bzmpop',
   arity: -5,
   route: 'key',
+  crossPartition: onFirstExistingKey,
   flags: ['write', 'blocking', 'movablekeys'],
   keys: countedKeys(2),
   keyAccess: [['RW', 'access', 'delete']],

@@ -3,6 +3,7 @@ import { KEYS } from '../table/argument-docs.js';
 import { keyRange } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { blockingMemberPop } from './blocking-members.js';
+import { onFirstExistingKey } from '../cross-partition/first-existing-key.js';
 
 /** BZPOPMIN key [key ...] timeout: the key, the member and its score, or nil. */
 export const bzpopmin = defineStorageCommand({
@@ -10,6 +11,7 @@ export const bzpopmin = defineStorageCommand({
   name: 'bzpopmin',
   arity: -3,
   route: 'key',
+  crossPartition: onFirstExistingKey,
   flags: ['write', 'blocking', 'fast'],
   keys: keyRange(1, -2, 1),
   keyAccess: [['RW', 'access', 'delete']],

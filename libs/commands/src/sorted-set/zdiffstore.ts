@@ -3,6 +3,7 @@ import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { countedKeys, ONE_KEY } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { combineSortedSets } from './combine-sorted-sets.js';
+import { storingIn } from '../cross-partition/import-keys.js';
 
 /** ZDIFFSTORE destination numkeys key [key ...]: the size. */
 export const zdiffstore = defineStorageCommand({
@@ -10,6 +11,7 @@ export const zdiffstore = defineStorageCommand({
   name: 'zdiffstore',
   arity: -4,
   route: 'key',
+  crossPartition: storingIn(1),
   flags: ['write', 'denyoom', 'movablekeys'],
   keys: countedKeys(2, ONE_KEY),
   keyAccess: [

@@ -7,6 +7,7 @@ import { countedKeys } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { takeMembers } from './pop-members.js';
+import { onFirstExistingKey } from '../cross-partition/first-existing-key.js';
 
 /** ZMPOP numkeys key [key ...] MIN|MAX [COUNT count]: the key and its members with their scores, or nil. */
 export const zmpop = defineStorageCommand({
@@ -14,6 +15,7 @@ export const zmpop = defineStorageCommand({
   name: 'zmpop',
   arity: -4,
   route: 'key',
+  crossPartition: onFirstExistingKey,
   flags: ['write', 'movablekeys'],
   keys: countedKeys(1),
   keyAccess: [['RW', 'access', 'delete']],

@@ -4,6 +4,7 @@ import { oneOf, word } from '../table/argument-docs.js';
 import { countedKeys, ONE_KEY } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { combineSortedSets } from './combine-sorted-sets.js';
+import { storingIn } from '../cross-partition/import-keys.js';
 
 /** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM|MIN|MAX]: the size. */
 export const zunionstore = defineStorageCommand({
@@ -11,6 +12,7 @@ export const zunionstore = defineStorageCommand({
   name: 'zunionstore',
   arity: -4,
   route: 'key',
+  crossPartition: storingIn(1),
   flags: ['write', 'denyoom', 'movablekeys'],
   keys: countedKeys(2, ONE_KEY),
   keyAccess: [

@@ -5,13 +5,22 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { storePairs } from './store-pairs.js';
+import {
+  integerReply,
+  isErrorReply,
+  isZeroReply,
+  type SpanningRequest,
+  type Steps,
+} from '../cross-partition/cross-partition-form.js';
+import { runShares } from '../cross-partition/shares.js';
 
-/** MSETNX key value…: all or none, so all keys must lie in one partition; 1 where set, 0 where any key existed. */
+/** MSETNX key value [key value ...]: 1 if all keys were set, or 0 if any of them exists. */
 export const msetnx = defineStorageCommand({
   id: 312,
   name: 'msetnx',
   arity: -3,
   route: 'key',
+  crossPartition: runAcross,
   flags: ['write', 'denyoom'],
   keys: KEY_VALUE_PAIRS,
   keyAccess: [['OW', 'insert']],
@@ -33,4 +42,13 @@ function execute(context: StorageContext): Outcome {
   }
   if (storePairs(context)) reply.integer(1);
   return 'done';
+}
+
+function* runAcross(request: SpanningRequest): Steps {
+  const counts = yield Array.from(request.keysByPartition().values(), (keys) =>
+    request.silentStep(keys[0], ['exists', ...keys.map((index) => request.words[index])]),
+  );
+  if (!counts.every(isZeroReply)) return counts.find(isErrorReply) ?? integerReply(0);
+  const shares = yield* runShares(request, 'mset');
+  return shares.map(({ reply }) => reply).find(isErrorReply) ?? integerReply(1);
 }

@@ -81,7 +81,7 @@ export interface DestinationOption {
 /**
  * Where a command runs.
  * - `gateway`: on the gateway itself.
- * - `key`: on the primary of its keys. In a cluster, keys in different partitions fail with CROSSSLOT.
+ * - `key`: on the primary of its keys. Keys in several partitions of a cluster need a transaction; see `crossPartition`.
  * - `split`: each node receives the arguments for its own keys, and `merge` combines the replies.
  * - `all`: on every primary, for all of its partitions, and `merge` combines the replies.
  * - `cursor`: on the primary of the partition that is encoded in the cursor, as for SCAN.

@@ -3,6 +3,7 @@ import type { BlockingForm } from '../blocking/blocking-form.js';
 import type { CommandRoute, CommandRow } from './command-row.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import type { StorageContext } from '../context/storage-context.js';
+import type { CrossPartitionForm } from '../cross-partition/cross-partition-form.js';
 
 /**
  * The result of running a storage command: `done`, or what the operation must wait for before it runs again or replies.
@@ -21,6 +22,11 @@ export interface StorageCommand extends CommandRow {
   readonly execute: (context: StorageContext) => Outcome;
   /** Lets the gateway block the client while `execute` would reply nil. */
   readonly blocking?: BlockingForm;
+  /**
+   * How the command runs if its keys are in several partitions. A write with the route `key` and several keys needs one. By
+   * default, a read runs on the partition of its first key, with copies of the others.
+   */
+  readonly crossPartition?: CrossPartitionForm;
   /**
    * Returns the gateway command that serves this request instead, if any. It has the same id and name. The request's
    * arity has not been checked yet.

@@ -12,7 +12,7 @@ import {
 import type { Rng } from '#libs/foundation/ports';
 import { parseInteger, RequestScanner, type RespVersion } from '#libs/protocol/resp';
 import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
-import { Gather } from './gather.js';
+import { Gather } from '../routing/gather.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { PartitionSet } from '../sessions/partition-set.js';
 import type { OperationRouter } from '../routing/operation-router.js';

@@ -1,0 +1,95 @@
+/**
+ * The form of a command that writes at most one key. The other keys are copied to that key's partition, where the
+ * unchanged command runs. Its replies, errors and notifications are therefore those of a standalone server.
+ */
+import { latin1Text } from '#libs/foundation/kernel';
+import { ReplyReader } from '#libs/protocol/resp';
+import {
+  type CrossPartitionForm,
+  errorReply,
+  isErrorReply,
+  type SpanningRequest,
+  type Step,
+  type Steps,
+} from './cross-partition-form.js';
+
+/** Each partition's reply may reach the size limit, so this bounds the memory that one command needs. */
+const MAX_PARALLEL_EXPORTS = 16;
+/** What a key costs beyond its name and value: its step, its reply and its lock. */
+const EXPORT_OVERHEAD_BYTES = 128;
+
+/** Returns the form of a command that writes only the key in argument `keyIndex`. */
+export function storingIn(keyIndex: number): CrossPartitionForm {
+  return (request) => runWithImports(request, keyIndex);
+}
+
+/** The form of a read, and of a command that writes only the key of its destination option. */
+export function importingKeys(request: SpanningRequest): Steps {
+  return runWithImports(request, request.command.keys.destination?.indexIn(request.request) || request.keys[0]);
+}
+
+/** Runs the request on the partition of the key in argument `homeIndex`. */
+export function* runWithImports(request: SpanningRequest, homeIndex: number): Steps {
+  const imports = new Imports(request, homeIndex);
+  const error = yield* imports.add(request.keys.map((index) => request.words[index]));
+  if (error !== undefined) return error;
+  const [reply] = yield [request.step(homeIndex, request.words, { imports: imports.entries })];
+  return reply;
+}
+
+/** The entries of other partitions that a command needs on the partition of one of its keys. */
+export class Imports {
+  readonly entries: Uint8Array[] = [];
+  private readonly seen = new Set<string>();
+  private readonly home: number;
+  private bytes = 0;
+
+  constructor(
+    private readonly request: SpanningRequest,
+    homeIndex: number,
+  ) {
+    this.home = request.partitionOf(request.words[homeIndex]);
+  }
+
+  /** Exports the keys that are not in the home partition. Returns an error reply if that fails. */
+  *add(keys: Iterable<Uint8Array>): Steps<Uint8Array | undefined> {
+    const groups = this.exportsOf(keys);
+    const reader = new ReplyReader();
+    for (let first = 0; first < groups.length; first += MAX_PARALLEL_EXPORTS) {
+      for (const reply of yield groups.slice(first, first + MAX_PARALLEL_EXPORTS).flat()) {
+        if (isErrorReply(reply)) return reply;
+        reader.open(reply, 0, reply.length);
+        if (reader.isNull) continue;
+        this.entries.push(reply.subarray(reader.contentOffset, reader.contentOffset + reader.contentLength));
+        this.bytes += reader.contentLength;
+      }
+      if (this.isOverLimit) break;
+    }
+    if (!this.isOverLimit) return undefined;
+    return errorReply(
+      `ERR the command would copy more than ${this.request.context.maxBytes} bytes between partitions ` +
+        '(transactions.max_bytes): give its keys the same hash tag',
+    );
+  }
+
+  private get isOverLimit(): boolean {
+    return this.bytes > this.request.context.maxBytes;
+  }
+
+  /** Returns the steps of each partition. The names count towards the limit, because patterns can generate many. */
+  private exportsOf(keys: Iterable<Uint8Array>): Step[][] {
+    const { request, seen } = this;
+    const groups = new Map<number, Step[]>();
+    for (const key of keys) {
+      const partition = request.partitionOf(key);
+      const name = latin1Text(key, 0, key.length);
+      if (partition === this.home || seen.has(name)) continue;
+      seen.add(name);
+      this.bytes += key.length + EXPORT_OVERHEAD_BYTES;
+      if (this.isOverLimit) return [];
+      if (!groups.has(partition)) groups.set(partition, []);
+      groups.get(partition)!.push({ partition, item: { kind: 'export', database: request.context.database, key } });
+    }
+    return [...groups.values()];
+  }
+}

@@ -1,0 +1,79 @@
+/** Joins the pages that storage nodes return for one SCAN. */
+import { DEFAULT_SCAN_COUNT } from '#libs/commands';
+import { CURSOR_PREFIX_SPAN, equalsIgnoreCase } from '#libs/foundation/kernel';
+import { parseInteger, ReplyReader, ReplyWriter } from '#libs/protocol/resp';
+
+/** The walk ends once it holds this many bytes of keys, whatever COUNT is. */
+const MAX_COLLECTED_BYTES = 64 * 1024;
+
+/** One node's reply to SCAN. */
+export interface Page {
+  readonly cursor: number;
+  readonly count: number;
+  /** The keys as RESP bulk strings. */
+  readonly keys: Uint8Array;
+}
+
+export class ScanPages {
+  /** The cursor of the last page. */
+  cursor = 0;
+  private count = 0;
+  private keys: ReplyWriter | undefined;
+
+  constructor(private readonly words: readonly Uint8Array[]) {}
+
+  get isEmpty(): boolean {
+    return this.count === 0;
+  }
+
+  /** Whether the reply needs another page after this one, which has not been added yet. */
+  wantsMoreAfter({ cursor, count, keys }: Page): boolean {
+    if (cursor <= 0) return false;
+    if (this.count + count === 0) return true;
+    // A cursor inside a partition means that the node has examined COUNT entries.
+    if (cursor % CURSOR_PREFIX_SPAN !== 0) return false;
+    const bytes = (this.keys?.length ?? 0) + keys.length;
+    return this.count + count < countOption(this.words) && bytes < MAX_COLLECTED_BYTES;
+  }
+
+  add({ cursor, count, keys }: Page): void {
+    this.cursor = cursor;
+    this.count += count;
+    if (count > 0) (this.keys ??= new ReplyWriter()).bytes(keys);
+  }
+
+  reply(): Uint8Array {
+    const { keys } = this;
+    const reply = new ReplyWriter();
+    reply.arrayHeader(2);
+    reply.bulkText(String(this.cursor));
+    reply.arrayHeader(this.count);
+    if (keys !== undefined) reply.bytes(keys.buffer, 0, keys.length);
+    return reply.written();
+  }
+}
+
+/** Returns undefined for an error, and for anything else that is not a cursor with an array. */
+export function readPage(buffer: Uint8Array, offset: number, end: number): Page | undefined {
+  const reply = new ReplyReader();
+  const element = new ReplyReader();
+  const openNext = (): boolean => {
+    reply.next();
+    return element.open(buffer, reply.elementOffset, reply.elementOffset + reply.elementLength);
+  };
+  if (!reply.open(buffer, offset, end) || reply.count !== 2 || !openNext()) return undefined;
+  const cursor = parseInteger(buffer, element.contentOffset, element.contentLength);
+  if (cursor === undefined || !openNext()) return undefined;
+  const { count, contentOffset } = element;
+  return { cursor, count, keys: buffer.subarray(count === 0 ? end : contentOffset, end) };
+}
+
+/** Returns the value of the last COUNT option. A storage node has already validated the options. */
+function countOption(words: readonly Uint8Array[]): number {
+  let count = DEFAULT_SCAN_COUNT;
+  for (let i = 2; i + 1 < words.length; i += 2) {
+    if (!equalsIgnoreCase(words[i], 0, words[i].length, 'count')) continue;
+    count = parseInteger(words[i + 1], 0, words[i + 1].length) ?? Infinity;
+  }
+  return count;
+}

@@ -1,0 +1,33 @@
+/** Runs SCAN inside a transaction. As outside one, a small keyspace is listed in one call. */
+import type { SpanningRequest, Step, Steps } from '#libs/commands';
+import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
+import { encodeCommand, parseInteger } from '#libs/protocol/resp';
+import { readPage, ScanPages } from '../../routing/scan-pages.js';
+
+/** Each round asks twice as many partitions as the last, up to this number, so that empty ones cost few round trips. */
+const MAX_PARALLEL_PAGES = 64;
+
+export function* scanAcross({ words, context }: SpanningRequest, partitionCount: number): Steps {
+  const { database, isResp3 } = context;
+  const stepAt = (partition: number, cursor: Uint8Array | string): Step => {
+    const command = encodeCommand([words[0], cursor, ...words.slice(2)]);
+    return { partition, item: { kind: 'command', database, isResp3, command } };
+  };
+  const first = Math.floor((parseInteger(words[1], 0, words[1].length) ?? 0) / CURSOR_PREFIX_SPAN);
+  const pages = new ScanPages(words);
+  let steps = [stepAt(first >= 0 && first < partitionCount ? first : 0, words[1])];
+  for (;;) {
+    const replies = yield steps;
+    for (const [nth, reply] of replies.entries()) {
+      const page = readPage(reply, 0, reply.length);
+      if (page === undefined) return reply;
+      const continues = pages.wantsMoreAfter(page);
+      pages.add(page);
+      if (!continues || page.cursor !== (steps[nth].partition + 1) * CURSOR_PREFIX_SPAN) return pages.reply();
+    }
+    const next = pages.cursor / CURSOR_PREFIX_SPAN;
+    const length = Math.min(2 * steps.length, MAX_PARALLEL_PAGES, partitionCount - next);
+    if (length <= 0) return pages.reply();
+    steps = Array.from({ length }, (_, nth) => stepAt(next + nth, String((next + nth) * CURSOR_PREFIX_SPAN)));
+  }
+}
