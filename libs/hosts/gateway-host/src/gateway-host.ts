@@ -273,7 +273,8 @@ export class GatewayHost {
     connections.flush();
     connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
-    if (inFlight + blocked.count + this.parts.diagnostics.queries.count === 0) this.onIdle?.();
+    if (inFlight + blocked.count + this.parts.submitter.waitingCount + this.parts.diagnostics.queries.count === 0)
+      this.onIdle?.();
   }
 
   private onTable(routing: RoutingTable): void {

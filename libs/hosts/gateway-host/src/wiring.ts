@@ -55,6 +55,7 @@ import { RetryTimer } from './routing/retry-timer.js';
 import { OutputBudget } from './sessions/output-budget.js';
 import { LocalTraces } from './tracing/local-traces.js';
 import { CrossPartition } from './transactions/cross-partition.js';
+import { Submitter } from './transactions/submitter.js';
 import { TransactionSender } from './transactions/transaction-sender.js';
 import { GatewayTracking } from './tracking/gateway-tracking.js';
 
@@ -108,6 +109,7 @@ interface DataPath {
   readonly nearFilters: NearFilters;
   readonly connections: ClientConnections;
   readonly blocked: BlockedClients;
+  readonly submitter: Submitter;
   readonly transactionSender: TransactionSender;
   readonly crossPartition: CrossPartition;
 }
@@ -220,7 +222,10 @@ function wireDataPath(base: Base): DataPath {
     stores,
     budget,
     isSaturated: () => router.isSaturated,
-    resendDeferred: () => router.deferred.step(),
+    resendDeferred: (): void => {
+      router.deferred.step();
+      submitter.step();
+    },
     onListenerGone: (session) => {
       pubsub.unsubscribeAll(session);
       diagnostics.monitors.remove(session);
@@ -230,7 +235,18 @@ function wireDataPath(base: Base): DataPath {
   const blocked = new BlockedClients({ ...base, router, near: nearFilters, connections });
   const transactionSender = new TransactionSender(router);
   const crossPartition = new CrossPartition();
+  const submitter: Submitter = new Submitter({
+    router,
+    near: nearFilters,
+    pubsub,
+    slow: diagnostics.slow,
+    statistics,
+    clock,
+    connections,
+    crossPartition,
+  });
   return {
+    submitter,
     transactionSender,
     crossPartition,
     diagnostics,
@@ -358,6 +374,9 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     router,
     planner,
     blocked: dataPath.blocked,
+    submitter: dataPath.submitter,
+    connections,
+    scriptCalls: undefined,
     statistics,
     diagnostics,
     clock,

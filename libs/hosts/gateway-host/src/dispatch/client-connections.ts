@@ -37,7 +37,7 @@ export interface ClientConnectionsParts {
   stores(): readonly TableStore[];
   /** Too much is unanswered: clients are not read for now. */
   isSaturated(): boolean;
-  /** Sends the deferred operations whose clients have room for the replies. */
+  /** Sends the deferred operations whose clients have room for the replies, and the transactions whose turn has come. */
   resendDeferred(): void;
   /** A subscriber, a monitor or a tracking client has gone. */
   onListenerGone(session: GatewaySession): void;
@@ -181,6 +181,18 @@ export class ClientConnections implements ClientRegistry {
     if (!session.isClosed) this.stalled.add(session);
   }
 
+  /** As {@link block}, but counted and independent of it. The wait is short, so the client's input is not read ahead. */
+  hold(session: GatewaySession): void {
+    session.holds++;
+    session.isStalled = true;
+  }
+
+  release(session: GatewaySession): void {
+    if (--session.holds > 0 || session.isClosed) return;
+    this.stalled.add(session);
+    this.parts.turn.open();
+  }
+
   /** Called when the client's socket has sent everything. */
   onDrain(session: GatewaySession): void {
     this.parts.budget.update(session);
@@ -189,7 +201,7 @@ export class ClientConnections implements ClientRegistry {
   }
 
   private resume(session: GatewaySession): void {
-    if (!session.isStalled || session.isBlocked || session.isClosed) return;
+    if (!session.isStalled || session.isBlocked || session.holds > 0 || session.isClosed) return;
     this.sendDelayed(session);
     if (this.mayResume(session)) {
       session.isStalled = session.isAlone = false;

@@ -17,7 +17,7 @@ import {
 } from '#libs/commands';
 import { BOUNDS, equalsIgnoreCase, errorText } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
-import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { type ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
 import type { BlockedClients, BlockingRequest } from '../blocking/blocked-clients.js';
 import type { CommandContext, Deferred } from './command-context.js';
@@ -33,6 +33,8 @@ import { isTracingWrapper, notExplainableText, unwrap } from './command-wrappers
 import type { LocalTrace } from '../tracing/local-traces.js';
 import type { LoggedRequest } from '../tracing/request-log.js';
 import type { RequestTracer } from './request-tracer.js';
+import { isScriptCall, type ScriptCalls, type ScriptFetch, type ScriptLookup } from '../transactions/script-calls.js';
+import type { SessionHolds, SubmittedRequest, Submitter } from '../transactions/submitter.js';
 import { withVisibleKeys } from './visible-keys.js';
 
 const MINUS = 0x2d;
@@ -60,6 +62,9 @@ export interface CommandRunnerParts {
   readonly router: OperationRouter;
   readonly planner: CommandPlanner;
   readonly blocked: BlockedClients;
+  readonly submitter: Submitter;
+  readonly connections: SessionHolds;
+  readonly scriptCalls: ScriptCalls | undefined;
   readonly statistics: GatewayStatistics;
   readonly diagnostics: GatewayDiagnostics;
   readonly clock: Clock;
@@ -116,6 +121,7 @@ export class CommandRunner {
       this.parts.diagnostics.observe(session, command, scanner);
       return this.sendOut(session, command, turnMs);
     }
+    if (isScriptCall(command)) return this.runScript(session, command, turnMs);
     if (isTracingWrapper(command)) return this.runWrapped(session, command, turnMs, wallMs);
     if (this.isExplaining) return this.refuse(session, notExplainableText(command), command);
     this.parts.diagnostics.observe(session, command, scanner);
@@ -129,6 +135,50 @@ export class CommandRunner {
 
   protected get isExplaining(): boolean {
     return this.parts.tracer.caller?.isExplained === true;
+  }
+
+  /** Runs EVAL, FCALL or one of their forms as a transaction. */
+  private runScript(session: GatewaySession, command: Command, turnMs: number): void {
+    const { scanner, router, tracer, submitter, scriptCalls, diagnostics } = this.parts;
+    if (session.isMonitor) return this.refuse(session, NOT_FOR_MONITORS, command);
+    if (scriptCalls === undefined) return this.refuse(session, 'ERR this gateway does not run scripts', command);
+    const { refusal } = submitter;
+    if (refusal !== undefined) return this.refuse(session, refusal, command);
+    diagnostics.observe(session, command, scanner);
+    const isHeard = session.replyMode === 'on';
+    if (session.replyMode === 'skip') session.replyMode = 'on';
+    if (!isHeard) session.readsPrimary = true;
+    const position = isHeard ? session.takePosition() : 0;
+    router.fields.trace = undefined;
+    const sink = tracer.follow(isHeard ? session : session.awaitUnwanted(), session, command, turnMs);
+    const { trace } = router.fields;
+    const flags = session.levelFlags;
+    const submitted = { session, command, request: scanner, sink, position, startedMs: turnMs, flags, trace };
+    const context = { database: session.database, isResp3: session.protocol === 3 };
+    const found = scriptCalls.toItem(session, command, scanner, context);
+    if (typeof found === 'function') this.fetchScript(submitted, found);
+    else this.submitScript(submitted, found);
+  }
+
+  private fetchScript(submitted: SubmittedRequest, fetch: ScriptFetch): void {
+    const { scanner, connections } = this.parts;
+    const request = new RequestScanner();
+    const bytes = scanner.buffer.slice(scanner.commandOffset, scanner.commandOffset + scanner.commandLength);
+    request.scan(bytes, 0, bytes.length);
+    connections.hold(submitted.session);
+    fetch((found) => {
+      this.submitScript({ ...submitted, request, startedMs: this.parts.clock.monotonicMs() }, found);
+      connections.release(submitted.session);
+    });
+  }
+
+  private submitScript(submitted: SubmittedRequest, found: ScriptLookup): void {
+    const { submitter, statistics, reply } = this.parts;
+    if (typeof found !== 'string') return submitter.submitRequest(submitted, found);
+    statistics.errors[submitted.command.id]++;
+    reply.reset();
+    reply.error(found);
+    submitted.sink.onReply(submitted.position, reply.buffer, 0, reply.length);
   }
 
   /** Runs the command inside TRACEPARENT or EXPLAIN. */

@@ -57,6 +57,11 @@ export class NearFilters {
     return this.stores.size > 0;
   }
 
+  /** Whether the store permits copies. */
+  covers(storeId: number): boolean {
+    return this.stores.has(storeId);
+  }
+
   figuresOf(storeId: number): NearFilterFigures {
     return this.stores.get(storeId)?.figures ?? NO_NEAR_FILTER;
   }

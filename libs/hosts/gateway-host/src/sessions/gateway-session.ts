@@ -94,6 +94,8 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   sendDelayed: (() => void) | undefined;
   /** True while a blocking command or a cluster change holds back the client's later commands. */
   isBlocked = false;
+  /** The number of transaction steps that hold back the client's later commands. */
+  holds = 0;
   wait: ClientWait | undefined;
   /** True once the client has closed its sending side. */
   hasEndedInput = false;

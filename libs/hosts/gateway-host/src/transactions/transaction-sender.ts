@@ -65,12 +65,12 @@ class DecodingSink implements ReplySink {
   constructor(private readonly onDecoded: OnTransactionReply) {}
 
   onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
-    this.onDecoded(decode(buffer, offset, length));
+    this.onDecoded(decodeTransactionReply(buffer, offset, length));
   }
 }
 
 /** A malformed reply counts as a lost one, because the request may have been executed. */
-function decode(buffer: Uint8Array, offset: number, length: number): TransactionReply {
+export function decodeTransactionReply(buffer: Uint8Array, offset: number, length: number): TransactionReply {
   try {
     return readTransactionReply(buffer, offset, length);
   } catch (error) {

@@ -1,0 +1,57 @@
+import { type CommandRow, holdsFor, keyIndexes, type Request } from '#libs/commands';
+import type { RoutingTable } from '#libs/control/cluster';
+import { BOUNDS } from '#libs/foundation/kernel';
+
+export const KEY_TOO_LONG = `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
+const NO_PARTITION = -1;
+
+/** Holds the key indexes of one request at a time. */
+let keys = new Int32Array(64);
+
+/** The partitions that a transaction needs, as far as its declared keys show them. */
+export class Footprint {
+  /** True if the transaction is known to need more than one partition. */
+  spans = false;
+  /** True if the transaction may use keys that it has not declared. */
+  isOpen = false;
+  mayWrite = false;
+  private first = NO_PARTITION;
+
+  constructor(
+    private readonly routing: RoutingTable,
+    readonly storeId: number,
+  ) {}
+
+  /** The partition of the first key, or 0 if there is no key. */
+  get partition(): number {
+    return Math.max(this.first, 0);
+  }
+
+  /** Adds a storage command or a script call. Returns false if one of its keys is too long. */
+  addRequest(command: CommandRow, request: Request): boolean {
+    const isScript = command.route === 'gateway';
+    if (isScript ? !command.flags.includes('readonly') : command.flags.includes('write')) this.mayWrite = true;
+    if (isScript || holdsFor(command.readsOtherKeys, request)) this.isOpen = true;
+    if (command.route === 'all' || command.route === 'cursor') this.spans = true;
+    const { buffer, offsets, lengths } = request;
+    const count = findKeys(command, request);
+    for (let i = 0; i < count; i++) {
+      const key = keys[i];
+      if (lengths[key] > BOUNDS.maxKeyBytes) return false;
+      if (!this.spans) this.addPartition(this.routing.partitionOf(this.storeId, buffer, offsets[key], lengths[key]));
+    }
+    return true;
+  }
+
+  addPartition(partition: number): void {
+    if (this.first === NO_PARTITION) this.first = partition;
+    else if (partition !== this.first) this.spans = true;
+  }
+}
+
+function findKeys(command: CommandRow, request: Request): number {
+  const count = keyIndexes(command, request, keys);
+  if (count <= keys.length) return count;
+  keys = new Int32Array(count);
+  return keyIndexes(command, request, keys);
+}

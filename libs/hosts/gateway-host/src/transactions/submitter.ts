@@ -1,0 +1,304 @@
+/**
+ * The one entry for EXEC, script calls and commands whose keys are in several partitions.
+ *
+ * | transaction | runs as | waits for earlier commands | holds later commands |
+ * |---|---|---|---|
+ * | standalone, or commands in one partition | one `execute` | no | no |
+ * | scripts whose declared keys are in one partition | one `execute`, then as below if that reports `spans` | no | yes |
+ * | keys in several partitions | two-phase commit | yes | yes |
+ *
+ * An `execute` that could overtake or be overtaken, because it is large or a partition is held, also waits and holds.
+ */
+import { argumentBytes, argumentIs, hcTx, type Request } from '#libs/commands';
+import { isUsed } from '#libs/control/cluster';
+import { BOUNDS, ByteWriter, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import { encodeCommand, RequestScanner } from '#libs/protocol/resp';
+import {
+  consistencyFlags,
+  consistencyOf,
+  type TransactionItem,
+  type TransactionReply,
+  type TransactionRequest,
+  writeTransactionRequest,
+} from '#libs/protocol/wire';
+import { errorWord } from '../context/error-word.js';
+import type { GatewayStatistics } from '../context/statistics.js';
+import type { SlowRequests } from '../diagnostics/slow-requests.js';
+import type { NearFilters } from '../near-filter/near-filters.js';
+import type { PubSub } from '../pubsub/pubsub.js';
+import type { OperationRouter } from '../routing/operation-router.js';
+import { CommandSteps } from '../sessions/command-steps.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
+import type { CrossPartition } from './cross-partition.js';
+import { Footprint, KEY_TOO_LONG } from './footprint.js';
+import { outcomeOf } from './outcomes.js';
+import type { Submission, TransactionOrigin } from './submission.js';
+import { decodeTransactionReply, errorReply } from './transaction-sender.js';
+
+const MINUS = 0x2d;
+export const NEEDS_UPGRADE = 'ERR transactions and scripts need feature level 3; upgrade all members of the cluster';
+
+/** Stops and resumes the execution of a client's later commands. Holds are counted. */
+export interface SessionHolds {
+  hold(session: GatewaySession): void;
+  release(session: GatewaySession): void;
+}
+
+export interface SubmitterParts {
+  readonly router: OperationRouter;
+  readonly near: NearFilters;
+  readonly pubsub: PubSub;
+  readonly slow: SlowRequests;
+  readonly statistics: GatewayStatistics;
+  readonly clock: Clock;
+  readonly connections: SessionHolds;
+  readonly crossPartition: CrossPartition;
+}
+
+/** One client command that runs as a transaction. Its place in the order of replies has been taken. */
+export interface SubmittedRequest extends TransactionOrigin {
+  /** Valid during the call only. */
+  readonly request: Request;
+  readonly sink: ReplySink;
+  readonly position: number;
+}
+
+/** A submission in progress, and the sink of its `execute`. */
+class Run implements ReplySink {
+  readonly countsAsCall = false;
+  isHolding = false;
+  /** True once the transaction is known to need two-phase commit. */
+  isAcross = false;
+
+  constructor(
+    readonly submission: Submission,
+    private readonly onExecuted: (run: Run, reply: TransactionReply) => void,
+  ) {}
+
+  onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
+    this.onExecuted(this, decodeTransactionReply(buffer, offset, length));
+  }
+}
+
+export class Submitter {
+  private readonly writer = new ByteWriter();
+  /** The runs that wait for their clients' earlier commands. Each client has at most one. */
+  private readonly waiting = new Set<Run>();
+
+  constructor(private readonly parts: SubmitterParts) {}
+
+  get waitingCount(): number {
+    return this.waiting.size;
+  }
+
+  /** The reason why no transaction can run now, if there is one. */
+  get refusal(): string | undefined {
+    const { routing } = this.parts.router;
+    if (routing === undefined) return errorText('CLUSTER_DOWN');
+    return isUsed('transactions', routing.table.featureLevel) ? undefined : NEEDS_UPGRADE;
+  }
+
+  /** Runs one command as a transaction, and passes its RESP reply to the sink. `item` replaces a copy of the request. */
+  submitRequest(submitted: SubmittedRequest, item?: TransactionItem): void {
+    const { session, command, request, sink, position } = submitted;
+    const { routing } = this.parts.router;
+    const { refusal } = this;
+    if (refusal !== undefined || routing === undefined) {
+      const isMultiKey = item === undefined && refusal === NEEDS_UPGRADE;
+      return replyError(submitted, isMultiKey ? errorText('CROSS_SLOT') : (refusal as string));
+    }
+    const footprint = new Footprint(routing, session.storeId);
+    if (!footprint.addRequest(command, request)) return replyError(submitted, KEY_TOO_LONG);
+    this.submit({
+      kind: item?.kind === 'script' ? 'script' : 'command',
+      origin: submitted,
+      items: [item ?? commandItem(session, request)],
+      footprint,
+      onReply: ({ replies }) => sink.onReply(position, replies, 0, replies.length),
+    });
+  }
+
+  /** Call this only without a {@link refusal}, and before any later command of the client has been executed. */
+  submit(submission: Submission): void {
+    const { router, near } = this.parts;
+    const { footprint } = submission;
+    const run = new Run(submission, this.onExecuted);
+    const { isStandalone } = this;
+    run.isAcross = footprint.spans && !isStandalone;
+    if (run.isAcross || (isStandalone && router.routes.heldCount > 0)) return this.startAlone(run);
+    this.fillExecute(submission);
+    if (router.fields.length >= BOUNDS.largeBytes || router.operations.isFull) return this.startAlone(run);
+    // A near filter must not answer a later read before it has heard of the writes.
+    if ((footprint.isOpen && !isStandalone) || (footprint.mayWrite && near.covers(footprint.storeId))) this.hold(run);
+    this.sendExecute(run);
+  }
+
+  /** Starts the runs whose clients' earlier commands have been answered. */
+  step(): void {
+    if (this.waiting.size === 0) return;
+    for (const run of this.waiting) {
+      if (!this.mayStart(run)) continue;
+      this.waiting.delete(run);
+      this.start(run);
+    }
+  }
+
+  /** Encodes a request in the router's fields, as an operation of the client's flow. */
+  private fill(request: TransactionRequest, storeId: number, origin: TransactionOrigin): void {
+    const { writer } = this;
+    const { fields, deferred } = this.parts.router;
+    writer.reset();
+    writeTransactionRequest(writer, request);
+    fields.commandId = hcTx.id;
+    fields.flags = levelFlagsOf(origin);
+    fields.database = 0;
+    fields.storeId = storeId;
+    fields.trace = origin.trace;
+    fields.buffer = writer.buffer;
+    fields.offset = 0;
+    fields.length = writer.length;
+    deferred.join(origin.session.flow);
+  }
+
+  private get isStandalone(): boolean {
+    return this.parts.router.options.mode === 'standalone';
+  }
+
+  private fillExecute({ items, footprint, origin }: Submission): void {
+    this.fill({ kind: 'execute', spansAll: this.isStandalone, items }, footprint.storeId, origin);
+  }
+
+  private sendExecute(run: Run): void {
+    const { router } = this.parts;
+    const { footprint, origin } = run.submission;
+    const { session } = origin;
+    const { partition } = footprint;
+    if (footprint.mayWrite) {
+      if (session.reads !== undefined) router.reads.beforeWrite(session, partition);
+      session.noteWrite(partition);
+    }
+    // The deadline counts from now for a run that has waited.
+    const nowMs = run.isHolding ? this.parts.clock.monotonicMs() : origin.startedMs;
+    if (router.fields.length < BOUNDS.largeBytes) router.send(run, 0, partition, nowMs);
+    else router.large.send(router.large.take(partition), run, 0, nowMs);
+  }
+
+  private hold(run: Run): void {
+    if (!run.isHolding) this.parts.connections.hold(run.submission.origin.session);
+    run.isHolding = true;
+  }
+
+  private startAlone(run: Run): void {
+    this.hold(run);
+    if (this.mayStart(run)) this.start(run);
+    else this.waiting.add(run);
+  }
+
+  /** The transaction of a client that has disconnected still runs, after its earlier operations. */
+  private mayStart({ submission }: Run): boolean {
+    const { session } = submission.origin;
+    if (this.parts.router.isSaturated || session.flow.isDeferring) return false;
+    return session.isClosed ? session.flow.inFlight === 0 : session.underWay <= 1;
+  }
+
+  private start(run: Run): void {
+    if (run.isAcross) return this.runAcross(run);
+    this.fillExecute(run.submission);
+    this.sendExecute(run);
+  }
+
+  private runAcross(run: Run): void {
+    const { crossPartition, near, router } = this.parts;
+    const { kind, origin, items, footprint } = run.submission;
+    const { session, trace } = origin;
+    const { storeId } = footprint;
+    const levelFlags = levelFlagsOf(origin);
+    const awaitsParticipants = router.reads.isActive || near.covers(storeId);
+    crossPartition.run({ kind, storeId, levelFlags, trace, items, awaitsParticipants }, (reply) => {
+      for (const partition of reply.written) session.noteWrite(partition);
+      near.noteAny(storeId, reply.written);
+      this.finish(run, reply);
+    });
+  }
+
+  private readonly onExecuted = (run: Run, reply: TransactionReply): void => {
+    if (reply.status === 'spans') {
+      run.isAcross = true;
+      return this.startAlone(run);
+    }
+    const { footprint } = run.submission;
+    const { near, router } = this.parts;
+    if (near.isActive && (reply.hasChanges || reply.status === 'error') && footprint.mayWrite) {
+      const isAnywhere = this.isStandalone && (footprint.spans || footprint.isOpen);
+      near.noteAny(footprint.storeId, isAnywhere ? [...router.routes.outstanding.keys()] : [footprint.partition]);
+    }
+    this.finish(run, reply);
+  };
+
+  private finish(run: Run, reply: TransactionReply): void {
+    const { submission } = run;
+    if (reply.afterCommit.length > 0) this.publish(reply.afterCommit);
+    this.record(run, reply);
+    submission.onReply(reply);
+    if (run.isHolding) this.parts.connections.release(submission.origin.session);
+  }
+
+  /** Runs the PUBLISH and SPUBLISH commands of scripts. Their ACL rules were checked when the script called them. */
+  private publish(commands: Uint8Array): void {
+    const { pubsub } = this.parts;
+    const scanner = new RequestScanner();
+    for (let at = 0, taken = 0; (taken = scanner.scan(commands, at, commands.length)) > 0; at += taken) {
+      const [, channelOffset, messageOffset] = scanner.offsets;
+      const [, channelLength, messageLength] = scanner.lengths;
+      const publication = { buffer: commands, channelOffset, channelLength, messageOffset, messageLength };
+      if (channelLength > BOUNDS.maxChannelBytes || pubsub.publishRefusal(publication) !== undefined) continue;
+      pubsub.publish(argumentIs(scanner, 0, 'spublish') ? 'shardChannels' : 'channels', publication);
+    }
+  }
+
+  /** Counts the transaction as one call of the client's command. */
+  private record({ submission, isAcross }: Run, reply: TransactionReply): void {
+    const { kind, origin, items, footprint } = submission;
+    const { status, replies } = reply;
+    const { statistics, clock, slow } = this.parts;
+    const { session, command, startedMs, trace } = origin;
+    const nowMs = clock.monotonicMs();
+    const isError = status === 'error' || (kind !== 'multi' && replies[0] === MINUS);
+    if (!isAcross) statistics.transactions.observe(kind, 'local', outcomeOf(reply), nowMs - startedMs);
+    statistics.observeLatency(command.id, nowMs - startedMs);
+    statistics.observeCall(command.id, nowMs - startedMs);
+    if (isError) statistics.errors[command.id]++;
+    if (nowMs - startedMs < slow.thresholdMs) return;
+    const error = isError ? errorWord(replies, 0, replies.length) : '';
+    const call = { commandId: command.id, storeId: footprint.storeId, words: wordsOf(command.name, items), trace };
+    slow.onSlowSteps({ ...call, steps: new CommandSteps(startedMs), client: session, error, isAnswered: true }, nowMs);
+  }
+}
+
+function levelFlagsOf({ flags }: TransactionOrigin): number {
+  return consistencyFlags(consistencyOf(flags));
+}
+
+/** Copies a request that has been scanned. */
+function commandItem({ database, protocol }: GatewaySession, request: Request): TransactionItem {
+  return { kind: 'command', database, isResp3: protocol === 3, command: encodeCommand(argumentsOf(request)) };
+}
+
+function argumentsOf(request: Request): Uint8Array[] {
+  return Array.from({ length: request.count }, (_, i) => argumentBytes(request, i));
+}
+
+/** The words for the slow log. */
+function wordsOf(name: string, [item]: readonly TransactionItem[]): readonly Uint8Array[] {
+  if (name === 'exec' || item?.kind !== 'command') return [latin1Bytes(name.toUpperCase())];
+  const scanner = new RequestScanner();
+  scanner.scan(item.command, 0, item.command.length);
+  return argumentsOf(scanner);
+}
+
+function replyError({ sink, position }: SubmittedRequest, text: string): void {
+  const { replies } = errorReply(text);
+  sink.onReply(position, replies, 0, replies.length);
+}
