@@ -84,6 +84,11 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     return true;
   }
 
+  /** The changes of a transaction are ordinary events. */
+  onTransactionAdvanced(): boolean {
+    return false;
+  }
+
   /** A kept reply is not a change. */
   onReplyKept(): boolean {
     return false;

@@ -35,6 +35,7 @@ const FLAG_LOCATIONS = tableByKind<'detail' | 'detail-if-deleted' | 'group' | 'n
     snapshotEnded: 'none',
     changeNoted: 'none',
     replyKept: 'none',
+    transactionAdvanced: 'none',
   },
   'none',
 );

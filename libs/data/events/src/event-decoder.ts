@@ -56,6 +56,7 @@ export interface EventVisitor<Result = void, Context = void> extends MethodPerKi
   onSnapshotEnded(record: EventRecord, factor: number, context: Context): Result;
   onChangeNoted(record: EventRecord, body: NoteBodyReader, context: Context): Result;
   onReplyKept(record: EventRecord, context: Context): Result;
+  onTransactionAdvanced(record: EventRecord, context: Context): Result;
   /** Called for a code that is not in {@link EVENT_KINDS}: the bytes are damaged or come from a newer release. */
   onUnknownKind(record: EventRecord, context: Context): Result;
 }
@@ -102,6 +103,8 @@ export class EventDecoder<Result = void, Context = void> {
         return visitor.onChangeNoted(record, body, context);
       case EVENT_KINDS.replyKept:
         return visitor.onReplyKept(record, context);
+      case EVENT_KINDS.transactionAdvanced:
+        return visitor.onTransactionAdvanced(record, context);
       default:
         // A known kind without a case is a compile error here.
         kind satisfies never;

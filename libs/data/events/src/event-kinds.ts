@@ -17,6 +17,7 @@
  * | snapshotEnded | replication factor | none | The snapshot is complete up to the header's position. Without this record the node has only part of the group. |
  * | changeNoted | | see change-note.ts and change-origin.ts | Adds information to the previous event. |
  * | replyKept | | see kept-reply.ts | Keeps the reply of the blocking command that caused the previous event. Snapshots contain it too. |
+ * | transactionAdvanced | the stage | see transaction-record.ts | Changes the shard's state in a two-phase commit. Snapshots contain it too. |
  *
  * partitionDropped, snapshotBegun and snapshotEnded are local to a node's log: their group is 0, so they are never replicated.
  * The highest bit of some details is a flag; see awaited-records.ts.
@@ -39,6 +40,7 @@ export const EVENT_KINDS = {
   elementsChanged: 13,
   entryRangeSet: 20,
   replyKept: 21,
+  transactionAdvanced: 22,
 } as const;
 
 /**
@@ -96,6 +98,7 @@ const ROLES = tableByKind<EventRole>(
     snapshotEnded: 'snapshot-end',
     changeNoted: 'note',
     replyKept: 'note',
+    transactionAdvanced: 'data',
   },
   'data',
 );

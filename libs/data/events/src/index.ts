@@ -35,3 +35,11 @@ export {
 export { isInTransaction, isJoinedToNext, joinRecords } from './joined-records.js';
 export { type KeptReply, readKeptReply, writeKeptReply } from './kept-reply.js';
 export { bodyWithRange, type RangeChange, readRangeChange, writeRangeChange } from './range-change.js';
+export { keyOfRecord, type RecordKey, withoutKeys } from './record-keys.js';
+export {
+  type DecidedTransaction,
+  type PreparedTransaction,
+  readTransactionRecord,
+  type TransactionRecord,
+  writeTransactionRecord,
+} from './transaction-record.js';

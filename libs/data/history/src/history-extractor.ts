@@ -132,6 +132,10 @@ class VersionBuilder implements EventVisitor<void, number> {
     // A kept reply changes no entry.
   }
 
+  onTransactionAdvanced(): void {
+    // The changes of a transaction are ordinary events.
+  }
+
   onUnknownKind(): void {
     // Skipped: rejecting an unknown record is the applier's job.
   }

@@ -181,6 +181,10 @@ abstract class KeyChanges implements EventVisitor {
     // A kept reply changes no entry.
   }
 
+  onTransactionAdvanced(): void {
+    // The changes of a transaction are ordinary events.
+  }
+
   onUnknownKind(): void {
     // Skipped: the key that it changes, if any, cannot be determined.
   }

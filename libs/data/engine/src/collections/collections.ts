@@ -26,7 +26,7 @@ import {
   writeU32,
 } from './collection-value.js';
 import type { DataType } from './data-type.js';
-import { type FrozenCollection, FrozenCollections } from './frozen-collections.js';
+import { type CollectionValue, type FrozenCollection, FrozenCollections } from './frozen-collections.js';
 import { Hash } from './hash.js';
 import { KeyedCollection } from './keyed-collection.js';
 import { ListCollection } from './list-collection.js';
@@ -99,7 +99,7 @@ export class Collections {
    * Returns a read-only view of a large collection as it is now, which the caller must release. The work does not
    * depend on the collection's size. Returns undefined if the operating system refuses the memory.
    */
-  freeze(slot: CollectionSlot): FrozenCollection | undefined {
+  freeze(slot: CollectionValue): FrozenCollection | undefined {
     return this.frozen.freeze(slot);
   }
 

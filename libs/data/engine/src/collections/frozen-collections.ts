@@ -12,6 +12,9 @@ import type { CollectionSlot } from './collection-slot.js';
 import { isLargeHead, readU32, TREES_AT, writeU32 } from './collection-value.js';
 import type { TreeMemory } from './tree-memory.js';
 
+/** The location of a collection's value. */
+export type CollectionValue = Pick<CollectionSlot, 'buffer' | 'valueOffset' | 'valueLength'>;
+
 /** A slot that any reading operation of a collection accepts. */
 export class FrozenCollection implements CollectionSlot {
   readonly valueOffset = 0;
@@ -40,6 +43,12 @@ export class FrozenCollection implements CollectionSlot {
     this.onRelease(this);
   }
 
+  /** Ends the view without freeing its trees, because an entry has taken over its root record. */
+  thaw(): void {
+    for (const at of TREES_AT) writeU32(this.buffer, at, 0);
+    this.release();
+  }
+
   store(): never {
     assert(false, 'a frozen collection is read-only');
   }
@@ -64,7 +73,7 @@ export class FrozenCollections {
   }
 
   /** Returns a view of the slot's large collection, or undefined if the operating system refuses the memory. */
-  freeze({ buffer, valueOffset, valueLength }: CollectionSlot): FrozenCollection | undefined {
+  freeze({ buffer, valueOffset, valueLength }: CollectionValue): FrozenCollection | undefined {
     assert(valueLength > 0 && isLargeHead(buffer[valueOffset]), 'only a large collection can be frozen');
     const record = buffer.slice(valueOffset, valueOffset + valueLength);
     let isCopied = true;

@@ -2,12 +2,14 @@
  * Reference counts for tree blocks that have more than one parent. A block without a count has exactly one.
  *
  * Counts are stored beside the arena, in one table per segment. A table exists only while its segment has a shared
- * block, and is charged to the store for that time. A store in which nothing is frozen has no tables.
+ * block, and is charged to the store for that time. A store in which nothing is frozen has no tables in use.
  */
 import { type Arena, UNIT_BYTES } from '../memory/arena.js';
 
 /** Every tree block has at least four units, so no two blocks begin in the same group of four. */
 const GROUP_SHIFT = 2;
+/** Spare tables are not charged. Each has a sixty-fourth of a segment's size. */
+const MAX_SPARE_TABLES = 4;
 
 interface SegmentCounts {
   /** For each group of units, the references beyond the first to the block that begins there. */
@@ -21,6 +23,8 @@ export class SharedBlocks {
   /** Bytes of the tables. */
   usedBytes = 0;
   private readonly segments = new Map<number, SegmentCounts>();
+  /** Tables that are all zero again. Each transaction freezes collections, and allocating a table would dominate its cost. */
+  private readonly spares: Uint32Array[] = [];
 
   constructor(private readonly arena: Arena) {}
 
@@ -51,6 +55,7 @@ export class SharedBlocks {
     if (--counts.sharedBlocks > 0) return true;
     this.segments.delete(segment);
     this.charge(-counts.extra.byteLength);
+    if (counts.extra.length > 1 && this.spares.length < MAX_SPARE_TABLES) this.spares.push(counts.extra);
     return true;
   }
 
@@ -62,7 +67,8 @@ export class SharedBlocks {
     const { bytes, segmentBytes } = this.arena;
     // A segment of another size holds one large block.
     const groups = bytes[segment].length === segmentBytes ? (segmentBytes / UNIT_BYTES) >>> GROUP_SHIFT : 1;
-    const counts = { extra: new Uint32Array(groups), sharedBlocks: 0 };
+    const spare = groups > 1 ? this.spares.pop() : undefined;
+    const counts = { extra: spare ?? new Uint32Array(groups), sharedBlocks: 0 };
     this.segments.set(segment, counts);
     this.charge(counts.extra.byteLength);
     return counts;

@@ -31,6 +31,7 @@ const KEY_LOCATIONS = tableByKind<'entry' | 'keyed' | 'shard' | 'none'>(
     snapshotEnded: 'none',
     changeNoted: 'none',
     replyKept: 'none',
+    transactionAdvanced: 'none',
   },
   'none',
 );

@@ -62,6 +62,7 @@ export class CollectionWriter {
     const { engine } = scope.store;
     this.partition = scope.partitionOf(mutation.keyIndex);
     const ref = this.lookup.findLive(this.partition, mutation.keyIndex, scope.database);
+    scope.saveForUndo(this.partition, scope.database, mutation.keyIndex);
     listener?.beforeMutation(scope);
     const eventsAt = batch.length;
     const { limitBytes } = engine;

@@ -46,6 +46,7 @@ export class DatabaseSwapper {
   /** See `Keyspace.swapDatabases`. */
   swap(first: number, second: number): string | undefined {
     const { store, partitionCount, ownership } = this.parts.scope;
+    if (store.journal?.isRecording === true) return 'ERR SWAPDB cannot run in a transaction that has a script';
     // The gateway splits the command while some partitions are not ready.
     if (partitionCount < ownership.partitionCount) return errorText('TRY_AGAIN');
     const partitions = Array.from({ length: partitionCount }, (_, partition) => partition).filter(

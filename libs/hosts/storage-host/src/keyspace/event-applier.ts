@@ -9,6 +9,7 @@ import {
   type KeyedBodyReader,
   readKeptReply,
   readRangeChange,
+  readTransactionRecord,
 } from '#libs/data/events';
 import { assert, BOUNDS, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
 import { ArrivingCollections } from '../types/arriving-collections.js';
@@ -120,8 +121,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
   }
 
   onShardCleared({ partition }: EventRecord, database: number): boolean {
-    const { store } = this;
-    store.entries.clear(partition, database);
+    this.store.flush(partition, database);
     return true;
   }
 
@@ -149,6 +149,11 @@ export class EventApplier implements EventVisitor<boolean, number> {
 
   onReplyKept(record: EventRecord): boolean {
     this.store.keptReplies.add(readKeptReply(record));
+    return true;
+  }
+
+  onTransactionAdvanced(record: EventRecord): boolean {
+    this.store.transactions.apply(readTransactionRecord(record));
     return true;
   }
 

@@ -95,6 +95,11 @@ export class FieldExpiryWalk {
   private expire(store: StoreShards, { partition, due }: Round, nowMs: number): void {
     const { keyspace } = this;
     const { database, request } = due[due.length - 1];
+    if (store.transactions.isLocked(request.buffer, 0, request.lengths[0])) {
+      store.engine.nextFieldExpiryMs[partition] = 0;
+      due.pop();
+      return;
+    }
     keyspace.bind(store, request, database, partition, nowMs);
     keyspace.reportMutationsTo(this.stores.keyspaceEvents);
     if (!keyspace.expireFields(0)) due.pop();

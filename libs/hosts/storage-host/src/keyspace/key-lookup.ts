@@ -49,8 +49,12 @@ export class KeyLookup {
     const { buffer, offsets, lengths } = scope.request;
     const ref = store.entries.find(partition, database, buffer, offsets[keyIndex], lengths[keyIndex]);
     if (ref === ABSENT || !store.isExpired(partition, ref, scope.nowMs)) return ref;
+    // The transaction that has locked the key may have seen it before it expired.
+    const isLocked =
+      store.journal === undefined && store.transactions.isLocked(buffer, offsets[keyIndex], lengths[keyIndex]);
     if (!scope.ownership.isServing(partition)) scope.hasMetExpired = true;
-    else this.remover.remove(store, partition, ref, 'expired', database, buffer, offsets[keyIndex], lengths[keyIndex]);
+    else if (!isLocked)
+      this.remover.remove(store, partition, ref, 'expired', database, buffer, offsets[keyIndex], lengths[keyIndex]);
     return ABSENT;
   }
 }

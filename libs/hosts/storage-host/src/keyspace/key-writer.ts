@@ -98,10 +98,31 @@ export class KeyWriter {
     const database = extent === 'store' ? ALL_DATABASES : this.scope.database;
     for (let i = 0; i < partitionCount; i++) {
       const partition = partitions[i];
-      if (store.count(partition) === 0) continue;
+      if (store.count(partition) === 0 && store.transactions.locks.size === 0) continue;
       this.admission.hasChanged = true;
-      this.batch.shardCleared(store.definition.id, partition, store.nextSequence(partition), database);
-      store.entries.clear(partition, extent === 'store' ? undefined : database);
+      if (store.journal?.isRecording === true) this.removeAll(partition, database);
+      else {
+        this.batch.shardCleared(store.definition.id, partition, store.nextSequence(partition), database);
+        store.flush(partition, database);
+      }
+    }
+  }
+
+  /** Clears a shard key by key, which a transaction can undo. */
+  private removeAll(partition: number, database: number): void {
+    const { store, entry } = this.scope;
+    const found: { database: number; key: Uint8Array }[] = [];
+    store.engine.forEach(partition, (ref) => {
+      store.read(ref, entry);
+      if (database !== ALL_DATABASES && entry.database !== database) return;
+      found.push({
+        database: entry.database,
+        key: entry.buffer.slice(entry.keyOffset, entry.keyOffset + entry.keyLength),
+      });
+    });
+    for (const { database: own, key } of found) {
+      const ref = store.engine.find(partition, own, key, 0, key.length);
+      this.remover.remove(store, partition, ref, 'deleted', own, key, 0, key.length);
     }
   }
 
@@ -127,6 +148,7 @@ export class KeyWriter {
   ): boolean {
     const { store, request, database, nowMs } = this.scope;
     if (this.admission.isKeyTooLong(targetIndex)) return false;
+    this.scope.saveForUndo(partition, targetDatabase, targetIndex);
     const source = placeOf(request, sourceIndex, this.scope.partitionOf(sourceIndex), database);
     const target = placeOf(request, targetIndex, partition, targetDatabase);
     const [outcome, bytes] = this.largeCopier.copy(store, source, target, nowMs);
@@ -148,6 +170,7 @@ export class KeyWriter {
     expiresAtMs: number,
   ): boolean {
     const { store } = this.scope;
+    this.scope.saveForUndo(partition, database, keyIndex);
     if (!store.isNoted) {
       return this.recordAndApply(partition, database, type, keyIndex, value, offset, length, expiresAtMs);
     }
@@ -176,7 +199,13 @@ export class KeyWriter {
     if (isLarge) {
       if (!admission.admitLarge(keyIndex, length)) return false;
       const mayAvoidCopy = length >= BOUNDS.largeBytes && type === VALUE_TYPE.STRING && scope.partition >= 0;
-      if (mayAvoidCopy && this.zeroCopy.set(keyIndex, database, offset, length, expiresAtMs)) return this.stored(true);
+      // Avoiding the copy overwrites the bytes before the value, which a transaction may need again.
+      if (
+        mayAvoidCopy &&
+        store.journal === undefined &&
+        this.zeroCopy.set(keyIndex, database, offset, length, expiresAtMs)
+      )
+        return this.stored(true);
     }
 
     const sequence = store.nextSequence(partition);

@@ -127,7 +127,7 @@ export class StorageKeyspace implements Keyspace {
 
   share(ref: EntryRef): boolean {
     const { store } = this.scope;
-    return store.tier === undefined && store.engine.share(ref);
+    return store.tier === undefined && store.journal === undefined && store.engine.share(ref);
   }
 
   filterCopy(knownVersion: string, maxBytes: number): Uint8Array | 'same' | undefined {

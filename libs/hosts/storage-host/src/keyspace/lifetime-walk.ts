@@ -50,7 +50,7 @@ export class LifetimeWalk {
     return unwalked.size > 0;
   }
 
-  /** `full`: there is no room for further expiries now. */
+  /** `full`: no progress is possible now, because memory is full or a key is locked. */
   private bound(
     store: StoreShards,
     partition: number,
@@ -62,6 +62,7 @@ export class LifetimeWalk {
     let bytes = 0;
     for (const { database, key } of keys) {
       if (bytes >= STEP_BYTES) return 'some';
+      if (store.transactions.isLocked(key, 0, key.length)) return 'full';
       const ref = engine.find(partition, database, key, 0, key.length);
       // It may have been evicted for the expiry of another one.
       if (ref === ABSENT) continue;

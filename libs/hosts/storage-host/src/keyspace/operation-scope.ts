@@ -27,6 +27,8 @@ export class OperationScope {
    * clear it: the caller that needs it does.
    */
   hasMetExpired = false;
+  /** Whether the operation's only partition also holds copies of keys from other partitions. {@link bind} does not clear it. */
+  hasImports = false;
   /** The view through which commands read entries. Every read overwrites it. */
   readonly entry = new EntryView();
 
@@ -58,7 +60,7 @@ export class OperationScope {
     const { request, partitions, partitionCount } = this;
     if (this.store.tier !== undefined) return 'ERR a tiered store cannot read keys that the request does not name';
     const partition = this.store.partitionOf(key, 0, key.length);
-    if (!partitions.subarray(0, partitionCount).includes(partition)) return errorText('CROSS_SLOT');
+    if (!this.hasImports && !partitions.subarray(0, partitionCount).includes(partition)) return errorText('CROSS_SLOT');
     this.request = requestOfWords([key]);
     try {
       read();
@@ -66,6 +68,19 @@ export class OperationScope {
       this.request = request;
     }
     return undefined;
+  }
+
+  /** Saves the entry of a key argument before it changes, if a transaction is running. */
+  saveForUndo(partition: number, database: number, keyIndex: number): void {
+    const { store, request } = this;
+    store.journal?.save(
+      store,
+      partition,
+      database,
+      request.buffer,
+      request.offsets[keyIndex],
+      request.lengths[keyIndex],
+    );
   }
 
   /** Returns the partition of a key argument. The key is hashed only if the operation spans several partitions. */

@@ -26,7 +26,7 @@ export class RangeWriter {
     const partition = scope.partitionOf(keyIndex);
     scope.store.read(ref, entry);
     const change = { previousLength: entry.valueLength, start, bytes };
-    if (this.mayRecordRange(keyIndex) && this.recordAndApply(partition, ref, change)) return true;
+    if (this.mayRecordRange(keyIndex) && this.recordAndApply(partition, keyIndex, ref, change)) return true;
     // A refused attempt may have moved the entry.
     scope.store.read(this.parts.lookup.findLive(partition, keyIndex, scope.database), entry);
     const body = bodyWithRange(entry.buffer, entry, change);
@@ -48,10 +48,13 @@ export class RangeWriter {
   }
 
   /** Returns false, with nothing changed, if the string needs a new block and memory must be freed for it. */
-  private recordAndApply(partition: number, ref: EntryRef, change: RangeChange): boolean {
+  private recordAndApply(partition: number, keyIndex: number, ref: EntryRef, change: RangeChange): boolean {
     const { entry } = this;
     const { scope, events, remover, admission } = this.parts;
     const { store } = scope;
+    const { start, bytes, previousLength } = change;
+    if (start + bytes.length > previousLength) scope.saveForUndo(partition, scope.database, keyIndex);
+    else store.journal?.saveRange(store, partition, ref, start, bytes.length);
     const sequence = store.nextSequence(partition);
     events.begin(EVENT_KINDS.entryRangeSet, 0, store.definition.id, partition, sequence);
     writeRangeChange(events.writer, entry.buffer, entry, change);

@@ -82,7 +82,7 @@ export class MoveTarget {
     let isEmpty = true;
     for (const store of this.parts.stores.byId.values()) {
       isEmpty &&= store.count(partition) === 0 && store.sequenceIn(partition) === 0;
-      store.entries.clear(partition);
+      store.discard(partition);
     }
     this.parts.stores.positions.forget(partition);
     this.parts.stores.entryHistory?.forget(partition);

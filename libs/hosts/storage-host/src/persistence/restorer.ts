@@ -147,10 +147,10 @@ export class Restorer implements RecoveryVisitor {
 
   /** As {@link drop}, for the stores of one replication factor. */
   private beginSnapshot(factor: number, partition: number, epoch: number, sequence: number): void {
-    for (const { entries, factor: own, definition } of this.parts.stores.byId.values()) {
-      if (own !== factor) continue;
-      entries.clear(partition);
-      this.filter.remove(definition.id, partition);
+    for (const store of this.parts.stores.byId.values()) {
+      if (store.factor !== factor) continue;
+      store.discard(partition);
+      this.filter.remove(store.definition.id, partition);
     }
     this.void(factor, partition, epoch, sequence);
   }
@@ -163,8 +163,8 @@ export class Restorer implements RecoveryVisitor {
   /** What the checkpoint has of the partition is gone too, so that nothing of what follows is contained in it. */
   private drop(partition: number): void {
     const { stores } = this.parts;
-    for (const [storeId, { entries }] of stores.byId) {
-      entries.clear(partition);
+    for (const [storeId, store] of stores.byId) {
+      store.discard(partition);
       this.filter.remove(storeId, partition);
     }
     stores.positions.forget(partition);

@@ -46,7 +46,7 @@ export function dropFirstSnapshot(routing: RoutingTable, group: number, stores: 
 }
 
 function dropGroup(group: number, stores: NodeStores, log: ReplicatedLog): void {
-  for (const store of stores.ofGroup(group)) store.entries.clear(partitionOf(group));
+  for (const store of stores.ofGroup(group)) store.discard(partitionOf(group));
   stores.positions.forgetGroup(group);
   // The log records the drop as an empty snapshot.
   log.snapshotBegun(group, 0, 0);

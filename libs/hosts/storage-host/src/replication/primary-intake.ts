@@ -124,7 +124,7 @@ export class PrimaryIntake implements ReplicaHost {
 
   private clear(group: number): void {
     const partition = partitionOf(group);
-    for (const store of this.parts.stores.ofGroup(group)) store.entries.clear(partition);
+    for (const store of this.parts.stores.ofGroup(group)) store.discard(partition);
   }
 
   private askLog(settle: () => void): void {

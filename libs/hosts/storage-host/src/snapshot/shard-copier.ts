@@ -6,7 +6,15 @@ import {
   isCollectionRoot,
   type ValueType,
 } from '#libs/data/engine';
-import { EVENT_KINDS, type EventBatch, type KeptReply, writeKeptReply } from '#libs/data/events';
+import {
+  type DecidedTransaction,
+  EVENT_KINDS,
+  type EventBatch,
+  type KeptReply,
+  type PreparedTransaction,
+  writeKeptReply,
+  writeTransactionRecord,
+} from '#libs/data/events';
 import { BOUNDS, DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 import { TierSnapshot } from '../tier/tier-snapshot.js';
@@ -37,6 +45,8 @@ export class SnapshotPosition {
   collection: CollectionCopy | undefined;
   /** The store's kept replies that remain to be copied, once its entries are complete. */
   replies: KeptReply[] | undefined;
+  /** The same for the store's prepared and decided transactions. */
+  transactions: (PreparedTransaction | DecidedTransaction)[] | undefined;
 
   constructor(readonly partition: number) {}
 
@@ -84,14 +94,15 @@ export class ShardCopier {
       if (isLeftOut(store)) {
         position.prefix = 0;
         position.large.length = 0;
-        position.replies = undefined;
+        position.replies = position.transactions = undefined;
         position.release();
         continue;
       }
       for (; position.database < DATABASE_COUNT; position.database++, position.prefix = 0) {
         if (this.collectDatabase(position, store)) return true;
       }
-      if (this.collectReplies(position, store)) return true;
+      if (this.collectReplies(position, store) || this.collectTransactions(position, store)) return true;
+      position.replies = position.transactions = undefined;
     }
     return this.records.count > 0;
   }
@@ -104,7 +115,17 @@ export class ShardCopier {
       const kept = replies.pop()!;
       if (keptReplies.find(kept) === kept) writeKeptReply(this.records, definition.id, 0, kept);
     }
-    position.replies = undefined;
+    return false;
+  }
+
+  /** Returns true when the chunk is full. A transaction that has ended meanwhile is skipped. */
+  private collectTransactions(position: SnapshotPosition, { transactions, definition }: StoreShards): boolean {
+    const logged = (position.transactions ??= transactions.loggedIn(position.partition));
+    while (logged.length > 0) {
+      if (this.isFull && this.records.count > 0) return true;
+      const current = transactions.current(logged.pop()!);
+      if (current !== undefined) writeTransactionRecord(this.records, definition.id, 0, current);
+    }
     return false;
   }
 

@@ -17,11 +17,14 @@ export class EntryRemover {
   isReadingLog = false;
   /** Entries that went so. */
   unrecorded = 0;
+  /** Set while a transaction runs. No store then evicts or expires entries that a command has not asked for. */
+  isPaused = false;
   private readonly entry = new EntryView();
   /** Of {@link collectExpired}, so that a call makes no closure. */
   private store!: StoreShards;
   private readonly expire = (partition: number, ref: EntryRef): void => {
-    if (this.store.decides(partition)) this.removeOwn(this.store, partition, ref, 'expired');
+    const { store } = this;
+    if (store.decides(partition) && !this.isPinned(store, ref)) this.removeOwn(store, partition, ref, 'expired');
   };
   private readonly expireOnDisk = (partition: number, ref: EntryRef): void => {
     const { store } = this;
@@ -46,6 +49,7 @@ export class EntryRemover {
     keyOffset: number,
     keyLength: number,
   ): void {
+    store.journal?.save(store, partition, database, key, keyOffset, keyLength);
     const old = store.isNoted ? this.notes.valueOf(store, ref) : undefined;
     const sequence = store.nextSequence(partition);
     this.batch.entryRemoved(store.definition.id, partition, sequence, cause, database, key, keyOffset, keyLength);
@@ -69,6 +73,7 @@ export class EntryRemover {
 
   /** Makes room in memory: what a tiered store can take to disk is not gone, so nobody hears of it. */
   evict(store: StoreShards, partition: number, ref: EntryRef, cause: EvictionCause): void {
+    if (this.isPinned(store, ref)) return;
     if (store.tier !== undefined && store.tier.demote(partition, ref) !== 'refused') return;
     this.removeOwn(store, partition, ref, 'evicted');
     this.countEvicted(store, cause);
@@ -107,6 +112,15 @@ export class EntryRemover {
     if (cause === 'deleted') store.statistics.deletes++;
     else if (cause === 'expired') this.countExpired(store);
     else this.countEvicted(store, 'limit');
+  }
+
+  /** Whether eviction and active expiry must keep the entry, because it is locked or a transaction is running. */
+  private isPinned({ engine, transactions }: StoreShards, ref: EntryRef): boolean {
+    if (this.isPaused) return true;
+    if (transactions.locks.size === 0) return false;
+    const { entry } = this;
+    engine.read(ref, entry);
+    return transactions.isLocked(entry.buffer, entry.keyOffset, entry.keyLength);
   }
 
   private removeOwn(store: StoreShards, partition: number, ref: EntryRef, cause: RemovalCause): void {

@@ -23,8 +23,6 @@ export class FilteredEngine {
   filter: StoreFilter | undefined;
   /** By partition, when the last long entry was stored, as its primary's clock said: nodes that have copies agree on it. */
   readonly storedAtMs: Float64Array;
-  /** Called when all databases of a shard have been cleared. */
-  onShardCleared: (partition: number) => void = () => undefined;
   /** By partition: 1 where this node is primary, so that the filter is of use. */
   private readonly served: Uint8Array;
   private readonly header = new EntryHeader();
@@ -162,7 +160,6 @@ export class FilteredEngine {
     const before = engine.count(partition);
     engine.applyClear(partition, database);
     if (engine.count(partition) !== before) filter?.onCleared(partition);
-    if (database === ALL_DATABASES) this.onShardCleared(partition);
   }
 
   /** Builds the filter's tables by visiting about `maxKeys` keys, and answers how much was done, in keys. */

@@ -22,6 +22,7 @@ export class PressureMarks {
   /** The part of {@link awaitedBytes} that background eviction is currently freeing. */
   reservedBytes = 0;
   private fullBytes = Infinity;
+  private suspendedBytes = Infinity;
 
   /** `limitBytes` is what the store may use now. It is below `memoryBytes` until other stores release the rest. */
   set(memoryBytes: number, limitBytes: number, levels: PressureLevels): void {
@@ -39,6 +40,18 @@ export class PressureMarks {
   setFull(bytes: number): void {
     this.fullBytes = bytes;
     this.pressureBytes = Math.min(this.backPressureBytes, bytes);
+  }
+
+  /** Makes writes ignore the memory pressure until {@link resume}. */
+  suspend(): void {
+    this.suspendedBytes = this.backPressureBytes;
+    this.pressureBytes = this.backPressureBytes = Infinity;
+  }
+
+  resume(): void {
+    // The marks may have been set again meanwhile.
+    if (this.backPressureBytes === Infinity) this.backPressureBytes = this.suspendedBytes;
+    this.setFull(this.fullBytes);
   }
 
   pressureAt(usedBytes: number): Pressure {

@@ -1,18 +1,20 @@
 import { slotPrefixesOf, type TableStore } from '#libs/control/cluster';
 import { BudgetShare, type EntryRef, type EntryView, type PolicyOptions, StoreEngine } from '#libs/data/engine';
 import { groupOf, GroupPositions } from '#libs/durability/replication';
-import { partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
 import { FilteredEngine } from './filtered-engine.js';
 import { KeptReplies } from './kept-replies.js';
 import { OwnGrowth } from './own-growth.js';
 import { OwnPart } from './own-part.js';
 import { PressureMarks, type Pressure } from './pressure-marks.js';
+import { ShardTransactions } from './shard-transactions.js';
 import { StoreStatistics } from '../stats/store-statistics.js';
 import { StoreTier } from '../tier/store-tier.js';
 import { TieredEntries } from './tiered-entries.js';
 import type { ValueDisk } from '../tier/value-disk.js';
 import { TtlRules } from './ttl-rules.js';
+import type { UndoJournal } from './undo-journal.js';
 import { UnwalkedPartitions } from './unwalked-partitions.js';
 
 /** The share that a store without eviction leaves free, because entries may be packed less densely after a restart. */
@@ -26,6 +28,9 @@ export class StoreShards {
   /** The store's disk tier. Undefined if the store uses memory only. */
   readonly tier: StoreTier | undefined;
   readonly keptReplies = new KeptReplies();
+  readonly transactions = new ShardTransactions();
+  /** Set while a transaction runs. Every change must first save its entry here. */
+  journal: UndoJournal | undefined = undefined;
   readonly statistics = new StoreStatistics();
   /** The store's share of the node's memory. NodeMemory maintains it and {@link marks}. */
   readonly share = new BudgetShare();
@@ -76,7 +81,6 @@ export class StoreShards {
         : undefined;
     this.entries =
       this.tier === undefined ? new FilteredEngine(this.engine) : new TieredEntries(this.engine, this.tier);
-    this.entries.onShardCleared = (partition) => this.keptReplies.clear(partition);
     this.factor = definition.replicas;
     this.prefixes = slotPrefixesOf(definition);
     this.partitionShift = partitionShift(partitionCount);
@@ -146,6 +150,20 @@ export class StoreShards {
     for (let partition = 0; partition < this.engine.partitionCount; partition++) {
       if (this.decides(partition)) this.unwalked.add(partition);
     }
+  }
+
+  /** Removes the entries of one database, or of all (ALL_DATABASES), from a shard for a client. */
+  flush(partition: number, database: number): void {
+    this.entries.clear(partition, database);
+    this.transactions.flush(partition, database);
+    if (database === ALL_DATABASES) this.keptReplies.clear(partition);
+  }
+
+  /** Discards everything that this node has of a shard. */
+  discard(partition: number): void {
+    this.entries.clear(partition);
+    this.transactions.clear(partition);
+    this.keptReplies.clear(partition);
   }
 
   /** Counts the entries in memory and on disk, including expired ones. */

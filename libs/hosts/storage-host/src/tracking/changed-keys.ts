@@ -94,6 +94,10 @@ export class ChangedKeys implements EventVisitor<void, undefined> {
     // A kept reply changes no entry.
   }
 
+  onTransactionAdvanced(): void {
+    // The changes of a transaction are ordinary events.
+  }
+
   onUnknownKind(): void {
     // A primary writes only the kinds that it knows.
   }

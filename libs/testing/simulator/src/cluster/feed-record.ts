@@ -40,6 +40,7 @@ const IS_CHANGE = tableByKind(
     snapshotEnded: false,
     changeNoted: false,
     replyKept: false,
+    transactionAdvanced: false,
   },
   false,
 );

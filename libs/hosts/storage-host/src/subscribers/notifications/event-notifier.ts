@@ -160,6 +160,10 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     // A kept reply changes no entry.
   }
 
+  onTransactionAdvanced(): void {
+    // The changes of a transaction are ordinary events.
+  }
+
   onUnknownKind(): void {
     // Skipped: rejecting an unknown record is the applier's job.
   }

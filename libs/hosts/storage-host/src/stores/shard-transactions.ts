@@ -1,0 +1,176 @@
+/**
+ * A store's transactions that span partitions, and the keys that they lock.
+ *
+ * Prepared and decided transactions are shard state: records carry them to the log, replicas and snapshots, so a new
+ * primary has their locks before it serves. Drafts exist only in the primary's memory. A record may be applied twice,
+ * provided that all later records are applied again as well.
+ */
+import {
+  type DecidedTransaction,
+  type PreparedTransaction,
+  type TransactionRecord,
+  withoutKeys,
+} from '#libs/data/events';
+import { ALL_DATABASES, assertNever, latin1Text } from '#libs/foundation/kernel';
+import type { WatchItem } from '#libs/protocol/wire';
+
+/** An estimate of the memory of a lock, apart from its key. */
+const LOCK_BYTES = 96;
+
+/** A keyspace notification that is sent only if its transaction commits. */
+export interface HeldNotification {
+  readonly name: string;
+  readonly space: string;
+  readonly key: Uint8Array;
+}
+
+/** What a transaction has done in one partition so far. Nothing of it is in the engine or the log. */
+export interface Draft {
+  readonly stage: 'draft';
+  readonly partition: number;
+  readonly id: string;
+  /** The partition's epoch. The draft ends with it. */
+  readonly epoch: number;
+  readonly startedAtMs: number;
+  /** The node's time at the first step. All steps use it, so no key expires between them. */
+  readonly nowMs: number;
+  /** The monotonic time of the last step. */
+  readonly usedAtMs: number;
+  readonly steps: number;
+  /** The locked keys as Latin-1 text. */
+  readonly keys: readonly string[];
+  readonly records: Uint8Array;
+  readonly notifications: readonly HeldNotification[];
+  readonly watches: readonly WatchItem[];
+}
+
+export type LockHolder = Draft | PreparedTransaction;
+
+export class ShardTransactions {
+  /** The holder of each locked key, by the key's Latin-1 text. A lock covers the key in all databases. */
+  readonly locks = new Map<string, LockHolder>();
+  /** The memory of drafts and prepared transactions. */
+  bytes = 0;
+  private readonly holders = new Map<string, LockHolder>();
+  private readonly decisions = new Map<string, DecidedTransaction>();
+  /** The locked keys for which operations wait, and those of them that have been unlocked. */
+  private readonly contended = new Set<string>();
+  private unlocked: string[] = [];
+
+  get isEmpty(): boolean {
+    return this.holders.size + this.decisions.size + this.unlocked.length === 0;
+  }
+
+  isLocked(key: Uint8Array, offset: number, length: number): boolean {
+    return this.locks.size > 0 && this.locks.has(latin1Text(key, offset, length));
+  }
+
+  /** Returns the transaction's draft or prepared state. */
+  holder(partition: number, id: string): LockHolder | undefined {
+    return this.holders.get(nameOf({ partition, id }));
+  }
+
+  decision(partition: number, id: string): DecidedTransaction | undefined {
+    return this.decisions.get(nameOf({ partition, id }));
+  }
+
+  all(): (LockHolder | DecidedTransaction)[] {
+    return [...this.holders.values(), ...this.decisions.values()];
+  }
+
+  /** Returns the records that a snapshot of the partition must contain. */
+  loggedIn(partition: number): (PreparedTransaction | DecidedTransaction)[] {
+    return this.all().filter((each) => each.stage !== 'draft' && each.partition === partition) as ReturnType<
+      ShardTransactions['loggedIn']
+    >;
+  }
+
+  /** Returns the state that has taken the place of `logged`, which is the same object unless a flush has changed it. */
+  current(logged: PreparedTransaction | DecidedTransaction): PreparedTransaction | DecidedTransaction | undefined {
+    const current = (logged.stage === 'decided' ? this.decisions : this.holders).get(nameOf(logged));
+    return current?.stage === logged.stage ? current : undefined;
+  }
+
+  apply(record: TransactionRecord): void {
+    switch (record.stage) {
+      case 'prepared':
+        return this.hold(record);
+      case 'resolved':
+        return this.release(record);
+      case 'decided':
+        this.decisions.set(nameOf(record), record);
+        return;
+      case 'forgotten':
+        this.decisions.delete(nameOf(record));
+        return;
+      default:
+        return assertNever(record);
+    }
+  }
+
+  /** Locks the holder's keys. It replaces the transaction's earlier state, whose keys it must include. */
+  hold(holder: LockHolder): void {
+    const name = nameOf(holder);
+    this.bytes += bytesOf(holder) - bytesOf(this.holders.get(name));
+    this.holders.set(name, holder);
+    for (const key of holder.keys) this.locks.set(key, holder);
+  }
+
+  /** Removes a draft or prepared transaction, and unlocks its keys. */
+  release(transaction: Pick<LockHolder, 'partition' | 'id'>): void {
+    const name = nameOf(transaction);
+    const holder = this.holders.get(name);
+    if (holder === undefined) return;
+    this.holders.delete(name);
+    this.bytes -= bytesOf(holder);
+    for (const key of holder.keys) {
+      // A former primary can receive a prepared transaction for a key before it discards its own draft.
+      if (this.locks.get(key) !== holder) continue;
+      this.locks.delete(key);
+      if (this.contended.delete(key)) this.unlocked.push(key);
+    }
+  }
+
+  /** Makes {@link takeUnlocked} return the key once its lock ends. */
+  awaitUnlock(key: string): void {
+    this.contended.add(key);
+  }
+
+  takeUnlocked(): readonly string[] {
+    const { unlocked } = this;
+    if (unlocked.length > 0) this.unlocked = [];
+    return unlocked;
+  }
+
+  /**
+   * Follows a flush. A prepared transaction cannot abort, so it counts as earlier than the flush and loses its changes to
+   * the database. Drafts are discarded, and their transactions start again.
+   */
+  flush(partition: number, database: number): void {
+    for (const holder of this.holders.values()) {
+      if (holder.partition !== partition) continue;
+      if (holder.stage === 'draft') this.release(holder);
+      else {
+        const records = withoutKeys(holder.records, (key) => database === ALL_DATABASES || key.database === database);
+        this.hold({ ...holder, records });
+      }
+    }
+  }
+
+  /** Removes all state of a partition that this node discards. */
+  clear(partition: number): void {
+    for (const each of this.all()) {
+      if (each.partition !== partition) continue;
+      if (each.stage === 'decided') this.decisions.delete(nameOf(each));
+      else this.release(each);
+    }
+  }
+}
+
+function nameOf({ partition, id }: Pick<LockHolder, 'partition' | 'id'>): string {
+  return `${partition}/${id}`;
+}
+
+function bytesOf(holder: LockHolder | undefined): number {
+  return holder?.keys.reduce((bytes, key) => bytes + key.length + LOCK_BYTES, holder.records.length) ?? 0;
+}

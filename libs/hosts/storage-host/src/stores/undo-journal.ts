@@ -1,0 +1,192 @@
+/**
+ * Saves entries before a transaction changes them, so that it can be undone within the same turn. Checkpoints, replicas
+ * and other operations run only between turns, so they never see a change that is undone.
+ *
+ * A short entry is copied before each change. A large collection is frozen and a large value is pinned, once per
+ * transaction, so the cost does not depend on their size. Undoing restores the images from the last to the first.
+ */
+import {
+  ABSENT,
+  EntryHeader,
+  type EntryRef,
+  EntryView,
+  type FrozenCollection,
+  isCollectionRoot,
+  parseEntryBody,
+  type StoreEngine,
+} from '#libs/data/engine';
+import { bodyWithRange } from '#libs/data/events';
+import { assert, BOUNDS, ByteWriter, latin1Text } from '#libs/foundation/kernel';
+import type { FilteredEngine } from './filtered-engine.js';
+
+/** A longer entry is saved only before its first change. */
+const SHORT_ENTRY_BYTES = 8 * 1024;
+
+interface JournaledStore {
+  readonly engine: StoreEngine;
+  readonly entries: FilteredEngine;
+}
+
+/** The state of a key before a change. */
+class Image {
+  /** For a large collection, the view that replaces the root record at the end of the saved body. */
+  frozen: FrozenCollection | undefined = undefined;
+  /** A large body or a range of a string, which is not in the journal's buffer. */
+  bytes: Uint8Array | undefined = undefined;
+  /** The index of the saved range in its string. */
+  start = 0;
+  version = 0;
+  createdAtMs = 0;
+  modifiedAtMs = 0;
+
+  /** `offset` and `length` locate the body of an `entry`, and otherwise the key, in the journal's buffer. */
+  constructor(
+    readonly kind: 'absent' | 'entry' | 'range',
+    readonly partition: number,
+    readonly database: number,
+    readonly offset: number,
+    readonly length: number,
+  ) {}
+}
+
+export class UndoJournal {
+  /** False for a transaction that is never undone. The journal then saves nothing. */
+  isRecording = true;
+  private readonly saved = new ByteWriter();
+  private images: Image[] = [];
+  /** The keys whose long entry or large collection has been saved. */
+  private readonly longKeys = new Set<string>();
+  private readonly entry = new EntryView();
+  private readonly header = new EntryHeader();
+
+  /** The length of the copied entries. */
+  get bytes(): number {
+    return this.saved.length;
+  }
+
+  /** Call this before the key's entry is stored, changed or removed. It moves no entry. */
+  save(
+    { engine }: JournaledStore,
+    partition: number,
+    database: number,
+    key: Uint8Array,
+    keyOffset: number,
+    keyLength: number,
+  ): void {
+    if (!this.isRecording) return;
+    const { entry, saved } = this;
+    const ref = engine.find(partition, database, key, keyOffset, keyLength);
+    if (ref === ABSENT) {
+      this.images.push(new Image('absent', partition, database, saved.length, keyLength));
+      return saved.bytes(key, keyOffset, keyLength);
+    }
+    engine.read(ref, entry);
+    const { buffer, bodyOffset, bodyLength } = entry;
+    const isRoot = isCollectionRoot(buffer, entry);
+    if ((isRoot || bodyLength > SHORT_ENTRY_BYTES) && !this.isFirstSave()) return;
+    const image = this.add(engine, ref, new Image('entry', partition, database, saved.length, bodyLength));
+    if (bodyLength >= BOUNDS.largeBytes && engine.share(ref)) {
+      image.bytes = buffer.subarray(bodyOffset, bodyOffset + bodyLength);
+    } else saved.bytes(buffer, bodyOffset, bodyLength);
+    if (!isRoot) return;
+    image.frozen = engine.collections.freeze(entry);
+    if (image.frozen !== undefined) return;
+    this.images.pop();
+    throw new RangeError('no memory to save a collection before a transaction changes it');
+  }
+
+  /** Like {@link save}, for a change of `length` bytes from `start` on, within the current length of a string. */
+  saveRange({ engine }: JournaledStore, partition: number, ref: EntryRef, start: number, length: number): void {
+    if (!this.isRecording) return;
+    const { entry, saved } = this;
+    engine.read(ref, entry);
+    if (this.longKeys.has(this.keyName())) return;
+    const { database, buffer, keyOffset, keyLength, valueOffset } = entry;
+    const image = this.add(engine, ref, new Image('range', partition, database, saved.length, keyLength));
+    saved.bytes(buffer, keyOffset, keyLength);
+    image.start = start;
+    image.bytes = buffer.slice(valueOffset + start, valueOffset + start + length);
+  }
+
+  /** Restores every saved entry. The store's memory limit must be lifted. */
+  undo(store: JournaledStore, nowMs: number): void {
+    const { images } = this;
+    try {
+      for (let i = images.length - 1; i >= 0; i--) this.restore(store, images[i], nowMs);
+    } finally {
+      this.clear();
+    }
+  }
+
+  /** Keeps the changes. */
+  clear(): void {
+    if (this.images.length === 0) return;
+    for (const { frozen } of this.images) frozen?.release();
+    this.images = [];
+    if (this.longKeys.size > 0) this.longKeys.clear();
+    this.saved.reset();
+  }
+
+  private isFirstSave(): boolean {
+    const { longKeys } = this;
+    const { size } = longKeys;
+    return longKeys.add(this.keyName()).size > size;
+  }
+
+  private keyName(): string {
+    const { database, buffer, keyOffset, keyLength } = this.entry;
+    return `${database}/${latin1Text(buffer, keyOffset, keyLength)}`;
+  }
+
+  private add({ times }: StoreEngine, ref: EntryRef, image: Image): Image {
+    image.version = this.entry.version;
+    image.createdAtMs = times.createdAtMs(image.partition, ref);
+    image.modifiedAtMs = times.modifiedAtMs(image.partition, ref);
+    this.images.push(image);
+    return image;
+  }
+
+  private restore(store: JournaledStore, image: Image, nowMs: number): void {
+    const { engine, entries } = store;
+    const { kind, partition, database, offset, length, createdAtMs, modifiedAtMs } = image;
+    const bytes = this.saved.buffer.subarray(offset, offset + length);
+    if (kind === 'absent') {
+      const ref = engine.find(partition, database, bytes, 0, length);
+      if (ref !== ABSENT) entries.remove(partition, ref, database, bytes, 0, length);
+      return;
+    }
+    const key =
+      kind === 'entry' ? this.restoreEntry(store, image, bytes, nowMs) : this.restoreRange(store, image, bytes, nowMs);
+    if (createdAtMs === 0 && modifiedAtMs === 0) return;
+    const ref = engine.find(partition, database, key, 0, key.length);
+    if (createdAtMs !== 0) engine.times.setCreated(partition, ref, createdAtMs);
+    if (modifiedAtMs !== 0) engine.times.setModified(partition, ref, modifiedAtMs);
+  }
+
+  /** Returns the entry's key. */
+  private restoreEntry({ entries }: JournaledStore, image: Image, saved: Uint8Array, nowMs: number): Uint8Array {
+    const { header } = this;
+    const { partition, version, frozen } = image;
+    const body = image.bytes?.slice() ?? saved;
+    if (frozen !== undefined) {
+      assert(!frozen.isReleased, 'the process has run out of memory, so a collection cannot be restored');
+      body.set(frozen.buffer, body.length - frozen.buffer.length);
+    }
+    assert(entries.setBuilt(partition, version, body, body.length, nowMs), 'a saved entry fits in its partition');
+    frozen?.thaw();
+    parseEntryBody(body, 0, body.length, header);
+    return body.subarray(header.keyOffset, header.keyOffset + header.keyLength);
+  }
+
+  private restoreRange({ engine, entries }: JournaledStore, image: Image, key: Uint8Array, nowMs: number): Uint8Array {
+    const { entry } = this;
+    const { partition, database, version, start } = image;
+    const bytes = image.bytes as Uint8Array;
+    const ref = engine.find(partition, database, key, 0, key.length);
+    engine.read(ref, entry);
+    if (entries.setRange(partition, ref, version, start, bytes, nowMs)) return key;
+    const body = bodyWithRange(entry.buffer, entry, { previousLength: entry.valueLength, start, bytes });
+    assert(entries.set(partition, version, body, 0, body.length, nowMs), 'a saved string fits in its partition');
+    return key;
+  }
+}
