@@ -52,6 +52,13 @@ describe('stores at run time', () => {
     expect(await run(first, 'STORE', 'CREATE', 'web')).toBe('-ERR there is a store "web" already');
   }, 60_000);
 
+  it('begin with the prefix bull: in the store default, at every gateway', async () => {
+    const [first, second] = cluster.gateways;
+    expect(fieldsOf(await run(second, 'STORE', 'INFO', 'default')).together).toEqual(['bull:']);
+    expect(await run(first, 'SET', 'bull:mail:1', 'job')).toBe('OK');
+    expect(await run(second, 'GETDEL', 'bull:mail:1')).toBe('job');
+  });
+
   it('follow a changed limit', async () => {
     const [first, second] = cluster.gateways;
     expect(await run(first, 'STORE', 'CREATE', 'small', 'MAXMEMORY', '2mb', 'POLICY', 'noeviction')).toBe('OK');

@@ -44,6 +44,19 @@ describe('a store with TOGETHER prefixes', () => {
     expect(client.call('SORT job:active GET job:data:*')).toBe('*1\r\n$5\r\nseven\r\n');
   });
 
+  it('keeps its placement when storage nodes restart from their disks', () => {
+    const { cluster, client } = withStore('TOGETHER job:', true);
+    const keys = [...keysOf('job:'), ...keysOf('other:')];
+    expect(client.call(['MSET', ...keys.flatMap((key) => [key, key])])).toBe(OK);
+    cluster.advance(2000);
+    for (const nodeId of ['s1', 's2', 's3']) {
+      cluster.cutOff(nodeId, true);
+      cluster.addStorage(nodeId);
+    }
+    cluster.advance(5000);
+    expect(client.call(['EXISTS', ...keys])).toBe(':80\r\n');
+  });
+
   it('is found by near filters', () => {
     const { cluster, client } = withStore('TOGETHER job: FILTER ON NEAR-FILTER-STALENESS-MS 100');
     for (const key of keysOf('job:')) client.call(['SET', key, key]);
