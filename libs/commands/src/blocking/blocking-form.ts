@@ -17,6 +17,16 @@ export interface BlockingPlan {
   readonly timeoutMs: number;
   /** Requests of the same command, in order of preference. The first with a result ends the wait. */
   readonly requests: readonly Words[];
+  /** For a command that must see several keys at once. Such a plan has one request. */
+  readonly spanning?: SpanningPlan;
+}
+
+/** How a command waits if its keys are in several partitions. It then runs as a transaction whenever it may succeed. */
+export interface SpanningPlan {
+  /** One request for each awaited key, which names no other key. These requests are registered, but never executed. */
+  readonly watches: readonly Words[];
+  /** The command can fail or make changes even if no key has elements, so it runs at least once. */
+  readonly runsWhenEmpty: boolean;
 }
 
 /** `plan` receives the client's request. The other methods receive one of the plan's requests. */

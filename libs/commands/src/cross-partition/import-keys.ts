@@ -31,7 +31,7 @@ export function importingKeys(request: SpanningRequest): Steps {
 /** Runs the request on the partition of the key in argument `homeIndex`. */
 export function* runWithImports(request: SpanningRequest, homeIndex: number): Steps {
   const imports = new Imports(request, homeIndex);
-  const error = yield* imports.add(request.keys.map((index) => request.words[index]));
+  const error = yield* imports.addNamed(request.keys.map((index) => request.words[index]));
   if (error !== undefined) return error;
   const [reply] = yield [request.step(homeIndex, request.words, { imports: imports.entries })];
   return reply;
@@ -51,15 +51,21 @@ export class Imports {
     this.home = request.partitionOf(request.words[homeIndex]);
   }
 
-  /** Exports the keys that are not in the home partition. Returns an error reply if that fails. */
+  /** Imports keys that the request names. Returns an error reply if that fails. */
+  addNamed(keys: readonly Uint8Array[]): Steps<Uint8Array | undefined> {
+    return this.add(keys.filter((key) => this.request.partitionOf(key) !== this.home));
+  }
+
+  /** Imports any keys. Those in the home partition are exported too, because the command locks only the keys that it names. */
   *add(keys: Iterable<Uint8Array>): Steps<Uint8Array | undefined> {
     const groups = this.exportsOf(keys);
     const reader = new ReplyReader();
     for (let first = 0; first < groups.length; first += MAX_PARALLEL_EXPORTS) {
-      for (const reply of yield groups.slice(first, first + MAX_PARALLEL_EXPORTS).flat()) {
+      const steps = groups.slice(first, first + MAX_PARALLEL_EXPORTS).flat();
+      for (const [nth, reply] of (yield steps).entries()) {
         if (isErrorReply(reply)) return reply;
         reader.open(reply, 0, reply.length);
-        if (reader.isNull) continue;
+        if (reader.isNull || steps[nth].partition === this.home) continue;
         this.entries.push(reply.subarray(reader.contentOffset, reader.contentOffset + reader.contentLength));
         this.bytes += reader.contentLength;
       }
@@ -83,7 +89,7 @@ export class Imports {
     for (const key of keys) {
       const partition = request.partitionOf(key);
       const name = latin1Text(key, 0, key.length);
-      if (partition === this.home || seen.has(name)) continue;
+      if (seen.has(name)) continue;
       seen.add(name);
       this.bytes += key.length + EXPORT_OVERHEAD_BYTES;
       if (this.isOverLimit) return [];

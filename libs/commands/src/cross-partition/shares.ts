@@ -1,7 +1,7 @@
 /** Divides a command whose arguments are keys, or keys with their values, into one command per partition. */
 import { isErrorReply, type SpanningRequest, type Steps } from './cross-partition-form.js';
 
-/** No store rejects a value of this length as too long. */
+/** The lowest possible limit on the length of values. */
 const ALWAYS_ACCEPTED_BYTES = 1024;
 
 export interface Share {

@@ -41,7 +41,10 @@ export function blockingMove(endsOf: (request: Request) => Ends): Handlers & { c
       ...awaitingElements(LIST_TYPE, 1),
       plan: (request) => {
         const move = parse(request);
-        return typeof move === 'string' ? move : { timeoutMs: move.timeoutMs, requests: [wordsOf(request)] };
+        if (typeof move === 'string') return move;
+        const words = wordsOf(request);
+        const spanning = { watches: [words.with(2, words[1])], runsWhenEmpty: false };
+        return { timeoutMs: move.timeoutMs, requests: [words], spanning };
       },
     },
   };

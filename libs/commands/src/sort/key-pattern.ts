@@ -10,15 +10,40 @@ const NUMBER_SIGN = 0x23;
 const MINUS = 0x2d;
 const GREATER = 0x3e;
 
+export class KeyPattern {
+  readonly isElement: boolean;
+  /** The hash field to read. Undefined if the pattern reads a string. */
+  readonly field: Uint8Array | undefined;
+  private readonly star: number;
+  private readonly keyEnd: number;
+  private readonly key = new ByteWriter();
+
+  constructor(private readonly pattern: Uint8Array) {
+    const star = pattern.indexOf(STAR);
+    const arrow = pattern.findIndex((byte, at) => at > star && byte === MINUS && pattern[at + 1] === GREATER);
+    this.isElement = pattern.length === 1 && pattern[0] === NUMBER_SIGN;
+    this.field = arrow >= 0 && arrow + 2 < pattern.length ? pattern.subarray(arrow + 2) : undefined;
+    this.star = star;
+    this.keyEnd = this.field === undefined ? pattern.length : arrow;
+  }
+
+  /** Returns the key for an element, valid until the next call, or undefined if the pattern names no valid key. */
+  keyFor(buffer: Uint8Array, offset: number, length: number): Uint8Array | undefined {
+    const { pattern, star, keyEnd, key } = this;
+    if (star < 0 || length + keyEnd - 1 > BOUNDS.maxKeyBytes) return undefined;
+    key.reset();
+    key.bytes(pattern, 0, star);
+    key.bytes(buffer, offset, length);
+    key.bytes(pattern, star + 1, keyEnd - star - 1);
+    return key.written();
+  }
+}
+
 /** The values of a pattern for a list of elements. The score of a value is 1, and 0 stands for a missing one. */
 export class PatternValues extends WorkingSet {
   /** Set if a key could not be read. */
   error: string | undefined;
-  private readonly pattern: Uint8Array;
-  private readonly star: number;
-  /** Where the key ends in the pattern. The field, if any, starts two bytes later. */
-  private readonly keyEnd: number;
-  private readonly key = new ByteWriter();
+  private readonly pattern: KeyPattern;
 
   constructor(
     private readonly keyspace: Keyspace,
@@ -26,36 +51,27 @@ export class PatternValues extends WorkingSet {
     index: number,
   ) {
     super();
-    const pattern = argumentBytes(request, index);
-    const star = pattern.indexOf(STAR);
-    const arrow = pattern.findIndex((byte, at) => at > star && byte === MINUS && pattern[at + 1] === GREATER);
-    this.pattern = pattern;
-    this.star = star;
-    this.keyEnd = arrow >= 0 && arrow + 2 < pattern.length ? arrow : pattern.length;
+    this.pattern = new KeyPattern(argumentBytes(request, index));
   }
 
   /** Adds the value for an element. Returns false after setting {@link error}. */
   addFor(elements: WorkingSet, index: number): boolean {
-    const { pattern, star, key, count } = this;
+    const { pattern, count } = this;
     const offset = elements.offsetOf(index);
     const length = elements.lengthOf(index);
-    if (pattern.length === 1 && pattern[0] === NUMBER_SIGN) this.add(elements.buffer, offset, length, 1);
-    else if (star >= 0 && length + this.keyEnd - 1 <= BOUNDS.maxKeyBytes) {
-      key.reset();
-      key.bytes(pattern, 0, star);
-      key.bytes(elements.buffer, offset, length);
-      key.bytes(pattern, star + 1, this.keyEnd - star - 1);
-      this.error = this.keyspace.withOtherKey(key.written(), this.readKey);
-    }
-    if (this.count === count) this.add(pattern, 0, 0, 0);
+    const key = pattern.keyFor(elements.buffer, offset, length);
+    if (pattern.isElement) this.add(elements.buffer, offset, length, 1);
+    else if (key !== undefined) this.error = this.keyspace.withOtherKey(key, this.readKey);
+    if (this.count === count) this.add(elements.buffer, 0, 0, 0);
     if (this.isOverLimit) this.error = WORKING_SET_ERROR;
     return this.error === undefined;
   }
 
   private readonly readKey = (): void => {
-    const { keyspace, pattern, keyEnd } = this;
-    if (keyEnd < pattern.length) {
-      const field = keyspace.readCollection(0, HASH_TYPE)?.find(pattern, keyEnd + 2, pattern.length - keyEnd - 2);
+    const { keyspace } = this;
+    const name = this.pattern.field;
+    if (name !== undefined) {
+      const field = keyspace.readCollection(0, HASH_TYPE)?.find(name, 0, name.length);
       if (field !== undefined) this.add(field.valueBuffer, field.valueOffset, field.valueLength, 1);
       return;
     }

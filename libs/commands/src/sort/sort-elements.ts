@@ -16,7 +16,7 @@ const MAX_RESULT_VALUES = 4 * 1024 * 1024;
 const MAX_RESULT_BYTES = 256 * 1024 * 1024;
 
 export const SORT_DIFFERENCES =
-  'ALPHA compares bytes. In a cluster, the keys that patterns name must be in the partition of the key, or the reply is CROSSSLOT. ' +
+  'ALPHA compares bytes. In a cluster, the keys that patterns name are copied from other partitions, up to `transactions.max_bytes`. ' +
   `A tiered store refuses such patterns. ${WORKING_SET_DIFFERENCE}`;
 
 export const SORT_ARGUMENTS: readonly ArgumentDoc[] = [

@@ -2,6 +2,7 @@ import { keyAndDestination } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { SORT_ARGUMENTS, SORT_DIFFERENCES, sortElements } from './sort-elements.js';
 import { SORT_USES, sortReadsOtherKeys } from './sort-request.js';
+import { sortAcross } from './sort-across.js';
 
 /** SORT_RO key [BY pattern] [LIMIT offset count] [GET pattern ...] [ASC|DESC] [ALPHA]. */
 export const sortRo = defineStorageCommand({
@@ -9,6 +10,7 @@ export const sortRo = defineStorageCommand({
   name: 'sort_ro',
   arity: -2,
   route: 'key',
+  crossPartition: (request) => sortAcross(request, false),
   flags: ['readonly', 'movablekeys'],
   keys: keyAndDestination({ keywords: [], indexIn: () => 0 }),
   keyAccess: [

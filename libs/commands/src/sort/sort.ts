@@ -3,6 +3,7 @@ import { keyAndDestination } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { SORT_ARGUMENTS, SORT_DIFFERENCES, sortElements } from './sort-elements.js';
 import { SORT_USES, sortDestination, sortReadsOtherKeys } from './sort-request.js';
+import { sortAcross } from './sort-across.js';
 
 /** SORT key [BY pattern] [LIMIT offset count] [GET pattern ...] [ASC|DESC] [ALPHA] [STORE destination]. */
 export const sort = defineStorageCommand({
@@ -10,6 +11,7 @@ export const sort = defineStorageCommand({
   name: 'sort',
   arity: -2,
   route: 'key',
+  crossPartition: (request) => sortAcross(request, true),
   flags: ['write', 'denyoom', 'movablekeys'],
   keys: keyAndDestination({ keywords: [], indexIn: sortDestination }),
   keyAccess: [

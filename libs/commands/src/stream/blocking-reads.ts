@@ -1,9 +1,9 @@
-/** How XREAD and XREADGROUP block. All streams of a request stay in one operation, because its reply covers them all. */
+/** How XREAD and XREADGROUP block. One operation or transaction reads all streams, because the reply covers them all. */
 import { assert } from '#libs/foundation/kernel';
 import { argumentIs, argumentText, type Request } from '../arguments/request.js';
 import { type BlockingForm, type KeyProbe, OTHER_TYPE, wordsOf } from '../blocking/blocking-form.js';
 import { STREAM_TYPE } from '../context/collections.js';
-import { parseReadRequest, type ReadCommand, type ReadRequest } from './read-request.js';
+import { parseReadRequest, requestsPerStream, type ReadCommand, type ReadRequest } from './read-request.js';
 import { idText, INVALID_ID, parseId, previousId, type StreamId } from './stream-id.js';
 import { Stream } from './stream.js';
 
@@ -55,7 +55,12 @@ function planOf(request: Request, command: ReadCommand): ReturnType<BlockingForm
   if (read.blockMs === undefined) return undefined;
   if (command === 'xreadgroup' && !keysOf(read).every((key) => argumentIs(request, key + read.streams, '>')))
     return undefined;
-  return { timeoutMs: read.blockMs || Infinity, requests: [wordsOf(request)] };
+  const timeoutMs = read.blockMs || Infinity;
+  const requests = [wordsOf(request)];
+  if (read.streams === 1) return { timeoutMs, requests };
+  // XREADGROUP creates its consumer.
+  const spanning = { watches: requestsPerStream(request, read), runsWhenEmpty: command === 'xreadgroup' };
+  return { timeoutMs, requests, spanning };
 }
 
 function planned(request: Request, command: ReadCommand): ReadRequest {

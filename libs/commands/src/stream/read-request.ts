@@ -6,6 +6,7 @@ import { errorText } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, type Request } from '../arguments/request.js';
 import type { ArgumentDoc } from '../table/command-row.js';
+import { type Words, wordsOf } from '../blocking/blocking-form.js';
 
 export interface ReadRequest {
   /** The maximum number of entries per stream. Infinity without COUNT. */
@@ -54,6 +55,17 @@ export function parseReadRequest(request: Request, command: ReadCommand): ReadRe
   }
   if (command === 'xreadgroup' && options.groupIndex === 0) return 'ERR Missing GROUP option for XREADGROUP';
   return { ...options, firstKey, streams: (request.count - firstKey) / 2 };
+}
+
+/** Returns one request for each stream, with the same options. */
+export function requestsPerStream(request: Request, { firstKey, streams }: ReadRequest): Words[] {
+  const words = wordsOf(request);
+  const options = words.slice(0, firstKey);
+  return Array.from({ length: streams }, (_, nth) => [
+    ...options,
+    words[firstKey + nth],
+    words[firstKey + streams + nth],
+  ]);
 }
 
 /** Returns the index after the option, or an error text. */

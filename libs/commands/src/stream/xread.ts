@@ -10,6 +10,7 @@ import { readStream } from './open-stream.js';
 import { replyStreamKey, replyStreamsHeader } from './read-replies.js';
 import { parseReadRequest, READ_OPTIONS, STREAMS_ARGUMENT } from './read-request.js';
 import type { RankRange, Stream } from './stream.js';
+import { readAcross } from './read-across.js';
 
 export const xread = defineStreamCommand(
   {
@@ -20,6 +21,7 @@ export const xread = defineStreamCommand(
     keys: streamKeys(1),
     keyAccess: [['RO', 'access']],
     route: 'key',
+    crossPartition: readAcross,
     needsPrimary: true,
     group: 'stream',
     since: '5.0.0',

@@ -17,6 +17,7 @@ import { NAME_TOO_LONG, noKeyOrGroupText } from './stream-errors.js';
 import { compareIds, INVALID_ID, MAX_ID, nextId, parseId, type StreamId } from './stream-id.js';
 import { type Group, MAX_NAME_BYTES } from './stream-layout.js';
 import type { Stream } from './stream.js';
+import { readGroupAcross } from './read-across.js';
 
 export const xreadgroup = defineStreamCommand(
   {
@@ -27,6 +28,7 @@ export const xreadgroup = defineStreamCommand(
     keys: streamKeys(4),
     keyAccess: [['RO', 'access']],
     route: 'key',
+    crossPartition: readGroupAcross,
     notifications: { stored: 'xgroup-createconsumer' },
     group: 'stream',
     since: '5.0.0',

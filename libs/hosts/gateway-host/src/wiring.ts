@@ -232,7 +232,13 @@ function wireDataPath(base: Base): DataPath {
       base.tracking.disable(session);
     },
   });
-  const blocked = new BlockedClients({ ...base, router, near: nearFilters, connections });
+  const blocked = new BlockedClients({
+    ...base,
+    router,
+    near: nearFilters,
+    connections,
+    transact: (request) => submitter.submitRequest({ ...request, startedMs: clock.monotonicMs(), isCounted: true }),
+  });
   const transactionSender = new TransactionSender(router);
   const crossPartition = new CrossPartition();
   const submitter: Submitter = new Submitter({

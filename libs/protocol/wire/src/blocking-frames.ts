@@ -22,12 +22,15 @@ const MAX_WAITERS_PER_FRAME = 4096;
  * - `take`: the same after a hint, except that a key of another type counts as empty.
  * - `renew`: only registers the waiter or extends its lease.
  * - `undo`: runs a command that returns elements which no client received.
+ * - `probe`: registers the waiter as `first` does, but only reports that the command would have a result.
  */
-const MODES = ['first', 'take', 'renew', 'undo'] as const;
+const MODES = ['first', 'take', 'renew', 'undo', 'probe'] as const;
 export type AttemptMode = (typeof MODES)[number];
 
 /** The first word of the simple string with which a primary confirms a registration. */
 export const BLOCKED_REPLY = 'BLOCKED';
+/** Confirms the registration of a `probe` whose command may run now. */
+export const READY_REPLY = 'READY';
 
 export interface WaiterAddress {
   /** Identifies a blocked command within one incarnation of a gateway. */

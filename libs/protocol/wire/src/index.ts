@@ -98,6 +98,7 @@ export {
   type Attempt,
   type AttemptMode,
   BLOCKED_REPLY,
+  READY_REPLY,
   decodeAttempt,
   decodeWaiters,
   encodeAttempt,

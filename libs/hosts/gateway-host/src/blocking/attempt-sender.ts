@@ -1,6 +1,6 @@
 /** Sends the attempts of blocked commands as operations, with the store, database and level of the client's request. */
 import { type CommandTable, keyIndexes, type Request, type StorageCommand } from '#libs/commands';
-import { assert, BOUNDS, errorText } from '#libs/foundation/kernel';
+import { assert, BOUNDS } from '#libs/foundation/kernel';
 import { RequestScanner } from '#libs/protocol/resp';
 import { type Attempt, encodeAttempt } from '#libs/protocol/wire';
 import type { NearFilters } from '../near-filter/near-filters.js';
@@ -38,9 +38,9 @@ export function requestOf(bytes: Uint8Array): Request {
 export class AttemptSender {
   constructor(private readonly parts: AttemptSenderParts) {}
 
-  /** Returns the distinct partitions of a request's keys, or an error text if one operation cannot serve them. */
+  /** Returns the distinct partitions of a request's keys, or an error text if a key is too long. */
   partitionsOf(storeId: number, command: StorageCommand, bytes: Uint8Array): number[] | string {
-    const { routing, options } = this.parts.router;
+    const { routing } = this.parts.router;
     const request = requestOf(bytes);
     assert(routing !== undefined, 'a command blocks only with a cluster table');
     const keys = new Int32Array(request.count);
@@ -50,7 +50,7 @@ export class AttemptSender {
     const partitions = new Set(
       Array.from(found, (key) => routing.partitionOf(storeId, buffer, offsets[key], lengths[key])),
     );
-    return partitions.size > 1 && options.mode !== 'standalone' ? errorText('CROSS_SLOT') : [...partitions];
+    return [...partitions];
   }
 
   /** Returns false if the attempt must wait, because the router is full or it would overtake a deferred operation. */
@@ -61,10 +61,11 @@ export class AttemptSender {
     const command = commands.lookup(requestOf(bytes))!;
     const buffer = encodeAttempt(bytes, attempt);
     // Renewals would add to the request's trace without bound.
-    const trace = attempt.mode === 'first' ? fields.trace : undefined;
+    const trace = attempt.mode === 'first' || attempt.mode === 'probe' ? fields.trace : undefined;
     Object.assign(router.fields, fields, { commandId: command.id, trace, buffer, offset: 0, length: buffer.length });
     router.deferred.join(session?.flow);
-    if (attempt.mode !== 'renew' && command.flags.includes('denyoom')) near.noteAny(fields.storeId, partitions);
+    if (attempt.mode !== 'renew' && attempt.mode !== 'probe' && command.flags.includes('denyoom'))
+      near.noteAny(fields.storeId, partitions);
     if (session !== undefined && command.flags.includes('write')) {
       if (session.reads !== undefined) router.reads.beforeWrite(session);
       for (const partition of partitions) session.noteWrite(partition);

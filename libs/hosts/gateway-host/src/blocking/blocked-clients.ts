@@ -14,6 +14,7 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { AttemptSender, type AttemptSenderParts, type RequestFields } from './attempt-sender.js';
 import { BlockedCommand, type BlockedCommandHost, type OpenAttempt, Target } from './blocked-command.js';
+import { SpanningCommand } from './spanning-command.js';
 
 /** How long a gateway that is stopping retries unknown outcomes. */
 const STOPPING_RECOVERY_MS = 3_000;
@@ -25,6 +26,8 @@ export interface BlockedClientsParts extends AttemptSenderParts {
   readonly turn: Turn;
   readonly member: { readonly incarnation: number };
   readonly connections: Record<'block' | 'unblock', (session: GatewaySession) => void>;
+  /** Runs a command as a transaction. The sink gets its reply, possibly before the call returns. */
+  readonly transact: (request: BlockingRequest & Pick<RequestFields, 'flags' | 'trace'>) => void;
 }
 
 /** A client's request, whose operation fields are in the router. */
@@ -75,14 +78,20 @@ export class BlockedClients implements BlockedCommandHost {
   /** Blocks the client until the command has its reply. Returns an error text instead if it cannot block. */
   begin({ session, command, request, sink, position }: BlockingRequest, plan: BlockingPlan): string | undefined {
     const { router, ports, connections } = this.parts;
-    const bytes = 2 * router.fields.length + plan.requests.length * BOUNDS.blockedKeyBytes;
     if (!isUsed('collections', router.routing?.table.featureLevel ?? 0)) return FEATURE_ERROR;
-    if (this.bytes + bytes > BOUNDS.maxBlockedCommandBytes) return errorText('BUSY');
-    const targets = this.targetsOf(session.storeId, command, plan);
+    const whole = this.targetsOf(session.storeId, command, plan.requests);
+    if (typeof whole === 'string') return whole;
+    const spans = router.options.mode !== 'standalone' && whole[0].partitions.length > 1;
+    const across = spans ? plan.spanning : undefined;
+    const targets = across === undefined ? whole : this.targetsOf(session.storeId, command, across.watches);
     if (typeof targets === 'string') return targets;
+    const bytes = 2 * router.fields.length + targets.length * BOUNDS.blockedKeyBytes;
+    if (this.bytes + bytes > BOUNDS.maxBlockedCommandBytes) return errorText('BUSY');
 
     const deadlineMs = ports.clock.monotonicMs() + plan.timeoutMs;
-    const asked = { session, command, request: requestOfWords(wordsOf(request)), targets, deadlineMs };
+    const copy = requestOfWords(wordsOf(request));
+    const spanning = across && new SpanningCommand(copy, across.runsWhenEmpty);
+    const asked = { session, command, request: copy, targets, spanning, deadlineMs };
     const blocked = new BlockedCommand(asked, this);
     const { flags, database, storeId, trace } = router.fields;
     const waiter = this.nextNumber();
@@ -166,13 +175,23 @@ export class BlockedClients implements BlockedCommandHost {
     const sender = { gatewayId: router.options.nodeId, incarnation: member.incarnation };
     const attempt = { ...sender, mode, number, waiter, slot, sinceMs, target: target.index };
     const sink: ReplySink = {
-      countsAsCall: mode === 'first' && target === blocked.asked.targets[0],
+      countsAsCall: (mode === 'first' || (mode === 'probe' && !target.isTried)) && target === blocked.asked.targets[0],
       onReply: (_position, buffer, offset, length) =>
         blocked.onReply(buffer.subarray(offset, offset + length), clock.monotonicMs()),
     };
     const session = isAnswered ? undefined : blocked.asked.session;
     const outgoing = { bytes: target.bytes, attempt, fields, session, sink, nowMs: clock.monotonicMs() };
     return this.sender.send(outgoing, target.partitions);
+  }
+
+  transact(blocked: BlockedCommand, request: Request): void {
+    const { session, command } = blocked.asked;
+    const { flags, trace } = this.entries.get(blocked)!.fields;
+    const sink: ReplySink = {
+      onReply: (_position, buffer, offset, length) =>
+        blocked.onTransactionReply(buffer.subarray(offset, offset + length), this.parts.ports.clock.monotonicMs()),
+    };
+    this.parts.transact({ session, command, request, sink, position: 0, flags, trace });
   }
 
   /** The commands behind that of a client that has left do not run. */
@@ -205,7 +224,7 @@ export class BlockedClients implements BlockedCommandHost {
     this.parts.ports.logger.log('WARN', 'GATEWAY', message);
   }
 
-  private targetsOf(storeId: number, command: StorageCommand, { requests }: BlockingPlan): Target[] | string {
+  private targetsOf(storeId: number, command: StorageCommand, requests: BlockingPlan['requests']): Target[] | string {
     const targets: Target[] = [];
     for (const words of requests) {
       const bytes = encodeCommand(words);

@@ -1,13 +1,15 @@
 /**
  * The state machine of one blocking command at its gateway. It has at most one attempt in flight, so it never takes elements
  * from two keys. An attempt whose outcome is unknown is repeated under the same number before any other is made.
+ * A command whose keys are in several partitions takes its elements in a transaction instead; see `SpanningCommand`.
  */
-import { type ClientWait, type Request, type StorageCommand, wordsOf } from '#libs/commands';
+import { type ClientWait, isNilReply, type Request, type StorageCommand, wordsOf } from '#libs/commands';
 import { BOUNDS, errorCodeOf, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { decodeReply, encodeCommand } from '#libs/protocol/resp';
-import { type AttemptMode, BLOCKED_REPLY } from '#libs/protocol/wire';
+import { type AttemptMode, BLOCKED_REPLY, READY_REPLY } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { requestOf } from './attempt-sender.js';
+import type { SpanningCommand } from './spanning-command.js';
 
 const PLUS = 0x2b;
 const MINUS = 0x2d;
@@ -21,6 +23,8 @@ export class Target {
   /** True once its first attempt has ended, even with an error. */
   isTried = false;
   isHinted = false;
+  /** True once a probe has found nothing to take, and has therefore resolved the arguments. */
+  isPinned = false;
   /** When the next attempt is due. 0 means at once. */
   dueAtMs = 0;
 
@@ -41,6 +45,8 @@ export interface BlockedCommandHost {
   nextNumber(): number;
   /** Sends the attempt, whose reply goes to {@link BlockedCommand.onReply}. Returns false if it must be sent later. */
   send(blocked: BlockedCommand, attempt: OpenAttempt): boolean;
+  /** Runs the request as a transaction, whose reply goes to {@link BlockedCommand.onTransactionReply}. */
+  transact(blocked: BlockedCommand, request: Request): void;
   /** Asks for a call of {@link BlockedCommand.step} at the end of the turn. */
   schedule(blocked: BlockedCommand): void;
   /** Called once, with the client's reply. It is empty if the client has left. */
@@ -57,6 +63,8 @@ export interface BlockedRequest {
   /** A copy of the client's request. */
   readonly request: Request;
   readonly targets: readonly Target[];
+  /** Set if the keys are in several partitions. The targets then only watch them. */
+  readonly spanning?: SpanningCommand | undefined;
   readonly deadlineMs: number;
 }
 
@@ -90,8 +98,8 @@ export class BlockedCommand implements ClientWait {
 
   /** A client that has only closed its sending side still gets elements that are available at once, as in Redis. */
   private get hasLeft(): boolean {
-    const { session } = this.asked;
-    return session.isClosed || (session.hasEndedInput && this.isWaiting);
+    const { session, spanning } = this.asked;
+    return session.isClosed || (session.hasEndedInput && this.isWaiting && spanning?.isDue !== true);
   }
 
   interrupt(error?: string): boolean {
@@ -119,17 +127,22 @@ export class BlockedCommand implements ClientWait {
 
   step(nowMs: number): void {
     const { unresolved, asked } = this;
+    const { spanning } = asked;
     this.wakeAtMs = Infinity;
     if (this.hasLeft) this.answer(NO_REPLY);
-    if (this.inFlight !== undefined) return;
+    if (this.inFlight !== undefined || spanning?.isRunning === true) return;
     if (unresolved !== undefined) return this.recover(unresolved, nowMs);
     if (this.isAnswered || this.ending !== undefined) return this.finish(this.ending ?? NO_REPLY);
+    if (spanning !== undefined && this.isWaiting && this.startTransaction(spanning, nowMs)) return;
     if (this.isWaiting && nowMs >= asked.deadlineMs) return this.finish(this.timeoutReply());
     const target = this.nextTarget();
-    this.wakeAtMs = Math.min(target.dueAtMs, asked.deadlineMs);
+    this.wakeAtMs = Math.min(
+      target.dueAtMs,
+      asked.deadlineMs,
+      spanning?.isDue === true ? spanning.retryAtMs : Infinity,
+    );
     if (target.dueAtMs > nowMs) return;
-    const mode = target.isChecked ? (target.isHinted ? 'take' : 'renew') : 'first';
-    this.send({ target, mode, number: this.host.nextNumber() });
+    this.send({ target, mode: this.modeFor(target), number: this.host.nextNumber() });
   }
 
   /** The reply is valid during the call only. */
@@ -140,6 +153,42 @@ export class BlockedCommand implements ClientWait {
     else if (attempt.mode === 'undo') this.host.release(this);
     else if (reply[0] === PLUS) this.onRegistered(attempt.target, reply, nowMs);
     else this.onResult(attempt.target, reply, nowMs);
+  }
+
+  /** The reply is valid during the call only. */
+  onTransactionReply(reply: Uint8Array, nowMs: number): void {
+    const spanning = this.asked.spanning!;
+    spanning.isRunning = false;
+    if (isNilReply(reply)) spanning.isDue = false;
+    else if (this.mayRepeatAfter(reply)) {
+      this.failure = reply.slice();
+      spanning.isDue = true;
+      spanning.retryAtMs = nowMs + BOUNDS.attemptPauseMs;
+    } else return this.finish(reply);
+    this.host.schedule(this);
+  }
+
+  /** No shard keeps the reply of a transaction, so a write whose outcome is unknown ends with its error. */
+  private mayRepeatAfter(reply: Uint8Array): boolean {
+    if (reply[0] !== MINUS) return false;
+    const kind = errorKind(latin1Text(reply, 1, reply.length - 3));
+    return kind === 'transient' || (kind === 'unknown' && !this.asked.command.flags.includes('write'));
+  }
+
+  /** Returns false if no transaction is due. A hinted target stays due, so it renews its registration afterwards. */
+  private startTransaction(spanning: SpanningCommand, nowMs: number): boolean {
+    const { targets, deadlineMs } = this.asked;
+    const isHinted = nowMs < deadlineMs && targets.some((target) => target.isHinted);
+    if ((!spanning.isDue && !isHinted) || nowMs < spanning.retryAtMs) return false;
+    for (const target of targets) target.isHinted = false;
+    spanning.isRunning = true;
+    this.host.transact(this, spanning.request);
+    return true;
+  }
+
+  private modeFor(target: Target): AttemptMode {
+    if (this.asked.spanning !== undefined) return target.isPinned ? 'renew' : 'probe';
+    return target.isChecked ? (target.isHinted ? 'take' : 'renew') : 'first';
   }
 
   /** The first pass follows the client's order. Later, the target that is due first is next, and ties keep that order. */
@@ -153,7 +202,7 @@ export class BlockedCommand implements ClientWait {
     const { target } = attempt;
     const { isHinted, dueAtMs } = target;
     this.inFlight = attempt;
-    target.isHinted = false;
+    if (this.asked.spanning === undefined) target.isHinted = false;
     target.dueAtMs = this.wakeAtMs = Infinity;
     if (this.host.send(this, attempt)) return;
     this.inFlight = undefined;
@@ -174,13 +223,19 @@ export class BlockedCommand implements ClientWait {
   }
 
   private onRegistered(target: Target, reply: Uint8Array, nowMs: number): void {
-    if (reply.length > BLOCKED_REPLY.length + 3) {
-      const [, ...pinned] = latin1Text(reply, 1, reply.length - 3).split(' ');
+    const { spanning, targets } = this.asked;
+    const [status, ...pinned] = latin1Text(reply, 1, reply.length - 3).split(' ');
+    if (pinned.length > 0) {
       target.bytes = encodeCommand([...wordsOf(requestOf(target.bytes)).slice(0, -pinned.length), ...pinned]);
+      spanning?.pin(target.index, targets.length, latin1Bytes(pinned[0]));
     }
+    const isReady = status === READY_REPLY;
+    if (isReady && spanning !== undefined) spanning.isDue = true;
     this.unresolved = undefined;
     target.isChecked = true;
-    this.endAttempt(target, nowMs + BOUNDS.waiterRenewalMs);
+    target.isPinned = status === BLOCKED_REPLY;
+    // If the transaction then finds nothing, a ready target is probed again.
+    this.endAttempt(target, isReady ? Math.max(nowMs, spanning?.retryAtMs ?? 0) : nowMs + BOUNDS.waiterRenewalMs);
   }
 
   private onResult(target: Target, reply: Uint8Array, nowMs: number): void {
@@ -202,7 +257,8 @@ export class BlockedCommand implements ClientWait {
     if (kind === 'final' || (kind === 'refused' && this.unresolved === undefined)) {
       return this.finish(reply, mode === 'undo' ? line : undefined);
     }
-    const mayHaveTaken = kind === 'unknown' && mode !== 'renew' && this.asked.command.flags.includes('write');
+    const mayHaveTaken =
+      kind === 'unknown' && mode !== 'renew' && mode !== 'probe' && this.asked.command.flags.includes('write');
     if (mayHaveTaken) this.unresolved ??= { attempt, sinceMs: nowMs, retryAtMs };
     if (this.unresolved !== undefined) {
       this.unresolved.retryAtMs = retryAtMs;
@@ -222,8 +278,9 @@ export class BlockedCommand implements ClientWait {
 
   /** Nil would claim that the keys were empty, so a key that could never be checked gives its error instead. */
   private timeoutReply(): Uint8Array {
-    const { targets, session } = this.asked;
-    return (targets.every(({ isChecked }) => isChecked) ? undefined : this.failure) ?? NIL[session.protocol];
+    const { targets, session, spanning } = this.asked;
+    const isEmpty = spanning?.isDue !== true && targets.every(({ isChecked }) => isChecked);
+    return (isEmpty ? undefined : this.failure) ?? NIL[session.protocol];
   }
 
   private finish(reply: Uint8Array, loss?: string): void {

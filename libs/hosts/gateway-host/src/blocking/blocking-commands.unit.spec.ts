@@ -64,8 +64,6 @@ describe('blocking pops', () => {
     ['BLMPOP x 0 q LEFT', 'ERR numkeys should be greater than 0'],
     ['BZMPOP x 1 q MIN', 'ERR timeout is not a float or out of range'],
     ['BLMOVE q q UP LEFT 0', 'ERR syntax error'],
-    ['BLMOVE a q LEFT LEFT 0', "CROSSSLOT Keys in request don't hash to the same slot"],
-    ['XREAD BLOCK 0 STREAMS a q 0 0', "CROSSSLOT Keys in request don't hash to the same slot"],
     ['XREAD BLOCK 0 STREAMS q x', 'ERR Invalid stream ID specified as stream command argument'],
     ['CLIENT UNBLOCK 1 NOW', 'ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR'],
     ['CLIENT UNBLOCK x', 'ERR value is not an integer or out of range'],

@@ -14,6 +14,8 @@ export interface TransactionOrigin {
   readonly flags: number;
   /** The encoded request context, if the command is traced. */
   readonly trace: Uint8Array | undefined;
+  /** The call has been counted already, as for a blocked command, which may run several transactions. */
+  readonly isCounted?: boolean;
 }
 
 export interface Submission {

@@ -267,9 +267,10 @@ export class Submitter {
     const nowMs = clock.monotonicMs();
     const isError = status === 'error' || (kind !== 'multi' && replies[0] === MINUS);
     if (!isAcross) statistics.transactions.observe(kind, 'local', outcomeOf(reply), nowMs - startedMs);
+    if (isError) statistics.errors[command.id]++;
+    if (origin.isCounted === true) return;
     statistics.observeLatency(command.id, nowMs - startedMs);
     statistics.observeCall(command.id, nowMs - startedMs);
-    if (isError) statistics.errors[command.id]++;
     if (nowMs - startedMs < slow.thresholdMs) return;
     const error = isError ? errorWord(replies, 0, replies.length) : '';
     const call = { commandId: command.id, storeId: footprint.storeId, words: wordsOf(command.name, items), trace };

@@ -6,7 +6,7 @@ import { type BlockingForm, type Outcome, OTHER_TYPE, type StorageCommand } from
 import { type EventBatch, writeKeptReply } from '#libs/data/events';
 import { BOUNDS, DecodeError, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { type Attempt, BLOCKED_REPLY } from '#libs/protocol/wire';
+import { type Attempt, BLOCKED_REPLY, READY_REPLY } from '#libs/protocol/wire';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import type { WaiterHints } from './waiter-hints.js';
 
@@ -35,6 +35,8 @@ export class AttemptRunner {
     const form = attempt.mode === 'undo' ? undefined : command.blocking;
     if (form === undefined && attempt.mode !== 'undo') throw new DecodeError('attempt of a command that cannot block');
     hints.onHeardFrom(attempt.incarnation);
+    if (form !== undefined && attempt.mode === 'probe')
+      return this.register(attempt, form, this.mayExecute(attempt, form));
     if (this.repeatReply(attempt)) return 'done';
     if (form !== undefined && !this.mayExecute(attempt, form)) return this.register(attempt, form);
 
@@ -72,28 +74,28 @@ export class AttemptRunner {
     const { keyspace, hints } = this.parts;
     const { scope } = keyspace;
     const { request } = scope;
-    const isFirst = attempt.mode === 'first';
     let isEmpty = true;
     for (const keyIndex of form.awaitedKeys(request)) {
       const supply = form.supply({ request, keyspace }, keyIndex);
-      if (supply === OTHER_TYPE && isFirst) return true;
+      if (supply === OTHER_TYPE && attempt.mode !== 'take') return true;
       if (supply <= 0) continue;
       isEmpty = false;
       const line = hints.registry.lineAt(scope, form, keyIndex);
       if (line === undefined || line.key.isShared || supply >= line.size + BACKLOG_ELEMENTS) return true;
       if (hints.isNext(line, hints.registry.find(attempt))) return true;
     }
-    return isFirst && isEmpty;
+    return attempt.mode === 'first' && isEmpty;
   }
 
-  private register(attempt: Attempt, form: BlockingForm): Outcome {
+  private register(attempt: Attempt, form: BlockingForm, isReady = false): Outcome {
     const { keyspace, hints, reply } = this.parts;
     const { scope } = keyspace;
     const probe = { request: scope.request, keyspace };
-    const pinned = (attempt.mode === 'first' ? form.pinnedArguments?.(probe) : undefined) ?? [];
+    const isNew = attempt.mode === 'first' || attempt.mode === 'probe';
+    const pinned = (isNew && !isReady ? form.pinnedArguments?.(probe) : undefined) ?? [];
     const words = pinned.map((word) => latin1Bytes(word));
     if (!hints.registry.register(scope, form, attempt, words)) reply.error(errorText('NODE_BUSY'));
-    else reply.bytes(latin1Bytes(`+${[BLOCKED_REPLY, ...pinned].join(' ')}\r\n`));
+    else reply.bytes(latin1Bytes(`+${[isReady ? READY_REPLY : BLOCKED_REPLY, ...pinned].join(' ')}\r\n`));
     return 'done';
   }
 

@@ -52,7 +52,7 @@ export class WaiterLine {
    */
   join(registration: Registration, keyIndex: number): void {
     const { mode, sinceMs: blockedAtMs } = registration.attempt;
-    const sinceMs = mode === 'first' ? Math.max(blockedAtMs, this.latestSinceMs) : blockedAtMs;
+    const sinceMs = mode === 'first' || mode === 'probe' ? Math.max(blockedAtMs, this.latestSinceMs) : blockedAtMs;
     if (sinceMs < this.latestSinceMs) this.isSorted = false;
     else this.latestSinceMs = sinceMs;
     this.places.set(registration, { registration, keyIndex, sinceMs });

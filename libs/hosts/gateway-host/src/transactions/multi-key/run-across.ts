@@ -60,7 +60,7 @@ export function* runAcross(command: StorageCommand, request: Request, context: A
       return merge(command, context, parts, 0);
     }
     case 'cursor':
-      return yield* scanAcross(spanning, context.partitionCount);
+      return yield* scanAcross(spanning, context.partitionCount, command.listsKeys === 'page');
     default:
       return assertNever(command.route);
   }

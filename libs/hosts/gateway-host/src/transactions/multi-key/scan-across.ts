@@ -7,7 +7,8 @@ import { readPage, ScanPages } from '../../routing/scan-pages.js';
 /** Each round asks twice as many partitions as the last, up to this number, so that empty ones cost few round trips. */
 const MAX_PARALLEL_PAGES = 64;
 
-export function* scanAcross({ words, context }: SpanningRequest, partitionCount: number): Steps {
+/** Without `hasPages`, the command runs only on the partition of its cursor. */
+export function* scanAcross({ words, context }: SpanningRequest, partitionCount: number, hasPages: boolean): Steps {
   const { database, isResp3 } = context;
   const stepAt = (partition: number, cursor: Uint8Array | string): Step => {
     const command = encodeCommand([words[0], cursor, ...words.slice(2)]);
@@ -16,6 +17,7 @@ export function* scanAcross({ words, context }: SpanningRequest, partitionCount:
   const first = Math.floor((parseInteger(words[1], 0, words[1].length) ?? 0) / CURSOR_PREFIX_SPAN);
   const pages = new ScanPages(words);
   let steps = [stepAt(first >= 0 && first < partitionCount ? first : 0, words[1])];
+  if (!hasPages) return (yield steps)[0];
   for (;;) {
     const replies = yield steps;
     for (const [nth, reply] of replies.entries()) {
