@@ -15,6 +15,7 @@ import { serverCases } from './server-cases.js';
 import { sizeCases } from './size-cases.js';
 import { streamCases } from './stream-cases.js';
 import { withRaw, type AskTarget } from './target.js';
+import { trackingCases } from './tracking-cases.js';
 
 /** Settings of the services that the cases count on; 40 MiB take their time on a machine that does other things too. */
 export const CASES_ENVIRONMENT = {
@@ -40,6 +41,7 @@ export function allCases(target: AskTarget): void {
   sizeCases(target);
   streamCases(target);
   blockingCases(target);
+  trackingCases(target);
   passwordCases(target);
   aclCases(target);
 }

@@ -63,6 +63,11 @@ export class RealRedis {
     return new RealRedis(process, socket, folder);
   }
 
+  /** For further connections. */
+  get port(): number {
+    return this.socket.remotePort!;
+  }
+
   /** Sends commands in one go; answers a reply each, as Latin-1 text of its bytes. */
   async run(commands: readonly (readonly string[])[]): Promise<string[]> {
     this.received = new Uint8Array(0);

@@ -101,7 +101,7 @@ function modeRefusal({ switches, prefixes }: Arguments, current: TrackingOptions
     return `ERR You can't switch BCAST mode on/off ${DISABLE_FIRST}`;
   }
   if (isBroadcast && (isOptIn || isOptOut)) return 'ERR OPTIN and OPTOUT are not compatible with BCAST';
-  if (isOptIn && isOptOut) return "ERR You can't use both OPTIN and OPTOUT";
+  if (isOptIn && isOptOut) return "ERR You can't specify both OPTIN mode and OPTOUT mode";
   const isSwitched = (isOptIn && current?.mode === 'optout') || (isOptOut && current?.mode === 'optin');
   return isSwitched ? `ERR You can't switch OPTIN/OPTOUT mode ${DISABLE_FIRST}` : undefined;
 }

@@ -13,6 +13,7 @@ import { MEMBERSHIP_SCENARIOS } from './membership-scenarios.js';
 import { MEMORY_SCENARIOS } from './memory-scenarios.js';
 import { MINORITY_SCENARIOS } from './minority-scenarios.js';
 import { NEAR_SCENARIOS } from './near-scenarios.js';
+import { TRACKING_SCENARIOS } from './tracking-scenarios.js';
 import { REPAIR_SCENARIOS } from './repair-scenarios.js';
 import { REPLICA_READ_SCENARIOS } from './replica-read-scenarios.js';
 import type { Scenario, Stage } from './stage.js';
@@ -271,6 +272,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...DRAIN_SCENARIOS,
   ...COORDINATOR_SCENARIOS,
   ...NEAR_SCENARIOS,
+  ...TRACKING_SCENARIOS,
   ...REPAIR_SCENARIOS,
   ...REPLICA_READ_SCENARIOS,
   ...CLOCK_SCENARIOS,
