@@ -99,6 +99,8 @@ limits: # Limits on clients, requests and buffers
   client_idle_timeout_ms: 0 # Idle time after which a client is disconnected; 0 for never.
   tcp_keep_alive_ms: 300000 # Idle time before TCP keepalive probes start; 0 to disable.
   max_pipelined_commands: 65536 # Unfinished commands per client at which the gateway stops reading from it.
+  tracking_table_max_keys: 1000000 # Keys that a storage node tracks for client-side caching, counted once per client; 0 for the highest limit.
+  tracking_max_prefixes: 1024 # Maximum distinct prefixes of CLIENT TRACKING BCAST per gateway.
   max_in_flight_operations: 65536 # Maximum operations in flight per gateway, over all clients.
   pause_client_output_bytes: 4mb # Queued reply bytes per client at which the gateway stops executing its commands.
   max_client_output_bytes: 256mb # Reply bytes at which a client is disconnected: in one reply, or owed to a client that has stopped reading. A single value always fits.

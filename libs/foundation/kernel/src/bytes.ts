@@ -100,11 +100,15 @@ export function utf8Text(bytes: Uint8Array): string {
 
 /** Decodes one character per byte, which is lossless and correct for ASCII. */
 export function latin1Text(buffer: Uint8Array, offset: number, length: number): string {
+  if (length > LOOP_TEXT_CHARS) return flatLatin1Text(buffer, offset, length);
   let text = '';
-  if (length <= LOOP_TEXT_CHARS) {
-    for (let i = 0; i < length; i++) text += String.fromCharCode(buffer[offset + i]);
-    return text;
-  }
+  for (let i = 0; i < length; i++) text += String.fromCharCode(buffer[offset + i]);
+  return text;
+}
+
+/** As {@link latin1Text}, for text that is retained. V8 keeps one object per appended character; this creates none. */
+export function flatLatin1Text(buffer: Uint8Array, offset: number, length: number): string {
+  let text = '';
   const end = offset + length;
   for (let at = offset; at < end; at += MAX_CHAR_CODES) {
     text += Reflect.apply(String.fromCharCode, undefined, buffer.subarray(at, Math.min(end, at + MAX_CHAR_CODES)));

@@ -15,6 +15,7 @@ export {
   equalsIgnoreCase,
   hexBytes,
   hexText,
+  flatLatin1Text,
   latin1Bytes,
   latin1Text,
   useCopy,

@@ -158,9 +158,12 @@ export const TRACKING_SCENARIOS: readonly Scenario[] = [
     settings: { gateways: 2, nearStalenessMs: 400 },
     run: (stage) => {
       const workload = new CachingWorkload(stage);
-      workload.runFor(400);
+      workload.runFor(200);
       stage.cluster.machine('st3').start();
       workload.runFor(600);
+      // These partitions move to nodes whose streams continue, so only the table shows the loss.
+      stage.cluster.drainAndStop('st1');
+      workload.runFor(500);
       workload.verify();
       stage.demand(stage.cluster.moves > 0, 'no partition moved');
     },

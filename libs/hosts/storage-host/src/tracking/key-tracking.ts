@@ -7,7 +7,7 @@
  */
 import { keyIndexes, type Request, type StorageCommand } from '#libs/commands';
 import type { EventBatch } from '#libs/data/events';
-import { BOUNDS, latin1Text } from '#libs/foundation/kernel';
+import { BOUNDS, flatLatin1Text } from '#libs/foundation/kernel';
 import { decodeTrackingRenewal, type Subjects, type Tracker, type TrackingRenewal } from '#libs/protocol/wire';
 import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoragePorts } from '../context/storage-ports.js';
@@ -95,7 +95,7 @@ export class KeyTracking implements ChangeListener {
     this.readEvents();
     const { table } = this;
     const target = Math.max(this.maxWeight, table.weight);
-    table.add(storeId, latin1Text(buffer, offset, length), subscriber.parts.number * CLIENT_SPAN + tracker.client);
+    table.add(storeId, flatLatin1Text(buffer, offset, length), subscriber.parts.number * CLIENT_SPAN + tracker.client);
     while (table.weight > target) this.evictOldest();
   }
 
