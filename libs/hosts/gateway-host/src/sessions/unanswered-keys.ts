@@ -26,6 +26,7 @@ export class UnansweredKeys {
   constructor(private readonly order: ReplyOrder) {}
 
   add(command: StorageCommand, request: Request, position: number): void {
+    if (!this.isNewest(position)) return;
     const count = keyIndexes(command, request, this.keys);
     if (count === 0) return this.addOpaque(position);
     if (count > this.keys.length) {
@@ -41,7 +42,7 @@ export class UnansweredKeys {
 
   /** Adds a command that may use any key. */
   addOpaque(position: number): void {
-    this.lastOpaque = this.last = position;
+    if (this.isNewest(position)) this.lastOpaque = this.last = position;
   }
 
   /** Returns the last unanswered command that may use one of the keys, or any key for `undefined`. */
@@ -61,6 +62,11 @@ export class UnansweredKeys {
   prune(): void {
     for (const [key, position] of this.positions) if (!this.isUnanswered(position)) this.positions.delete(key);
     this.pruneAt = Math.max(MIN_PRUNE_KEYS, 2 * this.positions.size);
+  }
+
+  /** False for a command whose reply is suppressed, which has no position of its own. */
+  private isNewest(position: number): boolean {
+    return this.rankOf(position) > this.rankOf(this.last);
   }
 
   /** Returns the index among the unanswered commands, or -1. */

@@ -169,6 +169,15 @@ describe('the order of an invalidation', () => {
     expect(reader.take()).toBe(NULL + NULL + ALL);
   });
 
+  it('follows a reply that precedes a command without a reply', () => {
+    const { reader, writer, intercept, deliver } = tracked();
+    intercept('.re.g1.', 'keep');
+    reader.call('GET k', 'CLIENT REPLY SKIP', 'GET k');
+    writer.call('SET k v');
+    deliver();
+    expect(reader.take()).toBe(NULL + invalidation('k'));
+  });
+
   it('does not wait for a blocking command', () => {
     const { reader, writer } = tracked();
     reader.call('GET k', 'BLPOP list 0');
