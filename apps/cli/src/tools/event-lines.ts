@@ -6,6 +6,9 @@ import {
   EventReader,
   type EventRecord,
   isAwaited,
+  isInTransaction,
+  isJoinedToNext,
+  isLastChange,
   readChangeNote,
   readEpochStarted,
   readKeyedBody,
@@ -45,6 +48,9 @@ export function* eventLines(range: ByteRange, options: DecodeOptions, common: ob
       epoch,
       sequence,
       awaited: isAwaited(record) || undefined,
+      joinedToNext: isJoinedToNext(record) || undefined,
+      inTransaction: isInTransaction(record) || undefined,
+      lastChange: isLastChange(record) || undefined,
       ...bodyFields(record, options.showsValues),
     };
     yield { type: 'event', fields, isDetail: true };

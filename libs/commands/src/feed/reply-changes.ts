@@ -35,13 +35,13 @@ function replyGone(reply: ReplyWriter, id: ChangeId): void {
 }
 
 function replyChange(reply: ReplyWriter, change: ChangeReader): void {
-  const { buffer, flags, database, expiresAtMs } = change;
+  const { buffer, flags, database, expiresAtMs, transaction } = change;
   const hasKey = change.cause !== 'cleared';
   const hasValue = (flags & CHANGE_FLAGS.value) !== 0;
   const hasOldValue = (flags & CHANGE_FLAGS.oldValue) !== 0;
   const isLeftOut = (flags & CHANGE_FLAGS.leftOut) !== 0;
   const optional = [hasKey, database !== ALL_DATABASES, expiresAtMs > 0, hasValue, hasOldValue, isLeftOut];
-  const fields = 5 + optional.filter(Boolean).length + (change.hasTrace ? 1 : 0);
+  const fields = 5 + optional.filter(Boolean).length + (change.hasTrace ? 1 : 0) + (transaction === undefined ? 0 : 1);
   reply.arrayHeader(2);
   reply.bulkText(idText(change));
   reply.arrayHeader(fields * 2);
@@ -56,6 +56,7 @@ function replyChange(reply: ReplyWriter, change: ChangeReader): void {
   if (hasValue) bytes(reply, 'value', buffer, change.valueOffset, change.valueLength);
   if (hasOldValue) bytes(reply, 'old_value', buffer, change.oldOffset, change.oldLength);
   if (isLeftOut) text(reply, 'values_left_out', '1');
+  if (transaction !== undefined) text(reply, 'transaction', transaction);
   if (!change.hasTrace) return;
   text(reply, 'trace_id', hexText(buffer.subarray(change.traceOffset, change.traceOffset + TRACE_ID_BYTES)));
 }

@@ -4,6 +4,8 @@ import {
   type EventRecord,
   type EventVisitor,
   FIRST_UNIT,
+  isInTransaction,
+  isLastChange,
   type KeyedBody,
   type KeyedBodyReader,
   type NoteBodyReader,
@@ -24,7 +26,8 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
   begin(record: EventRecord, idMs: number, idSequence: number): void {
     const { fields } = this;
     fields.buffer = record.buffer;
-    fields.flags = 0;
+    fields.flags = isInTransaction(record) ? CHANGE_FLAGS.transaction : 0;
+    if (isLastChange(record)) fields.flags |= CHANGE_FLAGS.lastInTransaction;
     fields.storeId = record.storeId;
     fields.partition = record.partition;
     fields.epoch = record.epoch;

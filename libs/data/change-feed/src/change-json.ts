@@ -1,7 +1,7 @@
 /** The JSON form of a change, for people and for programs that do not read the binary format. */
 import { ALL_DATABASES, hexText, latin1Text, TRACE_ID_BYTES, utf8Text } from '#libs/foundation/kernel';
 import { idText } from './change-id.js';
-import { CHANGE_FLAGS, type ChangeReader } from './change-record.js';
+import { CHANGE_FLAGS, type ChangeReader, type TransactionMark } from './change-record.js';
 
 export interface ReadableChange {
   readonly id: string;
@@ -24,11 +24,13 @@ export interface ReadableChange {
   /** Present if a value was omitted because it is too long or not a string. */
   readonly values_left_out?: true;
   readonly trace_id?: string;
+  /** Present if a transaction or script made the change. `ends` marks its last change in the partition. */
+  readonly transaction?: TransactionMark;
 }
 
 /** Converts the reader's current change. `store` is the name of its store. */
 export function readableChange(change: ChangeReader, store: string): ReadableChange {
-  const { buffer, flags, database, position, expiresAtMs, traceOffset } = change;
+  const { buffer, flags, database, position, expiresAtMs, traceOffset, transaction } = change;
   return {
     id: idText(change),
     store,
@@ -44,6 +46,7 @@ export function readableChange(change: ChangeReader, store: string): ReadableCha
     ...((flags & CHANGE_FLAGS.oldValue) === 0 ? {} : textOf('old_value', buffer, change.oldOffset, change.oldLength)),
     ...((flags & CHANGE_FLAGS.leftOut) === 0 ? {} : { values_left_out: true }),
     ...(change.hasTrace ? { trace_id: hexText(buffer.subarray(traceOffset, traceOffset + TRACE_ID_BYTES)) } : {}),
+    ...(transaction === undefined ? {} : { transaction }),
   };
 }
 

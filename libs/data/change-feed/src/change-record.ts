@@ -43,7 +43,13 @@ export const CHANGE_FLAGS = {
   trace: 4,
   /** A value was omitted because it is too long or not a string. */
   leftOut: 8,
+  /** A transaction or script made the change. Release 0.1.0 ignores this flag and the next. */
+  transaction: 16,
+  /** The change is its transaction's last one in the partition. */
+  lastInTransaction: 32,
 } as const;
+
+export type TransactionMark = 'continues' | 'ends';
 
 export const CHANGE_VERSION = 1;
 export const CHANGE_HEADER_BYTES = 60;
@@ -221,6 +227,13 @@ export class ChangeReader implements ChangeId {
 
   get hasTrace(): boolean {
     return (this.flags & CHANGE_FLAGS.trace) !== 0;
+  }
+
+  /** Whether more changes of the same transaction follow in the partition. Undefined for a change outside a transaction. */
+  get transaction(): TransactionMark | undefined {
+    const { flags } = this;
+    if ((flags & CHANGE_FLAGS.transaction) === 0) return undefined;
+    return (flags & CHANGE_FLAGS.lastInTransaction) === 0 ? 'continues' : 'ends';
   }
 
   get traceOffset(): number {

@@ -2,6 +2,7 @@
 export { isAwaited, markAwaited } from './awaited-records.js';
 export { ChangeNote, readChangeNote, writeChangeNote } from './change-note.js';
 export { type ChangeOrigin, type Moment, readChangeOrigin, writeChangeOrigin } from './change-origin.js';
+export { joinCommandRecords } from './command-records.js';
 export { ElementChange, REPLACES_KEY, stampAfter, writeElementChangeHead } from './element-change.js';
 export {
   type EntryBodyReader,
@@ -32,7 +33,7 @@ export {
   readEpochStarted,
   readKeyedBody,
 } from './event-record.js';
-export { isInTransaction, isJoinedToNext, joinRecords } from './joined-records.js';
+export { isInTransaction, isJoinedToNext, isLastChange, joinRecords } from './joined-records.js';
 export { type KeptReply, readKeptReply, writeKeptReply } from './kept-reply.js';
 export { bodyWithRange, type RangeChange, readRangeChange, writeRangeChange } from './range-change.js';
 export { keyOfRecord, type RecordKey, withoutKeys } from './record-keys.js';

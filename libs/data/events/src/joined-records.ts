@@ -6,10 +6,21 @@
  * Where records are replicated, joined records are adjacent. Only a standalone server has transactions that alternate between
  * partitions; each partition's records are then joined separately.
  */
+import { EVENT_KINDS, FIRST_UNIT } from './event-kinds.js';
 import { type EventBatch, EventReader, type EventRecord } from './event-record.js';
 import { hasFlag, RECORD_FLAGS, setFlag } from './record-flags.js';
 
 const READER = new EventReader();
+
+/** The kinds that a change feed reports, apart from the first unit of a collection. */
+const CHANGE_KINDS: ReadonlySet<number> = new Set([
+  EVENT_KINDS.entrySet,
+  EVENT_KINDS.entryRemoved,
+  EVENT_KINDS.entryExpirySet,
+  EVENT_KINDS.shardCleared,
+  EVENT_KINDS.elementsChanged,
+  EVENT_KINDS.entryRangeSet,
+]);
 
 /**
  * Flags the records from offset `from` to the end of the batch as one transaction. A single record is flagged too, because it may
@@ -19,6 +30,7 @@ export function joinRecords({ writer, length, joinsRecords }: EventBatch, from: 
   if (!joinsRecords || length <= from) return;
   const { buffer } = writer;
   const previousOffsets = new Map<number, number>();
+  const lastChangeOffsets = new Map<number, number>();
   READER.open(buffer, from, length - from);
   while (READER.advance()) {
     const group = groupKeyOf(READER);
@@ -26,7 +38,9 @@ export function joinRecords({ writer, length, joinsRecords }: EventBatch, from: 
     if (previous !== undefined) setFlag(buffer, previous, RECORD_FLAGS.joinedToNext);
     setFlag(buffer, READER.recordOffset, RECORD_FLAGS.transaction);
     previousOffsets.set(group, READER.recordOffset);
+    if (isChange(READER)) lastChangeOffsets.set(group, READER.recordOffset);
   }
+  for (const offset of lastChangeOffsets.values()) setFlag(buffer, offset, RECORD_FLAGS.lastChange);
 }
 
 /** Whether the next record of the same group must stay with this one. */
@@ -37,6 +51,15 @@ export function isJoinedToNext(record: EventRecord): boolean {
 /** Whether a transaction or a script wrote the record. The joined records of a plain command do not have this flag. */
 export function isInTransaction(record: EventRecord): boolean {
   return hasFlag(record, RECORD_FLAGS.transaction);
+}
+
+/** Whether the record is the last change that a feed reports for its transaction in its partition. Other records may follow. */
+export function isLastChange(record: EventRecord): boolean {
+  return hasFlag(record, RECORD_FLAGS.lastChange);
+}
+
+function isChange({ kind, detail }: EventRecord): boolean {
+  return kind === EVENT_KINDS.collectionUnit ? detail === FIRST_UNIT : CHANGE_KINDS.has(kind);
 }
 
 function groupKeyOf({ partition, group }: EventRecord): number {

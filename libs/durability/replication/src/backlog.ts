@@ -156,7 +156,7 @@ export class Backlog {
   }
 
   /**
-   * Visits the group's records after `after` in order, up to `maxBytes` but at least one. Visits nothing if `after` is
+   * Visits the group's records after `after` in order, up to `maxBytes` but at least one. Joined records count as one. Visits nothing if `after` is
    * the last record. The visitor must not append.
    */
   read(group: number, after: Position, maxBytes: number, visit: TailVisitor): TailOutcome {
@@ -191,7 +191,8 @@ export class Backlog {
     this.lasts.set(group, runs.epochs[run], runs.lasts[run]);
     this.lastMs[group] = wallMs;
     places[group] = OVERWRITTEN;
-    if (size > capacity || length >= BOUNDS.largeBytes) return;
+    const isLargeRecord = length >= BOUNDS.largeBytes && runs.firsts[run] === runs.lasts[run];
+    if (size > capacity || isLargeRecord) return;
     if (this.offset + size > capacity) {
       this.end += capacity - this.offset;
       this.offset = 0;
@@ -254,9 +255,12 @@ export class Backlog {
       const end = entry + HEADER_BYTES + words[word + LENGTH_WORD];
       const cut = endOfFitting(events, ring, start, end, left, step === steps - 1);
       const logical = words[word + HIGH_TIME_WORD] & 0xffff;
-      if (cut > start) visit(ring, start, cut - start, this.wallMsAt(entry), logical);
+      const length = cut - start;
+      // A link sends large ranges without copying them, and the ring is overwritten meanwhile.
+      if (length > BOUNDS.largeBytes) visit(ring.slice(start, cut), 0, length, this.wallMsAt(entry), logical);
+      else if (length > 0) visit(ring, start, length, this.wallMsAt(entry), logical);
       if (cut < end) return;
-      left -= cut - start;
+      left -= length;
     }
   }
 

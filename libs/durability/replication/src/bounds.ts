@@ -12,14 +12,14 @@ export const REPLICATION_BOUNDS = {
   maxMembers: 16,
   /** The maximum size of one replica's unacknowledged frames. Beyond it, the replica's groups must catch up. */
   windowBytes: 32 * MIB,
-  /** The same limit for frames with a single record that exceeds one message. One such frame always fits. */
+  /** The same limit for frames that exceed one message. One such frame always fits. */
   largeWindowBytes: BOUNDS.maxLinkQueueBytes,
   /** The same limit as a number of frames, and as a number of group entries across those frames. */
   maxWindowFrames: 64 * KIB,
   maxWindowEntries: 1024 * KIB,
   /** The maximum bytes in flight: sent, but not known to have arrived. */
   flightBytes: 8 * MIB,
-  /** The maximum size of the records in one frame. A single record always fits. */
+  /** The maximum size of the records in one frame. A single record always fits, and so do joined records. */
   frameRecordBytes: 512 * KIB,
   /** The maximum number of distinct groups in one frame. More groups are split across frames. */
   maxFrameGroups: 4_096,
@@ -31,7 +31,7 @@ export const REPLICATION_BOUNDS = {
   acknowledgeBytes: 1 * MIB,
   /** The maximum size of unacknowledged catch-up frames. The rest of the window is for live records. */
   catchUpBytes: 4 * MIB,
-  /** The size of one tail read from the primary's log. A single record always fits. */
+  /** The size of one tail read from the primary's log. A single record always fits, and so do joined records. */
   tailReadBytes: 1 * MIB,
   /**
    * The maximum size of live records held back until their groups' tail reads reach them. Beyond it, those records are

@@ -2,7 +2,15 @@
  * A storage node as replication sees it, as plainly as possible: one log of everything for all groups, an engine that is a map,
  * a disk that forgets what was not synced, and the production link and intake for each other node. Used by specs.
  */
-import { EventBatch, EventReader, EVENT_KINDS, type KeyedBody, readKeyedBody } from '#libs/data/events';
+import {
+  EventBatch,
+  EventReader,
+  EVENT_KINDS,
+  isJoinedToNext,
+  joinRecords,
+  type KeyedBody,
+  readKeyedBody,
+} from '#libs/data/events';
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { LeaseGrantor, OWNERSHIP_RULES, OWNERSHIP_TIMES, type Position } from '#libs/durability/ownership';
 import { bytesOf } from '#libs/protocol/wire';
@@ -10,6 +18,7 @@ import type { ReplicationBounds, ReplicationTimes } from './bounds.js';
 import { GroupPositions } from './group-positions.js';
 import { factorOf, partitionOf } from './group.js';
 import type { PrimaryHost, TailRead } from './primary-side.js';
+import { endOfFitting } from './record-cut.js';
 import { RecordRuns } from './record-runs.js';
 import { ReplicaIntake } from './replica-intake.js';
 import { ReplicationLink } from './replication-link.js';
@@ -33,6 +42,7 @@ export interface ModelRecord {
   readonly sequence: number;
   readonly bytes: Uint8Array;
   readonly wallMs: number;
+  readonly isJoinedToNext: boolean;
 }
 
 type LogEntry =
@@ -75,6 +85,8 @@ export class ModelNode {
   durableLength = 0;
   readonly grantedAtMs = new Map<string, number>();
   private log: LogEntry[] = [];
+  /** The entries that are in the same log batch as the entry before them. */
+  private readonly continuations = new WeakSet<LogEntry>();
   private batch = new EventBatch();
   private readonly copyBatch = new EventBatch();
   private readonly saved: Uint32Array;
@@ -123,8 +135,9 @@ export class ModelNode {
     if (wasReportedBefore) start('epoch-start');
     this.epochs[partitionOf(group)] = epoch;
     this.useOrigin(group);
+    const from = this.batch.length;
     this.batch.epochStarted(factorOf(group), partitionOf(group), sequence + 1, previousEpoch, sequence);
-    this.applyLast(group);
+    this.applyOwn(group, from);
     if (!wasReportedBefore) start('now');
   }
 
@@ -134,18 +147,23 @@ export class ModelNode {
     for (const link of this.links.values()) link.remove(group);
   }
 
-  write(group: number, key: string, value: number): void {
+  /** Writes several keys as one transaction. */
+  write(group: number, writes: readonly (readonly [key: string, value: number])[]): void {
     const epoch = this.led.get(group);
     if (epoch === undefined) return;
     this.epochs[partitionOf(group)] = epoch;
     this.useOrigin(group);
-    const bytes = latin1Bytes(key);
-    const { sequence } = this.last(group);
+    const { batch } = this;
+    const from = batch.length;
+    let { sequence } = this.last(group);
     const [store, partition] = [factorOf(group), partitionOf(group)];
-    if (value % 5 === 0) {
-      this.batch.entryRemoved(store, partition, sequence + 1, 'deleted', 0, bytes, 0, bytes.length);
-    } else this.batch.entryExpirySet(store, partition, sequence + 1, 0, value, bytes, 0, bytes.length);
-    this.applyLast(group);
+    for (const [key, value] of writes) {
+      const bytes = latin1Bytes(key);
+      if (value % 5 === 0) batch.entryRemoved(store, partition, ++sequence, 'deleted', 0, bytes, 0, bytes.length);
+      else batch.entryExpirySet(store, partition, ++sequence, 0, value, bytes, 0, bytes.length);
+    }
+    if (writes.length > 1) joinRecords(batch, from);
+    this.applyOwn(group, from);
   }
 
   endTurn(): void {
@@ -213,18 +231,17 @@ export class ModelNode {
       return link?.onTailEnd(group, request, after.sequence < base.sequence ? 'gone' : 'divergent', nowMs);
     }
     const visible = lastOf(this.durableGroup(group)).sequence;
-    let bytes = 0;
-    for (const record of records) {
-      if (record.sequence <= after.sequence || record.sequence > visible || bytes >= maxBytes) continue;
-      bytes += record.bytes.length;
-      link?.onTailRecords(group, request, record.bytes, 0, record.bytes.length, record.wallMs, 0, nowMs);
-    }
+    const tail = records.filter(({ sequence }) => sequence > after.sequence && sequence <= visible);
+    const bytes = Uint8Array.from(tail.flatMap((record) => [...record.bytes]));
+    const length = endOfFitting(new EventReader(), bytes, 0, bytes.length, maxBytes, true);
+    if (length > 0) link?.onTailRecords(group, request, bytes, 0, length, tail[0].wallMs, 0, nowMs);
     link?.onTailEnd(group, request, 'read', nowMs);
   }
 
-  /** The process ends and starts again; of what was not durable, `kept` entries of the log are there. */
+  /** The process ends and starts again; of what was not durable, `kept` entries of the log are there, and the rest of their batch. */
   crash(kept: number): void {
-    const length = Math.min(this.durableLength + kept, this.log.length);
+    let length = Math.min(this.durableLength + kept, this.log.length);
+    while (length < this.log.length && this.continuations.has(this.log[length])) length++;
     this.log = this.log.slice(0, length);
     this.durableLength = length;
     this.start();
@@ -330,7 +347,7 @@ export class ModelNode {
         },
         send: (frame) => world.send(this.id, peer, frame, true),
         refusalOf: (group) => (this.full.has(group) ? 5 : world.holdersOf(group).includes(this.id) ? undefined : 4),
-        take: (records, offset, length, wallMs) => this.takeRecords(records.slice(offset, offset + length), wallMs),
+        take: (records, offset, length, wallMs) => this.logBatch(records.slice(offset, offset + length), wallMs),
         beginSnapshot: (group, epoch, sequence) => this.append({ kind: 'begin', group, at: { epoch, sequence } }),
         takeSnapshotRecords: (group, records, offset, length) =>
           this.append({ kind: 'copied', group, bytes: records.slice(offset, offset + length) }),
@@ -342,15 +359,25 @@ export class ModelNode {
     return intake;
   }
 
-  private takeRecords(bytes: Uint8Array, wallMs: number): void {
+  /** A crash can end the log after any batch, and a read can follow it, so no batch may end inside a transaction. */
+  private logBatch(bytes: Uint8Array, wallMs: number): void {
     const reader = new EventReader();
     reader.open(bytes);
+    const groups = new Set<number>();
     while (reader.advance()) {
       const { partition, group: factor, epoch, sequence, recordOffset, recordLength } = reader;
       const group = partition * 8 + factor - 1;
-      const record = { epoch, sequence, wallMs, bytes: bytes.slice(recordOffset, recordOffset + recordLength) };
+      const own = bytes.slice(recordOffset, recordOffset + recordLength);
+      const record = { epoch, sequence, wallMs, bytes: own, isJoinedToNext: isJoinedToNext(reader) };
+      const entry = { kind: 'record', group, record } as const;
       this.world.onTaken(this, group, record);
-      this.append({ kind: 'record', group, record });
+      this.append(entry);
+      if (recordOffset > 0) this.continuations.add(entry);
+      groups.add(group);
+    }
+    for (const group of groups) {
+      if (this.group(group).records.at(-1)?.isJoinedToNext !== true) continue;
+      throw new Error(`node ${this.id}, group ${group}: the log ends inside a transaction`);
     }
   }
 
@@ -360,16 +387,10 @@ export class ModelNode {
     this.batch.origin = { epochs: this.epochs, groups };
   }
 
-  /** The batch's last record is one of this node's own. */
-  private applyLast(group: number): void {
-    const reader = new EventReader();
-    reader.open(this.batch.writer.written());
-    while (reader.advance());
-    const { epoch, sequence, recordOffset, recordLength } = reader;
-    const bytes = reader.buffer.slice(recordOffset, recordOffset + recordLength);
-    const record = { epoch, sequence, bytes, wallMs: Math.floor(this.world.nowMs) };
-    this.world.onTaken(this, group, record);
-    this.append({ kind: 'record', group, record });
+  /** Logs the records that this node has written from an offset of its batch on. */
+  private applyOwn(group: number, from: number): void {
+    this.logBatch(this.batch.writer.buffer.slice(from, this.batch.length), Math.floor(this.world.nowMs));
+    const { epoch, sequence } = this.last(group);
     this.positions.set(group, epoch, sequence);
   }
 

@@ -144,6 +144,8 @@ export class ModelWorld implements NodeWorld {
     if (epoch === undefined || replica.grantor.knownEpoch(group) > epoch) return;
     const has = replica.durableGroup(group);
     const claim = `node ${replicaId}, group ${group}: ${sequence} is acknowledged`;
+    const record = has.records.find((each) => each.sequence === sequence);
+    if (record?.isJoinedToNext === true) throw new Error(`${claim}, inside a transaction`);
     if (!has.isWhole) throw new Error(`${claim}, and the copy is not whole`);
     if (lastOf(has).sequence < sequence) throw new Error(`${claim}, ${lastOf(has).sequence} is durable`);
     const at = ({ records, base }: typeof has): number | undefined =>

@@ -12,7 +12,7 @@ export interface PrimaryOwnership {
   onRefused(group: number, sealedEpoch: number): void;
 }
 
-/** A request for a group's records after `after`, up to `maxBytes` but at least one. */
+/** A request for a group's records after `after`, up to `maxBytes` but at least one. Joined records count as one. */
 export interface TailRead {
   readonly group: number;
   readonly after: Position;
@@ -30,7 +30,7 @@ export interface TailRead {
  */
 export type TailOutcome = 'read' | 'gone' | 'divergent';
 
-/** Receives contiguous records of one group that share one timestamp. Do not keep any part of the buffer. */
+/** Receives contiguous records of one group that share one timestamp, with all joined records. Do not keep any part of the buffer. */
 export type TailVisitor = (
   records: Uint8Array,
   offset: number,

@@ -1,8 +1,8 @@
-import { type EventReader, roleOfKind } from '#libs/data/events';
+import { type EventReader, isJoinedToNext, roleOfKind } from '#libs/data/events';
 
 /**
- * Returns the end offset of the records between `start` and `end` that fit in `maxBytes`. With `takesOne`, at least one
- * record is included. A change note always stays with its event, regardless of its size.
+ * Returns the end offset of the records between `start` and `end` that fit in `maxBytes`. Joined records count as one
+ * record. With `takesOne`, at least one record is included. A change note always stays with its event, regardless of its size.
  */
 export function endOfFitting(
   events: EventReader,
@@ -17,9 +17,10 @@ export function endOfFitting(
   let fitting = start;
   while (events.advance()) {
     const next = events.recordOffset + events.recordLength;
-    const isTaken = next - start <= maxBytes || (takesOne && fitting === start);
-    if (!isTaken && (roleOfKind(events.kind) !== 'note' || fitting === start)) break;
-    fitting = next;
+    const isFirst = fitting === start;
+    const isNoteOfTaken = !isFirst && events.recordOffset === fitting && roleOfKind(events.kind) === 'note';
+    if (next - start > maxBytes && !(takesOne && isFirst) && !isNoteOfTaken) break;
+    if (next === end || !isJoinedToNext(events)) fitting = next;
   }
   return fitting;
 }

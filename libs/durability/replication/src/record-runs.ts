@@ -2,8 +2,11 @@
  * Splits batches of event records into runs: adjacent records of one group and epoch with consecutive sequences. Links
  * decide per run what to send, and replicas what to accept, without parsing the records again. The state is a struct of
  * arrays that is reset and reused.
+ *
+ * A run never ends between joined records. Frames, backlog entries, acknowledgements and a replica's log batches all consist
+ * of whole runs, so none of them ends inside a transaction.
  */
-import { EventReader, readEpochStarted, roleOfKind } from '#libs/data/events';
+import { EventReader, isJoinedToNext, readEpochStarted, roleOfKind } from '#libs/data/events';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
 import { REPLICATION_BOUNDS } from './bounds.js';
 import type { GroupPositions } from './group-positions.js';
@@ -34,7 +37,7 @@ export class RecordRuns {
   logicals = new Uint16Array(FIRST_BATCHES);
   private readonly reader = new EventReader();
 
-  /** `maxRunBytes` limits a run to what fits in a frame, unless the run is a single record. */
+  /** `maxRunBytes` limits a run to what fits in a frame, unless it ends with joined records or is a single record. */
   constructor(
     private readonly partitionCount: number,
     private readonly maxRunBytes: number = REPLICATION_BOUNDS.frameRecordBytes,
@@ -55,7 +58,11 @@ export class RecordRuns {
     this.logicals[batch] = logical;
     const { reader } = this;
     reader.open(this.buffer, offset, length);
-    while (reader.advance()) if (this.count === this.firstRuns[batch] || !this.extend()) this.addRun();
+    let isJoined = false;
+    while (reader.advance()) {
+      if (this.count === this.firstRuns[batch] || !this.extend(isJoined)) this.addRun();
+      isJoined = isJoinedToNext(reader);
+    }
   }
 
   /** Returns the index after the batch's last run. */
@@ -81,12 +88,14 @@ export class RecordRuns {
     return lasts.isAt(this.groups[run], this.epochBefore(run), this.firsts[run] - 1);
   }
 
-  private extend(): boolean {
+  /** Adds the reader's record to the last run if it belongs there. `isJoined`: the previous record is joined to it. */
+  private extend(isJoined: boolean): boolean {
     const { reader } = this;
     const run = this.count - 1;
     const end = reader.recordOffset + reader.recordLength;
     const group = reader.group === 0 ? NO_GROUP : groupOf(reader.partition, reader.group);
-    if (group !== this.groups[run] || end - this.offsets[run] > this.maxBytesWith(reader.kind)) return false;
+    if (group !== this.groups[run]) return false;
+    if (!isJoined && end - this.offsets[run] > this.maxBytesWith(reader.kind)) return false;
     if (roleOfKind(reader.kind) === 'epoch-start' || reader.epoch !== this.epochs[run]) return false;
     if (group !== NO_GROUP && reader.sequence !== this.lasts[run] + 1) return false;
     this.lasts[run] = reader.sequence;

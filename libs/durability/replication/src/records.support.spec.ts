@@ -1,5 +1,5 @@
 /** Event records of any group for specs, and what frames hold. */
-import { EventBatch, EventReader } from '#libs/data/events';
+import { EventBatch, EventReader, joinRecords } from '#libs/data/events';
 import { factorOf, groupOf, partitionOf } from './group.js';
 import { RecordRuns } from './record-runs.js';
 import { REPLICATE_KINDS } from './replicate-format.js';
@@ -14,10 +14,16 @@ export interface TestRecord {
   readonly sequence: number;
   readonly follows?: readonly [number, number];
   readonly bytes?: number;
+  /** Makes the record the end of a transaction of this many records. */
+  readonly joins?: number;
 }
 
 export function run(group: number, epoch: number, from: number, to = from): TestRecord[] {
   return Array.from({ length: to - from + 1 }, (_, i) => ({ group, epoch, sequence: from + i }));
+}
+
+export function joined(records: readonly TestRecord[]): TestRecord[] {
+  return records.map((record, i) => (i + 1 < records.length ? record : { ...record, joins: records.length }));
 }
 
 export function start(group: number, epoch: number, follows: readonly [number, number]): TestRecord {
@@ -26,13 +32,16 @@ export function start(group: number, epoch: number, follows: readonly [number, n
 
 export function encode(records: readonly TestRecord[]): Uint8Array {
   const batch = new EventBatch();
-  for (const { group, epoch, sequence, follows, bytes = 1 } of records) {
+  const offsets: number[] = [];
+  for (const { group, epoch, sequence, follows, bytes = 1, joins } of records) {
+    offsets.push(batch.length);
     const [partition, factor] = [partitionOf(group), factorOf(group)];
     const epochs = new Uint32Array(PARTITIONS).fill(epoch);
     batch.origin = { epochs, groups: new Uint8Array(10).map((_, store) => store) };
     const key = new Uint8Array(bytes).fill(0x6b);
     if (follows === undefined) batch.entryRemoved(factor, partition, sequence, 'deleted', 0, key, 0, key.length);
     else batch.epochStarted(factor, partition, sequence, follows[0], follows[1]);
+    if (joins !== undefined) joinRecords(batch, offsets[offsets.length - joins]);
   }
   return batch.writer.toBytes();
 }

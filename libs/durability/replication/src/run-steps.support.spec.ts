@@ -13,9 +13,14 @@ const group = (world: ModelWorld, b: number) => [...world.groups.keys()][b % wor
 /** One is so long that its record is as large as half a frame. */
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'long'.padEnd(120, '-')];
 
+/** The largest transactions exceed a frame, a tail read and the limit for held records. */
+const TRANSACTION_SIZES = [1, 1, 3, 12];
+
 const write: Step = (world, a, b) => {
   const at = group(world, b);
-  for (let i = a % 12; i >= 0; i--) world.primaryOf(at).write(at, KEYS[(a + i) % KEYS.length], a + i);
+  const writes = Array.from({ length: (a % 12) + 1 }, (_, i) => [KEYS[(a + i) % KEYS.length], a + i] as const);
+  const size = TRANSACTION_SIZES[(b >>> 2) % TRANSACTION_SIZES.length];
+  while (writes.length > 0) world.primaryOf(at).write(at, writes.splice(0, size));
 };
 
 /** A while in which everything goes on as it should. */

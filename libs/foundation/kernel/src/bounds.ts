@@ -57,6 +57,8 @@ export const BOUNDS = {
   /** Maximum messages that one receiver reassembles from parts at a time, and the maximum size of each. */
   maxAssemblies: 4,
   maxAssemblyBytes: 640 * MIB,
+  /** Maximum size of one plain command's events that replicas receive together. Larger commands are replicated in pieces. */
+  maxJoinedCommandBytes: 128 * MIB,
   /** Maximum operations in flight at a gateway, across all its connections. */
   maxInFlightOperations: 64 * KIB,
   /** Maximum bytes of operations that a gateway holds while their partition changes owner. */
@@ -151,5 +153,6 @@ assert(
   BOUNDS.maxConfigurableValueBytes + BOUNDS.maxKeyBytes < BOUNDS.maxAssemblyBytes,
   'the largest value must be assemblable',
 );
+assert(2 * BOUNDS.maxJoinedCommandBytes < BOUNDS.maxAssemblyBytes, 'joined records must be assemblable');
 assert(BOUNDS.maxFrameBytes < BOUNDS.largeBytes, 'what is large has come in parts, so its memory is its own');
 assert(BOUNDS.pauseClientOutputBytes < BOUNDS.maxClientOutputBytes, 'a client is paused before it is closed');

@@ -13,7 +13,7 @@ import {
   type SuffixBatch,
   type SuffixOutcome,
 } from '#libs/durability/conflicts';
-import { EventReader } from '#libs/data/events';
+import { EventReader, roleOfKind } from '#libs/data/events';
 import { DecodeError } from '#libs/foundation/kernel';
 import { comparePositions, type Position } from '#libs/durability/ownership';
 import type { GroupPositions, TailStart, TailVisitor } from '#libs/durability/replication';
@@ -60,20 +60,39 @@ export class SuffixSender {
   private read({ group, maxBytes }: SuffixAsked, common: Position, reply: (frame: Uint8Array) => void): void {
     const { positions, maxPayloadBytes } = this.parts;
     const batches: SuffixBatch[] = [];
-    let bytes = HEAD_BYTES;
+    let leftBytes = maxPayloadBytes - HEAD_BYTES;
+    let isFull = false;
     const visit: TailVisitor = (records, offset, length, wallMs, logical) => {
-      bytes += BATCH_HEAD_BYTES + length;
-      if (bytes <= maxPayloadBytes) batches.push({ wallMs, logical, records: records.slice(offset, offset + length) });
+      if (isFull) return;
+      const fitting = fittingLength(records, offset, length, leftBytes - BATCH_HEAD_BYTES);
+      isFull = fitting < length;
+      leftBytes -= BATCH_HEAD_BYTES + fitting;
+      if (fitting > 0) batches.push({ wallMs, logical, records: records.slice(offset, offset + fitting) });
     };
     const pageBytes = Math.min(maxBytes, CONFLICT_BOUNDS.pageBytes);
     this.parts.records.read({ group, after: common, maxBytes: pageBytes, request: 0 }, visit, (found) => {
       const upTo = endOf(batches) ?? common;
       const isEnd = comparePositions(upTo, positions.last(group)) >= 0;
       const outcome: SuffixOutcome =
-        found !== 'read' ? 'gone' : bytes > maxPayloadBytes ? 'too-long' : isEnd ? 'end' : 'more';
-      reply(encodeSuffixAnswer({ outcome, common, upTo, batches: outcome === 'too-long' ? [] : batches }));
+        found !== 'read' ? 'gone' : isFull && batches.length === 0 ? 'too-long' : isEnd ? 'end' : 'more';
+      reply(encodeSuffixAnswer({ outcome, common, upTo, batches }));
     });
   }
+}
+
+/**
+ * Returns the length of the first records that fit in `maxBytes`, each with its notes. A page may end between joined records,
+ * because it is never applied to a replica.
+ */
+function fittingLength(records: Uint8Array, offset: number, length: number, maxBytes: number): number {
+  if (length <= maxBytes) return length;
+  const reader = new EventReader();
+  reader.open(records, offset, length);
+  let fitting = 0;
+  while (reader.advance() && reader.recordOffset - offset <= maxBytes) {
+    if (roleOfKind(reader.kind) !== 'note') fitting = reader.recordOffset - offset;
+  }
+  return fitting;
 }
 
 /** Not all that was asked for is there, and what is. */

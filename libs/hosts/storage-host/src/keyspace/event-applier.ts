@@ -65,6 +65,8 @@ export class EventApplier implements EventVisitor<boolean, number> {
       const version = sequence & 0xffff;
       const isZeroCopy =
         bodyLength >= BOUNDS.largeBytes &&
+        // The entry would also keep the memory of the records before it.
+        bodyOffset < BOUNDS.largeBytes &&
         bodyOffset + bodyLength === buffer.length &&
         hasHeadroom(buffer) &&
         store.tier === undefined;

@@ -12,6 +12,7 @@ import {
   type StoreReport,
 } from '#libs/commands';
 import type { MemberStats } from '#libs/control/cluster';
+import { type EventBatch, joinCommandRecords } from '#libs/data/events';
 import { BOUNDS, DecodeError, type ErrorCode, errorText } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import { RequestScanner, type ReplyWriter } from '#libs/protocol/resp';
@@ -55,6 +56,7 @@ class ReplyMustWait extends Error {}
 export interface OperationExecutorParts {
   readonly commands: CommandTable;
   readonly keyspace: StorageKeyspace;
+  readonly events: EventBatch;
   readonly attempts: AttemptRunner;
   readonly tracking: KeyTracking;
   readonly reply: ReplyWriter;
@@ -93,6 +95,7 @@ export class OperationExecutor implements StorageContext {
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
   private readonly attempts: AttemptRunner;
   private readonly tracking: KeyTracking;
+  private readonly events: EventBatch;
   private readonly commands: CommandTable;
   private readonly options: StorageOptions;
   private readonly nodeStores: NodeStores;
@@ -117,6 +120,7 @@ export class OperationExecutor implements StorageContext {
     this.nodeStats = parts.nodeStats;
     this.attempts = parts.attempts;
     this.tracking = parts.tracking;
+    this.events = parts.events;
     this.commands = parts.commands;
     this.options = parts.options;
     this.nodeStores = parts.nodeStores;
@@ -291,9 +295,14 @@ export class OperationExecutor implements StorageContext {
     if (budget.isTight(reader) && !budget.allows(reader, this.estimator.estimate(command, this))) return 'deferred';
     this.statistics.operations[reader.commandId]++;
     const tracker = reader.tracker();
+    const { events } = this;
+    const { length: eventsAt, count: changesBefore } = events;
     let outcome: Outcome;
     if (attempt !== undefined) outcome = this.runAttempt(attempt, command, store);
     else outcome = tracker === undefined ? this.runHandler(command, store) : this.runTracked(tracker, command, store);
+    if (events.count > changesBefore + 1 && reader.routeCount === 0) {
+      joinCommandRecords(events, eventsAt, reader.storeId, reader.partition);
+    }
     if (!this.keyspace.awaitsMemory) return outcome;
     this.statistics.operations[reader.commandId]--;
     return 'wait-memory';

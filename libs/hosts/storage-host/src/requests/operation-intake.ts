@@ -228,6 +228,7 @@ function createExecutor(
     options,
     nodeStores,
     statistics,
+    events: parts.events,
     traces: parts.traces,
     clock,
     logger,
