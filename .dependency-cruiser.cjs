@@ -60,6 +60,7 @@ const HOST_FOLDERS = {
     'subscribers/notifications',
     'tracking',
     'blocking',
+    'transactions',
     'requests',
     'health',
     'topology',

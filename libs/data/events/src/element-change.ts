@@ -61,6 +61,12 @@ export function writeElementChangeHead(
   }
 }
 
+/** Makes an encoded change follow another stamp. A change that replaces its key stays as it is. */
+export function replaceFollowedStamp(buffer: Uint8Array, { valueOffset: at }: EntryHeader, stamp: number): void {
+  if (buffer[at] !== FORM.follows) return;
+  for (let i = 1, rest = stamp; i < FOLLOWS_BYTES; i++, rest = Math.floor(rest / 256)) buffer[at + i] = rest % 256;
+}
+
 /** Returns a collection's stamp after a change: the record's sequence, or more if that is needed for stamps to grow. */
 export function stampAfter(follows: number, sequence: number): number {
   return Math.max(sequence, follows + 1);

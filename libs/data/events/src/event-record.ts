@@ -141,6 +141,12 @@ export class EventBatch {
     this.writer.length = this.wholeBytes;
   }
 
+  /** Discards the records after an earlier {@link length} and {@link count}. */
+  truncate(length: number, count: number): void {
+    this.writer.length = this.wholeBytes = length;
+    this.count = count;
+  }
+
   entryRemoved(
     storeId: number,
     partition: number,

@@ -3,7 +3,13 @@ export { isAwaited, markAwaited } from './awaited-records.js';
 export { ChangeNote, readChangeNote, writeChangeNote } from './change-note.js';
 export { type ChangeOrigin, type Moment, readChangeOrigin, writeChangeOrigin } from './change-origin.js';
 export { joinCommandRecords } from './command-records.js';
-export { ElementChange, REPLACES_KEY, stampAfter, writeElementChangeHead } from './element-change.js';
+export {
+  ElementChange,
+  REPLACES_KEY,
+  replaceFollowedStamp,
+  stampAfter,
+  writeElementChangeHead,
+} from './element-change.js';
 export {
   type EntryBodyReader,
   EventDecoder,

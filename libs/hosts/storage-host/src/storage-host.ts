@@ -119,6 +119,11 @@ export class StorageHost {
     return this.parts.intake.hints.registry.size;
   }
 
+  /** The number of keys that clients watch at this node. */
+  get watchedKeyCount(): number {
+    return this.parts.intake.transactions.watches.size;
+  }
+
   /** Returns the status of each node that this node replicates to. */
   replicas(): readonly ReplicaReport[] {
     return this.replication?.replicas() ?? [];

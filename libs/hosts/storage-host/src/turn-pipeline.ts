@@ -27,6 +27,7 @@ import type { NodeReplication } from './replication/node-replication.js';
 import type { StorageStatistics } from './stats/statistics.js';
 import type { NodeChanges } from './subscribers/change-feed/node-changes.js';
 import type { KeyTracking } from './tracking/key-tracking.js';
+import type { WatchedKeys } from './transactions/watched-keys.js';
 
 type TurnReplication = Pick<NodeReplication, 'ship' | 'turns' | 'endTurn'>;
 
@@ -46,6 +47,7 @@ export class TurnPipeline {
   private replication: TurnReplication | undefined;
   private waiters: Pick<WaiterHints, 'onTurn'> | undefined;
   private tracking: Pick<KeyTracking, 'endTurn'> | undefined;
+  private watches: Pick<WatchedKeys, 'endTurn'> | undefined;
   private isRunning = false;
   private isDue = false;
 
@@ -66,6 +68,11 @@ export class TurnPipeline {
     this.tracking = tracking;
   }
 
+  /** Adds WATCH, which must see every change before the batch is reset. */
+  attachWatches(watches: Pick<WatchedKeys, 'endTurn'>): void {
+    this.watches = watches;
+  }
+
   /**
    * Runs the stages, even for an empty batch: the replies to reads and the acknowledgements to primaries depend on them.
    *
@@ -84,6 +91,7 @@ export class TurnPipeline {
         this.durable();
         this.committed();
         this.tracking?.endTurn();
+        this.watches?.endTurn();
         this.startNextTurn();
       }
     } finally {

@@ -276,6 +276,7 @@ function wireInputs(
   });
   pipeline.attachWaiters(intake.hints);
   pipeline.attachTracking(intake.tracking);
+  pipeline.attachWatches(intake.transactions.watches);
   const fields = new FieldExpiryWalk(intake.keyspace, stores);
   const history = historyOf({
     ports,

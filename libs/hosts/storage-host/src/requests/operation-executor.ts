@@ -5,6 +5,7 @@ import {
   type CommandTable,
   type EncodingThresholds,
   type EntryHistory,
+  hcTx,
   type Outcome,
   type Request,
   type StorageCommand,
@@ -23,6 +24,7 @@ import {
   endReply,
   OPERATION_FLAGS,
   type OperationsReader,
+  readTransactionRequest,
   REPLY_STATUS,
   type Tracker,
 } from '#libs/protocol/wire';
@@ -40,10 +42,14 @@ import type { StoreShards } from '../stores/store-shards.js';
 import { OperationLog } from '../tracing/operation-log.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { KeyTracking } from '../tracking/key-tracking.js';
+import type { NodeTransactions } from '../transactions/node-transactions.js';
 import { ReplyEstimator } from './reply-estimator.js';
 
 const MINUS = 0x2d;
 const SCRATCH_BYTES = 64 * 1024;
+/** Flow control assumes this length for the reply of a transaction, whose commands are not known in advance. */
+const TRANSACTION_REPLY_BYTES = 32 * 1024;
+const NO_NAMES: readonly string[] = [];
 
 /** `deferred`: the operation was not executed, because its link has no budget for the reply. */
 export type Execution = Outcome | 'deferred';
@@ -59,6 +65,7 @@ export interface OperationExecutorParts {
   readonly events: EventBatch;
   readonly attempts: AttemptRunner;
   readonly tracking: KeyTracking;
+  readonly transactions: NodeTransactions;
   readonly reply: ReplyWriter;
   readonly options: StorageOptions;
   readonly nodeStores: NodeStores;
@@ -86,6 +93,8 @@ export function createScanner({ maxValueBytes, maxKeyBytes, maxArguments }: Stor
 export class OperationExecutor implements StorageContext {
   database = 0;
   nowMs = 0;
+  /** The operation's command, or the current command of its transaction. */
+  request: Request;
   readonly limits: { readonly maxValueBytes: number };
   readonly keyspace: StorageKeyspace;
   readonly reply: ReplyWriter;
@@ -95,6 +104,7 @@ export class OperationExecutor implements StorageContext {
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
   private readonly attempts: AttemptRunner;
   private readonly tracking: KeyTracking;
+  private readonly transactions: NodeTransactions;
   private readonly events: EventBatch;
   private readonly commands: CommandTable;
   private readonly options: StorageOptions;
@@ -107,6 +117,7 @@ export class OperationExecutor implements StorageContext {
   private readonly scanner: RequestScanner;
   private readonly isSendingHugeReply: () => boolean;
   private deferralStatus: number = REPLY_STATUS.deferred;
+  private awaitedKeys = NO_NAMES;
   private awaited: AwaitedReplicas | undefined;
   private readonly estimator = new ReplyEstimator();
   /** The running operation's reader, and the offset of its reply. */
@@ -120,6 +131,7 @@ export class OperationExecutor implements StorageContext {
     this.nodeStats = parts.nodeStats;
     this.attempts = parts.attempts;
     this.tracking = parts.tracking;
+    this.transactions = parts.transactions;
     this.events = parts.events;
     this.commands = parts.commands;
     this.options = parts.options;
@@ -131,7 +143,7 @@ export class OperationExecutor implements StorageContext {
     this.shardClock = parts.shardClock;
     this.isSendingHugeReply = parts.isSendingHugeReply;
     this.limits = { maxValueBytes: parts.options.maxValueBytes };
-    this.scanner = createScanner(parts.options);
+    this.request = this.scanner = createScanner(parts.options);
     const { commands, options } = parts;
     this.log = new OperationLog({ ports: parts, nodeId: options.nodeId, commands, scanner: createScanner(options) });
     this.reply.beforeGrowth = (length) => this.checkReplyLength(length + this.reply.zeroCopyBytes - this.bodyAt);
@@ -149,12 +161,8 @@ export class OperationExecutor implements StorageContext {
     return this.nodeStores.encodingThresholds;
   }
 
-  get request(): Request {
-    return this.scanner;
-  }
-
   get history(): EntryHistory | undefined {
-    const { nodeStores, keyspace, scanner: request, database, nowMs } = this;
+    const { nodeStores, keyspace, request, database, nowMs } = this;
     const { store, partitions } = keyspace.scope;
     return nodeStores.entryHistory?.of({ store, partition: partitions[0], request, database, nowMs });
   }
@@ -174,6 +182,13 @@ export class OperationExecutor implements StorageContext {
     const { awaited } = this;
     this.awaited = undefined;
     return awaited;
+  }
+
+  /** Returns and clears the names of the keys that the last operation waits for, besides its own key arguments. */
+  takeAwaitedKeys(): readonly string[] {
+    const { awaitedKeys } = this;
+    this.awaitedKeys = NO_NAMES;
+    return awaitedKeys;
   }
 
   /** Returns and clears the reply status for an operation that is being deferred. */
@@ -267,10 +282,11 @@ export class OperationExecutor implements StorageContext {
     if (consumed <= 0 || !arityMatches(command, this.scanner.count)) {
       throw new DecodeError('operation does not hold exactly one command');
     }
-    const attempt =
-      consumed === commandLength
-        ? undefined
-        : decodeAttempt(buffer, commandOffset + consumed, commandLength - consumed);
+    let attempt: Attempt | undefined;
+    if (consumed !== commandLength) {
+      if (command === hcTx) return this.executeTransaction(reader, store, budget, consumed);
+      attempt = decodeAttempt(buffer, commandOffset + consumed, commandLength - consumed);
+    }
     const { refusal } = this.durability;
     if (refusal !== undefined && command.flags.includes('write')) {
       this.reply.error(errorText(refusal));
@@ -280,6 +296,7 @@ export class OperationExecutor implements StorageContext {
       const outcome = this.checkStoreIsHeld(reader, store);
       if (outcome !== undefined) return outcome;
     }
+    if (store.transactions.locks.size > 0 && this.mustAwaitLock(reader, command, store)) return 'wait-key';
     const { tier } = this.nodeStores;
     if (store.tier !== undefined && tier !== undefined) {
       const outcome = tier.gate.admit(command, this.scanner, store, store.tier, reader.database, this.nowMs);
@@ -308,6 +325,62 @@ export class OperationExecutor implements StorageContext {
     return 'wait-memory';
   }
 
+  /** A replica read does not wait, because it may be stale anyway. */
+  private mustAwaitLock({ flags }: OperationsReader, command: StorageCommand, store: StoreShards): boolean {
+    const isOnReplica = (flags & OPERATION_FLAGS.replica) !== 0;
+    const name = isOnReplica ? undefined : this.transactions.lockOn(store, command, this.scanner);
+    if (name !== undefined) this.awaitedKeys = [name];
+    return name !== undefined;
+  }
+
+  /** Executes the transaction request that follows the first `skipped` bytes of the operation's command. */
+  private executeTransaction(
+    reader: OperationsReader,
+    store: StoreShards,
+    budget: ReplyBudget,
+    skipped: number,
+  ): Execution {
+    const { buffer, commandOffset, commandLength, partition } = reader;
+    const request = readTransactionRequest(buffer, commandOffset + skipped, commandLength - skipped);
+    const refusal =
+      store.factor <= this.keyspace.scope.ownership.lastPlace ? this.checkStoreIsHeld(reader, store) : undefined;
+    if (refusal !== undefined) return refusal;
+    const runsCommands = request.kind === 'execute' || request.kind === 'run';
+    if (runsCommands && budget.isTight(reader) && !budget.allows(reader, TRANSACTION_REPLY_BYTES)) return 'deferred';
+    if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, partition);
+    const call = { store, partition, nowMs: this.nowMs, handlers: this };
+    const tracker = runsCommands ? undefined : reader.tracker();
+    try {
+      const wait =
+        tracker === undefined
+          ? this.transactions.handle(call, request)
+          : this.tracking.attribute(tracker, () => this.transactions.handle(call, request));
+      this.awaitedKeys = wait?.names ?? NO_NAMES;
+      return wait?.outcome ?? 'done';
+    } finally {
+      this.request = this.scanner;
+    }
+  }
+
+  /** Runs one command of the current operation's transaction, to which the keyspace has been bound. */
+  runInTransaction(command: StorageCommand, isSilent: boolean): Outcome {
+    const { store, request, database, nowMs } = this.keyspace.scope;
+    this.request = request;
+    this.database = database;
+    this.nowMs = nowMs;
+    this.statistics.operations[command.id]++;
+    if (isSilent) return this.runSilently(command);
+    const tracker = this.running?.tracker();
+    return tracker === undefined ? this.runHandler(command, store) : this.runTracked(tracker, command, store);
+  }
+
+  private runSilently(command: StorageCommand): Outcome {
+    this.keyspace.reportMutationsTo(undefined);
+    const outcome = command.execute(this);
+    this.nodeStores.keyspaceEvents?.skipEvents();
+    return outcome;
+  }
+
   private runHandler(command: StorageCommand, store: StoreShards): Outcome {
     const { keyspaceEvents } = this.nodeStores;
     this.keyspace.reportMutationsTo(keyspaceEvents);
@@ -316,7 +389,7 @@ export class OperationExecutor implements StorageContext {
 
   /** Separate, so that only the commands of tracking clients allocate the closure. */
   private runTracked(tracker: Tracker, command: StorageCommand, store: StoreShards): Outcome {
-    return this.tracking.run(tracker, command, store.definition.id, this.scanner, () =>
+    return this.tracking.run(tracker, command, store.definition.id, this.request, () =>
       this.runHandler(command, store),
     );
   }

@@ -20,6 +20,7 @@ import type { StorageStatistics } from '../stats/statistics.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import { KeyTracking } from '../tracking/key-tracking.js';
+import { NodeTransactions } from '../transactions/node-transactions.js';
 import { reassembleFrame } from './frame-reassembly.js';
 import { FrameSequencer } from './frame-sequencer.js';
 import { LookAhead } from './look-ahead.js';
@@ -63,6 +64,7 @@ export class OperationIntake {
   readonly links: GatewayLinks;
   readonly hints: WaiterHints;
   readonly tracking: KeyTracking;
+  readonly transactions: NodeTransactions;
   readonly missed = new MissedNotices();
   private readonly table = new TableView();
   private readonly malformed: MalformedFrames;
@@ -73,6 +75,7 @@ export class OperationIntake {
   private readonly replicaReads: ReplicaReadHandler;
   private readonly runner: OperationRunner;
   private readonly sequencer: FrameSequencer;
+  private isWaking = false;
 
   constructor(private readonly parts: OperationIntakeParts) {
     const { ports, options, commands, events, nodeStores, statistics, shardClock, durability } = parts;
@@ -97,10 +100,21 @@ export class OperationIntake {
     const tracking = new KeyTracking({ nodeId, ports, subjects, events, stores: nodeStores.byId, view: table });
     this.tracking = tracking;
     const attempts = new AttemptRunner({ hints: this.hints, keyspace, reply, events });
-    const executor = createExecutor(parts, { reply, keyspace, attempts, tracking }, () => this.links);
     const waiting = new WaitingOperations(commands, createScanner(options), () =>
       maxWaitingBytes(options.maxValueBytes, memory.limitBytes),
     );
+    const transactions = new NodeTransactions({
+      ...parts,
+      options: options.transactions,
+      scanner: createScanner(options),
+      stores: nodeStores,
+      keyspace,
+      reply,
+      tracking,
+      waiting,
+    });
+    this.transactions = transactions;
+    const executor = createExecutor(parts, { reply, keyspace, attempts, tracking, transactions }, () => this.links);
     this.links = new GatewayLinks(
       ports.data,
       ports.rng,
@@ -131,7 +145,10 @@ export class OperationIntake {
       deadlines: this.deadlines,
       tracking,
       traces: parts.traces,
-      endTurn: () => parts.endTurn(),
+      endTurn: () => {
+        parts.endTurn();
+        this.wakeUnlocked();
+      },
     });
     this.sequencer = new FrameSequencer({
       clock,
@@ -181,6 +198,8 @@ export class OperationIntake {
     table.version = tableVersion;
     this.executor.keyspace.scope.ownership = ownership;
     this.runner.resume(this.waiting.takeWhere((partition) => !ownership.isServing(partition)));
+    this.transactions.tick(this.parts.ports.clock.monotonicMs());
+    this.wakeUnlocked();
     for (const link of this.links.all()) this.sequencer.unpark(link);
   }
 
@@ -194,6 +213,8 @@ export class OperationIntake {
     const { waiting, deadlines, runner } = this;
     this.parts.traces.tick(nowMs);
     this.tracking.tick(nowMs);
+    this.transactions.tick(nowMs);
+    this.wakeUnlocked();
     if (!waiting.isEmpty) {
       deadlines.extendMemoryWaits(nowMs);
       runner.resume(deadlines.takeLateForTransfer(nowMs));
@@ -206,6 +227,19 @@ export class OperationIntake {
     }
   }
 
+  /** Runs the operations whose keys have been unlocked. They may unlock more, which the outermost call handles. */
+  private wakeUnlocked(): void {
+    if (this.isWaking) return;
+    this.isWaking = true;
+    try {
+      for (let names = this.transactions.takeUnlocked(); names.length > 0; names = this.transactions.takeUnlocked()) {
+        for (const name of names) this.wake(name);
+      }
+    } finally {
+      this.isWaking = false;
+    }
+  }
+
   /** See {@link MalformedFrames.guard}. */
   guard(action: () => void): void {
     this.malformed.guard(action);
@@ -214,7 +248,13 @@ export class OperationIntake {
 
 function createExecutor(
   parts: OperationIntakeParts,
-  { reply, keyspace, attempts, tracking }: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts' | 'tracking'>,
+  {
+    reply,
+    keyspace,
+    attempts,
+    tracking,
+    transactions,
+  }: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts' | 'tracking' | 'transactions'>,
   links: () => GatewayLinks,
 ): OperationExecutor {
   const { ports, options, commands, nodeStores, statistics, durability, shardClock } = parts;
@@ -224,6 +264,7 @@ function createExecutor(
     keyspace,
     attempts,
     tracking,
+    transactions,
     reply,
     options,
     nodeStores,

@@ -194,9 +194,10 @@ export class OperationRunner {
   ): boolean {
     const { waiting, deadlines, executor } = this.parts;
     const term = resumed ?? deadlines.termOf(reader);
+    const names = executor.takeAwaitedKeys();
     const awaitsTransfer = outcome === 'wait-copy';
     const isTooLate = awaitsTransfer && deadlines.isTooLateForTransfer(term);
-    if (!isTooLate && waiting.add(reader, link, term) !== undefined) return true;
+    if (!isTooLate && waiting.add(reader, link, term, names) !== undefined) return true;
     executor.refuse(reader, awaitsTransfer ? 'COPIES_RETURNING' : 'NODE_BUSY');
     return false;
   }

@@ -43,7 +43,7 @@ export function maxWaitingBytes(maxValueBytes: number, nodeMemoryBytes: number):
 }
 
 /**
- * The wait queues: operations that wait for memory, the disk, a commit or another client's push. A later operation on
+ * The wait queues: operations that wait for memory, the disk, a commit or a transaction's lock. A later operation on
  * any of their keys queues behind them, which preserves the order per key. Operations on other keys, or without keys,
  * are not delayed. A queue is woken as a whole, by the name of any of its keys.
  *
@@ -88,12 +88,17 @@ export class WaitingOperations {
 
   /**
    * Queues an operation and returns the name of its first key, by which it can be woken. Returns undefined if the
-   * queues are full or the operation has no keys.
+   * queues are full or the operation has no keys. `otherNames` are keys besides its key arguments.
    */
-  add(reader: OperationsReader, link: GatewayLink, { deadlineMs, latestMs }: WaitingTerm): string | undefined {
+  add(
+    reader: OperationsReader,
+    link: GatewayLink,
+    { deadlineMs, latestMs }: WaitingTerm,
+    otherNames: readonly string[] = [],
+  ): string | undefined {
     const { buffer, recordOffset, recordLength, storeId } = reader;
     if (this.bytes > 0 && this.bytes + recordLength > this.maxBytes()) return undefined;
-    const names = this.namesOf(reader);
+    const names = this.namesOf(reader).concat(otherNames);
     if (names.length === 0) return undefined;
     const partitions = reader.partitions();
     const isLarge = recordLength >= BOUNDS.largeBytes;

@@ -25,6 +25,8 @@ export class StorageStatistics {
   eventBytes = 0;
   /** Commands that threw an unexpected error. */
   internalErrors = 0;
+  /** Committed transactions of which this node could not apply every change. */
+  tornTransactions = 0;
 
   constructor(commandIds: number) {
     this.operations = new Float64Array(commandIds);

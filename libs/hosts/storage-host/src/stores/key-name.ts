@@ -4,3 +4,8 @@ import { latin1Text } from '#libs/foundation/kernel';
 export function keyName(storeId: number, database: number, key: Uint8Array, offset: number, length: number): string {
   return `${storeId}/${database}/${latin1Text(key, offset, length)}`;
 }
+
+/** Returns the name by which operations wait for the lock on a key, which is given as Latin-1 text. */
+export function lockName(storeId: number, key: string): string {
+  return `${storeId}/0/${key}`;
+}

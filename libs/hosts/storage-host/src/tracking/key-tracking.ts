@@ -110,6 +110,11 @@ export class KeyTracking implements ChangeListener {
     return result;
   }
 
+  /** Call this after the batch has been truncated to this length. */
+  rewind(length: number): void {
+    this.readTo = Math.min(this.readTo, length);
+  }
+
   /** Sends the invalidations for the events so far. Call this before replies, so that they follow their invalidations. */
   flush(): void {
     if (this.bySubscription.size === 0) return;

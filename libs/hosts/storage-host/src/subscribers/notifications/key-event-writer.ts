@@ -2,12 +2,15 @@ import { EVENT_CLASSES } from '#libs/commands';
 import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
 import { PublicationBatch } from '#libs/protocol/wire';
+import type { HeldNotification } from '../../stores/shard-transactions.js';
 
 /** Storage nodes have no subscribers of their own, so they never need to recognize their own frames. */
 const NO_INCARNATION = 0;
 
 /** Encodes notifications as Redis does, on the keyspace and keyevent channels, and collects the frames of a turn. */
 export class KeyEventWriter {
+  /** While set, notifications are collected here instead of being encoded. */
+  held: HeldNotification[] | undefined;
   private readonly batch: PublicationBatch;
   private frames: Uint8Array[] = [];
   /** A cache of event names and channel prefixes as bytes. */
@@ -27,6 +30,10 @@ export class KeyEventWriter {
 
   /** `space` is the database number in the default store, and otherwise the store's name. */
   write(name: string, space: string, key: Uint8Array, offset: number, length: number): void {
+    if (this.held !== undefined) {
+      this.held.push({ name, space, key: new Uint8Array(key.subarray(offset, offset + length)) });
+      return;
+    }
     const event = this.bytesOf(name);
     if (this.wants(EVENT_CLASSES.keyspace)) {
       const prefix = this.bytesOf(`__keyspace@${space}__:`);

@@ -19,6 +19,7 @@ import type { Bus } from '#libs/foundation/ports';
 import type { KeyMutation } from '../../keyspace/key-mutation.js';
 import type { OperationScope } from '../../keyspace/operation-scope.js';
 import type { Durability } from '../../persistence/durability.js';
+import type { HeldNotification } from '../../stores/shard-transactions.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { EventNotifier } from './event-notifier.js';
 import { KeyEventWriter } from './key-event-writer.js';
@@ -83,6 +84,26 @@ export class KeyspaceEvents {
   afterMutation(scope: OperationScope, mutation: KeyMutation): void {
     this.readTo = this.parts.events.length;
     this.notifier.onMutated(this.command, scope, mutation);
+  }
+
+  hold(): void {
+    this.readEvents();
+    this.writer.held = [];
+  }
+
+  takeHeld(): readonly HeldNotification[] {
+    const { held = [] } = this.writer;
+    this.writer.held = undefined;
+    this.skipEvents();
+    return held;
+  }
+
+  publish(notifications: readonly HeldNotification[]): void {
+    for (const { name, space, key } of notifications) this.writer.write(name, space, key, 0, key.length);
+  }
+
+  skipEvents(): void {
+    this.readTo = this.parts.events.length;
   }
 
   /** Call after the turn's events have been passed to the log and before the batch is reset. */

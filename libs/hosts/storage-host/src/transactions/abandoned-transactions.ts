@@ -1,0 +1,66 @@
+/**
+ * Ends what a gateway has left behind. A draft is discarded. A prepared or decided transaction cannot end at this node
+ * alone, so the node keeps asking the gateways to finish it.
+ */
+import type { DecidedTransaction, PreparedTransaction } from '#libs/data/events';
+import type { Bus } from '#libs/foundation/ports';
+import { encodeUnresolved, type Subjects } from '#libs/protocol/wire';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
+import type { NodeStores } from '../node/node-stores.js';
+import type { Draft } from '../stores/shard-transactions.js';
+import type { StoreShards } from '../stores/store-shards.js';
+
+/** The interval between two notices about one transaction. */
+const REPEAT_MS = 250;
+/** The most notices of one tick. */
+const MAX_NOTICES = 256;
+
+export interface AbandonedTransactionsParts {
+  readonly stores: NodeStores;
+  readonly bus: Bus;
+  readonly subjects: Subjects;
+  readonly lockTimeoutMs: number;
+}
+
+export class AbandonedTransactions {
+  /** The monotonic time of the next notice. It starts on replicas too, so that a new primary does not wait again. */
+  private readonly dueAtMs = new WeakMap<PreparedTransaction | DecidedTransaction, number>();
+  private notices = 0;
+
+  constructor(private readonly parts: AbandonedTransactionsParts) {}
+
+  tick(ownership: PartitionOwnership, nowMs: number): void {
+    this.notices = 0;
+    for (const store of this.parts.stores.byId.values()) {
+      if (store.transactions.isEmpty) continue;
+      for (const each of store.transactions.all()) {
+        if (each.stage !== 'draft') this.checkLogged(store, each, ownership, nowMs);
+        else if (this.isAbandoned(each, ownership, nowMs)) store.transactions.release(each);
+      }
+    }
+  }
+
+  private isAbandoned({ partition, epoch, usedAtMs }: Draft, { epochs }: PartitionOwnership, nowMs: number): boolean {
+    return epoch !== epochs[partition] || nowMs - usedAtMs >= this.parts.lockTimeoutMs;
+  }
+
+  private checkLogged(
+    { definition, factor }: StoreShards,
+    logged: PreparedTransaction | DecidedTransaction,
+    ownership: PartitionOwnership,
+    nowMs: number,
+  ): void {
+    const { bus, subjects, lockTimeoutMs } = this.parts;
+    const { id, partition } = logged;
+    const dueAtMs = this.dueAtMs.get(logged);
+    if (dueAtMs === undefined) this.dueAtMs.set(logged, nowMs + lockTimeoutMs);
+    if (dueAtMs === undefined || dueAtMs > nowMs || !ownership.decides(partition, factor)) return;
+    if (this.notices++ >= MAX_NOTICES) return;
+    this.dueAtMs.set(logged, nowMs + REPEAT_MS);
+    const parties =
+      logged.stage === 'decided'
+        ? { home: partition, participants: logged.participants, isDecided: true }
+        : { home: logged.home, participants: [partition], isDecided: false };
+    bus.publish(subjects.unresolvedTransactions, encodeUnresolved({ storeId: definition.id, id, ...parties }));
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * A primary's part in two-phase commit. A gateway sends each step as an operation, and its reply waits until the records
+ * are committed. See docs/internals/transactions.md.
+ *
+ * - A prepared transaction ends only by `resolve`, never by a timeout or a new epoch.
+ * - The home decides only while it has the draft. Once the draft is gone without a decision, the transaction has aborted.
+ */
+import { type EventBatch, type TransactionRecord, writeTransactionRecord } from '#libs/data/events';
+import type { Logger } from '#libs/foundation/ports';
+import type { DraftStep } from '#libs/protocol/wire';
+import type { NodeStores } from '../node/node-stores.js';
+import type { Durability } from '../persistence/durability.js';
+import type { Draft, HeldNotification } from '../stores/shard-transactions.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { DraftApplier } from './draft-applier.js';
+import { type Interruption, withError, withStatus } from './interruption.js';
+import type { TransactionCall, TransactionSteps } from './transaction-steps.js';
+import type { Workspace } from './workspace.js';
+
+export interface CommitProtocolParts {
+  readonly events: EventBatch;
+  readonly stores: NodeStores;
+  readonly durability: Pick<Durability, 'refusal' | 'lacksChanges'>;
+  readonly logger: Logger;
+  readonly workspace: Workspace;
+  readonly drafts: DraftApplier;
+  readonly steps: TransactionSteps;
+}
+
+/** Each method returns undefined if the reply is `done`. */
+export class CommitProtocol {
+  /** The notifications of the transactions that this process has prepared. A failover loses them. */
+  private readonly notifications = new WeakMap<readonly string[], readonly HeldNotification[]>();
+
+  constructor(private readonly parts: CommitProtocolParts) {}
+
+  release(call: TransactionCall, step: DraftStep): Interruption | undefined {
+    const draft = this.draftOf(call, step);
+    if (draft === undefined) return withStatus('lost');
+    this.parts.steps.endWatches(call.store, draft.watches);
+    call.store.transactions.release(draft);
+    return undefined;
+  }
+
+  prepare(call: TransactionCall, step: DraftStep, home: number): Interruption | undefined {
+    const draft = this.draftOf(call, step);
+    const refusal = draft === undefined ? withStatus('lost') : this.checkLog();
+    if (draft === undefined || refusal !== undefined) return refusal;
+    const { partition, id, keys, records } = draft;
+    this.parts.steps.endWatches(call.store, draft.watches);
+    this.notifications.set(keys, draft.notifications);
+    this.log(call.store, { stage: 'prepared', partition, id, home, keys, records });
+    return undefined;
+  }
+
+  commit(call: TransactionCall, step: DraftStep, participants: readonly number[]): Interruption | undefined {
+    const { workspace, drafts, steps } = this.parts;
+    const { store, partition, nowMs } = call;
+    const draft = this.draftOf(call, step);
+    const refusal = draft === undefined ? withStatus('lost') : this.checkLog();
+    if (draft === undefined || refusal !== undefined) return refusal;
+    store.transactions.release(draft);
+    workspace.begin(store, nowMs, true);
+    try {
+      if (!drafts.apply(store, draft.records, nowMs)) return withStatus('lost');
+      if (participants.length > 0) this.log(store, { stage: 'decided', partition, id: draft.id, participants });
+      workspace.keep(draft.notifications);
+    } finally {
+      if (workspace.isOpen) workspace.undo();
+    }
+    steps.endWatches(store, draft.watches);
+    return undefined;
+  }
+
+  resolve({ store, partition, nowMs }: TransactionCall, id: string, isCommitted: boolean): Interruption | undefined {
+    const { workspace, drafts } = this.parts;
+    const holder = store.transactions.holder(partition, id);
+    if (holder?.stage === 'draft') {
+      store.transactions.release(holder);
+      return undefined;
+    }
+    // Even without a holder, the reply states that an earlier resolution is in the log.
+    const refusal = this.checkLog();
+    if (holder === undefined || refusal !== undefined) return refusal;
+    let isWhole = false;
+    workspace.begin(store, nowMs, false);
+    try {
+      isWhole = !isCommitted || drafts.apply(store, holder.records, nowMs);
+    } finally {
+      this.log(store, { stage: 'resolved', partition, id });
+      workspace.keep(isCommitted ? this.notifications.get(holder.keys) : undefined);
+      if (!isWhole) this.reportTorn(store, partition);
+    }
+    return undefined;
+  }
+
+  outcome({ store, partition }: TransactionCall, id: string): Interruption {
+    const holder = store.transactions.holder(partition, id);
+    if (holder?.stage === 'draft') store.transactions.release(holder);
+    return this.checkLog() ?? withStatus(store.transactions.decision(partition, id) ? 'committed' : 'aborted');
+  }
+
+  forget({ store, partition }: TransactionCall, id: string): Interruption | undefined {
+    if (store.transactions.decision(partition, id) === undefined) return undefined;
+    const refusal = this.checkLog();
+    if (refusal === undefined) this.log(store, { stage: 'forgotten', partition, id });
+    return refusal;
+  }
+
+  private draftOf(call: TransactionCall, { id, step }: DraftStep): Draft | undefined {
+    const draft = this.parts.steps.draftOf(call, id);
+    return draft?.steps === step ? draft : undefined;
+  }
+
+  /** While the log fails, memory may show a state that a restart would lose. */
+  private checkLog(): Interruption | undefined {
+    const { refusal, lacksChanges } = this.parts.durability;
+    return refusal !== undefined || lacksChanges ? withError(refusal ?? 'LOG_REFUSES') : undefined;
+  }
+
+  private log(store: StoreShards, record: TransactionRecord): void {
+    const { events } = this.parts;
+    writeTransactionRecord(events, store.definition.id, store.nextSequence(record.partition), record);
+    // The record changes no entry.
+    events.count--;
+    store.transactions.apply(record);
+  }
+
+  private reportTorn({ definition }: StoreShards, partition: number): void {
+    this.parts.stores.statistics.tornTransactions++;
+    const message = 'a part of a committed transaction could not be applied';
+    this.parts.logger.log('ERROR', 'STORAGE_ENGINE', message, { details: { store: definition.name, partition } });
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * Applies the records of a draft on the primary, as new events: before a further step, and at the commit. The keys have
+ * been locked since the records were made, so only their sequences, epochs and stamps have to change.
+ *
+ * Also copies entries between partitions, for commands whose keys are in several.
+ */
+import { ABSENT, type EntryRef, EntryHeader, EntryView, isCollectionRoot, parseEntryBody } from '#libs/data/engine';
+import {
+  EVENT_KINDS,
+  EventBatch,
+  EventReader,
+  type EventRecord,
+  keyOfRecord,
+  replaceFollowedStamp,
+  roleOfKind,
+} from '#libs/data/events';
+import { DecodeError } from '#libs/foundation/kernel';
+import { EventApplier } from '../keyspace/event-applier.js';
+import type { PressuredWrite } from '../memory/pressured-write.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import { UnitRecords } from '../types/unit-records.js';
+
+export class DraftApplier {
+  private readonly applier: EventApplier;
+  private readonly draft = new EventReader();
+  private readonly added = new EventReader();
+  private readonly header = new EntryHeader();
+  private readonly entry = new EntryView();
+  private readonly exported = new EventBatch();
+
+  constructor(
+    private readonly events: EventBatch,
+    pressured: PressuredWrite,
+  ) {
+    this.applier = new EventApplier(pressured);
+  }
+
+  /**
+   * Must run in a workspace. Returns false if a record was skipped, because its partition is full or its collection has
+   * been replaced in spite of the lock.
+   */
+  apply(store: StoreShards, records: Uint8Array, nowMs: number): boolean {
+    const { draft } = this;
+    let isWhole = true;
+    let isApplied = true;
+    for (draft.open(records); draft.advance(); isWhole &&= isApplied) {
+      if (isApplied || roleOfKind(draft.kind) !== 'note') isApplied = this.applyAsEvent(store, draft, nowMs);
+    }
+    return isWhole;
+  }
+
+  /** Returns an entry as records, valid until the next call, or undefined if they exceed `maxBytes`. */
+  export(store: StoreShards, partition: number, ref: EntryRef, maxBytes: number): Uint8Array | undefined {
+    const { exported, entry } = this;
+    const { engine, definition } = store;
+    engine.read(ref, entry);
+    const { database, version, buffer, keyOffset, keyLength } = entry;
+    if (entry.bodyLength > maxBytes) return undefined;
+    exported.reset();
+    if (isCollectionRoot(buffer, entry)) {
+      const collection = engine.collectionEntry();
+      collection.bind(partition, database, buffer, keyOffset, keyLength);
+      const units = new UnitRecords(store, partition, collection);
+      while (units.hasMore && exported.length <= maxBytes) units.writeNext(exported, version, collection);
+      if (exported.length > maxBytes) return undefined;
+    } else {
+      exported.begin(EVENT_KINDS.entrySet, 0, definition.id, partition, version);
+      exported.writer.bytes(buffer, entry.bodyOffset, entry.bodyLength);
+      exported.end();
+    }
+    const createdAtMs = engine.times.createdAtMs(partition, ref);
+    const { entryCreated } = EVENT_KINDS;
+    if (createdAtMs !== 0) {
+      exported.entryTime(
+        entryCreated,
+        definition.id,
+        partition,
+        0,
+        database,
+        createdAtMs,
+        buffer,
+        keyOffset,
+        keyLength,
+      );
+    }
+    return exported.writer.buffer.subarray(0, exported.length);
+  }
+
+  /**
+   * Stores an exported entry in a partition, without events. The workspace must be undone afterwards. Returns false if
+   * the partition is full. Throws DecodeError.
+   */
+  import(store: StoreShards, partition: number, records: Uint8Array, nowMs: number): boolean {
+    const { draft } = this;
+    // The engine may take over the memory of a large value, and the operation may have to run again.
+    for (draft.open(records.slice()); draft.advance();) {
+      draft.partition = partition;
+      if (!save(store, draft)) throw new DecodeError('an import has a record without a key');
+      if (!this.applier.apply(store, draft, nowMs)) return false;
+    }
+    return true;
+  }
+
+  private applyAsEvent(store: StoreShards, record: EventRecord, nowMs: number): boolean {
+    const { events, added, applier } = this;
+    const { kind, detail, partition, buffer, bodyOffset, bodyLength } = record;
+    const { length, count } = events;
+    save(store, record);
+    events.begin(kind, detail, store.definition.id, partition, store.nextSequence(partition));
+    events.writer.bytes(buffer, bodyOffset, bodyLength);
+    events.end();
+    added.open(events.writer.buffer, length, events.length - length);
+    added.advance();
+    if (kind === EVENT_KINDS.elementsChanged) this.followCurrentStamp(store, added);
+    applier.hasMetMismatch = false;
+    if (applier.apply(store, added, nowMs) && !applier.hasMetMismatch) return true;
+    events.truncate(length, count);
+    store.returnSequence(partition);
+    return false;
+  }
+
+  private followCurrentStamp(
+    { engine }: StoreShards,
+    { partition, buffer, bodyOffset, bodyLength }: EventRecord,
+  ): void {
+    const { header, entry } = this;
+    parseEntryBody(buffer, bodyOffset, bodyLength, header);
+    const ref = engine.find(partition, header.database, buffer, header.keyOffset, header.keyLength);
+    if (ref === ABSENT) return;
+    engine.read(ref, entry);
+    if (!isCollectionRoot(entry.buffer, entry)) return;
+    replaceFollowedStamp(buffer, header, engine.collections.stampOf(entry.buffer, entry.valueOffset));
+  }
+}
+
+/** Saves the record's entry in the journal. Returns false if the record names no key. */
+function save(store: StoreShards, record: EventRecord): boolean {
+  const key = keyOfRecord(record);
+  if (key === undefined) return false;
+  store.journal?.save(store, record.partition, key.database, record.buffer, key.keyOffset, key.keyLength);
+  return true;
+}

@@ -1,0 +1,18 @@
+import type { Outcome } from '#libs/commands';
+import { type ErrorCode, errorText } from '#libs/foundation/kernel';
+import type { TransactionStatus } from '#libs/protocol/wire';
+
+/** Why a transaction request ends without a change. */
+export type Interruption =
+  | { readonly kind: 'status'; readonly status: Exclude<TransactionStatus, 'done'> }
+  | { readonly kind: 'error'; readonly text: string }
+  /** The request runs again when one of the named keys is woken. The names are results of `keyName`. */
+  | { readonly kind: 'wait'; readonly outcome: Exclude<Outcome, 'done'>; readonly names: readonly string[] };
+
+export function withStatus(status: Exclude<TransactionStatus, 'done'>): Interruption {
+  return { kind: 'status', status };
+}
+
+export function withError(code: ErrorCode): Interruption {
+  return { kind: 'error', text: errorText(code) };
+}

@@ -1,0 +1,340 @@
+/**
+ * Runs the commands, scripts and exports of a transaction request in an open workspace, and writes their replies. It
+ * stops at the first interruption; the caller then undoes the workspace.
+ */
+import {
+  ABSENT,
+  arityMatches,
+  type CommandTable,
+  hasKeys,
+  holdsFor,
+  keyIndexes,
+  type Outcome,
+  type Request,
+  requestOfWords,
+  type StorageCommand,
+} from '#libs/commands';
+import { assertNever, ByteWriter, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import { allowsOom, declaredKeys, type ScriptEnvironment, type ScriptRunner } from '#libs/hosts/script-host';
+import type { ReplyWriter, RequestScanner, RespVersion } from '#libs/protocol/resp';
+import type { CommandItem, ExportItem, ScriptItem, TransactionItem } from '#libs/protocol/wire';
+import type { TransactionOptions } from '../context/options.js';
+import type { StorageKeyspace } from '../keyspace/keyspace.js';
+import type { Durability } from '../persistence/durability.js';
+import { keyName } from '../stores/key-name.js';
+import type { DraftApplier } from './draft-applier.js';
+import { type Interruption, withError, withStatus } from './interruption.js';
+import type { KeyAdmission, TransactionSite } from './key-admission.js';
+import type { Workspace } from './workspace.js';
+
+/** The journal may hold this many times `maxBytes`, because deleting an entry logs less than it saves. */
+const JOURNAL_FACTOR = 4;
+/** The replies of a transaction that cannot be undone replace an interruption with this error. */
+const CANNOT_WAIT = 'ERR this command cannot run in a transaction that flushes or swaps databases';
+
+/** Calls a command's handler, once the keyspace is bound to its request. */
+export interface CommandHandlers {
+  runInTransaction(command: StorageCommand, isSilent: boolean): Outcome;
+}
+
+export interface ItemRunnerParts {
+  readonly commands: CommandTable;
+  readonly scanner: RequestScanner;
+  readonly scripts: ScriptRunner;
+  readonly keyspace: StorageKeyspace;
+  readonly reply: ReplyWriter;
+  readonly clock: Clock;
+  readonly durability: Pick<Durability, 'refusal'>;
+  readonly options: TransactionOptions;
+  readonly workspace: Workspace;
+  readonly admission: KeyAdmission;
+  readonly drafts: DraftApplier;
+}
+
+/** What a run of items needs to know about its request. */
+export interface ItemRun extends TransactionSite {
+  readonly handlers: CommandHandlers;
+  /** The store had no free memory at the start, and none could be freed. */
+  readonly isOutOfMemory: boolean;
+}
+
+export class ItemRunner implements ScriptEnvironment {
+  /** The commands that scripts have left for the gateway. */
+  readonly commandsAfterCommit = new ByteWriter();
+  private run!: ItemRun;
+  private deadlineMs = 0;
+  private keys = new Int32Array(16);
+  /** The current script, and what has made it stop. */
+  private script: ScriptItem | undefined;
+  private interruption: Interruption | undefined;
+  private scriptReplyAt = 0;
+
+  constructor(private readonly parts: ItemRunnerParts) {}
+
+  get nowMs(): number {
+    return this.run.nowMs;
+  }
+
+  /** Returns undefined if all items have run. Throws DecodeError. */
+  runAll(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+    const { clock, options, workspace } = this.parts;
+    this.run = run;
+    this.deadlineMs = clock.monotonicMs() + options.maxRunMs;
+    this.commandsAfterCommit.reset();
+    for (const item of items) {
+      const replyAt = this.parts.reply.length;
+      const interruption = this.checkTime() ?? this.runItem(item) ?? this.checkSize();
+      if (interruption === undefined) continue;
+      if (workspace.isReversible) return interruption;
+      this.parts.reply.truncate(replyAt);
+      this.parts.reply.error(interruption.kind === 'error' ? interruption.text : CANNOT_WAIT);
+    }
+    return undefined;
+  }
+
+  /** Whether the items have a command that changes whole shards, and no script that could make undoing it necessary. */
+  isBulkChange(items: readonly TransactionItem[]): boolean {
+    if (items.some(({ kind }) => kind === 'script')) return false;
+    return items.some((item) => item.kind === 'command' && changesShards(this.open(item)));
+  }
+
+  /** Whether the items have a command that a full store refuses. */
+  needsMemory(items: readonly TransactionItem[]): boolean {
+    return items.some((item) => item.kind === 'command' && this.open(item).flags.includes('denyoom'));
+  }
+
+  /** Admits the keys of all commands in advance, for a transaction that cannot be undone. */
+  admitAll(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+    this.run = run;
+    for (const item of items) {
+      if (item.kind !== 'command') continue;
+      const interruption = this.admitKeys(this.open(item), this.parts.scanner, item.database, false);
+      if (interruption !== undefined) return interruption;
+    }
+    return undefined;
+  }
+
+  /** Returns the names of the keys that the items declare. */
+  keyNames(storeId: number, items: readonly TransactionItem[]): string[] {
+    return items.flatMap((item) => {
+      if (item.kind === 'command') return this.namesOf(storeId, this.open(item), this.parts.scanner, item.database);
+      const keys = item.kind === 'script' ? declaredKeys(item) : [item.key];
+      return keys.map((key) => keyName(storeId, item.database, key, 0, key.length));
+    });
+  }
+
+  /** Runs a command of the current script. */
+  call(
+    command: StorageCommand,
+    request: RequestScanner,
+    database: number,
+    version: RespVersion,
+  ): Uint8Array | undefined {
+    const { reply } = this.parts;
+    const { scriptReplyAt } = this;
+    reply.truncate(scriptReplyAt);
+    if (this.refusesForMemory(command)) reply.error(errorText('OUT_OF_MEMORY'));
+    else {
+      reply.version = version;
+      this.interruption =
+        this.checkTime() ?? this.runCommand(command, request, database, undefined) ?? this.checkSize();
+    }
+    return this.interruption === undefined ? reply.buffer.subarray(scriptReplyAt, reply.length) : undefined;
+  }
+
+  afterCommit(command: Uint8Array): void {
+    const { commandsAfterCommit } = this;
+    if (commandsAfterCommit.length <= this.parts.options.maxBytes) commandsAfterCommit.bytes(command);
+  }
+
+  private runItem(item: TransactionItem): Interruption | undefined {
+    switch (item.kind) {
+      case 'command':
+        this.parts.reply.version = item.isResp3 ? 3 : 2;
+        return this.import(item) ?? this.runCommand(this.open(item), this.parts.scanner, item.database, item);
+      case 'script':
+        return this.runScript(item);
+      case 'export':
+        return this.export(item);
+      case 'watch':
+        return undefined;
+      default:
+        return assertNever(item);
+    }
+  }
+
+  private open({ command: bytes }: CommandItem): StorageCommand {
+    const { scanner, commands } = this.parts;
+    const command = scanner.scan(bytes, 0, bytes.length) === bytes.length ? commands.lookup(scanner) : undefined;
+    if (command === undefined || command.route === 'gateway' || !arityMatches(command, scanner.count)) {
+      throw new DecodeError('a transaction item does not hold one storage command');
+    }
+    return command;
+  }
+
+  private runScript(item: ScriptItem): Interruption | undefined {
+    const { reply, scripts } = this.parts;
+    if (this.run.step !== undefined) throw new DecodeError('a script cannot run on a draft');
+    this.script = item;
+    this.interruption = undefined;
+    this.scriptReplyAt = reply.length;
+    const result = scripts.run(item, this);
+    this.script = undefined;
+    reply.truncate(this.scriptReplyAt);
+    if (result.outcome === 'abandoned') return this.interruption;
+    // The text is between the minus sign and CRLF.
+    if (result.outcome === 'stopped')
+      return { kind: 'error', text: latin1Text(result.reply, 1, result.reply.length - 3) };
+    reply.bytes(result.reply);
+    return undefined;
+  }
+
+  /** As in Redis, a script that has changed something may continue in a full store, though only by a bounded amount. */
+  private refusesForMemory(command: StorageCommand): boolean {
+    const { isOutOfMemory, store } = this.run;
+    if (!isOutOfMemory || !command.flags.includes('denyoom')) return false;
+    if (store.engine.usedBytes > store.share.targetBytes + this.parts.options.maxBytes) return true;
+    return this.parts.workspace.recordBytes === 0 && !allowsOom(this.script as ScriptItem);
+  }
+
+  private runCommand(
+    command: StorageCommand,
+    request: Request,
+    database: number,
+    item: CommandItem | undefined,
+  ): Interruption | undefined {
+    const { keyspace, durability } = this.parts;
+    const { store, partition, nowMs, handlers } = this.run;
+    if (durability.refusal !== undefined && command.flags.includes('write')) return withError(durability.refusal);
+    const hasImports = item?.imports !== undefined;
+    keyspace.bind(store, request, database, partition, nowMs);
+    const interruption =
+      this.admitKeys(command, request, database, hasImports) ?? this.widen(command, request, hasImports);
+    if (interruption !== undefined) return interruption;
+    keyspace.scope.hasImports = hasImports;
+    const outcome = handlers.runInTransaction(command, item?.isSilent === true);
+    keyspace.scope.hasImports = false;
+    if (outcome === 'done' && !keyspace.awaitsMemory) return undefined;
+    const names = this.namesOf(store.definition.id, command, request, database);
+    return { kind: 'wait', outcome: outcome === 'done' ? 'wait-memory' : outcome, names };
+  }
+
+  /** Also binds the keyspace to the partitions of the keys. */
+  private admitKeys(
+    command: StorageCommand,
+    request: Request,
+    database: number,
+    hasImports: boolean,
+  ): Interruption | undefined {
+    const { run } = this;
+    const { admission, keyspace } = this.parts;
+    const { buffer, offsets, lengths } = request;
+    const count = this.findKeys(command, request);
+    for (let i = 0; i < count; i++) {
+      const index = this.keys[i];
+      const partition = run.store.partitionOf(buffer, offsets[index], lengths[index]);
+      if (hasImports && partition !== run.partition) continue;
+      const interruption =
+        admission.admit(run, partition, database, request, index) ??
+        (command.crossesDatabases === true ? admission.loadInAllDatabases(run, request, index) : undefined);
+      if (interruption !== undefined) return interruption;
+      if (i === 0) keyspace.scope.bind(run.store, request, database, partition, run.nowMs);
+      else if (partition !== keyspace.scope.partition) keyspace.addPartition(partition);
+    }
+    return undefined;
+  }
+
+  /** Gives a command that uses more than its key arguments all partitions, where that is possible. */
+  private widen(command: StorageCommand, request: Request, hasImports: boolean): Interruption | undefined {
+    const isShardWide = command.route === 'all' || command.route === 'cursor';
+    if (!isShardWide && (hasImports || !holdsFor(command.readsOtherKeys, request))) return undefined;
+    const { run } = this;
+    const { store, ownership, step } = run;
+    if (!run.spansAll && (step === undefined || !isShardWide)) return withStatus('spans');
+    const interruption = changesShards(command) ? this.admitShardChange(command) : undefined;
+    if (interruption !== undefined || !run.spansAll) return interruption;
+    const { scope } = this.parts.keyspace;
+    scope.bind(store, request, scope.database, 0, run.nowMs);
+    for (let partition = 0; partition < ownership.partitionCount; partition++) {
+      if (!ownership.isServing(partition)) return withError('TRY_AGAIN');
+      if (partition > 0) scope.addPartition(partition);
+    }
+    return undefined;
+  }
+
+  /** A flush that may have to be undone deletes key by key. */
+  private admitShardChange({ name, needsStandalone }: StorageCommand): Interruption | undefined {
+    const { run } = this;
+    const { workspace, admission, options } = this.parts;
+    if (needsStandalone === true && !run.spansAll) {
+      return { kind: 'error', text: `ERR ${name.toUpperCase()} is not allowed in cluster mode` };
+    }
+    if (!workspace.isReversible) return undefined;
+    if ((run.store.tier?.count ?? 0) > 0) {
+      return { kind: 'error', text: 'ERR this transaction cannot flush a store that has values on disk' };
+    }
+    if (!run.spansAll) return admission.lockPartition(run);
+    return run.store.heldBytes > options.maxBytes ? withError('TRANSACTION_TOO_LARGE') : undefined;
+  }
+
+  private import({ imports }: CommandItem): Interruption | undefined {
+    if (imports === undefined) return undefined;
+    const { store, partition, nowMs, step } = this.run;
+    if (step === undefined) throw new DecodeError('only a draft can import keys');
+    const isStored = imports.every((records) => this.parts.drafts.import(store, partition, records, nowMs));
+    return isStored ? undefined : withError('PARTITION_FULL');
+  }
+
+  private export({ database, key }: ExportItem): Interruption | undefined {
+    const { run } = this;
+    const { admission, keyspace, drafts, reply, options } = this.parts;
+    const request = requestOfWords([key]);
+    const partition = run.store.partitionOf(key, 0, key.length);
+    const interruption = admission.admit(run, partition, database, request, 0);
+    if (interruption !== undefined) return interruption;
+    keyspace.bind(run.store, request, database, partition, run.nowMs);
+    const ref = keyspace.lookupForWrite(0);
+    const records = ref === ABSENT ? undefined : drafts.export(run.store, partition, ref, options.maxBytes);
+    if (ref !== ABSENT && records === undefined) return withError('TRANSACTION_TOO_LARGE');
+    reply.version = 2;
+    if (records === undefined) reply.nullBulk();
+    else reply.bulk(records);
+    return undefined;
+  }
+
+  private checkTime(): Interruption | undefined {
+    const { clock, workspace } = this.parts;
+    return workspace.isReversible && clock.monotonicMs() > this.deadlineMs
+      ? withError('TRANSACTION_TOO_SLOW')
+      : undefined;
+  }
+
+  private checkSize(): Interruption | undefined {
+    const { workspace, options } = this.parts;
+    const bytes = Math.max(
+      workspace.recordBytes,
+      workspace.journalBytes / JOURNAL_FACTOR,
+      this.commandsAfterCommit.length,
+    );
+    return bytes > options.maxBytes && workspace.isReversible ? withError('TRANSACTION_TOO_LARGE') : undefined;
+  }
+
+  private namesOf(storeId: number, command: StorageCommand, request: Request, database: number): string[] {
+    const { buffer, offsets, lengths } = request;
+    const count = this.findKeys(command, request);
+    return Array.from(this.keys.subarray(0, count), (i) => keyName(storeId, database, buffer, offsets[i], lengths[i]));
+  }
+
+  private findKeys(command: StorageCommand, request: Request): number {
+    const count = keyIndexes(command, request, this.keys);
+    if (count <= this.keys.length) return count;
+    this.keys = new Int32Array(count);
+    return keyIndexes(command, request, this.keys);
+  }
+}
+
+/** Whether the command writes keys that it does not name, as FLUSHDB and SWAPDB do. */
+function changesShards(command: StorageCommand): boolean {
+  return !hasKeys(command) && command.flags.includes('write');
+}

@@ -1,0 +1,140 @@
+/**
+ * Decides whether a transaction may use a key now: the key must be in one of its partitions, free of other transactions'
+ * locks, and in memory. For a draft, it also collects the keys to lock.
+ *
+ * Deadlocks are avoided by wait-die: a draft waits only for a younger one, or for a holder that needs no more locks.
+ */
+import { type CommandTable, type Request, requestOfWords, type StorageCommand } from '#libs/commands';
+import { EntryView } from '#libs/data/engine';
+import type { EventBatch } from '#libs/data/events';
+import { DATABASE_COUNT, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import type { RunRequest } from '#libs/protocol/wire';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
+import type { NodeStores } from '../node/node-stores.js';
+import { keyName, lockName } from '../stores/key-name.js';
+import type { LockHolder } from '../stores/shard-transactions.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import { type Interruption, withError, withStatus } from './interruption.js';
+import type { Workspace } from './workspace.js';
+
+const GET = latin1Bytes('GET');
+
+/** Where and when a transaction request runs. */
+export interface TransactionSite {
+  readonly store: StoreShards;
+  readonly ownership: PartitionOwnership;
+  readonly partition: number;
+  readonly nowMs: number;
+  /** Whether the request may use all partitions. */
+  readonly spansAll: boolean;
+  /** The request, if it runs on a draft. */
+  readonly step: RunRequest | undefined;
+}
+
+export interface KeyAdmissionParts {
+  readonly commands: CommandTable;
+  readonly events: EventBatch;
+  readonly stores: NodeStores;
+  readonly workspace: Workspace;
+  readonly waiting: { readonly isEmpty: boolean; has(name: string): boolean };
+}
+
+export class KeyAdmission {
+  /** The keys that the draft must lock, as Latin-1 text. */
+  readonly locked = new Set<string>();
+  private readonly get: StorageCommand | undefined;
+
+  constructor(private readonly parts: KeyAdmissionParts) {
+    this.get = parts.commands.byName('get') as StorageCommand | undefined;
+  }
+
+  /** Returns undefined if the transaction may use the key argument, which is in `partition`. */
+  admit(
+    site: TransactionSite,
+    partition: number,
+    database: number,
+    request: Request,
+    index: number,
+  ): Interruption | undefined {
+    const { store, step } = site;
+    if (partition !== site.partition) {
+      if (!site.spansAll) return withStatus('spans');
+      if (!site.ownership.isServing(partition)) return withError('TRY_AGAIN');
+    }
+    const { waiting } = this.parts;
+    const { buffer, offsets, lengths } = request;
+    // A draft that holds locks must not queue behind operations that may be waiting for those locks.
+    if (!waiting.isEmpty && (step === undefined || step.holdsNoLocks)) {
+      const name = keyName(store.definition.id, database, buffer, offsets[index], lengths[index]);
+      if (waiting.has(name)) return { kind: 'wait', outcome: 'wait-key', names: [name] };
+    }
+    if (step !== undefined || store.transactions.locks.size > 0) {
+      const interruption = this.lock(site, latin1Text(buffer, offsets[index], lengths[index]));
+      if (interruption !== undefined) return interruption;
+    }
+    return store.tier === undefined ? undefined : this.load(site, database, request, index);
+  }
+
+  /** For a command that may use its keys in any database. */
+  loadInAllDatabases(site: TransactionSite, request: Request, index: number): Interruption | undefined {
+    for (let database = 0; site.store.tier !== undefined && database < DATABASE_COUNT; database++) {
+      const interruption = this.load(site, database, request, index);
+      if (interruption !== undefined) return interruption;
+    }
+    return undefined;
+  }
+
+  /** Locks every key of the draft's partition. */
+  lockPartition(site: TransactionSite): Interruption | undefined {
+    const { store, partition } = site;
+    const keys: string[] = [];
+    for (const holder of store.transactions.all()) {
+      if (holder.stage !== 'decided' && holder.partition === partition) keys.push(...holder.keys.slice(0, 1));
+    }
+    const entry = new EntryView();
+    store.forEach(partition, (ref) => {
+      store.read(ref, entry);
+      keys.push(latin1Text(entry.buffer, entry.keyOffset, entry.keyLength));
+    });
+    for (const key of keys) {
+      const interruption = this.lock(site, key);
+      if (interruption !== undefined) return interruption;
+    }
+    return undefined;
+  }
+
+  private lock({ store, step }: TransactionSite, key: string): Interruption | undefined {
+    const holder = store.transactions.locks.get(key);
+    if (holder === undefined || holder.id === step?.id) {
+      if (step !== undefined) this.locked.add(key);
+      return undefined;
+    }
+    if (step !== undefined && !mayWait(step, holder)) return withStatus('conflict');
+    store.transactions.awaitUnlock(key);
+    return { kind: 'wait', outcome: 'wait-key', names: [lockName(store.definition.id, key)] };
+  }
+
+  /** Brings a value back from disk even if it is only overwritten, because the journal saves entries from memory. */
+  private load(
+    { store, nowMs }: TransactionSite,
+    database: number,
+    { buffer, offsets, lengths }: Request,
+    index: number,
+  ): Interruption | undefined {
+    const { stores, events, workspace } = this.parts;
+    if (stores.tier === undefined || store.tier === undefined || this.get === undefined) return undefined;
+    const key = buffer.subarray(offsets[index], offsets[index] + lengths[index]);
+    const eventsAt = events.length;
+    const outcome = stores.tier.gate.admit(this.get, requestOfWords([GET, key]), store, store.tier, database, nowMs);
+    // The gate removes an expired entry from disk, which cannot be undone.
+    workspace.makePermanent(eventsAt);
+    if (outcome === 'done') return undefined;
+    if (outcome !== 'wait-disk') return withError(outcome);
+    return { kind: 'wait', outcome, names: [keyName(store.definition.id, database, key, 0, key.length)] };
+  }
+}
+
+function mayWait({ holdsNoLocks, startedAtMs, id }: RunRequest, holder: LockHolder): boolean {
+  if (holdsNoLocks || holder.stage === 'prepared') return true;
+  return startedAtMs === holder.startedAtMs ? id < holder.id : startedAtMs < holder.startedAtMs;
+}

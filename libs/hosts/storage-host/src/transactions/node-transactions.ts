@@ -1,0 +1,146 @@
+/** The entry point of transactions on a storage node: it handles their requests, and makes other operations respect their locks. */
+import { type CommandTable, keyIndexes, type Request, type StorageCommand } from '#libs/commands';
+import type { EventBatch } from '#libs/data/events';
+import { assertNever, latin1Text } from '#libs/foundation/kernel';
+import type { Scripts } from '#libs/foundation/ports';
+import { ScriptRunner } from '#libs/hosts/script-host';
+import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { type Subjects, type TransactionRequest, writeTransactionStatus } from '#libs/protocol/wire';
+import type { TransactionOptions } from '../context/options.js';
+import type { StoragePorts } from '../context/storage-ports.js';
+import type { StorageKeyspace } from '../keyspace/keyspace.js';
+import type { NodeStores } from '../node/node-stores.js';
+import type { Durability } from '../persistence/durability.js';
+import { lockName } from '../stores/key-name.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { KeyTracking } from '../tracking/key-tracking.js';
+import { AbandonedTransactions } from './abandoned-transactions.js';
+import { CommitProtocol } from './commit-protocol.js';
+import { DraftApplier } from './draft-applier.js';
+import type { Interruption } from './interruption.js';
+import { ItemRunner } from './item-runner.js';
+import { KeyAdmission, type KeyAdmissionParts } from './key-admission.js';
+import { type TransactionCall, TransactionSteps } from './transaction-steps.js';
+import { WatchedKeys } from './watched-keys.js';
+import { Workspace } from './workspace.js';
+
+const NO_NAMES: readonly string[] = [];
+
+export type TransactionWait = Extract<Interruption, { kind: 'wait' }>;
+
+export interface NodeTransactionsParts {
+  readonly ports: StoragePorts;
+  readonly options: TransactionOptions;
+  readonly subjects: Subjects;
+  readonly commands: CommandTable;
+  readonly scanner: RequestScanner;
+  readonly events: EventBatch;
+  readonly stores: NodeStores;
+  readonly keyspace: StorageKeyspace;
+  readonly reply: ReplyWriter;
+  readonly durability: Durability;
+  readonly tracking: KeyTracking;
+  readonly waiting: KeyAdmissionParts['waiting'];
+}
+
+export class NodeTransactions {
+  readonly watches: WatchedKeys;
+  private readonly steps: TransactionSteps;
+  private readonly protocol: CommitProtocol;
+  private readonly abandoned: AbandonedTransactions;
+  private keys = new Int32Array(16);
+
+  constructor(private readonly parts: NodeTransactionsParts) {
+    const { ports, options, commands, events, stores } = parts;
+    const { clock, logger } = ports;
+    const workspace = new Workspace(parts);
+    const drafts = new DraftApplier(events, stores.pressured);
+    const shared = { ...parts, clock, logger, workspace, drafts };
+    const admission = new KeyAdmission(shared);
+    const scripts = new ScriptRunner({
+      scripts: (ports as StoragePorts & { scripts: Scripts }).scripts,
+      commands,
+      logger,
+    });
+    const items = new ItemRunner({ ...shared, admission, scripts });
+    this.watches = new WatchedKeys(events, options.maxWatchedKeys);
+    this.steps = new TransactionSteps({ ...shared, admission, items, watches: this.watches });
+    this.protocol = new CommitProtocol({ ...shared, steps: this.steps });
+    this.abandoned = new AbandonedTransactions({ ...parts, bus: ports.data, lockTimeoutMs: options.lockTimeoutMs });
+  }
+
+  /** Writes the request's reply, or returns what it must wait for. Throws DecodeError. */
+  handle(call: TransactionCall, request: TransactionRequest): TransactionWait | undefined {
+    const { reply } = this.parts;
+    const replyAt = reply.length;
+    const interruption = this.dispatch(call, request);
+    if (interruption === undefined) {
+      if (reply.length === replyAt) writeTransactionStatus(reply, 'done');
+      return undefined;
+    }
+    reply.truncate(replyAt);
+    if (interruption.kind === 'wait') return interruption;
+    if (interruption.kind === 'error') reply.error(interruption.text);
+    else writeTransactionStatus(reply, interruption.status);
+    return undefined;
+  }
+
+  /** Returns the name by which a plain command must wait, if one of its keys is locked. */
+  lockOn(store: StoreShards, command: StorageCommand, request: Request): string | undefined {
+    const { buffer, offsets, lengths } = request;
+    const count = keyIndexes(command, request, this.keys);
+    if (count > this.keys.length) keyIndexes(command, request, (this.keys = new Int32Array(count)));
+    for (let i = 0; i < count; i++) {
+      const key = latin1Text(buffer, offsets[this.keys[i]], lengths[this.keys[i]]);
+      if (!store.transactions.locks.has(key)) continue;
+      store.transactions.awaitUnlock(key);
+      return lockName(store.definition.id, key);
+    }
+    return undefined;
+  }
+
+  /** Returns the names of the keys that have been unlocked while operations wait for them. */
+  takeUnlocked(): readonly string[] {
+    let names = NO_NAMES;
+    for (const { transactions, definition } of this.parts.stores.byId.values()) {
+      const keys = transactions.takeUnlocked();
+      if (keys.length > 0) names = names.concat(keys.map((key) => lockName(definition.id, key)));
+    }
+    return names;
+  }
+
+  /** Discards the drafts of earlier epochs, and ends what gateways have abandoned. */
+  tick(nowMs: number): void {
+    this.watches.expire(nowMs);
+    this.abandoned.tick(this.parts.keyspace.scope.ownership, nowMs);
+  }
+
+  private dispatch(call: TransactionCall, request: TransactionRequest): Interruption | undefined {
+    const { steps, protocol } = this;
+    switch (request.kind) {
+      case 'execute':
+        return steps.execute(call, request);
+      case 'run':
+        return steps.run(call, request);
+      case 'release':
+        return protocol.release(call, request);
+      case 'prepare':
+        return protocol.prepare(call, request, request.home);
+      case 'commit':
+        return protocol.commit(call, request, request.participants);
+      case 'resolve':
+        return protocol.resolve(call, request.id, request.isCommitted);
+      case 'outcome':
+        return protocol.outcome(call, request.id);
+      case 'forget':
+        return protocol.forget(call, request.id);
+      case 'watch':
+        return steps.watch(call, request.database, request.keys);
+      case 'unwatch':
+        steps.endWatches(call.store, request.items);
+        return undefined;
+      default:
+        return assertNever(request);
+    }
+  }
+}

@@ -1,0 +1,257 @@
+/**
+ * The requests that run commands: `execute`, which commits at once, and `run`, which leaves a draft. Also the
+ * registrations of WATCH, which both of them check.
+ */
+import { ABSENT, requestOfWords } from '#libs/commands';
+import { withoutKeys } from '#libs/data/events';
+import type { Clock } from '#libs/foundation/ports';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import {
+  beginTransactionReply,
+  endTransactionReply,
+  type ExecuteRequest,
+  type RunRequest,
+  type TransactionItem,
+  type WatchItem,
+} from '#libs/protocol/wire';
+import type { TransactionOptions } from '../context/options.js';
+import type { StorageKeyspace } from '../keyspace/keyspace.js';
+import type { NodeStores } from '../node/node-stores.js';
+import type { Draft } from '../stores/shard-transactions.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { DraftApplier } from './draft-applier.js';
+import { type Interruption, withError, withStatus } from './interruption.js';
+import type { CommandHandlers, ItemRun, ItemRunner } from './item-runner.js';
+import type { KeyAdmission, TransactionSite } from './key-admission.js';
+import type { WatchedKey, WatchedKeys } from './watched-keys.js';
+import type { Workspace } from './workspace.js';
+
+/** The drafts and prepared transactions of one store may hold this many times `maxBytes`. */
+const HELD_FACTOR = 4;
+/** The memory that is freed for a script, whose changes are not known in advance. */
+const SCRIPT_BYTES = 1024;
+
+/** One transaction request, as the operation that carries it describes it. */
+export interface TransactionCall {
+  readonly store: StoreShards;
+  readonly partition: number;
+  readonly nowMs: number;
+  readonly handlers: CommandHandlers;
+}
+
+export interface TransactionStepsParts {
+  readonly keyspace: StorageKeyspace;
+  readonly stores: NodeStores;
+  readonly reply: ReplyWriter;
+  readonly clock: Clock;
+  readonly options: TransactionOptions;
+  readonly workspace: Workspace;
+  readonly admission: KeyAdmission;
+  readonly drafts: DraftApplier;
+  readonly items: ItemRunner;
+  readonly watches: WatchedKeys;
+}
+
+export class TransactionSteps {
+  constructor(private readonly parts: TransactionStepsParts) {}
+
+  /** Like the other requests, it either writes the reply or returns why it has changed nothing. */
+  execute(call: TransactionCall, { spansAll, items }: ExecuteRequest): Interruption | undefined {
+    const run = this.prepareRun(call, items, spansAll, undefined);
+    const interruption = this.checkWatches(run, items) ?? this.checkMemory(run, items) ?? this.executeItems(run, items);
+    if (interruption === undefined) this.endWatches(call.store, items);
+    if (interruption?.kind !== 'wait') return interruption;
+    // Later operations on any of the transaction's keys must not overtake it.
+    return {
+      ...interruption,
+      names: [...interruption.names, ...this.parts.items.keyNames(call.store.definition.id, items)],
+    };
+  }
+
+  run(call: TransactionCall, step: RunRequest): Interruption | undefined {
+    const { admission, options } = this.parts;
+    const { store } = call;
+    const draft = this.draftOf(call, step.id);
+    const isKnown = store.transactions.holder(call.partition, step.id) !== undefined;
+    if (step.step === 0 ? isKnown : draft?.steps !== step.step) return withStatus('lost');
+    if (draft === undefined && store.transactions.bytes > HELD_FACTOR * options.maxBytes) return withError('NODE_BUSY');
+    const run = this.prepareRun({ ...call, nowMs: draft?.nowMs ?? call.nowMs }, step.items, false, step);
+    admission.locked.clear();
+    for (const key of draft?.keys ?? []) admission.locked.add(key);
+    try {
+      return this.checkWatches(run, step.items) ?? this.checkMemory(run, step.items) ?? this.extend(run, step, draft);
+    } finally {
+      admission.locked.clear();
+    }
+  }
+
+  /** Returns the transaction's draft, unless it is from an earlier epoch. */
+  draftOf({ store, partition }: TransactionCall, id: string): Draft | undefined {
+    const holder = store.transactions.holder(partition, id);
+    return holder?.stage === 'draft' && holder.epoch === this.epochOf(partition) ? holder : undefined;
+  }
+
+  watch(call: TransactionCall, database: number, keys: readonly Uint8Array[]): Interruption | undefined {
+    const { keyspace, watches, reply, clock } = this.parts;
+    // Only a standalone gateway sends keys of several partitions together.
+    const site = { ...call, ownership: keyspace.scope.ownership, spansAll: true, step: undefined };
+    for (const key of keys) {
+      const interruption = this.admit(site, database, key);
+      if (interruption !== undefined) return interruption;
+    }
+    const at = beginTransactionReply(reply);
+    for (const key of keys) {
+      const watched = this.watchedKey(site.store, database, key);
+      reply.bulkText(watches.add(watched, this.exists(site, watched), clock.monotonicMs()));
+    }
+    endTransactionReply(reply, at, false);
+    return undefined;
+  }
+
+  endWatches({ definition }: StoreShards, items: readonly TransactionItem[]): void {
+    for (const item of items) if (item.kind === 'watch') this.parts.watches.end(definition.id, item);
+  }
+
+  /** Frees memory for the items, because nothing is evicted while they run. */
+  private prepareRun(
+    { store, partition, nowMs, handlers }: TransactionCall,
+    items: readonly TransactionItem[],
+    spansAll: boolean,
+    step: RunRequest | undefined,
+  ): ItemRun {
+    const { stores, keyspace } = this.parts;
+    let bytes = 0;
+    for (const item of items) bytes += estimatedBytes(item);
+    const hasMemory =
+      store.hasCapacityFor(bytes) ||
+      !(items.some(({ kind }) => kind === 'script') || this.parts.items.needsMemory(items)) ||
+      stores.pressured.freeMemoryForAll(store, bytes, 0, nowMs, false) === 'made';
+    const { ownership } = keyspace.scope;
+    return { store, ownership, partition, nowMs, spansAll, step, handlers, isOutOfMemory: !hasMemory };
+  }
+
+  private checkMemory({ isOutOfMemory, store }: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+    if (!isOutOfMemory || !this.parts.items.needsMemory(items)) return undefined;
+    store.statistics.refusals++;
+    return withError('OUT_OF_MEMORY');
+  }
+
+  private checkWatches(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+    for (const item of items) {
+      if (item.kind !== 'watch') continue;
+      const interruption = this.admit(run, item.database, item.key);
+      if (interruption !== undefined) return interruption;
+      const watched = this.watchedKey(run.store, item.database, item.key);
+      // The lookup removes a key that has expired, which counts as a change.
+      this.exists(run, watched);
+      if (this.parts.watches.isUnchanged(watched, item.token)) continue;
+      this.endWatches(run.store, items);
+      return withStatus('watch-failed');
+    }
+    return undefined;
+  }
+
+  private executeItems(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+    const { workspace, reply, items: runner } = this.parts;
+    const isBulk = run.spansAll && runner.isBulkChange(items);
+    const refusal = isBulk ? runner.admitAll(run, items) : undefined;
+    if (refusal !== undefined) return refusal;
+    const at = beginTransactionReply(reply);
+    workspace.begin(run.store, run.nowMs, !isBulk);
+    try {
+      const interruption = runner.runAll(run, items);
+      if (interruption !== undefined) return interruption;
+      endTransactionReply(reply, at, workspace.recordBytes > 0);
+      reply.bytes(runner.commandsAfterCommit.buffer, 0, runner.commandsAfterCommit.length);
+      workspace.keep();
+      return undefined;
+    } finally {
+      this.close();
+    }
+  }
+
+  /** Applies the draft, runs the step's items on top of it, and undoes both. Their records are the new draft. */
+  private extend(run: ItemRun, step: RunRequest, draft: Draft | undefined): Interruption | undefined {
+    const { workspace, reply, drafts, stores, admission, clock } = this.parts;
+    const { store, partition, nowMs } = run;
+    const at = beginTransactionReply(reply);
+    workspace.begin(store, nowMs, true);
+    try {
+      if (draft !== undefined && !drafts.apply(store, draft.records, nowMs)) return withStatus('lost');
+      stores.keyspaceEvents?.skipEvents();
+      const interruption = this.parts.items.runAll(run, step.items);
+      if (interruption !== undefined) return interruption;
+      const changes = workspace.takeChanges();
+      const records = hasImports(step) ? withoutImportedKeys(run, changes.records) : changes.records;
+      store.transactions.hold({
+        stage: 'draft',
+        partition,
+        id: step.id,
+        epoch: this.epochOf(partition),
+        startedAtMs: step.startedAtMs,
+        nowMs,
+        usedAtMs: clock.monotonicMs(),
+        steps: step.step + 1,
+        keys: [...admission.locked],
+        records,
+        notifications: [...(draft?.notifications ?? []), ...changes.notifications],
+        watches: [...(draft?.watches ?? []), ...copyWatches(step.items)],
+      });
+      endTransactionReply(reply, at, records.length > 0);
+      return undefined;
+    } finally {
+      this.close();
+    }
+  }
+
+  /** Ends a workspace that an interruption or an exception has left open. */
+  private close(): void {
+    const { workspace, keyspace } = this.parts;
+    keyspace.scope.hasImports = false;
+    if (!workspace.isOpen) return;
+    if (workspace.isReversible) workspace.undo();
+    else workspace.keep();
+  }
+
+  private admit(site: TransactionSite, database: number, key: Uint8Array): Interruption | undefined {
+    const partition = site.store.partitionOf(key, 0, key.length);
+    return this.parts.admission.admit(site, partition, database, requestOfWords([key]), 0);
+  }
+
+  private exists({ store, nowMs }: TransactionSite, { partition, database, key }: WatchedKey): boolean {
+    const { keyspace } = this.parts;
+    keyspace.bind(store, requestOfWords([key]), database, partition, nowMs);
+    return keyspace.lookupInDatabase(0, database) !== ABSENT;
+  }
+
+  private watchedKey(store: StoreShards, database: number, key: Uint8Array): WatchedKey {
+    const partition = store.partitionOf(key, 0, key.length);
+    return { storeId: store.definition.id, partition, epoch: this.epochOf(partition), database, key };
+  }
+
+  private epochOf(partition: number): number {
+    return this.parts.keyspace.scope.ownership.epochs[partition];
+  }
+}
+
+function estimatedBytes(item: TransactionItem): number {
+  if (item.kind === 'script') return SCRIPT_BYTES;
+  if (item.kind !== 'command') return 0;
+  return item.imports?.reduce((bytes, { length }) => bytes + length, item.command.length) ?? item.command.length;
+}
+
+function hasImports({ items }: RunRequest): boolean {
+  return items.some((item) => item.kind === 'command' && item.imports !== undefined);
+}
+
+function withoutImportedKeys({ store, partition }: ItemRun, records: Uint8Array): Uint8Array {
+  return withoutKeys(
+    records,
+    ({ keyOffset, keyLength }) => store.partitionOf(records, keyOffset, keyLength) !== partition,
+  );
+}
+
+/** The items refer to the operation's frame, which is reused. */
+function copyWatches(items: readonly TransactionItem[]): WatchItem[] {
+  return items.filter((item) => item.kind === 'watch').map((item) => ({ ...item, key: new Uint8Array(item.key) }));
+}

@@ -1,0 +1,138 @@
+/**
+ * The part of a turn in which a transaction changes a store in place. It ends in the same turn, either by keeping the
+ * changes or by undoing them together with their events and notifications.
+ *
+ * Meanwhile nothing is evicted and the store's limit is lifted. A transaction therefore never loses a key halfway, and its
+ * records are adjacent in the batch. The caller frees memory first and bounds the size of the changes.
+ */
+import { type EventBatch, EventReader, joinRecords } from '#libs/data/events';
+import { assert } from '#libs/foundation/kernel';
+import type { NodeStores } from '../node/node-stores.js';
+import type { HeldNotification } from '../stores/shard-transactions.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import { UndoJournal } from '../stores/undo-journal.js';
+import type { KeyTracking } from '../tracking/key-tracking.js';
+
+const NO_NOTIFICATIONS: readonly HeldNotification[] = [];
+
+/** Changes that have been undone, in a form from which they can be applied again. */
+export interface UndoneChanges {
+  readonly records: Uint8Array;
+  readonly notifications: readonly HeldNotification[];
+}
+
+export interface WorkspaceParts {
+  readonly events: EventBatch;
+  readonly stores: NodeStores;
+  readonly tracking: Pick<KeyTracking, 'rewind'>;
+}
+
+export class Workspace {
+  private readonly journal = new UndoJournal();
+  private readonly reader = new EventReader();
+  private store: StoreShards | undefined;
+  private nowMs = 0;
+  private limitBytes = 0;
+  private eventsAt = 0;
+  private eventCount = 0;
+  /** Records of changes that the journal does not cover. They stay in the batch when the rest is undone. */
+  private permanent: Uint8Array[] = [];
+
+  constructor(private readonly parts: WorkspaceParts) {}
+
+  get isOpen(): boolean {
+    return this.store !== undefined;
+  }
+
+  get isReversible(): boolean {
+    return this.journal.isRecording;
+  }
+
+  /** The length of the records so far. */
+  get recordBytes(): number {
+    return this.parts.events.length - this.eventsAt;
+  }
+
+  get journalBytes(): number {
+    return this.journal.bytes;
+  }
+
+  begin(store: StoreShards, nowMs: number, isReversible: boolean): void {
+    assert(this.store === undefined, 'transactions do not nest');
+    const { events, stores } = this.parts;
+    stores.keyspaceEvents?.hold();
+    this.store = store;
+    this.nowMs = nowMs;
+    this.eventsAt = events.length;
+    this.eventCount = events.count;
+    this.limitBytes = store.engine.limitBytes;
+    this.journal.isRecording = isReversible;
+    store.journal = this.journal;
+    store.engine.setLimit(Infinity);
+    store.marks.suspend();
+    stores.remover.isPaused = true;
+  }
+
+  /** Makes the records from this offset on survive an undo. */
+  makePermanent(from: number): void {
+    const { writer, length } = this.parts.events;
+    if (this.isOpen && length > from) this.permanent.push(writer.buffer.slice(from, length));
+  }
+
+  /** Keeps the changes, and joins their records. `earlier` are the notifications of a draft that has been applied. */
+  keep(earlier = NO_NOTIFICATIONS): void {
+    const { events, stores } = this.parts;
+    joinRecords(events, this.eventsAt);
+    this.journal.clear();
+    const held = stores.keyspaceEvents?.takeHeld() ?? NO_NOTIFICATIONS;
+    stores.keyspaceEvents?.publish(earlier);
+    stores.keyspaceEvents?.publish(held);
+    this.end();
+  }
+
+  /** Undoes the changes and returns them. */
+  takeChanges(): UndoneChanges {
+    const { writer, length } = this.parts.events;
+    const records = writer.buffer.slice(this.eventsAt, length);
+    return { records, notifications: this.undo() };
+  }
+
+  /** Undoes the changes. Returns the notifications that they would have caused. */
+  undo(): readonly HeldNotification[] {
+    const { reader, eventsAt } = this;
+    const { events, stores, tracking } = this.parts;
+    const store = this.store as StoreShards;
+    try {
+      store.engine.setLimit(Infinity);
+      this.journal.undo(store, this.nowMs);
+      reader.open(events.writer.buffer, eventsAt, events.length - eventsAt);
+      while (reader.advance()) store.returnSequence(reader.partition);
+      events.truncate(eventsAt, this.eventCount);
+      tracking.rewind(eventsAt);
+      for (const records of this.permanent) this.recordAgain(store, records);
+      return stores.keyspaceEvents?.takeHeld() ?? NO_NOTIFICATIONS;
+    } finally {
+      this.end();
+    }
+  }
+
+  private recordAgain(store: StoreShards, records: Uint8Array): void {
+    const { reader } = this;
+    const { events } = this.parts;
+    for (reader.open(records); reader.advance(); events.end()) {
+      const { kind, detail, storeId, partition, bodyOffset, bodyLength } = reader;
+      events.begin(kind, detail, storeId, partition, store.nextSequence(partition));
+      events.writer.bytes(records, bodyOffset, bodyLength);
+    }
+  }
+
+  private end(): void {
+    const store = this.store as StoreShards;
+    store.journal = undefined;
+    store.engine.setLimit(this.limitBytes);
+    store.marks.resume();
+    this.parts.stores.remover.isPaused = false;
+    this.store = undefined;
+    if (this.permanent.length > 0) this.permanent = [];
+  }
+}
