@@ -181,6 +181,22 @@ export const METRICS = {
     name: 'hypercache_channel_messages_total',
     help: 'Pub/sub messages, by outcome: delivered (to a client) or dropped (by the bus).',
   },
+  transactions: {
+    name: 'hypercache_transactions_total',
+    help: 'Transactions, by kind (multi, script, or a command across partitions), scope (local or cross_partition) and outcome (committed, watch_failed, aborted or unknown).',
+  },
+  transactionDuration: {
+    name: 'hypercache_transaction_duration_seconds',
+    help: 'Duration of transactions at the gateway, including lock waits and retries, by scope.',
+  },
+  transactionRetries: {
+    name: 'hypercache_transaction_retries_total',
+    help: 'Repeated attempts of transactions across partitions, by cause: conflict (a lock of an older transaction) or failure.',
+  },
+  transactionsRecovered: {
+    name: 'hypercache_transactions_recovered_total',
+    help: 'Reports of unresolved transactions that this gateway has settled, by outcome: committed or aborted.',
+  },
   connectionsAccepted: {
     name: 'hypercache_connections_accepted_total',
     help: 'Client connections accepted.',

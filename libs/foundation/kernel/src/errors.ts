@@ -156,6 +156,12 @@ export const ERRORS = {
     httpStatus: 400,
     retriable: false,
   },
+  TRANSACTION_ABORTED: {
+    prefix: 'TRYAGAIN',
+    text: 'the transaction could not lock or reach its keys in time; nothing was changed',
+    httpStatus: 503,
+    retriable: true,
+  },
   NO_REPLICAS: { prefix: 'NOREPLICAS', text: 'Not enough good replicas', httpStatus: 503, retriable: false },
   NO_HISTORY: { prefix: 'ERR', text: 'the store keeps no history', httpStatus: 409, retriable: false },
   HISTORY_TRIMMED: {

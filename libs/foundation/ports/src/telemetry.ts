@@ -60,6 +60,8 @@ export const SPANS = {
   replicaReceive: 'replica.receive',
   replicaLogWrite: 'replica.log_write',
   replicaAcknowledge: 'replica.acknowledge',
+  /** Followed by a dot and the phase. */
+  transaction: 'transaction',
   pubsubDeliver: 'pubsub.deliver',
   clusterChange: 'cluster.change',
   coordinatorChange: 'coordinator.change',

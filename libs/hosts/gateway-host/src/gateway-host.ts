@@ -24,6 +24,7 @@ import type { NearFilters } from './near-filter/near-filters.js';
 import type { PubSub } from './pubsub/pubsub.js';
 import { Callers } from './sessions/callers.js';
 import type { GatewaySession } from './sessions/gateway-session.js';
+import { RECOVERY_QUEUE } from './transactions/recovery.js';
 import { wireGateway, type GatewayParts } from './wiring.js';
 
 /** The interval at which the gateway checks deadlines and resumes paused connections. */
@@ -156,6 +157,11 @@ export class GatewayHost {
       data.subscribe(subjects.invalidations(options.nodeId), ({ payload }) =>
         guard(() => this.parts.tracking.onFrame(payload)),
       ),
+      data.subscribe(
+        subjects.unresolvedTransactions,
+        ({ payload }) => guard(() => this.parts.recovery.onUnresolved(payload)),
+        { queue: RECOVERY_QUEUE },
+      ),
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
       ...this.parts.diagnostics.subscribe(),
     );
@@ -178,6 +184,8 @@ export class GatewayHost {
     feeds.stop();
     restores.stop();
     saves.stop();
+    this.parts.crossPartition.stop();
+    this.parts.recovery.stop();
     this.onIdle = () => {
       this.onIdle = undefined;
       retries.cancel();
@@ -240,6 +248,7 @@ export class GatewayHost {
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
     this.parts.blocked.sweep(nowMs);
+    this.parts.crossPartition.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);
     connections.sweep(nowMs);
   }
@@ -273,8 +282,8 @@ export class GatewayHost {
     connections.flush();
     connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
-    if (inFlight + blocked.count + this.parts.submitter.waitingCount + this.parts.diagnostics.queries.count === 0)
-      this.onIdle?.();
+    const transactions = this.parts.submitter.waitingCount + this.parts.crossPartition.count;
+    if (inFlight + blocked.count + transactions + this.parts.diagnostics.queries.count === 0) this.onIdle?.();
   }
 
   private onTable(routing: RoutingTable): void {

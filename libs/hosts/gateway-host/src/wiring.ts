@@ -54,9 +54,10 @@ import { OperationRouter } from './routing/operation-router.js';
 import { RetryTimer } from './routing/retry-timer.js';
 import { OutputBudget } from './sessions/output-budget.js';
 import { LocalTraces } from './tracing/local-traces.js';
-import { CrossPartition } from './transactions/cross-partition.js';
+import { wireCoordinator } from './transactions/coordinator-wiring.js';
+import type { CrossPartition } from './transactions/cross-partition.js';
+import type { Recovery } from './transactions/recovery.js';
 import { Submitter } from './transactions/submitter.js';
-import { TransactionSender } from './transactions/transaction-sender.js';
 import { GatewayTracking } from './tracking/gateway-tracking.js';
 
 const INITIAL_REPLY_BYTES = 4096;
@@ -110,7 +111,7 @@ interface DataPath {
   readonly connections: ClientConnections;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
-  readonly transactionSender: TransactionSender;
+  readonly recovery: Recovery;
   readonly crossPartition: CrossPartition;
 }
 
@@ -239,8 +240,7 @@ function wireDataPath(base: Base): DataPath {
     connections,
     transact: (request) => submitter.submitRequest({ ...request, startedMs: clock.monotonicMs(), isCounted: true }),
   });
-  const transactionSender = new TransactionSender(router);
-  const crossPartition = new CrossPartition();
+  const { crossPartition, recovery } = wireCoordinator({ ...base, router });
   const submitter: Submitter = new Submitter({
     router,
     near: nearFilters,
@@ -253,7 +253,7 @@ function wireDataPath(base: Base): DataPath {
   });
   return {
     submitter,
-    transactionSender,
+    recovery,
     crossPartition,
     diagnostics,
     pubsub,

@@ -35,6 +35,8 @@ import { FIRST_KEY, mayWrite, ScriptCallDecoder } from './script-call.js';
 export interface ScriptEnvironment {
   /** The time that TIME reports, in Unix milliseconds. It is constant during a run. */
   readonly nowMs: number;
+  /** True while a repeated run is in the part that has run before. `redis.log` is silent there. */
+  readonly isReplaying?: boolean;
   /** Returns the RESP reply, or undefined to abandon the run. `request` is valid until the method returns. */
   call(command: StorageCommand, request: RequestScanner, database: number, version: 2 | 3): Uint8Array | undefined;
   /** Takes a RESP command for the gateway to run after the commit. `command` is valid until the method returns. */
@@ -147,6 +149,7 @@ export class ScriptRunner implements ScriptHost {
 
   log(level: ScriptLogLevel, message: Uint8Array): void {
     const { logger } = this.parts;
+    if (this.environment.isReplaying === true) return;
     if (!logger.isEnabled(LOG_LEVELS[level], 'STORAGE_ENGINE') || ++this.logLines > MAX_LOG_LINES) return;
     const details = { script: this.decoder.sha, text: utf8Text(message.subarray(0, MAX_LOG_BYTES)) };
     logger.log(LOG_LEVELS[level], 'STORAGE_ENGINE', 'a script logged a message', { details });

@@ -1,6 +1,7 @@
 import type { CommandTable, NearFilterFigures } from '#libs/commands';
 import { LATENCY_BUCKETS_SECONDS, type GatewayHost } from '#libs/hosts/gateway-host';
 import { METRICS, type MetricSample, type MetricsRegistry } from '#libs/adapters/metrics-prom';
+import { addGatewayTransactionMetrics } from './transaction-metrics.js';
 
 /** What a gateway counts, read at each scrape. */
 export function addGatewayMetrics(registry: MetricsRegistry, host: GatewayHost, commands: CommandTable): void {
@@ -30,6 +31,7 @@ export function addGatewayMetrics(registry: MetricsRegistry, host: GatewayHost, 
   });
   addNearFilterMetrics(registry, host);
   addNodeMetrics(registry, host);
+  addGatewayTransactionMetrics(registry, host);
 }
 
 /** The latency and errors of each storage node, as this gateway measures them. */

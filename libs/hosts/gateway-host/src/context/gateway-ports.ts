@@ -1,4 +1,4 @@
-import type { Bus, Clock, Logger, ProcessInfo, Rng, Telemetry, Timers } from '#libs/foundation/ports';
+import type { Bus, Clock, Logger, ProcessInfo, Rng, Scripts, Telemetry, Timers } from '#libs/foundation/ports';
 import type { SettingsSource } from './settings-source.js';
 
 /** The ports through which a gateway performs I/O and reads time and randomness. */
@@ -16,4 +16,6 @@ export interface GatewayPorts {
   readonly processUsage?: ProcessInfo;
   /** The configuration for CONFIG GET and CONFIG SET. Without it, only the Redis parameter names are available. */
   readonly settings?: SettingsSource;
+  /** The Lua runtime. Without it, the gateway cannot load scripts or libraries. */
+  readonly scripts?: Scripts;
 }

@@ -54,10 +54,11 @@ function ownersOf({ routing, session }: ScannedRequest, partition: number): stri
 
 function writeHop(
   writer: ReplyWriter,
-  { target, startMs, endMs = startMs, error, steps }: Hop,
+  { target, startMs, endMs = startMs, error, steps, phase }: Hop,
   requestMs: number,
 ): void {
-  writer.mapHeader(5);
+  writer.mapHeader(phase === undefined ? 5 : 6);
+  if (phase !== undefined) writeField(writer, 'phase', phase);
   writeField(writer, 'node', target.nodeId);
   writeField(writer, 'outcome', error ?? 'replied');
   writeField(writer, 'sent_after_us', micros(startMs - requestMs));

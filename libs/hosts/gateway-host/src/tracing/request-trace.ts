@@ -4,6 +4,8 @@ import type { RequestContext, StepTiming } from '#libs/protocol/wire';
 
 /** Hops that are recorded per request. A SCAN or a request that is retried can have many more. */
 const MAX_HOPS = 256;
+/** Spans of phases per request. A transaction has a few for each attempt. */
+const MAX_PHASES = 64;
 
 export interface HopTarget {
   readonly nodeId: string;
@@ -24,6 +26,8 @@ export class Hop {
     readonly target: HopTarget,
     readonly startMs: number,
     readonly span: Span | undefined,
+    /** The phase of a transaction that the operation belongs to. */
+    readonly phase?: string,
   ) {}
 
   /** Only the first call has an effect. */
@@ -37,6 +41,8 @@ export class Hop {
 
 export class RequestTrace {
   readonly hops: Hop[] = [];
+  private phase: { readonly name: string; readonly span: Span | undefined } | undefined;
+  private children = 0;
 
   constructor(
     readonly context: RequestContext,
@@ -47,11 +53,28 @@ export class RequestTrace {
 
   beginHop(target: HopTarget, nowMs: number): Hop | undefined {
     if (this.hops.length >= MAX_HOPS) return undefined;
+    const parent = this.phase?.span?.context ?? this.context;
     const span =
-      this.span && this.telemetry.startSpan(hopName(target), 'producer', this.context, hopAttributes(target), nowMs);
-    const hop = new Hop(target, nowMs, span);
+      this.span && this.telemetry.startSpan(hopName(target), 'producer', parent, hopAttributes(target), nowMs);
+    const hop = new Hop(target, nowMs, span, this.phase?.name);
     this.hops.push(hop);
     return hop;
+  }
+
+  /** Starts a span directly below the request's. Returns undefined if the request is not sampled or has too many. */
+  startChild(name: string, attributes: SpanAttributes, nowMs: number): Span | undefined {
+    if (this.span === undefined || ++this.children > MAX_PHASES) return undefined;
+    return this.telemetry.startSpan(name, 'internal', this.context, attributes, nowMs);
+  }
+
+  /** The hops that begin before {@link endPhase} belong to this phase. */
+  beginPhase(name: string, spanName: string, attributes: SpanAttributes, nowMs: number): void {
+    this.phase = { name, span: this.startChild(spanName, attributes, nowMs) };
+  }
+
+  endPhase(nowMs: number, error?: string): void {
+    this.phase?.span?.end(error, nowMs);
+    this.phase = undefined;
   }
 }
 

@@ -1,3 +1,4 @@
+/** Classifies the replies to transaction requests. */
 import { errorCodeOf, type ErrorCode, latin1Text } from '#libs/foundation/kernel';
 import type { TransactionReply } from '#libs/protocol/wire';
 import type { TransactionOutcome } from '../context/transaction-statistics.js';
@@ -5,7 +6,16 @@ import type { TransactionOutcome } from '../context/transaction-statistics.js';
 /** Enough of an error line to tell its code. */
 const MAX_ERROR_BYTES = 256;
 /** The errors after which a request may or may not have taken effect. */
-const UNKNOWN_CODES: ReadonlySet<ErrorCode | undefined> = new Set(['TIMEOUT', 'NO_REPLICAS', 'LOG_FAILED'] as const);
+const UNKNOWN_CODES = new Set<ErrorCode | undefined>(['TIMEOUT', 'NO_REPLICAS', 'LOG_FAILED', 'INTERNAL']);
+/** The errors of a request that was not executed because a node was unavailable or busy. */
+const UNAVAILABLE_CODES = new Set<ErrorCode | undefined>([
+  'CLUSTER_DOWN',
+  'COPIES_AWAY',
+  'COPIES_RETURNING',
+  'TRY_AGAIN',
+  'BUSY',
+  'NODE_BUSY',
+]);
 
 export function errorCodeOfReply({ status, replies }: TransactionReply): ErrorCode | undefined {
   if (status !== 'error') return undefined;
@@ -17,4 +27,11 @@ export function outcomeOf(reply: TransactionReply): TransactionOutcome {
   if (reply.status === 'done') return 'committed';
   if (reply.status === 'watch-failed') return 'watch_failed';
   return UNKNOWN_CODES.has(errorCodeOfReply(reply)) ? 'unknown' : 'aborted';
+}
+
+/** Whether a failure may go away by itself, so that another attempt is worthwhile. */
+export function isTransient(reply: TransactionReply): boolean {
+  if (reply.status === 'conflict' || reply.status === 'lost') return true;
+  const code = errorCodeOfReply(reply);
+  return code === 'TIMEOUT' || code === 'NO_REPLICAS' || UNAVAILABLE_CODES.has(code);
 }

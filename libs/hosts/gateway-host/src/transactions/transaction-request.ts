@@ -8,8 +8,6 @@ export interface CrossPartitionRequest extends Omit<TransactionFields, 'flow'> {
   readonly items: readonly TransactionItem[];
   /** Delays the reply until all participants have applied their changes, for a client that reads from replicas. */
   readonly awaitsParticipants?: boolean;
-  /** Called with the partitions that have changes, before the first request that can make them visible. May repeat. */
-  readonly beforeCommit?: (partitions: readonly number[]) => void;
 }
 
 /** The status is `done`, `watch-failed` or `error`. The bytes may be kept. */

@@ -1,0 +1,189 @@
+/** One attempt of a transaction across partitions. It has its own id, drafts and script runs, and commits at most once. */
+import type { CommandTable } from '#libs/commands';
+import type { RoutingTable } from '#libs/control/cluster';
+import { errorText } from '#libs/foundation/kernel';
+import type { Clock, Rng } from '#libs/foundation/ports';
+import type { ScriptRunner } from '#libs/hosts/script-host';
+import { CONSISTENCY, consistencyOf, type TransactionReply, type WatchItem } from '#libs/protocol/wire';
+import { errorWord } from '../context/error-word.js';
+import type { GatewayOptions } from '../context/options.js';
+import { Drafts } from './drafts.js';
+import { Execution } from './execution.js';
+import type { Phase, Phases } from './phases.js';
+import { type DatabaseKey, type Placement, Program } from './program.js';
+import { AT_ONE, type Resolver } from './resolver.js';
+import { ScriptReplay } from './script-replay.js';
+import type { CrossPartitionReply, CrossPartitionRequest } from './transaction-request.js';
+import { errorReply, type TransactionFields, type TransactionSender } from './transaction-sender.js';
+import { type CommitResult, TwoPhaseCommit } from './two-phase-commit.js';
+
+/** All attempts of a gateway together may keep this multiple of `transactions.max_bytes`. */
+const SHARED_BYTES_FACTOR = 4;
+/** An attempt that keeps no more than this is exempt from the shared limit. */
+const SMALL_ATTEMPT_BYTES = 16 * 1_024;
+/** A draft is renewed after this share of `transactions.lock_timeout_ms`. */
+const KEEP_ALIVE_SHARE = 1 / 4;
+const NO_BYTES = new Uint8Array(0);
+
+/** What the attempts of a gateway share. */
+export interface AttemptParts {
+  readonly commands: CommandTable;
+  readonly options: GatewayOptions;
+  readonly sender: TransactionSender;
+  readonly resolver: Resolver;
+  readonly scriptRunner: Pick<ScriptRunner, 'run'> | undefined;
+  readonly clock: Clock;
+  readonly rng: Rng;
+  /** The replies and recorded calls that all attempts keep. */
+  readonly held: { bytes: number };
+}
+
+/** The keys of one partition that an older transaction had locked. */
+export interface Contended {
+  readonly partition: number;
+  readonly keys: readonly DatabaseKey[];
+}
+
+export interface AttemptPlan {
+  readonly request: CrossPartitionRequest;
+  readonly routing: RoutingTable;
+  readonly phases: Phases;
+  readonly id: string;
+  /** Counts from 1. */
+  readonly ordinal: number;
+  readonly startedAtMs: number;
+  /** The keys to lock before all others. */
+  readonly contended: Contended | undefined;
+  /** Returns an error once the transaction has no time left. */
+  overdue(): TransactionReply | undefined;
+  onReply(reply: CrossPartitionReply): void;
+  /** Nothing was changed. */
+  onFailure(failure: TransactionReply, contended: Contended | undefined): void;
+}
+
+export class Attempt {
+  private readonly drafts: Drafts;
+  private readonly program: Program;
+  private readonly placement: Placement;
+  /** A draft is not durable, so `run` waits for no replica. The second phase confirms what it has read. */
+  private readonly runFields: TransactionFields;
+  private heldBytes = 0;
+
+  constructor(
+    private readonly parts: AttemptParts,
+    private readonly plan: AttemptPlan,
+  ) {
+    const { commands, options, sender, resolver, scriptRunner: runner, clock, rng } = parts;
+    const { request, routing, id, startedAtMs } = plan;
+    const { storeId, trace } = request;
+    const limits = options.transactions;
+    const discard = (partition: number): void => resolver.discard({ storeId, id }, partition);
+    this.drafts = new Drafts({ sender, clock, id, startedAtMs, discard });
+    this.placement = {
+      partitionOf: (buffer, offset, length) => routing.partitionOf(storeId, buffer, offset, length),
+      partitionCount: routing.partitionCount,
+      maxBytes: limits.maxBytes,
+      randomU32: rng.nextU32(),
+    };
+    this.program = new Program(commands, this.placement, new ScriptReplay({ runner, clock, limits, hold: this.hold }));
+    this.runFields = { storeId, levelFlags: AT_ONE, trace };
+  }
+
+  start(): void {
+    const { drafts, program, hold, refusal } = this;
+    const { contended, request } = this.plan;
+    const execution = new Execution({ drafts, fields: this.runFields, watches: this.watches(), hold, refusal });
+    const run = (): void => {
+      if (drafts.failure === undefined) this.beginPhase('run');
+      execution.run(program.run(request.items), (error) => this.onProgramEnd(error));
+    };
+    if (contended === undefined) return run();
+    this.beginPhase('lock');
+    execution.runAlone(program.lockSteps(contended.keys), run);
+  }
+
+  keepAlive(nowMs: number): void {
+    const idleBeforeMs = nowMs - KEEP_ALIVE_SHARE * this.parts.options.transactions.lockTimeoutMs;
+    this.drafts.keepAlive(this.runFields, idleBeforeMs);
+  }
+
+  private watches(): Map<number, WatchItem[]> {
+    const watches = new Map<number, WatchItem[]>();
+    for (const item of this.plan.request.items) {
+      if (item.kind !== 'watch') continue;
+      const partition = this.placement.partitionOf(item.key, 0, item.key.length);
+      const items = watches.get(partition) ?? [];
+      watches.set(partition, items);
+      items.push(item);
+    }
+    return watches;
+  }
+
+  private readonly beginPhase = (phase: Phase): void => this.plan.phases.begin(phase, this.plan.ordinal);
+
+  private readonly hold = (bytes: number): void => {
+    this.heldBytes += bytes;
+    this.parts.held.bytes += bytes;
+  };
+
+  private readonly refusal = (): TransactionReply | undefined => {
+    const { maxBytes } = this.parts.options.transactions;
+    if (this.heldBytes > maxBytes) return errorReply(errorText('TRANSACTION_TOO_LARGE'));
+    const isCrowded = this.parts.held.bytes > SHARED_BYTES_FACTOR * maxBytes;
+    if (isCrowded && this.heldBytes > SMALL_ATTEMPT_BYTES) return errorReply(errorText('BUSY'));
+    return this.plan.overdue();
+  };
+
+  private onProgramEnd(error: Uint8Array | undefined): void {
+    const { drafts, beginPhase } = this;
+    const { request, id, phases } = this.plan;
+    if (error !== undefined) drafts.fail({ status: 'error', hasChanges: false, replies: error, afterCommit: NO_BYTES });
+    if (drafts.failure !== undefined) return this.onResult({ outcome: 'aborted' });
+    const { storeId, levelFlags, trace, awaitsParticipants = false } = request;
+    new TwoPhaseCommit({
+      sender: this.parts.sender,
+      resolver: this.parts.resolver,
+      drafts,
+      phases,
+      id,
+      fields: { storeId, levelFlags, trace },
+      needsAllOwners: this.needsAllOwners,
+      awaitsParticipants,
+      beginPhase,
+      onResult: (result) => this.onResult(result),
+    }).start();
+  }
+
+  private get needsAllOwners(): boolean {
+    const { request, routing } = this.plan;
+    const level = consistencyOf(request.levelFlags);
+    if (level !== CONSISTENCY.store) return level === CONSISTENCY.all;
+    return routing.table.stores.find(({ id }) => id === request.storeId)?.consistency === 'all';
+  }
+
+  private onResult(result: CommitResult): void {
+    const { phases, onReply, onFailure } = this.plan;
+    this.hold(-this.heldBytes);
+    if (result.outcome === 'aborted') {
+      const failure = this.drafts.failure as TransactionReply;
+      phases.end(errorWord(failure.replies, 0, failure.replies.length) || failure.status);
+      return onFailure(failure, this.contended());
+    }
+    const { written } = result;
+    const hasChanges = written.length > 0;
+    phases.end(result.outcome === 'unknown' ? 'unknown' : undefined);
+    if (result.outcome === 'unknown') {
+      return onReply({ status: 'error', hasChanges, replies: result.error, afterCommit: NO_BYTES, written });
+    }
+    const { replies, afterCommit } = this.program;
+    onReply({ status: 'done', hasChanges, replies: replies.written(), afterCommit: afterCommit.written(), written });
+  }
+
+  /** Transactions that need the same keys choose the same partition, and so form one queue at its node. */
+  private contended(): Contended | undefined {
+    const [first] = this.drafts.conflicts.toSorted((a, b) => a.partition - b.partition);
+    if (first?.request.kind !== 'run') return undefined;
+    const keys = this.program.keysOf(first.request.items, first.partition);
+    return keys.length === 0 ? undefined : { partition: first.partition, keys };
+  }
+}

@@ -1,0 +1,32 @@
+import type { CommandTable } from '#libs/commands';
+import { ScriptRunner } from '#libs/hosts/script-host';
+import type { GatewayPorts } from '../context/gateway-ports.js';
+import type { GatewayStatistics } from '../context/statistics.js';
+import type { Turn } from '../context/turn.js';
+import type { OperationRouter } from '../routing/operation-router.js';
+import { CrossPartition } from './cross-partition.js';
+import { Recovery } from './recovery.js';
+import { Resolver } from './resolver.js';
+import { TransactionSender } from './transaction-sender.js';
+
+export interface CoordinatorInputs {
+  readonly ports: GatewayPorts;
+  readonly commands: CommandTable;
+  readonly statistics: GatewayStatistics;
+  readonly turn: Turn;
+  readonly router: OperationRouter;
+}
+
+/** Constructs the components that run and recover transactions across partitions. */
+export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: CrossPartition; recovery: Recovery } {
+  const { ports, commands, turn, router } = inputs;
+  const { clock, timers, rng, logger, scripts } = ports;
+  const statistics = inputs.statistics.transactions;
+  const shared = { sender: new TransactionSender(router), options: router.options, clock, timers, turn };
+  const resolver = new Resolver(shared);
+  const scriptRunner = scripts && new ScriptRunner({ scripts, commands, logger });
+  return {
+    crossPartition: new CrossPartition({ ...shared, commands, router, resolver, scriptRunner, rng, statistics }),
+    recovery: new Recovery({ resolver, statistics, logger, routing: () => router.routing }),
+  };
+}

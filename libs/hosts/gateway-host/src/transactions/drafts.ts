@@ -1,0 +1,154 @@
+/**
+ * The drafts of one attempt, one per partition. This class sends the requests that need a draft, at most one per
+ * partition at a time, and counts their steps. The first failure ends the attempt: each draft is discarded as soon as it
+ * has no request in flight, so that its locks are not held while other partitions still wait.
+ */
+import type { Clock } from '#libs/foundation/ports';
+import type { TransactionItem, TransactionReply, TransactionRequest } from '#libs/protocol/wire';
+import { isTransient } from './outcomes.js';
+import type { OnTransactionReply, TransactionFields, TransactionSender } from './transaction-sender.js';
+
+/** A request without the id and the step, which are added when it is sent. */
+export type DraftRequest =
+  | { readonly kind: 'run'; readonly holdsNoLocks: boolean; readonly items: readonly TransactionItem[] }
+  | { readonly kind: 'release' }
+  | { readonly kind: 'prepare'; readonly home: number };
+
+export interface DraftCall {
+  readonly partition: number;
+  readonly fields: TransactionFields;
+  readonly request: DraftRequest;
+  /** Called if the status is `done`. A result fails the attempt. */
+  readonly onDone?: (reply: TransactionReply) => TransactionReply | undefined;
+}
+
+export interface DraftsParts {
+  readonly sender: TransactionSender;
+  readonly clock: Clock;
+  readonly id: string;
+  readonly startedAtMs: number;
+  /** Discards a draft, whether or not it is prepared. */
+  discard(partition: number): void;
+}
+
+export class Draft {
+  /** The number of `run` requests that have succeeded. */
+  step = 0;
+  hasChanges = false;
+  isBusy = false;
+  /** True once the draft has been released or discarded. */
+  isEnded = false;
+  /** True once `prepare` has been sent. */
+  isPrepared = false;
+  idleSinceMs = 0;
+  readonly queue: DraftCall[] = [];
+
+  constructor(readonly partition: number) {}
+}
+
+const KEEP_ALIVE: DraftRequest = { kind: 'run', holdsNoLocks: false, items: [] };
+
+export class Drafts {
+  readonly byPartition = new Map<number, Draft>();
+  /** The calls that met the lock of an older transaction. */
+  readonly conflicts: DraftCall[] = [];
+  /** The reason why the attempt has failed. A final reason replaces a transient one. */
+  failure: TransactionReply | undefined;
+  private inFlight = 0;
+  private onSettled: (() => void) | undefined;
+
+  constructor(private readonly parts: DraftsParts) {}
+
+  /** Calls back once no request is in flight. All calls have then succeeded, unless {@link failure} is set. */
+  send(calls: readonly DraftCall[], onSettled: () => void): void {
+    this.onSettled = onSettled;
+    // A request can fail before the next one is sent.
+    this.inFlight++;
+    for (const call of calls) if (this.failure === undefined) this.enqueue(call);
+    this.settleOne();
+  }
+
+  /** Renews the drafts that have been idle since `idleBeforeMs`, while the attempt waits for another partition. */
+  keepAlive(fields: TransactionFields, idleBeforeMs: number): void {
+    const drafts = [...this.byPartition.values()];
+    const { onSettled } = this;
+    if (onSettled === undefined || !drafts.some(({ queue }) => queue.length > 0 && queue[0].request !== KEEP_ALIVE))
+      return;
+    const idle = drafts.filter((draft) => isOpen(draft) && draft.idleSinceMs <= idleBeforeMs);
+    this.send(
+      idle.map(({ partition }) => ({ partition, fields, request: KEEP_ALIVE })),
+      onSettled,
+    );
+  }
+
+  /** Ends the attempt. Call this only if `commit` has not been sent, or definitely had no effect. */
+  fail(reply: TransactionReply): void {
+    if (this.failure === undefined || (isTransient(this.failure) && !isTransient(reply))) {
+      this.failure = { ...reply, replies: Uint8Array.from(reply.replies) };
+    }
+    for (const draft of this.byPartition.values()) this.discard(draft);
+  }
+
+  private enqueue(call: DraftCall): void {
+    const draft = this.byPartition.get(call.partition) ?? new Draft(call.partition);
+    this.byPartition.set(call.partition, draft);
+    draft.queue.push(call);
+    if (!draft.isBusy) this.sendNext(draft);
+  }
+
+  private sendNext(draft: Draft): void {
+    const [{ fields, request }] = draft.queue;
+    const onReply: OnTransactionReply = (reply) => this.onReply(draft, reply);
+    draft.isBusy = true;
+    draft.isPrepared ||= request.kind === 'prepare';
+    this.inFlight++;
+    this.parts.sender.send(fields, draft.partition, this.complete(request, draft), onReply);
+  }
+
+  private complete(request: DraftRequest, { step }: Draft): TransactionRequest {
+    const { id, startedAtMs } = this.parts;
+    return request.kind === 'run' ? { ...request, id, step, startedAtMs } : { ...request, id, step };
+  }
+
+  private onReply(draft: Draft, reply: TransactionReply): void {
+    const call = draft.queue.shift() as DraftCall;
+    draft.isBusy = false;
+    draft.idleSinceMs = this.parts.clock.monotonicMs();
+    if (reply.status === 'conflict') {
+      this.conflicts.push(call);
+      // A first step that meets a lock leaves no draft to discard.
+      draft.isEnded = draft.step === 0;
+    }
+    const failure = reply.status === 'done' ? this.onDone(draft, call, reply) : reply;
+    if (failure !== undefined) this.fail(failure);
+    else if (this.failure !== undefined) this.discard(draft);
+    else if (draft.queue.length > 0) this.sendNext(draft);
+    this.settleOne();
+  }
+
+  private onDone(draft: Draft, { request, onDone }: DraftCall, reply: TransactionReply): TransactionReply | undefined {
+    if (request.kind === 'release') draft.isEnded = true;
+    if (request.kind === 'run') {
+      draft.step++;
+      draft.hasChanges ||= reply.hasChanges;
+    }
+    return this.failure === undefined ? onDone?.(reply) : undefined;
+  }
+
+  private discard(draft: Draft): void {
+    if (draft.isBusy || draft.isEnded) return;
+    draft.isEnded = true;
+    this.parts.discard(draft.partition);
+  }
+
+  private settleOne(): void {
+    if (--this.inFlight > 0) return;
+    const { onSettled } = this;
+    this.onSettled = undefined;
+    onSettled?.();
+  }
+}
+
+function isOpen({ isBusy, isEnded, isPrepared }: Draft): boolean {
+  return !isBusy && !isEnded && !isPrepared;
+}

@@ -1,0 +1,115 @@
+/** The first phase of an attempt: runs groups of steps on the drafts of their partitions, which locks their keys. */
+import type { Step, Steps } from '#libs/commands';
+import { errorText } from '#libs/foundation/kernel';
+import { replyLength } from '#libs/protocol/resp';
+import type { TransactionItem, TransactionReply, WatchItem } from '#libs/protocol/wire';
+import type { DraftCall, Drafts } from './drafts.js';
+import { errorReply, type TransactionFields } from './transaction-sender.js';
+
+export interface ExecutionParts {
+  readonly drafts: Drafts;
+  readonly fields: TransactionFields;
+  /** The watch items that have not been checked, by partition. The execution removes them. */
+  readonly watches: Map<number, WatchItem[]>;
+  /** Counts bytes that are kept until the attempt ends. */
+  hold(bytes: number): void;
+  /** Returns the reason why the attempt may not continue, if there is one. */
+  refusal(): TransactionReply | undefined;
+}
+
+/** The items of one `run`, and the positions of their replies in the group. */
+interface Batch {
+  readonly partition: number;
+  readonly items: TransactionItem[];
+  readonly positions: number[];
+}
+
+export class Execution {
+  constructor(private readonly parts: ExecutionParts) {}
+
+  /** Runs the steps of one partition before any other. The attempt has no locks yet, so it may wait for theirs. */
+  runAlone(steps: readonly Step[], onEnd: () => void): void {
+    this.send(this.batchesOf(steps), [], onEnd);
+  }
+
+  /** Calls back with the generator's result, or with undefined if the drafts have a failure. */
+  run<Result>(program: Steps<Result>, onEnd: (result: Result | undefined) => void): void {
+    const { drafts } = this.parts;
+    const resume = (replies: readonly Uint8Array[]): void => {
+      for (let last = replies; this.mayContinue(); last = []) {
+        const next = program.next(last);
+        if (next.done === true) return onEnd(next.value);
+        const batches = this.withWatches(this.batchesOf(next.value));
+        if (batches.length === 0) continue;
+        const received = Array.from<Uint8Array>({ length: next.value.length });
+        return this.send(batches, received, () => resume(received));
+      }
+      onEnd(undefined);
+    };
+    if (drafts.failure === undefined) resume([]);
+    else onEnd(undefined);
+  }
+
+  private mayContinue(): boolean {
+    const { drafts, refusal } = this.parts;
+    const failure = drafts.failure ?? refusal();
+    if (failure !== undefined) drafts.fail(failure);
+    return failure === undefined;
+  }
+
+  /** An item with imports must be the last of its `run`. */
+  private batchesOf(steps: readonly Step[]): Batch[] {
+    const batches: Batch[] = [];
+    const open = new Map<number, Batch>();
+    steps.forEach(({ partition, item }, position) => {
+      let batch = open.get(partition);
+      if (batch === undefined) {
+        batch = this.beginBatch(partition);
+        batches.push(batch);
+        open.set(partition, batch);
+      }
+      batch.items.push(item);
+      batch.positions.push(position);
+      if (item.kind === 'command' && item.imports !== undefined) open.delete(partition);
+    });
+    return batches;
+  }
+
+  private beginBatch(partition: number): Batch {
+    const { watches } = this.parts;
+    const items = watches.get(partition) ?? [];
+    watches.delete(partition);
+    return { partition, items, positions: [] };
+  }
+
+  /** Adds the partitions that have only watched keys. */
+  private withWatches(batches: readonly Batch[]): Batch[] {
+    return [...batches, ...[...this.parts.watches.keys()].map((partition) => this.beginBatch(partition))];
+  }
+
+  private send(batches: readonly Batch[], replies: Uint8Array[], onSettled: () => void): void {
+    const { drafts, fields } = this.parts;
+    const holdsNoLocks = drafts.byPartition.size === 0 && batches.length === 1;
+    const calls = batches.map(({ partition, items, positions }): DraftCall => ({
+      partition,
+      fields,
+      request: { kind: 'run', holdsNoLocks, items },
+      onDone: (reply) => this.distribute(reply.replies, positions, replies),
+    }));
+    drafts.send(calls, onSettled);
+  }
+
+  /** Copies the replies of a `run` to their positions. Returns a failure if one is missing. */
+  private distribute(bytes: Uint8Array, positions: readonly number[], out: Uint8Array[]): TransactionReply | undefined {
+    const copy = new Uint8Array(bytes);
+    let at = 0;
+    for (const position of positions) {
+      const length = replyLength(copy, at, copy.length);
+      if (length <= 0) return errorReply(errorText('INTERNAL'));
+      out[position] = copy.subarray(at, at + length);
+      at += length;
+    }
+    this.parts.hold(copy.length);
+    return this.parts.refusal();
+  }
+}

@@ -1,0 +1,117 @@
+/** Turns the commands and scripts of a transaction into groups of steps, with as few round trips as their order allows. */
+import { type CommandTable, keyIndexes, type Step, type Steps, type StorageCommand } from '#libs/commands';
+import { assert, ByteWriter } from '#libs/foundation/kernel';
+import { declaredKeys } from '#libs/hosts/script-host';
+import { encodeCommand, RequestScanner } from '#libs/protocol/resp';
+import type { CommandItem, ScriptItem, TransactionItem } from '#libs/protocol/wire';
+import { type AcrossContext, partitionOfCommand, runAcross } from './multi-key/run-across.js';
+import type { ScriptReplay } from './script-replay.js';
+
+/** The keys of one EXISTS that takes locks. */
+const MAX_KEYS_PER_LOCK_STEP = 1_024;
+
+export type Placement = Omit<AcrossContext, 'database' | 'isResp3'>;
+
+export interface DatabaseKey {
+  readonly database: number;
+  readonly key: Uint8Array;
+}
+
+export class Program {
+  /** One RESP reply per command and script. */
+  readonly replies = new ByteWriter();
+  readonly afterCommit = new ByteWriter();
+  /** The commands that have not run yet. None of them spans partitions. */
+  private batch: Step[] = [];
+
+  constructor(
+    private readonly commands: CommandTable,
+    private readonly placement: Placement,
+    private readonly scripts: ScriptReplay,
+  ) {}
+
+  /** Returns a RESP error if the transaction must be aborted. */
+  *run(items: readonly TransactionItem[]): Steps<Uint8Array | undefined> {
+    const scanner = new RequestScanner();
+    for (const item of items) {
+      if (item.kind === 'command') yield* this.runCommand(item, scanner);
+      const error = item.kind === 'script' ? yield* this.runScript(item) : undefined;
+      if (error !== undefined) return error;
+    }
+    yield* this.flush();
+    return undefined;
+  }
+
+  /** Returns steps that lock the keys and change nothing. */
+  lockSteps(keys: readonly DatabaseKey[]): Step[] {
+    const groups = new Map<string, { partition: number; database: number; keys: Uint8Array[] }>();
+    for (const { database, key } of keys) {
+      const partition = this.placement.partitionOf(key, 0, key.length);
+      const group = groups.get(`${partition} ${database}`) ?? { partition, database, keys: [] };
+      groups.set(`${partition} ${database}`, group);
+      group.keys.push(key);
+    }
+    const steps: Step[] = [];
+    for (const { partition, database, keys: grouped } of groups.values()) {
+      for (let at = 0; at < grouped.length; at += MAX_KEYS_PER_LOCK_STEP) {
+        const command = encodeCommand(['EXISTS', ...grouped.slice(at, at + MAX_KEYS_PER_LOCK_STEP)]);
+        steps.push({ partition, item: { kind: 'command', database, isResp3: false, command, isSilent: true } });
+      }
+    }
+    return steps;
+  }
+
+  /** Returns the keys that the items of a `run` name in its partition. */
+  keysOf(items: readonly TransactionItem[], partition: number): DatabaseKey[] {
+    const scanner = new RequestScanner();
+    const named = (item: TransactionItem): Uint8Array[] => {
+      if (item.kind !== 'command') return item.kind === 'script' ? [] : [item.key];
+      const command = this.scan(item, scanner);
+      const { buffer, offsets, lengths, count } = scanner;
+      const indexes = new Int32Array(count);
+      const found = indexes.subarray(0, keyIndexes(command, scanner, indexes));
+      return Array.from(found, (index) => buffer.subarray(offsets[index], offsets[index] + lengths[index]));
+    };
+    return items
+      .flatMap((item) => named(item).map((key) => ({ database: item.database, key })))
+      .filter(({ key }) => this.placement.partitionOf(key, 0, key.length) === partition);
+  }
+
+  private *runCommand(item: CommandItem, scanner: RequestScanner): Steps<void> {
+    const command = this.scan(item, scanner);
+    const partition = partitionOfCommand(command, scanner, this.contextOf(item));
+    if (partition !== undefined) return void this.batch.push({ partition, item });
+    if (this.batch.length > 0) yield* this.flush();
+    this.replies.bytes(yield* runAcross(command, scanner, this.contextOf(item)));
+  }
+
+  /** The declared keys are locked first, so that the script rarely has to wait or to start again. */
+  private *runScript(item: ScriptItem): Steps<Uint8Array | undefined> {
+    yield* this.flush(this.lockSteps(declaredKeys(item).map((key) => ({ database: item.database, key }))));
+    const scanner = new RequestScanner();
+    const call = (called: CommandItem): Steps => runAcross(this.scan(called, scanner), scanner, this.contextOf(called));
+    const { isStopped, reply, afterCommit } = yield* this.scripts.run(item, call);
+    if (isStopped) return reply;
+    this.replies.bytes(reply);
+    this.afterCommit.bytes(afterCommit);
+    return undefined;
+  }
+
+  /** Runs the batch, together with steps whose replies are not needed. */
+  private *flush(locks: readonly Step[] = []): Steps<void> {
+    const { batch } = this;
+    this.batch = [];
+    const replies = yield [...batch, ...locks];
+    for (let i = 0; i < batch.length; i++) this.replies.bytes(replies[i]);
+  }
+
+  private scan({ command: bytes }: CommandItem, scanner: RequestScanner): StorageCommand {
+    const command = scanner.scan(bytes, 0, bytes.length) > 0 ? this.commands.lookup(scanner) : undefined;
+    assert(command !== undefined && command.route !== 'gateway', 'a command item holds a storage command');
+    return command;
+  }
+
+  private contextOf({ database, isResp3 }: CommandItem): AcrossContext {
+    return { ...this.placement, database, isResp3 };
+  }
+}

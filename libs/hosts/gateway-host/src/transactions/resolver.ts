@@ -1,0 +1,97 @@
+/**
+ * Sends the requests that follow a decision. They are idempotent, so a failed one is repeated for a while. After that,
+ * the storage nodes ask for recovery, and therefore safety never depends on these requests arriving.
+ */
+import type { Clock, Timers } from '#libs/foundation/ports';
+import { CONSISTENCY, consistencyFlags, type TransactionReply, type TransactionRequest } from '#libs/protocol/wire';
+import type { GatewayOptions } from '../context/options.js';
+import { isTransient } from './outcomes.js';
+import type { TransactionFields, TransactionSender } from './transaction-sender.js';
+
+export const AT_ONE = consistencyFlags(CONSISTENCY.one);
+export const AT_QUORUM = consistencyFlags(CONSISTENCY.quorum);
+const MIN_DELAY_MS = 5;
+const MAX_DELAY_MS = 200;
+/** A failed request is not repeated while this many are pending. */
+const MAX_PENDING_REQUESTS = 16_384;
+
+export interface ResolverParts {
+  readonly sender: TransactionSender;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly options: GatewayOptions;
+  readonly turn: { open(): void };
+}
+
+/** One attempt of a transaction. */
+export interface AttemptName extends Pick<TransactionFields, 'storeId' | 'trace'> {
+  readonly id: string;
+}
+
+/** `aborted` also describes a committed transaction whose participants have all been resolved, or that had none. */
+export type Decision = 'committed' | 'aborted';
+
+export class Resolver {
+  /** The requests that are in flight or wait to be repeated. */
+  count = 0;
+
+  constructor(private readonly parts: ResolverParts) {}
+
+  /** Discards a draft of an attempt that cannot commit. A prepared one that returns after a failover is recovered. */
+  discard(attempt: AttemptName, partition: number): void {
+    this.persist(attempt, AT_ONE, partition, { kind: 'resolve', id: attempt.id, isCommitted: false });
+  }
+
+  /** Asks the home for its decision, which is final from then on. Calls back with undefined if there is no answer. */
+  askOutcome(attempt: AttemptName, home: number, onDecision: (decision: Decision | undefined) => void): void {
+    this.persist(attempt, AT_QUORUM, home, { kind: 'outcome', id: attempt.id }, (status) =>
+      onDecision(status === 'committed' || status === 'aborted' ? status : undefined),
+    );
+  }
+
+  /** Calls back with true if a majority of each participant's owners has applied the decision. */
+  resolve(
+    attempt: AttemptName,
+    participants: readonly number[],
+    decision: Decision,
+    onResolved: (isComplete: boolean) => void,
+  ): void {
+    const request = { kind: 'resolve', id: attempt.id, isCommitted: decision === 'committed' } as const;
+    let left = participants.length;
+    let isComplete = true;
+    if (left === 0) return onResolved(true);
+    for (const partition of participants) {
+      this.persist(attempt, AT_QUORUM, partition, request, (status) => {
+        isComplete &&= status === 'done';
+        if (--left === 0) onResolved(isComplete);
+      });
+    }
+  }
+
+  /** Call this only after all participants are resolved, because the home answers `aborted` from then on. */
+  forget({ storeId, id }: AttemptName, home: number): void {
+    this.persist({ storeId, id }, AT_ONE, home, { kind: 'forget', id });
+  }
+
+  private persist(
+    { storeId, trace }: AttemptName,
+    levelFlags: number,
+    partition: number,
+    request: TransactionRequest,
+    onStatus?: (status: TransactionReply['status']) => void,
+  ): void {
+    const { sender, clock, timers, options, turn } = this.parts;
+    const deadlineMs = clock.monotonicMs() + options.transactions.lockTimeoutMs;
+    const send = (delayMs: number): void =>
+      sender.send({ storeId, levelFlags, trace }, partition, request, (reply) => {
+        const mayRepeat = clock.monotonicMs() + delayMs < deadlineMs && this.count <= MAX_PENDING_REQUESTS;
+        if (mayRepeat && isTransient(reply))
+          return void timers.after(delayMs, () => send(Math.min(2 * delayMs, MAX_DELAY_MS)));
+        this.count--;
+        onStatus?.(reply.status);
+        if (this.count === 0) turn.open();
+      });
+    this.count++;
+    send(MIN_DELAY_MS);
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * A transaction across partitions, from its first attempt to its reply. An attempt is repeated only if it definitely
+ * changed nothing. All attempts have the same age, so the transaction eventually wins every conflict.
+ */
+import type { RoutingTable } from '#libs/control/cluster';
+import { errorText } from '#libs/foundation/kernel';
+import type { Timers } from '#libs/foundation/ports';
+import type { TransactionReply } from '#libs/protocol/wire';
+import { errorWord } from '../context/error-word.js';
+import type { TransactionStatistics } from '../context/transaction-statistics.js';
+import type { OperationRouter } from '../routing/operation-router.js';
+import { Attempt, type AttemptParts, type Contended } from './attempt.js';
+import { errorCodeOfReply, isTransient, outcomeOf } from './outcomes.js';
+import { Phases } from './phases.js';
+import { REPLAY_TIME_FACTOR } from './script-replay.js';
+import type { CrossPartitionReply, CrossPartitionRequest } from './transaction-request.js';
+import { errorReply } from './transaction-sender.js';
+
+/** The random delay before an attempt doubles up to these bounds. After a conflict, most of the wait is at the node. */
+const MAX_DELAY_MS = { conflict: 8, failure: 200 } as const;
+const FIRST_DELAY_MS = { conflict: 1, failure: 10 } as const;
+const U32_RANGE = 2 ** 32;
+
+export interface TransactionParts extends AttemptParts {
+  readonly router: OperationRouter;
+  readonly timers: Timers;
+  readonly statistics: TransactionStatistics;
+}
+
+export class Transaction {
+  private readonly startedMs: number;
+  private readonly startedAtMs: number;
+  private readonly phases: Phases;
+  /** No attempt starts after this time. */
+  private retryUntilMs: number;
+  /** An attempt whose program has not ended by this time is aborted. */
+  private runUntilMs: number;
+  private attempts = 0;
+  private attempt: Attempt | undefined;
+  private contended: Contended | undefined;
+
+  /** `name` is unique in the cluster. */
+  constructor(
+    private readonly parts: TransactionParts,
+    private readonly name: string,
+    private readonly request: CrossPartitionRequest,
+    private readonly onReply: (reply: CrossPartitionReply) => void,
+  ) {
+    const { lockWaitMs, maxRunMs } = parts.options.transactions;
+    this.startedMs = parts.clock.monotonicMs();
+    this.startedAtMs = Math.floor(parts.clock.wallMs());
+    this.retryUntilMs = this.startedMs + lockWaitMs;
+    this.runUntilMs = this.retryUntilMs + 2 * REPLAY_TIME_FACTOR * maxRunMs;
+    this.phases = new Phases(parts.router, request.trace);
+  }
+
+  /** True if it is too late for another attempt. */
+  isExpired(nowMs: number): boolean {
+    return nowMs >= this.retryUntilMs;
+  }
+
+  start(): void {
+    const { routing } = this.parts.router;
+    if (routing === undefined) this.reply(errorReply(errorText('CLUSTER_DOWN')));
+    else this.beginAttempt(routing);
+  }
+
+  keepAlive(nowMs: number): void {
+    this.attempt?.keepAlive(nowMs);
+  }
+
+  /** Shortens the transaction's time, because the gateway is stopping. A commit that has begun is not affected. */
+  endBy(deadlineMs: number): void {
+    this.retryUntilMs = Math.min(this.retryUntilMs, deadlineMs);
+    this.runUntilMs = Math.min(this.runUntilMs, deadlineMs);
+  }
+
+  /** Replies with a failure, after which nothing was changed. */
+  reply(failure: TransactionReply): void {
+    this.finish({ ...failure, written: [] });
+  }
+
+  private beginAttempt(routing: RoutingTable): void {
+    const { request, phases, startedAtMs, contended } = this;
+    const ordinal = ++this.attempts;
+    this.attempt = new Attempt(this.parts, {
+      request,
+      routing,
+      phases,
+      id: `${this.name}.${ordinal}`,
+      ordinal,
+      startedAtMs,
+      contended,
+      overdue: () => (this.parts.clock.monotonicMs() > this.runUntilMs ? timedOut() : undefined),
+      onReply: (reply) => this.finish(reply),
+      onFailure: (failure, keys) => this.onFailure(failure, keys),
+    });
+    this.attempt.start();
+  }
+
+  private onFailure(failure: TransactionReply, contended: Contended | undefined): void {
+    const { clock, timers, statistics } = this.parts;
+    this.attempt = undefined;
+    if (!isTransient(failure)) return this.reply(asDefinite(failure));
+    const cause = failure.status === 'conflict' ? 'conflict' : 'failure';
+    const delayMs = this.delayMs(cause);
+    if (this.isExpired(clock.monotonicMs() + delayMs)) return this.reply(timedOut(failure));
+    statistics.retries[cause]++;
+    this.contended = contended ?? this.contended;
+    if (delayMs === 0) this.start();
+    else timers.after(delayMs, () => this.start());
+  }
+
+  private delayMs(cause: keyof typeof MAX_DELAY_MS): number {
+    const limitMs = Math.min(FIRST_DELAY_MS[cause] * 2 ** (this.attempts - 1), MAX_DELAY_MS[cause]);
+    const delayMs = Math.floor((limitMs * this.parts.rng.nextU32()) / U32_RANGE);
+    return cause === 'conflict' ? delayMs : delayMs + 1;
+  }
+
+  private finish(reply: CrossPartitionReply): void {
+    const { statistics, clock } = this.parts;
+    this.attempt = undefined;
+    const outcome = reply.status === 'error' && reply.written.length === 0 ? 'aborted' : outcomeOf(reply);
+    statistics.observe(this.request.kind, 'cross_partition', outcome, clock.monotonicMs() - this.startedMs);
+    this.onReply(reply);
+  }
+}
+
+/** The error of a transaction that has run out of time. It names the last error, if there was one. */
+export function timedOut(last?: TransactionReply): TransactionReply {
+  const word = last === undefined ? '' : errorWord(last.replies, 0, last.replies.length);
+  return errorReply(errorText('TRANSACTION_ABORTED') + (word === '' ? '' : ` (last error: ${word})`));
+}
+
+/** A `prepare` that may or may not be in the log has no effect without a decision. */
+function asDefinite(failure: TransactionReply): TransactionReply {
+  return errorCodeOfReply(failure) === 'LOG_FAILED' ? errorReply(errorText('LOG_REFUSES')) : failure;
+}

@@ -1,0 +1,140 @@
+/**
+ * The second phase of an attempt. Partitions without changes confirm their locks, the participants log their changes,
+ * and then the home commits its own changes together with the decision. Once `commit` may have taken effect, only the
+ * home's answer can abort a participant. See docs/internals/transactions.md.
+ */
+import { CONSISTENCY, consistencyFlags, type TransactionReply } from '#libs/protocol/wire';
+import type { Draft, DraftCall, Drafts } from './drafts.js';
+import { outcomeOf } from './outcomes.js';
+import type { Phase, Phases } from './phases.js';
+import { AT_QUORUM, type AttemptName, type Decision, type Resolver } from './resolver.js';
+import type { TransactionFields, TransactionSender } from './transaction-sender.js';
+
+const AT_ALL = consistencyFlags(CONSISTENCY.all);
+
+export type CommitResult =
+  /** Nothing was changed, and the drafts have the failure. */
+  | { readonly outcome: 'aborted' }
+  | { readonly outcome: 'committed'; readonly written: readonly number[] }
+  | { readonly outcome: 'unknown'; readonly written: readonly number[]; readonly error: Uint8Array };
+
+export interface CommitParts {
+  readonly sender: TransactionSender;
+  readonly resolver: Resolver;
+  readonly drafts: Drafts;
+  readonly phases: Phases;
+  readonly id: string;
+  /** With the client's level. */
+  readonly fields: TransactionFields;
+  /** Whether that level, or the store's default in its place, is ALL. */
+  readonly needsAllOwners: boolean;
+  readonly awaitsParticipants: boolean;
+  beginPhase(phase: Phase): void;
+  onResult(result: CommitResult): void;
+}
+
+export class TwoPhaseCommit {
+  /** Undefined if no partition has changes. */
+  private readonly home: Draft | undefined;
+  private readonly participants: readonly number[];
+  private readonly written: readonly number[];
+
+  constructor(private readonly parts: CommitParts) {
+    const changed = [...parts.drafts.byPartition.values()].filter(({ hasChanges }) => hasChanges);
+    this.written = changed.map(({ partition }) => partition).toSorted((a, b) => a - b);
+    this.home = parts.drafts.byPartition.get(this.written[0]);
+    this.participants = this.written.slice(1);
+  }
+
+  start(): void {
+    const { drafts, beginPhase } = this.parts;
+    const others = [...drafts.byPartition.values()].filter((draft) => draft !== this.home);
+    if (others.length > 0) beginPhase('prepare');
+    drafts.send(
+      others.map((draft) => this.voteOf(draft)),
+      () => this.onVotes(),
+    );
+  }
+
+  /** The fields of `prepare` and `commit`. A failover must not lose either while another partition keeps its part. */
+  protected get durableFields(): TransactionFields {
+    const { fields, needsAllOwners } = this.parts;
+    if (this.participants.length === 0) return fields;
+    return { ...fields, levelFlags: needsAllOwners ? AT_ALL : AT_QUORUM };
+  }
+
+  protected mayCommit(): boolean {
+    return this.parts.drafts.failure === undefined;
+  }
+
+  /** Whether the reply to `commit` proves that it had no effect. */
+  protected isRefused(reply: TransactionReply): boolean {
+    return outcomeOf(reply) === 'aborted';
+  }
+
+  protected mayForget(decision: Decision, isResolved: boolean): boolean {
+    return decision === 'committed' && isResolved;
+  }
+
+  private voteOf({ partition, hasChanges }: Draft): DraftCall {
+    const { home } = this;
+    if (!hasChanges || home === undefined)
+      return { partition, fields: this.parts.fields, request: { kind: 'release' } };
+    return { partition, fields: this.durableFields, request: { kind: 'prepare', home: home.partition } };
+  }
+
+  private onVotes(): void {
+    const { sender, id, beginPhase, onResult } = this.parts;
+    const { home, participants, written } = this;
+    if (!this.mayCommit()) return onResult({ outcome: 'aborted' });
+    if (home === undefined) return onResult({ outcome: 'committed', written });
+    beginPhase('commit');
+    const request = { kind: 'commit', id, step: home.step, participants } as const;
+    sender.send(this.durableFields, home.partition, request, (reply) => this.onCommitReply(home.partition, reply));
+  }
+
+  private onCommitReply(home: number, reply: TransactionReply): void {
+    const { drafts, onResult } = this.parts;
+    const { written } = this;
+    if (reply.status === 'done') return this.finish(home, 'committed', { outcome: 'committed', written });
+    if (!this.isRefused(reply)) return this.settleDoubt(home, new Uint8Array(reply.replies));
+    drafts.fail(reply);
+    onResult({ outcome: 'aborted' });
+  }
+
+  /**
+   * The answer `aborted` is safe to pass to the participants, but it proves nothing to the client: recovery may have
+   * finished the transaction and removed the decision. A home without participants never logs one.
+   */
+  private settleDoubt(home: number, error: Uint8Array): void {
+    const { resolver, id, fields, needsAllOwners, phases, beginPhase, onResult } = this.parts;
+    const { written } = this;
+    const unknown: CommitResult = { outcome: 'unknown', written, error };
+    if (this.participants.length === 0) {
+      resolver.discard({ storeId: fields.storeId, id }, home);
+      return onResult(unknown);
+    }
+    phases.end('unknown');
+    beginPhase('outcome');
+    resolver.askOutcome({ ...fields, id }, home, (decision) => {
+      if (decision === undefined) return onResult(unknown);
+      const isConfirmed = decision === 'committed' && !needsAllOwners;
+      this.finish(home, decision, isConfirmed ? { outcome: 'committed', written } : unknown);
+    });
+  }
+
+  /** `resolve` is sent before the client's reply, so that it precedes the client's next operations. */
+  private finish(home: number, decision: Decision, result: CommitResult): void {
+    const { resolver, id, fields, phases, awaitsParticipants, onResult } = this.parts;
+    if (this.participants.length === 0) return onResult(result);
+    phases.end();
+    const phase = phases.detach('resolve');
+    const attempt: AttemptName = { storeId: fields.storeId, id, trace: phase.trace };
+    resolver.resolve(attempt, this.participants, decision, (isResolved) => {
+      phase.end(isResolved ? undefined : 'unresolved');
+      if (this.mayForget(decision, isResolved)) resolver.forget(attempt, home);
+      if (awaitsParticipants) onResult(result);
+    });
+    if (!awaitsParticipants) onResult(result);
+  }
+}
