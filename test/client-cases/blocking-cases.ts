@@ -46,10 +46,8 @@ export function blockingCases(target: AskTarget): void {
       expect(await consumer.next()).toEqual([['s', [['1-1', ['f', 'v']]]]]);
     });
 
-    it('use several partitions at once only on a standalone server', async () => {
-      const move = 'BLMOVE a b LEFT LEFT 0';
-      if (target().mode === 'cluster') return expect(String(await run(move))).toMatch(/CROSSSLOT/);
-      const mover = await block(move);
+    it('use several partitions at once', async () => {
+      const mover = await block('BLMOVE a b LEFT LEFT 0');
       const reader = await block('XREAD BLOCK 0 STREAMS s t $ $');
       await run('RPUSH a 1');
       await run('XADD t 1-1 f v');

@@ -36,7 +36,7 @@ export function collectionCases(target: AskTarget): void {
       expect((await runAll([...lines, 'SORT {t}c GET {t}w*'])).at(-1)).toEqual(['two']);
     });
 
-    it('combine keys of several partitions only on a standalone server', async () => {
+    it('combine keys of several partitions', async () => {
       await runAll(['SADD a 1 2', 'SADD b 2', 'RPUSH l 1 2', 'MSET w1 9 w2 8', 'GEOADD g 1 1 m']);
       const replies = await runAll([
         'SINTER a b',
@@ -45,8 +45,7 @@ export function collectionCases(target: AskTarget): void {
         'GEORADIUS g 1 1 1 km STORE b',
         'LMOVE l m LEFT LEFT',
       ]);
-      const refused = Array(5).fill(expect.stringMatching(/^-CROSSSLOT/));
-      expect(replies).toEqual(target().mode === 'standalone' ? [['2'], ['2', '1'], 2, 1, '1'] : refused);
+      expect(replies).toEqual([['2'], ['2', '1'], 2, 1, '1']);
     });
   });
 }

@@ -204,15 +204,14 @@ export function commandCases(target: AskTarget): void {
         expect(await raw.run('DEL', ...keys)).toBe(10_000);
       }));
 
-    it('write several keys of several slots atomically or refuse to', () =>
+    it('write several keys of several slots atomically', () =>
       run(async (raw) => {
-        const crossSlot = "-CROSSSLOT Keys in request don't hash to the same slot";
         const isCluster = target().mode === 'cluster';
         await raw.run('SET', 'from', 'v');
-        expect(await raw.run('MSETNX', 'x1', 'a', 'x2', 'b', 'x3', 'c')).toBe(isCluster ? crossSlot : 1);
-        expect(await raw.run('RENAME', 'from', 'to')).toBe(isCluster ? crossSlot : 'OK');
-        expect(await raw.run('MGET', 'x1', 'x3', 'to')).toEqual(isCluster ? [null, null, null] : ['a', 'c', 'v']);
-        expect(await raw.run('COPY', isCluster ? 'from' : 'to', 'copy')).toBe(isCluster ? crossSlot : 1);
+        expect(await raw.run('MSETNX', 'x1', 'a', 'x2', 'b', 'x3', 'c')).toBe(1);
+        expect(await raw.run('RENAME', 'from', 'to')).toBe('OK');
+        expect(await raw.run('MGET', 'x1', 'x3', 'to')).toEqual(['a', 'c', 'v']);
+        expect(await raw.run('COPY', 'to', 'copy')).toBe(1);
         expect(await raw.run('SWAPDB', '14', '15')).toBe(
           isCluster ? '-ERR SWAPDB is not allowed in cluster mode' : 'OK',
         );

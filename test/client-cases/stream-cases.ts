@@ -22,12 +22,12 @@ export function streamCases(target: AskTarget): void {
       }
     });
 
-    it('are read together if they share a partition', () =>
+    it('are read together in one partition or several', () =>
       withRaw(target().respPorts[0], async (raw) => {
         for (const key of ['{a}1', '{a}2', 'b']) await raw.run('XADD', key, '1', 'f', 'v');
         expect(await raw.run('XREAD', 'STREAMS', '{a}1', '{a}2', '0', '0')).toHaveLength(2);
         const mixed = await raw.run('XREAD', 'STREAMS', '{a}1', 'b', '0', '0');
-        expect(String(mixed)).toMatch(target().mode === 'cluster' ? /CROSSSLOT/ : /^\{a\}1,1-0,f,v,b,1-0,f,v$/);
+        expect(String(mixed)).toBe('{a}1,1-0,f,v,b,1-0,f,v');
       }));
   });
 }

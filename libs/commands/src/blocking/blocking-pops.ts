@@ -10,7 +10,7 @@ import type { Outcome, StorageCommand } from '../table/command.js';
 import { type BlockingForm, OTHER_TYPE, wordsOf } from './blocking-form.js';
 
 export const ACROSS_PARTITIONS =
-  'The keys may be in different partitions. They are checked one after another, not atomically.';
+  'Outside a transaction or script, the keys are checked one after another, not atomically.';
 export const TIMEOUT: ArgumentDoc = { name: 'timeout', type: 'double' };
 
 export type Handlers = Required<Pick<StorageCommand, 'execute' | 'blocking'>>;

@@ -26,8 +26,9 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
 
 const ROUTE_NOTES: Readonly<Record<CommandRoute, string>> = {
   gateway: 'runs on the gateway',
-  key: 'runs on the key’s primary; multiple keys must be in one partition',
-  split: 'split by key; keys may be in any partition, and it is not atomic across partitions',
+  key: 'runs on the key’s primary',
+  split:
+    'split by key; keys may be in any partition, and it is atomic across partitions only in a transaction or script',
   all: 'runs on every primary',
   cursor: 'runs on one partition at a time, following the cursor',
 };
@@ -51,7 +52,7 @@ function renderCommand(row: CommandRow): string {
   const facts = [
     `- since: ${row.since === 'hypercache' ? 'HyperCache' : `Redis ${row.since}`}`,
     `- complexity: ${row.complexity}`,
-    `- where: ${row.needsStandalone ? 'standalone mode only' : ROUTE_NOTES[row.route]}`,
+    `- where: ${routeNote(row)}`,
   ];
   if (row.differences !== undefined) facts.push(`- differs from Redis: ${row.differences}`);
   if (row.deprecated) facts.push(`- deprecated since Redis ${row.deprecated.since}: use ${row.deprecated.replacedBy}`);
@@ -81,4 +82,11 @@ function bareSyntax(argument: ArgumentDoc): string {
   if (argument.type === 'oneof') return `<${parts.join(' | ')}>`;
   if (argument.type === 'block') return parts.join(' ');
   return argument.name;
+}
+
+function routeNote({ needsStandalone, route, keys }: CommandRow): string {
+  if (needsStandalone) return 'standalone mode only';
+  return route === 'key' && !keys.isSingleKey
+    ? 'runs on its keys’ primaries; keys may be in any partition'
+    : ROUTE_NOTES[route];
 }

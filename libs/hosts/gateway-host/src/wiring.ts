@@ -209,7 +209,9 @@ function wireDataPath(base: Base): DataPath {
     admitsHugeReply: (ownBytes) => budget.admitsHugeReply(ownBytes),
     onWriteResent: (storeId, partitions): void => nearFilters.noteAny(storeId, partitions),
   });
-  const planner = new CommandPlanner(router, commands, rng, mode === 'standalone', requestLimits(options));
+  const planner = new CommandPlanner(router, commands, rng, mode === 'standalone', requestLimits(options), (request) =>
+    submitter.submitRequest(request),
+  );
   const waits = new ReplicaWaits(router, planner, clock, options);
   const nearFilters = new NearFilters(commands, scanner, router, clock, logger);
   const connections = new ClientConnections({

@@ -1,5 +1,5 @@
 import { type CommandTable, holdsFor, keyIndexes, type StorageCommand } from '#libs/commands';
-import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { isUsed, NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import {
   assert,
   BOUNDS,
@@ -19,6 +19,7 @@ import type { OperationRouter } from '../routing/operation-router.js';
 import type { RejectedPlan } from '../routing/router-events.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { ScanWalk } from './scan-walk.js';
+import type { Submitter } from '../transactions/submitter.js';
 
 /** Runs the requests of a `numkeys` command that name no key: the count is 0, or invalid and the handler rejects it. */
 const KEYLESS_PARTITION = 0;
@@ -28,6 +29,7 @@ const KEY_TOO_LONG = `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
 /** A request whose keys and routing are to be worked out: the fields of `router.fields` have been set. */
 export interface PlannedRequest {
   readonly command: StorageCommand;
+  readonly session: GatewaySession;
   readonly scanner: RequestScanner;
   readonly sink: ReplySink;
   readonly position: number;
@@ -38,11 +40,12 @@ export interface PlannedRequest {
 }
 
 /** A command whose keys do not matter. */
-export type UnkeyedRequest = Omit<PlannedRequest, 'scanner'>;
+export type UnkeyedRequest = Omit<PlannedRequest, 'scanner' | 'session'>;
 
 /**
  * Decides which nodes a command of several keys, or of none, goes to: as one operation where one node can do it all, else
- * as one per node, whose replies a {@link Gather} puts together.
+ * as one per node, whose replies a {@link Gather} puts together. A command that must be atomic runs as a transaction if it
+ * may need several partitions of a cluster.
  */
 export class CommandPlanner {
   private keys = new Int32Array(64);
@@ -57,6 +60,7 @@ export class CommandPlanner {
     /** One process holds everything: operations over several partitions are atomic. */
     private readonly isStandalone: boolean,
     limits: { readonly maxBulkBytes: number; readonly maxArguments: number },
+    private readonly submit: Submitter['submitRequest'],
   ) {
     this.rejectedScanner = new RequestScanner(limits);
   }
@@ -96,16 +100,26 @@ export class CommandPlanner {
     for (let i = 0; i < count; i++) {
       if (scanner.lengths[this.keys[i]] > BOUNDS.maxKeyBytes) return answerText(request, KEY_TOO_LONG);
     }
+    const readsOtherKeys = holdsFor(command.readsOtherKeys, scanner);
+    const named = distinctOf(this.partitions, count);
+    if (command.route === 'key' && !this.isStandalone) {
+      // Without transactions, the node still serves patterns whose keys are in the partition.
+      const mayReadOthers = readsOtherKeys && isUsed('transactions', routing.table.featureLevel);
+      if (named.length > 1 || mayReadOthers) return this.transact(request);
+    }
     for (let i = 0; request.writer !== undefined && i < count; i++) request.writer.noteWrite(this.partitions[i]);
-    const needsAll = this.isStandalone && holdsFor(command.readsOtherKeys, scanner);
-    const distinct = needsAll ? [...routing.servingOf.keys()] : distinctOf(this.partitions, count);
+    const distinct = this.isStandalone && readsOtherKeys ? [...routing.servingOf.keys()] : named;
     if (distinct.length === 1) return this.router.send(sink, position, distinct[0], startedMs);
-    if (command.route === 'key' && !this.isStandalone) return answerError(request, 'CROSS_SLOT');
     const isOneNode = distinct.every((partition) => routing.servingOf[partition] === routing.servingOf[distinct[0]]);
     const isFree = !distinct.some((partition) => this.router.routes.isHeld(partition));
     if (isOneNode && isFree) return this.router.sendMulti(sink, position, distinct, startedMs);
     if (command.route === 'key') return answerError(request, 'TRY_AGAIN');
     this.split(request, routing, count);
+  }
+
+  private transact({ session, command, scanner, sink, position, startedMs }: PlannedRequest): void {
+    const { flags, trace } = this.router.fields;
+    this.submit({ session, command, request: scanner, sink, position, startedMs, flags, trace });
   }
 
   /** Sends each node the arguments of its own keys; a held partition's go alone, so that they can wait alone. */

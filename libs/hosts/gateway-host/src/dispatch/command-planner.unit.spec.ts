@@ -72,7 +72,7 @@ describe('commands over several keys', () => {
     expect(s2.commands).toEqual([`mset ${keys[1]} b`]);
   });
 
-  it('answer CROSSSLOT where they must be atomic, and their keys lie apart', () => {
+  it('get CROSSSLOT below feature level 3 if they must be atomic', () => {
     const { client, keys, received, bench } = benchOf();
     expect(
       client.call(['rename', keys[0], keys[2]], ['msetnx', keys[0], '1', keys[1], '2'], ['copy', keys[0], keys[1]]),

@@ -351,7 +351,7 @@ export class CommandRunner {
     const version = session.protocol;
     const writer = isWrite ? session : undefined;
     if (isWrite && session.reads !== undefined) router.reads.beforeWrite(session);
-    planner.plan({ command, scanner, sink, position, version, startedMs: turnMs, writer }, routing);
+    planner.plan({ session, command, scanner, sink, position, version, startedMs: turnMs, writer }, routing);
   }
 
   /** Returns false if the request does not ask to block. */
