@@ -12,10 +12,11 @@ import {
   readChangeNote,
   readEpochStarted,
   readKeyedBody,
+  readTransactionRecord,
   removalCauseOf,
   roleOfKind,
 } from '#libs/data/events';
-import { ALL_DATABASES, hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
+import { ALL_DATABASES, hexText, latin1Bytes, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import { bytesText, type Line, nameOf, timeText } from './printer.js';
 
 export interface DecodeOptions {
@@ -77,6 +78,8 @@ function bodyFields(record: EventRecord, showsValues: boolean): object {
       return { previous: readEpochStarted(record) };
     case EVENT_KINDS.changeNoted:
       return noteFields(record, showsValues);
+    case EVENT_KINDS.transactionAdvanced:
+      return transactionFields(record);
     default: {
       const body = showsValues && bodyLength > 0 ? bytesText(buffer, bodyOffset, bodyLength) : undefined;
       return { detail, bodyBytes: bodyLength, body };
@@ -104,6 +107,14 @@ function keyedFields(record: EventRecord, timeField?: string): object {
   return timeField === undefined
     ? fields
     : { ...fields, [timeField]: body.timeMs === 0 ? null : timeText(body.timeMs) };
+}
+
+function transactionFields(record: EventRecord): object {
+  const step = readTransactionRecord(record);
+  const fields = { stage: step.stage, transaction: hexText(latin1Bytes(step.id)) };
+  if (step.stage === 'decided') return { ...fields, participants: step.participants };
+  if (step.stage !== 'prepared') return fields;
+  return { ...fields, home: step.home, lockedKeys: step.keys.length, recordBytes: step.records.length };
 }
 
 function noteFields(record: EventRecord, showsValues: boolean): object {

@@ -22,6 +22,8 @@ export class KeyChange implements SideOfKey {
   /** The expiry, if it was changed after the value. */
   expiresAtMs: number | undefined;
   increment: bigint | undefined = 0n;
+  /** Whether adopting the result could apply a part of a transaction, or break its isolation. */
+  involvesTransaction = false;
   /** For each epoch, the sequence of the last record that changed the key. This is the version vector of the value. */
   readonly contains = new Map<number, number>();
 

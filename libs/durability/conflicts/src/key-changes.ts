@@ -9,6 +9,7 @@ import {
   type EventRecord,
   type EventVisitor,
   isAwaited,
+  isInTransaction,
   type KeyedBody,
   type KeyedBodyReader,
   MINORITY_EPOCH,
@@ -61,7 +62,7 @@ abstract class KeyChanges implements EventVisitor {
   ): KeyChange | undefined;
 
   /** Records that one database of a store, or all of them, was cleared. */
-  protected abstract clear(storeId: number, database: number, at: Moment): void;
+  protected abstract clear(record: EventRecord, database: number, at: Moment): void;
 
   /** Adds one batch of records. Throws DecodeError. */
   add(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
@@ -127,7 +128,7 @@ abstract class KeyChanges implements EventVisitor {
   }
 
   onShardCleared(record: EventRecord, database: number): void {
-    this.clear(record.storeId, database, this.momentOf(record));
+    this.clear(record, database, this.momentOf(record));
   }
 
   onChangeNoted({ buffer }: EventRecord, body: NoteBodyReader): void {
@@ -198,7 +199,11 @@ abstract class KeyChanges implements EventVisitor {
 export class TheirChanges extends KeyChanges {
   /** The number of records that were dropped because their operations never got the required acknowledgements. */
   unacknowledged = 0;
+  /** Whether the records include a transaction that may have been acknowledged. Transactions are never adopted. */
+  hasTransaction = false;
   protected readonly keepsValues = true;
+  /** The keys that a transaction has changed, acknowledged or not, and that no plain command has deleted since. */
+  private readonly transactionKeys = new Set<string>();
 
   /**
    * `ours` identifies the changes that have already arrived through another node; they are skipped. It also shows whether
@@ -209,30 +214,58 @@ export class TheirChanges extends KeyChanges {
   }
 
   protected admit(record: EventRecord): boolean {
-    if (!isAwaited(record) || (this.ours?.hasMinorityEpoch ?? true)) return true;
-    this.unacknowledged++;
-    return false;
+    const isUnacknowledged = this.isUnacknowledged(record);
+    if (isUnacknowledged) this.unacknowledged++;
+    else if (record.kind === EVENT_KINDS.transactionAdvanced) this.hasTransaction = true;
+    // Later plain commands may build on an unacknowledged transaction, so its keys are still needed.
+    return !isUnacknowledged || isInTransaction(record);
   }
 
   protected changeOf(record: EventRecord, location: KeyLocation, at: Moment, isLapse: boolean): KeyChange | undefined {
     const { byName, ours } = this;
     const name = nameOf(record, location);
     if ((ours?.byName.get(name)?.contains.get(at.epoch) ?? 0) >= at.sequence) return undefined;
-    const known = byName.get(name);
-    if (known !== undefined) return known;
     // Expiry and eviction matter only for a key that a client changed on that node.
-    if (isLapse) return undefined;
-    const { storeId, partition, buffer } = record;
-    const { database, keyOffset, keyLength } = location;
-    const key = buffer.slice(keyOffset, keyOffset + keyLength);
-    const change = new KeyChange({ storeId, partition, database, key }, at);
-    byName.set(name, change);
+    if (isLapse) return byName.get(name);
+    this.trackTransaction(record, name);
+    if (this.isUnacknowledged(record)) return undefined;
+    if (isInTransaction(record)) this.hasTransaction = true;
+    let change = byName.get(name);
+    if (change === undefined) {
+      const { storeId, partition, buffer } = record;
+      const { database, keyOffset, keyLength } = location;
+      const key = buffer.slice(keyOffset, keyOffset + keyLength);
+      change = new KeyChange({ storeId, partition, database, key }, at);
+      byName.set(name, change);
+    }
+    change.involvesTransaction = this.transactionKeys.has(name);
     return change;
   }
 
   /** Removes only the keys that were changed earlier in the range. The other cleared keys are unknown here, so they are kept. */
-  protected clear(storeId: number, database: number, at: Moment): void {
-    for (const change of this.byName.values()) if (isCleared(change.name, storeId, database)) change.remove(at);
+  protected clear(record: EventRecord, database: number, at: Moment): void {
+    const isUnacknowledged = this.isUnacknowledged(record);
+    if (isInTransaction(record) && !isUnacknowledged) this.hasTransaction = true;
+    for (const [name, change] of this.byName) {
+      if (!isCleared(change.name, record.storeId, database)) continue;
+      this.trackTransaction(record, name);
+      if (isUnacknowledged) continue;
+      change.involvesTransaction = this.transactionKeys.has(name);
+      change.remove(at);
+    }
+  }
+
+  /** A plain write such as INCR may depend on the value that a transaction has left. A plain deletion does not. */
+  private trackTransaction(record: EventRecord, name: string): void {
+    const isDeletion = record.kind === EVENT_KINDS.entryRemoved || record.kind === EVENT_KINDS.shardCleared;
+    if (isInTransaction(record)) this.transactionKeys.add(name);
+    else if (isDeletion) this.transactionKeys.delete(name);
+  }
+
+  /** The steps of a two-phase commit have no flag, because they always wait for a majority. */
+  private isUnacknowledged(record: EventRecord): boolean {
+    if (this.ours?.hasMinorityEpoch ?? true) return false;
+    return isAwaited(record) || record.kind === EVENT_KINDS.transactionAdvanced;
   }
 }
 
@@ -260,7 +293,7 @@ export class OurChanges extends KeyChanges {
     return isLapse ? this.byName.get(name) : this.track(name, at);
   }
 
-  protected clear(storeId: number, database: number, at: Moment): void {
+  protected clear({ storeId }: EventRecord, database: number, at: Moment): void {
     for (const [name, wanted] of this.wanted) {
       if (isCleared(wanted.name, storeId, database)) this.track(name, at)?.remove(at);
     }

@@ -9,7 +9,7 @@ import { compareMoments, resolve, type SideOfKey } from './resolve.js';
 
 /**
  * How a key was settled. `adopted` means that only the other node changed it, so there was no conflict. `dropped` means that
- * its change involved a collection or a part of a long string, and is lost.
+ * its change involved a transaction, a collection or a part of a long string, and is lost.
  */
 export const CONFLICT_OUTCOMES = ['adopted', 'theirs', 'ours', 'merged', 'dropped'] as const;
 export type ConflictOutcome = (typeof CONFLICT_OUTCOMES)[number];
@@ -68,10 +68,14 @@ export function contentOf(
 /**
  * The other node's version of a collection would bring back elements that have been consumed here, such as finished jobs,
  * and its removal of one would discard elements that were added here. A collection that this node has not changed may be
- * removed or overwritten.
+ * removed or overwritten. Keys are settled one by one, so a transaction could not be adopted atomically.
  */
-function isDropped(ours: SideOfKey | undefined, { state }: KeyChange, current: EntryContent | undefined): boolean {
-  if (state === 'collection') return true;
+function isDropped(
+  ours: SideOfKey | undefined,
+  { state, involvesTransaction }: KeyChange,
+  current: EntryContent | undefined,
+): boolean {
+  if (state === 'collection' || involvesTransaction) return true;
   return current !== undefined && current.type !== VALUE_TYPE.STRING && (ours !== undefined || state === 'expiry');
 }
 

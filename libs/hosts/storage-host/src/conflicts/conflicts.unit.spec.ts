@@ -8,6 +8,7 @@ import {
 } from '#libs/data/change-feed';
 import { decodeEventNotice, type TableStore } from '#libs/control/cluster';
 import { ABSENT, EntryView } from '#libs/data/engine';
+import { joinRecords } from '#libs/data/events';
 import { ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
 import type { StorageOptions } from '../context/options.js';
@@ -34,6 +35,10 @@ class SplitBench {
       const notice = noResponders ? undefined : decodeEventNotice(payload);
       if (notice !== undefined) this.events.push(notice);
     });
+  }
+
+  get lossReasons(): string[] {
+    return this.events.filter(({ name }) => name === 'ChangesLost').map(({ fields }) => fields.reason);
   }
 
   at(node: string): TestGateway {
@@ -143,6 +148,50 @@ describe('a primary that was cut off while it took writes at ONE', () => {
     });
     const lost = split.events.filter(({ name }) => name === 'ChangesLost');
     expect(new Set(lost.map(({ fields }) => fields.reason))).toEqual(new Set(['collections']));
+  });
+
+  it('loses its transactions, and that is reported, but keeps its plain commands with several keys', () => {
+    const split = new SplitBench();
+    const host = split.rig.bench.hosts.get('s1')!;
+    split.run('s1', [['mset', '{t}from', '10', '{t}to', '0', '{t}old', 'x']]);
+    split.writeAlone('s1', [
+      ['mset', '{t}a', '1', '{t}b', '2'],
+      ['rename', '{t}old', '{t}new'],
+    ]);
+    host.onEvents = (events) => joinRecords(events, 0);
+    split.rig.bench.setReachable('s1', true);
+    split.writeAlone('s1', [['mset', '{t}from', '7', '{t}to', '3']]);
+    split.rig.lead('s2');
+    split.comeBack('s1');
+    expect(split.valuesEverywhere('{t}from', '{t}to', '{t}a', '{t}b', '{t}old', '{t}new')).toEqual(
+      everywhere('10', '0', '1', '2', '', 'x'),
+    );
+    expect(split.lossReasons).toEqual(['transactions']);
+  });
+
+  it('does not change a key that a transaction has locked', () => {
+    const split = new SplitBench();
+    const { bench } = split.rig;
+    split.writeAlone('s1', [['mset', '{t}locked', 'x', '{t}free', 'y']]);
+    split.rig.lead('s2');
+    const partition = bench.partitionOf('{t}');
+    const records = new Uint8Array(0);
+    const { transactions } = bench.hosts.get('s2')!.stores.get(0)!;
+    transactions.hold({ stage: 'prepared', partition, id: 't', home: 0, keys: ['{t}locked'], records });
+    split.comeBack('s1');
+    expect(split.valuesEverywhere('{t}locked', '{t}free')).toEqual(everywhere('', 'y'));
+    expect(split.lossReasons).toEqual(['transactions']);
+  });
+
+  it('brings the keys of a command whose events exceed a bus message', () => {
+    const split = new SplitBench();
+    const keys = Array.from({ length: 12 }, (_, i) => `{t}${i}`);
+    const value = 'x'.repeat(MIB / 10);
+    split.writeAlone('s1', [['mset', ...keys.flatMap((key) => [key, value])]]);
+    split.rig.lead('s2');
+    split.comeBack('s1');
+    expect(split.lossReasons).toEqual([]);
+    expect(NODES.map((node) => split.rig.entries(node))).toEqual([12, 12, 12]);
   });
 
   it('keeps the first write where the store says so', () => {

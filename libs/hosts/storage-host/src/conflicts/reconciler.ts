@@ -10,6 +10,7 @@ import {
   decodeSuffixAnswer,
   encodeSuffixAsked,
   type KeyChange,
+  type KeyName,
 } from '#libs/durability/conflicts';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
@@ -75,7 +76,9 @@ export class Reconciler {
     const settle = (ours: KeyChange | undefined, theirs: KeyChange) => this.settle(group, ours, theirs);
     const { readTail } = parts;
     const isSafe = (): boolean => parts.stores.isSafe(factorOf(group));
-    const begun = new Reconciliation(group, peer, last, this.nowMs, { positions, isSafe, readTail, settle });
+    const isLocked = ({ storeId, key }: KeyName): boolean =>
+      parts.stores.byId.get(storeId)?.transactions.isLocked(key, 0, key.length) === true;
+    const begun = new Reconciliation(group, peer, last, this.nowMs, { positions, isSafe, isLocked, readTail, settle });
     active.set(group, begun);
     this.ask(begun);
     return false;
@@ -147,9 +150,10 @@ export class Reconciler {
     this.active.delete(group);
     this.settled.set(nameOf(group, peer), { last, untilMs: this.nowMs + REMEMBERED_MS });
     if (loss !== undefined) this.logLoss(group, peer, loss);
-    else if (Object.values(counts).some((count) => count > 0) || unacknowledged > 0) {
-      this.logSettled(group, peer, counts, unacknowledged);
-      if (counts.dropped > 0) this.logLoss(group, peer, 'collections');
+    else {
+      const hasSettled = Object.values(counts).some((count) => count > 0) || unacknowledged > 0;
+      if (hasSettled) this.logSettled(group, peer, counts, unacknowledged);
+      for (const reason of reconciliation.partialLosses) this.logLoss(group, peer, reason);
     }
     this.parts.resume(group, peer);
   }
@@ -192,6 +196,8 @@ export class Reconciler {
 const LOSS_TEXTS: Readonly<Record<LossReason | 'no-primary', string>> = {
   collections:
     'changes of hashes, lists, sets, sorted sets and streams are never adopted; its other changes were settled',
+  transactions:
+    'changes made by transactions and scripts, and changes of locked keys, are never adopted; its other changes were settled',
   gone: 'its log does not reach back to where it went another way',
   'too-long': 'they are too many',
   'no-history': 'the log here does not reach back to where it went another way',

@@ -11,6 +11,7 @@
 import {
   CONFLICT_BOUNDS,
   type KeyChange,
+  type KeyName,
   OurChanges,
   type SuffixAnswer,
   type SuffixBatch,
@@ -26,15 +27,17 @@ const PAGES_PER_TURN = 4;
 
 /**
  * Why nothing became of a suffix: the replica's log does not reach back so far, or nobody knows where both logs part; there was too much;
- * this node's own log does not reach back; it took too long. `collections`: only its changes of collections are lost.
+ * this node's own log does not reach back; it took too long. `collections`, `transactions`: only those changes are lost.
  */
-export type LossReason = 'collections' | 'gone' | 'too-long' | 'no-history' | 'too-slow';
+export type LossReason = 'collections' | 'transactions' | 'gone' | 'too-long' | 'no-history' | 'too-slow';
 
 export interface ReconciliationParts {
   readonly positions: GroupPositions;
   /** Whether the group fails over only with a majority. */
   isSafe(): boolean;
   readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void;
+  /** Whether a transaction of this node has locked the key. */
+  isLocked(name: KeyName): boolean;
   /** Settles a key, as events of the turn under way; undefined where its store is no more. */
   settle(ours: KeyChange | undefined, theirs: KeyChange): SettledOutcome | undefined;
 }
@@ -44,6 +47,8 @@ export class Reconciliation {
   /** Once it is over, where it was in vain. */
   loss: LossReason | undefined;
   readonly counts = noConflicts();
+  /** Why some changes were dropped while the others were settled. */
+  readonly partialLosses = new Set<LossReason>();
   /** Records of operations that were never acknowledged, which are dropped. */
   unacknowledged = 0;
   /** The last record that both logs have, and the last one that was fetched; unknown at first. */
@@ -106,13 +111,13 @@ export class Reconciliation {
   /** Whether the whole suffix is known and unacknowledged. A `safe` group has no minority epochs unless one was seen. */
   private hasNothingToLose(): boolean {
     if (this.phase !== 'comparing' || this.pending !== undefined || !this.parts.isSafe()) return false;
-    return this.unsettled().length === 0;
+    return this.unsettled().length === 0 && this.partialLosses.size === 0;
   }
 
   private compare(common: Position): void {
     const theirs = new TheirChanges();
     this.fold(theirs);
-    if (theirs.byName.size === 0) return this.finish();
+    if (theirs.byName.size === 0 && !theirs.hasTransaction) return this.finish();
     this.compared = common;
     this.ours = new OurChanges(theirs.byName);
     this.phase = 'comparing';
@@ -143,8 +148,10 @@ export class Reconciliation {
     ours?.end();
     this.pending ??= this.unsettled();
     for (const [name, change] of this.pending.splice(0, CONFLICT_BOUNDS.keysPerTurn)) {
+      if (parts.isLocked(change.name)) change.involvesTransaction = true;
       const outcome = parts.settle(ours?.byName.get(name), change);
       if (outcome !== undefined) counts[outcome]++;
+      if (outcome === 'dropped') this.partialLosses.add(change.involvesTransaction ? 'transactions' : 'collections');
     }
     if (this.pending.length === 0) this.finish();
   }
@@ -154,6 +161,7 @@ export class Reconciliation {
     const theirs = new TheirChanges(this.ours);
     this.fold(theirs);
     this.unacknowledged = theirs.unacknowledged;
+    if (theirs.hasTransaction) this.partialLosses.add('transactions');
     this.batches = [];
     return [...theirs.byName];
   }

@@ -1,6 +1,7 @@
 /** Followers of stores with copies see what is committed, also where another owner becomes the primary. */
 import { NODES, ReplicatedBench } from '../../replication/replicated-bench.support.spec.js';
 import { type ChangesAnswer, decodeChangesAnswer, encodeChangesAsked, FIRST_ID } from '#libs/data/change-feed';
+import { joinRecords } from '#libs/data/events';
 import { utf8Text } from '#libs/foundation/kernel';
 import { MIB, SUBJECTS } from '../../storage-bench.support.spec.js';
 import { FeedFollower } from './feed-follower.support.spec.js';
@@ -40,6 +41,26 @@ function copyLate(rig: ReplicatedBench, follower: FeedFollower): void {
 }
 
 describe('the changes of a store with copies', () => {
+  it('mark the changes of a transaction and its last one, but not those of a plain command', () => {
+    const rig = new ReplicatedBench({}, { changes: 'values' });
+    const follower = new FeedFollower(rig.bench);
+    const gateway = rig.bench.gateway();
+    gateway.call(['mset', '{t}a', '1', '{t}b', '1']);
+    rig.bench.hosts.get('s1')!.onEvents = (events) => joinRecords(events, 0);
+    gateway.call(['set', '{t}a', '2'], ['del', '{t}b']);
+    gateway.call(['set', '{t}c', '3']);
+    rig.wait(50);
+    rig.lead('s2');
+    follower.poll(NODES);
+    expect(follower.changes.map(({ key, old_value, transaction }) => [key, old_value, transaction])).toEqual([
+      ['{t}a', undefined, undefined],
+      ['{t}b', undefined, undefined],
+      ['{t}a', '1', 'continues'],
+      ['{t}b', '1', 'ends'],
+      ['{t}c', undefined, 'ends'],
+    ]);
+  });
+
   it('are shown once a majority has them, so that none is seen which a failover takes back', () => {
     const rig = new ReplicatedBench({}, { changes: 'keys' });
     const { bench } = rig;
