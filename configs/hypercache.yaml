@@ -221,6 +221,11 @@ changes: # Change feeds and keyspace notifications
   stream_max_age_ms: 0 # How long the JetStream stream keeps changes; 0 for no limit.
   stream_replicas: 1 # Number of NATS servers that hold the JetStream stream.
 
+scripts: # Limits on Lua scripts and functions
+  max_steps: 50000000 # Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 500 or more. A much higher value lets a script outlast the leases of its node.
+  max_memory: 64mb # Memory that one script may use before it is stopped and its changes are discarded.
+  compiled_cache_size: 32mb # Memory for compiled scripts and libraries in each process. Evicted code is compiled again at its next use.
+
 encodings: # What OBJECT ENCODING reports; storage does not depend on it
   hash_max_listpack_entries: 512 # Most fields of a hash that is reported as listpack.
   hash_max_listpack_value: 64 # Longest field or value, in bytes, of a hash that is reported as listpack.

@@ -13,6 +13,7 @@ import {
   subjectsOf,
 } from '#libs/protocol/wire';
 import { CollectingLogger, CollectingTelemetry, ManualNetwork, SeededRng } from '#libs/testing/test-ports';
+import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import type { CommandTable } from '../table/command-table.js';
 
 export const PARTITION = 0;
@@ -55,6 +56,7 @@ export class SingleNode {
       rng: new SeededRng(),
       logger,
       telemetry: new CollectingTelemetry(),
+      scripts: SHARED_SCRIPTS,
     };
     const options = {
       ...STORAGE_DEFAULTS,

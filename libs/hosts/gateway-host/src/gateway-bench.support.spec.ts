@@ -34,6 +34,7 @@ import {
   REPLY_STATUS,
   subjectsOf,
 } from '#libs/protocol/wire';
+import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import {
   GATEWAY_DEFAULTS,
   GatewayHost,
@@ -256,7 +257,16 @@ export class GatewayBench {
     this.control = this.network.bus();
     const { time } = this.network;
     const { logger, telemetry, data, control } = this;
-    const ports = { control, data, clock: time, timers: time, rng: new SeededRng(), logger, telemetry };
+    const ports = {
+      control,
+      data,
+      clock: time,
+      timers: time,
+      rng: new SeededRng(),
+      logger,
+      telemetry,
+      scripts: SHARED_SCRIPTS,
+    };
     const identity = {
       cluster: 't',
       nodeId: 'g1',

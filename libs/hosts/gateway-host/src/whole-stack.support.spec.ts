@@ -14,6 +14,7 @@ import {
   ManualNetwork,
   SeededRng,
 } from '#libs/testing/test-ports';
+import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions } from './index.js';
 
 const TABLE = new CommandTable(ALL_COMMANDS);
@@ -84,7 +85,16 @@ export class Cluster {
     const { time } = network;
     return {
       buses,
-      ports: { control: buses[0], data: this.connect(buses[1]), clock: time, timers: time, rng, logger, telemetry },
+      ports: {
+        control: buses[0],
+        data: this.connect(buses[1]),
+        clock: time,
+        timers: time,
+        rng,
+        logger,
+        telemetry,
+        scripts: SHARED_SCRIPTS,
+      },
     };
   }
 

@@ -35,6 +35,7 @@ import {
   REPLY_STATUS,
   subjectsOf,
 } from '#libs/protocol/wire';
+import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from './index.js';
 import { FakeJetStream } from './subscribers/change-feed/fake-jetstream.support.spec.js';
 
@@ -143,6 +144,7 @@ export class StorageBench {
       processUsage,
       logger,
       telemetry,
+      scripts: SHARED_SCRIPTS,
       ...(disk !== undefined && { disk }),
       ...(ordered !== undefined && { ordered }),
     };

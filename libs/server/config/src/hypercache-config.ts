@@ -13,6 +13,7 @@ import { RebalanceConfig } from './rebalance-config.js';
 import { RaftConfig } from './raft-config.js';
 import { RepairConfig } from './repair-config.js';
 import { TransactionsConfig } from './transactions-config.js';
+import { ScriptsConfig } from './scripts-config.js';
 import { SecurityConfig } from './security-config.js';
 import { ListSetting, SectionOf } from './setting-types.js';
 import { defaultStore, StoreConfig, type StoreDefaults } from './stores-config.js';
@@ -86,6 +87,9 @@ export class HyperCacheConfig {
 
   @SectionOf(ChangesConfig, 'Change feeds and keyspace notifications')
   changes = new ChangesConfig();
+
+  @SectionOf(ScriptsConfig, 'Limits on Lua scripts and functions')
+  scripts = new ScriptsConfig();
 
   @SectionOf(EncodingsConfig, 'What OBJECT ENCODING reports; storage does not depend on it')
   encodings = new EncodingsConfig();

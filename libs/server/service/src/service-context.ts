@@ -11,6 +11,7 @@ import type {
   OrderedStores,
   ProcessInfo,
   Rng,
+  Scripts,
   Streams,
   Telemetry,
   Timers,
@@ -43,6 +44,8 @@ export interface ServiceContext {
   readonly disk: Disk;
   /** The ordered stores in the data folder. Absent if the service has none. */
   readonly ordered?: OrderedStores;
+  /** The Lua runtime, which starts at its first use. */
+  readonly scripts: Scripts;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly rng: Rng;

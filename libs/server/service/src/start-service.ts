@@ -9,6 +9,7 @@ import type { NestExpressApplication } from '@nestjs/platform-express';
 import { resolveNodeId, RuntimeConfig, type HyperCacheConfig, type Role } from '#libs/server/config';
 import { FilesDisk } from '#libs/adapters/disk-files';
 import { NestLoggerAdapter, type PinoLogger } from '#libs/adapters/logger-pino';
+import { LuaScripts } from '#libs/adapters/scripts-lua';
 import { LevelOrderedStores } from '#libs/adapters/ordered-level';
 import { MetricsRegistry } from '#libs/adapters/metrics-prom';
 import { browserGuard, REST_APPLICATION_OPTIONS } from '#libs/server/rest';
@@ -103,6 +104,11 @@ export async function startService(
     ...(buses.streams !== undefined && { streams: buses.streams }),
     disk: new FilesDisk(config.persistence.dataDir),
     ...(ordered !== undefined && { ordered }),
+    scripts: new LuaScripts({
+      maxSteps: config.scripts.maxSteps,
+      maxMemoryBytes: config.scripts.maxMemory,
+      compiledCacheBytes: config.scripts.compiledCacheSize,
+    }),
     clock: new SystemClock(),
     processUsage: new SystemProcessUsage(),
     timers,

@@ -5,5 +5,6 @@
 export { SimCluster, type SimClusterOptions } from './sim-cluster.js';
 export { runSeed, type SimReport, type SimRunOptions } from './sim-run.js';
 export { EventQueue } from './event-queue.js';
+export { useScripts } from './sim-scripts.js';
 export { SimRng } from './sim-rng.js';
 export { SimDisk, SimStorage, type DiskFaults, type DiskOperationName, type LaterTurns } from './sim-disk.js';

@@ -17,6 +17,7 @@ import type { SimLog } from './sim-log.js';
 import type { SimNetwork } from './sim-network.js';
 import { SimProcess, type SimProcessPorts } from './sim-process.js';
 import type { SimRng } from './sim-rng.js';
+import { scriptPorts } from './sim-scripts.js';
 import { SimClock, SimTimers } from './sim-time.js';
 
 export type MachineRole = 'coordinator' | 'storage-node' | 'gateway';
@@ -171,7 +172,7 @@ export class SimMachine {
     const timers = new SimTimers(process);
     const logger = world.log.logger(name);
     const disk = this.makeDisk(process);
-    const ports = { control, data, clock, timers, rng, logger, telemetry: NO_TELEMETRY };
+    const ports = { control, data, clock, timers, rng, logger, telemetry: NO_TELEMETRY, ...scriptPorts() };
     if (role === 'gateway') {
       this.gateway = new GatewayHost(ports, { ...gatewaySettings(world.settings, name), featureLevel }, COMMANDS);
       const { gateway } = this;

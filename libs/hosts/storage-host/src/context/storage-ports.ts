@@ -6,6 +6,7 @@ import type {
   OrderedStores,
   ProcessUsage,
   Rng,
+  Scripts,
   Streams,
   Telemetry,
   Timers,
@@ -28,4 +29,6 @@ export interface StoragePorts {
   readonly disk?: Disk;
   /** On-disk storage for tiered stores and history. Without it, tiered stores use only memory and there is no history. */
   readonly ordered?: OrderedStores;
+  /** The Lua runtime. Without it, the node cannot run scripts or functions. */
+  readonly scripts?: Scripts;
 }

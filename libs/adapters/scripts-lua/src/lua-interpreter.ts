@@ -1,0 +1,170 @@
+// Compiles and runs code in one Lua machine. Every operation starts from a memory image, so an operation may end with
+// an exception at any point without affecting the next one.
+
+import { parseLibraryShebang, parseScriptShebang, type ScriptLibrary } from '#libs/foundation/kernel';
+import type { ScriptHost, ScriptRun, ScriptWords } from '#libs/foundation/ports';
+import { BaseFunctions } from './api/base-functions.js';
+import { ErrorTables } from './api/error-tables.js';
+import { FunctionRegistry } from './api/function-registry.js';
+import { LuaToReply } from './api/lua-to-reply.js';
+import { createNames, type Names } from './api/names.js';
+import { NO_HOST, RedisFunctions } from './api/redis-functions.js';
+import type { RespOutput } from './api/resp-output.js';
+import { HANDLER_INDEX, Sandbox } from './api/sandbox.js';
+import type { LuaOptions } from './lua-options.js';
+import { LuaMachine, type MemoryImage } from './wasm/lua-machine.js';
+import { GLOBALS, LuaStack, REGISTRY } from './wasm/lua-stack.js';
+
+/** The registry key of an EVAL script's function. */
+const SCRIPT_KEY = 1;
+
+export interface CompiledCode {
+  /** The state of the interpreter with the code loaded. */
+  readonly image: MemoryImage;
+  /** Undefined for an EVAL script. */
+  readonly library: ScriptLibrary | undefined;
+  /** The indexes of the library's functions by lower-case name. */
+  readonly functionIndexes: ReadonlyMap<string, number> | undefined;
+}
+
+export class LuaInterpreter {
+  readonly machine: LuaMachine;
+  private readonly stack: LuaStack;
+  private readonly names: Names;
+  private readonly errors: ErrorTables;
+  private readonly base: BaseFunctions;
+  private readonly redis: RedisFunctions;
+  private readonly registry: FunctionRegistry;
+  private readonly sandbox: Sandbox;
+  private readonly replies: LuaToReply;
+  /** The state before any code is loaded. */
+  private readonly emptyImage: MemoryImage;
+
+  constructor(
+    private readonly options: LuaOptions,
+    output: RespOutput,
+  ) {
+    this.machine = new LuaMachine(options.maxMemoryBytes);
+    this.stack = new LuaStack(this.machine);
+    this.names = createNames(this.stack);
+    this.errors = new ErrorTables(this.stack, this.names);
+    this.base = new BaseFunctions(this.stack, this.names, options.maxSteps);
+    this.redis = new RedisFunctions(this.stack, this.names, this.errors);
+    this.registry = new FunctionRegistry(this.stack, this.errors);
+    this.replies = new LuaToReply(this.stack, this.names, output);
+    this.sandbox = new Sandbox(this.stack, this.names);
+    this.sandbox.install({ base: this.base, redis: this.redis, registry: this.registry }, options.redisVersion);
+    this.emptyImage = this.capture();
+  }
+
+  /** Returns the compiled script or an error text. */
+  compileScript(source: Uint8Array): CompiledCode | string {
+    const shebang = parseScriptShebang(source);
+    if (typeof shebang === 'string') return shebang;
+    this.machine.restore(this.emptyImage, this.options.maxSteps);
+    const fault = this.load(source.subarray(shebang.bodyOffset), this.names['@user_script']);
+    if (fault !== undefined) return `ERR Error compiling script (new function): ${fault}`;
+    this.stack.api.rawseti(this.machine.state, REGISTRY, SCRIPT_KEY);
+    return { image: this.capture(), library: undefined, functionIndexes: undefined };
+  }
+
+  /** Returns the loaded library or an error text. */
+  compileLibrary(source: Uint8Array, log: ScriptHost['log'] = NO_HOST.log): CompiledCode | string {
+    const shebang = parseLibraryShebang(source);
+    if (typeof shebang === 'string') return shebang;
+    const { state, api } = this.machine;
+    this.machine.restore(this.emptyImage, this.options.maxSteps);
+    this.sandbox.enterLibrary();
+    const fault = this.load(source.subarray(shebang.bodyOffset), this.names['@user_function']);
+    if (fault !== undefined) return `ERR Error compiling function: ${fault}`;
+    this.redis.host = { ...NO_HOST, log };
+    this.registry.open();
+    try {
+      if (api.pcall(state, 0, 0) !== 0) return `ERR Error registering functions: ${this.errors.describe(state)}`;
+      const functions = this.registry.close();
+      if (functions.length === 0) return 'ERR No functions registered';
+      api.settop(state, HANDLER_INDEX);
+      this.sandbox.finishLibrary();
+      const functionIndexes = new Map(functions.map(({ name }, index) => [name.toLowerCase(), index]));
+      return { image: this.capture(), library: { name: shebang.name, functions }, functionIndexes };
+    } finally {
+      this.registry.close();
+      this.redis.endRun();
+    }
+  }
+
+  /** Runs a script or a function and writes its reply. If it raises an error, returns the text and writes nothing. */
+  run(code: CompiledCode, run: ScriptRun, host: ScriptHost): string | undefined {
+    const { state, api } = this.machine;
+    const functionIndex =
+      run.functionName === undefined ? 0 : code.functionIndexes?.get(run.functionName.toLowerCase());
+    if (functionIndex === undefined) return 'ERR Function not found';
+    this.machine.restore(code.image, this.options.maxSteps);
+    this.base.generator.seed(run.seed);
+    this.base.errorFrame = undefined;
+    this.redis.host = host;
+    try {
+      api.rawgeti(state, REGISTRY, SCRIPT_KEY + functionIndex);
+      const argumentCount = code.library === undefined ? this.setGlobalWords(run) : this.pushWordArguments(run);
+      if (api.pcall(state, argumentCount, HANDLER_INDEX) !== 0) {
+        return this.describeError(code.library?.functions[functionIndex].name ?? run.code.sha);
+      }
+      api.settop(state, HANDLER_INDEX + 1);
+      this.replies.write(run.version, this.redis.version);
+      return undefined;
+    } finally {
+      this.redis.endRun();
+    }
+  }
+
+  /** Pushes the compiled function. Returns the compiler's message if the source is invalid. */
+  private load(source: Uint8Array, chunkName: number): string | undefined {
+    const { machine, stack } = this;
+    const address = machine.borrow(source.length);
+    machine.bytes.set(source, address);
+    const status = stack.api.loadbuffer(machine.state, address, source.length, stack.nameAddress(chunkName));
+    machine.release(address);
+    return status === 0 ? undefined : stack.text(machine.state, -1);
+  }
+
+  private capture(): MemoryImage {
+    this.stack.collectGarbage();
+    return this.machine.capture();
+  }
+
+  /** Sets KEYS and ARGV for a script. Returns the number of its arguments. */
+  private setGlobalWords({ words, firstKey, keyCount }: ScriptRun): number {
+    const { state, api } = this.machine;
+    api.enablereadonlytable(state, GLOBALS, 0);
+    this.stack.pushName(state, this.names.KEYS);
+    this.pushWords(words, firstKey, firstKey + keyCount);
+    api.rawset(state, GLOBALS);
+    this.stack.pushName(state, this.names.ARGV);
+    this.pushWords(words, firstKey + keyCount, words.count);
+    api.rawset(state, GLOBALS);
+    api.enablereadonlytable(state, GLOBALS, 1);
+    return 0;
+  }
+
+  /** Pushes the keys and the arguments for a function. Returns the number of its arguments. */
+  private pushWordArguments({ words, firstKey, keyCount }: ScriptRun): number {
+    this.pushWords(words, firstKey, firstKey + keyCount);
+    this.pushWords(words, firstKey + keyCount, words.count);
+    return 2;
+  }
+
+  private pushWords(words: ScriptWords, start: number, end: number): void {
+    const { state, api } = this.machine;
+    api.createtable(state, end - start, 0);
+    for (let index = start; index < end; index++) {
+      this.stack.pushBytes(state, words.buffer, words.offsets[index], words.lengths[index]);
+      api.rawseti(state, -2, index - start + 1);
+    }
+  }
+
+  private describeError(scriptName: string): string {
+    const text = this.errors.describe(this.machine.state);
+    const frame = this.base.errorFrame;
+    return frame === undefined ? text : `${text} script: ${scriptName}, on ${frame.source}:${frame.line}.`;
+  }
+}

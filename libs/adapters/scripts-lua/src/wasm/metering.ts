@@ -1,0 +1,143 @@
+// Adds a step counter to a WebAssembly module. Every function call, loop iteration and bulk memory operation subtracts
+// from the counter, and the module traps when it becomes negative. The counter therefore also bounds the work that
+// Lua's instruction hook cannot see, such as pattern matching, sorting, JSON and garbage collection.
+
+import { ByteWriter } from '#libs/foundation/kernel';
+import {
+  appendEntries,
+  FUNCTION_KIND,
+  I32,
+  leb,
+  NO_RESULT,
+  OP,
+  SECTION,
+  type Sections,
+  wasmName,
+  WasmReader,
+  writeSized,
+} from './binary-format.js';
+
+/** The functions that metering adds to the module's exports. */
+export interface StepExports {
+  setSteps(steps: number): void;
+  /** Subtracts steps and returns the remainder. Traps if it is negative. */
+  chargeSteps(steps: number): number;
+  stepsLeft(): number;
+}
+
+export interface MeteringPlan {
+  readonly importedFunctions: number;
+  /** Instructions to insert at the start of a function, by function index. */
+  readonly prologues: ReadonlyMap<number, readonly number[]>;
+}
+
+const MEMORY_COPY = 10;
+const MEMORY_FILL = 11;
+const FUNCTION_TYPE = 0x60;
+const MUTABLE = 1;
+/** A bulk memory operation costs one step per 2^4 bytes. */
+const BYTES_PER_STEP_LOG2 = 4;
+/** A call costs one step per this many bytes of the function's code, up to MAX_CALL_STEPS. */
+const CODE_BYTES_PER_STEP = 192;
+const MAX_CALL_STEPS = 6;
+
+export function addMetering(sections: Sections, plan: MeteringPlan): void {
+  const counter = appendEntries(sections, SECTION.global, [[I32, MUTABLE, OP.i32Const, 0, OP.end]]);
+  const getCounter = [OP.globalGet, ...leb(counter)];
+  const setCounter = [OP.globalSet, ...leb(counter)];
+  const trapIfNegative = [...getCounter, OP.i32Const, 0, OP.i32LtS, OP.if, NO_RESULT, OP.unreachable, OP.end];
+  const charge = (amount: number[]): number[] => [
+    ...getCounter,
+    ...amount,
+    OP.i32Sub,
+    ...setCounter,
+    ...trapIfNegative,
+  ];
+  const argument = [OP.localGet, 0];
+  const added = [
+    {
+      name: 'chargeBytes',
+      type: [1, I32, 1, I32],
+      code: [...charge([...argument, OP.i32Const, BYTES_PER_STEP_LOG2, OP.i32ShrU]), ...argument],
+    },
+    { name: 'chargeSteps', type: [1, I32, 1, I32], code: [...charge(argument), ...getCounter] },
+    { name: 'setSteps', type: [1, I32, 0], code: [...argument, ...setCounter] },
+    { name: 'stepsLeft', type: [0, 1, I32], code: getCounter },
+  ];
+  const types = added.map(({ type }) => [FUNCTION_TYPE, ...type]);
+  const firstType = appendEntries(sections, SECTION.type, types);
+  const declarations = added.map((_, index) => leb(firstType + index));
+  const first = plan.importedFunctions + appendEntries(sections, SECTION.function, declarations);
+  const exports = added.map(({ name }, index) => [...wasmName(name), FUNCTION_KIND, ...leb(first + index)]);
+  appendEntries(sections, SECTION.export, exports);
+
+  meterCode(sections, plan, {
+    steps: Array.from({ length: MAX_CALL_STEPS + 1 }, (_, steps) => Uint8Array.from(charge([OP.i32Const, steps]))),
+    bytes: Uint8Array.of(OP.call, ...leb(first)),
+  });
+  const bodies = added.map(({ code }) => [...leb(code.length + 2), 0, ...code, OP.end]);
+  appendEntries(sections, SECTION.code, bodies);
+}
+
+interface Charges {
+  /** The instructions that charge a fixed number of steps, by that number. */
+  readonly steps: readonly Uint8Array[];
+  /** The instructions that charge for the byte count on top of the operand stack, and leave it there. */
+  readonly bytes: Uint8Array;
+}
+
+function meterCode(sections: Sections, plan: MeteringPlan, charges: Charges): void {
+  const reader = new WasmReader(sections.get(SECTION.code)!);
+  const count = reader.number();
+  const output = new ByteWriter(2 * reader.bytes.length);
+  const body = new ByteWriter();
+  output.bytes(reader.bytes, 0, reader.at);
+  for (let index = 0; index < count; index++) {
+    body.reset();
+    meterFunction(new WasmReader(reader.sized()), body, charges, plan.prologues.get(plan.importedFunctions + index));
+    writeSized(output, body.written());
+  }
+  sections.set(SECTION.code, output.written());
+}
+
+function meterFunction(reader: WasmReader, output: ByteWriter, charges: Charges, prologue?: readonly number[]): void {
+  const { bytes } = reader;
+  let copied = 0;
+  const insert = (at: number, instructions: Uint8Array): void => {
+    output.bytes(bytes, copied, at - copied);
+    output.bytes(instructions);
+    copied = at;
+  };
+  for (let localGroups = reader.number(); localGroups > 0; localGroups--) {
+    reader.number();
+    reader.byte();
+  }
+  insert(reader.at, charges.steps[Math.min(Math.ceil(bytes.length / CODE_BYTES_PER_STEP), MAX_CALL_STEPS)]);
+  if (prologue !== undefined) insert(reader.at, Uint8Array.from(prologue));
+  while (!reader.isAtEnd) {
+    const start = reader.at;
+    const opcode = reader.byte();
+    skipImmediates(reader, opcode);
+    if (opcode === OP.loop) insert(reader.at, charges.steps[1]);
+    else if (opcode === OP.prefix && bytes[start + 1] >= MEMORY_COPY) insert(start, charges.bytes);
+  }
+  output.bytes(bytes, copied);
+}
+
+/** Knows the instructions of WebAssembly 1.0, saturating conversions, `memory.copy` and `memory.fill`. */
+function skipImmediates(reader: WasmReader, opcode: number): void {
+  let numbers = 0;
+  if (opcode === OP.f32Const) reader.at += 4;
+  else if (opcode === OP.f64Const) reader.at += 8;
+  else if (opcode === OP.brTable) numbers = reader.number() + 1;
+  else if (opcode === OP.callIndirect || (opcode >= OP.firstLoad && opcode <= OP.lastStore)) numbers = 2;
+  else if (opcode >= OP.localGet && opcode <= OP.i64Const) numbers = 1;
+  else if (opcode >= OP.block && opcode <= OP.if) numbers = 1;
+  else if (opcode === OP.br || opcode === OP.brIf || opcode === OP.call) numbers = 1;
+  else if (opcode === OP.prefix) {
+    const operation = reader.number();
+    if (operation === MEMORY_COPY) numbers = 2;
+    else if (operation === MEMORY_FILL) numbers = 1;
+  }
+  for (; numbers > 0; numbers--) reader.number();
+}

@@ -1,0 +1,25 @@
+import { BytesSetting, IntegerSetting } from './setting-types.js';
+
+/** A script blocks its storage node while it runs, so the limits keep it well below the duration of a lease. */
+export class ScriptsConfig {
+  @IntegerSetting({
+    doc: 'Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 500 or more. A much higher value lets a script outlast the leases of its node.',
+    min: 100_000,
+    max: 2_000_000_000,
+  })
+  maxSteps = 50_000_000;
+
+  @BytesSetting({
+    doc: 'Memory that one script may use before it is stopped and its changes are discarded.',
+    min: 1 << 20,
+    max: 1 << 30,
+  })
+  maxMemory = 64 << 20;
+
+  @BytesSetting({
+    doc: 'Memory for compiled scripts and libraries in each process. Evicted code is compiled again at its next use.',
+    min: 1 << 20,
+    max: 1 << 30,
+  })
+  compiledCacheSize = 32 << 20;
+}
