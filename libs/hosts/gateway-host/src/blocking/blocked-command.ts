@@ -135,12 +135,13 @@ export class BlockedCommand implements ClientWait {
     if (this.isAnswered || this.ending !== undefined) return this.finish(this.ending ?? NO_REPLY);
     if (spanning !== undefined && this.isWaiting && this.startTransaction(spanning, nowMs)) return;
     if (this.isWaiting && nowMs >= asked.deadlineMs) return this.finish(this.timeoutReply());
+    // A renewal during this pause would only bring another hint, and keep later waiters from proceeding.
+    if (spanning?.isDue === true && this.isWaiting) {
+      this.wakeAtMs = Math.min(spanning.retryAtMs, asked.deadlineMs);
+      return;
+    }
     const target = this.nextTarget();
-    this.wakeAtMs = Math.min(
-      target.dueAtMs,
-      asked.deadlineMs,
-      spanning?.isDue === true ? spanning.retryAtMs : Infinity,
-    );
+    this.wakeAtMs = Math.min(target.dueAtMs, asked.deadlineMs);
     if (target.dueAtMs > nowMs) return;
     this.send({ target, mode: this.modeFor(target), number: this.host.nextNumber() });
   }
@@ -235,7 +236,7 @@ export class BlockedCommand implements ClientWait {
     target.isChecked = true;
     target.isPinned = status === BLOCKED_REPLY;
     // If the transaction then finds nothing, a ready target is probed again.
-    this.endAttempt(target, isReady ? Math.max(nowMs, spanning?.retryAtMs ?? 0) : nowMs + BOUNDS.waiterRenewalMs);
+    this.endAttempt(target, isReady ? nowMs : nowMs + BOUNDS.waiterRenewalMs);
   }
 
   private onResult(target: Target, reply: Uint8Array, nowMs: number): void {
