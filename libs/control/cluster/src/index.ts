@@ -269,3 +269,5 @@ export type {
 } from './messages/services.js';
 export { TableDecoder } from './codec/table-decoder.js';
 export { isSamePlacement, isTogetherPrefix, slotPrefixesOf, TOGETHER_PREFIX_ADVICE } from './stores/store-placement.js';
+export { LIBRARY_POLICIES, type LoadLibraries, type ScriptChange } from './messages/cluster-change.js';
+export { librariesBytes, type TableLibrary } from './scripts/library.js';

@@ -39,6 +39,10 @@ export const CLUSTER_LIMITS = {
   /** ACL rules as text: of one user, and of all users together, because the table is one message. */
   maxUserRulesBytes: 4 * KIB,
   maxUserRulesBytesInAll: 16 * KIB,
+  /** Function libraries: their number, their total size (see {@link libraryRoomBytes}), and the length of a name. */
+  maxLibraries: 256,
+  maxLibrariesBytes: 256 * KIB,
+  maxFunctionNameLength: 256,
   /** The highest store id. Store ids have 16 bits on the wire. */
   maxStoreId: 0xffff,
   /** Changes in one request. */
@@ -104,8 +108,6 @@ const LARGEST_NODE_BYTES = 3 * 64 + CLUSTER_LIMITS.maxHostLength + 64;
 const LARGEST_PARTITION_BYTES = 16;
 const LARGEST_MOVE_BYTES = 16;
 const LARGEST_COPY_BYTES = 2;
-/** While one owner more or less is taking effect, the owners before count too. */
-const LARGEST_OUTGOING = CLUSTER_LIMITS.maxReplicas + CLUSTER_LIMITS.maxPartitions;
 /** The name, and 181 bytes for all other fields at their longest. */
 const LARGEST_STORE_BYTES = 64 + 200;
 const LARGEST_TOGETHER_PREFIX_BYTES = CLUSTER_LIMITS.maxTogetherPrefixBytes + 8;
@@ -113,17 +115,31 @@ const LARGEST_TTL_PREFIX_BYTES = CLUSTER_LIMITS.maxTtlPrefixBytes + 24;
 const LARGEST_USER_BYTES = CLUSTER_LIMITS.maxUserNameLength + 34 * CLUSTER_LIMITS.maxPasswords + 16;
 const LARGEST_SETTING_BYTES = CLUSTER_LIMITS.maxSettingPathLength + CLUSTER_LIMITS.maxSettingValueBytes + 12;
 
-assert(
-  CLUSTER_LIMITS.maxNodes * LARGEST_NODE_BYTES +
-    CLUSTER_LIMITS.maxPartitions * LARGEST_PARTITION_BYTES +
-    (CLUSTER_LIMITS.maxReplicas + LARGEST_OUTGOING) * LARGEST_COPY_BYTES +
+/** Returns the size of the largest table with this number of partitions, without function libraries. */
+function largestTableBytes(partitionCount: number): number {
+  const replicas = Math.min(CLUSTER_LIMITS.maxReplicas, partitionCount * CLUSTER_LIMITS.maxOwners);
+  // While one owner more or less is taking effect, the previous owners count too.
+  const outgoing = replicas + partitionCount;
+  return (
+    CLUSTER_LIMITS.maxNodes * LARGEST_NODE_BYTES +
+    partitionCount * LARGEST_PARTITION_BYTES +
+    (replicas + outgoing) * LARGEST_COPY_BYTES +
     CLUSTER_LIMITS.maxMoves * LARGEST_MOVE_BYTES +
     CLUSTER_LIMITS.maxStores * LARGEST_STORE_BYTES +
     CLUSTER_LIMITS.maxTtlPrefixesInAll * LARGEST_TTL_PREFIX_BYTES +
     CLUSTER_LIMITS.maxTogetherPrefixesInAll * LARGEST_TOGETHER_PREFIX_BYTES +
     CLUSTER_LIMITS.maxUsers * LARGEST_USER_BYTES +
     CLUSTER_LIMITS.maxUserRulesBytesInAll +
-    CLUSTER_LIMITS.maxSettings * LARGEST_SETTING_BYTES <
-    CLUSTER_LIMITS.maxTableBytes,
+    CLUSTER_LIMITS.maxSettings * LARGEST_SETTING_BYTES
+  );
+}
+
+assert(
+  largestTableBytes(CLUSTER_LIMITS.maxPartitions) < CLUSTER_LIMITS.maxTableBytes,
   'the largest table must fit one bus message',
 );
+
+/** Returns the total size of the function libraries that fit any table with this number of partitions. */
+export function libraryRoomBytes(partitionCount: number): number {
+  return Math.min(CLUSTER_LIMITS.maxLibrariesBytes, CLUSTER_LIMITS.maxTableBytes - largestTableBytes(partitionCount));
+}

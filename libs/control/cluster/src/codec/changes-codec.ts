@@ -3,7 +3,13 @@
  */
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { assertNever } from '#libs/foundation/kernel';
-import { REFUSAL_CODES, type ChangeReply, type ChangeRequest, type ClusterChange } from '../messages/cluster-change.js';
+import {
+  LIBRARY_POLICIES,
+  REFUSAL_CODES,
+  type ChangeReply,
+  type ChangeRequest,
+  type ClusterChange,
+} from '../messages/cluster-change.js';
 import { check, checkFormatVersion, decodeMessage, toChoice, toName, toNumber, toReason, toToken } from './decode.js';
 import {
   ChangeReplySchema,
@@ -32,12 +38,13 @@ import {
   type StoreFilter,
 } from '../stores/store-definition.js';
 import { EVICTION_SCOPES, POLICY_NAMES } from '../stores/store-policies.js';
+import { fromLibrary, toLibrary } from './library-codec.js';
 import { fromUser, toUser } from './user-codec.js';
 import { isUserEdit } from '../users/user-edits.js';
 import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_REQUEST = {
-  maxBytes: CLUSTER_LIMITS.maxMessageBytes,
+  maxBytes: CLUSTER_LIMITS.maxMessageBytes + CLUSTER_LIMITS.maxLibrariesBytes,
   maxOccurrences: { 4: CLUSTER_LIMITS.maxChangesAtOnce },
 };
 const BOUNDS_OF_REPLY = { maxBytes: CLUSTER_LIMITS.maxMessageBytes, maxOccurrences: {} };
@@ -50,9 +57,10 @@ export function encodeChangeRequest(request: ChangeRequest): Uint8Array {
     ChangeRequestSchema,
     create(ChangeRequestSchema, { formatVersion: FORMAT_VERSION, clusterId, requestId, changes, traceparent }),
   );
-  if (bytes.length > CLUSTER_LIMITS.maxMessageBytes) {
-    throw new RangeError(`the changes have ${bytes.length} bytes; at most ${CLUSTER_LIMITS.maxMessageBytes} are taken`);
-  }
+  const hasLibraries = request.changes.some(({ type }) => type === 'LoadLibraries');
+  const maxBytes = hasLibraries ? BOUNDS_OF_REQUEST.maxBytes : CLUSTER_LIMITS.maxMessageBytes;
+  if (bytes.length > maxBytes)
+    throw new RangeError(`the changes have ${bytes.length} bytes; at most ${maxBytes} are taken`);
   return bytes;
 }
 
@@ -108,6 +116,14 @@ function fromChange(change: ClusterChange): MessageInitShape<typeof ChangeSchema
       return { change: { case: 'changeUser', value: { initial: fromUser(change.initial), edits: [...change.edits] } } };
     case 'RemoveUser':
       return { change: { case: 'removeUser', value: { name: change.name } } };
+    case 'LoadLibraries': {
+      const { libraries, policy, maxBytes } = change;
+      return { change: { case: 'loadLibraries', value: { libraries: libraries.map(fromLibrary), policy, maxBytes } } };
+    }
+    case 'DeleteLibrary':
+      return { change: { case: 'deleteLibrary', value: { name: change.name } } };
+    case 'FlushScripts':
+      return { change: { case: 'flushScripts', value: {} } };
     case 'DrainNode':
       return { change: { case: 'drainNode', value: { nodeId: change.nodeId } } };
     case 'UndrainNode':
@@ -192,6 +208,15 @@ function toChange({ change }: ChangeMessage): ClusterChange {
     }
     case 'removeUser':
       return { type: 'RemoveUser', name: change.value.name };
+    case 'loadLibraries': {
+      const { libraries, maxBytes } = change.value;
+      const policy = toChoice(LIBRARY_POLICIES, change.value.policy, 'policy for libraries');
+      return { type: 'LoadLibraries', libraries: libraries.map(toLibrary), policy, maxBytes };
+    }
+    case 'deleteLibrary':
+      return { type: 'DeleteLibrary', name: change.value.name };
+    case 'flushScripts':
+      return { type: 'FlushScripts' };
     case 'drainNode':
       return { type: 'DrainNode', nodeId: change.value.nodeId };
     case 'undrainNode':

@@ -22,6 +22,7 @@ import {
 } from '../generated/hypercache/control/v1/cluster_table_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { MEMBER_ROLES, NODE_STATUSES } from '../table/member.js';
+import { fromLibrary, toLibrary } from './library-codec.js';
 import { sharing } from './shared-decoding.js';
 import { fromStores, toStores } from './store-codec.js';
 import { fromUser, toUser } from './user-codec.js';
@@ -37,6 +38,7 @@ const BOUNDS_OF_TABLE = {
     12: CLUSTER_LIMITS.maxTtlPrefixesInAll,
     14: CLUSTER_LIMITS.maxUsers,
     15: CLUSTER_LIMITS.maxTogetherPrefixesInAll,
+    16: CLUSTER_LIMITS.maxLibraries,
   },
 };
 
@@ -57,6 +59,8 @@ export function encodeClusterTable(table: ClusterTable): Uint8Array {
       settings: table.settings.map(({ path, value }) => ({ path, value })),
       rebalanceStopped: table.rebalanceStopped === true,
       users: (table.users ?? []).map(fromUser),
+      libraries: (table.libraries ?? []).map(fromLibrary),
+      scriptGeneration: BigInt(table.scriptGeneration ?? 0),
     }),
   );
   assert(bytes.length <= CLUSTER_LIMITS.maxTableBytes, 'a table within its limits fits one message');
@@ -79,6 +83,9 @@ function toClusterTable(bytes: Uint8Array): ClusterTable {
   checkDistinct(settings, (setting) => setting.path, 'setting');
   const users = message.users.map(toUser);
   checkDistinct(users, (user) => user.name, 'user');
+  const libraries = message.libraries.map(toLibrary);
+  checkDistinct(libraries, (library) => library.name, 'library');
+  const scriptGeneration = toNumber(message.scriptGeneration, 'script generation');
   return {
     featureLevel: message.featureLevel,
     clusterId: toToken(message.clusterId, 'cluster id'),
@@ -91,6 +98,8 @@ function toClusterTable(bytes: Uint8Array): ClusterTable {
     settings,
     ...(message.rebalanceStopped ? { rebalanceStopped: true } : {}),
     ...(users.length === 0 ? {} : { users }),
+    ...(libraries.length === 0 ? {} : { libraries }),
+    ...(scriptGeneration === 0 ? {} : { scriptGeneration }),
   };
 }
 

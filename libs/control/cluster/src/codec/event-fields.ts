@@ -14,6 +14,8 @@ import type { TableNode, TableStore } from '../table/cluster-table.js';
 import { check, decodeMessage, toReason, toToken } from './decode.js';
 import { ClusterTableSchema, TableNodeSchema } from '../generated/hypercache/control/v1/cluster_table_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
+import { decodeLibrary, encodeLibrary } from './library-codec.js';
+import type { TableLibrary } from '../scripts/library.js';
 import { fromStores, toStores } from './store-codec.js';
 import { decodeUser, encodeUser } from './user-codec.js';
 import type { ClusterUser } from '../users/user.js';
@@ -148,6 +150,11 @@ const USER: FieldCodec<ClusterUser> = {
   read: (reader) => decodeUser(readMessage(reader)),
 };
 
+const LIBRARY: FieldCodec<TableLibrary> = {
+  write: (writer, library) => writeMessage(writer, encodeLibrary(library)),
+  read: (reader) => decodeLibrary(readMessage(reader)),
+};
+
 function listOf<T>(element: FieldCodec<T>, maxLength: number): FieldCodec<readonly T[]> {
   return {
     write: (writer, values) => {
@@ -213,6 +220,9 @@ export const EVENT_ROWS: EventRows = {
   FeatureLevelRaised: { code: 33, since: 2, fields: { level: U16 } },
   UserChanged: { code: 34, since: 2, fields: { user: USER, requestId: REQUEST_ID } },
   UserRemoved: { code: 35, since: 2, fields: { name: TEXT, requestId: REQUEST_ID } },
+  LibraryLoaded: { code: 36, since: 3, fields: { library: LIBRARY, requestId: REQUEST_ID } },
+  LibraryDeleted: { code: 37, since: 3, fields: { name: TEXT, requestId: REQUEST_ID } },
+  ScriptsFlushed: { code: 38, since: 3, fields: { requestId: REQUEST_ID } },
   EpochServed: { code: 26, fields: { partition: PARTITION, epoch: U32 } },
 };
 

@@ -1,4 +1,5 @@
-/** A change that an operator or tool makes to a running cluster: to stores, settings, users or partition ownership. */
+/** A change that an operator or tool makes to a running cluster: to stores, settings, users, scripts or partition ownership. */
+import type { TableLibrary } from '../scripts/library.js';
 import type { StoreChanges, StoreDefinition } from '../stores/store-definition.js';
 import type { UserEdit } from '../users/user-edits.js';
 import type { ClusterUser } from '../users/user.js';
@@ -15,7 +16,26 @@ export type ClusterChange =
   | { readonly type: 'ChangeUser'; readonly initial: ClusterUser; readonly edits: readonly UserEdit[] }
   /** Removes the user. A user with that name in a gateway's configuration applies again. */
   | { readonly type: 'RemoveUser'; readonly name: string }
+  | ScriptChange
   | NodeChange;
+
+export type ScriptChange =
+  | LoadLibraries
+  | { readonly type: 'DeleteLibrary'; readonly name: string }
+  /** Makes every gateway empty its script cache. */
+  | { readonly type: 'FlushScripts' };
+
+/** The existing libraries are all kept (`append`), kept unless a new one has their name (`replace`), or all deleted. */
+export const LIBRARY_POLICIES = ['append', 'replace', 'flush'] as const;
+
+/** The coordinator does not compile code: the requester must have checked that it registers the listed functions. */
+export interface LoadLibraries {
+  readonly type: 'LoadLibraries';
+  readonly libraries: readonly TableLibrary[];
+  readonly policy: (typeof LIBRARY_POLICIES)[number];
+  /** A further limit on the size of all libraries together, for a bus with small messages. */
+  readonly maxBytes: number;
+}
 
 /** A change to partition ownership. It takes time to complete, so acceptance means only that it has started. */
 export type NodeChange =

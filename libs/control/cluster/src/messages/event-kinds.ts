@@ -2,7 +2,7 @@
 import type { ClusterEventName } from '../state-machine/cluster-event.js';
 import type { EventNoticeName } from './event-notice.js';
 
-export const EVENT_KINDS = ['cluster', 'node', 'partition', 'store', 'setting', 'user'] as const;
+export const EVENT_KINDS = ['cluster', 'node', 'partition', 'store', 'setting', 'user', 'script'] as const;
 export type EventKind = (typeof EVENT_KINDS)[number];
 
 const KIND_OF_EVENT: Readonly<Record<ClusterEventName, EventKind>> = {
@@ -35,6 +35,9 @@ const KIND_OF_EVENT: Readonly<Record<ClusterEventName, EventKind>> = {
   SettingReset: 'setting',
   UserChanged: 'user',
   UserRemoved: 'user',
+  LibraryLoaded: 'script',
+  LibraryDeleted: 'script',
+  ScriptsFlushed: 'script',
 };
 
 /** Returns an event's category, or undefined for notices that nodes publish themselves, which are never listed. */

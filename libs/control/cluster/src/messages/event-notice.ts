@@ -35,6 +35,9 @@ export const EVENT_FIELDS = {
   SettingReset: ['path'],
   UserChanged: ['name', 'state'],
   UserRemoved: ['name'],
+  LibraryLoaded: ['name'],
+  LibraryDeleted: ['name'],
+  ScriptsFlushed: [],
 } as const satisfies Record<ClusterEventName, readonly string[]>;
 
 /**
@@ -123,6 +126,7 @@ function fieldsOf(event: ClusterEvent): Readonly<Record<string, string>> {
       return { nodeId: event.nodeId, weight: String(event.weight) };
     case 'RebalanceRequested':
     case 'RebalanceStopped':
+    case 'ScriptsFlushed':
       return {};
     case 'MoveStarted':
     case 'PartitionMoved':
@@ -152,7 +156,10 @@ function fieldsOf(event: ClusterEvent): Readonly<Record<string, string>> {
       return { path: event.path };
     case 'UserChanged':
       return { name: event.user.name, state: event.user.isEnabled ? 'on' : 'off' };
+    case 'LibraryLoaded':
+      return { name: event.library.name };
     case 'UserRemoved':
+    case 'LibraryDeleted':
       return { name: event.name };
     default:
       return assertNever(event);

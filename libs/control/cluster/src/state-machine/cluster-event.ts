@@ -1,3 +1,4 @@
+import type { TableLibrary } from '../scripts/library.js';
 import type { TableNode, TableStore } from '../table/cluster-table.js';
 import type { ClusterUser } from '../users/user.js';
 
@@ -50,7 +51,11 @@ export type ClusterEvent =
   /** Nodes revert to their configured value. */
   | ({ readonly type: 'SettingReset'; readonly path: string } & Requested)
   | ({ readonly type: 'UserChanged'; readonly user: ClusterUser } & Requested)
-  | ({ readonly type: 'UserRemoved'; readonly name: string } & Requested);
+  | ({ readonly type: 'UserRemoved'; readonly name: string } & Requested)
+  /** Adds the library, or replaces the one with the same name. */
+  | ({ readonly type: 'LibraryLoaded'; readonly library: TableLibrary } & Requested)
+  | ({ readonly type: 'LibraryDeleted'; readonly name: string } & Requested)
+  | ({ readonly type: 'ScriptsFlushed' } & Requested);
 
 export type ClusterEventName = ClusterEvent['type'];
 

@@ -7,6 +7,7 @@ import type { ClusterState } from './cluster-state.js';
 import type { ClusterTable, TableStore } from '../table/cluster-table.js';
 import { decideNodeChange } from './decide-node-changes.js';
 import { refusedAs as refused } from './decide-parts.js';
+import { decideScriptChange } from './decide-script-changes.js';
 import { decideUserChange } from './decide-user-changes.js';
 import { evolveAll } from './evolve.js';
 import { CLUSTER_LIMITS } from '../limits.js';
@@ -98,6 +99,10 @@ function decideChange(
     case 'ChangeUser':
     case 'RemoveUser':
       return decideUserChange(table, requestId, change);
+    case 'LoadLibraries':
+    case 'DeleteLibrary':
+    case 'FlushScripts':
+      return decideScriptChange(table, requestId, change);
     case 'DrainNode':
     case 'UndrainNode':
     case 'ForgetNode':

@@ -30,6 +30,7 @@ import {
 } from './evolve-partitions.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import type { NodeStatus } from '../table/member.js';
+import type { TableLibrary } from '../scripts/library.js';
 import type { ClusterUser } from '../users/user.js';
 import { FIRST_FEATURE_LEVEL } from '../versions.js';
 
@@ -182,6 +183,12 @@ function changed(
       return withUser(table, event.user.name, event.user);
     case 'UserRemoved':
       return withUser(table, event.name);
+    case 'LibraryLoaded':
+      return withLibrary(table, event.library.name, event.library);
+    case 'LibraryDeleted':
+      return withLibrary(table, event.name);
+    case 'ScriptsFlushed':
+      return { ...table, scriptGeneration: (table.scriptGeneration ?? 0) + 1 };
     default:
       return assertNever(event);
   }
@@ -215,6 +222,15 @@ function withSetting(table: ClusterTable, path: string, value: string | undefine
 function withUser({ users: before = [], ...rest }: ClusterTable, name: string, user?: ClusterUser): ClusterTable {
   const users = replaced(before, (each) => each.name, name, user);
   return users.length === 0 ? rest : { ...rest, users };
+}
+
+function withLibrary(
+  { libraries: before = [], ...rest }: ClusterTable,
+  name: string,
+  library?: TableLibrary,
+): ClusterTable {
+  const libraries = replaced(before, (each) => each.name, name, library);
+  return libraries.length === 0 ? rest : { ...rest, libraries };
 }
 
 /** Items ordered by their keys, with another one, or none, in the place of that key's. */

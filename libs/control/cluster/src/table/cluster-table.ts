@@ -1,4 +1,5 @@
 import type { Endpoints, MemberRole, NodeStatus } from './member.js';
+import type { TableLibrary } from '../scripts/library.js';
 import type { StoreDefinition } from '../stores/store-definition.js';
 import type { ClusterUser } from '../users/user.js';
 
@@ -25,6 +26,10 @@ export interface ClusterTable {
   readonly rebalanceStopped?: true;
   /** Gateway users that were changed at run time, ordered by name. Omitted if there are none. */
   readonly users?: readonly ClusterUser[];
+  /** Function libraries, ordered by name. Omitted if there are none. */
+  readonly libraries?: readonly TableLibrary[];
+  /** The number of SCRIPT FLUSH commands so far. A gateway empties its script cache when it grows. Omitted if 0. */
+  readonly scriptGeneration?: number;
 }
 
 export interface TableNode {
@@ -114,7 +119,7 @@ export function isReachable(status: NodeStatus): boolean {
  */
 export function hasSameRest(a: ClusterTable, b: ClusterTable): boolean {
   if (a.nodes !== b.nodes || a.stores !== b.stores || a.settings !== b.settings) return false;
-  if (a.users !== b.users) return false;
+  if (a.users !== b.users || a.libraries !== b.libraries || a.scriptGeneration !== b.scriptGeneration) return false;
   if (a.clusterId !== b.clusterId || a.clusterName !== b.clusterName || a.hashSeed !== b.hashSeed) return false;
   if (a.featureLevel !== b.featureLevel || a.rebalanceStopped !== b.rebalanceStopped) return false;
   return a.partitions.length === b.partitions.length;

@@ -113,5 +113,7 @@ function adviceTo(beginAnew: string): string {
 function essenceOf(table: ClusterTable): Uint8Array {
   const partition = settledPartition(1, []);
   const partitions = table.partitions.map(() => partition);
-  return withChecksum(encodeClusterTable({ ...table, tableVersion: 1, nodes: [], partitions }));
+  return withChecksum(
+    encodeClusterTable({ ...table, tableVersion: 1, nodes: [], partitions, libraries: [], scriptGeneration: 0 }),
+  );
 }

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/cluster_table.proto.
  */
 export const file_hypercache_control_v1_cluster_table: GenFile = /*@__PURE__*/
-  fileDesc("CiloeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2x1c3Rlcl90YWJsZS5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIscECgxDbHVzdGVyVGFibGUSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SFQoNZmVhdHVyZV9sZXZlbBgCIAEoDRISCgpjbHVzdGVyX2lkGAMgASgJEhQKDGNsdXN0ZXJfbmFtZRgEIAEoCRIRCgloYXNoX3NlZWQYBSABKAcSFQoNdGFibGVfdmVyc2lvbhgGIAEoBBIXCg9wYXJ0aXRpb25fY291bnQYByABKA0SLwoFbm9kZXMYCCADKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVOb2RlEjkKCnBhcnRpdGlvbnMYCSADKAsyJS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVQYXJ0aXRpb24SMQoGc3RvcmVzGAogAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRhYmxlU3RvcmUSNQoIc2V0dGluZ3MYCyADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVTZXR0aW5nEjsKDHR0bF9wcmVmaXhlcxgMIAMoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZVR0bFByZWZpeBIZChFyZWJhbGFuY2Vfc3RvcHBlZBgNIAEoCBIvCgV1c2VycxgOIAMoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXISPAoIdG9nZXRoZXIYDyADKAsyKi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVUb2dldGhlclByZWZpeCK7AgoJVGFibGVOb2RlEg8KB25vZGVfaWQYASABKAkSLwoEcm9sZRgCIAEoDjIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5NZW1iZXJSb2xlEhMKC2luY2FybmF0aW9uGAMgASgEEhgKEHNvZnR3YXJlX3ZlcnNpb24YBCABKAkSMwoJZW5kcG9pbnRzGAUgASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLkVuZHBvaW50cxIMCgR6b25lGAYgASgJEg4KBndlaWdodBgHIAEoDRIxCgZzdGF0dXMYCCABKA4yIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZVN0YXR1cxIPCgdyYWZ0X2lkGAkgASgNEhIKCnJlcGxpY2F0ZXMYCiABKAgSEgoKcmVhZHNfenN0ZBgLIAEoCCKgAQoOVGFibGVQYXJ0aXRpb24SDQoFZXBvY2gYASABKA0SDgoGb3duZXJzGAIgAygNEhEKCW1vdmluZ190bxgDIAEoDRIPCgdtb3ZlX2lkGAQgASgEEg8KB3ByaW1hcnkYBSABKA0SEAoIb3V0Z29pbmcYBiADKA0SGAoLbW92aW5nX2Zyb20YByABKA1IAIgBAUIOCgxfbW92aW5nX2Zyb20imwQKClRhYmxlU3RvcmUSCgoCaWQYASABKA0SDAoEbmFtZRgCIAEoCRIMCgR0eXBlGAMgASgJEhoKEm1lbW9yeV9saW1pdF9ieXRlcxgEIAEoBBIWCg5kZWZhdWx0X3R0bF9tcxgFIAEoBBIOCgZwb2xpY3kYBiABKAkSFgoOZXZpY3Rpb25fc2NvcGUYByABKAkSEwoLaWRsZV90dGxfbXMYCCABKAQSEgoKbWF4X3R0bF9tcxgJIAEoBBIWCg5maWx0ZXJfZW5hYmxlZBgKIAEoCBIiChpmaWx0ZXJfZmFsc2VfcG9zaXRpdmVfcmF0ZRgLIAEoARISCgp0aW1lc3RhbXBzGAwgASgIEiAKGGZpbHRlcl9uZWFyX3N0YWxlbmVzc19tcxgNIAEoDRIQCghyZXBsaWNhcxgOIAEoDRITCgtjb25zaXN0ZW5jeRgPIAEoCRIQCghmYWlsb3ZlchgQIAEoCRIPCgdjaGFuZ2VzGBEgASgJEhEKCWlzX3RpZXJlZBgSIAEoCBIWCg5tYXhfZGlza19ieXRlcxgTIAEoBBIRCgljb25mbGljdHMYGiABKAkSEgoKaGlzdG9yeV9tcxgUIAEoBBIZChFtYXhfaGlzdG9yeV9ieXRlcxgVIAEoBBIZChFzdGFuZHNfZm9yX3JhbmRvbRgbIAEoCBIcChRyZXBsaWNhX3N0YWxlbmVzc19tcxgcIAEoDSJCCg5TdG9yZVR0bFByZWZpeBIQCghzdG9yZV9pZBgBIAEoDRIOCgZwcmVmaXgYAiABKAkSDgoGdHRsX21zGAMgASgEIjcKE1N0b3JlVG9nZXRoZXJQcmVmaXgSEAoIc3RvcmVfaWQYASABKA0SDgoGcHJlZml4GAIgASgJIiQKEFRvZ2V0aGVyUHJlZml4ZXMSEAoIcHJlZml4ZXMYASADKAkiKwoMVGFibGVTZXR0aW5nEgwKBHBhdGgYASABKAkSDQoFdmFsdWUYAiABKAkiZgoJVGFibGVVc2VyEgwKBG5hbWUYASABKAkSEgoKaXNfZW5hYmxlZBgCIAEoCBIPCgdpc19vcGVuGAMgASgIEhcKD3Bhc3N3b3JkX2hhc2hlcxgEIAMoDBINCgVydWxlcxgFIAEoDCq1AQoKTm9kZVN0YXR1cxIbChdOT0RFX1NUQVRVU19VTlNQRUNJRklFRBAAEhIKDk5PREVfU1RBVFVTX1VQEAESFwoTTk9ERV9TVEFUVVNfU1VTUEVDVBACEhQKEE5PREVfU1RBVFVTX0RPV04QAxIUChBOT0RFX1NUQVRVU19MRUZUEAQSGAoUTk9ERV9TVEFUVVNfRFJBSU5JTkcQBRIXChNOT0RFX1NUQVRVU19KT0lOSU5HEAZiBnByb3RvMw", [file_hypercache_control_v1_member]);
+  fileDesc("CiloeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2x1c3Rlcl90YWJsZS5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIpoFCgxDbHVzdGVyVGFibGUSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SFQoNZmVhdHVyZV9sZXZlbBgCIAEoDRISCgpjbHVzdGVyX2lkGAMgASgJEhQKDGNsdXN0ZXJfbmFtZRgEIAEoCRIRCgloYXNoX3NlZWQYBSABKAcSFQoNdGFibGVfdmVyc2lvbhgGIAEoBBIXCg9wYXJ0aXRpb25fY291bnQYByABKA0SLwoFbm9kZXMYCCADKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVOb2RlEjkKCnBhcnRpdGlvbnMYCSADKAsyJS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVQYXJ0aXRpb24SMQoGc3RvcmVzGAogAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRhYmxlU3RvcmUSNQoIc2V0dGluZ3MYCyADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVTZXR0aW5nEjsKDHR0bF9wcmVmaXhlcxgMIAMoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZVR0bFByZWZpeBIZChFyZWJhbGFuY2Vfc3RvcHBlZBgNIAEoCBIvCgV1c2VycxgOIAMoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXISPAoIdG9nZXRoZXIYDyADKAsyKi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVUb2dldGhlclByZWZpeBI2CglsaWJyYXJpZXMYECADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVMaWJyYXJ5EhkKEXNjcmlwdF9nZW5lcmF0aW9uGBEgASgEIrsCCglUYWJsZU5vZGUSDwoHbm9kZV9pZBgBIAEoCRIvCgRyb2xlGAIgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YAyABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgEIAEoCRIzCgllbmRwb2ludHMYBSABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYBiABKAkSDgoGd2VpZ2h0GAcgASgNEjEKBnN0YXR1cxgIIAEoDjIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlU3RhdHVzEg8KB3JhZnRfaWQYCSABKA0SEgoKcmVwbGljYXRlcxgKIAEoCBISCgpyZWFkc196c3RkGAsgASgIIqABCg5UYWJsZVBhcnRpdGlvbhINCgVlcG9jaBgBIAEoDRIOCgZvd25lcnMYAiADKA0SEQoJbW92aW5nX3RvGAMgASgNEg8KB21vdmVfaWQYBCABKAQSDwoHcHJpbWFyeRgFIAEoDRIQCghvdXRnb2luZxgGIAMoDRIYCgttb3ZpbmdfZnJvbRgHIAEoDUgAiAEBQg4KDF9tb3ZpbmdfZnJvbSKbBAoKVGFibGVTdG9yZRIKCgJpZBgBIAEoDRIMCgRuYW1lGAIgASgJEgwKBHR5cGUYAyABKAkSGgoSbWVtb3J5X2xpbWl0X2J5dGVzGAQgASgEEhYKDmRlZmF1bHRfdHRsX21zGAUgASgEEg4KBnBvbGljeRgGIAEoCRIWCg5ldmljdGlvbl9zY29wZRgHIAEoCRITCgtpZGxlX3R0bF9tcxgIIAEoBBISCgptYXhfdHRsX21zGAkgASgEEhYKDmZpbHRlcl9lbmFibGVkGAogASgIEiIKGmZpbHRlcl9mYWxzZV9wb3NpdGl2ZV9yYXRlGAsgASgBEhIKCnRpbWVzdGFtcHMYDCABKAgSIAoYZmlsdGVyX25lYXJfc3RhbGVuZXNzX21zGA0gASgNEhAKCHJlcGxpY2FzGA4gASgNEhMKC2NvbnNpc3RlbmN5GA8gASgJEhAKCGZhaWxvdmVyGBAgASgJEg8KB2NoYW5nZXMYESABKAkSEQoJaXNfdGllcmVkGBIgASgIEhYKDm1heF9kaXNrX2J5dGVzGBMgASgEEhEKCWNvbmZsaWN0cxgaIAEoCRISCgpoaXN0b3J5X21zGBQgASgEEhkKEW1heF9oaXN0b3J5X2J5dGVzGBUgASgEEhkKEXN0YW5kc19mb3JfcmFuZG9tGBsgASgIEhwKFHJlcGxpY2Ffc3RhbGVuZXNzX21zGBwgASgNIkIKDlN0b3JlVHRsUHJlZml4EhAKCHN0b3JlX2lkGAEgASgNEg4KBnByZWZpeBgCIAEoCRIOCgZ0dGxfbXMYAyABKAQiNwoTU3RvcmVUb2dldGhlclByZWZpeBIQCghzdG9yZV9pZBgBIAEoDRIOCgZwcmVmaXgYAiABKAkiJAoQVG9nZXRoZXJQcmVmaXhlcxIQCghwcmVmaXhlcxgBIAMoCSIrCgxUYWJsZVNldHRpbmcSDAoEcGF0aBgBIAEoCRINCgV2YWx1ZRgCIAEoCSJmCglUYWJsZVVzZXISDAoEbmFtZRgBIAEoCRISCgppc19lbmFibGVkGAIgASgIEg8KB2lzX29wZW4YAyABKAgSFwoPcGFzc3dvcmRfaGFzaGVzGAQgAygMEg0KBXJ1bGVzGAUgASgMImMKDFRhYmxlTGlicmFyeRIMCgRuYW1lGAEgASgJEgwKBGNvZGUYAiABKAwSNwoJZnVuY3Rpb25zGAMgAygLMiQuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRhYmxlRnVuY3Rpb24iVgoNVGFibGVGdW5jdGlvbhIMCgRuYW1lGAEgASgJEhgKC2Rlc2NyaXB0aW9uGAIgASgMSACIAQESDQoFZmxhZ3MYAyABKA1CDgoMX2Rlc2NyaXB0aW9uKrUBCgpOb2RlU3RhdHVzEhsKF05PREVfU1RBVFVTX1VOU1BFQ0lGSUVEEAASEgoOTk9ERV9TVEFUVVNfVVAQARIXChNOT0RFX1NUQVRVU19TVVNQRUNUEAISFAoQTk9ERV9TVEFUVVNfRE9XThADEhQKEE5PREVfU1RBVFVTX0xFRlQQBBIYChROT0RFX1NUQVRVU19EUkFJTklORxAFEhcKE05PREVfU1RBVFVTX0pPSU5JTkcQBmIGcHJvdG8z", [file_hypercache_control_v1_member]);
 
 /**
  * Members, partitions and stores: all that gateways and storage nodes need to work without a coordinator.
@@ -116,6 +116,20 @@ export type ClusterTable = Message<"hypercache.control.v1.ClusterTable"> & {
    * @generated from field: repeated hypercache.control.v1.StoreTogetherPrefix together = 15;
    */
   together: StoreTogetherPrefix[];
+
+  /**
+   * Function libraries, ordered by name. Written from feature level 3.
+   *
+   * @generated from field: repeated hypercache.control.v1.TableLibrary libraries = 16;
+   */
+  libraries: TableLibrary[];
+
+  /**
+   * The number of SCRIPT FLUSH commands so far. Written from feature level 3.
+   *
+   * @generated from field: uint64 script_generation = 17;
+   */
+  scriptGeneration: bigint;
 };
 
 /**
@@ -555,6 +569,64 @@ export type TableUser = Message<"hypercache.control.v1.TableUser"> & {
  */
 export const TableUserSchema: GenMessage<TableUser> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_cluster_table, 8);
+
+/**
+ * @generated from message hypercache.control.v1.TableLibrary
+ */
+export type TableLibrary = Message<"hypercache.control.v1.TableLibrary"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Including the shebang line.
+   *
+   * @generated from field: bytes code = 2;
+   */
+  code: Uint8Array;
+
+  /**
+   * @generated from field: repeated hypercache.control.v1.TableFunction functions = 3;
+   */
+  functions: TableFunction[];
+};
+
+/**
+ * Describes the message hypercache.control.v1.TableLibrary.
+ * Use `create(TableLibrarySchema)` to create a new message.
+ */
+export const TableLibrarySchema: GenMessage<TableLibrary> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_cluster_table, 9);
+
+/**
+ * @generated from message hypercache.control.v1.TableFunction
+ */
+export type TableFunction = Message<"hypercache.control.v1.TableFunction"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: optional bytes description = 2;
+   */
+  description?: Uint8Array | undefined;
+
+  /**
+   * From the lowest bit: no-writes, allow-oom, allow-stale, no-cluster, allow-cross-slot-keys.
+   *
+   * @generated from field: uint32 flags = 3;
+   */
+  flags: number;
+};
+
+/**
+ * Describes the message hypercache.control.v1.TableFunction.
+ * Use `create(TableFunctionSchema)` to create a new message.
+ */
+export const TableFunctionSchema: GenMessage<TableFunction> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_cluster_table, 10);
 
 /**
  * What the coordinator holds a member for.
