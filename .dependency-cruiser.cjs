@@ -35,6 +35,7 @@ const HOST_FOLDERS = {
     'health',
     'admin',
     'transactions',
+    'scripts',
     'dispatch',
   ],
   'storage-host': [

@@ -12,6 +12,7 @@ import { HYPERCACHE_COMMANDS } from './hypercache/index.js';
 import { HYPERLOGLOG_COMMANDS } from './hyperloglog/index.js';
 import { LIST_COMMANDS } from './list/index.js';
 import { PUBSUB_COMMANDS } from './pubsub/index.js';
+import { SCRIPTING_COMMANDS } from './scripting/index.js';
 import { SERVER_COMMANDS } from './server/index.js';
 import { SET_COMMANDS } from './set/index.js';
 import { SORT_COMMANDS } from './sort/index.js';
@@ -48,5 +49,6 @@ export const ALL_COMMANDS: readonly Command[] = [
   ...STORE_COMMANDS,
   ...STREAM_COMMANDS,
   ...HISTORY_COMMANDS,
+  ...SCRIPTING_COMMANDS,
   ...TRANSACTION_COMMANDS,
 ];

@@ -3,7 +3,7 @@ import { decoded } from './testing/decoded.js';
 import type { Plain } from './testing/decoded.js';
 import { GatewayBench } from './testing/gateway-bench.js';
 import { describeBesideRedis, RealRedis } from '../../../test/support/real-redis.js';
-import { evalScript, NUMKEYS_ROWS } from './testing/numkeys-rows.support.spec.js';
+import { NUMKEYS_ROWS } from './testing/numkeys-rows.support.spec.js';
 import { wordsOf } from './testing/request-text.js';
 
 /** What COMMAND INFO and COMMAND DOCS say, and what gateway commands answer, beside Redis 7.0. */
@@ -58,12 +58,10 @@ function argumentShapes(docs: Plain): Plain {
 describeBesideRedis('metadata beside redis-server 7.0', () => {
   let redis: RealRedis;
   const bench = new GatewayBench();
-  const numkeysBench = new GatewayBench([evalScript]);
   beforeAll(async () => {
     redis = await RealRedis.start();
     await redis.run([['HELLO', '3']]);
     bench.session.protocol = 3;
-    numkeysBench.session.protocol = 3;
   });
   afterAll(() => redis.stop());
 
@@ -89,7 +87,7 @@ describeBesideRedis('metadata beside redis-server 7.0', () => {
       const row = infoRow((decoded(reply) as Plain[])[0], false) as Plain[];
       return [...row.slice(3, 6), row[8]];
     };
-    expect(keyFields(numkeysBench.run(`COMMAND INFO ${name}`))).toEqual(keyFields(theirs));
+    expect(keyFields(bench.run(`COMMAND INFO ${name}`))).toEqual(keyFields(theirs));
   });
 
   it.each(
@@ -100,7 +98,7 @@ describeBesideRedis('metadata beside redis-server 7.0', () => {
     ]),
   )('COMMAND GETKEYS %s', async (line) => {
     const [theirs] = await redis.run([wordsOf(`COMMAND GETKEYS ${line}`)]);
-    expect(numkeysBench.run(`COMMAND GETKEYS ${line}`)).toBe(theirs);
+    expect(bench.run(`COMMAND GETKEYS ${line}`)).toBe(theirs);
   });
 
   it.each(KNOWN.map((row) => row.name))('COMMAND DOCS %s', async (name) => {

@@ -12,6 +12,8 @@ const GROUPING_MS = 60_000;
 export interface AclEvent {
   readonly reason: Denial['reason'] | 'auth';
   readonly object: string;
+  /** Where the command was refused. Defaults to `toplevel`. */
+  readonly context?: 'toplevel' | 'lua';
   readonly username: string;
   /** The client, as a line of CLIENT LIST. */
   readonly clientInfo: string;
@@ -34,17 +36,27 @@ export class AclLog {
   }
 
   add(event: AclEvent, nowMs: number): void {
-    const { reason, clientInfo } = event;
+    const { reason, clientInfo, context = 'toplevel' } = event;
     const object = event.object.slice(0, MAX_TEXT_CHARS);
     const username = event.username.slice(0, MAX_TEXT_CHARS);
     const isSame = (entry: AclLogEntry): boolean =>
-      entry.reason === reason && entry.object === object && entry.username === username;
+      entry.reason === reason && entry.context === context && entry.object === object && entry.username === username;
     const at = this.list
       .slice(0, GROUPING_ENTRIES)
       .findIndex((entry) => isSame(entry) && nowMs - entry.updatedAtMs <= GROUPING_MS);
     const { id, count, createdAtMs } =
       at < 0 ? { id: this.nextId++, count: 0, createdAtMs: nowMs } : this.list.splice(at, 1)[0];
-    this.list.unshift({ reason, object, username, clientInfo, id, count: count + 1, createdAtMs, updatedAtMs: nowMs });
+    this.list.unshift({
+      reason,
+      context,
+      object,
+      username,
+      clientInfo,
+      id,
+      count: count + 1,
+      createdAtMs,
+      updatedAtMs: nowMs,
+    });
     if (this.list.length > MAX_ENTRIES) this.list.pop();
   }
 

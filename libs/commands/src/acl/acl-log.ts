@@ -43,7 +43,7 @@ function writeEntry(reply: ReplyWriter, entry: AclLogEntry, nowMs: number): void
   const fields = Object.entries({
     count: entry.count,
     reason: entry.reason,
-    context: 'toplevel',
+    context: entry.context ?? 'toplevel',
     object: entry.object,
     username: entry.username,
     'age-seconds': Math.max(0, nowMs - entry.updatedAtMs) / 1000,

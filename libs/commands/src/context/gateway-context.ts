@@ -20,6 +20,7 @@ import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
 import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
 import type { Channels, Subscriptions } from '../pubsub/channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
+import type { ScriptRegistry } from '../scripting/script-registry.js';
 import type { Request } from '../arguments/request.js';
 import type { ClientTracking, TrackingOptions } from './client-tracking.js';
 
@@ -360,6 +361,9 @@ export interface GatewayContext {
     ask: (diagnostics: Diagnostics, done: (result: T) => void) => void,
     answer: (reply: ReplyWriter, result: T) => void,
   ): void;
+  readonly scripts: ScriptRegistry;
+  /** Defers the reply until `begin` calls back. The client's later commands wait meanwhile. */
+  waitFor<T>(begin: (done: (result: T) => void) => void, answer: (reply: ReplyWriter, result: T) => void): void;
   /** Writes checkpoints that include the client's earlier writes. Defers the reply until they are durable or one fails. */
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void;
   /** Reads change feeds, blocking if the request asks for it. Defers the reply as {@link changeCluster} does. */

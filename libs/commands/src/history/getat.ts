@@ -15,7 +15,7 @@ export const getat = defineStorageCommand({
   arity: 3,
   route: 'key',
   needsPrimary: true,
-  flags: ['readonly'],
+  flags: ['readonly', 'noscript'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
   group: 'hypercache',

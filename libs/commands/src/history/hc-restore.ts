@@ -19,7 +19,7 @@ export const hcRestore = defineStorageCommand({
   name: 'hc.restore',
   arity: 7,
   route: 'cursor',
-  flags: ['write', 'denyoom'],
+  flags: ['write', 'denyoom', 'noscript'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
   notifications: { stored: 'hc.restore' },

@@ -20,7 +20,7 @@ export const history = defineStorageCommand({
   arity: -2,
   route: 'key',
   needsPrimary: true,
-  flags: ['readonly'],
+  flags: ['readonly', 'noscript'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
   group: 'hypercache',

@@ -18,7 +18,7 @@ export const hcFiltercopy = defineStorageCommand({
   arity: 2,
   route: 'all',
   merge: 'nodes',
-  flags: ['readonly'],
+  flags: ['readonly', 'noscript'],
   group: 'store',
   since: 'hypercache',
   uses: () => [READS_ALL_KEYS],

@@ -9,7 +9,7 @@ export const hcLastcheckpoint = defineStorageCommand({
   arity: 1,
   route: 'all',
   merge: 'min',
-  flags: ['readonly', 'fast'],
+  flags: ['readonly', 'fast', 'noscript'],
   ignoresEntries: true,
   group: 'store',
   since: 'hypercache',

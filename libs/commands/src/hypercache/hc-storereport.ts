@@ -16,7 +16,7 @@ export const hcStorereport = defineStorageCommand({
   route: 'all',
   merge: 'nodes',
   ignoresEntries: true,
-  flags: ['readonly'],
+  flags: ['readonly', 'noscript'],
   group: 'store',
   since: 'hypercache',
   uses: namedOrAllStores(1),

@@ -5,7 +5,11 @@ import { inOptionWords } from './option-words.js';
 /** What a client hears of a change that it asked for: OK, or why it was not made. */
 export function replyToChange(reply: ReplyWriter, outcome: ChangeOutcome): void {
   if (outcome.ok) reply.ok();
-  else reply.error(`${prefixOf(outcome.code)} ${inOptionWords(outcome.reason)}`);
+  else reply.error(changeErrorText({ ...outcome, reason: inOptionWords(outcome.reason) }));
+}
+
+export function changeErrorText({ code, reason }: Exclude<ChangeOutcome, { ok: true }>): string {
+  return `${prefixOf(code)} ${reason}`;
 }
 
 function prefixOf(code: Exclude<ChangeOutcome, { ok: true }>['code']): string {

@@ -21,7 +21,8 @@ const CATEGORY_OF_GROUP: Partial<Record<CommandGroup, AclCategory>> = {
 export function aclCategories(command: CommandRow): readonly AclCategory[] {
   const found = new Set<AclCategory>(command.categories);
   const { flags } = command;
-  if (flags.includes('readonly')) found.add('read');
+  // What a script reads is checked command by command.
+  if (flags.includes('readonly') && command.group !== 'scripting') found.add('read');
   if (flags.includes('write')) found.add('write');
   if (flags.includes('pubsub')) found.add('pubsub');
   if (flags.includes('blocking')) found.add('blocking');

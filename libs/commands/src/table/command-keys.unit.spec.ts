@@ -1,6 +1,6 @@
 import { GatewayBench } from '../testing/gateway-bench.js';
 import { zunionstore } from '../sorted-set/zunionstore.js';
-import { evalScript, NUMKEYS_ROWS } from '../testing/numkeys-rows.support.spec.js';
+import { NUMKEYS_ROWS } from '../testing/numkeys-rows.support.spec.js';
 import { requestOf, wordsOf } from '../testing/request-text.js';
 import { hasKeys, keyIndexes } from './command-keys.js';
 import { CommandTable } from './command-table.js';
@@ -48,7 +48,7 @@ describe('keys after a numkeys argument', () => {
   });
 
   it('are listed by COMMAND GETKEYS', () => {
-    const bench = new GatewayBench([evalScript]);
+    const bench = new GatewayBench();
     expect(bench.run('COMMAND GETKEYS zunionstore o 1 a WEIGHTS 2')).toBe('*2\r\n$1\r\no\r\n$1\r\na\r\n');
     expect(bench.run('COMMAND GETKEYS lmpop 1 a LEFT')).toBe('*1\r\n$1\r\na\r\n');
     expect(bench.run('COMMAND GETKEYS eval script 0')).toBe('*0\r\n');

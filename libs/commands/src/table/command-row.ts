@@ -14,6 +14,7 @@ export type CommandFlag =
   | 'fast'
   | 'loading'
   | 'stale'
+  | 'skip_monitor'
   | 'noscript'
   | 'no_async_loading'
   | 'no_auth'

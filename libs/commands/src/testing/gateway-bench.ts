@@ -7,7 +7,7 @@ import {
   type ReplicationReport,
   type TableStore,
 } from '#libs/control/cluster';
-import { assert, latin1Text } from '#libs/foundation/kernel';
+import { assert, AssertionError, latin1Text } from '#libs/foundation/kernel';
 import { ReplyWriter, type RespValue } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
 import { AclLog } from '../acl/acl-log-entries.js';
@@ -241,6 +241,10 @@ export class GatewayBench {
       monitor: () => this.reply.ok(),
       currentInfo: (_, answer) => answer(this.reply, INFO),
       diagnose: () => assert(false, 'diagnostics are tested on a real gateway'),
+      get scripts(): never {
+        throw new AssertionError('scripts are tested on a real gateway');
+      },
+      waitFor: (begin, answer) => begin((result) => answer(this.reply, result)),
       save: (answer) => answer(this.reply, undefined),
       table: this.table,
       channels: this.channels,

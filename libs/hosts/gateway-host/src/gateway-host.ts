@@ -283,7 +283,8 @@ export class GatewayHost {
     connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
     const transactions = this.parts.submitter.waitingCount + this.parts.crossPartition.count;
-    if (inFlight + blocked.count + transactions + this.parts.diagnostics.queries.count === 0) this.onIdle?.();
+    const queries = this.parts.diagnostics.queries.count + this.parts.scripts.confirmations.count;
+    if (inFlight + blocked.count + transactions + queries === 0) this.onIdle?.();
   }
 
   private onTable(routing: RoutingTable): void {
@@ -299,6 +300,7 @@ export class GatewayHost {
       context.refusalOf(session, command, request, ports.clock.wallMs()),
     );
     this.parts.tracking.onTable(routing);
+    this.parts.scripts.onTable(routing.table);
     changes.onTable(routing.tableVersion);
   }
 }

@@ -2,7 +2,7 @@
  * Constructs the components of a gateway in dependency order. A component reads only from components that were
  * constructed before it. Calls in the other direction are events.
  */
-import type { CommandTable } from '#libs/commands';
+import { clientLine, type CommandTable } from '#libs/commands';
 import {
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
@@ -52,6 +52,8 @@ import { NearFilters } from './near-filter/near-filters.js';
 import { PubSub } from './pubsub/pubsub.js';
 import { OperationRouter } from './routing/operation-router.js';
 import { RetryTimer } from './routing/retry-timer.js';
+import { GatewayScripts } from './scripts/gateway-scripts.js';
+import { ScriptItems } from './scripts/script-items.js';
 import { OutputBudget } from './sessions/output-budget.js';
 import { LocalTraces } from './tracing/local-traces.js';
 import { wireCoordinator } from './transactions/coordinator-wiring.js';
@@ -115,7 +117,7 @@ interface DataPath {
   readonly crossPartition: CrossPartition;
 }
 
-/** The components behind CLUSTER, CONFIG and INFO. */
+/** The components behind CLUSTER, CONFIG, INFO, SCRIPT and FUNCTION. */
 interface Admin {
   readonly view: GatewayClusterView;
   readonly settings: GatewaySettings;
@@ -123,6 +125,7 @@ interface Admin {
   readonly nodeStats: NodeStatsRequests;
   readonly changes: ClusterChanges;
   readonly questions: ClusterQuestions;
+  readonly scripts: GatewayScripts;
   /** Requests cluster changes, then opens a turn so that the reply is flushed. */
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
 }
@@ -244,6 +247,11 @@ function wireDataPath(base: Base): DataPath {
   });
   const { crossPartition, recovery } = wireCoordinator({ ...base, router });
   const submitter: Submitter = new Submitter({
+    onScriptDenial: (session, denial) => {
+      const nowMs = Math.floor(clock.wallMs());
+      const client = { username: session.user, clientInfo: clientLine(session, nowMs) };
+      connections.users.log.add({ ...denial, context: 'lua', ...client }, nowMs);
+    },
     router,
     near: nearFilters,
     pubsub,
@@ -269,7 +277,7 @@ function wireDataPath(base: Base): DataPath {
   };
 }
 
-function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics, connections }: DataPath): Admin {
+function wireAdmin(base: Base, { submitter, router, nearFilters, pubsub, diagnostics, connections }: DataPath): Admin {
   const { ports, options, commands, subjects, statistics, turn, member, routing, stores, guard } = base;
   const { control, data, clock, timers, rng } = ports;
   const view = new GatewayClusterView(options, clock, {
@@ -288,7 +296,17 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics, conne
   const source = ports.settings ?? NO_SETTINGS;
   const settings = new GatewaySettings(options, source, onResetStatistics, defaultStore, () => reports.logging());
   const inFlight = (): number => router.operations.count;
+  const scripts = new GatewayScripts({
+    ports,
+    options,
+    turn,
+    queries: diagnostics.queries,
+    refusal: () => submitter.refusal,
+    requestTable: () => member.requestTable(),
+    change: (requested, onOutcome) => change(requested, onOutcome),
+  });
   const info = new GatewayInfo({
+    scripts,
     options,
     commands,
     statistics,
@@ -323,7 +341,7 @@ function wireAdmin(base: Base, { router, nearFilters, pubsub, diagnostics, conne
       onOutcome(outcome);
       turn.open();
     });
-  return { view, settings, info, nodeStats, changes, questions, change };
+  return { view, settings, info, nodeStats, changes, questions, scripts, change };
 }
 
 function wireLongRunning(base: Base, { change }: Admin): LongRunning {
@@ -384,7 +402,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     blocked: dataPath.blocked,
     submitter: dataPath.submitter,
     connections,
-    scriptCalls: undefined,
+    scriptCalls: new ScriptItems(admin.scripts, base.ports.rng),
     statistics,
     diagnostics,
     clock,
@@ -398,13 +416,14 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
 function deferredReplies(
   { turn, nested, stores }: Base,
   { connections, waits, diagnostics }: DataPath,
-  { change, questions, info, nodeStats }: Admin,
+  { change, questions, info, nodeStats, scripts }: Admin,
   { feeds, restores, saves }: LongRunning,
 ): LaterAnswers {
   return {
     diagnostics,
     feeds,
     restores,
+    scripts,
     change,
     monitors: diagnostics.monitors,
     info: (sections, onInfo) =>

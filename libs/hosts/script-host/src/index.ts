@@ -1,5 +1,6 @@
 // Runs a script or function for a storage node or a gateway: the encoding of a call, and the checks of each command in it.
 
+export { readDenial } from './denials.js';
 export {
   allowsOom,
   type CallableCode,
@@ -7,6 +8,7 @@ export {
   FIRST_KEY,
   flagBits,
   mayWrite,
+  requestWords,
   type ScriptCall,
   ScriptCallEncoder,
 } from './script-call.js';

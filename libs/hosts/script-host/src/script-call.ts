@@ -9,14 +9,14 @@
  * | 6 | Number of keys u32 |
  * | 10 | Length of the source u32; 0 for EVAL, whose request has the source |
  * | 14 | Length of the rights u32; 0 for a user without restrictions |
- * | 18 | SHA1 of the source, as 40 hex digits |
- * | 58 | The source, the rights (see `caller-rights.ts`), and the client's request as a RESP array |
+ * | 18 | Number of words in the client's request u32 |
+ * | 22 | SHA1 of the source, as 40 hex digits |
+ * | 62 | The source, the rights (see `caller-rights.ts`), and each word of the request as a length u32 and its bytes |
  */
-import type { Permissions, ScriptCallCommand } from '#libs/commands';
+import type { Permissions, Request, ScriptCallCommand } from '#libs/commands';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { copyBytes, DecodeError, latin1Text, SCRIPT_FLAGS, type ScriptFlag } from '#libs/foundation/kernel';
 import type { ScriptCode } from '#libs/foundation/ports';
-import { RequestScanner } from '#libs/protocol/resp';
 import type { ScriptItem } from '#libs/protocol/wire';
 import { encodeRights } from './caller-rights.js';
 
@@ -24,7 +24,16 @@ import { encodeRights } from './caller-rights.js';
 export const FIRST_KEY = 3;
 
 const CALL_FLAGS = { readOnly: 1, isFunction: 2, sourceInRequest: 4, namedStore: 8 } as const;
-const AT = { callFlags: 0, codeFlags: 1, seed: 2, keyCount: 6, sourceBytes: 10, rightsBytes: 14, sha: 18 } as const;
+const AT = {
+  callFlags: 0,
+  codeFlags: 1,
+  seed: 2,
+  keyCount: 6,
+  sourceBytes: 10,
+  rightsBytes: 14,
+  wordCount: 18,
+  sha: 22,
+} as const;
 const SHA_CHARS = 40;
 const HEADER_BYTES = AT.sha + SHA_CHARS;
 const NO_WRITES = flagBits(['no-writes']);
@@ -36,6 +45,9 @@ const SLAB_BYTES = 64 * 1024;
 const MAX_SHARED_BYTES = SLAB_BYTES / 4;
 /** The number of SHA1 strings that a decoder reuses. A power of two. */
 const SHA_SLOTS = 256;
+const INITIAL_WORDS = 64;
+const LENGTH_BYTES = 4;
+const MALFORMED = 'malformed script call';
 
 /** A script, or a function with the code of its library. */
 export interface CallableCode extends ScriptCode {
@@ -45,7 +57,7 @@ export interface CallableCode extends ScriptCode {
 
 export interface ScriptCall {
   readonly command: ScriptCallCommand;
-  readonly request: RequestScanner;
+  readonly request: Request;
   /** The request's `numkeys`, which must be valid. */
   readonly keyCount: number;
   readonly code: CallableCode;
@@ -66,8 +78,8 @@ export class ScriptCallEncoder {
   encode({ command, request, keyCount, code, seed, store, permissions }: ScriptCall): Uint8Array {
     const source = command.callsBy === 'source' ? NO_BYTES : code.source;
     const rights = permissions === undefined ? NO_BYTES : encodeRights(permissions, store);
-    const requestAt = HEADER_BYTES + source.length + rights.length;
-    const call = this.allocate(requestAt + request.commandLength);
+    const wordsAt = HEADER_BYTES + source.length + rights.length;
+    const call = this.allocate(wordsAt + wordsBytes(request));
     call[AT.callFlags] =
       (command.isReadOnly ? CALL_FLAGS.readOnly : 0) |
       (command.callsBy === 'function' ? CALL_FLAGS.isFunction : 0) |
@@ -78,10 +90,11 @@ export class ScriptCallEncoder {
     writeU32(call, AT.keyCount, keyCount);
     writeU32(call, AT.sourceBytes, source.length);
     writeU32(call, AT.rightsBytes, rights.length);
+    writeU32(call, AT.wordCount, request.count);
     for (let i = 0; i < SHA_CHARS; i++) call[AT.sha + i] = code.sha.charCodeAt(i);
     call.set(source, HEADER_BYTES);
     if (rights.length > 0) call.set(rights, HEADER_BYTES + source.length);
-    copyBytes(request.buffer, request.commandOffset, call, requestAt, request.commandLength);
+    writeWords(call, wordsAt, request);
     return call;
   }
 
@@ -98,16 +111,37 @@ export class ScriptCallEncoder {
 
 /** A view of one call at a time. It is also the call's code, whose source is sliced only if the runtime needs it. */
 export class ScriptCallDecoder implements ScriptCode {
-  readonly request = new RequestScanner();
+  /** The client's request, in the bytes of the call. */
+  readonly request: { -readonly [Field in keyof Request]: Request[Field] } = {
+    buffer: NO_BYTES,
+    count: 0,
+    offsets: new Int32Array(INITIAL_WORDS),
+    lengths: new Int32Array(INITIAL_WORDS),
+  };
   private call: Uint8Array = NO_BYTES;
   private readonly shas: string[] = Array.from({ length: SHA_SLOTS }, () => '');
 
   /** Throws DecodeError. */
   open(call: Uint8Array): void {
-    this.call = call;
-    const requestAt = HEADER_BYTES + readU32(call, AT.sourceBytes) + readU32(call, AT.rightsBytes);
-    const isComplete = requestAt < call.length && this.request.scan(call, requestAt, call.length) > 0;
-    if (!isComplete || FIRST_KEY + this.keyCount > this.request.count) throw new DecodeError('malformed script call');
+    const { request } = this;
+    const count = readU32(call, AT.wordCount);
+    if (count * LENGTH_BYTES > call.length || count < FIRST_KEY + readU32(call, AT.keyCount)) {
+      throw new DecodeError(MALFORMED);
+    }
+    if (count > request.offsets.length) {
+      request.offsets = new Int32Array(count);
+      request.lengths = new Int32Array(count);
+    }
+    let at = HEADER_BYTES + readU32(call, AT.sourceBytes) + readU32(call, AT.rightsBytes);
+    for (let i = 0; i < count; i++) {
+      const length = readU32(call, at);
+      request.offsets[i] = at + LENGTH_BYTES;
+      request.lengths[i] = length;
+      at += LENGTH_BYTES + length;
+    }
+    if (at !== call.length) throw new DecodeError(MALFORMED);
+    this.call = request.buffer = call;
+    request.count = count;
   }
 
   get seed(): number {
@@ -157,14 +191,18 @@ export class ScriptCallDecoder implements ScriptCode {
   }
 }
 
-const KEY_READER = new ScriptCallDecoder();
+const READER = new ScriptCallDecoder();
 
 /** Returns the keys that the request names. They are views of the item. */
 export function declaredKeys(item: ScriptItem): Uint8Array[] {
-  KEY_READER.open(item.call);
-  const keys: Uint8Array[] = [];
-  for (let i = 0; i < KEY_READER.keyCount; i++) keys.push(KEY_READER.word(FIRST_KEY + i));
-  return keys;
+  READER.open(item.call);
+  return Array.from({ length: READER.keyCount }, (_, i) => READER.word(FIRST_KEY + i));
+}
+
+/** Returns all words of the client's request. They are views of the item. */
+export function requestWords(item: ScriptItem): Uint8Array[] {
+  READER.open(item.call);
+  return Array.from({ length: READER.request.count }, (_, i) => READER.word(i));
 }
 
 /** False for the read-only commands, and for code with the flag `no-writes`. */
@@ -175,6 +213,19 @@ export function mayWrite({ call }: ScriptItem): boolean {
 /** Whether the code has the flag `allow-oom`, or `no-writes`, which implies it. */
 export function allowsOom({ call }: ScriptItem): boolean {
   return (call[AT.codeFlags] & (ALLOW_OOM | NO_WRITES)) !== 0;
+}
+
+function wordsBytes({ count, lengths }: Request): number {
+  let bytes = 0;
+  for (let i = 0; i < count; i++) bytes += LENGTH_BYTES + lengths[i];
+  return bytes;
+}
+
+function writeWords(call: Uint8Array, from: number, { buffer, count, offsets, lengths }: Request): void {
+  for (let i = 0, at = from; i < count; at += LENGTH_BYTES + lengths[i++]) {
+    writeU32(call, at, lengths[i]);
+    copyBytes(buffer, offsets[i], call, at + LENGTH_BYTES, lengths[i]);
+  }
 }
 
 function writeU32(bytes: Uint8Array, at: number, value: number): void {

@@ -29,6 +29,7 @@ import type {
 import { REPLIES, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import type { ScriptItem } from '#libs/protocol/wire';
 import { type CallerRights, RightsDecoder } from './caller-rights.js';
+import { encodeDenial } from './denials.js';
 import { FIRST_KEY, mayWrite, ScriptCallDecoder } from './script-call.js';
 
 /** What a host provides to one run of a script. */
@@ -39,7 +40,7 @@ export interface ScriptEnvironment {
   readonly isReplaying?: boolean;
   /** Returns the RESP reply, or undefined to abandon the run. `request` is valid until the method returns. */
   call(command: StorageCommand, request: RequestScanner, database: number, version: 2 | 3): Uint8Array | undefined;
-  /** Takes a RESP command for the gateway to run after the commit. `command` is valid until the method returns. */
+  /** Takes PUBLISH, SPUBLISH or the report of a denial, for the gateway after the commit. `command` is valid until the method returns. */
   afterCommit(command: Uint8Array): void;
 }
 
@@ -74,6 +75,8 @@ const LOG_LEVELS: Readonly<Record<ScriptLogLevel, LogLevel>> = {
 const MAX_LOG_BYTES = 1024;
 /** The number of `redis.log` messages that one run may write. Later ones are dropped. */
 const MAX_LOG_LINES = 100;
+/** The number of refused commands that one run reports for ACL LOG. */
+const MAX_REPORTED_DENIALS = 16;
 
 const TRAITS = { noScript: 1, writes: 2 } as const;
 
@@ -89,6 +92,7 @@ export class ScriptRunner implements ScriptHost {
   private database = 0;
   private mayWrite = false;
   private logLines = 0;
+  private denials = 0;
 
   constructor(private readonly parts: ScriptRunnerParts) {
     const { commands } = parts;
@@ -110,6 +114,7 @@ export class ScriptRunner implements ScriptHost {
     this.database = item.database;
     this.mayWrite = mayWrite(item);
     this.logLines = 0;
+    this.denials = 0;
     const version = item.isResp3 ? 3 : 2;
     return this.parts.scripts.run(
       { code: decoder, functionName, words: request, firstKey: FIRST_KEY, keyCount, version, seed },
@@ -203,6 +208,7 @@ export class ScriptRunner implements ScriptHost {
   }
 
   private deny(denial: Denial): Uint8Array {
+    if (++this.denials <= MAX_REPORTED_DENIALS) this.environment.afterCommit(encodeDenial(denial));
     const text = DENIALS[denial.reason];
     return this.error(text === undefined ? denialError(denial) : `ERR The user executing the script ${text}`);
   }

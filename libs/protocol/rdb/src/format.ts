@@ -30,6 +30,8 @@ export const TYPES = {
   streamV5: 27,
   /** Not a type: it precedes the type of a key to which a module has attached data. */
   moduleMetadata: 243,
+  /** Not the type of a key: it precedes the code of a function library. */
+  library: 245,
 } as const;
 
 /** The version of Redis 7.0. */

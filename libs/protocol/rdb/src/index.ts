@@ -3,8 +3,8 @@
 
 export { ByteStrings } from './byte-strings.js';
 export { crc64 } from './crc64.js';
-export { RdbError } from './format.js';
-export { decodePayload, encodePayload } from './payload.js';
+export { RdbError, type RdbFault } from './format.js';
+export { decodeFunctions, decodePayload, encodeFunctions, encodePayload } from './payload.js';
 export { RdbReader, type ReadOptions } from './rdb-reader.js';
 export { RdbWriter } from './rdb-writer.js';
 export { readValue } from './read-value.js';

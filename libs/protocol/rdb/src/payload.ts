@@ -5,10 +5,12 @@
  * value and the version, so they accept the payload without those times. It is the mark `HCT1` and then 8 bytes per
  * hash field (its expiry, or 0) or per stream consumer (its active time, or -1). Clients store payloads, so the layout
  * must not change.
+ *
+ * The payload of FUNCTION DUMP has a type byte and the code of each library, and the same version and checksum.
  */
 import { equalBytes, latin1Bytes } from '#libs/foundation/kernel';
 import { crc64 } from './crc64.js';
-import { check, MAX_REDIS_VERSION, RdbError, VALKEY_VERSION, WRITTEN_VERSION } from './format.js';
+import { check, MAX_REDIS_VERSION, RdbError, TYPES, VALKEY_VERSION, WRITTEN_VERSION } from './format.js';
 import { RdbReader, type ReadOptions } from './rdb-reader.js';
 import { RdbWriter } from './rdb-writer.js';
 import { NEVER_ACTIVE, readActiveTime } from './read-groups.js';
@@ -27,6 +29,37 @@ export function encodePayload(value: RdbValue): Uint8Array {
   const times = appendixTimes(value);
   if (times.length > 0) out.bytes(APPENDIX_MARK);
   for (const timeMs of times) out.i64(timeMs);
+  return withFooter(out);
+}
+
+/** Returns the payload of FUNCTION DUMP for libraries with this code. */
+export function encodeFunctions(sources: readonly Uint8Array[]): Uint8Array {
+  const out = new RdbWriter();
+  for (const source of sources) {
+    out.u8(TYPES.library);
+    out.string(source);
+  }
+  return withFooter(out);
+}
+
+/** Returns the code of each library in a payload of FUNCTION DUMP, possibly as views of it. Throws an `RdbError`. */
+export function decodeFunctions(
+  payload: Uint8Array,
+  limits: Pick<ReadOptions, 'maxElements' | 'maxBytes'>,
+): Uint8Array[] {
+  verifiedVersion(payload);
+  const options = { ...limits, maxStringBytes: limits.maxBytes, maxNameBytes: 0, hashSeed: 0 };
+  const input = new RdbReader(payload.subarray(0, -FOOTER_BYTES), options);
+  const sources: Uint8Array[] = [];
+  while (input.remaining > 0) {
+    if (input.u8() !== TYPES.library) throw new RdbError('unsupported', 'the payload holds more than libraries');
+    input.countElement();
+    sources.push(input.admit(input.item()));
+  }
+  return sources;
+}
+
+function withFooter(out: RdbWriter): Uint8Array {
   out.u16(WRITTEN_VERSION);
   out.i64(crc64(out.written()));
   return out.written();

@@ -22,4 +22,18 @@ export class ScriptsConfig {
     max: 1 << 30,
   })
   compiledCacheSize = 32 << 20;
+
+  @IntegerSetting({
+    doc: 'Scripts whose source a gateway keeps for EVALSHA. A script that every gateway has evicted gives NOSCRIPT.',
+    min: 16,
+    max: 1_000_000,
+  })
+  maxCachedScripts = 10_000;
+
+  @BytesSetting({
+    doc: 'Total size of the scripts whose source a gateway keeps for EVALSHA.',
+    min: 1 << 20,
+    max: 1 << 30,
+  })
+  maxCachedBytes = 64 << 20;
 }

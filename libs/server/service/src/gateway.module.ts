@@ -74,6 +74,7 @@ function gatewayOptions(context: ServiceContext): GatewayOptions {
     users: usersOf(security),
     userRules: configuredRules(security.users).rules,
     transactions: context.config.transactions,
+    scripts: context.config.scripts,
   };
 }
 

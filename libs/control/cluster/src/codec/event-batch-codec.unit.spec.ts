@@ -59,6 +59,13 @@ const EVENTS: readonly ClusterEvent[] = [
     requestId: 'r9',
   },
   { type: 'UserRemoved', name: 'ann', requestId: '' },
+  {
+    type: 'LibraryLoaded',
+    library: { name: 'lib', code: '#!lua', functions: [{ name: 'f', description: 'd', flags: ['no-writes'] }] },
+    requestId: '',
+  },
+  { type: 'LibraryDeleted', name: 'lib', requestId: '' },
+  { type: 'ScriptsFlushed', requestId: '' },
   { type: 'NodeChanged', nodeId: 's1', weight: 64 },
   { type: 'NodeDraining', nodeId: 's1', requestId: 'r4' },
   { type: 'NodeDrained', nodeId: 's1' },

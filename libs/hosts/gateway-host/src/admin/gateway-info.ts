@@ -11,7 +11,7 @@ import type { PubSub } from '../pubsub/pubsub.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
 import { commandSection, errorSection, latencySection } from './info/command-sections.js';
 import { keyspaceSection } from './info/keyspace-section.js';
-import { MemorySection } from './info/memory-section.js';
+import { MemorySection, type ScriptFigures, scriptRows } from './info/memory-section.js';
 import { persistenceSection } from './info/persistence-section.js';
 import { replicationSection } from './info/replication-section.js';
 import { RequestRate } from './info/request-rate.js';
@@ -26,6 +26,7 @@ export interface GatewayInfoParts {
   readonly reports: StorageReports;
   readonly settings: Pick<RuntimeSettings, 'all'>;
   readonly clock: Clock;
+  readonly scripts: ScriptFigures;
   readonly process: ProcessInfo | undefined;
   readonly listeners: PubSub['listeners'];
   readonly tracking: { readonly clientCount: number; readonly prefixCount: number };
@@ -42,7 +43,7 @@ export class GatewayInfo implements ServerInfo {
   >([
     ['server', () => this.server()],
     ['clients', () => this.clients()],
-    ['memory', (nodes) => this.memory.render(nodes, this.parts.stores())],
+    ['memory', (nodes) => [...this.memory.render(nodes, this.parts.stores()), ...scriptRows(this.parts.scripts)]],
     ['persistence', (nodes) => persistenceSection(nodes, this.parts.settings.all().get('appendonly') === 'yes')],
     ['stats', (nodes) => this.stats(nodes)],
     ['replication', replicationSection],
@@ -148,6 +149,7 @@ export class GatewayInfo implements ServerInfo {
       ['rejected_connections', statistics.connectionsRefused],
       ['expired_keys', sumOf(nodes, ({ expired }) => expired)],
       ['evicted_keys', sumOf(nodes, ({ evicted }) => evicted)],
+      ['evicted_scripts', this.parts.scripts.cache.evictions],
       ['keyspace_hits', sumOf(nodes, ({ hits }) => hits)],
       ['keyspace_misses', sumOf(nodes, ({ misses }) => misses)],
       ['pubsub_channels', listeners.channels.size],

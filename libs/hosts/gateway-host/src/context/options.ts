@@ -84,6 +84,7 @@ export interface GatewayOptions {
   /** The ACL rules of configured users, by name. A user without rules has all rights. */
   readonly userRules?: ReadonlyMap<string, UserRules>;
   readonly transactions: TransactionOptions;
+  readonly scripts: ScriptOptions;
 }
 
 /** The settings of the section `transactions`. */
@@ -94,6 +95,12 @@ export interface TransactionOptions {
   readonly maxRunMs: number;
   readonly lockWaitMs: number;
   readonly lockTimeoutMs: number;
+}
+
+/** The bounds of the script cache. */
+export interface ScriptOptions {
+  readonly maxCachedScripts: number;
+  readonly maxCachedBytes: number;
 }
 
 /** The options that can change at run time. */
@@ -143,6 +150,7 @@ export const GATEWAY_DEFAULTS = {
   tracesKeys: false,
   slowTracesPerSecond: 10,
   latencyEventMs: 100,
+  scripts: { maxCachedScripts: 10_000, maxCachedBytes: 64 * 1_024 ** 2 },
   transactions: {
     maxQueuedCommands: 100_000,
     maxBytes: 64 * 1_024 ** 2,

@@ -2,7 +2,7 @@
  * Runs a query on every gateway, this one included, and collects the resulting rows. A request is one row: the cluster
  * id, the name of the query and its arguments. A gateway of an older release does not subscribe, and is left out.
  */
-import { isReachable, type RoutingTable } from '#libs/control/cluster';
+import { isReachable, type RoutingTable, type TableNode } from '#libs/control/cluster';
 import { type Bus, type BusMessage, largestMessageBytes } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { GatewayOptions } from '../context/options.js';
@@ -38,6 +38,16 @@ export class GatewayQueries {
     return (parameters, done) => this.askOthers([name, ...parameters], [...handler(parameters)], done);
   }
 
+  /** Like {@link define}, for a query that only the other gateways answer. */
+  defineRemote(name: string, handler: (parameters: Row) => readonly Row[], { endsAtFirstRow = false } = {}): Query {
+    this.handlers.set(name, handler);
+    return (parameters, done) => this.askOthers([name, ...parameters], [], done, endsAtFirstRow);
+  }
+
+  get hasOthers(): boolean {
+    return this.others().length > 0;
+  }
+
   /** Replies to a request of another gateway. A query that this release does not know has no rows. */
   onRequest({ payload, replyTo }: BusMessage): void {
     const { data, routing } = this.parts;
@@ -48,12 +58,17 @@ export class GatewayQueries {
     data.publish(replyTo, encodeRows(rows, largestMessageBytes(data)));
   }
 
-  private askOthers(query: Row, rows: Row[], done: OnRows): void {
-    const { data, subjects, options, turn, guard } = this.parts;
-    const routing = this.parts.routing();
-    const others = (routing?.nodes ?? []).filter(
+  private others(): readonly TableNode[] {
+    const { routing, options } = this.parts;
+    return (routing()?.nodes ?? []).filter(
       ({ role, status, nodeId }) => role === 'gateway' && isReachable(status) && nodeId !== options.nodeId,
     );
+  }
+
+  private askOthers(query: Row, rows: Row[], done: OnRows, endsAtFirstRow = false): void {
+    const { data, subjects, turn, guard } = this.parts;
+    const routing = this.parts.routing();
+    const others = this.others();
     if (routing === undefined || others.length === 0) return done(rows, []);
     const request = encodeRows([[routing.table.clusterId, ...query]], data.maxPayloadBytes);
     const unanswered: string[] = [];
@@ -61,9 +76,11 @@ export class GatewayQueries {
     this.count++;
     for (const { nodeId } of others) {
       data.request(subjects.diagnostics(nodeId), request, QUERY_TIMEOUT_MS, (outcome) => {
+        if (left === 0) return;
         if (outcome.ok) guard(() => decodeRows(outcome.message.payload).forEach((row) => rows.push(row)));
         else if (outcome.reason !== 'no-responders') unanswered.push(nodeId);
-        if (--left > 0) return;
+        left = endsAtFirstRow && rows.length > 0 ? 0 : left - 1;
+        if (left > 0) return;
         this.count--;
         done(rows, unanswered);
         turn.open();

@@ -20,6 +20,7 @@ import type {
   RestoreOutcome,
   RestoreRequest,
   RuntimeSettings,
+  ScriptRegistry,
   ServerInfo,
   TrackingOptions,
   VisibleKeys,
@@ -56,6 +57,9 @@ export interface ClientRegistry {
   /** Executes no more of the client's commands until it is unblocked. */
   block(session: GatewaySession): void;
   unblock(session: GatewaySession): void;
+  /** Like {@link block} and {@link unblock}, but counted. */
+  hold(session: GatewaySession): void;
+  release(session: GatewaySession): void;
   stores(): readonly TableStore[];
   readonly users: UserDirectory;
 }
@@ -73,6 +77,7 @@ export interface LaterAnswers {
   readonly diagnostics: Diagnostics;
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
+  readonly scripts: ScriptRegistry;
   awaitReplicas(session: GatewaySession, replicas: number, timeoutMs: number, onReached: OnReached): void;
 }
 
@@ -235,6 +240,21 @@ export class CommandContext implements GatewayContext {
     answer: (reply: ReplyWriter, result: T) => void,
   ): void {
     this.readBounded((done) => ask(this.later.diagnostics, done), answer);
+  }
+
+  get scripts(): ScriptRegistry {
+    return this.later.scripts;
+  }
+
+  waitFor<T>(begin: (done: (result: T) => void) => void, answer: (reply: ReplyWriter, result: T) => void): void {
+    const { target, registry } = this;
+    this.deferred = (finish) => {
+      registry.hold(target);
+      begin((result) => {
+        finish((reply) => answer(reply, result));
+        registry.release(target);
+      });
+    };
   }
 
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void {

@@ -9,10 +9,11 @@
  *
  * An `execute` that could overtake or be overtaken, because it is large or a partition is held, also waits and holds.
  */
-import { argumentBytes, argumentIs, hcTx, type Request } from '#libs/commands';
+import { argumentBytes, argumentIs, type Denial, hcTx, type Request } from '#libs/commands';
 import { isUsed } from '#libs/control/cluster';
 import { BOUNDS, ByteWriter, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
+import { readDenial, requestWords } from '#libs/hosts/script-host';
 import { encodeCommand, RequestScanner } from '#libs/protocol/resp';
 import {
   consistencyFlags,
@@ -55,6 +56,8 @@ export interface SubmitterParts {
   readonly clock: Clock;
   readonly connections: SessionHolds;
   readonly crossPartition: CrossPartition;
+  /** ACL rules refused a command inside a script. */
+  onScriptDenial(session: GatewaySession, denial: Denial): void;
 }
 
 /** One client command that runs as a transaction. Its place in the order of replies has been taken. */
@@ -239,17 +242,22 @@ export class Submitter {
 
   private finish(run: Run, reply: TransactionReply): void {
     const { submission } = run;
-    if (reply.afterCommit.length > 0) this.publish(reply.afterCommit);
+    if (reply.afterCommit.length > 0) this.publish(reply.afterCommit, submission.origin.session);
     this.record(run, reply);
     submission.onReply(reply);
     if (run.isHolding) this.parts.connections.release(submission.origin.session);
   }
 
-  /** Runs the PUBLISH and SPUBLISH commands of scripts. Their ACL rules were checked when the script called them. */
-  private publish(commands: Uint8Array): void {
+  /** Runs the PUBLISH and SPUBLISH commands of scripts, whose ACL rules were checked when they were called, and logs denials. */
+  private publish(commands: Uint8Array, session: GatewaySession): void {
     const { pubsub } = this.parts;
     const scanner = new RequestScanner();
     for (let at = 0, taken = 0; (taken = scanner.scan(commands, at, commands.length)) > 0; at += taken) {
+      const denial = readDenial(scanner);
+      if (denial !== undefined) {
+        this.parts.onScriptDenial(session, denial);
+        continue;
+      }
       const [, channelOffset, messageOffset] = scanner.offsets;
       const [, channelLength, messageLength] = scanner.lengths;
       const publication = { buffer: commands, channelOffset, channelLength, messageOffset, messageLength };
@@ -293,6 +301,7 @@ function argumentsOf(request: Request): Uint8Array[] {
 
 /** The words for the slow log. */
 function wordsOf(name: string, [item]: readonly TransactionItem[]): readonly Uint8Array[] {
+  if (name !== 'exec' && item?.kind === 'script') return requestWords(item);
   if (name === 'exec' || item?.kind !== 'command') return [latin1Bytes(name.toUpperCase())];
   const scanner = new RequestScanner();
   scanner.scan(item.command, 0, item.command.length);

@@ -3,7 +3,14 @@
  * `default` on each storage node; while it is set, the figures describe the node on which that store is largest.
  * Without a limit, they describe all stores on all nodes.
  */
-import { DEFAULT_STORE_ID, type MemberStats, redisPolicyName, type TableStore } from '#libs/control/cluster';
+import {
+  DEFAULT_STORE_ID,
+  librariesBytes,
+  type MemberStats,
+  redisPolicyName,
+  type TableLibrary,
+  type TableStore,
+} from '#libs/control/cluster';
 import { type Rows, sumOf } from './rows.js';
 
 const UNITS = ['K', 'M', 'G', 'T', 'P'];
@@ -48,6 +55,24 @@ export class MemorySection {
       ),
     ];
   }
+}
+
+export interface ScriptFigures {
+  readonly cache: { readonly count: number; readonly bytes: number; readonly evictions: number };
+  readonly libraries: readonly TableLibrary[];
+}
+
+/** The source code that this gateway holds. It does not count towards `used_memory`. */
+export function scriptRows({ cache, libraries }: ScriptFigures): Rows {
+  const functionBytes = librariesBytes(libraries);
+  return [
+    ['number_of_cached_scripts', cache.count],
+    ['number_of_functions', libraries.flatMap(({ functions }) => functions).length],
+    ['number_of_libraries', libraries.length],
+    ['used_memory_scripts_eval', cache.bytes],
+    ['used_memory_functions', functionBytes],
+    ...withHuman('used_memory_scripts', cache.bytes + functionBytes),
+  ];
 }
 
 function usedBy(nodes: readonly MemberStats[]): number {

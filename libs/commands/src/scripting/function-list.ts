@@ -1,0 +1,63 @@
+/** FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE]: the libraries, ordered by name. The pattern ignores case. */
+import type { TableLibrary } from '#libs/control/cluster';
+import { latin1Bytes, type ScriptFunction } from '#libs/foundation/kernel';
+import { globMatch, type ReplyWriter } from '#libs/protocol/resp';
+import { argumentIs, argumentText } from '../arguments/request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { word } from '../table/argument-docs.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import { withRegistry } from './script-registry.js';
+
+export const functionList = defineGatewayCommand({
+  id: 1044,
+  name: 'function|list',
+  arity: -2,
+  flags: ['noscript'],
+  group: 'scripting',
+  since: '7.0.0',
+  summary: 'Returns the libraries and their functions.',
+  complexity: 'O(N) where N is the number of functions.',
+  arguments: [
+    { name: 'library-name-pattern', type: 'string', token: 'LIBRARYNAME', optional: true },
+    word('WITHCODE', { optional: true }),
+  ],
+  tips: ['nondeterministic_output_order'],
+  run: withRegistry(run),
+});
+
+function run({ request, reply, scripts }: GatewayContext): void {
+  let withCode = false;
+  let pattern: Uint8Array | undefined;
+  for (let i = 2; i < request.count; i++) {
+    if (!withCode && argumentIs(request, i, 'withcode')) withCode = true;
+    else if (pattern === undefined && argumentIs(request, i, 'libraryname')) {
+      if (++i === request.count) return reply.error('ERR library name argument was not given');
+      pattern = latin1Bytes(argumentText(request, i).toLowerCase());
+    } else return reply.error(`ERR Unknown argument ${argumentText(request, i)}`);
+  }
+  const listed = scripts.libraries.filter(
+    ({ name }) => pattern === undefined || globMatch(pattern, latin1Bytes(name.toLowerCase())),
+  );
+  reply.arrayHeader(listed.length);
+  for (const library of listed) writeLibrary(reply, library, withCode);
+}
+
+function writeLibrary(reply: ReplyWriter, { name, functions, code }: TableLibrary, withCode: boolean): void {
+  reply.mapHeader(withCode ? 4 : 3);
+  for (const text of ['library_name', name, 'engine', 'LUA', 'functions']) reply.bulkText(text);
+  reply.arrayHeader(functions.length);
+  for (const each of functions) writeFunction(reply, each);
+  if (!withCode) return;
+  reply.bulkText('library_code');
+  reply.bulk(latin1Bytes(code));
+}
+
+function writeFunction(reply: ReplyWriter, { name, description, flags }: ScriptFunction): void {
+  reply.mapHeader(3);
+  for (const text of ['name', name, 'description']) reply.bulkText(text);
+  if (description === undefined) reply.nullBulk();
+  else reply.bulk(latin1Bytes(description));
+  reply.bulkText('flags');
+  reply.setHeader(flags.length);
+  for (const flag of flags) reply.simple(flag);
+}

@@ -1,0 +1,120 @@
+/** SCRIPT and its subcommands, which manage the cached scripts of all gateways. */
+import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { oneOf, word } from '../table/argument-docs.js';
+import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
+import { defineHelpCommand } from '../table/define-help-command.js';
+import { changeRegistry, hasValidFlushMode, NOT_BUSY, withRegistry } from './script-registry.js';
+
+const SHARED = { group: 'scripting', since: '2.6.0' } as const;
+const SHA_CHARS = 40;
+
+export const script = defineContainerCommand({
+  ...SHARED,
+  id: 1030,
+  name: 'script',
+  flags: [],
+  summary: 'Holds the commands about cached scripts.',
+  complexity: 'Depends on the subcommand.',
+});
+
+export const scriptLoad = defineGatewayCommand({
+  ...SHARED,
+  id: 1031,
+  name: 'script|load',
+  arity: 3,
+  flags: ['noscript', 'stale'],
+  summary: 'Caches a script at every gateway without running it, and returns its SHA1.',
+  complexity: 'O(N) where N is the length of the script.',
+  differences: 'The cache is bounded, so a loaded script can be evicted.',
+  arguments: [{ name: 'script', type: 'string' }],
+  run: withRegistry(({ scripts, request, reply }) => {
+    const loaded = scripts.load(argumentBytes(request, 2));
+    if (typeof loaded === 'string') reply.error(loaded);
+    else reply.bulkText(loaded.sha);
+  }),
+});
+
+export const scriptExists = defineGatewayCommand({
+  ...SHARED,
+  id: 1032,
+  name: 'script|exists',
+  arity: -3,
+  flags: ['noscript'],
+  summary: 'Returns for each SHA1 whether any gateway has cached the script.',
+  complexity: 'O(N) where N is the number of scripts.',
+  arguments: [{ name: 'sha1', type: 'string', multiple: true }],
+  run: withRegistry(exists),
+});
+
+export const scriptFlush = defineGatewayCommand({
+  ...SHARED,
+  id: 1033,
+  name: 'script|flush',
+  arity: -2,
+  flags: ['noscript'],
+  summary: 'Removes the cached scripts of every gateway.',
+  complexity: 'O(N) where N is the number of scripts.',
+  arguments: [oneOf('async', [word('ASYNC'), word('SYNC')], { optional: true, since: '6.2.0' })],
+  run: withRegistry((context) => {
+    if (hasValidFlushMode(context)) changeRegistry(context, { type: 'FlushScripts' });
+    else context.reply.error('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
+  }),
+});
+
+export const scriptKill = defineGatewayCommand({
+  ...SHARED,
+  id: 1034,
+  name: 'script|kill',
+  arity: 2,
+  flags: ['noscript', 'allow_busy'],
+  summary: 'Replies NOTBUSY.',
+  complexity: 'O(1)',
+  differences: 'A script that exceeds its limits is stopped automatically, so there is never one to kill.',
+  run: ({ reply }) => reply.error(NOT_BUSY),
+});
+
+export const scriptDebug = defineGatewayCommand({
+  ...SHARED,
+  id: 1035,
+  name: 'script|debug',
+  since: '3.2.0',
+  arity: 3,
+  flags: ['noscript'],
+  summary: 'Accepts the mode NO.',
+  complexity: 'O(1)',
+  differences: 'There is no Lua debugger, so YES and SYNC are refused.',
+  arguments: [oneOf('mode', [word('YES'), word('SYNC'), word('NO')])],
+  run: ({ request, reply }) => {
+    if (argumentIs(request, 2, 'no')) return reply.ok();
+    const isMode = argumentIs(request, 2, 'yes') || argumentIs(request, 2, 'sync');
+    reply.error(isMode ? 'ERR The Lua debugger is not supported' : 'ERR Use SCRIPT DEBUG YES/SYNC/NO');
+  },
+});
+
+export const scriptHelp = defineHelpCommand({ id: 1036, container: 'script', group: 'scripting', since: '5.0.0' }, [
+  'DEBUG NO',
+  '    Do nothing. The Lua debugger is not supported.',
+  'EXISTS <sha1> [<sha1> ...]',
+  '    Return for each SHA1 whether the script is cached.',
+  'FLUSH [ASYNC|SYNC]',
+  '    Remove the cached scripts of every gateway.',
+  'KILL',
+  '    Reply NOTBUSY. A script that exceeds its limits is stopped automatically.',
+  'LOAD <script>',
+  '    Cache a script without running it, and return its SHA1.',
+]);
+
+function exists(context: GatewayContext): void {
+  const { request, scripts } = context;
+  const shas = Array.from({ length: request.count - 2 }, (_, i) =>
+    request.lengths[i + 2] === SHA_CHARS ? argumentText(request, i + 2).toLowerCase() : '',
+  );
+  context.waitFor<readonly boolean[]>(
+    (done) => scripts.exist(shas, done),
+    (reply, found) => {
+      reply.arrayHeader(found.length);
+      for (const isFound of found) reply.integer(Number(isFound));
+    },
+  );
+}

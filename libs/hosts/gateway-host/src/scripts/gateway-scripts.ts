@@ -1,0 +1,167 @@
+/**
+ * The scripts and functions that a gateway knows. Scripts are in a cache that the gateways share on demand. Function
+ * libraries are in the cluster table. See ADR 0044.
+ */
+import { changeErrorText, type RegistryChange, type ScriptRegistry } from '#libs/commands';
+import {
+  type ChangeOutcome,
+  CLUSTER_LIMITS,
+  type ClusterChange,
+  type ClusterTable,
+  librariesBytes,
+  type TableLibrary,
+} from '#libs/control/cluster';
+import { latin1Bytes, latin1Text, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
+import { flagBits } from '#libs/hosts/script-host';
+import type { GatewayPorts } from '../context/gateway-ports.js';
+import type { GatewayOptions } from '../context/options.js';
+import type { Turn } from '../context/turn.js';
+import type { GatewayQueries } from '../diagnostics/gateway-queries.js';
+import { type CachedScript, ScriptCache, SHA_CHARS } from './script-cache.js';
+import { ScriptExchange } from './script-exchange.js';
+import { TableConfirmations } from './table-confirmations.js';
+
+/** Libraries may take this share of a bus message, because the table that holds them is one message. */
+const LIBRARY_SHARE_OF_MESSAGE = 1 / 4;
+const NO_RUNTIME = 'ERR this gateway has no script runtime';
+const TOO_LARGE = 'ERR the script is larger than scripts.max_cached_bytes';
+
+export interface GatewayScriptsParts {
+  readonly ports: GatewayPorts;
+  readonly options: GatewayOptions;
+  readonly queries: GatewayQueries;
+  readonly turn: Turn;
+  refusal(): string | undefined;
+  requestTable(): void;
+  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
+}
+
+export class GatewayScripts implements ScriptRegistry {
+  readonly cache: ScriptCache;
+  readonly exchange: ScriptExchange;
+  readonly confirmations: TableConfirmations;
+  private table: ClusterTable | undefined;
+  /** By name in lower case. Built at the first use after the libraries have changed. */
+  private functions: ReadonlyMap<string, CachedScript> | undefined;
+
+  constructor(private readonly parts: GatewayScriptsParts) {
+    const { ports, options, queries, requestTable } = parts;
+    this.cache = new ScriptCache(options.scripts);
+    this.exchange = new ScriptExchange({
+      queries,
+      cache: this.cache,
+      generation: () => this.table?.scriptGeneration ?? 0,
+      accept: (source, isLoaded) => void this.remember(source, isLoaded),
+    });
+    const tableVersion = (): number => this.table?.tableVersion ?? 0;
+    this.confirmations = new TableConfirmations({
+      ...ports,
+      queries,
+      nodeId: options.nodeId,
+      tableVersion,
+      requestTable,
+    });
+  }
+
+  get refusal(): string | undefined {
+    return this.parts.refusal();
+  }
+
+  get libraries(): readonly TableLibrary[] {
+    return this.table?.libraries ?? [];
+  }
+
+  /** Whether a script that is not in the cache may be at another gateway. */
+  get hasPeers(): boolean {
+    return this.parts.queries.hasOthers;
+  }
+
+  onTable(table: ClusterTable): void {
+    const before = this.table;
+    this.table = table;
+    if (table.scriptGeneration !== before?.scriptGeneration) this.cache.clear();
+    if (table.libraries !== before?.libraries) this.functions = undefined;
+  }
+
+  /** Compiles a script unless it is cached, and caches it if it fits. Keeps `source`. Returns the text of an error. */
+  remember(source: Uint8Array, isLoaded: boolean): CachedScript | string {
+    const sha = sha1Hex(source);
+    const script = this.cache.get(sha) ?? this.compile(sha, source);
+    if (typeof script !== 'string') this.cache.add(script, isLoaded);
+    return script;
+  }
+
+  load(source: Uint8Array): CachedScript | string {
+    if (!this.cache.admits(source.length)) return TOO_LARGE;
+    const script = this.remember(source, true);
+    if (typeof script !== 'string' && this.hasPeers) this.exchange.offer(source);
+    return script;
+  }
+
+  exist(shas: readonly string[], done: (found: readonly boolean[]) => void): void {
+    const isCached = shas.map((sha) => this.cache.get(sha) !== undefined);
+    const missing = shas.filter((sha, i) => !isCached[i] && sha.length === SHA_CHARS);
+    this.exchange.findHeld(missing, (held) => done(shas.map((sha, i) => isCached[i] || held.has(sha))));
+  }
+
+  /** Finds a function by name, ignoring case. The result has the code of its library. */
+  findFunction(name: string): CachedScript | undefined {
+    this.functions ??= functionsOf(this.libraries);
+    return this.functions.get(name.toLowerCase());
+  }
+
+  compileLibrary(source: Uint8Array): TableLibrary | string {
+    if (source.length > this.maxLibrariesBytes) return this.librariesTooLarge;
+    const library = this.parts.ports.scripts?.loadLibrary({ sha: sha1Hex(source), source }) ?? NO_RUNTIME;
+    if (typeof library === 'string') return library;
+    return { name: library.name, functions: library.functions, code: latin1Text(source, 0, source.length) };
+  }
+
+  change(change: RegistryChange, done: (error: string | undefined) => void): void {
+    const { maxLibrariesBytes: maxBytes } = this;
+    const isLoad = change.type === 'LoadLibraries';
+    if (isLoad && librariesBytes(change.libraries) > maxBytes) return done(this.librariesTooLarge);
+    this.parts.change([isLoad ? { ...change, maxBytes } : change], (outcome) => {
+      if (!outcome.ok) return done(changeErrorText(outcome));
+      this.confirmations.wait(outcome.tableVersion, (unconfirmed) => {
+        const names = unconfirmed.join(', ');
+        done(
+          names === '' ? undefined : `TIMEOUT the change was made, but these gateways have not confirmed it: ${names}`,
+        );
+        this.parts.turn.open();
+      });
+    });
+  }
+
+  private get maxLibrariesBytes(): number {
+    const shareBytes = Math.floor(this.parts.ports.control.maxPayloadBytes * LIBRARY_SHARE_OF_MESSAGE);
+    return Math.min(shareBytes, CLUSTER_LIMITS.maxLibrariesBytes);
+  }
+
+  private get librariesTooLarge(): string {
+    return `ERR All libraries together can have at most ${this.maxLibrariesBytes} bytes`;
+  }
+
+  private compile(sha: string, source: Uint8Array): CachedScript | string {
+    const runtime = this.parts.ports.scripts;
+    if (runtime === undefined) return NO_RUNTIME;
+    const shebang = parseScriptShebang(source);
+    if (typeof shebang === 'string') return shebang;
+    const { flags } = shebang;
+    const declaresWrites = flags !== undefined && !flags.includes('no-writes');
+    return runtime.check({ sha, source }) ?? { sha, source, flagBits: flagBits(flags ?? []), declaresWrites };
+  }
+}
+
+function functionsOf(libraries: readonly TableLibrary[]): ReadonlyMap<string, CachedScript> {
+  const byName = new Map<string, CachedScript>();
+  for (const { code, functions } of libraries) {
+    const source = latin1Bytes(code);
+    const sha = sha1Hex(source);
+    for (const { name, flags } of functions) {
+      const declaresWrites = !flags.includes('no-writes');
+      byName.set(name.toLowerCase(), { sha, source, flagBits: flagBits(flags), declaresWrites });
+    }
+  }
+  return byName;
+}

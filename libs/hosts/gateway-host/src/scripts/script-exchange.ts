@@ -1,0 +1,114 @@
+/**
+ * Shares cached scripts between gateways. A gateway asks the others for a script that it lacks, and SCRIPT LOAD offers
+ * its script to them, so that the script outlives the gateway that loaded it.
+ *
+ * Every query names the asker's script generation. A gateway with an older generation has not applied a SCRIPT FLUSH
+ * yet, and answers as if its cache were empty.
+ */
+import { latin1Bytes, latin1Text, sha1Hex } from '#libs/foundation/kernel';
+import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import { numberAt, type Row, textAt } from '../diagnostics/rows.js';
+import type { ScriptCache } from './script-cache.js';
+
+/** A source is sent in pieces that fit the smallest bus message. Only a script of one piece is offered. */
+const PIECE_BYTES = 96 * 1024;
+/** The number of scripts that one query asks about. */
+const MAX_SHAS_PER_QUERY = 1024;
+/** The number of offers that may await their replies. A script that is not offered can still be fetched. */
+const MAX_OPEN_OFFERS = 1024;
+
+export interface ScriptExchangeParts {
+  readonly queries: GatewayQueries;
+  readonly cache: ScriptCache;
+  generation(): number;
+  /** Compiles and caches the source of another gateway. */
+  accept(source: Uint8Array, isLoaded: boolean): void;
+}
+
+interface Fetch {
+  readonly sha: string;
+  readonly generation: number;
+  /** The pieces so far, as Latin-1 text. */
+  text: string;
+}
+
+export class ScriptExchange {
+  private readonly askPiece: Query;
+  private readonly askHolders: Query;
+  private readonly sendOffer: Query;
+  private openOffers = 0;
+
+  constructor(private readonly parts: ScriptExchangeParts) {
+    const { queries } = parts;
+    this.askPiece = queries.defineRemote('script-piece', (row) => this.piece(row), { endsAtFirstRow: true });
+    this.askHolders = queries.defineRemote('script-holders', (row) => this.held(row));
+    this.sendOffer = queries.defineRemote('script-offer', (row) => this.onOffer(row));
+  }
+
+  /** Calls back once the script is in the cache, or no other gateway has it. */
+  fetch(sha: string, done: () => void): void {
+    this.fetchPiece({ sha, generation: this.parts.generation(), text: '' }, done);
+  }
+
+  /** Calls back with those of the scripts that another gateway has. */
+  findHeld(shas: readonly string[], done: (held: ReadonlySet<string>) => void): void {
+    const held = new Set<string>();
+    const askFrom = (from: number): void => {
+      if (from >= shas.length || !this.parts.queries.hasOthers) return done(held);
+      this.askHolders([this.parts.generation(), ...shas.slice(from, from + MAX_SHAS_PER_QUERY)], (rows) => {
+        for (const row of rows) held.add(textAt(row, 0));
+        askFrom(from + MAX_SHAS_PER_QUERY);
+      });
+    };
+    askFrom(0);
+  }
+
+  offer(source: Uint8Array): void {
+    if (source.length > PIECE_BYTES || this.openOffers >= MAX_OPEN_OFFERS) return;
+    this.openOffers++;
+    this.sendOffer([this.parts.generation(), latin1Text(source, 0, source.length)], () => this.openOffers--);
+  }
+
+  private fetchPiece(fetch: Fetch, done: () => void): void {
+    const { sha, generation } = fetch;
+    this.askPiece([generation, sha, fetch.text.length], (rows) => {
+      if (rows.length === 0 || generation !== this.parts.generation()) return done();
+      const [row] = rows;
+      const length = numberAt(row, 0);
+      const piece = textAt(row, 2);
+      fetch.text += piece;
+      if (!this.parts.cache.admits(length)) return done();
+      if (piece !== '' && fetch.text.length < length) return this.fetchPiece(fetch, done);
+      const source = latin1Bytes(fetch.text);
+      if (sha1Hex(source) === sha) this.parts.accept(source, numberAt(row, 1) === 1);
+      done();
+    });
+  }
+
+  /** Takes a generation, a SHA1 and an offset. Replies with the source's length, whether it is loaded, and a piece. */
+  private piece(query: Row): readonly Row[] {
+    const { cache } = this.parts;
+    const script = this.isCurrent(query) ? cache.get(textAt(query, 1)) : undefined;
+    if (script === undefined) return [];
+    const offset = numberAt(query, 2);
+    const piece = script.source.subarray(offset, offset + PIECE_BYTES);
+    return [[script.source.length, Number(cache.isLoaded(script.sha)), latin1Text(piece, 0, piece.length)]];
+  }
+
+  /** Takes a generation and SHA1s. Replies with a row for each that is cached. */
+  private held(query: Row): readonly Row[] {
+    if (!this.isCurrent(query)) return [];
+    const shas = query.slice(1).map(String);
+    return shas.filter((sha) => this.parts.cache.get(sha) !== undefined).map((sha) => [sha]);
+  }
+
+  /** Takes a generation and a source. */
+  private onOffer(query: Row): readonly Row[] {
+    if (numberAt(query, 0) === this.parts.generation()) this.parts.accept(latin1Bytes(textAt(query, 1)), true);
+    return [];
+  }
+
+  private isCurrent(query: Row): boolean {
+    return this.parts.generation() >= numberAt(query, 0);
+  }
+}

@@ -1,0 +1,109 @@
+/** Turns a request of EVAL, EVALSHA, FCALL or their read-only forms into a transaction item. The errors are those of Redis. */
+import {
+  argumentBytes,
+  argumentText,
+  type CommandRow,
+  isScriptCall,
+  type Request,
+  requestOfWords,
+  type ScriptCallCommand,
+} from '#libs/commands';
+import { assert, errorText } from '#libs/foundation/kernel';
+import type { Rng } from '#libs/foundation/ports';
+import { FIRST_KEY, ScriptCallEncoder } from '#libs/hosts/script-host';
+import { parseInt64, parseInteger } from '#libs/protocol/resp';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { ScriptCalls, ScriptContext, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';
+import type { GatewayScripts } from './gateway-scripts.js';
+import { type CachedScript, SHA_CHARS } from './script-cache.js';
+
+const NO_SCRIPT = 'NOSCRIPT No matching script. Please use EVAL.';
+const NO_FUNCTION = 'ERR Function not found';
+const DECLARES_WRITES = 'ERR Can not execute a script with write flag using *_ro command.';
+
+interface Call {
+  readonly session: GatewaySession;
+  readonly command: ScriptCallCommand;
+  readonly request: Request;
+  readonly context: ScriptContext;
+}
+
+export class ScriptItems implements ScriptCalls {
+  private readonly encoder = new ScriptCallEncoder();
+
+  constructor(
+    private readonly scripts: GatewayScripts,
+    private readonly rng: Rng,
+  ) {}
+
+  toItem(
+    session: GatewaySession,
+    command: CommandRow,
+    request: Request,
+    context: ScriptContext,
+  ): ScriptLookup | ScriptFetch {
+    assert(isScriptCall(command), 'only a script call becomes a script item');
+    const call = { session, command, request, context };
+    if (command.callsBy === 'function') {
+      const code = this.scripts.findFunction(argumentText(request, 1));
+      return code === undefined ? NO_FUNCTION : (keyCountError(call) ?? this.itemOf(call, code));
+    }
+    if (command.callsBy === 'sha' && request.lengths[1] !== SHA_CHARS) return NO_SCRIPT;
+    return keyCountError(call) ?? (command.callsBy === 'sha' ? this.bySha(call) : this.bySource(call));
+  }
+
+  /** A script that is loaded inside MULTI can be called later in the same transaction. */
+  beforeExec(_session: GatewaySession, command: CommandRow, request: Request): void {
+    if (command.name === 'script|load') this.scripts.remember(argumentBytes(request, 2), true);
+  }
+
+  private bySource(call: Call): ScriptLookup {
+    const { request } = call;
+    const code =
+      this.scripts.cache.findRecentSource(request.buffer, request.offsets[1], request.lengths[1]) ??
+      this.scripts.remember(argumentBytes(request, 1), false);
+    return typeof code === 'string' ? code : this.itemOf(call, code);
+  }
+
+  private bySha(call: Call): ScriptLookup | ScriptFetch {
+    const { request } = call;
+    const { cache, exchange } = this.scripts;
+    const code = cache.findSha(request.buffer, request.offsets[1]);
+    if (code !== undefined) return this.itemOf(call, code);
+    if (!this.scripts.hasPeers) return NO_SCRIPT;
+    const sha = argumentText(request, 1).toLowerCase();
+    const copy = requestOfWords(Array.from({ length: request.count }, (_, i) => argumentBytes(request, i)));
+    const later = { ...call, request: copy, context: { ...call.context } };
+    return (done) =>
+      exchange.fetch(sha, () => {
+        const fetched = cache.get(sha);
+        done(fetched === undefined ? NO_SCRIPT : this.itemOf(later, fetched));
+      });
+  }
+
+  private itemOf({ session, command, request, context }: Call, code: CachedScript): ScriptLookup {
+    if (command.isReadOnly && code.declaresWrites) return DECLARES_WRITES;
+    const { store, permissions } = session;
+    const keyCount = parseInteger(request.buffer, request.offsets[2], request.lengths[2]) ?? 0;
+    const call = this.encoder.encode({
+      command,
+      request,
+      keyCount,
+      code,
+      seed: this.rng.nextU32(),
+      store,
+      permissions,
+    });
+    return { kind: 'script', database: context.database, isResp3: context.isResp3, call };
+  }
+}
+
+function keyCountError({ command, request }: Call): string | undefined {
+  const { buffer, offsets, lengths } = request;
+  const count = parseInteger(buffer, offsets[2], lengths[2]) ?? parseInt64(buffer, offsets[2], lengths[2]);
+  if (count === undefined) {
+    return command.callsBy === 'function' ? 'ERR Bad number of keys provided' : errorText('NOT_AN_INTEGER');
+  }
+  if (count > request.count - FIRST_KEY) return "ERR Number of keys can't be greater than number of args";
+  return count < 0 ? "ERR Number of keys can't be negative" : undefined;
+}

@@ -1,0 +1,49 @@
+/**
+ * Waits until every gateway that is up has a given version of the cluster table. A gateway that does not reply is asked
+ * again until the coordinators have marked it as down.
+ */
+import type { Clock, Timers } from '#libs/foundation/ports';
+import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import { numberAt, textAt } from '../diagnostics/rows.js';
+
+/** Longer than it takes the coordinators to mark a silent gateway as down. */
+const MAX_WAIT_MS = 5_000;
+const RETRY_MS = 10;
+
+export interface TableConfirmationsParts {
+  readonly queries: GatewayQueries;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly nodeId: string;
+  tableVersion(): number;
+  requestTable(): void;
+}
+
+export class TableConfirmations {
+  /** The number of waits in progress. */
+  count = 0;
+  private readonly askBehind: Query;
+
+  constructor(private readonly parts: TableConfirmationsParts) {
+    this.askBehind = parts.queries.defineRemote('table-behind', (query) => {
+      if (parts.tableVersion() >= numberAt(query, 0)) return [];
+      parts.requestTable();
+      return [[parts.nodeId]];
+    });
+  }
+
+  /** Calls back with the gateways that have not confirmed the version in time. */
+  wait(tableVersion: number, done: (unconfirmed: readonly string[]) => void): void {
+    const { clock, timers } = this.parts;
+    const deadlineMs = clock.monotonicMs() + MAX_WAIT_MS;
+    const ask = (): void =>
+      this.askBehind([tableVersion], (rows, unanswered) => {
+        const unconfirmed = [...rows.map((row) => textAt(row, 0)), ...unanswered];
+        if (unconfirmed.length > 0 && clock.monotonicMs() < deadlineMs) return void timers.after(RETRY_MS, ask);
+        this.count--;
+        done(unconfirmed);
+      });
+    this.count++;
+    ask();
+  }
+}
