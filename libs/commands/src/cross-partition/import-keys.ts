@@ -46,7 +46,7 @@ export class Imports {
 
   constructor(
     private readonly request: SpanningRequest,
-    homeIndex: number,
+    private readonly homeIndex: number,
   ) {
     this.home = request.partitionOf(request.words[homeIndex]);
   }
@@ -56,7 +56,7 @@ export class Imports {
     return this.add(keys.filter((key) => this.request.partitionOf(key) !== this.home));
   }
 
-  /** Imports any keys. Those in the home partition are exported too, because the command locks only the keys that it names. */
+  /** Imports any keys. Those in the home partition are only locked, because the command locks only the keys that it names. */
   *add(keys: Iterable<Uint8Array>): Steps<Uint8Array | undefined> {
     const groups = this.exportsOf(keys);
     const reader = new ReplyReader();
@@ -74,7 +74,7 @@ export class Imports {
     if (!this.isOverLimit) return undefined;
     return errorReply(
       `ERR the command would copy more than ${this.request.context.maxBytes} bytes between partitions ` +
-        '(transactions.max_bytes): give its keys the same hash tag',
+        '(transactions.max_bytes): use keys with the same hash tag',
     );
   }
 
@@ -94,8 +94,13 @@ export class Imports {
       this.bytes += key.length + EXPORT_OVERHEAD_BYTES;
       if (this.isOverLimit) return [];
       if (!groups.has(partition)) groups.set(partition, []);
-      groups.get(partition)!.push({ partition, item: { kind: 'export', database: request.context.database, key } });
+      groups.get(partition)!.push(this.stepFor(partition, key));
     }
     return [...groups.values()];
+  }
+
+  private stepFor(partition: number, key: Uint8Array): Step {
+    if (partition === this.home) return this.request.silentStep(this.homeIndex, ['exists', key]);
+    return { partition, item: { kind: 'export', database: this.request.context.database, key } };
   }
 }
