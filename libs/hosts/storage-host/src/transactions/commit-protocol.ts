@@ -39,6 +39,8 @@ export class CommitProtocol {
     if (draft === undefined) return withStatus('lost');
     this.parts.steps.endWatches(call.store, draft.watches);
     call.store.transactions.release(draft);
+    // A draft without changes can still have missed keys.
+    this.parts.stores.keyspaceEvents?.publish(draft.notifications);
     return undefined;
   }
 
