@@ -70,6 +70,8 @@ export interface TestOperation {
   readonly trace?: Uint8Array;
   readonly routes?: readonly PartitionRoute[];
   readonly commandId?: number;
+  /** Replaces the encoded command. */
+  readonly bytes?: Uint8Array;
 }
 
 export class StorageBench {
@@ -342,7 +344,7 @@ export class TestGateway {
     const partition = operation.partition ?? bench.partitionOf(key ?? '');
     const epoch = operation.epoch ?? bench.partitions[partition]?.epoch ?? 0;
     const commandId = operation.commandId ?? bench.table.byName(name)?.id ?? 0xffff;
-    const buffer = encodeCommand(command);
+    const buffer = operation.bytes ?? encodeCommand(command);
     const fields = { commandId, flags, database, storeId: store, trace, buffer, offset: 0, length: buffer.length };
     appendOperation(writer, fields, this.lastId, partition, epoch, generation, 2000, routes);
   }
