@@ -55,6 +55,17 @@ export { renderCommandReference } from './table/command-reference.js';
 export { CommandTable } from './table/command-table.js';
 export { type CoordinatorsState, coordinatorsState, isGoneUnnoticed } from './cluster/coordinators-state.js';
 export { consistency, levelArgument, unknownLevelText } from './connection/consistency.js';
+export type { ClientTransaction, TransactionControl } from './context/client-transaction.js';
+export { exec } from './transaction/exec.js';
+export {
+  applyQueued,
+  isQueued,
+  ONE_LEVEL,
+  ONE_STORE,
+  type QueuedContext,
+  queuedError,
+  queueRefusal,
+} from './transaction/queue-rules.js';
 export { hcTx } from './transaction/hc-tx.js';
 export { explain } from './connection/explain.js';
 export { traceparent } from './connection/traceparent.js';

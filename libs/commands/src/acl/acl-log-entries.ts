@@ -13,7 +13,7 @@ export interface AclEvent {
   readonly reason: Denial['reason'] | 'auth';
   readonly object: string;
   /** Where the command was refused. Defaults to `toplevel`. */
-  readonly context?: 'toplevel' | 'lua';
+  readonly context?: 'toplevel' | 'multi' | 'lua';
   readonly username: string;
   /** The client, as a line of CLIENT LIST. */
   readonly clientInfo: string;

@@ -1,8 +1,8 @@
 import type { ClientSession } from '../context/gateway-context.js';
 
 /**
- * A client as a line of CLIENT LIST, in the order of Redis 7.2's fields since tools parse it. What has no meaning here
- * (file descriptors, transactions) has the value of an idle connection.
+ * A client as a line of CLIENT LIST, in the order of Redis 7.4's fields since tools parse it. What has no meaning here
+ * (file descriptors) has the value of an idle connection.
  */
 export function clientLine(session: ClientSession, nowMs: number): string {
   const command = session.lastCommandName === '' ? 'NULL' : session.lastCommandName;
@@ -20,11 +20,12 @@ export function clientLine(session: ClientSession, nowMs: number): string {
     `sub=${subscriptions?.channels.size ?? 0}`,
     `psub=${subscriptions?.patterns.size ?? 0}`,
     `ssub=${subscriptions?.shardChannels.size ?? 0}`,
-    'multi=-1',
+    `multi=${session.transaction?.count ?? -1}`,
+    `watch=${session.watches?.size ?? 0}`,
     `qbuf=${session.queuedRequestBytes}`,
     `qbuf-free=${buffers.inputFreeBytes}`,
     `argv-mem=${buffers.deferredBytes}`,
-    'multi-mem=0',
+    `multi-mem=${session.transaction?.heldBytes ?? 0}`,
     `rbs=${buffers.outputCapacityBytes}`,
     `rbp=${buffers.outputPeakBytes}`,
     `obl=${buffers.outputBytes}`,
@@ -46,6 +47,7 @@ function flagLetters(session: ClientSession): string {
   return (
     (isMonitor ? 'O' : '') +
       (subscriptions === undefined ? '' : 'P') +
+      (session.transaction === undefined ? '' : 'x') +
       (wait?.isWaiting === true ? 'b' : '') +
       trackingLetters(session) +
       (noEvict ? 'e' : '') +

@@ -25,7 +25,8 @@ export const select = defineGatewayCommand({
 
 const MAX_STORE_NAME_BYTES = 256;
 
-function storeOf(request: Request): string {
+/** The name of the store that the request selects. */
+export function storeOf(request: Request): string {
   return integerArgument(request, 1) === undefined ? argumentText(request, 1) : DEFAULT_STORE_NAME;
 }
 

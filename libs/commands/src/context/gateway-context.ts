@@ -22,6 +22,7 @@ import type { Channels, Subscriptions } from '../pubsub/channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
 import type { ScriptRegistry } from '../scripting/script-registry.js';
 import type { Request } from '../arguments/request.js';
+import type { ClientTransaction, TransactionControl } from './client-transaction.js';
 import type { ClientTracking, TrackingOptions } from './client-tracking.js';
 
 /** The buffers of a client connection, in bytes. */
@@ -89,6 +90,10 @@ export interface ClientSession {
   readonly subscriptions: Subscriptions | undefined;
   /** Undefined unless the client has enabled CLIENT TRACKING. */
   readonly tracking?: ClientTracking | undefined;
+  /** Undefined outside MULTI. */
+  readonly transaction?: ClientTransaction | undefined;
+  /** The keys that the client watches, if any. */
+  readonly watches?: { readonly size: number } | undefined;
   /** The mode set by CLIENT REPLY. Replies are dropped unless it is `on`. */
   replyMode: 'on' | 'off' | 'skip';
 }
@@ -318,6 +323,7 @@ export interface GatewayContext {
   readonly info: ServerInfo;
   readonly table: CommandDirectory;
   readonly channels: Channels;
+  readonly transactions: TransactionControl;
   readonly serverVersion: string;
   /** Every client of this gateway. */
   clients(): Iterable<ClientSession>;

@@ -22,6 +22,7 @@ export type CommandFlag =
   | 'allow_busy'
   | 'sentinel'
   | 'no_multi'
+  | 'skip_slowlog'
   | 'asking'
   | 'blocking'
   | 'movablekeys'

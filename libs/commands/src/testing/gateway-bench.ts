@@ -296,6 +296,12 @@ export class GatewayBench {
         this.reply.ok();
       },
       disableTracking: () => void Object.assign(session, { tracking: undefined }),
+      transactions: {
+        begin: () => void Object.assign(session, { transaction: { count: 0, heldBytes: 0 } }),
+        discard: () => void Object.assign(session, { transaction: undefined, watches: undefined }),
+        watch: () => this.reply.ok(),
+        unwatch: () => void Object.assign(session, { watches: undefined }),
+      },
       users: () => this.users,
       aclLog: this.aclLog,
       secretBytes: (count) => new Uint8Array(count).fill(0xab),

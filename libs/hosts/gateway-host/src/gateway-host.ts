@@ -273,6 +273,7 @@ export class GatewayHost {
   private endTurn(): void {
     const { nested, router, pubsub, connections, changes, questions, waits, blocked } = this.parts;
     this.statistics.localTimes.endTurn(this.parts.ports.clock, this.parts.turn.nowMs);
+    this.parts.tasks.run();
     nested.run(this);
     blocked.endTurn();
     router.flush();
@@ -282,7 +283,7 @@ export class GatewayHost {
     connections.flush();
     connections.endTurn();
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
-    const transactions = this.parts.submitter.waitingCount + this.parts.crossPartition.count;
+    const transactions = this.parts.submitter.waitingCount + this.parts.tasks.count + this.parts.crossPartition.count;
     const queries = this.parts.diagnostics.queries.count + this.parts.scripts.confirmations.count;
     if (inFlight + blocked.count + transactions + queries === 0) this.onIdle?.();
   }

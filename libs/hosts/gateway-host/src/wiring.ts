@@ -47,6 +47,7 @@ import { NestedCommands } from './dispatch/nested-commands.js';
 import { ReplicaWaits } from './dispatch/replica-waits.js';
 import { RequestTracer } from './dispatch/request-tracer.js';
 import { SlowTraces } from './dispatch/slow-traces.js';
+import { TurnTasks } from './dispatch/turn-tasks.js';
 import { HealthAnnouncer } from './health/health-announcer.js';
 import { NearFilters } from './near-filter/near-filters.js';
 import { PubSub } from './pubsub/pubsub.js';
@@ -56,6 +57,7 @@ import { GatewayScripts } from './scripts/gateway-scripts.js';
 import { ScriptItems } from './scripts/script-items.js';
 import { OutputBudget } from './sessions/output-budget.js';
 import { LocalTraces } from './tracing/local-traces.js';
+import { ClientTransactions } from './transactions/client-transactions.js';
 import { wireCoordinator } from './transactions/coordinator-wiring.js';
 import type { CrossPartition } from './transactions/cross-partition.js';
 import type { Recovery } from './transactions/recovery.js';
@@ -113,6 +115,7 @@ interface DataPath {
   readonly connections: ClientConnections;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
+  readonly transactions: ClientTransactions;
   readonly recovery: Recovery;
   readonly crossPartition: CrossPartition;
 }
@@ -143,6 +146,7 @@ interface Runners {
   readonly nearRunner: CommandRunner;
   readonly tracer: RequestTracer;
   readonly context: CommandContext;
+  readonly tasks: TurnTasks;
 }
 
 export type GatewayParts = Base & DataPath & Admin & LongRunning & Runners;
@@ -232,6 +236,7 @@ function wireDataPath(base: Base): DataPath {
       router.deferred.step();
       submitter.step();
     },
+    onTransactionLeft: (session): void => transactions.discard(session),
     onListenerGone: (session) => {
       pubsub.unsubscribeAll(session);
       diagnostics.monitors.remove(session);
@@ -261,8 +266,10 @@ function wireDataPath(base: Base): DataPath {
     connections,
     crossPartition,
   });
+  const transactions: ClientTransactions = new ClientTransactions(router, submitter, budget);
   return {
     submitter,
+    transactions,
     recovery,
     crossPartition,
     diagnostics,
@@ -381,6 +388,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     info: admin.info,
     options,
     registry: connections,
+    transactions: dataPath.transactions,
     later: deferredReplies(base, dataPath, admin, longRunning),
     near: nearFilters,
     pubsub,
@@ -389,6 +397,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
   });
   const { nodeId } = options;
   const tracer = new RequestTracer({ ports: base.ports, router, scanner, localTraces: base.localTraces });
+  const tasks = new TurnTasks(base.turn, (session, error) => connections.closeFailed(session, error));
   const slowTraces = new SlowTraces(base.ports.telemetry, router, base.subjects);
   diagnostics.slow.onSlow = (request) => slowTraces.keep(request);
   const parts = {
@@ -401,6 +410,8 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     planner,
     blocked: dataPath.blocked,
     submitter: dataPath.submitter,
+    transactions: dataPath.transactions,
+    tasks,
     connections,
     scriptCalls: new ScriptItems(admin.scripts, base.ports.rng),
     statistics,
@@ -409,7 +420,13 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     logger,
     tracer,
   };
-  return { runner: new CommandRunner(parts), nearRunner: new NearCommandRunner(parts, nearFilters), tracer, context };
+  return {
+    runner: new CommandRunner(parts),
+    nearRunner: new NearCommandRunner(parts, nearFilters),
+    tracer,
+    context,
+    tasks,
+  };
 }
 
 /** Collects the asynchronous operations that a gateway command can wait for before it replies. */

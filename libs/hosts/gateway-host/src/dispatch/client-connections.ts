@@ -41,6 +41,8 @@ export interface ClientConnectionsParts {
   resendDeferred(): void;
   /** A subscriber, a monitor or a tracking client has gone. */
   onListenerGone(session: GatewaySession): void;
+  /** A client with queued commands or watched keys has gone. */
+  onTransactionLeft(session: GatewaySession): void;
 }
 
 /**
@@ -143,6 +145,7 @@ export class ClientConnections implements ClientRegistry {
     this.parts.budget.update(session);
     if (session.subscriptions !== undefined || session.isMonitor || session.tracking !== undefined)
       this.parts.onListenerGone(session);
+    if (session.transaction !== undefined || session.watches !== undefined) this.parts.onTransactionLeft(session);
     this.stalled.delete(session);
     if (this.open.delete(session.id)) this.parts.statistics.connectionsOpen--;
   }
@@ -391,7 +394,8 @@ export class ClientConnections implements ClientRegistry {
     this.parts.turn.open();
   }
 
-  private closeFailed(session: GatewaySession, error: unknown): void {
+  /** Closes a connection whose command has thrown. */
+  closeFailed(session: GatewaySession, error: unknown): void {
     const details = { remoteAddress: session.remoteAddress };
     this.parts.logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', { error, details });
     this.current = undefined;

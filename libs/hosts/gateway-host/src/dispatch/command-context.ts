@@ -5,6 +5,7 @@ import type {
   ClientSession,
   ClusterView,
   CommandTable,
+  Denial,
   Diagnostics,
   NodeMemory,
   EventsOutcome,
@@ -23,6 +24,7 @@ import type {
   ScriptRegistry,
   ServerInfo,
   TrackingOptions,
+  TransactionControl,
   VisibleKeys,
 } from '#libs/commands';
 import {
@@ -45,6 +47,7 @@ import { ClientChannels } from '../pubsub/client-channels.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { Restores } from '../admin/restores.js';
 import type { GatewayTracking } from '../tracking/gateway-tracking.js';
+import type { ClientTransactions } from '../transactions/client-transactions.js';
 import { DirectClient } from './direct-client.js';
 import { FeedWait } from './feed-wait.js';
 import type { OnReached } from './replica-waits.js';
@@ -96,6 +99,7 @@ export interface CommandContextParts {
   readonly near: NearFilters;
   readonly pubsub: PubSub;
   readonly tracking: GatewayTracking;
+  readonly transactions: ClientTransactions;
   readonly rng: Rng;
 }
 
@@ -118,8 +122,16 @@ export class CommandContext implements GatewayContext {
   private readonly pubsub: PubSub;
   private readonly tracking: GatewayTracking;
   private readonly rng: Rng;
+  private readonly clientTransactions: ClientTransactions;
   private target!: GatewaySession;
   private deferred: Deferred | undefined;
+
+  readonly transactions: TransactionControl = {
+    begin: () => this.clientTransactions.begin(this.target),
+    discard: () => this.clientTransactions.discard(this.target),
+    watch: () => this.watch(),
+    unwatch: () => this.clientTransactions.discard(this.target),
+  };
 
   constructor(parts: CommandContextParts) {
     this.reply = parts.reply;
@@ -133,6 +145,7 @@ export class CommandContext implements GatewayContext {
     this.near = parts.near;
     this.pubsub = parts.pubsub;
     this.tracking = parts.tracking;
+    this.clientTransactions = parts.transactions;
     this.rng = parts.rng;
     this.channels = new ClientChannels(parts.pubsub, parts.reply);
   }
@@ -151,11 +164,22 @@ export class CommandContext implements GatewayContext {
 
   /** Checks a request against the ACL rules of the session's user. Logs a refusal and returns its error line. */
   refusalOf(session: GatewaySession, command: CommandRow, request: Request, wallMs: number): string | undefined {
+    const denial = this.denialOf(session, command, request, wallMs, session.transaction ? 'multi' : 'toplevel');
+    return denial && denialError(denial);
+  }
+
+  denialOf(
+    session: GatewaySession,
+    command: CommandRow,
+    request: Request,
+    wallMs: number,
+    context: 'toplevel' | 'multi',
+  ): Denial | undefined {
     const denial = session.permissions?.denial(command, request, session.store);
     if (denial === undefined) return undefined;
     const nowMs = Math.floor(wallMs);
-    this.aclLog.add({ ...denial, username: session.user, clientInfo: clientLine(session, nowMs) }, nowMs);
-    return denialError(denial);
+    this.aclLog.add({ ...denial, context, username: session.user, clientInfo: clientLine(session, nowMs) }, nowMs);
+    return denial;
   }
 
   bind(session: GatewaySession, request: Request, wallMs: number): void {
@@ -170,11 +194,27 @@ export class CommandContext implements GatewayContext {
     this.reply.version = session.protocol;
   }
 
+  /** As {@link bind}, for a command that runs as part of EXEC. */
+  bindQueued(session: GatewaySession, request: Request, wallMs: number): void {
+    this.bind(session, request, wallMs);
+    this.channels.isQueued = true;
+  }
+
+  private watch(): void {
+    const { target, request, clientTransactions } = this;
+    if (target.socket instanceof DirectClient) return this.reply.error('ERR WATCH needs a RESP connection');
+    this.deferred = (finish) =>
+      clientTransactions.watch(target, request, (error) =>
+        finish((reply) => (error === undefined ? reply.ok() : reply.error(error))),
+      );
+  }
+
   clients(): Iterable<ClientSession> {
     return this.registry.sessions();
   }
 
   closeClient(id: number): void {
+    if (this.channels.isQueued && id === this.target.id) return this.target.closeAfterReplies();
     for (const session of this.registry.sessions()) if (session.id === id) return this.registry.close(session);
   }
 
@@ -302,8 +342,10 @@ export class CommandContext implements GatewayContext {
 
   awaitReplicas(replicas: number, timeoutMs: number): void {
     const { target } = this;
+    // Inside a transaction, WAIT reports the replicas without waiting for more.
+    const waitMs = this.channels.isQueued ? 1 : timeoutMs;
     this.deferred = (finish) =>
-      this.later.awaitReplicas(target, replicas, timeoutMs, (reached, error) =>
+      this.later.awaitReplicas(target, replicas, waitMs, (reached, error) =>
         finish((reply) => (error === undefined ? reply.integer(reached) : reply.error(error))),
       );
   }
@@ -378,6 +420,7 @@ export class CommandContext implements GatewayContext {
     this.pubsub.unsubscribeAll(target);
     this.later.monitors.remove(target);
     this.tracking.disable(target);
+    this.clientTransactions.discard(target);
     target.name = '';
     target.protocol = 2;
     target.database = 0;

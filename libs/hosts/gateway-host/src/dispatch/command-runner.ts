@@ -7,7 +7,9 @@ import {
   type Command,
   type CommandTable,
   consistency,
+  exec,
   isForListeners,
+  isQueued,
   levelArgument,
   notForListenersText,
   type StorageCommand,
@@ -15,7 +17,7 @@ import {
   unknownLevelText,
   wrongArityText,
 } from '#libs/commands';
-import { BOUNDS, equalsIgnoreCase, errorText } from '#libs/foundation/kernel';
+import { BOUNDS, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import { type ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
@@ -32,6 +34,10 @@ import type { GatewayStatistics } from '../context/statistics.js';
 import { isTracingWrapper, notExplainableText, unwrap } from './command-wrappers.js';
 import type { LocalTrace } from '../tracing/local-traces.js';
 import type { LoggedRequest } from '../tracing/request-log.js';
+import { execAbortText, QueuedTransaction } from './queued-transaction.js';
+import type { SessionTransaction } from '../sessions/session-transaction.js';
+import type { ClientTransactions } from '../transactions/client-transactions.js';
+import type { TurnTasks } from './turn-tasks.js';
 import type { RequestTracer } from './request-tracer.js';
 import { isScriptCall, type ScriptCalls, type ScriptFetch, type ScriptLookup } from '../transactions/script-calls.js';
 import type { SessionHolds, SubmittedRequest, Submitter } from '../transactions/submitter.js';
@@ -44,6 +50,8 @@ const HTTP_WORDS = ['post', 'host:'];
 
 /** Redis treats a monitor as a replica, hence the wording. */
 const NOT_FOR_MONITORS = "ERR Replica can't interact with the keyspace";
+const EARLIER_ERRORS = 'EXECABORT Transaction discarded because of previous errors.';
+const QUEUED = latin1Bytes('+QUEUED\r\n');
 const NESTED_LEVEL = 'ERR CONSISTENCY: a command has one level';
 
 /** What measures a command that the gateway executes itself. */
@@ -63,6 +71,8 @@ export interface CommandRunnerParts {
   readonly planner: CommandPlanner;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
+  readonly transactions: ClientTransactions;
+  readonly tasks: TurnTasks;
   readonly connections: SessionHolds;
   readonly scriptCalls: ScriptCalls | undefined;
   readonly statistics: GatewayStatistics;
@@ -104,7 +114,9 @@ export class CommandRunner {
     if (command === undefined) return this.refuseUnknown(session);
     session.lastCommandName = command.name;
     statistics.requests[command.id]++;
-    if (!arityMatches(command, scanner.count)) return this.refuse(session, wrongArityText(command), command);
+    if (!arityMatches(command, scanner.count) && !failsAtExec(session, command, scanner.count)) {
+      return this.refuse(session, wrongArityText(command), command);
+    }
     if (!session.authenticated && !command.flags.includes('no_auth')) {
       return this.refuse(session, errorText('NO_AUTH'), command);
     }
@@ -114,6 +126,10 @@ export class CommandRunner {
     }
     if (session.subscriptions !== undefined && session.protocol === 2 && !isForListeners(command)) {
       return this.refuse(session, notForListenersText(command), command);
+    }
+    if (session.transaction !== undefined) {
+      if (command === exec) return this.runQueued(session, session.transaction, turnMs);
+      if (isQueued(command, scanner)) return this.queue(session, command);
     }
     if (command === consistency && scanner.count > 2) return this.runAtLevel(session, turnMs, wallMs);
     if (command.route !== 'gateway') {
@@ -135,6 +151,47 @@ export class CommandRunner {
 
   protected get isExplaining(): boolean {
     return this.parts.tracer.caller?.isExplained === true;
+  }
+
+  /** Queues a command after MULTI. It counts as a call once it runs. */
+  private queue(session: GatewaySession, command: Command): void {
+    const { scanner, transactions, statistics, tracer } = this.parts;
+    if (this.isExplaining)
+      return this.refuse(session, 'ERR EXPLAIN inside a transaction applies to EXEC only', command);
+    if (session.isMonitor && (command.route !== 'gateway' || isScriptCall(command))) {
+      return this.refuse(session, NOT_FOR_MONITORS, command);
+    }
+    const refusal = transactions.queue(session, command, scanner);
+    if (refusal !== undefined) return this.refuse(session, refusal, command);
+    statistics.requests[command.id]--;
+    tracer.logLocal(session, command)?.onReply(QUEUED);
+    this.answer(session, QUEUED, QUEUED.length);
+  }
+
+  /** EXEC runs at its own consistency level if it has one, and otherwise at that of MULTI. */
+  private runQueued(session: GatewaySession, transaction: SessionTransaction, turnMs: number): void {
+    const { router, tracer, transactions, diagnostics, statistics, scanner } = this.parts;
+    if (transaction.isAborted) {
+      transactions.discard(session);
+      diagnostics.observe(session, exec, scanner);
+      statistics.errors[exec.id]++;
+      return this.answerError(session, EARLIER_ERRORS, exec);
+    }
+    const { watches, levelFlags } = session;
+    const flags = levelFlags === session.defaultLevelFlags ? transaction.levelFlags : levelFlags;
+    transactions.detach(session);
+    const isHeard = session.replyMode === 'on';
+    if (session.replyMode === 'skip') session.replyMode = 'on';
+    if (!isHeard) session.readsPrimary = true;
+    const position = isHeard ? session.takePosition() : 0;
+    router.fields.trace = undefined;
+    session.levelFlags = flags;
+    const sink = tracer.follow(isHeard ? session : session.awaitUnwanted(), session, exec, turnMs);
+    session.levelFlags = levelFlags;
+    const { trace } = router.fields;
+    const { commands } = transaction;
+    const call = { session, command: exec, sink, position, startedMs: turnMs, flags, trace, commands, watches };
+    new QueuedTransaction(this.parts, call).start();
   }
 
   /** Runs EVAL, FCALL or one of their forms as a transaction. */
@@ -204,7 +261,7 @@ export class CommandRunner {
     if (table.lookup(scanner) === consistency) return this.refuse(session, NESTED_LEVEL, consistency);
     session.levelFlags = consistencyFlags(CONSISTENCY[level === 'default' ? 'store' : level]);
     this.run(session, turnMs, wallMs);
-    session.levelFlags = consistencyFlags(CONSISTENCY[session.consistency ?? 'store']);
+    session.levelFlags = session.defaultLevelFlags;
   }
 
   /** A browser that was led here speaks HTTP, whose header lines may hold commands: as Redis, it is heard no further. */
@@ -222,21 +279,29 @@ export class CommandRunner {
     this.parts.context.closeClient(session.id);
   }
 
-  /** Answers an error, in the command's place. */
+  /** Replies with an error instead of running the command. That fails an open transaction, and for EXEC ends it. */
   refuse(session: GatewaySession, text: string, command: Command | undefined): void {
-    const { reply, statistics } = this.parts;
+    const { statistics, transactions } = this.parts;
     if (command !== undefined) {
       statistics.errors[command.id]++;
       statistics.rejected[command.id]++;
     }
+    if (command === exec) transactions.discard(session);
+    else if (session.transaction !== undefined) transactions.abort(session, session.transaction);
+    this.answerError(session, command === exec ? execAbortText(text) : text, command);
+  }
+
+  private answerError(session: GatewaySession, text: string, command: Command | undefined): void {
+    const { reply, tracer } = this.parts;
     reply.reset();
     reply.error(text);
-    this.parts.tracer.logLocal(session, command)?.onReply(reply.toBytes());
-    if (session.replyMode !== 'on') {
-      if (session.replyMode === 'skip') session.replyMode = 'on';
-      return;
-    }
-    session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
+    tracer.logLocal(session, command)?.onReply(reply.toBytes());
+    this.answer(session, reply.buffer, reply.length);
+  }
+
+  private answer(session: GatewaySession, buffer: Uint8Array, length: number): void {
+    if (session.replyMode === 'on') session.onReply(session.takePosition(), buffer, 0, length);
+    else if (session.replyMode === 'skip') session.replyMode = 'on';
   }
 
   private runHere(session: GatewaySession, command: Command, trace: LocalTrace | undefined): void {
@@ -391,4 +456,9 @@ export class CommandRunner {
     fields.length = scanner.commandLength;
     router.deferred.join(session.flow);
   }
+}
+
+/** Redis queues an MSET whose last key has no value, and reports the error at EXEC. */
+function failsAtExec({ transaction }: GatewaySession, { arity }: Command, count: number): boolean {
+  return transaction !== undefined && arity < 0 && count >= -arity;
 }

@@ -111,7 +111,9 @@ export class NearFilters {
     switch (this.roles[command.id]) {
       case ROLES.read:
         // A tracking client may cache the absence of a key, so the primary must see the read.
-        return session.tracking === undefined ? this.absentReply(store, session, command, this.routing) : undefined;
+        // After WATCH, a stale answer would hide a change.
+        if (session.tracking !== undefined || session.watches !== undefined) return undefined;
+        return this.absentReply(store, session, command, this.routing);
       case ROLES.write:
         this.noteKeys(store, session, command, this.routing);
         return undefined;

@@ -9,6 +9,8 @@ import type { PubSub } from './pubsub.js';
 export class ClientChannels implements Channels {
   /** The command's answer tells of subscriptions: it goes out whatever the client's reply mode is. */
   isConfirming = false;
+  /** The command runs as part of EXEC, after the client's earlier commands, and has no reply of its own. */
+  isQueued = false;
   private session!: GatewaySession;
   private request!: Request;
 
@@ -20,7 +22,7 @@ export class ClientChannels implements Channels {
   bind(session: GatewaySession, request: Request): void {
     this.session = session;
     this.request = request;
-    this.isConfirming = false;
+    this.isConfirming = this.isQueued = false;
   }
 
   refusal(kind: SubscriptionKind, names: readonly string[]): string | undefined {
@@ -45,11 +47,12 @@ export class ClientChannels implements Channels {
       return reply.error(`ERR channel exceeds ${BOUNDS.maxChannelBytes} bytes`);
     const [, channelOffset, messageOffset] = offsets;
     const publication = { buffer, channelOffset, channelLength, messageOffset, messageLength };
-    if (session.unanswered > 0 && session.replyMode === 'on') return this.publishInTurn(kind, copyOf(publication));
+    const hasOwnReply = session.replyMode === 'on' && !this.isQueued;
+    if (session.unanswered > 0 && hasOwnReply) return this.publishInTurn(kind, copyOf(publication));
     const refusal = pubsub.publishRefusal(publication);
     if (refusal !== undefined) return reply.error(refusal);
     const receivers = pubsub.publish(kind, publication);
-    if (session.replyMode !== 'on' || !pubsub.needsParts(publication)) return reply.integer(receivers);
+    if (!hasOwnReply || !pubsub.needsParts(publication)) return reply.integer(receivers);
     // The reply waits for the transfer, so that a publisher cannot outrun the bus.
     const position = session.takePosition();
     const line = latin1Bytes(`:${receivers}\r\n`);

@@ -120,9 +120,13 @@ export class ReplicaReads {
     }
   }
 
-  private mayBeOld({ levelFlags, readsPrimary, tracking }: GatewaySession, { consistency }: TableStore): boolean {
+  private mayBeOld(
+    { levelFlags, readsPrimary, tracking, watches }: GatewaySession,
+    { consistency }: TableStore,
+  ): boolean {
     const level = consistencyOf(levelFlags);
-    if (readsPrimary || tracking !== undefined) return false;
+    // A read that is older than a WATCH would hide a change from the client.
+    if (readsPrimary || tracking !== undefined || watches !== undefined) return false;
     return level === CONSISTENCY.one || (level === CONSISTENCY.store && consistency === 'one');
   }
 

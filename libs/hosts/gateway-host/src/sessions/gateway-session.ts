@@ -8,6 +8,7 @@ import { ClientFlow, type FlowClient } from './client-flow.js';
 import { UnreadInput } from './unread-input.js';
 import type { OutputBuffers } from './output-buffers.js';
 import type { SessionSubscriptions } from './session-subscriptions.js';
+import type { SessionTransaction, SessionWatches } from './session-transaction.js';
 import type { SessionTracking } from './session-tracking.js';
 import { type ReplySink, UnwantedReplies } from './reply-sink.js';
 import type { SessionReads } from './session-reads.js';
@@ -72,6 +73,10 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   levelFlags = 0;
   /** Undefined while the client has no subscriptions. */
   subscriptions: SessionSubscriptions | undefined;
+  /** Undefined outside MULTI. */
+  transaction: SessionTransaction | undefined = undefined;
+  /** Undefined while the client watches no keys. */
+  watches: SessionWatches | undefined = undefined;
   /** Undefined unless the client has enabled CLIENT TRACKING. */
   tracking: SessionTracking | undefined = undefined;
   /** The partitions that the client has written to, for WAIT. Undefined until its first write. */
@@ -156,7 +161,17 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
 
   set consistency(level: ConsistencyLevel | undefined) {
     this.level = level;
-    this.levelFlags = consistencyFlags(CONSISTENCY[level ?? 'store']);
+    this.levelFlags = this.defaultLevelFlags;
+  }
+
+  /** The value of {@link levelFlags} for a command that has no level of its own. */
+  get defaultLevelFlags(): number {
+    return consistencyFlags(CONSISTENCY[this.level ?? 'store']);
+  }
+
+  /** The memory of the queued commands and the watched keys. */
+  get transactionBytes(): number {
+    return (this.transaction?.heldBytes ?? 0) + (this.watches?.heldBytes ?? 0);
   }
 
   get remoteAddress(): string {
@@ -179,7 +194,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
     const { input, flow, outputLength } = this;
     const outputCapacityBytes = this.output?.length ?? 0;
     const socketBytes = this.socket.queuedBytes;
-    const requestBytes = input.capacityBytes + this.unread.bytes + flow.deferredBytes;
+    const requestBytes = input.capacityBytes + this.unread.bytes + flow.deferredBytes + this.transactionBytes;
     return {
       inputFreeBytes: input.freeBytes,
       deferredBytes: flow.deferredBytes,

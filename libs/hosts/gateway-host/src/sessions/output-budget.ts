@@ -73,7 +73,7 @@ export class OutputBudget {
 
   /** Recounts what a client holds. */
   update(session: GatewaySession): void {
-    const held = session.isClosed ? 0 : session.heldBytes + session.pinnedBytes;
+    const held = session.isClosed ? 0 : session.heldBytes + session.pinnedBytes + session.transactionBytes;
     const isTracked = held >= MIN_TRACKED_BYTES;
     const backlog = this.backlogs.get(session) ?? (isTracked ? this.track(session) : undefined);
     if (backlog === undefined) return;

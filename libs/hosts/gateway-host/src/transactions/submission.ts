@@ -8,6 +8,8 @@ import type { Footprint } from './footprint.js';
 export interface TransactionOrigin {
   readonly session: GatewaySession;
   readonly command: CommandRow;
+  /** The command's place in the order of the client's replies. */
+  readonly position: number;
   /** The monotonic time at which the gateway read the command. */
   readonly startedMs: number;
   /** The operation flags, of which the consistency level is used. */
@@ -23,6 +25,8 @@ export interface Submission {
   readonly origin: TransactionOrigin;
   readonly items: readonly TransactionItem[];
   readonly footprint: Footprint;
+  /** Starts only once the client's earlier commands have been answered. */
+  readonly isAlone?: boolean;
   /** Called once, with the status `done`, `watch-failed` or `error`. The reply's bytes are valid during the call only. */
   onReply(reply: TransactionReply): void;
 }

@@ -39,6 +39,8 @@ import type { Submission, TransactionOrigin } from './submission.js';
 import { decodeTransactionReply, errorReply } from './transaction-sender.js';
 
 const MINUS = 0x2d;
+const NO_BYTES = new Uint8Array(0);
+const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
 export const NEEDS_UPGRADE = 'ERR transactions and scripts need feature level 3; upgrade all members of the cluster';
 
 /** Stops and resumes the execution of a client's later commands. Holds are counted. */
@@ -65,7 +67,6 @@ export interface SubmittedRequest extends TransactionOrigin {
   /** Valid during the call only. */
   readonly request: Request;
   readonly sink: ReplySink;
-  readonly position: number;
 }
 
 /** A submission in progress, and the sink of its `execute`. */
@@ -130,7 +131,9 @@ export class Submitter {
     const run = new Run(submission, this.onExecuted);
     const { isStandalone } = this;
     run.isAcross = footprint.spans && !isStandalone;
-    if (run.isAcross || (isStandalone && router.routes.heldCount > 0)) return this.startAlone(run);
+    if (run.isAcross || submission.isAlone === true || (isStandalone && router.routes.heldCount > 0))
+      return this.startAlone(run);
+    if (submission.items.length === 0) return this.finish(run, NOTHING_DONE);
     this.fillExecute(submission);
     if (router.fields.length >= BOUNDS.largeBytes || router.operations.isFull) return this.startAlone(run);
     // A near filter must not answer a later read before it has heard of the writes.
@@ -207,6 +210,7 @@ export class Submitter {
   }
 
   private start(run: Run): void {
+    if (run.submission.items.length === 0) return this.finish(run, NOTHING_DONE);
     if (run.isAcross) return this.runAcross(run);
     this.fillExecute(run.submission);
     this.sendExecute(run);

@@ -1,0 +1,17 @@
+import { defineGatewayCommand } from '../table/define-command.js';
+
+export const discard = defineGatewayCommand({
+  id: 1003,
+  name: 'discard',
+  arity: 1,
+  flags: ['noscript', 'loading', 'stale', 'fast', 'allow_busy'],
+  group: 'transactions',
+  since: '2.0.0',
+  summary: 'Drops the queued commands and ends all watches.',
+  complexity: 'O(N) where N is the number of watched keys.',
+  run: ({ session, transactions, reply }) => {
+    if (session.transaction === undefined) return reply.error('ERR DISCARD without MULTI');
+    transactions.discard();
+    reply.ok();
+  },
+});

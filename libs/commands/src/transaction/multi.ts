@@ -1,0 +1,19 @@
+import { defineGatewayCommand } from '../table/define-command.js';
+
+/** MULTI: the client's following commands are queued until EXEC or DISCARD. */
+export const multi = defineGatewayCommand({
+  id: 1001,
+  name: 'multi',
+  arity: 1,
+  flags: ['noscript', 'loading', 'stale', 'fast', 'allow_busy'],
+  group: 'transactions',
+  since: '1.2.0',
+  summary: 'Starts a transaction.',
+  complexity: 'O(1)',
+  differences: 'A transaction uses one store. Change feeds and `CLIENT REPLY` are not allowed in it.',
+  run: ({ session, transactions, reply }) => {
+    if (session.transaction !== undefined) return reply.error('ERR MULTI calls can not be nested');
+    transactions.begin();
+    reply.ok();
+  },
+});

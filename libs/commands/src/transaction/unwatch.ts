@@ -1,0 +1,16 @@
+import { defineGatewayCommand } from '../table/define-command.js';
+
+export const unwatch = defineGatewayCommand({
+  id: 1005,
+  name: 'unwatch',
+  arity: 1,
+  flags: ['noscript', 'loading', 'stale', 'fast', 'allow_busy'],
+  group: 'transactions',
+  since: '2.2.0',
+  summary: 'Ends all watches of the connection.',
+  complexity: 'O(N) where N is the number of watched keys.',
+  run: ({ transactions, reply }) => {
+    transactions.unwatch();
+    reply.ok();
+  },
+});

@@ -1,0 +1,27 @@
+import { isFeedKey } from '../feed/feed-key.js';
+import { ALL_KEYS } from '../table/command-row.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+
+/** WATCH key [key ...] */
+export const watch = defineGatewayCommand({
+  id: 1004,
+  name: 'watch',
+  arity: -2,
+  flags: ['noscript', 'loading', 'stale', 'fast', 'allow_busy'],
+  keys: ALL_KEYS,
+  keyAccess: [['RO']],
+  uses: (_request, name) => [{ kind: 'store', name }],
+  group: 'transactions',
+  since: '2.2.0',
+  summary: 'Makes the next EXEC fail if one of the keys changes.',
+  complexity: 'O(N) where N is the number of keys.',
+  differences: '`EXEC` also fails if the primary of a watched key changes, or an hour after the `WATCH`.',
+  arguments: [{ name: 'key', type: 'key', multiple: true }],
+  run: ({ session, transactions, request, reply }) => {
+    if (session.transaction !== undefined) return reply.error('ERR WATCH inside MULTI is not allowed');
+    for (let i = 1; i < request.count; i++) {
+      if (isFeedKey(request, i)) return reply.error('ERR WATCH is not supported on a change feed');
+    }
+    transactions.watch();
+  },
+});
