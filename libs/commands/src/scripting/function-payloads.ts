@@ -1,5 +1,5 @@
 /** FUNCTION DUMP and FUNCTION RESTORE, which exchange libraries in the payload format of Redis. */
-import { CLUSTER_LIMITS, LIBRARY_POLICIES, type TableLibrary } from '#libs/control/cluster';
+import { CLUSTER_LIMITS, LIBRARY_POLICIES } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { decodeFunctions, encodeFunctions, RdbError, type RdbFault } from '#libs/protocol/rdb';
 import { argumentBytes, argumentIs } from '../arguments/request.js';
@@ -56,13 +56,8 @@ function restore(context: GatewayContext): void {
     return reply.error('ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.');
   }
   const sources = sourcesOf(argumentBytes(request, 2));
-  if (typeof sources === 'string') return reply.error(sources);
-  const libraries: TableLibrary[] = [];
-  for (const source of sources) {
-    const library = scripts.compileLibrary(source);
-    if (typeof library === 'string') return reply.error(library);
-    libraries.push(library);
-  }
+  const libraries = typeof sources === 'string' ? sources : scripts.compileLibraries(sources);
+  if (typeof libraries === 'string') return reply.error(libraries);
   changeRegistry(context, { type: 'LoadLibraries', libraries, policy });
 }
 

@@ -110,12 +110,10 @@ function load(context: GatewayContext): void {
   for (let i = 2; i < last; i++) {
     if (!argumentIs(request, i, 'replace')) return reply.error(`ERR Unknown option given: ${argumentText(request, i)}`);
   }
-  const library = scripts.compileLibrary(argumentBytes(request, last));
-  if (typeof library === 'string') return reply.error(library);
+  const libraries = scripts.compileLibraries([argumentBytes(request, last)]);
+  if (typeof libraries === 'string') return reply.error(libraries);
   const policy = last > 2 ? 'replace' : 'append';
-  changeRegistry(context, { type: 'LoadLibraries', libraries: [library], policy }, (later) =>
-    later.bulkText(library.name),
-  );
+  changeRegistry(context, { type: 'LoadLibraries', libraries, policy }, (later) => later.bulkText(libraries[0].name));
 }
 
 function stats({ reply, scripts: { libraries } }: GatewayContext): void {

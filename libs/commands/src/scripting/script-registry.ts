@@ -17,8 +17,8 @@ export interface ScriptRegistry {
   load(source: Uint8Array): { readonly sha: string } | string;
   /** Reports which of the scripts any gateway has. */
   exist(shas: readonly string[], done: (found: readonly boolean[]) => void): void;
-  /** Runs the top level of a library to find its functions. It does not load the library. */
-  compileLibrary(source: Uint8Array): TableLibrary | string;
+  /** Runs the top level of each library to find its functions. It does not load the libraries. */
+  compileLibraries(sources: readonly Uint8Array[]): readonly TableLibrary[] | string;
   /** Calls back once every gateway has applied the change. */
   change(change: RegistryChange, done: (error: string | undefined) => void): void;
 }

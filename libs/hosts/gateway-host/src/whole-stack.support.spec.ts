@@ -182,6 +182,11 @@ export class Cluster {
     });
   }
 
+  /** The connection over which a gateway receives cluster tables. */
+  controlBusOf(gatewayId: string): ManualBus {
+    return (this.gatewayBuses.get(gatewayId) as readonly ManualBus[])[0];
+  }
+
   /** Breaks or restores the connections of a storage node, a gateway or the coordinator `c1`. */
   cutOff(nodeId: string, isCut: boolean): void {
     const buses =

@@ -26,7 +26,7 @@ import type {
   ScriptResult,
   Scripts,
 } from '#libs/foundation/ports';
-import { REPLIES, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { parseInt64, REPLIES, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import type { ScriptItem } from '#libs/protocol/wire';
 import { type CallerRights, RightsDecoder } from './caller-rights.js';
 import { encodeDenial } from './denials.js';
@@ -200,7 +200,9 @@ export class ScriptRunner implements ScriptHost {
   }
 
   private select(): Uint8Array {
-    if (this.decoder.usesNamedStore) return this.error(ONE_STORE);
+    const { buffer, offsets, lengths } = this.request;
+    const namesStore = parseInt64(buffer, offsets[1], lengths[1]) === undefined;
+    if (namesStore || this.decoder.usesNamedStore) return this.error(ONE_STORE);
     const database = databaseArgument(this.request, 1);
     if (isDatabaseError(database)) return this.error(DATABASE_ERRORS[database]);
     this.database = database;

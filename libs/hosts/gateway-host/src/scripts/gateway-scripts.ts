@@ -23,6 +23,9 @@ import { TableConfirmations } from './table-confirmations.js';
 
 /** Libraries may take this share of a bus message, because the table that holds them is one message. */
 const LIBRARY_SHARE_OF_MESSAGE = 1 / 4;
+/** The runtime bounds the top level of one library. This bounds all libraries of a FUNCTION RESTORE together. */
+const MAX_COMPILE_MS = 1_000;
+const TOO_SLOW = `ERR the libraries took more than ${MAX_COMPILE_MS} ms to load; nothing was changed`;
 const NO_RUNTIME = 'ERR this gateway has no script runtime';
 const TOO_LARGE = 'ERR the script is larger than scripts.max_cached_bytes';
 
@@ -110,11 +113,19 @@ export class GatewayScripts implements ScriptRegistry {
     return this.functions.get(name.toLowerCase());
   }
 
-  compileLibrary(source: Uint8Array): TableLibrary | string {
-    if (source.length > this.maxLibrariesBytes) return this.librariesTooLarge;
-    const library = this.parts.ports.scripts?.loadLibrary({ sha: sha1Hex(source), source }) ?? NO_RUNTIME;
-    if (typeof library === 'string') return library;
-    return { name: library.name, functions: library.functions, code: latin1Text(source, 0, source.length) };
+  compileLibraries(sources: readonly Uint8Array[]): readonly TableLibrary[] | string {
+    const { scripts: runtime, clock } = this.parts.ports;
+    if (runtime === undefined) return NO_RUNTIME;
+    const deadlineMs = clock.monotonicMs() + MAX_COMPILE_MS;
+    const libraries: TableLibrary[] = [];
+    for (const source of sources) {
+      if (source.length > this.maxLibrariesBytes) return this.librariesTooLarge;
+      if (clock.monotonicMs() > deadlineMs) return TOO_SLOW;
+      const library = runtime.loadLibrary({ sha: sha1Hex(source), source });
+      if (typeof library === 'string') return library;
+      libraries.push({ name: library.name, functions: library.functions, code: latin1Text(source, 0, source.length) });
+    }
+    return libraries;
   }
 
   change(change: RegistryChange, done: (error: string | undefined) => void): void {

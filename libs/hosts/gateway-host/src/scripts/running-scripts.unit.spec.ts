@@ -1,0 +1,157 @@
+/** What a script may do, and what remains when it is stopped. */
+import { BOUNDS } from '#libs/foundation/kernel';
+import { bulk, clientOf, deployment, libraryOf, MODES, shaOf } from './script-rig.support.spec.js';
+
+const RUNAWAYS = {
+  'an endless loop': ['while true do end', /steps|work/],
+  'an endless loop that catches errors': ['while true do pcall(function() while true do end end) end', /steps|work/],
+  'a memory bomb': ["local s = 'x' while true do s = s .. s end", /memory/],
+  'deep recursion': ['local function f() return 1 + f() end return f()', /stack|recursion|deep/],
+  'an exploding pattern': [
+    "return string.find(string.rep('a', 60), string.rep('a-', 30) .. 'b')",
+    /steps|work|pattern/,
+  ],
+} as const;
+
+describe.each(MODES)('a script (%s)', (mode) => {
+  let cluster: ReturnType<typeof deployment>;
+  let client: ReturnType<typeof clientOf>;
+  beforeAll(() => void (cluster = deployment(mode)));
+  beforeEach(() => {
+    client = clientOf(cluster);
+    client.call('FLUSHALL');
+  });
+
+  describe.each([['one partition', '{k}a', '{k}b'], ...(mode === 'cluster' ? [['several partitions', 'a', 'b']] : [])])(
+    'with keys in %s',
+    (_, first, second) => {
+      it.each(Object.entries(RUNAWAYS))('leaves no write, message or lock after %s', (_name, [code, error]) => {
+        const listener = clientOf(cluster);
+        listener.call('SUBSCRIBE news');
+        client.call(['SET', first, 'old']);
+        const writes =
+          "redis.call('SET', KEYS[1], 'new') redis.call('RPUSH', KEYS[2], 1) redis.call('PUBLISH', 'news', 1)";
+        const reply = client.lua(`${writes} ${code}`, '2', first, second);
+        expect(reply).toMatch(/^-[A-Z]+ [^\r]*\r\n$/);
+        expect(reply).toMatch(error);
+        expect(client.call(['GET', first], ['LLEN', second], ['INCR', second])).toBe(`${bulk('old')}:0\r\n:1\r\n`);
+        expect(listener.call('UNSUBSCRIBE')).not.toContain('message');
+      });
+    },
+  );
+
+  it('publishes after its writes, to all gateways', () => {
+    const listener = clientOf(cluster, mode === 'cluster' ? 'g2' : 'g1');
+    listener.call('SUBSCRIBE news');
+    client.lua("redis.call('PUBLISH', 'news', 'm') redis.call('SET', 'a', 1) redis.call('SET', 'b', 1)", '0');
+    expect(listener.call('UNSUBSCRIBE')).toContain(`*3\r\n${bulk('message')}${bulk('news')}${bulk('m')}`);
+  });
+
+  it.each([
+    ["'XRANGE', '__changes__:default', '-', '+'", 'A change feed cannot be used from a script'],
+    ["'XREAD', 'STREAMS', '__changes__:default', '0'", 'A change feed cannot be used from a script'],
+    ["'INFO'", 'This Redis command is not allowed from script'],
+    ["'HISTORY', 'a'", 'This Redis command is not allowed from script'],
+    ["'HC.TX'", 'Unknown Redis command called from script'],
+    ["'CONSISTENCY', 'ONE', 'GET', 'a'", 'This Redis command is not allowed from script'],
+    ["'SELECT', 'sessions'", 'A script cannot select another store'],
+    [`'GET', string.rep('k', ${BOUNDS.maxKeyBytes + 1})`, 'key exceeds'],
+    [`'MSET', 'a', 1, string.rep('k', ${BOUNDS.maxKeyBytes + 1}), 1`, 'key exceeds'],
+  ])('cannot call %s', (words, error) => {
+    expect(client.lua(`return redis.call(${words})`, '0')).toMatch(new RegExp(`^-ERR ${error}`));
+  });
+
+  it('does not block', () => {
+    const calls = "{redis.call('BLPOP', 'a', 0), redis.call('XREAD', 'BLOCK', 0, 'STREAMS', 'b', '$')}";
+    expect(client.lua(`return ${calls}`, '0')).toBe('*2\r\n$-1\r\n$-1\r\n');
+  });
+
+  it('uses the store of its connection, and no other', () => {
+    client.call('STORE CREATE named', 'SELECT named');
+    expect(client.lua("return redis.call('SET', 'a', 'named')", '0')).toBe('+OK\r\n');
+    expect(client.lua("return redis.call('SELECT', 0)", '0')).toMatch(/^-ERR A script cannot select another store/);
+    expect(client.call('GET a', 'SELECT 0', 'GET a')).toBe(`${bulk('named')}+OK\r\n$-1\r\n`);
+  });
+
+  describe('of a restricted user', () => {
+    const loginWith = (rules: string) => {
+      client.call('ACL LOG RESET', `ACL SETUSER ann reset on >p ${rules}`);
+      const ann = clientOf(cluster);
+      ann.call('AUTH ann p');
+      return ann;
+    };
+
+    it('does not learn of hidden keys', () => {
+      client.call('MSET ann:1 x secret:1 x secret:2 x');
+      const ann = loginWith('~ann:* +@all');
+      const scan = `local cursor, found = '0', {}
+        repeat
+          local page = redis.call('SCAN', cursor)
+          cursor = page[1]
+          for _, key in ipairs(page[2]) do table.insert(found, key) end
+        until cursor == '0'
+        return found`;
+      for (const code of ["return redis.call('KEYS', '*')", scan])
+        expect(ann.lua(code, '0')).toBe(`*1\r\n${bulk('ann:1')}`);
+      for (const words of ["'RANDOMKEY'", "'SORT', 'ann:list', 'GET', 'secret:*'"]) {
+        expect(ann.lua(`return redis.call(${words})`, '0')).toMatch(/^-ERR The user executing the script can't access/);
+      }
+    });
+
+    it('is refused a store that the rules do not allow', () => {
+      const ann = loginWith('~* +@all resetstores store=other');
+      expect(ann.lua("return redis.call('GET', 'a')", '0')).toMatch(/^-NOPERM .* the 'default' store/);
+    });
+
+    it('follows a change of the rules', () => {
+      const ann = loginWith('~* +@all');
+      const set = () => ann.lua("return redis.call('SET', 'a', 1)", '0');
+      expect(set()).toBe('+OK\r\n');
+      client.call('ACL SETUSER ann -set');
+      expect(set()).toMatch(/can't run this command/);
+    });
+
+    it('enters ACL LOG even if it catches the error, and publishes nothing', () => {
+      const listener = clientOf(cluster);
+      listener.call('PSUBSCRIBE *');
+      const ann = loginWith('~ann:* +@all');
+      expect(ann.lua("redis.pcall('GET', 'secret') redis.pcall('GET', 'secret') return 1", '0')).toBe(':1\r\n');
+      const fields = ['reason', 'key', 'context', 'lua', 'object', 'secret', 'username', 'ann'].map(bulk).join('');
+      expect(client.call('ACL LOG')).toContain(`*1\r\n*20\r\n${bulk('count')}:2\r\n${fields}`);
+      expect(listener.call('PUNSUBSCRIBE')).not.toContain('secret');
+    });
+  });
+});
+
+describe('the diagnostics', () => {
+  const SET = "redis.log(redis.LOG_WARNING, 'a\\nb') return redis.call('SET', KEYS[1], 1)";
+
+  it('show a script as one call of its command', () => {
+    const cluster = deployment('standalone', { slowLogMicros: 0 });
+    const [client, monitor] = [clientOf(cluster), clientOf(cluster)];
+    monitor.call('MONITOR');
+    client.call(['EVAL', SET, '1', 'a'], ['EVALSHA', shaOf(SET), '1', 'b'], ['EVALSHA', shaOf('other'), '0']);
+    expect(monitor.socket.take()).toContain(`"EVALSHA" "${shaOf(SET)}" "1" "b"`);
+    expect(client.call('SLOWLOG GET')).toContain(['EVALSHA', shaOf(SET), '1', 'b'].map(bulk).join(''));
+    const stats = client.call('INFO commandstats');
+    expect(stats).toMatch(/cmdstat_eval:calls=1,.*failed_calls=0/);
+    expect(stats).toMatch(/cmdstat_evalsha:calls=2,.*failed_calls=1/);
+    const logged = cluster.logger.lines.filter(({ message }) => message === 'a script logged a message');
+    expect(logged.map(({ level, fields }) => [level, fields?.details])).toEqual(
+      Array.from({ length: 2 }, () => ['WARN', { script: shaOf(SET), text: 'a\nb' }]),
+    );
+  });
+
+  it('have no Lua debugger', () => {
+    expect(clientOf(deployment('standalone')).call('SCRIPT DEBUG no', 'SCRIPT DEBUG sync', 'SCRIPT DEBUG x')).toBe(
+      '+OK\r\n-ERR The Lua debugger is not supported\r\n-ERR Use SCRIPT DEBUG YES/SYNC/NO\r\n',
+    );
+  });
+
+  it('list the changes of libraries as cluster events', () => {
+    const client = clientOf(deployment('standalone'));
+    client.call(['FUNCTION', 'LOAD', libraryOf('f', 'return 1')], 'FUNCTION DELETE f', 'SCRIPT FLUSH');
+    const names = client.call('CLUSTER EVENTS TYPE script').match(/Library\w+|Scripts\w+/g);
+    expect(names?.toSorted()).toEqual(['LibraryDeleted', 'LibraryLoaded', 'ScriptsFlushed']);
+  });
+});
