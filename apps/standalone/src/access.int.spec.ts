@@ -8,6 +8,7 @@ import { startInProcess } from './in-process.support.spec.js';
 
 const KEYS = 'stores/default/keys';
 const TOKEN = 'token-of-tests';
+const LIBRARY = "#!lua name=kept\nredis.register_function('seven', function() return 7 end)";
 
 let folder: string;
 let service: RunningService | undefined;
@@ -65,10 +66,11 @@ afterAll(async () => {
 });
 
 describe('a standalone service on a folder of feature level 2', () => {
-  it('accepts rules as soon as it is ready, and its stored users keep their rights', async () => {
+  it('accepts rules and functions as soon as it is ready, and its stored users keep their rights', async () => {
     await restart({ HC_FEATURE_LEVEL: '2' });
     await run('ACL SETUSER old on >pw');
     await restart({ HC_PASSWORD: 'pässword' });
+    expect(await admin.run('FUNCTION', 'LOAD', LIBRARY)).toBe('kept');
     await run('ACL SETUSER app on >pw store=default store=app-* ~a* %W~w* +@all -@admin +store|create');
     expect(await admin.run('ACL', 'DRYRUN', 'old', 'FLUSHALL')).toBe('OK');
   }, 30_000);
@@ -185,6 +187,10 @@ describe('REST after a restart', () => {
     expect(await status('app:pw', `GET ${KEYS}/w1`)).toBe(403);
     expect([await status('conf:pw', `GET ${KEYS}/c1`), await status('conf:pw', `GET ${KEYS}/a1`)]).toEqual([404, 403]);
   }, 30_000);
+
+  it('has the functions that were loaded before', async () => {
+    expect(await admin.run('FCALL', 'seven', '0')).toBe(7);
+  });
 
   it('follows the user default at run time', async () => {
     await restart();

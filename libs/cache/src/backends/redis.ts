@@ -14,7 +14,7 @@ const DEFAULT_PORT = 6379;
 /** Runs the command in the further arguments if the key holds the first. */
 const IF_EQUAL = `if redis.call('GET', KEYS[1]) ~= ARGV[1] then return false end
 return redis.call(ARGV[2], KEYS[1], unpack(ARGV, 3))`;
-const NO_SCRIPTS = /unknown command|^NOPERM.*eval/i;
+const NO_SCRIPTS = /unknown command|need feature level|^NOPERM.*eval/i;
 
 export class RedisBackend implements Backend {
   readonly name = 'redis';

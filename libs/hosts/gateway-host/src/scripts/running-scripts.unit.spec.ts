@@ -3,14 +3,14 @@ import { BOUNDS } from '#libs/foundation/kernel';
 import { bulk, clientOf, deployment, libraryOf, MODES, shaOf } from './script-rig.support.spec.js';
 
 const RUNAWAYS = {
-  'an endless loop': ['while true do end', /steps|work/],
-  'an endless loop that catches errors': ['while true do pcall(function() while true do end end) end', /steps|work/],
-  'a memory bomb': ["local s = 'x' while true do s = s .. s end", /memory/],
-  'deep recursion': ['local function f() return 1 + f() end return f()', /stack|recursion|deep/],
-  'an exploding pattern': [
-    "return string.find(string.rep('a', 60), string.rep('a-', 30) .. 'b')",
-    /steps|work|pattern/,
+  'an endless loop': ['while true do end', /scripts.max_steps/],
+  'an endless loop that catches errors': [
+    'while true do pcall(function() while true do end end) end',
+    /scripts.max_steps/,
   ],
+  'a memory bomb': ["local s = 'x' while true do s = s .. s end", /scripts.max_memory/],
+  'deep recursion': ['local function f() return 1 + f() end return f()', /Script stopped: stack overflow/],
+  'an exploding pattern': ["return string.find(string.rep('a', 60), string.rep('a-', 30) .. 'b')", /scripts.max_steps/],
 } as const;
 
 describe.each(MODES)('a script (%s)', (mode) => {
