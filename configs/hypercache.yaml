@@ -222,7 +222,7 @@ changes: # Change feeds and keyspace notifications
   stream_replicas: 1 # Number of NATS servers that hold the JetStream stream.
 
 scripts: # Limits on Lua scripts and functions
-  max_steps: 50000000 # Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 500 or more. A much higher value lets a script outlast the leases of its node.
+  max_steps: 30000000 # Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 450 or more. A much higher value lets a script outlast the leases of its node.
   max_memory: 64mb # Memory that one script may use before it is stopped and its changes are discarded.
   compiled_cache_size: 32mb # Memory for compiled scripts and libraries in each process. Evicted code is compiled again at its next use.
   max_cached_scripts: 10000 # Scripts whose source a gateway keeps for EVALSHA. A script that every gateway has evicted gives NOSCRIPT.

@@ -52,7 +52,7 @@ export class LuaInterpreter {
     this.redis = new RedisFunctions(this.stack, this.names, this.errors);
     this.registry = new FunctionRegistry(this.stack, this.errors);
     this.replies = new LuaToReply(this.stack, this.names, output);
-    this.sandbox = new Sandbox(this.stack, this.names);
+    this.sandbox = new Sandbox(this.stack);
     this.sandbox.install({ base: this.base, redis: this.redis, registry: this.registry }, options.redisVersion);
     this.emptyImage = this.capture();
   }

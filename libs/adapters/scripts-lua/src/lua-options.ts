@@ -10,7 +10,7 @@ export interface LuaOptions {
 }
 
 export const LUA_DEFAULTS: LuaOptions = {
-  maxSteps: 50_000_000,
+  maxSteps: 30_000_000,
   maxMemoryBytes: 64 << 20,
   compiledCacheBytes: 32 << 20,
   redisVersion: '7.4.0',

@@ -3,11 +3,11 @@ import { BytesSetting, IntegerSetting } from './setting-types.js';
 /** A script blocks its storage node while it runs, so the limits keep it well below the duration of a lease. */
 export class ScriptsConfig {
   @IntegerSetting({
-    doc: 'Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 500 or more. A much higher value lets a script outlast the leases of its node.',
+    doc: 'Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 450 or more. A much higher value lets a script outlast the leases of its node.',
     min: 100_000,
     max: 2_000_000_000,
   })
-  maxSteps = 50_000_000;
+  maxSteps = 30_000_000;
 
   @BytesSetting({
     doc: 'Memory that one script may use before it is stopped and its changes are discarded.',

@@ -14,3 +14,4 @@ export {
   type ClientSocketHarness,
   type RecordedSession,
 } from './client-socket.contract.js';
+export { runScript, type ScriptCall, scriptCode, scriptsContract } from './scripts.contract.js';

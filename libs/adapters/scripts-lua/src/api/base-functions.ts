@@ -47,7 +47,7 @@ export class BaseFunctions {
     }
     const lowest = count === 2 ? stack.api.checkinteger(state, 1) : 1;
     const highest = stack.api.checkinteger(state, count);
-    if (lowest > highest) return stack.api.argerror(state, count, stack.nameAddress(this.names['interval is empty']));
+    if (lowest > highest) return stack.raiseAtArgument(state, count, 'interval is empty');
     stack.pushNumber(state, Math.floor(fraction * (highest - lowest + 1)) + lowest);
     return 1;
   }

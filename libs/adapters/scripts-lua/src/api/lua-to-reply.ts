@@ -1,13 +1,14 @@
 // Converts the value that a script returns to a RESP reply, by the rules of Redis. It reads tables without their
 // metamethods, so it runs no Lua code.
 
-import { formatDouble, INT64_MIN, latin1Bytes } from '#libs/foundation/kernel';
+import { formatDouble, latin1Bytes } from '#libs/foundation/kernel';
 import { Interruption } from '../interruption.js';
 import { STEP_COSTS } from '../step-costs.js';
 import { type LuaStack, TYPE } from '../wasm/lua-stack.js';
 import { trimLineBreaks } from './error-tables.js';
 import type { Names } from './names.js';
 import type { RespOutput } from './resp-output.js';
+import { toInt64 } from './wide-integers.js';
 
 /** The deepest nesting of a reply. Hosts read replies up to 64 levels deep, and EXEC adds one. */
 export const MAX_REPLY_LEVELS = 60;
@@ -79,8 +80,11 @@ export class LuaToReply {
     this.writeNumberText(',', formatDouble(this.stack.number(this.state, -1)));
   }
 
+  /** Text that is not an integer is written as a string. Redis sends it as a big number, which is invalid RESP. */
   private writeBigNumber(): void {
-    this.writeNumberText('(', this.stack.text(this.state, -1));
+    const text = this.stack.text(this.state, -1);
+    if (/^-?\d+$/.test(text)) this.writeNumberText('(', text);
+    else this.output.bulkText(text);
   }
 
   private writeNumberText(type: string, text: string): void {
@@ -153,9 +157,7 @@ export class LuaToReply {
   }
 }
 
-/** Truncates to a 64-bit integer. A number out of range becomes the smallest one, as in Redis on x86-64. */
 function integerText(value: number): string {
   const whole = Math.trunc(value);
-  if (Number.isSafeInteger(whole)) return String(whole);
-  return String(Math.abs(whole) < 2 ** 63 ? BigInt(whole) : INT64_MIN);
+  return String(Number.isSafeInteger(whole) ? whole : toInt64(whole));
 }

@@ -44,7 +44,7 @@ export class RespOutput extends ByteWriter {
     this.endLine(this.length + length);
   }
 
-  /** `text` must not contain CR or LF. */
+  /** Writes Latin-1 text, in which CR and LF become spaces. */
   bulkText(text: string): void {
     this.header('$', text.length);
     this.restOfLine(text);

@@ -1,12 +1,12 @@
 // Builds the globals that scripts and libraries see. All of their tables are read-only, as in Redis.
 
-import { ADDRESS } from '../wasm/lua-binary.js';
 import type { HostFunction } from '../wasm/lua-machine.js';
 import { GLOBALS, type LuaStack, REGISTRY } from '../wasm/lua-stack.js';
 import type { BaseFunctions } from './base-functions.js';
 import type { FunctionRegistry } from './function-registry.js';
-import type { Names } from './names.js';
 import { LOG_LEVELS, type RedisFunctions, REPLICATION_FLAGS } from './redis-functions.js';
+import { StructLibrary } from './struct-library.js';
+import { wideFormat, wideToNumber } from './wide-integers.js';
 
 /** The index of the message handler on the main stack, where it stays between runs. */
 export const HANDLER_INDEX = 1;
@@ -28,10 +28,7 @@ export interface SandboxFunctions {
 export class Sandbox {
   private readonly state: number;
 
-  constructor(
-    private readonly stack: LuaStack,
-    private readonly names: Names,
-  ) {
+  constructor(private readonly stack: LuaStack) {
     this.state = stack.machine.state;
   }
 
@@ -42,14 +39,14 @@ export class Sandbox {
     const common = commonFields(redis, redisVersion);
     const missingGlobal = { __index: (thread: number) => base.missingGlobal(thread) };
 
-    // The package removed getfenv and setfenv. Registering the base library again restores them, and pushes the globals.
     stack.api.enablereadonlytable(state, GLOBALS, 0);
-    stack.api.register(state, stack.nameAddress(this.names._G), ADDRESS.baseFunctions);
-    this.setFields({ dofile: undefined, loadfile: undefined, print: undefined, pcall: (thread) => base.pcall(thread) });
+    stack.api.pushvalue(state, GLOBALS);
+    this.setFields({ pcall: (thread) => base.pcall(thread) });
     this.changeTable('math', {
       random: (thread) => base.random(thread),
       randomseed: (thread) => base.randomSeed(thread),
     });
+    this.widenIntegers();
     this.changeTable('os', { clock: (thread) => base.clock(thread) });
     this.pushTable({ ...common, ...runFields(redis), ...evalFields(stack) });
     this.storeApiTable();
@@ -89,6 +86,31 @@ export class Sandbox {
     this.store('__index');
     this.protectWithMetatable();
     stack.pop(state);
+  }
+
+  /** Replaces the functions whose integers have 32 bits in WebAssembly. The globals are on top of the stack. */
+  private widenIntegers(): void {
+    const { stack } = this;
+    const struct = new StructLibrary(stack);
+    this.setFields({ tonumber: wideToNumber(stack, this.cFunction('tonumber')) });
+    this.changeTable('string', { format: wideFormat(stack, this.cFunction('string', 'format')) });
+    this.changeTable('struct', {
+      pack: (thread) => struct.pack(thread),
+      unpack: (thread) => struct.unpack(thread),
+      size: (thread) => struct.size(thread),
+    });
+  }
+
+  /** Returns the C function at a path of keys from the table on top of the stack. */
+  private cFunction(...path: string[]): HostFunction {
+    const { stack, state } = this;
+    for (const key of path) {
+      stack.pushText(state, key);
+      stack.api.rawget(state, -2);
+    }
+    const found = stack.cFunction(state, -1);
+    stack.pop(state, path.length);
+    return found;
   }
 
   private pushRegistered(key: string): void {

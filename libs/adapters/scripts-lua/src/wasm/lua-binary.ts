@@ -14,6 +14,9 @@ export const THROW_FUNCTION = 144;
 /** The C API of Lua 5.1, named without its prefixes `lua_` and `luaL_`. Strings are addresses. */
 export interface LuaApi {
   checkinteger(state: number, index: number): number;
+  checklstring(state: number, index: number, length: number): number;
+  checknumber(state: number, index: number): number;
+  optinteger(state: number, index: number, fallback: number): number;
   checkany(state: number, index: number): void;
   checkstack(state: number, slots: number): number;
   argerror(state: number, index: number, message: number): never;
@@ -36,7 +39,6 @@ export interface LuaApi {
   rawgeti(state: number, index: number, key: number): void;
   rawset(state: number, index: number): void;
   rawseti(state: number, index: number, key: number): void;
-  register(state: number, name: number, functions: number): void;
   replace(state: number, index: number): void;
   setmetatable(state: number, index: number): number;
   settop(state: number, index: number): void;
@@ -71,9 +73,11 @@ export const API_FUNCTIONS: Readonly<Record<keyof LuaApi, number>> = {
   getinfo: 138,
   argerror: 241,
   where: 244,
+  checklstring: 246,
   checkany: 250,
+  checknumber: 251,
   checkinteger: 252,
-  register: 255,
+  optinteger: 253,
   loadbuffer: 264,
 };
 
@@ -81,8 +85,6 @@ export const API_FUNCTIONS: Readonly<Record<keyof LuaApi, number>> = {
 export const WITH_OS_LIBRARY = 2;
 
 export const ADDRESS = {
-  /** The list of the base library's functions, for `luaL_register`. */
-  baseFunctions: 9296,
   /** The variables of the C code, including the state of malloc. Only constants precede them. */
   variablesStart: 27_648,
   variablesEnd: 31_264,
@@ -100,6 +102,8 @@ export const GLOBAL_STATE = { gcThreshold: 64, totalBytes: 68 } as const;
 export const VALUE = { type: 8, bytes: 16 } as const;
 /** Fields of `TString`. */
 export const STRING = { length: 12, data: 16 } as const;
+/** Fields of `CClosure`. */
+export const C_CLOSURE = { function: 16 } as const;
 /** Fields of `lua_Debug`. */
 export const DEBUG_RECORD = { what: 12, source: 16, currentLine: 20, bytes: 100 } as const;
 

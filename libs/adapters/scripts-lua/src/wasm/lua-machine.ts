@@ -39,7 +39,7 @@ const UNUSED_IMPORTS = {
 
 interface LuaExports extends LuaApi, StepExports {
   readonly memory: WasmMemory;
-  readonly __indirect_function_table: WasmTable & { get(slot: number): (a: number, b: number) => void };
+  readonly __indirect_function_table: WasmTable;
   __wasm_call_ctors(): void;
   set_compat(flags: number): void;
   init(): number;

@@ -1,9 +1,10 @@
 // Typed access to the Lua stack. Simple values are read and written in memory, which is faster than a call of the C
 // API. Indexes are those of the C API: positive from the bottom of the current call, negative from the top.
 
-import { copyBytes, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { copyBytes, latin1Text } from '#libs/foundation/kernel';
 import { Interruption } from '../interruption.js';
-import { DEBUG_RECORD, GLOBAL_STATE, type LuaApi, STATE, STRING, VALUE } from './lua-binary.js';
+import { STEP_COSTS } from '../step-costs.js';
+import { C_CLOSURE, DEBUG_RECORD, GLOBAL_STATE, type LuaApi, STATE, STRING, VALUE } from './lua-binary.js';
 import type { HostFunction, LuaMachine } from './lua-machine.js';
 
 export const TYPE = { nil: 0, boolean: 1, number: 3, string: 4, table: 5, function: 6 } as const;
@@ -87,8 +88,14 @@ export class LuaStack {
     const bytes = this.stringBytes(state, index).subarray(0, MAX_TEXT_BYTES);
     const zero = bytes.indexOf(0);
     const length = zero < 0 ? bytes.length : zero;
-    this.machine.charge(4 * length);
+    this.machine.charge(STEP_COSTS.textByte * length);
     return latin1Text(bytes, 0, length);
+  }
+
+  /** Returns a C function, which may be called with the arguments of the current call. */
+  cFunction(state: number, index: number): HostFunction {
+    const closure = this.integers[this.slot(state, index) >> 2];
+    return this.machine.api.__indirect_function_table.get(this.integers[(closure + C_CLOSURE.function) >> 2]);
   }
 
   pushNil(state: number): void {
@@ -111,7 +118,11 @@ export class LuaStack {
   }
 
   pushText(state: number, text: string): void {
-    this.pushBytes(state, latin1Bytes(text), 0, text.length);
+    this.machine.charge(STEP_COSTS.textByte * text.length);
+    const address = this.machine.borrow(text.length);
+    for (let i = 0; i < text.length; i++) this.bytes[address + i] = text.charCodeAt(i);
+    this.api.pushlstring(state, address, text.length);
+    this.machine.release(address);
   }
 
   pushFunction(state: number, run: HostFunction): void {
@@ -159,6 +170,12 @@ export class LuaStack {
     return this.api.error(state);
   }
 
+  /** Raises Lua's error for a bad argument. */
+  raiseAtArgument(state: number, index: number, message: string): never {
+    this.pushText(state, message);
+    return this.api.argerror(state, index, this.stringStart(state, -1));
+  }
+
   /** Describes an active function. Level 0 is the running one. `fields` is the name "Sl". */
   frame(state: number, level: number, fields: number): CallFrame | undefined {
     const record = this.machine.borrow(DEBUG_RECORD.bytes);
@@ -169,7 +186,7 @@ export class LuaStack {
       return latin1Text(this.bytes, start, Math.min(this.bytes.indexOf(0, start) - start, MAX_TEXT_BYTES));
     };
     const source = textAt(DEBUG_RECORD.source);
-    this.machine.charge(4 * source.length);
+    this.machine.charge(STEP_COSTS.textByte * source.length);
     const line = this.integers[(record + DEBUG_RECORD.currentLine) >> 2];
     return { isLua: textAt(DEBUG_RECORD.what) !== 'C', source, line };
   }

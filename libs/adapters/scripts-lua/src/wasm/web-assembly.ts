@@ -10,6 +10,7 @@ export interface WasmMemory {
 
 export interface WasmTable {
   grow(slots: number): number;
+  get(slot: number): (...integers: number[]) => number;
   set(slot: number, value: unknown): void;
 }
 
