@@ -27,9 +27,12 @@ export function moveEntry(context: StorageContext): boolean {
   return true;
 }
 
-/** The command runs at the destination, which also sends the source's notification. */
+/** The command runs on both partitions, and each keeps the change to its own key and sends that key's notification. */
 export function* renameAcross(request: SpanningRequest): Steps {
   const reply = yield* runWithImports(request, 2);
-  if (!isErrorReply(reply) && !isZeroReply(reply)) yield [request.silentStep(1, ['del', request.words[1]])];
+  if (isErrorReply(reply) || isZeroReply(reply)) return reply;
+  const [removed] = yield [request.step(1, request.words, { imports: [] })];
+  // The source's partition may have no room for the temporary copy.
+  if (isErrorReply(removed)) yield [request.silentStep(1, ['del', request.words[1]])];
   return reply;
 }

@@ -38,6 +38,8 @@ export class KeyScanner {
     let partition = Math.floor(cursor / CURSOR_PREFIX_SPAN);
     let prefix = cursor % CURSOR_PREFIX_SPAN;
     let seen = 0;
+    // A draft's changes to other partitions are not visible here.
+    const isDraft = store.journal !== undefined && this.scope.partitionCount === 1;
     const visitLive = (ref: EntryRef): void => {
       seen++;
       if (this.isVisible(partition, ref)) visit(entry);
@@ -47,7 +49,7 @@ export class KeyScanner {
       if (next >= 0) return partition * CURSOR_PREFIX_SPAN + next;
       partition++;
       prefix = 0;
-      if (seen >= count || !ownership.decides(partition, store.factor)) break;
+      if (seen >= count || isDraft || !ownership.decides(partition, store.factor)) break;
     }
     return partition >= ownership.partitionCount ? 0 : partition * CURSOR_PREFIX_SPAN;
   }

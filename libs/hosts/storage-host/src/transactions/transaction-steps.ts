@@ -183,6 +183,10 @@ export class TransactionSteps {
       if (interruption !== undefined) return interruption;
       const changes = workspace.takeChanges();
       const records = hasImports(step) ? withoutImportedKeys(run, changes.records) : changes.records;
+      // Changes to imported keys are discarded, and so are their notifications.
+      const notifications = changes.notifications.filter(
+        ({ name, key }) => name === 'keymiss' || store.partitionOf(key, 0, key.length) === partition,
+      );
       store.transactions.hold({
         stage: 'draft',
         partition,
@@ -194,7 +198,7 @@ export class TransactionSteps {
         steps: step.step + 1,
         keys: [...admission.locked],
         records,
-        notifications: [...(draft?.notifications ?? []), ...changes.notifications],
+        notifications: [...(draft?.notifications ?? []), ...notifications],
         watches: [...(draft?.watches ?? []), ...copyWatches(step.items)],
       });
       endTransactionReply(reply, at, records.length > 0);

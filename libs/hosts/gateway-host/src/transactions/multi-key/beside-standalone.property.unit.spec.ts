@@ -1,0 +1,99 @@
+// Runs commands with several keys on a cluster and on a standalone server, and compares replies, keys and notifications.
+import fc from 'fast-check';
+import { ALL_COMMANDS, hasKeys } from '#libs/commands';
+import { Cluster } from '../../whole-stack.support.spec.js';
+import {
+  ARGUMENTS,
+  GENERIC_ARGUMENTS,
+  KEYS,
+  type Kind,
+  requests,
+  values,
+  type Words,
+} from './random-commands.support.spec.js';
+
+const READS = [
+  'type K',
+  'pexpiretime K',
+  'get K',
+  'lrange K 0 -1',
+  'smembers K',
+  'zrange K 0 -1 withscores',
+  'hgetall K',
+  'hpexpiretime K fields 2 1 2',
+  'xinfo stream K full',
+];
+const READ_ALL = [...KEYS.flatMap((key) => READS.map((read) => read.replace('K', key))), 'dbsize'];
+const READ_OTHER_DATABASE = ['select 1', ...KEYS.flatMap((key) => [`dump ${key}`, `pexpiretime ${key}`]), 'select 0'];
+
+/** Outside a transaction, a blocking command would wait. */
+const WRAPPERS = {
+  alone: (commands: Words[]) => commands.flatMap((each) => (/^b[lrz]/.test(each[0]) ? WRAPPERS.multi([each]) : [each])),
+  multi: (commands: Words[]): Words[] => [['multi'], ...commands, ['exec']],
+  script: (commands: Words[]) => commands.map((each) => ['eval', 'return redis.pcall(unpack(ARGV))', '0', ...each]),
+};
+
+/** Both servers start alike, so they have the same hash seed, and their sets have the same order. */
+function server(mode: 'cluster' | 'standalone') {
+  const cluster = new Cluster({ nodes: 1, partitionCount: 8 });
+  cluster.addGateway('g1', { mode });
+  cluster.advance(2_000);
+  if (mode === 'cluster') cluster.addStorage('s2');
+  cluster.advance(3_000);
+  expect(cluster.shares).not.toContain(0);
+  for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KAmn', buses[1]);
+  const [client, listener] = [cluster.client(), cluster.client()];
+  listener.call('psubscribe __key*');
+  return (writes: Words[], commands: Words[], version: number) => {
+    client.call(`hello ${version}`, 'flushall', ...writes);
+    listener.socket.take();
+    const replies = client.call(...commands);
+    // Only the changes to one key have an order. Which missing streams a failed read reports depends on where it stops.
+    const hasFailedRead = commands.flat().includes('STREAMS') && /^-/m.test(replies);
+    const notifications: Record<string, string[]> = {};
+    for (const [, channel, event] of listener.socket.take().matchAll(/(__keyspace.*)\r\n.*\r\n(.*)\r\n/g)) {
+      if (event !== 'keymiss') (notifications[channel] ??= []).push(event);
+      else if (!hasFailedRead) (notifications[`${channel} misses`] ??= []).push(event);
+    }
+    return { replies, notifications, keys: client.call(...READ_ALL, ...READ_OTHER_DATABASE) };
+  };
+}
+
+describe('commands with several keys', () => {
+  const rows = ALL_COMMANDS.filter((row) => row.route !== 'gateway' && hasKeys(row) && !row.keys.isSingleKey);
+
+  it('all have random requests in this spec', () => {
+    const covered = [...Object.values(ARGUMENTS), GENERIC_ARGUMENTS].flatMap(Object.keys);
+    expect(covered.toSorted()).toEqual(rows.map(({ name }) => name).toSorted());
+  });
+
+  it('have a cross-partition form if they write', () => {
+    const writes = rows.filter(({ route, flags }) => route === 'key' && flags.includes('write'));
+    expect(writes.filter((row) => !('crossPartition' in row)).map(({ name }) => name)).toEqual([]);
+  });
+
+  describe('behave as on a standalone server', () => {
+    let [inCluster, alone]: ReturnType<typeof server>[] = [];
+    beforeAll(() => {
+      [inCluster, alone] = [server('cluster'), server('standalone')];
+    });
+
+    it.each(Object.keys(ARGUMENTS) as Kind[])('for the kind %s', (kind) => {
+      const commands = fc.array(requests(kind), { minLength: 1, maxLength: 6, size: 'max' });
+      const wrapper = fc.constantFrom('alone', 'multi', 'script');
+      const property = fc.property(
+        values(kind),
+        commands,
+        wrapper,
+        fc.constantFrom(2, 3),
+        (writes, all, name, version) => {
+          const wrapped = WRAPPERS[name](all);
+          const expected = alone(writes, wrapped, version);
+          expect(expected.replies).not.toMatch(/unknown command|EXECABORT|^$/);
+          expect(inCluster(writes, wrapped, version)).toEqual(expected);
+        },
+      );
+      fc.assert(property, { numRuns: 20 });
+    });
+  });
+});
