@@ -193,9 +193,9 @@ export class QueuedTransaction {
     this.parts.submitter.submit({ kind: 'multi', origin: call, items, footprint, isAlone: this.isStepwise, onReply });
   }
 
-  /** A commit ends the watches, and so does a changed key for those in its own partition. */
+  /** Only a commit ends the watches at the primaries. */
   private onReply({ status, replies }: TransactionReply): void {
-    if (status === 'error' || (status === 'watch-failed' && this.call.watches?.items.size !== 1)) this.endWatches();
+    if (status !== 'done') this.endWatches();
     if (status !== 'done') return this.finish(status === 'error' ? replies : latin1Bytes(this.nil));
     this.replies.push(latin1Bytes(`*${this.sources.length}\r\n`));
     this.itemReplies = this.isStepwise ? replies.slice() : replies;

@@ -49,7 +49,7 @@ export class ClientTransactions {
     const { maxQueuedCommands, maxBytes } = this.router.options.transactions;
     if (transaction.count >= maxQueuedCommands) return TOO_MANY_COMMANDS;
     if (transaction.commandBytes + commandLength > maxBytes) return errorText('TRANSACTION_TOO_LARGE');
-    if (!this.hasRoom(commandLength + ENTRY_BYTES, transaction.heldBytes)) return GATEWAY_FULL;
+    if (!this.hasRoom(session, commandLength + ENTRY_BYTES)) return GATEWAY_FULL;
     const bytes = new Uint8Array(buffer.subarray(commandOffset, commandOffset + commandLength));
     transaction.commands.push({ command, bytes });
     transaction.commandBytes += commandLength;
@@ -89,9 +89,8 @@ export class ClientTransactions {
       watches.isLost = true;
       return onWatched(refusal);
     }
-    const before = watches.heldBytes;
     const groups = this.addKeys(session, watches, request);
-    this.recount(session, watches.heldBytes - before);
+    this.budget.update(session);
     if (typeof groups === 'string') {
       watches.refusal ??= groups;
       return onWatched(groups);
@@ -114,10 +113,11 @@ export class ClientTransactions {
 
   /** Returns the keys that are not watched yet, by partition, or an error text. */
   private addKeys(
-    { storeId, database }: GatewaySession,
+    session: GatewaySession,
     watches: SessionWatches,
     request: Request,
   ): Map<number, Uint8Array[]> | string {
+    const { storeId, database } = session;
     if (storeId !== watches.storeId) return ONE_STORE;
     const { routing, options } = this.router;
     const { maxWatchedKeys, maxBytes } = options.transactions;
@@ -129,7 +129,9 @@ export class ClientTransactions {
       const name = `${database} ${latin1Text(buffer, offsets[i], length)}`;
       if (watches.names.has(name)) continue;
       if (watches.size >= maxWatchedKeys || watches.keyBytes + length > maxBytes) return TOO_MANY_KEYS;
-      if (!this.hasRoom(2 * (length + ENTRY_BYTES), watches.heldBytes)) return GATEWAY_FULL;
+      const addedBytes = 2 * (length + ENTRY_BYTES);
+      if (!this.hasRoom(session, addedBytes)) return GATEWAY_FULL;
+      this.heldBytes += addedBytes;
       watches.names.add(name);
       watches.keyBytes += length;
       const partition = routing?.partitionOf(storeId, buffer, offsets[i], length) ?? 0;
@@ -166,10 +168,9 @@ export class ClientTransactions {
   }
 
   /** All clients share one client's output limit. A client that is alone is limited by the settings only. */
-  private hasRoom(addedBytes: number, ownBytes: number): boolean {
+  private hasRoom(session: GatewaySession, addedBytes: number): boolean {
     const { maxClientOutputBytes } = this.router.options;
-    const limitBytes = Math.max(maxClientOutputBytes, BOUNDS.maxClientOutputBytes);
-    return this.heldBytes + addedBytes <= limitBytes || this.heldBytes === ownBytes;
+    return this.heldBytes + addedBytes <= maxClientOutputBytes || this.heldBytes === session.transactionBytes;
   }
 
   private recount(session: GatewaySession, addedBytes: number): void {

@@ -144,9 +144,7 @@ export class TransactionSteps {
       const watched = this.watchedKey(run.store, item.database, item.key);
       // The lookup removes a key that has expired, which counts as a change.
       this.exists(run, watched);
-      if (this.parts.watches.isUnchanged(watched, item.token)) continue;
-      this.endWatches(run.store, items);
-      return withStatus('watch-failed');
+      if (!this.parts.watches.isUnchanged(watched, item.token)) return withStatus('watch-failed');
     }
     return undefined;
   }
