@@ -136,6 +136,13 @@ export class ShardTransactions {
     this.contended.add(key);
   }
 
+  /** Makes {@link takeUnlocked} return every key for which operations wait. */
+  wakeAll(): void {
+    if (this.contended.size === 0) return;
+    this.unlocked = this.unlocked.concat([...this.contended]);
+    this.contended.clear();
+  }
+
   takeUnlocked(): readonly string[] {
     const { unlocked } = this;
     if (unlocked.length > 0) this.unlocked = [];

@@ -109,8 +109,14 @@ export class NodeTransactions {
     return names;
   }
 
-  /** Discards the drafts of earlier epochs, and ends what gateways have abandoned. */
+  /**
+   * Discards the drafts of earlier epochs, and ends what gateways have abandoned.
+   *
+   * Also retries the operations that wait for locks, which rejects those whose route has changed. Until they are answered,
+   * their gateway holds all requests for the partition, including the one that would end the lock.
+   */
   tick(nowMs: number): void {
+    for (const { transactions } of this.parts.stores.byId.values()) transactions.wakeAll();
     this.watches.expire(nowMs);
     this.abandoned.tick(this.parts.keyspace.scope.ownership, nowMs);
   }

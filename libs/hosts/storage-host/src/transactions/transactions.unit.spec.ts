@@ -118,6 +118,15 @@ describe('locks', () => {
     expect(textOf(other.replies.at(-1)!.text)).toBe(':3\r\n');
   });
 
+  it('send a waiting command back when its epoch ends', () => {
+    const { gateway, bench } = oneNode({}, 1);
+    prepare(gateway, 't', item('set', 'a', '1'));
+    expect(gateway.call(['get', 'a'])).toEqual([]);
+    bench.plan(0, { epoch: 2 });
+    bench.publishTable();
+    expect(gateway.replies.at(-1)?.text).toBe('stale');
+  });
+
   it('keep a key from expiring and from being evicted', () => {
     const { gateway, bench, time } = oneNode({}, 1);
     bench.stores = [{ ...DEFAULT_STORE, memoryLimitBytes: MIB, policy: 'lru' }];
