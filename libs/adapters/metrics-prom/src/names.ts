@@ -197,6 +197,26 @@ export const METRICS = {
     name: 'hypercache_transactions_recovered_total',
     help: 'Reports of unresolved transactions that this gateway has settled, by outcome: committed or aborted.',
   },
+  transactionsOpen: {
+    name: 'hypercache_transactions_open',
+    help: 'Parts of transactions across partitions on this storage node, including replicas, by stage: draft, prepared or decided.',
+  },
+  transactionLocks: {
+    name: 'hypercache_transaction_locks',
+    help: 'Keys that drafts and prepared transactions have locked.',
+  },
+  transactionBytes: {
+    name: 'hypercache_transaction_bytes',
+    help: 'Memory of drafts and prepared transactions.',
+  },
+  transactionsTorn: {
+    name: 'hypercache_transactions_torn_total',
+    help: 'Committed transactions whose part on this storage node could not be applied.',
+  },
+  watchedKeys: {
+    name: 'hypercache_watched_keys',
+    help: 'Keys that clients watch at this storage node.',
+  },
   connectionsAccepted: {
     name: 'hypercache_connections_accepted_total',
     help: 'Client connections accepted.',

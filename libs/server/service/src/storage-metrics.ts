@@ -8,6 +8,7 @@ import {
   type StoreShards,
   type StoreStatistics,
 } from '#libs/hosts/storage-host';
+import { addStorageTransactionMetrics } from './transaction-metrics.js';
 
 type StoreTier = NonNullable<StoreShards['tier']>;
 type StoreTotals = ReturnType<StoreShards['engine']['stats']>;
@@ -19,6 +20,7 @@ export function addStorageMetrics(registry: MetricsRegistry, host: StorageHost):
   addStoreCounters(registry, host);
   addFilterMetrics(registry, host);
   addDiskMetrics(registry, host);
+  addStorageTransactionMetrics(registry, host);
   const { statistics } = host;
   const total = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
   registry.counter({

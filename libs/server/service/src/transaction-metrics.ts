@@ -7,6 +7,9 @@ import {
   TRANSACTION_OUTCOMES,
   TRANSACTION_SCOPES,
 } from '#libs/hosts/gateway-host';
+import type { StorageHost, StoreShards } from '#libs/hosts/storage-host';
+
+const STAGES = ['draft', 'prepared', 'decided'] as const;
 
 export function addGatewayTransactionMetrics(registry: MetricsRegistry, host: GatewayHost): void {
   const { transactions } = host.statistics;
@@ -38,6 +41,36 @@ export function addGatewayTransactionMetrics(registry: MetricsRegistry, host: Ga
     labelNames: ['outcome'],
     read: () => samplesBy('outcome', transactions.recovered),
   });
+}
+
+export function addStorageTransactionMetrics(registry: MetricsRegistry, host: StorageHost): void {
+  const perStore = (value: (transactions: StoreShards['transactions']) => number) => (): MetricSample[] =>
+    Array.from(host.stores.values(), ({ definition, transactions }) => ({
+      labels: { store: definition.name },
+      value: value(transactions),
+    }));
+  const total = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
+  registry.gauge({
+    ...METRICS.transactionsOpen,
+    labelNames: ['store', 'stage'],
+    read: () => [...host.stores.values()].flatMap(openByStage),
+  });
+  registry.gauge({ ...METRICS.transactionLocks, labelNames: ['store'], read: perStore(({ locks }) => locks.size) });
+  registry.gauge({ ...METRICS.transactionBytes, labelNames: ['store'], read: perStore(({ bytes }) => bytes) });
+  registry.counter({
+    ...METRICS.transactionsTorn,
+    labelNames: [],
+    read: total(() => host.statistics.tornTransactions),
+  });
+  registry.gauge({ ...METRICS.watchedKeys, labelNames: [], read: total(() => host.watchedKeyCount) });
+}
+
+function openByStage({ definition, transactions }: StoreShards): MetricSample[] {
+  const open = transactions.all();
+  return STAGES.map((stage) => ({
+    labels: { store: definition.name, stage },
+    value: open.filter((each) => each.stage === stage).length,
+  }));
 }
 
 function samplesBy(label: string, counts: Readonly<Record<string, number>>): MetricSample[] {
