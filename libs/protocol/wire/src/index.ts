@@ -33,6 +33,7 @@ export {
   type OperationFields,
   type OperationFlow,
   type PartitionRoute,
+  setTracker,
   type Tracker,
 } from './operations-frame.js';
 export { beginMessage, endMessage, expectEnd, openMessage } from './message-frame.js';

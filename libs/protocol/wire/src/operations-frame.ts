@@ -314,6 +314,12 @@ export function noFields<Flow extends OperationFlow>(): OperationFields<Flow> {
   };
 }
 
+/** Adds a tracker, if there is one. Call this after setting the flags. */
+export function setTracker(fields: OperationFields, tracker: Tracker | undefined): void {
+  fields.tracker = tracker;
+  if (tracker !== undefined) fields.flags |= OPERATION_FLAGS.tracked;
+}
+
 /** Flags that describe one transmission of an operation. */
 const TRANSMISSION_FLAGS =
   OPERATION_FLAGS.traced | OPERATION_FLAGS.multi | OPERATION_FLAGS.flow | OPERATION_FLAGS.outputFull;

@@ -1,6 +1,6 @@
 /** What a connection with CLIENT TRACKING adds to its operations, and what the gateway remembers about them. */
 import type { ClientTracking, CommandRow, Request, StorageCommand, TrackingOptions } from '#libs/commands';
-import { OPERATION_FLAGS, type OperationFields } from '#libs/protocol/wire';
+import { type OperationFields, setTracker, type Tracker } from '#libs/protocol/wire';
 import { type ReplyOrder, UnansweredKeys } from './unanswered-keys.js';
 
 /** These commands run another one, to which CLIENT CACHING applies. */
@@ -23,7 +23,7 @@ export class SessionTracking implements ClientTracking {
     public options: TrackingOptions,
     private readonly subscription: number,
     readonly client: number,
-    order: ReplyOrder,
+    private readonly order: ReplyOrder,
   ) {
     this.unanswered = new UnansweredKeys(order);
   }
@@ -38,23 +38,24 @@ export class SessionTracking implements ClientTracking {
 
   /** Adds the tracker to the fields of a command that uses only the keys that it names. */
   mark(fields: OperationFields, command: StorageCommand, request: Request, position: number): void {
-    this.addTracker(fields, command.flags.includes('readonly'));
+    setTracker(fields, this.trackerFor(fields.storeId, command.flags.includes('readonly')));
     this.unanswered.add(command, request, position);
   }
 
-  /** Adds the tracker to the fields of a transaction or script, which may use any key. */
-  markOpaque(fields: OperationFields, position: number): void {
-    this.addTracker(fields, true);
-    this.unanswered.addOpaque(position);
+  /** Notes that the client's latest command is a transaction or a script, which may use any key. */
+  noteOpaque(): void {
+    const { head, unanswered } = this.order;
+    this.unanswered.addOpaque((head + unanswered - 1) >>> 0);
   }
 
-  private addTracker(fields: OperationFields, isRead: boolean): void {
+  /** Returns the tracker for the operations of the current command. */
+  trackerFor(storeId: number, isRead: boolean): Tracker {
     const { subscription, client, isFlagged } = this;
     const { mode, isNoLoop } = this.options;
-    const registersReads = mode === 'default' || (mode === 'optin' ? isFlagged : mode === 'optout' && !isFlagged);
-    fields.flags |= OPERATION_FLAGS.tracked;
-    fields.tracker = { subscription, client, registersReads, isNoLoop };
-    this.storeIds.add(fields.storeId);
-    this.mayHaveCached ||= isRead && registersReads;
+    const isCached = mode === 'default' || (mode === 'optin' ? isFlagged : mode === 'optout' && !isFlagged);
+    const registersReads = isRead && isCached;
+    this.storeIds.add(storeId);
+    this.mayHaveCached ||= registersReads;
+    return { subscription, client, registersReads, isNoLoop };
   }
 }

@@ -75,7 +75,7 @@ export class Attempt {
   ) {
     const { commands, options, sender, resolver, scriptRunner: runner, clock, rng } = parts;
     const { request, routing, id, startedAtMs } = plan;
-    const { storeId, trace } = request;
+    const { storeId, trace, tracker } = request;
     const limits = options.transactions;
     const discard = (partition: number): void => resolver.discard({ storeId, id }, partition);
     this.drafts = new Drafts({ sender, clock, id, startedAtMs, discard });
@@ -86,7 +86,7 @@ export class Attempt {
       randomU32: rng.nextU32(),
     };
     this.program = new Program(commands, this.placement, new ScriptReplay({ runner, clock, limits, hold: this.hold }));
-    this.runFields = { storeId, levelFlags: AT_ONE, trace };
+    this.runFields = { storeId, levelFlags: AT_ONE, trace, tracker };
   }
 
   start(): void {
@@ -139,14 +139,14 @@ export class Attempt {
     const { request, id, phases } = this.plan;
     if (error !== undefined) drafts.fail({ status: 'error', hasChanges: false, replies: error, afterCommit: NO_BYTES });
     if (drafts.failure !== undefined) return this.onResult({ outcome: 'aborted' });
-    const { storeId, levelFlags, trace, awaitsParticipants = false } = request;
+    const { storeId, levelFlags, trace, tracker, awaitsParticipants = false } = request;
     new TwoPhaseCommit({
       sender: this.parts.sender,
       resolver: this.parts.resolver,
       drafts,
       phases,
       id,
-      fields: { storeId, levelFlags, trace },
+      fields: { storeId, levelFlags, trace, tracker },
       needsAllOwners: this.needsAllOwners,
       awaitsParticipants,
       beginPhase,

@@ -24,7 +24,7 @@ export interface ResolverParts {
 }
 
 /** One attempt of a transaction. */
-export interface AttemptName extends Pick<TransactionFields, 'storeId' | 'trace'> {
+export interface AttemptName extends Pick<TransactionFields, 'storeId' | 'trace' | 'tracker'> {
   readonly id: string;
 }
 
@@ -74,7 +74,7 @@ export class Resolver {
   }
 
   private persist(
-    { storeId, trace }: AttemptName,
+    { storeId, trace, tracker }: AttemptName,
     levelFlags: number,
     partition: number,
     request: TransactionRequest,
@@ -83,7 +83,7 @@ export class Resolver {
     const { sender, clock, timers, options, turn } = this.parts;
     const deadlineMs = clock.monotonicMs() + options.transactions.lockTimeoutMs;
     const send = (delayMs: number): void =>
-      sender.send({ storeId, levelFlags, trace }, partition, request, (reply) => {
+      sender.send({ storeId, levelFlags, trace, tracker }, partition, request, (reply) => {
         const mayRepeat = clock.monotonicMs() + delayMs < deadlineMs && this.count <= MAX_PENDING_REQUESTS;
         if (mayRepeat && isTransient(reply))
           return void timers.after(delayMs, () => send(Math.min(2 * delayMs, MAX_DELAY_MS)));

@@ -18,6 +18,8 @@ import { encodeCommand, RequestScanner } from '#libs/protocol/resp';
 import {
   consistencyFlags,
   consistencyOf,
+  setTracker,
+  type Tracker,
   type TransactionItem,
   type TransactionReply,
   type TransactionRequest,
@@ -75,11 +77,14 @@ class Run implements ReplySink {
   isHolding = false;
   /** True once the transaction is known to need two-phase commit. */
   isAcross = false;
+  readonly tracker: Tracker | undefined;
 
   constructor(
     readonly submission: Submission,
     private readonly onExecuted: (run: Run, reply: TransactionReply) => void,
-  ) {}
+  ) {
+    this.tracker = trackerOf(submission);
+  }
 
   onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
     this.onExecuted(this, decodeTransactionReply(buffer, offset, length));
@@ -134,7 +139,7 @@ export class Submitter {
     if (run.isAcross || submission.isAlone === true || (isStandalone && router.routes.heldCount > 0))
       return this.startAlone(run);
     if (submission.items.length === 0) return this.finish(run, NOTHING_DONE);
-    this.fillExecute(submission);
+    this.fillExecute(run);
     if (router.fields.length >= BOUNDS.largeBytes || router.operations.isFull) return this.startAlone(run);
     // A near filter must not answer a later read before it has heard of the writes.
     if ((footprint.isOpen && !isStandalone) || (footprint.mayWrite && near.covers(footprint.storeId))) this.hold(run);
@@ -172,8 +177,9 @@ export class Submitter {
     return this.parts.router.options.mode === 'standalone';
   }
 
-  private fillExecute({ items, footprint, origin }: Submission): void {
+  private fillExecute({ submission: { items, footprint, origin }, tracker }: Run): void {
     this.fill({ kind: 'execute', spansAll: this.isStandalone, items }, footprint.storeId, origin);
+    setTracker(this.parts.router.fields, tracker);
   }
 
   private sendExecute(run: Run): void {
@@ -212,7 +218,7 @@ export class Submitter {
   private start(run: Run): void {
     if (run.submission.items.length === 0) return this.finish(run, NOTHING_DONE);
     if (run.isAcross) return this.runAcross(run);
-    this.fillExecute(run.submission);
+    this.fillExecute(run);
     this.sendExecute(run);
   }
 
@@ -222,8 +228,9 @@ export class Submitter {
     const { session, trace } = origin;
     const { storeId } = footprint;
     const levelFlags = levelFlagsOf(origin);
-    const awaitsParticipants = router.reads.isActive || near.covers(storeId);
-    crossPartition.run({ kind, storeId, levelFlags, trace, items, awaitsParticipants }, (reply) => {
+    const { tracker } = run;
+    const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
+    crossPartition.run({ kind, storeId, levelFlags, trace, tracker, items, awaitsParticipants }, (reply) => {
       for (const partition of reply.written) session.noteWrite(partition);
       near.noteAny(storeId, reply.written);
       this.finish(run, reply);
@@ -288,6 +295,12 @@ export class Submitter {
     const call = { commandId: command.id, storeId: footprint.storeId, words: wordsOf(command.name, items), trace };
     slow.onSlowSteps({ ...call, steps: new CommandSteps(startedMs), client: session, error, isAnswered: true }, nowMs);
   }
+}
+
+/** Call this while the submission is its client's latest command. The keys of a single command have been noted already. */
+function trackerOf({ kind, origin: { session, command }, footprint }: Submission): Tracker | undefined {
+  if (kind !== 'command') session.tracking?.noteOpaque();
+  return session.tracking?.trackerFor(footprint.storeId, kind !== 'command' || command.flags.includes('readonly'));
 }
 
 function levelFlagsOf({ flags }: TransactionOrigin): number {

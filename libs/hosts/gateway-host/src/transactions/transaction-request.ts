@@ -6,7 +6,7 @@ export interface CrossPartitionRequest extends Omit<TransactionFields, 'flow'> {
   readonly kind: TransactionKind;
   /** Watch items, then commands and scripts, with keys in any partition. Their bytes must not change until the reply. */
   readonly items: readonly TransactionItem[];
-  /** Delays the reply until all participants have applied their changes, for a client that reads from replicas. */
+  /** Delays the reply until all participants have applied their changes, for a client that reads from replicas or its own cache. */
   readonly awaitsParticipants?: boolean;
 }
 

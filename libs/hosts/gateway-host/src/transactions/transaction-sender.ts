@@ -3,6 +3,8 @@ import { hcTx } from '#libs/commands';
 import { ByteWriter, DecodeError, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import {
   readTransactionReply,
+  setTracker,
+  type Tracker,
   type TransactionReply,
   type TransactionRequest,
   writeTransactionRequest,
@@ -20,6 +22,8 @@ export interface TransactionFields {
   readonly levelFlags: number;
   /** The encoded request context, if the request is followed. */
   readonly trace?: Uint8Array | undefined;
+  /** Identifies a client that has enabled CLIENT TRACKING. */
+  readonly tracker?: Tracker | undefined;
   /** Keeps the request in order with a client's deferred operations. A request that belongs to a draft has none. */
   readonly flow?: ClientFlow | undefined;
 }
@@ -50,6 +54,7 @@ export class TransactionSender {
     const operation = router.fields;
     operation.commandId = hcTx.id;
     operation.flags = fields.levelFlags;
+    setTracker(operation, fields.tracker);
     operation.database = 0;
     operation.storeId = fields.storeId;
     operation.trace = fields.trace;

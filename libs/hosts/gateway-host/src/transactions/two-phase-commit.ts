@@ -129,7 +129,7 @@ export class TwoPhaseCommit {
     if (this.participants.length === 0) return onResult(result);
     phases.end();
     const phase = phases.detach('resolve');
-    const attempt: AttemptName = { storeId: fields.storeId, id, trace: phase.trace };
+    const attempt: AttemptName = { storeId: fields.storeId, id, trace: phase.trace, tracker: fields.tracker };
     resolver.resolve(attempt, this.participants, decision, (isResolved) => {
       phase.end(isResolved ? undefined : 'unresolved');
       if (this.mayForget(decision, isResolved)) resolver.forget(attempt, home);

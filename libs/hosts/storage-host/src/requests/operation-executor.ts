@@ -349,7 +349,7 @@ export class OperationExecutor implements StorageContext {
     if (runsCommands && budget.isTight(reader) && !budget.allows(reader, TRANSACTION_REPLY_BYTES)) return 'deferred';
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, partition);
     const call = { store, partition, nowMs: this.nowMs, handlers: this };
-    const tracker = runsCommands ? undefined : reader.tracker();
+    const tracker = reader.tracker();
     try {
       const wait =
         tracker === undefined
@@ -369,9 +369,14 @@ export class OperationExecutor implements StorageContext {
     this.database = database;
     this.nowMs = nowMs;
     this.statistics.operations[command.id]++;
-    if (isSilent) return this.runSilently(command);
+    const run = (): Outcome => (isSilent ? this.runSilently(command) : this.runHandler(command, store));
     const tracker = this.running?.tracker();
-    return tracker === undefined ? this.runHandler(command, store) : this.runTracked(tracker, command, store);
+    return tracker === undefined ? run() : this.tracking.run(tracker, command, store.definition.id, request, run);
+  }
+
+  onExported(storeId: number, key: Uint8Array): void {
+    const tracker = this.running?.tracker();
+    if (tracker !== undefined) this.tracking.track(tracker, storeId, key, 0, key.length);
   }
 
   private runSilently(command: StorageCommand): Outcome {

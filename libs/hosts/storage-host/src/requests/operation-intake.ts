@@ -110,7 +110,6 @@ export class OperationIntake {
       stores: nodeStores,
       keyspace,
       reply,
-      tracking,
       waiting,
     });
     this.transactions = transactions;

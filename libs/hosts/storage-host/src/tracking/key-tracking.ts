@@ -48,6 +48,8 @@ export class KeyTracking implements ChangeListener {
   private readTo = 0;
   /** The NOLOOP client that has caused the events being read. */
   private writer: Tracker | undefined;
+  /** True during {@link attribute}. */
+  private isChanging = false;
   private keys = new Int32Array(16);
 
   constructor(private readonly parts: KeyTrackingParts) {}
@@ -99,20 +101,23 @@ export class KeyTracking implements ChangeListener {
     while (table.weight > target) this.evictOldest();
   }
 
-  /** Runs `change`. If the client has set NOLOOP, it is not told of the events that `change` adds to the batch. */
+  /**
+   * Runs a write or a step of a transaction. If the client has set NOLOOP, it is not told of the events that `change`
+   * adds to the batch. Those events are read only at the end, because a transaction may undo them. So the reads that
+   * `change` registers count as earlier than all of its writes.
+   */
   attribute<Result>(tracker: Tracker, change: () => Result): Result {
-    if (!tracker.isNoLoop || this.bySubscription.size === 0) return change();
+    if (this.isChanging || this.bySubscription.size === 0) return change();
     this.readEvents();
-    const result = change();
-    this.writer = tracker;
-    this.readEvents();
-    this.writer = undefined;
-    return result;
-  }
-
-  /** Call this after the batch has been truncated to this length. */
-  rewind(length: number): void {
-    this.readTo = Math.min(this.readTo, length);
+    this.isChanging = true;
+    try {
+      return change();
+    } finally {
+      this.isChanging = false;
+      this.writer = tracker.isNoLoop ? tracker : undefined;
+      this.readEvents();
+      this.writer = undefined;
+    }
   }
 
   /** Sends the invalidations for the events so far. Call this before replies, so that they follow their invalidations. */
@@ -165,6 +170,7 @@ export class KeyTracking implements ChangeListener {
   }
 
   private readEvents(): void {
+    if (this.isChanging) return;
     const { events } = this.parts;
     const { readTo } = this;
     this.readTo = events.length;

@@ -36,6 +36,8 @@ const CANNOT_WAIT = 'ERR this command cannot run in a transaction that flushes o
 /** Calls a command's handler, once the keyspace is bound to its request. */
 export interface CommandHandlers {
   runInTransaction(command: StorageCommand, isSilent: boolean): Outcome;
+  /** Called for a key that is read for a command in another partition. */
+  onExported(storeId: number, key: Uint8Array): void;
 }
 
 export interface ItemRunnerParts {
@@ -297,6 +299,7 @@ export class ItemRunner implements ScriptEnvironment {
     const ref = keyspace.lookupForWrite(0);
     const records = ref === ABSENT ? undefined : drafts.export(run.store, partition, ref, options.maxBytes);
     if (ref !== ABSENT && records === undefined) return withError('TRANSACTION_TOO_LARGE');
+    run.handlers.onExported(run.store.definition.id, key);
     reply.version = 2;
     if (records === undefined) reply.nullBulk();
     else reply.bulk(records);

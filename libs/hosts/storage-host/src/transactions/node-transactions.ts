@@ -13,7 +13,6 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import { lockName } from '../stores/key-name.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import type { KeyTracking } from '../tracking/key-tracking.js';
 import { AbandonedTransactions } from './abandoned-transactions.js';
 import { CommitProtocol } from './commit-protocol.js';
 import { DraftApplier } from './draft-applier.js';
@@ -39,7 +38,6 @@ export interface NodeTransactionsParts {
   readonly keyspace: StorageKeyspace;
   readonly reply: ReplyWriter;
   readonly durability: Durability;
-  readonly tracking: KeyTracking;
   readonly waiting: KeyAdmissionParts['waiting'];
 }
 

@@ -11,7 +11,6 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { HeldNotification } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { UndoJournal } from '../stores/undo-journal.js';
-import type { KeyTracking } from '../tracking/key-tracking.js';
 
 const NO_NOTIFICATIONS: readonly HeldNotification[] = [];
 
@@ -24,7 +23,6 @@ export interface UndoneChanges {
 export interface WorkspaceParts {
   readonly events: EventBatch;
   readonly stores: NodeStores;
-  readonly tracking: Pick<KeyTracking, 'rewind'>;
 }
 
 export class Workspace {
@@ -100,7 +98,7 @@ export class Workspace {
   /** Undoes the changes. Returns the notifications that they would have caused. */
   undo(): readonly HeldNotification[] {
     const { reader, eventsAt } = this;
-    const { events, stores, tracking } = this.parts;
+    const { events, stores } = this.parts;
     const store = this.store as StoreShards;
     try {
       store.engine.setLimit(Infinity);
@@ -108,7 +106,6 @@ export class Workspace {
       reader.open(events.writer.buffer, eventsAt, events.length - eventsAt);
       while (reader.advance()) store.returnSequence(reader.partition);
       events.truncate(eventsAt, this.eventCount);
-      tracking.rewind(eventsAt);
       for (const records of this.permanent) this.recordAgain(store, records);
       return stores.keyspaceEvents?.takeHeld() ?? NO_NOTIFICATIONS;
     } finally {
