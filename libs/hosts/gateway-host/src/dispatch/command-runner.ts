@@ -109,7 +109,7 @@ export class CommandRunner {
     const { scanner, table, statistics } = this.parts;
     const command = table.lookup(scanner);
     session.totalCommands++;
-    session.tracking?.beginCommand(command);
+    session.tracking?.beginCommand(command, session.transaction !== undefined);
     session.lastCommandAtMs = wallMs;
     if (command === undefined) return this.refuseUnknown(session);
     session.lastCommandName = command.name;

@@ -5,7 +5,6 @@ import { type ReplyOrder, UnansweredKeys } from './unanswered-keys.js';
 
 /** These commands run another one, to which CLIENT CACHING applies. */
 const WRAPPERS = new Set(['consistency', 'traceparent', 'explain']);
-const TRANSACTION_ENDS = new Set(['exec', 'discard']);
 
 export class SessionTracking implements ClientTracking {
   isRedirectBroken = false;
@@ -17,7 +16,7 @@ export class SessionTracking implements ClientTracking {
   readonly unanswered: UnansweredKeys;
   /** Whether CLIENT CACHING applies to the current command. */
   private isFlagged = false;
-  private isInTransaction = false;
+  private followsExec = false;
 
   constructor(
     public options: TrackingOptions,
@@ -28,12 +27,17 @@ export class SessionTracking implements ClientTracking {
     this.unanswered = new UnansweredKeys(order);
   }
 
-  /** Call this before every command. As in Redis, CLIENT commands do not use up CLIENT CACHING. */
-  beginCommand(command: CommandRow | undefined): void {
+  /**
+   * Call this before every command. As in Redis, CLIENT commands do not use up CLIENT CACHING, and it lasts for a whole
+   * transaction. A queued CLIENT CACHING runs after the commit, and must not affect the command after EXEC.
+   */
+  beginCommand(command: CommandRow | undefined, isInTransaction: boolean): void {
     const name = command?.name ?? '';
-    this.isInTransaction = name === 'multi' || (this.isInTransaction && !TRANSACTION_ENDS.has(name));
+    if (this.followsExec) this.hasCachingFlag = false;
+    this.followsExec = name === 'exec';
     this.isFlagged = this.hasCachingFlag;
-    this.hasCachingFlag &&= this.isInTransaction || name.startsWith('client|') || WRAPPERS.has(name);
+    const continues = isInTransaction ? name !== 'exec' && name !== 'discard' : name === 'multi';
+    this.hasCachingFlag &&= continues || name.startsWith('client|') || WRAPPERS.has(name);
   }
 
   /** Adds the tracker to the fields of a command that uses only the keys that it names. */

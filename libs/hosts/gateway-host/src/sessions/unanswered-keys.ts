@@ -45,12 +45,11 @@ export class UnansweredKeys {
     if (this.isNewest(position)) this.lastOpaque = this.last = position;
   }
 
-  /** Returns the last unanswered command that may use one of the keys, or any key for `undefined`. */
-  lastUsing(keys: readonly string[] | undefined): number | undefined {
+  /** Returns the last unanswered command that may use the key, or any key for `undefined`. */
+  lastUsing(key: string | undefined): number | undefined {
     if (!this.isUnanswered(this.last)) return undefined;
-    if (keys === undefined) return this.last;
-    let rank = this.rankOf(this.lastOpaque);
-    for (const key of keys) rank = Math.max(rank, this.rankOf(this.positions.get(key)));
+    if (key === undefined) return this.last;
+    const rank = Math.max(this.rankOf(this.lastOpaque), this.rankOf(this.positions.get(key)));
     return rank < 0 ? undefined : (this.order.head + rank) >>> 0;
   }
 

@@ -38,6 +38,16 @@ const TALKS = {
   NOLOOP: `
     a hello 3 | a client tracking on noloop | a get k | a set k 1 | b set k 2 | a get k | b set k 3
     c hello 3 | c client tracking on bcast noloop | a get k | c set k 4 | a set k 5 | c flushall`,
+  'transactions and scripts': `
+    a hello 3 | a client tracking on | a multi;get k;get l;exec | b multi;set k 1;set k 2;exec | b eval redis.call('del','l','k') 0
+    b set l 1 | a eval return(redis.call('get','k')) 1 k | b eval redis.call('set','k',3) 0 | a eval return(1) 1 k | b set k 4
+    a multi;get k;set k 5;exec | a multi;get k;discard | b set k 6 | a client tracking on noloop | a get k
+    a multi;set k 7;exec | a get k | a eval redis.call('set','k',8) 0 | a client tracking on optin
+    a client caching yes;multi;pttl k;get l;exec;get m | b mset k 1 l 1 m 1
+    a multi;get k;client caching yes;exec;get l | b mset k 2 l 2 | a client caching yes;multi;discard;get k | b set k 3
+    a client tracking off | a client tracking on optout | a client caching no;multi;get k;get l;exec;get m
+    b mset k 4 l 4 m 4 | a multi;client caching no;exec;get k | b set k 5 | c hello 3
+    c multi;client tracking on bcast prefix k;exec | b set k 6`,
   REDIRECT: `
     a client tracking on redirect #c | a get k | b set k 1 | c subscribe __redis__:invalidate | a mget k l
     b mset k 2 l 2 | b flushall | a client tracking on redirect #b | b hello 3 | a get k | a set k 3

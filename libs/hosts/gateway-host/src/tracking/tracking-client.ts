@@ -46,10 +46,17 @@ export class TrackingClient {
     return this.session.storeId === storeId || this.state.storeIds.has(storeId);
   }
 
+  /** Keys that must follow different replies go in separate messages, so that none waits longer than necessary. */
   invalidate(keys: readonly string[]): void {
-    const after = this.state.unanswered.lastUsing(keys);
-    if (after === undefined) return this.send(keys);
-    this.hold(after, keys);
+    const groups = new Map<number | undefined, string[]>();
+    for (const key of keys) {
+      const after = this.state.unanswered.lastUsing(key);
+      if (groups.get(after)?.push(key) === undefined) groups.set(after, [key]);
+    }
+    for (const [after, group] of groups) {
+      if (after === undefined) this.send(group);
+      else this.hold(after, group);
+    }
     if (this.heldBytes > MAX_HELD_BYTES) this.invalidateAll();
   }
 

@@ -8,7 +8,7 @@ const invalidation = (...keys: string[]): string => `>2\r\n$10\r\ninvalidate\r\n
 
 /** A cluster with a tracking client at g1 and a writer at g2. */
 function tracked(mode = '', options = {}, store = '') {
-  const bench = rig(options, store);
+  const bench = rig({ nodes: 2, partitionCount: 4, ...options }, store);
   const track = (words = mode) => {
     const client = bench.client('g1');
     client.call('HELLO 3');
@@ -27,7 +27,7 @@ function tracked(mode = '', options = {}, store = '') {
 
 describe('a tracking client', () => {
   it('is told once about each key that it has read, whichever node and gateway change it', () => {
-    const { cluster, reader, writer, track, info } = tracked('', { partitionCount: 8 }, 'REPLICAS 3');
+    const { cluster, reader, writer, track, info } = tracked('', { nodes: 3 }, 'REPLICAS 3');
     const other = track();
     const keys = manyKeys(20);
     reader.call(['MGET', ...keys]);
@@ -109,7 +109,7 @@ describe('a tracking client', () => {
   it.each(['REPLICAS 3 CONSISTENCY one REPLICA-STALENESS-MS 5000', 'FILTER on NEAR-FILTER-STALENESS-MS 5000'])(
     'reads from the primary in a store with %s',
     (store) => {
-      const { cluster, reader, writer } = tracked('', { partitionCount: 4 }, store);
+      const { cluster, reader, writer } = tracked('', { nodes: 3 }, store);
       for (const key of manyKeys(40)) {
         reader.call(`GET ${key}`);
         cluster.advance(25);
@@ -203,6 +203,65 @@ describe('the order of an invalidation', () => {
   });
 });
 
+describe('tracking across partitions', () => {
+  const KEYS = manyKeys(6);
+  const EACH = KEYS.map((key) => invalidation(key));
+  const messagesIn = (text: string): string[] => text.split(/(?=>2)/).toSorted();
+
+  it.each([
+    ['a transaction', ['MULTI', ...KEYS.map((key) => `SCARD ${key}`), 'EXEC']],
+    ['a script', [['EVAL', 'for i = 0, 5 do redis.call("SCARD", "key:" .. i) end', '0']]],
+    ['a command', [['SUNION', ...KEYS]]],
+  ])('registers the reads of %s, and reports the writes of a transaction', (_name, commands) => {
+    const { reader, writer, track } = tracked('OPTIN');
+    for (const key of KEYS) writer.call(`SADD ${key} a`);
+    const broadcast = track('BCAST');
+    expect(reader.call('CLIENT CACHING YES', ...commands)).not.toMatch(/invalidate|^-/m);
+    expect(broadcast.take()).toBe('');
+    writer.call('MULTI', ...KEYS.map((key) => `SADD ${key} b`), 'EXEC');
+    expect(messagesIn(reader.take())).toEqual(EACH);
+    expect(
+      broadcast
+        .take()
+        .match(/key:\d/g)
+        ?.toSorted(),
+    ).toEqual(KEYS);
+  });
+
+  it('reports own writes together with the reply, unless NOLOOP is set', () => {
+    const { cluster, reader, track } = tracked();
+    const quiet = track('NOLOOP');
+    const writes = ['MULTI', ...KEYS.map((key) => `SET ${key} v`), 'EXEC'];
+    const replies = `${OK}${'+QUEUED\r\n'.repeat(6)}*6\r\n${OK.repeat(6)}`;
+    reader.call(['MGET', ...KEYS]);
+    expect(messagesIn(reader.call(...writes))).toEqual([replies, ...EACH]);
+    quiet.call(['MGET', ...KEYS]);
+    expect(quiet.call(...writes)).toBe(replies);
+    cluster.advance(300);
+    expect(quiet.take()).toBe('');
+  });
+
+  it('reports no change that is undone, and misses none after it', () => {
+    const { reader, writer, track } = tracked();
+    const other = track();
+    reader.call('MGET {a}1 {a}2');
+    const script = 'redis.call("SET", KEYS[1], "v") redis.call("GET", KEYS[1]) while true do end';
+    expect(other.call(['EVAL', script, '1', '{a}1'], 'SET {a}2 v')).toMatch(/^-.*\r\n\+OK\r\n$/);
+    expect(reader.take()).toBe(invalidation('{a}2'));
+    writer.call('SET {a}1 w');
+    expect(reader.take()).toBe(invalidation('{a}1'));
+  });
+
+  it('holds an invalidation behind the reply of a script, whose keys are not known', () => {
+    const { reader, writer, intercept, deliver } = tracked('', { nodes: 1 });
+    intercept('.re.g1.', 'keep');
+    reader.call(['EVAL', 'return redis.call("GET", "{a}2")', '1', '{a}1']);
+    writer.call('SET {a}2 v');
+    deliver();
+    expect(reader.take()).toBe(NULL + invalidation('{a}2'));
+  });
+});
+
 describe('all keys are invalidated', () => {
   it('when the last frame of invalidations is lost, but only for clients that have read', () => {
     const { cluster, reader, writer, intercept, track } = tracked();
@@ -237,7 +296,7 @@ describe('all keys are invalidated', () => {
     const { cluster, reader, writer, primaryOf } = tracked();
     const before = manyKeys(40).map(primaryOf);
     reader.call(['MGET', ...manyKeys(40)]);
-    cluster.addStorage('s4');
+    cluster.addStorage('s3');
     cluster.advance(4000);
     const moved = manyKeys(40).find((key, i) => primaryOf(key) !== before[i])!;
     expect(reader.take()).toBe(ALL);
