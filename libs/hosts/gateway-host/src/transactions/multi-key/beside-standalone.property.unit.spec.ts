@@ -1,6 +1,7 @@
 // Runs commands with several keys on a cluster and on a standalone server, and compares replies, keys and notifications.
 import fc from 'fast-check';
 import { ALL_COMMANDS, hasKeys } from '#libs/commands';
+import { explorationSize } from '../../../../../../test/support/long-run.js';
 import { Cluster } from '../../whole-stack.support.spec.js';
 import {
   ARGUMENTS,
@@ -93,7 +94,7 @@ describe('commands with several keys', () => {
           expect(inCluster(writes, wrapped, version)).toEqual(expected);
         },
       );
-      fc.assert(property, { numRuns: 20 });
+      fc.assert(property, { numRuns: explorationSize({ short: 20, long: 400 }) });
     });
   });
 });

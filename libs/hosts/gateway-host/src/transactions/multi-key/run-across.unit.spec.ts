@@ -92,6 +92,14 @@ describe('a command across partitions', () => {
     expect(reply + client.call('GET b')).toBe(`+OK\r\n${resp('1')}`);
   });
 
+  it.each(['a', 'b'])('registers %s for a tracking client', (key) => {
+    const reader = cluster.client();
+    reader.call('HELLO 3', 'CLIENT TRACKING ON', 'SINTER a b');
+    client.call(`SADD ${key} 1`);
+    expect(reader.socket.take()).toBe(`>2\r\n${resp('invalidate')}${resp([key])}`);
+    reader.call('CLIENT TRACKING OFF');
+  });
+
   it('sets no pair of MSETNX if a storage node rejects one value as too long', () => {
     const small = new Cluster({ nodes: 0 });
     small.addStorage('s1', { maxValueBytes: 2048 });
