@@ -1,3 +1,4 @@
+import { encodeCommand } from '#libs/protocol/resp';
 import { resp, rig } from '../blocking/blocking-rig.support.spec.js';
 import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
 
@@ -123,6 +124,16 @@ describe('a tracking client', () => {
       );
     },
   );
+
+  it('is told about a write from the path that REST uses, but not about keys that it has only listed', () => {
+    const { cluster, reader, writer } = tracked();
+    writer.call('SET listed v');
+    expect(reader.call('SCAN 0 COUNT 100', 'GET k')).toBe(resp(['0', ['listed']]) + NULL);
+    const write = encodeCommand(['MSET', 'k', 'v', 'listed', 'w']);
+    cluster.gateways.get('g2')!.execute(write, { store: 'default', database: 0 }, () => undefined);
+    cluster.network.settle();
+    expect(reader.take()).toBe(invalidation('k'));
+  });
 
   it('appears in CLIENT INFO, and leaves nothing behind', () => {
     const { client, reader, track, info } = tracked();
