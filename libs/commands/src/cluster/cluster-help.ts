@@ -6,7 +6,7 @@ export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', gr
   '    Have a storage node hand all that it has over to others and get nothing, until UNDO takes that back.',
   'EPOCH',
   '    Return the term of the coordinators, the version of the table and the highest epoch of a partition.',
-  'EVENTS [SINCE <index>] [COUNT <n>] [TYPE <cluster|node|partition|store|setting|user>]',
+  'EVENTS [SINCE <index>] [COUNT <n>] [TYPE <cluster|node|partition|store|setting|user|script>]',
   '    Return the last events of the cluster, or those from an index on, of all types or some.',
   'FAILOVER <partition> [<node>] | <node>',
   '    Give a partition, or all that a storage node leads, another primary. The node keeps its copies; REBALANCE undoes it.',

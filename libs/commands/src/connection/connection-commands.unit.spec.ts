@@ -99,12 +99,12 @@ describe('CLIENT', () => {
     expect([bench.session.libraryName, bench.session.libraryVersion]).toEqual(['ioredis', '6.0']);
   });
 
-  it('INFO and LIST have lines as Redis 7.2', () => {
+  it('INFO and LIST have lines as Redis 7.4', () => {
     bench.session.lastCommandName = 'client|info';
     bench.session.noEvict = true;
     const line =
       'id=1 addr=127.0.0.1:50001 laddr=127.0.0.1:6379 fd=-1 name= age=5 idle=1 flags=e db=0 sub=0 psub=0 ssub=0 ' +
-      'multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r ' +
+      'multi=-1 watch=0 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r ' +
       'cmd=client|info user=default redir=-1 resp=2 lib-name= lib-ver=\n';
     expect(bench.run('CLIENT INFO')).toBe(`$${line.length}\r\n${line}\r\n`);
     expect(bench.run('CLIENT LIST').match(/id=\d/g)).toEqual(['id=1', 'id=2', 'id=3']);

@@ -10,6 +10,7 @@ import {
   exec,
   isForListeners,
   isQueued,
+  isScriptCall,
   levelArgument,
   notForListenersText,
   type StorageCommand,
@@ -39,7 +40,7 @@ import type { SessionTransaction } from '../sessions/session-transaction.js';
 import type { ClientTransactions } from '../transactions/client-transactions.js';
 import type { TurnTasks } from './turn-tasks.js';
 import type { RequestTracer } from './request-tracer.js';
-import { isScriptCall, type ScriptCalls, type ScriptFetch, type ScriptLookup } from '../transactions/script-calls.js';
+import type { ScriptCalls, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';
 import type { SessionHolds, SubmittedRequest, Submitter } from '../transactions/submitter.js';
 import { withVisibleKeys } from './visible-keys.js';
 

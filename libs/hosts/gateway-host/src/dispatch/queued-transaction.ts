@@ -7,6 +7,7 @@ import {
   arityMatches,
   type Command,
   type Denial,
+  isScriptCall,
   ONE_STORE,
   type QueuedContext,
   queuedError,
@@ -27,7 +28,7 @@ import type { ReplySink } from '../sessions/reply-sink.js';
 import type { QueuedCommand, SessionWatches } from '../sessions/session-transaction.js';
 import type { ClientTransactions } from '../transactions/client-transactions.js';
 import { Footprint, KEY_TOO_LONG } from '../transactions/footprint.js';
-import { isScriptCall, type ScriptCalls, type ScriptLookup } from '../transactions/script-calls.js';
+import type { ScriptCalls, ScriptLookup } from '../transactions/script-calls.js';
 import type { TransactionOrigin } from '../transactions/submission.js';
 import type { SessionHolds, Submitter } from '../transactions/submitter.js';
 import type { CommandContext } from './command-context.js';

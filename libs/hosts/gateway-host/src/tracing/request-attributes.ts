@@ -1,5 +1,5 @@
 /** The name and attributes of a request's span, following the OpenTelemetry conventions for databases. */
-import { type Command, type CommandRow, keyIndexes } from '#libs/commands';
+import { type Command, type CommandRow, exec, isScriptCall, keyIndexes } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { SpanAttributes } from '#libs/foundation/ports';
@@ -39,7 +39,7 @@ export function commandAttributes(command: CommandRow, nodeId: string): SpanAttr
 export function requestAttributes(request: ScannedRequest): SpanAttributes {
   const { session, command, scanner, options } = request;
   const attributes = { ...commandAttributes(command, options.nodeId), 'client.address': session.remoteAddress };
-  if (command.route === 'gateway') return attributes;
+  if (!usesEntries(command)) return attributes;
   const key = firstKeyOf(request);
   const partition = firstPartitionOf(request);
   return {
@@ -77,9 +77,13 @@ export function firstSlotOf(request: ScannedRequest): number | undefined {
     : request.routing?.slotOf(request.session.storeId, buffer, offsets[key], lengths[key]);
 }
 
+function usesEntries(command: Command): boolean {
+  return command.route !== 'gateway' || command === exec || isScriptCall(command);
+}
+
 function firstKeyOf({ command, scanner }: ScannedRequest): number | undefined {
   const indexes = new Int32Array(1);
-  return command.route !== 'gateway' && keyIndexes(command, scanner, indexes) > 0 ? indexes[0] : undefined;
+  return usesEntries(command) && keyIndexes(command, scanner, indexes) > 0 ? indexes[0] : undefined;
 }
 
 function keyText({ buffer, offsets, lengths }: RequestScanner, index: number): string {

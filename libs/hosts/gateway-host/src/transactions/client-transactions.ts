@@ -1,5 +1,13 @@
 /** Keeps the queued commands and watched keys of a gateway's clients, within their bounds. */
-import { argumentBytes, type Command, ONE_LEVEL, ONE_STORE, queueRefusal, type Request } from '#libs/commands';
+import {
+  argumentBytes,
+  type Command,
+  isScriptCall,
+  ONE_LEVEL,
+  ONE_STORE,
+  queueRefusal,
+  type Request,
+} from '#libs/commands';
 import { BOUNDS, errorText, latin1Text } from '#libs/foundation/kernel';
 import { ReplyReader, type RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags, type TransactionReply, type WatchItem } from '#libs/protocol/wire';
@@ -8,7 +16,6 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OutputBudget } from '../sessions/output-budget.js';
 import { ENTRY_BYTES, SessionTransaction, SessionWatches } from '../sessions/session-transaction.js';
 import { KEY_TOO_LONG } from './footprint.js';
-import { isScriptCall } from './script-calls.js';
 import type { Submitter } from './submitter.js';
 import { type TransactionFields, TransactionSender } from './transaction-sender.js';
 

@@ -1,4 +1,5 @@
 /** MULTI and WATCH through the whole stack. The replies that Redis defines are compared in multi-beside-redis.int.spec.ts. */
+import { createHash } from 'node:crypto';
 import { GATEWAY_DEFAULTS } from '../index.js';
 import { Cluster } from '../whole-stack.support.spec.js';
 
@@ -8,8 +9,8 @@ const NIL = '*-1\r\n';
 const ABORTED = '-EXECABORT Transaction discarded because of previous errors.\r\n';
 const TRACEPARENT = `traceparent 00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`;
 
-function rig({ transactions = {}, nodes = 2, ...options }: Record<string, any> = {}) {
-  const cluster = new Cluster({ nodes, partitionCount: 8 });
+function rig({ transactions = {}, ...options } = {}) {
+  const cluster = new Cluster({ nodes: 2, partitionCount: 8 });
   const gateway = cluster.addGateway('g1', {
     ...options,
     transactions: { ...GATEWAY_DEFAULTS.transactions, ...transactions },
@@ -81,6 +82,36 @@ describe('MULTI', () => {
     const reply = client.call('exec; echo after') + client.wait(1_000);
     expect(reply).toMatch(/^\*6\r\n:1\r\n\+OK\r\n\*\d+\r\n.*db0:keys=1,.*\r\n:1\r\n:2\r\n\$5\r\nafter\r\n$/s);
     expect(listener.socket.take()).toBe('*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n');
+  });
+
+  it('passes on any reply of a script', () => {
+    const { client } = rig();
+    client.call('hello 3');
+    for (const script of [
+      'local t = 1 for i = 1, 59 do t = { t } end return t',
+      'return { { big_number = "x1" }, { double = 1 / 0 }, { map = { a = false } }, { set = { a = true } } }',
+      'return { { big_number = "" }, { ok = "a\\r\\nb" }, { err = "" }, { double = 0 / 0 }, 1e300 }',
+      'return { verbatim_string = { format = "t", string = "" } }',
+      'return { verbatim_string = { format = "txt", string = "a\\r\\nb" } }',
+    ]) {
+      client.post(['eval', script, '0']);
+      const alone = client.call('multi').slice(0, -OK.length);
+      expect(alone).toMatch(/^[*=]/);
+      client.post(['eval', script, '0']);
+      expect(client.call('exists a; exec')).toBe(`${QUEUED}${QUEUED}*2\r\n${alone}:0\r\n`);
+    }
+  });
+
+  it('fetches a script from another gateway before it runs', () => {
+    const { cluster, client } = rig();
+    cluster.addGateway('g2');
+    cluster.advance(1_000);
+    const loader = cluster.client('g2');
+    loader.call(['eval', 'return redis.call("incr", "a")', '0']);
+    const sha = createHash('sha1').update('return redis.call("incr", "a")').digest('hex');
+    expect(
+      client.call(`multi; evalsha ${sha} 0; incr a; evalsha ${'0'.repeat(40)} 0; evalsha ${sha} 0; exec; incr a`),
+    ).toMatch(/\*4\r\n:2\r\n:3\r\n-NOSCRIPT.*\r\n:4\r\n:5\r\n$/);
   });
 
   it('switches the protocol for the replies after HELLO', () => {

@@ -1,4 +1,4 @@
-import { type CommandRow, hasKeys, type Request } from '#libs/commands';
+import type { CommandRow, Request } from '#libs/commands';
 import type { ScriptItem } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 
@@ -21,8 +21,4 @@ export interface ScriptCalls {
   ): ScriptLookup | ScriptFetch;
   /** Announces a queued command such as SCRIPT LOAD. It runs after the commit, but later calls may depend on it. */
   beforeExec?(session: GatewaySession, command: CommandRow, request: Request): void;
-}
-
-export function isScriptCall(command: CommandRow): boolean {
-  return command.group === 'scripting' && hasKeys(command);
 }
