@@ -62,6 +62,8 @@ describe('the container image', () => {
         expect(await client.run('SET', 'greeting', 'hello')).toBe('OK');
         // Tiered stores need the only dependency with native code.
         expect(await client.run('STORE', 'CREATE', 'archive', 'ENGINE', 'tiered', 'MAXMEMORY', '16mb')).toBe('OK');
+        // Scripts need the WebAssembly file of a package.
+        expect(await client.run('EVAL', 'return 1 + 1', '0')).toBe(2);
         client.close();
         const value = await fetch(`http://127.0.0.1:${httpPort}/api/v1/stores/default/keys/greeting`);
         expect(await value.text()).toBe('hello');

@@ -137,8 +137,9 @@ describe('the package', () => {
       await expectSetAndGet(server.respPort);
       await withRaw(server.respPort, async (raw) => {
         expect(await raw.run('SELECT', 'from-file')).toBe('OK');
-        // Tiered stores and the REST documentation load files from packages that are not bundled.
+        // Tiered stores, scripts and the REST documentation load files from packages that are not bundled.
         expect(await raw.run('STORE', 'CREATE', 'archive', 'ENGINE', 'tiered', 'MAXMEMORY', '16mb')).toBe('OK');
+        expect(await raw.run('EVAL', 'return 1 + 1', '0')).toBe(2);
       });
       const origin = /HTTP (http:\S+),/.exec(server.output())![1];
       const asset = await fetch(`${origin}/docs/swagger-ui.css`, { headers: { connection: 'close' } });

@@ -45,7 +45,7 @@ export interface ScriptEnvironment {
 }
 
 export interface ScriptRunnerParts {
-  readonly scripts: Scripts;
+  readonly scripts: Scripts | undefined;
   readonly commands: CommandTable;
   readonly logger: Logger;
 }
@@ -56,6 +56,7 @@ const NOT_ALLOWED = 'ERR This Redis command is not allowed from script';
 const NO_WRITES = 'ERR Write commands are not allowed from read-only scripts.';
 const NO_FEEDS = 'ERR A change feed cannot be used from a script';
 const ONE_STORE = 'ERR A script cannot select another store';
+const NO_RUNTIME = 'ERR This node has no Lua runtime';
 const TOO_LARGE = 'ERR The command called from script has too many or too large arguments';
 
 const DENIALS: Readonly<Record<Denial['reason'], string | undefined>> = {
@@ -107,6 +108,7 @@ export class ScriptRunner implements ScriptHost {
   /** The reply is valid until the next run. Throws DecodeError if the item is malformed. */
   run(item: ScriptItem, environment: ScriptEnvironment): ScriptResult {
     const { decoder } = this;
+    if (this.parts.scripts === undefined) return { outcome: 'raised', reply: this.error(NO_RUNTIME) };
     decoder.open(item.call);
     const { rights, functionName, request, keyCount, seed } = decoder;
     this.environment = environment;

@@ -2,7 +2,6 @@
 import { type CommandTable, keyIndexes, type Request, type StorageCommand } from '#libs/commands';
 import type { EventBatch } from '#libs/data/events';
 import { assertNever, latin1Text } from '#libs/foundation/kernel';
-import type { Scripts } from '#libs/foundation/ports';
 import { ScriptRunner } from '#libs/hosts/script-host';
 import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { type Subjects, type TransactionRequest, writeTransactionStatus } from '#libs/protocol/wire';
@@ -56,7 +55,7 @@ export class NodeTransactions {
     const shared = { ...parts, clock, logger, workspace, drafts };
     const admission = new KeyAdmission(shared);
     const scripts = new ScriptRunner({
-      scripts: (ports as StoragePorts & { scripts: Scripts }).scripts,
+      scripts: ports.scripts,
       commands,
       logger,
     });
