@@ -8,7 +8,8 @@ import { startInProcess } from './in-process.support.spec.js';
 
 const KEYS = 'stores/default/keys';
 const TOKEN = 'token-of-tests';
-const LIBRARY = "#!lua name=kept\nredis.register_function('seven', function() return 7 end)";
+/** Long enough for the gateway to share its source with the storage node instead of sending it. */
+const LIBRARY = "#!lua name=kept\nredis.register_function('seven', function() return 7 end)".padEnd(2000);
 
 let folder: string;
 let service: RunningService | undefined;

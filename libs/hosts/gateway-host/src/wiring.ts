@@ -413,7 +413,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     transactions: dataPath.transactions,
     tasks,
     connections,
-    scriptCalls: new ScriptItems(admin.scripts, base.ports.rng),
+    scriptCalls: new ScriptItems(admin.scripts, base.ports),
     statistics,
     diagnostics,
     clock,

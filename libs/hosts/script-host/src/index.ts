@@ -13,3 +13,4 @@ export {
   ScriptCallEncoder,
 } from './script-call.js';
 export { type ScriptEnvironment, ScriptRunner, type ScriptRunnerParts } from './script-runner.js';
+export { SharedSources } from './shared-sources.js';

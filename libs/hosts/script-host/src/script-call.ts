@@ -7,7 +7,7 @@
  * | 1 | The flags that the code declares, u8: one bit for each of `SCRIPT_FLAGS` |
  * | 2 | Seed u32 |
  * | 6 | Number of keys u32 |
- * | 10 | Length of the source u32; 0 for EVAL, whose request has the source |
+ * | 10 | Length of the source u32; 0 if the source is in the request (EVAL) or in `SharedSources` |
  * | 14 | Length of the rights u32; 0 for a user without restrictions |
  * | 18 | Number of words in the client's request u32 |
  * | 22 | SHA1 of the source, as 40 hex digits |
@@ -19,11 +19,12 @@ import { copyBytes, DecodeError, latin1Text, SCRIPT_FLAGS, type ScriptFlag } fro
 import type { ScriptCode } from '#libs/foundation/ports';
 import type { ScriptItem } from '#libs/protocol/wire';
 import { encodeRights } from './caller-rights.js';
+import type { SharedSources } from './shared-sources.js';
 
 /** The index of the first key in a request of EVAL, EVALSHA or FCALL. */
 export const FIRST_KEY = 3;
 
-const CALL_FLAGS = { readOnly: 1, isFunction: 2, sourceInRequest: 4, namedStore: 8 } as const;
+const CALL_FLAGS = { readOnly: 1, isFunction: 2, sourceInRequest: 4, namedStore: 8, sourceIsShared: 16 } as const;
 const AT = {
   callFlags: 0,
   codeFlags: 1,
@@ -74,16 +75,21 @@ export class ScriptCallEncoder {
   private slab = NO_BYTES;
   private used = 0;
 
+  constructor(private readonly shared?: SharedSources) {}
+
   /** The caller may keep the result. */
   encode({ command, request, keyCount, code, seed, store, permissions }: ScriptCall): Uint8Array {
-    const source = command.callsBy === 'source' ? NO_BYTES : code.source;
+    const isInRequest = command.callsBy === 'source';
+    const isShared = !isInRequest && this.shared?.share(code) === true;
+    const source = isInRequest || isShared ? NO_BYTES : code.source;
     const rights = permissions === undefined ? NO_BYTES : encodeRights(permissions, store);
     const wordsAt = HEADER_BYTES + source.length + rights.length;
     const call = this.allocate(wordsAt + wordsBytes(request));
     call[AT.callFlags] =
       (command.isReadOnly ? CALL_FLAGS.readOnly : 0) |
       (command.callsBy === 'function' ? CALL_FLAGS.isFunction : 0) |
-      (command.callsBy === 'source' ? CALL_FLAGS.sourceInRequest : 0) |
+      (isInRequest ? CALL_FLAGS.sourceInRequest : 0) |
+      (isShared ? CALL_FLAGS.sourceIsShared : 0) |
       (store === DEFAULT_STORE_NAME ? 0 : CALL_FLAGS.namedStore);
     call[AT.codeFlags] = code.flagBits;
     writeU32(call, AT.seed, seed);
@@ -120,6 +126,8 @@ export class ScriptCallDecoder implements ScriptCode {
   };
   private call: Uint8Array = NO_BYTES;
   private readonly shas: string[] = Array.from({ length: SHA_SLOTS }, () => '');
+
+  constructor(private readonly shared?: SharedSources) {}
 
   /** Throws DecodeError. */
   open(call: Uint8Array): void {
@@ -172,7 +180,13 @@ export class ScriptCallDecoder implements ScriptCode {
     return this.shas[slot];
   }
 
+  /** Throws DecodeError. */
   get source(): Uint8Array {
+    if ((this.call[AT.callFlags] & CALL_FLAGS.sourceIsShared) !== 0) {
+      const source = this.shared?.get(this.sha);
+      if (source === undefined) throw new DecodeError('a script call refers to a source that is not shared');
+      return source;
+    }
     if ((this.call[AT.callFlags] & CALL_FLAGS.sourceInRequest) !== 0) return this.word(1);
     return this.call.subarray(HEADER_BYTES, HEADER_BYTES + readU32(this.call, AT.sourceBytes));
   }

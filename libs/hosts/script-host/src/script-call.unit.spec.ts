@@ -11,13 +11,19 @@ import {
   ScriptCallDecoder,
   ScriptCallEncoder,
 } from './script-call.js';
+import { SharedSources } from './shared-sources.js';
 
 const TABLE = new CommandTable(ALL_COMMANDS);
-const encoder = new ScriptCallEncoder();
+const ENCODER = new ScriptCallEncoder();
 
 function itemOf(
   words: string[],
-  { source = words[1], flags = [] as ScriptFlag[], permissions = undefined as Permissions | undefined } = {},
+  {
+    encoder = ENCODER,
+    source = words[1],
+    flags = [] as ScriptFlag[],
+    permissions = undefined as Permissions | undefined,
+  } = {},
 ) {
   const bytes = latin1Bytes(source);
   const call = encoder.encode({
@@ -63,6 +69,17 @@ describe('a script call', () => {
   ])('of %s with the flags %j may write: %s, in a full store: %s', (name, flags, ...expected) => {
     const item = itemOf([name, 'x', '0'], { flags });
     expect([mayWrite(item), allowsOom(item)]).toEqual(expected);
+  });
+
+  it('omits a long source that is shared, and carries the sources that exceed the bound', () => {
+    const shared = new SharedSources(5000);
+    const encoder = new ScriptCallEncoder(shared);
+    const sources = [...'abca'].map((letter) => letter.repeat(2000));
+    const calls = sources.map((source) => itemOf(['evalsha', 'sha', '0'], { encoder, source }).call);
+    expect(calls.map(({ length }) => length > 2000)).toEqual([false, false, true, false]);
+    const sourceOf = (call: Uint8Array, decoder: ScriptCallDecoder) => (decoder.open(call), decoder.source);
+    expect(calls.map((call) => sourceOf(call, new ScriptCallDecoder(shared)))).toEqual(sources.map(latin1Bytes));
+    expect(() => sourceOf(calls[0], new ScriptCallDecoder())).toThrow(DecodeError);
   });
 
   it('is refused if it is truncated or too long', () => {

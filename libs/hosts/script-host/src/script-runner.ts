@@ -31,6 +31,7 @@ import type { ScriptItem } from '#libs/protocol/wire';
 import { type CallerRights, RightsDecoder } from './caller-rights.js';
 import { encodeDenial } from './denials.js';
 import { FIRST_KEY, mayWrite, ScriptCallDecoder } from './script-call.js';
+import type { SharedSources } from './shared-sources.js';
 
 /** What a host provides to one run of a script. */
 export interface ScriptEnvironment {
@@ -48,6 +49,7 @@ export interface ScriptRunnerParts {
   readonly scripts: Scripts | undefined;
   readonly commands: CommandTable;
   readonly logger: Logger;
+  readonly sharedSources?: SharedSources | undefined;
 }
 
 const UNKNOWN_COMMAND = 'ERR Unknown Redis command called from script';
@@ -82,7 +84,7 @@ const MAX_REPORTED_DENIALS = 16;
 const TRAITS = { noScript: 1, writes: 2 } as const;
 
 export class ScriptRunner implements ScriptHost {
-  private readonly decoder = new ScriptCallDecoder();
+  private readonly decoder: ScriptCallDecoder;
   private readonly rightsDecoder: RightsDecoder;
   private readonly request = new RequestScanner();
   private readonly reply = new ReplyWriter();
@@ -97,6 +99,7 @@ export class ScriptRunner implements ScriptHost {
 
   constructor(private readonly parts: ScriptRunnerParts) {
     const { commands } = parts;
+    this.decoder = new ScriptCallDecoder(parts.sharedSources);
     this.rightsDecoder = new RightsDecoder(commands);
     this.traits = new Uint8Array(commands.maxId + 1);
     for (const { id, flags } of commands.all()) {

@@ -16,6 +16,7 @@ import type {
   Telemetry,
   Timers,
 } from '#libs/foundation/ports';
+import type { SharedSources } from '#libs/hosts/script-host';
 import type { ListenerTls, TlsProtocol } from './listener-tls.js';
 import type { ServiceHealth } from './service-health.js';
 import type { ServiceLifecycle } from './service-lifecycle.js';
@@ -46,6 +47,8 @@ export interface ServiceContext {
   readonly ordered?: OrderedStores;
   /** The Lua runtime, which starts at its first use. */
   readonly scripts: Scripts;
+  /** Only in a standalone server, whose gateway and storage node must have the same object. */
+  readonly sharedSources?: SharedSources;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly rng: Rng;

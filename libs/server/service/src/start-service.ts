@@ -15,6 +15,7 @@ import { MetricsRegistry } from '#libs/adapters/metrics-prom';
 import { browserGuard, REST_APPLICATION_OPTIONS } from '#libs/server/rest';
 import { SystemClock, SystemProcessUsage, SystemRng, SystemTimers } from '#libs/adapters/runtime-node';
 import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry-otel';
+import { SharedSources } from '#libs/hosts/script-host';
 import { subjectsOf } from '#libs/protocol/wire';
 import { keepBallast, releaseBallast } from './ballast.js';
 import { browserPolicy } from './browser-policy.js';
@@ -109,6 +110,7 @@ export async function startService(
       maxMemoryBytes: config.scripts.maxMemory,
       compiledCacheBytes: config.scripts.compiledCacheSize,
     }),
+    ...(definition.role === 'standalone' && { sharedSources: new SharedSources() }),
     clock: new SystemClock(),
     processUsage: new SystemProcessUsage(),
     timers,

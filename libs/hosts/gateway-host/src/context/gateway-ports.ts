@@ -1,4 +1,5 @@
 import type { Bus, Clock, Logger, ProcessInfo, Rng, Scripts, Telemetry, Timers } from '#libs/foundation/ports';
+import type { SharedSources } from '#libs/hosts/script-host';
 import type { SettingsSource } from './settings-source.js';
 
 /** The ports through which a gateway performs I/O and reads time and randomness. */
@@ -18,4 +19,6 @@ export interface GatewayPorts {
   readonly settings?: SettingsSource;
   /** The Lua runtime. Without it, the gateway cannot load scripts or libraries. */
   readonly scripts?: Scripts;
+  /** Only in a standalone server, whose gateway and storage node must have the same object. */
+  readonly sharedSources?: SharedSources;
 }

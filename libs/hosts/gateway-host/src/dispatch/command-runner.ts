@@ -75,7 +75,7 @@ export interface CommandRunnerParts {
   readonly transactions: ClientTransactions;
   readonly tasks: TurnTasks;
   readonly connections: SessionHolds;
-  readonly scriptCalls: ScriptCalls | undefined;
+  readonly scriptCalls: ScriptCalls;
   readonly statistics: GatewayStatistics;
   readonly diagnostics: GatewayDiagnostics;
   readonly clock: Clock;
@@ -199,7 +199,6 @@ export class CommandRunner {
   private runScript(session: GatewaySession, command: Command, turnMs: number): void {
     const { scanner, router, tracer, submitter, scriptCalls, diagnostics } = this.parts;
     if (session.isMonitor) return this.refuse(session, NOT_FOR_MONITORS, command);
-    if (scriptCalls === undefined) return this.refuse(session, 'ERR this gateway does not run scripts', command);
     const { refusal } = submitter;
     if (refusal !== undefined) return this.refuse(session, refusal, command);
     diagnostics.observe(session, command, scanner);

@@ -60,7 +60,7 @@ export interface QueuedTransactionParts {
   readonly submitter: Submitter;
   readonly transactions: ClientTransactions;
   readonly connections: SessionHolds;
-  readonly scriptCalls: ScriptCalls | undefined;
+  readonly scriptCalls: ScriptCalls;
   readonly tasks: TurnTasks;
   readonly statistics: GatewayStatistics;
   readonly diagnostics: GatewayDiagnostics;
@@ -147,7 +147,7 @@ export class QueuedTransaction {
       return footprint.addRequest(command, request);
     } else if (isScriptCall(command)) {
       const index = sources.length;
-      const found = scriptCalls?.toItem(session, command, request, context) ?? 'ERR this gateway does not run scripts';
+      const found = scriptCalls.toItem(session, command, request, context);
       const onFetched = (fetched: ScriptLookup): void => {
         sources[index] = fetched;
         this.onAwaited(footprint);
@@ -157,7 +157,7 @@ export class QueuedTransaction {
       return typeof found === 'string' || footprint.addRequest(command, request);
     } else {
       applyQueued(command, request, context);
-      if (command.group === 'scripting') scriptCalls?.beforeExec?.(session, command, request);
+      if (command.group === 'scripting') scriptCalls.beforeExec(session, command, request);
       sources.push(undefined);
       this.isStepwise = true;
     }

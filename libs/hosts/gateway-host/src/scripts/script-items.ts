@@ -9,9 +9,9 @@ import {
   type ScriptCallCommand,
 } from '#libs/commands';
 import { assert, errorText } from '#libs/foundation/kernel';
-import type { Rng } from '#libs/foundation/ports';
 import { FIRST_KEY, ScriptCallEncoder } from '#libs/hosts/script-host';
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
+import type { GatewayPorts } from '../context/gateway-ports.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ScriptCalls, ScriptContext, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';
 import type { GatewayScripts } from './gateway-scripts.js';
@@ -29,12 +29,14 @@ interface Call {
 }
 
 export class ScriptItems implements ScriptCalls {
-  private readonly encoder = new ScriptCallEncoder();
+  private readonly encoder: ScriptCallEncoder;
 
   constructor(
     private readonly scripts: GatewayScripts,
-    private readonly rng: Rng,
-  ) {}
+    private readonly ports: GatewayPorts,
+  ) {
+    this.encoder = new ScriptCallEncoder(ports.sharedSources);
+  }
 
   toItem(
     session: GatewaySession,
@@ -90,7 +92,7 @@ export class ScriptItems implements ScriptCalls {
       request,
       keyCount,
       code,
-      seed: this.rng.nextU32(),
+      seed: this.ports.rng.nextU32(),
       store,
       permissions,
     });

@@ -24,7 +24,7 @@ export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: Cr
   const statistics = inputs.statistics.transactions;
   const shared = { sender: new TransactionSender(router), options: router.options, clock, timers, turn };
   const resolver = new Resolver(shared);
-  const scriptRunner = scripts && new ScriptRunner({ scripts, commands, logger });
+  const scriptRunner = scripts && new ScriptRunner({ scripts, commands, logger, sharedSources: ports.sharedSources });
   return {
     crossPartition: new CrossPartition({ ...shared, commands, router, resolver, scriptRunner, rng, statistics }),
     recovery: new Recovery({ resolver, statistics, logger, routing: () => router.routing }),

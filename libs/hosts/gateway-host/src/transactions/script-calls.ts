@@ -20,5 +20,5 @@ export interface ScriptCalls {
     context: ScriptContext,
   ): ScriptLookup | ScriptFetch;
   /** Announces a queued command such as SCRIPT LOAD. It runs after the commit, but later calls may depend on it. */
-  beforeExec?(session: GatewaySession, command: CommandRow, request: Request): void;
+  beforeExec(session: GatewaySession, command: CommandRow, request: Request): void;
 }

@@ -11,6 +11,7 @@ import type {
   Telemetry,
   Timers,
 } from '#libs/foundation/ports';
+import type { SharedSources } from '#libs/hosts/script-host';
 
 /** The interfaces through which a storage node performs I/O and reads time and randomness. */
 export interface StoragePorts {
@@ -31,4 +32,6 @@ export interface StoragePorts {
   readonly ordered?: OrderedStores;
   /** The Lua runtime. Without it, the node cannot run scripts or functions. */
   readonly scripts?: Scripts;
+  /** Only in a standalone server, whose gateway and storage node must have the same object. */
+  readonly sharedSources?: SharedSources;
 }

@@ -56,6 +56,7 @@ export class NodeTransactions {
     const admission = new KeyAdmission(shared);
     const scripts = new ScriptRunner({
       scripts: ports.scripts,
+      sharedSources: ports.sharedSources,
       commands,
       logger,
     });
