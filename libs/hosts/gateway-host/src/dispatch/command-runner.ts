@@ -223,8 +223,8 @@ export class CommandRunner {
     const bytes = scanner.buffer.slice(scanner.commandOffset, scanner.commandOffset + scanner.commandLength);
     request.scan(bytes, 0, bytes.length);
     connections.hold(submitted.session);
-    fetch((found) => {
-      this.submitScript({ ...submitted, request, startedMs: this.parts.clock.monotonicMs() }, found);
+    fetch((build) => {
+      this.submitScript({ ...submitted, request, startedMs: this.parts.clock.monotonicMs() }, build());
       connections.release(submitted.session);
     });
   }

@@ -38,6 +38,7 @@ const MINUS = 0x2d;
 /** After the gateway has built this many reply bytes for a transaction, the next command waits for the next turn. */
 const TURN_REPLY_BYTES = 256 * 1024;
 const REPLY_TOO_LARGE = 'ERR the transaction was executed, but its reply exceeds the output limit';
+const TOO_MUCH_CODE = execAbortText('its script calls and their source exceed transactions.max_bytes');
 const RULES_CHANGED =
   'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +
   'This command is no longer allowed for the following reason: no permission to ';
@@ -93,6 +94,8 @@ export class QueuedTransaction {
   private isHolding = false;
   /** The script fetches and watch requests that must end before the submission. */
   private awaited = 0;
+  /** A script item can be far larger than its queued command, because it holds the script's source. */
+  private scriptBytes = 0;
   private confirmsSubscriptions = false;
   /** The replies of the items that have not been joined yet. */
   private itemReplies: Uint8Array = new Uint8Array(0);
@@ -125,6 +128,7 @@ export class QueuedTransaction {
     const fetches: (() => void)[] = [];
     for (const queued of commands) {
       if (!this.plan(queued, footprint, context, fetches)) return this.fail(execAbortText(KEY_TOO_LONG));
+      if (this.hasTooMuchCode) return this.fail(TOO_MUCH_CODE);
     }
     const isPending = watches !== undefined && watches.pending > 0;
     this.awaited = fetches.length + (isPending ? 1 : 0);
@@ -148,12 +152,12 @@ export class QueuedTransaction {
     } else if (isScriptCall(command)) {
       const index = sources.length;
       const found = scriptCalls.toItem(session, command, request, context);
-      const onFetched = (fetched: ScriptLookup): void => {
-        sources[index] = fetched;
+      const onFetched = (build: () => ScriptLookup): void => {
+        if (!this.hasTooMuchCode) sources[index] = this.counted(build());
         this.onAwaited(footprint);
       };
       if (typeof found === 'function') fetches.push(() => found(onFetched));
-      sources.push(typeof found === 'function' ? '' : found);
+      sources.push(typeof found === 'function' ? '' : this.counted(found));
       return typeof found === 'string' || footprint.addRequest(command, request);
     } else {
       applyQueued(command, request, context);
@@ -162,6 +166,15 @@ export class QueuedTransaction {
       this.isStepwise = true;
     }
     return true;
+  }
+
+  private counted(found: ScriptLookup): ScriptLookup {
+    if (typeof found !== 'string') this.scriptBytes += found.call.length;
+    return found;
+  }
+
+  private get hasTooMuchCode(): boolean {
+    return this.scriptBytes > this.parts.router.options.transactions.maxBytes;
   }
 
   /** The user's rules may have changed since the command was queued. */
@@ -175,7 +188,9 @@ export class QueuedTransaction {
   }
 
   private onAwaited(footprint: Footprint): void {
-    if (--this.awaited === 0) this.submit(footprint);
+    if (--this.awaited > 0) return;
+    if (this.hasTooMuchCode) this.fail(TOO_MUCH_CODE);
+    else this.submit(footprint);
   }
 
   private submit(footprint: Footprint): void {

@@ -14,6 +14,8 @@ import type { ScriptCache } from './script-cache.js';
 const PIECE_BYTES = 96 * 1024;
 /** The number of scripts that one query asks about. */
 const MAX_SHAS_PER_QUERY = 1024;
+/** The number of fetches in progress. Each further one waits, and belongs to a client whose commands are held. */
+const MAX_OPEN_FETCHES = 64;
 /** The number of offers that may await their replies. A script that is not offered can still be fetched. */
 const MAX_OPEN_OFFERS = 1024;
 
@@ -37,6 +39,10 @@ export class ScriptExchange {
   private readonly askHolders: Query;
   private readonly sendOffer: Query;
   private openOffers = 0;
+  private openFetches = 0;
+  /** The callbacks of the fetches that have not started, by SHA1. A request never joins a fetch that began before it. */
+  private readonly waiting = new Map<string, (() => void)[]>();
+  private isStarting = false;
 
   constructor(private readonly parts: ScriptExchangeParts) {
     const { queries } = parts;
@@ -47,7 +53,10 @@ export class ScriptExchange {
 
   /** Calls back once the script is in the cache, or no other gateway has it. */
   fetch(sha: string, done: () => void): void {
-    this.fetchPiece({ sha, generation: this.parts.generation(), text: '' }, done);
+    const callbacks = this.waiting.get(sha);
+    if (callbacks === undefined) this.waiting.set(sha, [done]);
+    else callbacks.push(done);
+    this.startFetches();
   }
 
   /** Calls back with those of the scripts that another gateway has. */
@@ -67,6 +76,33 @@ export class ScriptExchange {
     if (source.length > PIECE_BYTES || this.openOffers >= MAX_OPEN_OFFERS) return;
     this.openOffers++;
     this.sendOffer([this.parts.generation(), latin1Text(source, 0, source.length)], () => this.openOffers--);
+  }
+
+  /** A fetch can end at once, so this loops instead of recursing. */
+  private startFetches(): void {
+    if (this.isStarting) return;
+    this.isStarting = true;
+    try {
+      for (const [sha, callbacks] of this.waiting) {
+        if (this.openFetches >= MAX_OPEN_FETCHES) return;
+        this.waiting.delete(sha);
+        this.startFetch(sha, callbacks);
+      }
+    } finally {
+      this.isStarting = false;
+    }
+  }
+
+  private startFetch(sha: string, callbacks: readonly (() => void)[]): void {
+    const { cache, generation } = this.parts;
+    const finish = (): void => {
+      this.openFetches--;
+      for (const done of callbacks) done();
+      this.startFetches();
+    };
+    this.openFetches++;
+    if (cache.get(sha) === undefined) this.fetchPiece({ sha, generation: generation(), text: '' }, finish);
+    else finish();
   }
 
   private fetchPiece(fetch: Fetch, done: () => void): void {

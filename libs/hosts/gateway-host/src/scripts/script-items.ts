@@ -79,7 +79,7 @@ export class ScriptItems implements ScriptCalls {
     return (done) =>
       exchange.fetch(sha, () => {
         const fetched = cache.get(sha);
-        done(fetched === undefined ? NO_SCRIPT : this.itemOf(later, fetched));
+        done(() => (fetched === undefined ? NO_SCRIPT : this.itemOf(later, fetched)));
       });
   }
 

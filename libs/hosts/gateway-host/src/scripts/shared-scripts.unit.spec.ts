@@ -1,4 +1,5 @@
 /** Scripts and functions as several gateways see them. */
+import { GATEWAY_DEFAULTS } from '../context/options.js';
 import { bulk, clientOf, deployment, libraryOf, NO_SCRIPT, shaOf } from './script-rig.support.spec.js';
 
 const OK = '+OK\r\n';
@@ -39,6 +40,24 @@ describe('a script', () => {
     expect(two.call('MULTI', byHash(INCR, '1', 'n'), load, byHash('return 7'), byHash('other'), 'EXEC')).toBe(
       `${OK}${'+QUEUED\r\n'.repeat(4)}*4\r\n:2\r\n${bulk(shaOf('return 7'))}:7\r\n${NO_SCRIPT}`,
     );
+  });
+
+  it('is fetched for each of more calls in one EXEC than a gateway fetches at once', () => {
+    const { one, two } = twoGateways();
+    const sources = Array.from({ length: 200 }, (_, i) => `return ${i % 100}`);
+    one.call(...sources.map((source) => ['EVAL', source, '0']));
+    two.call('MULTI', ...sources.map((source) => byHash(source)));
+    expect(two.call('EXEC')).toBe(`*200\r\n${sources.map((_, i) => `:${i % 100}\r\n`).join('')}`);
+  });
+
+  it('counts with its source towards the size of a transaction, whether it is cached or fetched', () => {
+    const { one, two } = twoGateways({ transactions: { ...GATEWAY_DEFAULTS.transactions, maxBytes: 10_000 } });
+    const source = INCR.padEnd(4000);
+    one.lua(source, '1', 'n');
+    for (const client of [one, two]) {
+      client.call('MULTI', ...Array.from({ length: 3 }, () => byHash(source, '1', 'n')));
+      expect(client.call('EXEC', 'GET n')).toMatch(/^-EXECABORT .* exceed transactions.max_bytes\r\n\$1\r\n1\r\n$/);
+    }
   });
 
   it('outlives the gateway that loaded it, and is cached after one fetch', () => {

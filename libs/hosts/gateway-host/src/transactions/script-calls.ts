@@ -5,8 +5,8 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 /** The item for a script call, or the text of an error. */
 export type ScriptLookup = ScriptItem | string;
 
-/** Fetches a script that this gateway does not have. Calls back exactly once. */
-export type ScriptFetch = (done: (result: ScriptLookup) => void) => void;
+/** Fetches a script that this gateway does not have. Calls back exactly once, with a function that builds the item. */
+export type ScriptFetch = (done: (build: () => ScriptLookup) => void) => void;
 
 /** Inside MULTI, these can differ from the session's current values. */
 export type ScriptContext = Pick<ScriptItem, 'database' | 'isResp3'>;
