@@ -244,6 +244,21 @@ describe('the order of a connection', () => {
     expect(reply).toBe(`${OK}${OK}${QUEUED}*1\r\n:4200001\r\n:4200001\r\n`);
   });
 
+  it('holds when a node defers transactions because the client does not read', () => {
+    const { gateway, client } = rig();
+    const { socket, session } = client;
+    client.call(`set a ${'v'.repeat(500_000)}`);
+    socket.isSlow = true;
+    let replies = client.call(Array(16).fill('multi; get a; incr {a}n; exec; incr {a}n').join('; ')) + client.wait(50);
+    expect(session.flow.isDeferring).toBe(true);
+    for (let round = 0; round < 50 && session.unanswered > 0; round++) {
+      socket.queuedBytes = 0;
+      gateway.sockets.onDrain(session);
+      replies += client.wait(10);
+    }
+    expect(replies.match(/:\d+/g)).toEqual(Array.from({ length: 32 }, (_, i) => `:${i + 1}`));
+  });
+
   it('holds when the client disconnects after EXEC', () => {
     const { cluster, client, other, farKey, intercept } = rig();
     intercept(farKey, 'keep');
