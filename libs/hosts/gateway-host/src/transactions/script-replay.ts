@@ -40,6 +40,7 @@ export interface ReplayResult {
 
 export class ScriptReplay {
   private spentMs = 0;
+  private slowRuns = 0;
 
   constructor(private readonly parts: ScriptReplayParts) {}
 
@@ -75,7 +76,9 @@ export class ScriptReplay {
     if (recording.published.length > maxBytes) return stopped(errorText('TRANSACTION_TOO_LARGE'));
     if (isFinal) return { isStopped: false, reply, afterCommit: recording.published.written() };
     if (recording.repeated > MAX_REPEATED_CALLS) return stopped(TOO_MANY_CALLS);
-    const isTooSlow = (runMs > maxRunMs && outcome !== 'stopped') || this.spentMs > REPLAY_TIME_FACTOR * maxRunMs;
+    if (runMs > maxRunMs && outcome !== 'stopped') this.slowRuns++;
+    // One slow run may be a pause of the process, or the start of the Lua runtime.
+    const isTooSlow = this.slowRuns > 1 || this.spentMs > REPLAY_TIME_FACTOR * maxRunMs;
     return isTooSlow ? stopped(errorText('TRANSACTION_TOO_SLOW')) : undefined;
   }
 }

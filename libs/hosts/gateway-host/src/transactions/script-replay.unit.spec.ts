@@ -171,8 +171,12 @@ describe('ScriptReplay', () => {
     expect([isStopped, text, sent.length]).toEqual([true, expect.stringContaining('too many'), MAX_SCRIPT_CALLS]);
   });
 
+  it('finishes a script after one slow run', () => {
+    expect(replay(reading(['a']), { runMs: 501 })).toMatchObject({ isStopped: false, sent: ['a'] });
+  });
+
   it.each([
-    [501, 0],
+    [501, 1],
     [100, 50],
   ])('stops a script whose runs take %i ms each after %i calls', (runMs, calls) => {
     const { isStopped, text, sent } = replay(reading(range(100)), { runMs, replyTo: (key) => key });

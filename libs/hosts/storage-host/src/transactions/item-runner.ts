@@ -30,6 +30,11 @@ import type { Workspace } from './workspace.js';
 
 /** The journal may hold this many times `maxBytes`, because deleting an entry logs less than it saves. */
 const JOURNAL_FACTOR = 4;
+/**
+ * A transaction that is found to be late gets this share of `maxRunMs` more, once. A short one therefore survives a pause
+ * of the process, such as a garbage collection or the start of the Lua runtime.
+ */
+const OVERTIME_SHARE = 1 / 10;
 /** The replies of a transaction that cannot be undone replace an interruption with this error. */
 const CANNOT_WAIT = 'ERR this command cannot run in a transaction that flushes or swaps databases';
 
@@ -66,6 +71,7 @@ export class ItemRunner implements ScriptEnvironment {
   readonly commandsAfterCommit = new ByteWriter();
   private run!: ItemRun;
   private deadlineMs = 0;
+  private isInOvertime = false;
   private keys = new Int32Array(16);
   /** The current script, and what has made it stop. */
   private script: ScriptItem | undefined;
@@ -83,6 +89,7 @@ export class ItemRunner implements ScriptEnvironment {
     const { clock, options, workspace } = this.parts;
     this.run = run;
     this.deadlineMs = clock.monotonicMs() + options.maxRunMs;
+    this.isInOvertime = false;
     this.commandsAfterCommit.reset();
     for (const item of items) {
       const replyAt = this.parts.reply.length;
@@ -307,10 +314,13 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   private checkTime(): Interruption | undefined {
-    const { clock, workspace } = this.parts;
-    return workspace.isReversible && clock.monotonicMs() > this.deadlineMs
-      ? withError('TRANSACTION_TOO_SLOW')
-      : undefined;
+    const { clock, workspace, options } = this.parts;
+    const nowMs = clock.monotonicMs();
+    if (nowMs <= this.deadlineMs || !workspace.isReversible) return undefined;
+    if (this.isInOvertime) return withError('TRANSACTION_TOO_SLOW');
+    this.isInOvertime = true;
+    this.deadlineMs = nowMs + OVERTIME_SHARE * options.maxRunMs;
+    return undefined;
   }
 
   private checkSize(): Interruption | undefined {

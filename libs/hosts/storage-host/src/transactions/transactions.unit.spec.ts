@@ -67,6 +67,15 @@ describe('execute', () => {
     expect(gateway.call(['get', 'a'])).toEqual([NIL]);
   });
 
+  it('finishes a short transaction after a pause of the process', () => {
+    const { gateway, time } = oneNode({}, 1);
+    const monotonicMs = time.monotonicMs.bind(time);
+    let calls = 0;
+    // The clock is read at least once per item, so the pause falls between two of them.
+    time.monotonicMs = () => monotonicMs() + (calls++ < 50 ? 0 : 600);
+    expect(ask(gateway, 0, execute(...Array.from({ length: 100 }, () => item('incr', 'a'))))).toMatch(/:100\r\n$/);
+  });
+
   it('is refused as a whole by a full store, which still accepts removals', () => {
     const { gateway, bench } = oneNode({}, 1);
     bench.stores = [{ ...DEFAULT_STORE, memoryLimitBytes: MIB, policy: 'noeviction' }];
