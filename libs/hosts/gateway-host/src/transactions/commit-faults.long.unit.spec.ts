@@ -1,5 +1,5 @@
 // Two-phase commit while messages are late, primaries fail and partitions are unavailable.
-import { COMMITTED, coordinatorRig, NEVER, ONCE, transfer, UNKNOWN } from './coordinator-rig.support.spec.js';
+import { COMMITTED, coordinatorRig, multi, NEVER, ONCE, transfer, UNKNOWN } from './coordinator-rig.support.spec.js';
 
 describe('a late message', () => {
   it.each(['run', 're:run', 'prepare', 're:prepare', 'commit', 're:commit'])('%s changes nothing', (kind) => {
@@ -79,5 +79,33 @@ describe('an unavailable partition', () => {
     rig.until(() => reply() !== '');
     rig.release();
     expect(end()).toEqual([UNKNOWN, ONCE]);
+  });
+});
+
+describe('transfers between three keys', () => {
+  it.each([
+    ['a node is drained', (rig) => rig.cluster.client('g2').post(`CLUSTER DRAIN ${rig.primaryOf(rig.keys[1])}`)],
+    ['a node joins', (rig) => rig.cluster.addStorage('s4')],
+  ])('all succeed while %s', (_, disturb) => {
+    const rig = coordinatorRig({ partitionCount: 8, store: { replicas: 2 } });
+    const { cluster, keys } = rig;
+    const clients = keys.map((key, i) => ({ ...cluster.client(`g${1 + (i % 2)}`), key, other: keys[(i + 1) % 3] }));
+    const before = rig.gateways[0].routing!.tableVersion;
+    const rounds = 150;
+    let replies = '';
+    for (let round = 0; round < rounds; round++) {
+      // The participants are still prepared when the cluster changes.
+      rig.intercept(({ kind }) => (kind === (round % 2 === 0 ? 'resolve' : 're:prepare') ? 'keep' : 'deliver'));
+      for (const { post, key, other } of clients) post(...multi(`INCR ${key}`, `INCRBY ${other} 2`));
+      if (round === 2) disturb(rig);
+      cluster.advance(20);
+      rig.release();
+    }
+    rig.until(
+      () => (replies += clients.map(({ socket }) => socket.take()).join('')).match(/^(\*2|-)/gm)?.length === 3 * rounds,
+    );
+    rig.until(() => rig.leftovers().length === 0);
+    expect(rig.gateways[0].routing!.tableVersion).toBeGreaterThan(before);
+    expect([replies.match(/^-.*/gm), rig.valuesOf(...keys)]).toEqual([null, keys.map(() => String(3 * rounds))]);
   });
 });
