@@ -6,7 +6,7 @@ import { argumentIs, argumentText } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import { withRegistry } from './script-registry.js';
+import { withRegistry } from './registry-commands.js';
 
 export const functionList = defineGatewayCommand({
   id: 1044,

@@ -6,7 +6,7 @@ import { argumentBytes, argumentIs } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import { changeRegistry, failFunctionSyntax, withRegistry } from './script-registry.js';
+import { changeRegistry, failFunctionSyntax, withRegistry } from './registry-commands.js';
 
 const SHARED = {
   group: 'scripting',

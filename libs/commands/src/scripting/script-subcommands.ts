@@ -4,7 +4,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
-import { changeRegistry, hasValidFlushMode, NOT_BUSY, withRegistry } from './script-registry.js';
+import { changeRegistry, hasValidFlushMode, NOT_BUSY, withRegistry } from './registry-commands.js';
 
 const SHARED = { group: 'scripting', since: '2.6.0' } as const;
 const SHA_CHARS = 40;

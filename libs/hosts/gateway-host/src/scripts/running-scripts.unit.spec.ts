@@ -123,6 +123,21 @@ describe.each(MODES)('a script (%s)', (mode) => {
   });
 });
 
+describe.each(MODES)('a script in a full store (%s)', (mode) => {
+  it('may read, and may write only with allow-oom', () => {
+    const client = clientOf(deployment(mode));
+    expect(client.call('STORE CREATE full MAXMEMORY 1mb POLICY noeviction', 'SELECT full')).toBe('+OK\r\n+OK\r\n');
+    let count = 0;
+    const set = (shebang: string) =>
+      client.lua(`${shebang}return redis.call('SET', KEYS[1], ARGV[1])`, '1', `{k}${count++}`, 'x'.repeat(20_000));
+    const replies = Array.from({ length: 60 }, () => set(''));
+    expect([replies[0], replies[59]]).toEqual(['+OK\r\n', expect.stringMatching(/^-OOM/)]);
+    expect(client.lua("return redis.call('STRLEN', KEYS[1])", '1', '{k}0')).toBe(':20000\r\n');
+    expect(set('#!lua\n')).toMatch(/^-OOM/);
+    expect(set('#!lua flags=allow-oom\n')).toBe('+OK\r\n');
+  });
+});
+
 describe('the diagnostics', () => {
   const SET = "redis.log(redis.LOG_WARNING, 'a\\nb') return redis.call('SET', KEYS[1], 1)";
 
