@@ -14,6 +14,8 @@ export interface ClientCommand {
   readonly steps: readonly KeyStep[];
   /** Whether it is a collection's command, whose answers are all strings in its reply. */
   readonly isCollection?: boolean;
+  /** Whether the caller interprets the reply itself, errors included. */
+  readonly keepsReply?: boolean;
   /** Whether it may take longer than the request timeout. */
   readonly isBlocking?: boolean;
 }
@@ -68,11 +70,14 @@ export interface CommandResult {
   readonly answers: readonly Answer[];
   /** What is wrong with the reply itself. */
   readonly finding: string | undefined;
+  /** Set for a command with `keepsReply`, unless the connection closed first. */
+  readonly reply?: RespValue;
 }
 
 export const NO_ANSWER: CommandResult = { outcome: 'unknown', answers: [], finding: undefined };
 
 export function interpret(command: ClientCommand, reply: RespValue): CommandResult {
+  if (command.keepsReply === true) return { outcome: 'ok', answers: [], finding: undefined, reply };
   if (reply instanceof RespError) return interpretError(command, reply);
   const answers = command.isCollection === true ? textsOf(reply) : answersOf(command, reply);
   if (answers === undefined) return { ...NO_ANSWER, finding: `${command.words.join(' ')} answered ${printed(reply)}` };

@@ -37,6 +37,14 @@ export interface ClusterSettings {
   /** When storage nodes force their logs to the disk; undefined where they have none, and a crash takes what they hold. */
   readonly storageSync: PersistenceOptions['sync'] | undefined;
   readonly tuning: StorageTuning;
+  /** Replaces the defaults of these settings. */
+  readonly locks?: LockTimes | undefined;
+}
+
+/** `transactions.lock_timeout_ms` and `transactions.lock_wait_ms`. */
+export interface LockTimes {
+  readonly lockTimeoutMs: number;
+  readonly lockWaitMs: number;
 }
 
 /** What storage nodes keep for restarts, and for replicas and readers of changes that were away. */
@@ -182,6 +190,7 @@ export function storageSettings(
     moveAckMs: 250,
     drainTimeoutMs: 2_000,
     backlogBytes,
+    transactions: { ...STORAGE_DEFAULTS.transactions, ...settings.locks },
     repair: { isEnabled: true, intervalMs: REPAIR_EVERY_MS, bytesPerSecond: 1e9 },
     ...(sync !== undefined && {
       persistence: { sync, segmentBytes: SEGMENT_BYTES, checkpointBytes, retentionBytes, ...overrides },
@@ -202,6 +211,7 @@ export function gatewaySettings(settings: ClusterSettings, nodeId: string): Gate
     tableRequestMs: 100,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     maxInFlightOperations: 4_096,
+    transactions: { ...GATEWAY_DEFAULTS.transactions, ...settings.locks },
     users: new Map(),
   };
 }

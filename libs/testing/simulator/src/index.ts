@@ -8,3 +8,11 @@ export { EventQueue } from './event-queue.js';
 export { useScripts } from './sim-scripts.js';
 export { SimRng } from './sim-rng.js';
 export { SimDisk, SimStorage, type DiskFaults, type DiskOperationName, type LaterTurns } from './sim-disk.js';
+export {
+  type OnReply,
+  type Reply,
+  type ReplyConnection,
+  TransactionClient,
+  type Words,
+} from './transactions/transaction-client.js';
+export { Transfers } from './transactions/transfers.js';

@@ -18,6 +18,7 @@ import { REPAIR_SCENARIOS } from './repair-scenarios.js';
 import { REPLICA_READ_SCENARIOS } from './replica-read-scenarios.js';
 import type { Scenario, Stage } from './stage.js';
 import { ROLLBACK_SCENARIOS } from './rollback-scenarios.js';
+import { TRANSACTION_SCENARIOS } from './transactions/transaction-scenarios.js';
 import { UPGRADE_SCENARIOS } from './upgrade-scenarios.js';
 
 const subjects = subjectsOf(CLUSTER_NAME);
@@ -277,6 +278,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...REPLICA_READ_SCENARIOS,
   ...CLOCK_SCENARIOS,
   ...UPGRADE_SCENARIOS,
+  ...TRANSACTION_SCENARIOS,
 ];
 
 function ownedBy({ cluster }: Stage, node: string): number {

@@ -3,6 +3,7 @@ import type { CommandResult, ClientCommand } from './client-command.js';
 import type { ClusterSettings } from './cluster-settings.js';
 import type { SimClient } from './sim-client.js';
 import { SimCluster } from './sim-cluster.js';
+import { HEALTHY_SABOTAGE, type Sabotage } from './sim-machine.js';
 
 const SETTINGS: Partial<ClusterSettings> = { storageNodes: 2, lateStorageNodes: 1, gateways: 1, partitionCount: 16 };
 export interface Scenario {
@@ -24,8 +25,9 @@ export class Stage {
   constructor(
     readonly seed: number,
     settings: Partial<ClusterSettings> = {},
+    sabotage: Sabotage = HEALTHY_SABOTAGE,
   ) {
-    this.cluster = new SimCluster({ seed, settings });
+    this.cluster = new SimCluster({ seed, settings, sabotage });
   }
 
   form(): void {
@@ -85,10 +87,10 @@ export class Stage {
 }
 
 /** The findings of all its seeds. */
-export function runScenario({ run, seeds, settings }: Scenario): readonly string[] {
+export function runScenario({ run, seeds, settings }: Scenario, sabotage?: Sabotage): readonly string[] {
   const findings: string[] = [];
   for (let seed = 1; seed <= seeds; seed++) {
-    const stage = new Stage(seed, { ...SETTINGS, ...settings });
+    const stage = new Stage(seed, { ...SETTINGS, ...settings }, sabotage);
     run(stage);
     findings.push(...stage.verify().map((finding) => `seed ${seed}: ${finding}`));
   }

@@ -40,7 +40,9 @@ export class ClusterChecks {
       this.followed.set(name, routing);
       this.tables.onFollowed(host, name, routing.table);
     }
-    if (storageNode !== undefined) this.checkServing(machine);
+    if (storageNode === undefined) return;
+    if (storageNode.statistics.tornTransactions > 0) must(false, `${name} reports a torn transaction`);
+    this.checkServing(machine);
   }
 
   onPublished(from: string, subject: string, payload: Uint8Array, replyTo: string | undefined): void {

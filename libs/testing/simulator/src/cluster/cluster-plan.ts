@@ -1,6 +1,6 @@
 /** The plan of one cluster run, as plain data, so that the shrinker can remove steps from a failing plan. */
 import type { NodeChange } from '#libs/control/cluster';
-import type { StorageTuning } from '../cluster-settings.js';
+import type { LockTimes, StorageTuning } from '../cluster-settings.js';
 
 /** In the place of a machine's name: the coordinator that leads at that moment. */
 export const WHOEVER_LEADS = 'leader';
@@ -70,6 +70,11 @@ export interface StoreWish {
   readonly name: string;
 }
 
+/** Forgetting a sole owner loses its keys. */
+export function forgetsNode(step: ClusterStep): boolean {
+  return step.kind === 'ask' && step.change.type === 'ForgetNode';
+}
+
 export interface ClusterPlan {
   readonly seed: number;
   /** Of each entry. */
@@ -80,8 +85,9 @@ export interface ClusterPlan {
   readonly hasSingleStore: boolean;
   /** Whether every other client only reads, all of them through the last gateway, which the others leave to them. */
   readonly hasReaders: boolean;
-  /** Whether further clients use collections as queues. */
-  readonly hasQueues?: boolean;
+  /** Whether clients use the level ONE although storage nodes keep their logs. */
+  readonly isAtOne?: boolean;
+  readonly locks?: LockTimes;
   /** When these logs are forced to the disk; but for `always` storage nodes do not lose their power. */
   readonly sync: 'always' | 'everysec';
   readonly tuning: StorageTuning;

@@ -5,7 +5,6 @@
 import { smallestFactor, type ClusterTable, type TablePartition } from '#libs/control/cluster';
 import { get, select } from '../client-command.js';
 import { type ClusterSettings, DEFAULT_CLUSTER, gatewayName, SINGLE_STORE } from '../cluster-settings.js';
-import { QueueLoad } from '../collections/queue-load.js';
 import type { Answer } from '../history.js';
 import { must } from '../raft/safety-checks.js';
 import { SimCluster } from '../sim-cluster.js';
@@ -16,6 +15,7 @@ import { HEALTHY, type ClusterMutation } from './cluster-mutants.js';
 import { ClusterOperator } from './cluster-operator.js';
 import type { ClusterPlan } from './cluster-plan.js';
 import { ClusterSteps } from './cluster-steps.js';
+import type { ExtraLoad } from './extra-load.js';
 import { FeedFollower } from './feed-follower.js';
 import { logMessage } from './cluster-transcript.js';
 
@@ -30,6 +30,8 @@ const FEED_LIMIT_MS = 3_000;
 /** So long a search for an explanation of one key may be. */
 const MAX_STEPS = 100_000;
 const HEARTBEAT_MS = 200;
+/** The log messages of exceptions that hosts catch. */
+const DEFECTS = new Set(['command failed', 'a connection was closed by a defect']);
 
 export interface ClusterRunResult {
   readonly seed: number;
@@ -53,12 +55,11 @@ export interface ClusterRunResult {
   /** Changes that a follower was shown, and how often it was told that some were gone. */
   readonly followed: number;
   readonly gaps: number;
-  /** Elements that clients popped from collections. */
-  readonly popped: number;
 }
 
 export interface ClusterRunOptions {
   readonly mutation?: ClusterMutation;
+  readonly extraLoad?: (cluster: SimCluster) => ExtraLoad;
   /** Hears of everything that happens, a line each. */
   readonly logLine?: (line: string) => void;
 }
@@ -81,7 +82,7 @@ class ClusterRun {
   private readonly checks = new ClusterChecks();
   /** One for each store. */
   private readonly loads: readonly ClusterLoad[];
-  private readonly queues: QueueLoad | undefined;
+  private readonly extraLoad: ExtraLoad | undefined;
   private readonly operator: ClusterOperator;
   private readonly steps: ClusterSteps;
   private readonly follower: FeedFollower;
@@ -104,6 +105,7 @@ class ClusterRun {
       onLogLine: (line) => {
         logLine?.(formatLogLine(line));
         this.steps.folders.onLogLine(line);
+        if (DEFECTS.has(line.message)) this.cluster.find(`${line.process}: ${line.message}\n${formatLogLine(line)}`);
       },
     });
     const { network, rng } = this.cluster;
@@ -116,7 +118,7 @@ class ClusterRun {
       new ClusterLoad(this.cluster, rng.fork('load')),
       ...(plan.hasSingleStore ? [new ClusterLoad(this.cluster, rng.fork('single load'), SINGLE_STORE)] : []),
     ];
-    this.queues = plan.hasQueues === true ? new QueueLoad(this.cluster, rng.fork('queues')) : undefined;
+    this.extraLoad = options.extraLoad?.(this.cluster);
     this.operator = new ClusterOperator(this.cluster);
     this.steps = new ClusterSteps(this.cluster, this.operator);
     this.follower = new FeedFollower(this.cluster);
@@ -140,7 +142,7 @@ class ClusterRun {
       });
     }
     for (const load of loads) load.start(plan.clients, plan.hasReaders);
-    this.queues?.start();
+    this.extraLoad?.start();
     this.follower.start();
     this.runUntil(beginMs + plan.endMs);
     this.heal();
@@ -171,7 +173,7 @@ class ClusterRun {
       undecided: this.undecided,
       followed: this.follower.seen,
       gaps: this.follower.gaps,
-      popped: this.queues?.popped ?? 0,
+      ...this.extraLoad?.counts,
     };
   }
 
@@ -186,7 +188,7 @@ class ClusterRun {
     steps.heal();
     this.runUntil(cluster.queue.nowMs + LOAD_AFTER_HEALING_MS);
     for (const load of loads) load.isOn = false;
-    if (this.queues !== undefined) this.queues.isOn = false;
+    if (this.extraLoad !== undefined) this.extraLoad.isOn = false;
     steps.heal();
     this.await(
       () => !operator.isBusy && this.whyUneasy() === undefined,
@@ -254,22 +256,12 @@ class ClusterRun {
     for (let i = 0; i < this.cluster.settings.gateways; i++) {
       for (const load of this.loads) this.readAllOf(load, gatewayName(i));
     }
-    if (this.queues !== undefined) this.verifyQueues(this.queues);
-  }
-
-  private verifyQueues(queues: QueueLoad): void {
-    const client = this.cluster.connect(gatewayName(0));
-    must(client !== undefined, 'the first gateway takes no connection in the end');
-    this.await(
-      () => !queues.hasUnanswered,
-      READ_LIMIT_MS,
-      () => 'a command on a collection has no reply',
-    );
-    this.await(queues.verify(client), READ_LIMIT_MS, () => 'a collection cannot be read');
-    this.await(
-      () => queues.divergence() === undefined,
-      HEALING_LIMIT_MS,
-      () => queues.divergence() ?? '',
+    this.extraLoad?.verify((problem, limitMs) =>
+      this.await(
+        () => problem() === undefined,
+        limitMs,
+        () => problem() ?? '',
+      ),
     );
   }
 
@@ -368,7 +360,7 @@ class ClusterRun {
 
 function settingsOf(plan: ClusterPlan): ClusterSettings {
   const { coordinators, spareCoordinators, storageNodes, lateStorageNodes, gateways, partitions, snapshotEvery } = plan;
-  const { copies, isKept, hasSingleStore, sync, tuning } = plan;
+  const { copies, isKept, hasSingleStore, sync, tuning, locks, isAtOne } = plan;
   return {
     ...DEFAULT_CLUSTER,
     coordinators,
@@ -382,7 +374,8 @@ function settingsOf(plan: ClusterPlan): ClusterSettings {
     hasSingleStore,
     hasChanges: true,
     tuning,
-    ...(isKept && { consistency: 'QUORUM', storageSync: sync }),
+    locks,
+    ...(isKept && { consistency: isAtOne === true ? 'ONE' : 'QUORUM', storageSync: sync }),
     ...(copies > 1 && { replicas: copies, heartbeatMs: HEARTBEAT_MS / 2 }),
   };
 }

@@ -57,8 +57,9 @@ export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
     copies,
     isKept,
     hasSingleStore,
+    isAtOne,
   }) =>
-    `${coordinators}+${spareCoordinators} coordinators, ${storageNodes}+${lateStorageNodes} storage nodes, ${gateways} gateways, ${clients} clients, ${partitions} partitions, replicas: ${copies}${hasSingleStore ? ' and 1' : ''}${isKept ? ', persistent' : ''}`,
+    `${coordinators}+${spareCoordinators} coordinators, ${storageNodes}+${lateStorageNodes} storage nodes, ${gateways} gateways, ${clients} clients, ${partitions} partitions, replicas: ${copies}${hasSingleStore ? ' and 1' : ''}${isKept ? ', persistent' : ''}${isAtOne === true ? ', at ONE' : ''}`,
   simpler: () => [
     endsEarly,
     (plan) => (plan.hasSingleStore ? { ...plan, hasSingleStore: false } : undefined),

@@ -41,6 +41,16 @@ export const skipsSeals = ofReplication(({ leadership }) => {
   Object.assign(leadership.node, { rules });
 });
 
+/** Each record travels in a frame of its own, even if it is joined to the next. */
+export const cutsJoinedRecords = ofReplication((replication) => {
+  replication['runs']['extend'] = () => false;
+  const ship = replication.ship.bind(replication);
+  replication.ship = (events) => {
+    for (const { link } of replication.links.links.values()) link['shipper']['fits'] = () => false;
+    ship(events);
+  };
+});
+
 /** A replica takes what follows any record that it has, and keeps its own records behind that one. */
 export function keepsDivergentSuffix(host: StorageHost): void {
   whenSet(host.nodeStores, 'positions', (positions) => {

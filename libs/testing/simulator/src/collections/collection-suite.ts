@@ -1,5 +1,5 @@
 /** The cluster suite with collections as its workload, at QUORUM and with persistence, so that nothing may be lost. */
-import type { ClusterPlan, ClusterStep } from '../cluster/cluster-plan.js';
+import { type ClusterPlan, forgetsNode } from '../cluster/cluster-plan.js';
 import { simulateCluster } from '../cluster/cluster-run.js';
 import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
 import { drawClusterPlan } from '../cluster/draw-cluster-plan.js';
@@ -7,6 +7,7 @@ import { ignoresStamps } from '../cluster/storage-bugs.js';
 import type { RunSize, RunSuite } from '../runs/run-suite.js';
 import { SimRng } from '../sim-rng.js';
 import { retriesPopWithoutId } from './gateway-bugs.js';
+import { QueueLoad } from './queue-load.js';
 
 /** The share of runs with three replicas. In the others, partitions move between sole owners. */
 const REPLICATED_RUNS = 0.7;
@@ -35,7 +36,11 @@ export const COLLECTION_SUITE: RunSuite<ClusterPlan> = {
   draw: drawCollectionPlan,
   live: (plan, mutant, logLine) => {
     const mutation = MUTANTS.find(({ name }) => name === mutant);
-    return simulateCluster(plan, { ...(mutation && { mutation }), ...(logLine && { logLine }) });
+    return simulateCluster(plan, {
+      extraLoad: (cluster) => new QueueLoad(cluster, cluster.rng.fork('queues')),
+      ...(mutation && { mutation }),
+      ...(logLine && { logLine }),
+    });
   },
 };
 
@@ -44,10 +49,5 @@ function drawCollectionPlan(seed: number, size: RunSize): ClusterPlan {
   const copies = size.copies === 0 ? drawn : size.copies;
   const plan = drawClusterPlan(seed, size.seconds, copies);
   const steps = copies === 1 ? plan.steps.filter((step) => !forgetsNode(step)) : plan.steps;
-  return { ...plan, steps, hasQueues: true, isKept: true, hasSingleStore: false, hasReaders: false, clients: 1 };
-}
-
-/** Forgetting a sole owner loses its keys. */
-function forgetsNode(step: ClusterStep): boolean {
-  return step.kind === 'ask' && step.change.type === 'ForgetNode';
+  return { ...plan, steps, isKept: true, hasSingleStore: false, hasReaders: false, clients: 1 };
 }

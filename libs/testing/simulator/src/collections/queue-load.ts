@@ -3,10 +3,11 @@
  * every two seconds, so that it is emptied, packed, converted to trees, and large enough for copies of many chunks.
  */
 import { isUsed } from '#libs/control/cluster';
-import { latin1Text, utf8Bytes } from '#libs/foundation/kernel';
-import type { StoreShards } from '#libs/hosts/storage-host';
 import type { ClientCommand, CommandResult } from '../client-command.js';
 import { gatewayName } from '../cluster-settings.js';
+import type { Await, ExtraLoad } from '../cluster/extra-load.js';
+import { findDivergence } from '../cluster/replica-state.js';
+import { must } from '../raft/safety-checks.js';
 import type { SimClient } from '../sim-client.js';
 import type { SimCluster } from '../sim-cluster.js';
 import type { SimRng } from '../sim-rng.js';
@@ -24,6 +25,8 @@ const TOWARDS_TARGET = 0.7;
 const MAX_POPPED = 3;
 const MAX_PUSHED = 12;
 const RETRY_MS = 20;
+const READ_LIMIT_MS = 2_500;
+const CONVERGENCE_LIMIT_MS = 20_000;
 
 interface Queue {
   readonly type: QueueType;
@@ -33,7 +36,7 @@ interface Queue {
   settled: string | undefined;
 }
 
-export class QueueLoad {
+export class QueueLoad implements ExtraLoad {
   isOn = false;
   private readonly queues: readonly Queue[];
   private readonly clients = new Set<SimClient>();
@@ -56,11 +59,11 @@ export class QueueLoad {
     });
   }
 
-  get popped(): number {
-    return this.queues.reduce((sum, { ledger }) => sum + ledger.poppedCount, this.workers.popped);
+  get counts(): Readonly<Record<string, number>> {
+    return { popped: this.queues.reduce((sum, { ledger }) => sum + ledger.poppedCount, this.workers.popped) };
   }
 
-  get hasUnanswered(): boolean {
+  private get hasUnanswered(): boolean {
     return this.workers.hasUnanswered || [...this.clients].some(({ pending }) => pending > 0);
   }
 
@@ -70,8 +73,18 @@ export class QueueLoad {
     for (let client = 0; client < CLIENTS; client++) this.connect(this.rng.fork(`client ${client}`));
   }
 
+  verify(until: Await): void {
+    const client = this.cluster.connect(gatewayName(0));
+    must(client !== undefined, 'the first gateway takes no connection in the end');
+    until(() => (this.hasUnanswered ? 'a command on a collection has no reply' : undefined), READ_LIMIT_MS);
+    const isRead = this.readAll(client);
+    until(() => (isRead() ? undefined : 'a collection cannot be read'), READ_LIMIT_MS);
+    const keys = this.queues.map(({ type }) => type.name);
+    until(() => findDivergence(this.cluster, keys), CONVERGENCE_LIMIT_MS);
+  }
+
   /** Reads and checks every queue. Returns a function that tells whether all replies have arrived. */
-  verify(client: SimClient): () => boolean {
+  private readAll(client: SimClient): () => boolean {
     const unread = new Set(this.queues);
     const read = (queue: Queue): void =>
       client.send([commandOf(queue.type.read)], (result) => {
@@ -86,21 +99,6 @@ export class QueueLoad {
     for (const queue of this.queues) read(queue);
     const areJobsRead = this.workers.verify(client);
     return () => unread.size === 0 && areJobsRead();
-  }
-
-  /** Names a queue whose owners hold different elements or stamps. Returns undefined if all have converged. */
-  divergence(): string | undefined {
-    const { cluster } = this;
-    const table = cluster.leader?.coordinator?.agreed.table;
-    if (table === undefined) return 'no coordinator leads';
-    for (const { type } of this.queues) {
-      const partition = cluster.partitionOf(type.name);
-      const owners = table.partitions[partition].owners.map((owner) => table.nodes[owner].nodeId);
-      const stores = owners.map((owner) => cluster.machine(owner).storageNode?.stores.get(0));
-      const states = new Set(stores.map((store) => store && stateOf(store, partition, type.name)));
-      if (states.size > 1) return `${owners.join(', ')} differ in ${type.name}`;
-    }
-    return undefined;
   }
 
   /** A cluster that forms before it has heard every coordinator raises its feature level a moment later. */
@@ -157,21 +155,4 @@ function commandOf(words: readonly string[]): ClientCommand {
 
 function elementsOf({ answers }: CommandResult): string[] {
   return answers.filter(isElement);
-}
-
-/** Returns a collection's stamp and elements in one node's memory. */
-function stateOf({ engine }: StoreShards, partition: number, key: string): string {
-  const entry = engine.collectionEntry();
-  entry.bind(partition, 0, utf8Bytes(key), 0, key.length);
-  const cursor = engine.collections.cursor();
-  const parts = entry.isPresent ? [`${engine.collections.stampOf(entry.buffer, entry.valueOffset)}`] : [];
-  for (let isMore = cursor.open(entry); isMore; isMore = cursor.forward()) {
-    const { keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength, score } = cursor.element;
-    parts.push(
-      latin1Text(keyBuffer, keyOffset, keyLength),
-      latin1Text(valueBuffer, valueOffset, valueLength),
-      `${score}`,
-    );
-  }
-  return parts.join();
 }

@@ -1,0 +1,90 @@
+/** Transactions and plain commands that append unique elements to lists and strings, and read them whole. */
+import type { SimRng } from '../sim-rng.js';
+import { findAnomaly, findTorn, type ListOperation, type ListTransaction } from './append-history.js';
+import { FORMS, type OnOutcome, type Reply, type TransactionClient, type Words } from './transaction-client.js';
+import type { TransactionWorkload, WorkloadParts } from './workload.js';
+
+/** The prefixes of the keys that are in use at one time. Those with a hash tag share a partition. */
+const PREFIXES = ['{log}list', '{log}text', 'list', 'text', 'large'];
+/** A key is replaced after so many appends, which keeps the reads short. */
+const APPENDS_PER_KEY = 40;
+/** A list of these elements outgrows a packed value halfway. */
+const LARGE_ELEMENT_BYTES = 250;
+const MAX_OPERATIONS = 4;
+const PLAIN_SHARE = 0.25;
+const READ_SHARE = 0.4;
+
+interface Planned {
+  readonly key: string;
+  /** Undefined for a read. */
+  readonly append: string | undefined;
+}
+
+export class Appends implements TransactionWorkload {
+  readonly keys: string[] = [];
+  private readonly appendCounts = PREFIXES.map(() => 0);
+  private readonly history: ListTransaction[] = [];
+  private elements = 0;
+
+  constructor(private readonly parts: WorkloadParts) {}
+
+  send(client: TransactionClient, rng: SimRng): void {
+    // At ONE, conflict resolution may let the plain write of a former primary overwrite a part of a later transaction.
+    const isPlain = rng.chance(PLAIN_SHARE) && this.parts.isStrict;
+    const planned = Array.from({ length: isPlain ? 1 : 1 + rng.below(MAX_OPERATIONS) }, () => this.plan(rng));
+    const commands = planned.map(({ key, append }) =>
+      append === undefined ? this.readOf(key) : appendOf(key, append),
+    );
+    const onOutcome = this.record(client, planned);
+    if (isPlain) client.command(commands[0], onOutcome);
+    else client.atomically(rng.pick(FORMS), commands, onOutcome);
+  }
+
+  readOf(key: string): Words {
+    return isText(key) ? ['GET', key] : ['LRANGE', key, '0', '-1'];
+  }
+
+  verify(values: readonly Reply[]): void {
+    const lists = new Map(this.keys.map((key, i) => [key, elementsOf(values[i])]));
+    const finding = (this.parts.isStrict ? findAnomaly : findTorn)(this.history, lists);
+    if (finding !== undefined) this.parts.report(finding);
+  }
+
+  private plan(rng: SimRng): Planned {
+    const index = rng.below(PREFIXES.length);
+    const key = `${PREFIXES[index]}:${Math.floor(this.appendCounts[index] / APPENDS_PER_KEY)}`;
+    if (!this.keys.includes(key)) this.keys.push(key);
+    if (rng.chance(READ_SHARE)) return { key, append: undefined };
+    this.appendCounts[index]++;
+    return { key, append: `a${++this.elements}` };
+  }
+
+  private record(client: TransactionClient, planned: readonly Planned[]): OnOutcome {
+    const { history, parts } = this;
+    const operationsOf = (replies: readonly Reply[]): ListOperation[] =>
+      planned.flatMap(({ key, append }, i): ListOperation[] => {
+        if (append !== undefined) return [{ key, append }];
+        return i < replies.length ? [{ key, read: elementsOf(replies[i]) }] : [];
+      });
+    const id = history.length;
+    const sent = { id, connection: client.connection.id, invokeMs: parts.nowMs() };
+    history.push({ ...sent, returnMs: Infinity, outcome: 'unknown', operations: operationsOf([]) });
+    return (outcome, replies) => {
+      history[id] = { ...sent, returnMs: parts.nowMs(), outcome, operations: operationsOf(replies) };
+    };
+  }
+}
+
+function isText(key: string): boolean {
+  return key.includes('text');
+}
+
+function appendOf(key: string, element: string): Words {
+  if (isText(key)) return ['APPEND', key, `${element} `];
+  return ['RPUSH', key, key.startsWith('large') ? element.padEnd(LARGE_ELEMENT_BYTES) : element];
+}
+
+function elementsOf(value: Reply): string[] {
+  if (value === null) return [];
+  return typeof value === 'string' ? value.trimEnd().split(' ') : (value as string[]).map((each) => each.trimEnd());
+}

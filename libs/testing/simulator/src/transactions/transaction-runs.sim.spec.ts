@@ -1,0 +1,33 @@
+import { explorationSize } from '../../../../../test/support/long-run.js';
+import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
+import { useScripts } from '../sim-scripts.js';
+import { runScenario } from '../stage.js';
+import { TRANSACTION_MUTANTS } from './transaction-mutants.js';
+import { TRANSACTION_SCENARIOS } from './transaction-scenarios.js';
+import { TRANSACTION_SUITE } from './transaction-suite.js';
+
+const SIZE = { seconds: TRANSACTION_SUITE.defaultSeconds, copies: 0 };
+/** The first two have three replicas and one. */
+const SEEDS = Array.from({ length: explorationSize({ short: 2, long: 40 }) }, (_, i) => i + 5);
+const TIMEOUT_MS = 120_000;
+
+beforeAll(() => useScripts(SHARED_SCRIPTS));
+
+describe('transactions keep their invariants under faults', () => {
+  it.each(SEEDS)(
+    'npm run sim -- --suite transactions --seed %i',
+    (seed) => {
+      const result = TRANSACTION_SUITE.live(TRANSACTION_SUITE.draw(seed, SIZE), '');
+      expect(result.problem).toBeUndefined();
+      expect(Reflect.get(result, 'committed')).toBeGreaterThan(0);
+    },
+    TIMEOUT_MS,
+  );
+});
+
+describe('a scenario catches a process that', () => {
+  it.each(TRANSACTION_MUTANTS.map((mutant) => [mutant.description, mutant] as const))('%s', (_, mutant) => {
+    const scenario = TRANSACTION_SCENARIOS.find(({ name }) => name === mutant.scenario)!;
+    expect(runScenario({ ...scenario, seeds: 1 }, mutant.make())[0]).toMatch(mutant.finding);
+  });
+});

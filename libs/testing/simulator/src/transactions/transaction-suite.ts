@@ -1,0 +1,83 @@
+/** The cluster suite with transactions and scripts as its workload. */
+import { gatewayName } from '../cluster-settings.js';
+import { type ClusterPlan, type ClusterStep, forgetsNode } from '../cluster/cluster-plan.js';
+import { simulateCluster } from '../cluster/cluster-run.js';
+import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
+import { drawClusterPlan } from '../cluster/draw-cluster-plan.js';
+import type { RunSize, RunSuite } from '../runs/run-suite.js';
+import { SimRng } from '../sim-rng.js';
+import { TransactionLoad } from './transaction-load.js';
+import { TRANSACTION_MUTANTS } from './transaction-mutants.js';
+
+/** The share of runs with three replicas. In the others, partitions move between sole owners. */
+const REPLICATED_RUNS = 0.8;
+const REPLICAS = 3;
+/** The share of the replicated runs that use the level ONE. */
+const RUNS_AT_ONE = 0.2;
+const GATEWAYS = 2;
+/** Transactions do not depend on the coordinators, so the smallest sizes save time. */
+const SIZES = { gateways: GATEWAYS, coordinators: 3, spareCoordinators: 0, partitions: 8, clients: 0 };
+/** The share of the common faults that a run keeps. A transaction needs several nodes at once, so few commit under all of them. */
+const KEPT_FAULTS = [0.25, 0.5, 1];
+/** A transaction also needs dozens of messages, so they are lost and delayed this many times less often. */
+const MILDER = 5;
+const MAX_HOP_MS = 8;
+/** The shortest one lets recovery race with gateways that are still alive. */
+const LOCK_TIMEOUTS_MS = [100, 300, 1_000];
+const LOCK_WAIT_MS = 600;
+const GATEWAY_FAULT_EVERY_MS = 1_500;
+
+export const TRANSACTION_SUITE: RunSuite<ClusterPlan> = {
+  ...CLUSTER_SUITE,
+  name: 'transactions',
+  description: 'whole clusters whose clients run transactions and scripts across partitions',
+  version: 1,
+  defaultSeconds: CLUSTER_SUITE.leastSeconds,
+  mutants: TRANSACTION_MUTANTS,
+  counts: { committed: 'requests succeeded', aborted: 'failed', inDoubt: 'unknown', tables: 'tables', moves: 'moves' },
+  draw: drawTransactionPlan,
+  live: (plan, mutant, logLine) => {
+    const mutation = TRANSACTION_MUTANTS.find(({ name }) => name === mutant);
+    return simulateCluster(plan, {
+      extraLoad: (cluster) => new TransactionLoad(cluster, cluster.rng.fork('transactions')),
+      ...(mutation && { mutation }),
+      ...(logLine && { logLine }),
+    });
+  },
+};
+
+function drawTransactionPlan(seed: number, size: RunSize): ClusterPlan {
+  const rng = new SimRng(seed).fork('transaction plan');
+  const drawn = rng.chance(REPLICATED_RUNS) ? REPLICAS : 1;
+  const copies = size.copies === 0 ? drawn : size.copies;
+  const isAtOne = rng.chance(RUNS_AT_ONE) && copies > 1;
+  const locks = { lockTimeoutMs: rng.pick(LOCK_TIMEOUTS_MS), lockWaitMs: LOCK_WAIT_MS };
+  const plan = drawClusterPlan(seed, size.seconds, copies);
+  const kept = rng.pick(KEPT_FAULTS);
+  const common = plan.steps
+    .filter((step) => copies > 1 || !forgetsNode(step))
+    .flatMap((step) => (isRandomFault(step) && !rng.chance(kept) ? [] : [milder(step)]));
+  const steps = [...common, ...drawGatewayFaults(rng, plan.endMs)].toSorted((a, b) => a.atMs - b.atMs);
+  return { ...plan, ...SIZES, steps, locks, isAtOne, isKept: true, hasSingleStore: false, hasReaders: false };
+}
+
+/** Failovers, moves and power losses matter most to transactions, so runs keep all steps that cause them. */
+function isRandomFault({ kind }: ClusterStep): boolean {
+  return !['weather', 'crash', 'syncs-fail', 'ask', 'start'].includes(kind);
+}
+
+function milder(step: ClusterStep): ClusterStep {
+  if (step.kind !== 'weather') return step;
+  const { drop, hopMs, late } = step.weather;
+  const weather = { ...step.weather, drop: drop / MILDER, late: late / MILDER, hopMs: Math.min(hopMs, MAX_HOP_MS) };
+  return { ...step, weather };
+}
+
+/** Gateways coordinate transactions, so they fail more often here than in other suites. */
+function drawGatewayFaults(rng: SimRng, endMs: number): ClusterStep[] {
+  return Array.from({ length: Math.floor(endMs / GATEWAY_FAULT_EVERY_MS) }, (): ClusterStep => {
+    const fault = { atMs: Math.round(rng.between(0, endMs)), machine: gatewayName(rng.below(GATEWAYS)) };
+    if (rng.chance(0.3)) return { ...fault, kind: 'pause', forMs: rng.between(50, 1_200) };
+    return { ...fault, kind: 'crash', forMs: rng.between(5, 300), power: false };
+  });
+}
