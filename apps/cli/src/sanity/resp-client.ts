@@ -2,7 +2,7 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { decodeReply, encodeCommand, replyLength, RespError } from '#libs/protocol/resp';
-import type { Address, SanityOptions } from './sanity-options.js';
+import { addressText, type Address, type Connection } from '../connection/connection-options.js';
 
 const CONNECT_LIMIT_MS = 5_000;
 const REPLY_LIMIT_MS = 10_000;
@@ -27,7 +27,7 @@ export class RespClient {
     tls?: ConnectionOptions,
   ) {
     const { host, port } = address;
-    this.name = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+    this.name = addressText(address);
     this.socket = (tls === undefined ? connect(port, host) : connectTls(port, host, tls)).setNoDelay();
     this.socket.on('data', (chunk: Buffer) => this.onData(chunk));
     this.socket.on('error', (error) => this.rejectPending(error.message));
@@ -35,7 +35,7 @@ export class RespClient {
   }
 
   /** Waits for the connection, and authenticates if there is a password. */
-  async open({ user, password }: Pick<SanityOptions, 'user' | 'password'>): Promise<void> {
+  async open({ user, password }: Pick<Connection, 'user' | 'password'>): Promise<void> {
     await this.whenConnected();
     if (password !== undefined) await this.run('AUTH', ...(user === undefined ? [] : [user]), password);
   }

@@ -1,10 +1,10 @@
 /** Calls the REST routes of the developer tools on a gateway. */
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { buffer } from 'node:stream/consumers';
-import { passwordFromFile } from '../../sanity/password-file.js';
+import { readFlagFile } from '../../connection/connection-options.js';
+import { passwordFromFile } from '../../connection/password-file.js';
 import { UsageError } from '../../usage-error.js';
 import { jsonText } from '../printer.js';
 import { ToolError } from '../tool-error.js';
@@ -37,7 +37,7 @@ export class GatewayClient {
       throw new UsageError(['--url: use http://host:port or https://host:port']);
     }
     this.base = new URL(flags.url.replace(/\/?$/, '/'));
-    const [ca, cert, key] = (['cacert', 'cert', 'key'] as const).map((name) => readFlagFile(name, flags[name]));
+    const [ca, cert, key] = (['cacert', 'cert', 'key'] as const).map((name) => readFlagFile(`--${name}`, flags[name]));
     if (this.base.protocol === 'http:' && (ca ?? cert ?? key) !== undefined) {
       throw new UsageError(['--cacert, --cert and --key need a --url that starts with https://']);
     }
@@ -76,14 +76,6 @@ function loginHeaders(flags: GatewayFlags, env: NodeJS.ProcessEnv): Record<strin
   const password = flags.password ?? (env['HC_PASSWORD_FILE'] ? passwordFromFile(env) : env['HC_PASSWORD']);
   if (!password && !hasLogin) return {};
   return { authorization: `Basic ${Buffer.from(`${flags.user ?? 'default'}:${password ?? ''}`).toString('base64')}` };
-}
-
-function readFlagFile(flag: string, path: string | undefined): Buffer | undefined {
-  try {
-    return path === undefined ? undefined : readFileSync(path);
-  } catch (error) {
-    throw new UsageError([`--${flag} ${path}: cannot be read (${(error as NodeJS.ErrnoException).code})`]);
-  }
 }
 
 /** Returns the detail of a problem document. */
