@@ -1,8 +1,8 @@
-// Real clients against a cluster: two gateways and three storage nodes over a real nats-server.
+// Real clients against a cluster: two gateways and three storage nodes with three replicas, over a real nats-server.
 import { Cluster } from 'ioredis';
 import { createCluster } from 'redis';
 import { allCases, CASES_ENVIRONMENT } from './client-cases/all-cases.js';
-import { PASSWORD, type Guarded, type Target } from './client-cases/target.js';
+import { PASSWORD, type Guarded, type Target, untilReplicated } from './client-cases/target.js';
 import { startCluster, type HyperCacheCluster } from './support/hypercache.js';
 import { eventually } from './support/until.js';
 
@@ -10,8 +10,10 @@ let cluster: HyperCacheCluster;
 let target: Target;
 
 beforeAll(async () => {
-  cluster = await startCluster({ gateways: 2, storageNodes: 3, environment: CASES_ENVIRONMENT });
+  const environment = { ...CASES_ENVIRONMENT, HC_REPLICATION_FACTOR: '3' };
+  cluster = await startCluster({ gateways: 2, storageNodes: 3, environment });
   target = { mode: 'cluster', respPorts: cluster.gateways.map(({ ports }) => ports.respPort), startGuarded };
+  await untilReplicated(target.respPorts[0]);
 }, 120_000);
 afterAll(() => cluster?.stop());
 

@@ -1,12 +1,14 @@
 // The one list of what every client must be able to do, in both ways of running HyperCache.
 import { aclCases } from './acl-cases.js';
 import { blockingCases } from './blocking-cases.js';
+import { bullmqCases } from './bullmq-cases.js';
 import { channelCases } from './channel-cases.js';
 import { collectionCases } from './collection-cases.js';
 import { commandCases } from './command-cases.js';
 import { connectionCases } from './connection-cases.js';
 import { diagnosticsCases } from './diagnostics-cases.js';
 import { ioredisCases } from './ioredis-cases.js';
+import { libraryCases } from './library-cases.js';
 import { migrateCases } from './migrate-cases.js';
 import { nodeRedisCases } from './node-redis-cases.js';
 import { passwordCases } from './password-cases.js';
@@ -17,10 +19,11 @@ import { streamCases } from './stream-cases.js';
 import { withRaw, type AskTarget } from './target.js';
 import { trackingCases } from './tracking-cases.js';
 
-/** Settings of the services that the cases count on; 40 MiB take their time on a machine that does other things too. */
+/** The settings that the cases need. The time limits allow for 40 MiB values and first scripts on a busy machine. */
 export const CASES_ENVIRONMENT = {
   HC_STORES: '[{"name":"sessions","memory_limit":"64mb"}]',
   HC_REQUEST_TIMEOUT_MS: '15000',
+  HC_TRANSACTIONS_MAX_RUN_MS: '5000',
 };
 
 export function allCases(target: AskTarget): void {
@@ -42,6 +45,8 @@ export function allCases(target: AskTarget): void {
   streamCases(target);
   blockingCases(target);
   trackingCases(target);
+  bullmqCases(target);
+  libraryCases(target);
   passwordCases(target);
   aclCases(target);
 }

@@ -1,5 +1,6 @@
 // What the shared cases run against: a standalone or a cluster, each with the ports of its RESP listeners.
 import { RawConnection } from '../support/raw-connection.js';
+import { eventually } from '../support/until.js';
 
 export interface Target {
   readonly mode: 'standalone' | 'cluster';
@@ -27,4 +28,10 @@ export async function withRaw<T>(port: number, body: (raw: RawConnection) => Pro
   } finally {
     raw.close();
   }
+}
+
+/** Waits until all replicas of a new, empty cluster acknowledge writes. Its gateways are ready before that. */
+export async function untilReplicated(port: number): Promise<void> {
+  const flush = () => withRaw(port, (raw) => raw.run('CONSISTENCY', 'ALL', 'FLUSHALL'));
+  await eventually('all replicas acknowledge a write', async () => expect(await flush()).toBe('OK'), 60_000);
 }
