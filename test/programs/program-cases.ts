@@ -1,0 +1,155 @@
+// Debian's Python, Ruby and PHP programs with their default settings. Producers use the first gateway. Each queue has a
+// worker at the last gateway, and one at the first.
+import { withRaw } from '../client-cases/target.js';
+import { Program } from './program.js';
+
+/** Debian's modules are not visible to another Python on the PATH. */
+const PYTHON = '/usr/bin/python3';
+const WORKER_GATEWAYS = [-1, 0];
+const LIMIT_MS = 180_000;
+const SESSION = { clients: 6, requestsPerClient: 25, attempts: 200 };
+
+const range = (length: number, from = 0): number[] => Array.from({ length }, (_, i) => from + i);
+
+export function programCases(respPorts: () => readonly number[]): void {
+  const programs: Program[] = [];
+  const portOf = (gateway: number): number => respPorts().at(gateway)!;
+  const urlOf = (gateway: number): string => `redis://127.0.0.1:${portOf(gateway)}`;
+  const redis = (...words: string[]) => withRaw(portOf(0), (raw) => raw.run(...words));
+
+  function start(gateway: number, command: string[], environment = {}): Program {
+    const program = new Program(command, { REDIS_URL: urlOf(gateway), ...environment });
+    programs.push(program);
+    return program;
+  }
+
+  async function startWorkers(commandOf: (index: number) => string[], ready: RegExp): Promise<Program[]> {
+    const workers = WORKER_GATEWAYS.map((gateway, index) => start(gateway, commandOf(index)));
+    await Promise.all(workers.map((worker) => worker.untilPrinted(ready)));
+    return workers;
+  }
+
+  /** Workers log a server's error and continue, so correct results alone would hide it. */
+  function expectHealthy(workers: Program[], clientError: RegExp): void {
+    for (const { output, isRunning } of workers) {
+      expect(output).not.toMatch(clientError);
+      expect(isRunning).toBe(true);
+    }
+  }
+
+  beforeEach(async () => expect(await redis('FLUSHALL')).toBe('OK'));
+  afterEach(() => Promise.all(programs.splice(0).map((program) => program.stop())));
+
+  it(
+    'Celery runs tasks, groups, chords, chains and retries',
+    async () => {
+      const celery = [PYTHON, '-m', 'celery', '--app', 'celery_app', 'worker', '--loglevel', 'INFO', '--hostname'];
+      const workers = await startWorkers((index) => [...celery, `worker@${index}`], / ready\./);
+      expect(await start(0, [PYTHON, 'celery_app.py']).result()).toEqual({
+        single: 3,
+        group: range(50).map((i) => 2 * i),
+        chord: 1_275,
+        chain: 433,
+        retries: 2,
+        failure: "ValueError('failed')",
+        workers: ['worker@0', 'worker@1'],
+      });
+      expectHealthy(workers, /redis\.exceptions|ResponseError|Connection to broker lost/);
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'RQ runs jobs once, with dependencies, schedules and retries',
+    async () => {
+      const workerAt = (gateway: number) => ['rq', 'worker', '--with-scheduler', '--url', urlOf(gateway)];
+      const workers = await startWorkers((index) => workerAt(WORKER_GATEWAYS[index]), /Listening on/);
+      expect(await start(0, [PYTHON, 'rq_app.py']).result()).toEqual({
+        squares: range(20).map((i) => i * i),
+        dependent: 2_470,
+        scheduled: 400,
+        retried: 3,
+        runs: range(21),
+        failed: ['broken'],
+        queued: 0,
+        workers: 2,
+      });
+      expectHealthy(workers, /redis\.exceptions|Warning|Could not connect/);
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'Sidekiq runs jobs once, with schedules and dead jobs',
+    async () => {
+      const workers = await startWorkers(() => ['sidekiq', '--require', './sidekiq_app.rb'], /Upgrade to Sidekiq Pro/);
+      expect(await start(0, ['ruby', 'sidekiq_app.rb']).result()).toEqual({
+        runs: range(101),
+        dead: ['broken'],
+        processed: 102,
+        failed: 1,
+        queued: 0,
+        workers: 2,
+      });
+      expectHealthy(workers, /Redis::\w+Error| ERROR: /);
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'django-redis stores many keys, locks, and loses none of 400 concurrent increments',
+    async () => {
+      expect(await start(0, [PYTHON, 'django_app.py', urlOf(0), urlOf(-1)]).result()).toEqual({
+        items: range(50),
+        counts: range(400, 1),
+        counter: 400,
+        guarded: 40,
+        deleted: 50,
+        left: ['counter', 'guarded'],
+      });
+    },
+    LIMIT_MS,
+  );
+
+  /** Starts PHP's web server with four processes, and returns the URL of the page. */
+  async function startPhp(gateway: number): Promise<string> {
+    const settings = [
+      'session.save_handler=redis',
+      `session.save_path=tcp://127.0.0.1:${portOf(gateway)}`,
+      'redis.session.locking_enabled=1',
+    ];
+    const command = ['php', ...settings.flatMap((setting) => ['-d', setting]), '-S', '127.0.0.1:0'];
+    const server = start(gateway, command, { PHP_CLI_SERVER_WORKERS: '4' });
+    return `${(await server.untilPrinted(/http:\/\/127\.0\.0\.1:\d+(?=\))/))[0]}/session.php`;
+  }
+
+  it(
+    'PHP loses no update of a session under concurrent requests',
+    async () => {
+      const pages = await Promise.all([0, -1].map(startPhp));
+      const counts = await Promise.all(
+        range(SESSION.clients).map(async (client) => {
+          const own = [];
+          while (own.length < SESSION.requestsPerClient) own.push(await countRequest(pages[client % 2]));
+          return own;
+        }),
+      );
+      const total = SESSION.clients * SESSION.requestsPerClient;
+      expect(counts.flat().toSorted((a, b) => a - b)).toEqual(range(total, 1));
+      expect(await redis('GET', 'PHPREDIS_SESSION:shared')).toBe(`count|i:${total};`);
+      expect(await redis('KEYS', '*')).toEqual(['PHPREDIS_SESSION:shared']);
+    },
+    LIMIT_MS,
+  );
+}
+
+/** By default, php-redis waits only 20 ms for a session's lock. The request is then repeated, as it must be with Redis. */
+async function countRequest(page: string): Promise<number> {
+  for (let attempt = 0; attempt < SESSION.attempts; attempt++) {
+    const response = await fetch(page, { headers: { cookie: 'PHPSESSID=shared' } });
+    const body = await response.text();
+    if (response.ok) return Number(body);
+    expect(body).toContain('Acquire of session lock was not successful');
+  }
+  throw new Error(`the session stayed locked for ${SESSION.attempts} requests`);
+}
