@@ -369,9 +369,11 @@ export class OperationExecutor implements StorageContext {
     this.database = database;
     this.nowMs = nowMs;
     this.statistics.operations[command.id]++;
-    const run = (): Outcome => (isSilent ? this.runSilently(command) : this.runHandler(command, store));
     const tracker = this.running?.tracker();
-    return tracker === undefined ? run() : this.tracking.run(tracker, command, store.definition.id, request, run);
+    if (tracker === undefined) return isSilent ? this.runSilently(command) : this.runHandler(command, store);
+    return this.tracking.run(tracker, command, store.definition.id, request, () =>
+      isSilent ? this.runSilently(command) : this.runHandler(command, store),
+    );
   }
 
   onExported(storeId: number, key: Uint8Array): void {
