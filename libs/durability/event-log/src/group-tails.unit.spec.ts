@@ -315,6 +315,15 @@ describe('GroupTails', () => {
     expect(world.startOf(4, 4_000)).toEqual({ after: undefined, wholeFromMs: removedMs });
   });
 
+  it('know that records are gone when a checkpoint has replaced the only segment', () => {
+    const world = new TailRig();
+    const removedMs = world.append(run(2, 1, 1, 1, 400));
+    world.rig.settle();
+    world.rig.checkpoint([1], 1);
+    expect([world.rig.log.end.segment, world.rig.log.firstSegment]).toEqual([1, 2]);
+    expect(world.startOf(2, 0)).toEqual({ after: undefined, wholeFromMs: removedMs });
+  });
+
   it('know that a group was quiet since all that the log has no more', () => {
     const world = new TailRig({ retentionBytes: 600 });
     world.appendEach(run(2, 1, 1, 60));

@@ -157,7 +157,9 @@ export class TailIndex {
   /** What came before all that is known here happened by then; 0 where there was nothing. */
   private get earlierMs(): number {
     const { log, firstSegment } = this;
-    if (firstSegment === FIRST_SEGMENT && !log.isDetached(FIRST_SEGMENT)) return 0;
+    // The index also starts at the first segment if that has been removed and the next one is still empty.
+    const hasFirst = firstSegment === FIRST_SEGMENT && log.firstSegment === FIRST_SEGMENT;
+    if (hasFirst && !log.isDetached(FIRST_SEGMENT)) return 0;
     const latestMs = log.latestMsBefore(firstSegment);
     return firstSegment <= log.checkpoint.firstSegment ? Math.min(latestMs, log.checkpoint.latestMs) : latestMs;
   }
