@@ -16,13 +16,15 @@ export interface ChaosOptions {
   readonly gateways: number;
   readonly keys: number;
   readonly clients: number;
+  /** The connections that run transfers. */
+  readonly transfers: number;
   /** Of each entry. */
   readonly copies: number;
   /** An absolute path. */
   readonly results: string;
 }
 
-const PRESET = { minutes: 5, storage: 3, coordinators: 3, gateways: 2, keys: 64, clients: 16, copies: 1 };
+const PRESET = { minutes: 5, storage: 3, coordinators: 3, gateways: 2, keys: 64, clients: 16, transfers: 4, copies: 1 };
 const MAX_SEED = 0xffff_ffff;
 const MAX_MINUTES = 24 * 60;
 const MAX_COORDINATORS = 5;
@@ -33,6 +35,7 @@ export const USAGE = `usage: npm run chaos -- [flags]
 
 Runs a cluster of real processes on a real nats-server, under load and faults generated from a seed. It then heals all
 faults, reads every key and checks the recorded history: every key is linearizable and no acknowledged write is lost.
+Transfers between accounts in different partitions must keep their sum in every read.
 
   --minutes <n>        duration of load and faults; 0.1 is six seconds (${PRESET.minutes})
   --seed <n>           seed of the faults and the load (random, and printed)
@@ -45,6 +48,7 @@ faults, reads every key and checks the recorded history: every key is linearizab
   --gateways <n>       gateways (${PRESET.gateways})
   --keys <n>           keys, a quarter of them counters (${PRESET.keys})
   --clients <n>        connections, spread over the gateways (${PRESET.clients})
+  --transfers <n>      further connections that run transfers; 0 for none (${PRESET.transfers})
   --copies <n>         replication factor; above 1, or with disk or io faults, all operations use QUORUM (${PRESET.copies})
   --results <folder>   for the history, the faults, the report and the logs (data/chaos/<time>-<seed>)
   --help               this text
@@ -57,7 +61,15 @@ Exit code: 0 if no violation was found, 1 if one was, 2 if the test cannot run.`
 /** Throws UsageError, or what parseArgs throws. */
 export function parseChaosOptions(args: string[], now = new Date()): ChaosOptions {
   const text = { type: 'string' } as const;
-  const counts = { storage: text, coordinators: text, gateways: text, keys: text, clients: text, copies: text };
+  const counts = {
+    storage: text,
+    coordinators: text,
+    gateways: text,
+    keys: text,
+    clients: text,
+    transfers: text,
+    copies: text,
+  };
   const { values } = parseArgs({
     args,
     options: { minutes: text, seed: text, faults: text, results: text, ...counts },
@@ -76,6 +88,7 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
     gateways: count('gateways', 1, MAX_PROCESSES),
     keys: count('keys', 4, 10_000),
     clients: count('clients', 1, 1_000),
+    transfers: count('transfers', 0, 1_000),
     copies: count('copies', 1, MAX_REPLICAS),
     results: values.results === undefined ? defaultFolder(seed, now) : resolve(values.results),
   };
@@ -89,7 +102,7 @@ export function levelFor({ copies, faults }: Pick<ChaosOptions, 'copies' | 'faul
 /** The command that repeats the run, without its place for results. */
 export function repetitionOf(options: ChaosOptions): string {
   const { seed, minutes, faults } = options;
-  const counts = (['storage', 'coordinators', 'gateways', 'keys', 'clients', 'copies'] as const)
+  const counts = (['storage', 'coordinators', 'gateways', 'keys', 'clients', 'transfers', 'copies'] as const)
     .filter((name) => options[name] !== PRESET[name])
     .map((name) => ` --${name} ${options[name]}`);
   const kinds = faults.join() === DEFAULT_KINDS.join() ? '' : ` --faults ${faults.join()}`;

@@ -15,6 +15,7 @@ describe('the flags of chaos', () => {
       gateways: 2,
       keys: 64,
       clients: 16,
+      transfers: 4,
       copies: 1,
       results: inRoot('data', 'chaos', '2026-01-31T12-00-00-17'),
     });

@@ -15,7 +15,8 @@ import { Load } from './load/load.js';
 import { keyNames, Workload } from './load/operation.js';
 import { Recorder } from './load/recorder.js';
 import { StallWatch } from './load/running-time.js';
-import { episodesOf } from './nemesis/draw-episode.js';
+import { TransferLoad } from './load/transfer-load.js';
+import { episodesOf, episodesWithGatewayKills } from './nemesis/draw-episode.js';
 import { describeEntry, Journal, missedFaults } from './nemesis/journal.js';
 import { Nemesis } from './nemesis/nemesis.js';
 import { type ChaosOptions, levelFor, repetitionOf } from './options.js';
@@ -49,7 +50,7 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   resources.add(() => keep(results, recorder, journal));
   resources.add(() => nemesis.end());
   const stalls = new StallWatch();
-  const findings = await live(options, cluster, recorder, nemesis);
+  const { findings, notes } = await live(options, cluster, recorder, nemesis);
   stalls.stop();
 
   progress('the history is judged');
@@ -57,7 +58,7 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   findings.push(...verdict.findings, ...nemesis.findings, ...cluster.surprises, ...recorder.defects);
   findings.push(...missedFaults(faults, journal));
   isClean = findings.length === 0;
-  const report = reportText(recorder, journal, { ...verdict, findings }, stalls.longestMs);
+  const report = reportText(recorder, journal, { ...verdict, findings }, stalls.longestMs, notes);
   conclude(options, report, isClean);
   return isClean;
 }
@@ -81,23 +82,29 @@ function prepare(options: ChaosOptions, isPrivileged: boolean): { cluster: Chaos
   return { world, cluster };
 }
 
-/** Load and faults, and what every key holds in the end. Answers what lacked then. */
+/** Load and faults, and what every key holds in the end. Returns the findings, and lines for the report. */
 async function live(
-  { seed, keys, clients, faults, minutes }: ChaosOptions,
+  { seed, keys, clients, transfers, faults, minutes }: ChaosOptions,
   cluster: ChaosCluster,
   recorder: Recorder,
   nemesis: Nemesis,
-): Promise<string[]> {
+): Promise<{ findings: string[]; notes: string[] }> {
   const rng = new SimRng(seed);
   const names = keyNames(keys);
   const addresses = cluster.cast.gateways.map((id) => cluster.addressOf(id));
   const load = new Load(recorder, new Workload(rng.fork('workload'), names), addresses, clients, rng.fork('load'));
+  const transferLoad =
+    transfers === 0 ? undefined : new TransferLoad(addresses, transfers, rng.fork('transfers'), () => recorder.nowMs());
+  const episodes = transferLoad === undefined ? episodesOf : episodesWithGatewayKills;
   await sleep(QUIET_MS);
-  await nemesis.run(episodesOf(seed, cluster.cast, faults), minutes * 60_000);
+  await nemesis.run(episodes(seed, cluster.cast, faults), minutes * 60_000);
   await sleep(QUIET_MS);
-  await load.stop();
+  await Promise.all([load.stop(), transferLoad?.stop()]);
   progress('healed; every key is read');
-  return whenWhole(cluster, names, recorder);
+  const findings = await whenWhole(cluster, names, recorder);
+  if (transferLoad === undefined) return { findings, notes: [] };
+  await transferLoad.verify();
+  return { findings: [...findings, ...transferLoad.findings], notes: [transferLoad.summary] };
 }
 
 function conclude(options: ChaosOptions, report: string, isClean: boolean): void {

@@ -68,6 +68,7 @@ describe('npm run chaos', () => {
     const results = resultsFolder();
     const run = await chaos(['--minutes', '0.4', '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', results]); // prettier-ignore
     expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
+    expect(run.output).toMatch(/^transfers: [1-9]/m);
     expect(run.code).toBe(0);
     const history = linesOf(results, 'history.jsonl');
     expect(history.filter((line) => line.includes('"outcome":"ok"')).length).toBeGreaterThan(500);

@@ -12,7 +12,7 @@ export interface Address {
 }
 
 /** Longer than any pause and the gateway's own deadline behind it: who waits longer waits for nothing. */
-const PATIENCE_MS = 25_000;
+export const PATIENCE_MS = 25_000;
 const CONNECT_LIMIT_MS = 5_000;
 
 const LOST: Classified = { outcome: 'unknown', reason: 'connection lost' };
@@ -21,6 +21,25 @@ const UNANSWERED: Classified = {
   reason: 'no answer',
   defect: `no answer within ${PATIENCE_MS / 1_000} s`,
 };
+
+/** Resolves to undefined if the connection is refused or times out. */
+export function openSocket({ host, port }: Address): Promise<Socket | undefined> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, noDelay: true, timeout: CONNECT_LIMIT_MS });
+    const refused = (): void => {
+      socket.destroy();
+      resolve(undefined);
+    };
+    socket.once('error', refused);
+    socket.once('timeout', refused);
+    socket.once('connect', () => {
+      socket.off('error', refused);
+      socket.off('timeout', refused);
+      socket.setTimeout(0);
+      resolve(socket);
+    });
+  });
+}
 
 export class ChaosConnection {
   private readonly client: number;
@@ -44,22 +63,9 @@ export class ChaosConnection {
   }
 
   /** Undefined where nobody listens. */
-  static open({ host, port }: Address, recorder: Recorder): Promise<ChaosConnection | undefined> {
-    return new Promise((resolve) => {
-      const socket = connect({ host, port, noDelay: true, timeout: CONNECT_LIMIT_MS });
-      const refused = (): void => {
-        socket.destroy();
-        resolve(undefined);
-      };
-      socket.once('error', refused);
-      socket.once('timeout', refused);
-      socket.once('connect', () => {
-        socket.off('error', refused);
-        socket.off('timeout', refused);
-        socket.setTimeout(0);
-        resolve(new ChaosConnection(socket, recorder));
-      });
-    });
+  static async open(address: Address, recorder: Recorder): Promise<ChaosConnection | undefined> {
+    const socket = await openSocket(address);
+    return socket && new ChaosConnection(socket, recorder);
   }
 
   get isOpen(): boolean {

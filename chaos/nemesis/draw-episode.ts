@@ -39,6 +39,7 @@ const DURATIONS_MS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   drain: [300, 6_000],
 };
 const QUICK_MS = 200;
+const EPISODES_PER_GATEWAY_KILL = 3;
 
 /**
  * What a seed does to a cluster, without end: each kind once in any order, so that short runs leave none out, and then as it comes.
@@ -52,6 +53,25 @@ export function* episodesOf(seed: number, cast: Cast, kinds: readonly FaultKind[
     yield drawEpisode(rng, cast, kinds, firstKind, firstKind === 'kill');
   }
   for (;;) yield drawEpisode(rng, cast, kinds, rng.pick(kinds));
+}
+
+/**
+ * The same episodes, with further ones that kill a gateway, because gateways coordinate transactions. The first of them follows
+ * the first episode of each kind.
+ */
+export function* episodesWithGatewayKills(
+  seed: number,
+  cast: Cast,
+  kinds: readonly FaultKind[],
+): Generator<Episode, never> {
+  const episodes = episodesOf(seed, cast, kinds);
+  const rng = new SimRng(seed).fork('gateway kills');
+  for (let count = kinds.length; ; count = EPISODES_PER_GATEWAY_KILL) {
+    for (let i = 0; i < count; i++) yield episodes.next().value;
+    if (!kinds.includes('kill')) continue;
+    const fault = { ...drawFault(rng, cast, 'kill', 0), targets: [rng.pick(cast.gateways)] };
+    yield { calmMs: Math.round(rng.between(MIN_CALM_MS, MAX_CALM_MS)), faults: [fault] };
+  }
 }
 
 function drawEpisode(

@@ -1,4 +1,4 @@
-import { type Cast, episodesOf } from './draw-episode.js';
+import { type Cast, episodesOf, episodesWithGatewayKills } from './draw-episode.js';
 import { DEFAULT_KINDS, describeFault, type Episode, FAULT_KINDS, type FaultKind, NATS } from './fault.js';
 
 const CAST: Cast = {
@@ -105,5 +105,24 @@ describe('episodesOf', () => {
       'fail the writes and syncs of a for 2.0 s',
     );
     for (const fault of faults) expect(describeFault(fault)).toMatch(/\d s/);
+  });
+});
+
+describe('episodesWithGatewayKills', () => {
+  function drawWithKills(count: number, kinds: readonly FaultKind[]): Episode[] {
+    const episodes = episodesWithGatewayKills(7, CAST, kinds);
+    return Array.from({ length: count }, () => episodes.next().value);
+  }
+
+  it('kills a gateway after the first episode of each kind, and then in every fourth episode', () => {
+    const episodes = drawWithKills(14, DEFAULT_KINDS);
+    const added = [5, 9, 13];
+    for (const at of added)
+      expect(episodes[at].faults).toMatchObject([{ kind: 'kill', targets: [expect.stringMatching(/^gateway/)] }]);
+    expect(episodes.filter((_, at) => !added.includes(at))).toEqual(draw(7, 11, DEFAULT_KINDS));
+  });
+
+  it('adds nothing unless kills are asked for', () => {
+    expect(drawWithKills(20, ['pause'])).toEqual(draw(7, 20, ['pause']));
   });
 });

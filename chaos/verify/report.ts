@@ -10,10 +10,17 @@ const KEYS_SHOWN = 3;
 const BUSY_STALL_MS = 1_000;
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`;
 
-export function reportText(recorder: Recorder, journal: Journal, verdict: Verdict, stallMs: number): string {
+export function reportText(
+  recorder: Recorder,
+  journal: Journal,
+  verdict: Verdict,
+  stallMs: number,
+  notes: readonly string[] = [],
+): string {
   return [
     operationsTable(recorder),
     reasonsText(recorder),
+    ...notes,
     faultsText(journal),
     unavailabilityText(recorder, journal),
     ...(stallMs < BUSY_STALL_MS
