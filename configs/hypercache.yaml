@@ -116,6 +116,8 @@ security: # Authentication at the gateway
 http: # Browser access to the HTTP ports
   # allowed_origins: [] # Origins of web pages that may call REST. They get CORS headers; other origins are refused. Default: none.
   # allowed_hosts: [] # Additional names that the Host header may have where no login is required, or * for any. The header is checked when listening on loopback; if this is set, REST checks it on every address. Default: none: only addresses, localhost and the names of this node.
+  console: true # Serves the web console at /console.
+  # trace_url: '' # Where the web console links to for a trace, such as http://localhost:16686/trace/{trace_id} for Jaeger. Default: none: the console shows trace ids without links.
 
 tls: # TLS for clients of the gateway
   handshake_timeout_ms: 10000 # Time that a client has to complete the handshake.

@@ -1,6 +1,9 @@
-import { TextListSetting } from './setting-types.js';
+import { BooleanSetting, TextListSetting } from './setting-types.js';
+import { settingDecorator } from './setting.js';
 
-/** Which web pages and host names may use the HTTP ports. */
+const TRACE_URL = /^(?:https?:\/\/\S*\{trace_id\}\S*)?$/;
+
+/** Which web pages and host names may use the HTTP ports, and the settings of the web console. */
 export class HttpConfig {
   @TextListSetting({
     doc: 'Origins of web pages that may call REST. They get CORS headers; other origins are refused.',
@@ -19,4 +22,20 @@ export class HttpConfig {
     allowed: 'a list of host names without a port, or *',
   })
   allowedHosts: readonly string[] = [];
+
+  @BooleanSetting({ doc: 'Serves the web console at `/console`.' })
+  console = true;
+
+  @settingDecorator(
+    {
+      allowed: 'an http or https address that contains {trace_id}',
+      isText: true,
+      parse: (raw) => (typeof raw === 'string' && TRACE_URL.test(raw) ? raw : undefined),
+    },
+    {
+      doc: 'Where the web console links to for a trace, such as `http://localhost:16686/trace/{trace_id}` for Jaeger.',
+      defaultText: 'none: the console shows trace ids without links',
+    },
+  )
+  traceUrl = '';
 }

@@ -1,18 +1,24 @@
-import { Controller, Get, Inject, Param, Req } from '@nestjs/common';
+import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { authorize } from './access/authorize.js';
 import type { TextEncoding } from './batch-entries.js';
+import { CollectionEditBody, editCommand, editResult } from './collection-edits.js';
 import { DEFAULT_PAGE_ELEMENTS, encoder, encodingOf, itemsOf, type Page, PAGE_READERS } from './collection-pages.js';
 import { CommandRunner } from './command-runner.js';
-import { CollectionQuery } from './key-queries.js';
+import { CollectionQuery, KeyQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
 import { failure, invalidField } from './problem.js';
+import { BodyReader } from './request-body.js';
 import type { RestRequest } from './request-context.js';
-import { API_PREFIX } from './rest-options.js';
+import { API_PREFIX, REST_BOUNDS } from './rest-options.js';
+import { validated } from './validation.js';
 
-/** Reads a hash, list, set, sorted set or stream as JSON, one page at a time. */
+/** Reads a hash, list, set, sorted set or stream as JSON, one page at a time, and edits its elements. */
 @Controller(`${API_PREFIX}/stores/:store/collections/:key`)
 export class CollectionsController {
-  constructor(@Inject(CommandRunner) private readonly commands: CommandRunner) {}
+  constructor(
+    @Inject(CommandRunner) private readonly commands: CommandRunner,
+    @Inject(BodyReader) private readonly bodies: BodyReader,
+  ) {}
 
   @Get()
   async read(
@@ -34,5 +40,18 @@ export class CollectionsController {
     const reply = await this.commands.run(target, words);
     const encoding = encodingOf(reply, query.element_encoding);
     return { type, encoding, ...reader.page(itemsOf(reply), wanted, encoder(encoding)) };
+  }
+
+  @Post()
+  @HttpCode(200)
+  async edit(
+    @Param('store') store: string,
+    @Req() request: RestRequest,
+  ): Promise<{ readonly result: string | number | null }> {
+    const { target, key } = keyRequestOf(this.commands, store, request, KeyQuery);
+    const body = validated(CollectionEditBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
+    const words = editCommand(key, body);
+    authorize(request, words, store);
+    return { result: editResult(await this.commands.run(target, words)) };
   }
 }

@@ -1,5 +1,6 @@
+import { VALUE_TYPES } from '#libs/commands';
 import { EVENT_KINDS } from '#libs/control/cluster';
-import { IsIn, IsOptional, IsString, Matches } from '#libs/server/validation';
+import { IsIn, IsOptional, IsString, Matches, ValidateBy } from '#libs/server/validation';
 import { TEXT_ENCODINGS, type TextEncoding } from './batch-entries.js';
 
 /** How a key stands in the path. */
@@ -45,6 +46,47 @@ export class CollectionQuery extends HistoryQuery {
   @IsOptional()
   @IsIn(TEXT_ENCODINGS, { message: TEXT_ENCODINGS.join(' or ') })
   element_encoding?: TextEncoding;
+}
+
+export const MAX_PREVIEW_BYTES = 65_536;
+
+const isPreviewLength = (text: unknown): boolean =>
+  typeof text === 'string' && /^[1-9][0-9]*$/.test(text) && Number(text) <= MAX_PREVIEW_BYTES;
+
+/** Query of a key's metadata. */
+export class MetadataQuery extends KeyQuery {
+  @IsOptional()
+  @ValidateBy(
+    { name: 'preview', validator: { validate: isPreviewLength } },
+    { message: `an integer from 1 to ${MAX_PREVIEW_BYTES}` },
+  )
+  preview?: string;
+}
+
+/** Query of a list whose length the client chooses. */
+export class CountQuery {
+  @IsOptional()
+  @Matches(/^(?:[1-9][0-9]{0,2}|1000)$/, { message: 'an integer from 1 to 1000' })
+  count?: string;
+}
+
+/** Query of a page of keys. */
+export class ScanQuery extends CountQuery {
+  @IsOptional()
+  @Matches(/^[0-9]{1,20}$/, { message: 'the next_cursor of the previous page' })
+  cursor?: string;
+
+  @IsOptional()
+  @IsString({ message: 'a pattern such as user:*' })
+  match?: string;
+
+  @IsOptional()
+  @IsIn(VALUE_TYPES, { message: VALUE_TYPES.join(', ') })
+  type?: string;
+
+  @IsOptional()
+  @Matches(DATABASE, { message: 'an integer from 0 to 15' })
+  database?: string;
 }
 
 /** Query of a PUT. */

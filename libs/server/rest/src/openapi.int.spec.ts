@@ -51,6 +51,7 @@ describe('the OpenAPI document', () => {
       '/api/v1/cluster',
       '/api/v1/cluster/events',
       '/api/v1/cluster/hotkeys',
+      '/api/v1/cluster/latency',
       '/api/v1/cluster/leader',
       '/api/v1/cluster/moves',
       '/api/v1/cluster/nodes/{node}',
@@ -63,6 +64,8 @@ describe('the OpenAPI document', () => {
       '/api/v1/cluster/rebalance',
       '/api/v1/cluster/repair',
       '/api/v1/cluster/ring',
+      '/api/v1/cluster/slowlog',
+      '/api/v1/cluster/stats',
       '/api/v1/config',
       '/api/v1/policies',
       '/api/v1/stores',
@@ -75,8 +78,11 @@ describe('the OpenAPI document', () => {
       '/api/v1/stores/{store}/filter',
       '/api/v1/stores/{store}/history/{key}',
       '/api/v1/stores/{store}/keys/{key}',
+      '/api/v1/stores/{store}/metadata/{key}',
       '/api/v1/stores/{store}/restore',
+      '/api/v1/stores/{store}/scan',
       '/api/v1/stores/{store}/stats',
+      '/api/v1/stores/{store}/ttl/{key}',
     ]);
     for (const [path, item] of Object.entries(document.paths)) {
       const described = Object.keys(item).map((method) => method.toUpperCase());

@@ -41,7 +41,7 @@ const CORRELATION_ID = new RegExp(`^[\\x21-\\x7e]{1,${REST_BOUNDS.maxCorrelation
 const API_PATH = `/${API_PREFIX}/`;
 
 /** Everything up to a key, and the key: the rest of the path, slashes included. */
-const KEY_PATH = new RegExp(`^(/${API_PREFIX}/stores/[^/?]+/(?:keys|history|collections)/)([^?]+)`);
+const KEY_PATH = new RegExp(`^(/${API_PREFIX}/stores/[^/?]+/(?:keys|history|collections|metadata|ttl)/)([^?]+)`);
 /** Stands in the URL in the key's place from here on. */
 const KEY_PLACEHOLDER = 'key';
 

@@ -10,8 +10,10 @@ import { CollectionsController } from './collections-controller.js';
 import { CommandRunner } from './command-runner.js';
 import { PreconditionInterceptor } from './conditional/precondition-interceptor.js';
 import { ConfigController } from './config-controller.js';
+import { DiagnosticsController } from './diagnostics-controller.js';
 import { HistoryController } from './history-controller.js';
 import { HotKeysController } from './hot-keys-controller.js';
+import { KeyBrowsingController } from './key-browsing-controller.js';
 import { KeysController } from './keys-controller.js';
 import { NodeToolsController } from './node-tools-controller.js';
 import { ProblemFilter } from './problem-filter.js';
@@ -29,7 +31,9 @@ const CONTROLLERS = [
   ClusterController,
   ClusterOperationsController,
   HotKeysController,
+  DiagnosticsController,
   CollectionsController,
+  KeyBrowsingController,
   NodeToolsController,
   PoliciesController,
   ConfigController,

@@ -17,6 +17,10 @@ export interface RestOptions {
   /** The version that the documentation shows. */
   readonly softwareVersion: string;
   readonly browsers: BrowserPolicy;
+  /** The folder of the built web console. Undefined turns the console off. */
+  readonly consoleFolder?: string | undefined;
+  /** The address of a trace viewer, with the placeholder `{trace_id}` (`http.trace_url`). */
+  readonly traceUrl?: string;
   readonly clock: Clock;
   readonly telemetry: Telemetry;
   readonly logger: Logger;

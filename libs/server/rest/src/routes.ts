@@ -17,7 +17,10 @@ const ROUTES: readonly Route[] = [
   route('stores/[^/]+/changes', READ),
   route('policies', READ),
   route('stores/[^/]+/keys/.+', KEY),
-  route('stores/[^/]+/collections/.+', READ),
+  route('stores/[^/]+/collections/.+', [...READ, 'POST']),
+  route('stores/[^/]+/scan', READ),
+  route('stores/[^/]+/metadata/.+', READ),
+  route('stores/[^/]+/ttl/.+', ['PUT', 'DELETE']),
   route('stores/[^/]+/history/.+', READ),
   route('stores/[^/]+/restore', ['POST']),
   route('stores/[^/]+/batch/(?:get|set|delete)', ['POST']),
@@ -37,6 +40,7 @@ const ROUTES: readonly Route[] = [
   route('cluster/repair', [...READ, 'POST']),
   route('cluster/events', READ),
   route('cluster/hotkeys', READ),
+  route('cluster/(?:slowlog|latency|stats)', READ),
   { path: /^\/docs(?:-json)?$/, methods: READ },
 ];
 

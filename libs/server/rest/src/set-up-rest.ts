@@ -1,13 +1,14 @@
 /**
- * The middleware that runs before Nest's router: security headers, the request context, the rules for browsers and the
- * API documentation. Nest must not parse bodies, because a value is stored exactly as received, regardless of its
- * content type.
+ * The middleware that runs before Nest's router: security headers, the request context, the rules for browsers, the
+ * API documentation and the web console. Nest must not parse bodies, because a value is stored exactly as received,
+ * regardless of its content type.
  */
 import type { NestApplicationOptions } from '@nestjs/common';
 import type { NestExpressApplication } from '@nestjs/platform-express';
 import helmet from 'helmet';
 import { answerBadRequests } from './bad-requests.js';
 import { browserGuard } from './browser-guard.js';
+import { consoleFiles } from './console-files.js';
 import { documentation } from './openapi/documentation.js';
 import { inPipelineOrder } from './pipeline-order.js';
 import { requestContext } from './request-context.js';
@@ -26,6 +27,7 @@ export function setUpRest(app: NestExpressApplication): void {
   app.use(requestContext(options));
   app.use(browserGuard(options.browsers, () => requiresLogin(options)));
   app.use(documentation(app, options.softwareVersion));
+  if (options.consoleFolder !== undefined) app.use(consoleFiles(options.consoleFolder));
   answerBadRequests(app.getHttpServer());
 }
 

@@ -1,3 +1,5 @@
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
 import type { DynamicModule, INestApplication } from '@nestjs/common';
 import type { RuntimeConfig } from '#libs/server/config';
 import { GatewayHost } from '#libs/hosts/gateway-host';
@@ -17,11 +19,18 @@ export function makeRest(context: ServiceContext, app: INestApplication): Dynami
     maxValueBytes: config.limits.maxValueBytes,
     softwareVersion,
     browsers: browserPolicy(config, 'rest'),
+    consoleFolder: config.http.console ? consoleFolder() : undefined,
+    traceUrl: config.http.traceUrl,
     clock,
     telemetry,
     logger,
     logsEveryRequest: () => settings.current.debug.correlationTracking,
   });
+}
+
+/** Resolves the package by its own name, because this module runs at different depths: as source, compiled and bundled. */
+function consoleFolder(): string {
+  return join(dirname(createRequire(import.meta.url).resolve('hypercache/package.json')), 'dist', 'console');
 }
 
 /** The definitions of stores come with the cluster's table. */

@@ -10,6 +10,9 @@ const BASIC = /^Basic +([A-Za-z0-9+/]+={0,2}) *$/i;
 const BEARER_CHALLENGE = 'Bearer realm="hypercache"';
 const BASIC_CHALLENGE = 'Basic realm="hypercache", charset="UTF-8"';
 
+/** A page that sends this as `X-Requested-With` gets no Basic challenge, for which a browser would open its own dialog. */
+const OWN_LOGIN_FORM = 'login-form';
+
 export const NO_CREDENTIALS = 'send a user and password (Authorization: Basic) or a token (Authorization: Bearer)';
 
 /** The caller that a token stands for. */
@@ -29,28 +32,30 @@ export class Credentials {
   }
 
   /** Throws a 401 if the request needs credentials and has no valid ones. */
-  callerOf({ headers: { authorization }, socket }: Request): RestCaller {
+  callerOf({ headers, socket }: Request): RestCaller {
+    const { authorization } = headers;
+    const hasOwnForm = headers['x-requested-with'] === OWN_LOGIN_FORM;
     const { options } = this;
     const { callers } = options.gateway;
     const client = `addr=${socket.remoteAddress}:${socket.remotePort} name=rest`;
     const login = basicLogin(authorization ?? '');
     const isOpen = !requiresLogin(options);
     // An open server ignores credentials that are not meant for it, such as those that a proxy passes on.
-    if (login !== undefined && (!isOpen || callers.has(login.name))) return this.user(login, client);
+    if (login !== undefined && (!isOpen || callers.has(login.name))) return this.user(login, client, hasOwnForm);
     if (isOpen) return { ...callers.anonymous(client), isAdmitted: () => !requiresLogin(options) };
     const token = BEARER.exec(authorization ?? '')?.[1];
-    if (token === undefined) throw this.unauthorized(NO_CREDENTIALS);
+    if (token === undefined) throw this.unauthorized(NO_CREDENTIALS, hasOwnForm);
     if (this.isKnown(token)) return ALL_RIGHTS;
-    throw this.unauthorized('the token is not known here', ', error="invalid_token"');
+    throw this.unauthorized('the token is not known here', hasOwnForm, ', error="invalid_token"');
   }
 
-  private user({ name, password }: BasicLogin, client: string): RestCaller {
+  private user({ name, password }: BasicLogin, client: string, hasOwnForm: boolean): RestCaller {
     const { callers } = this.options.gateway;
     // Otherwise the user `default`, which has no password unless one is set, would make the tokens pointless.
     const bypassesTokens = (): boolean => this.digests.length > 0 && callers.needsNoPassword(name);
     const caller = callers.logIn(name, password, client);
     if (caller === undefined || bypassesTokens())
-      throw this.unauthorized('invalid user or password, or the user is disabled');
+      throw this.unauthorized('invalid user or password, or the user is disabled', hasOwnForm);
     return { ...caller, isAdmitted: () => caller.isAdmitted() && !bypassesTokens() };
   }
 
@@ -62,7 +67,8 @@ export class Credentials {
     return isKnown;
   }
 
-  private unauthorized(detail: string, bearerError = ''): ProblemException {
+  private unauthorized(detail: string, hasOwnForm: boolean, bearerError = ''): ProblemException {
+    if (hasOwnForm) return failure('UNAUTHORIZED', detail, { 'WWW-Authenticate': BEARER_CHALLENGE + bearerError });
     const bearer = this.digests.length > 0 ? [BEARER_CHALLENGE + bearerError] : [];
     return failure('UNAUTHORIZED', detail, { 'WWW-Authenticate': [...bearer, BASIC_CHALLENGE].join(', ') });
   }

@@ -42,6 +42,11 @@ const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string, RouteC
   ['PUT stores/:store/keys/:key', (request) => withKey('SET', request)],
   ['DELETE stores/:store/keys/:key', (request) => withKey('DEL', request)],
   ['GET stores/:store/collections/:key', (request) => withKey('TYPE', request)],
+  ['POST stores/:store/collections/:key', (request) => withKey('TYPE', request)],
+  ['GET stores/:store/scan', plain('SCAN', '0')],
+  ['GET stores/:store/metadata/:key', (request) => withKey('TYPE', request)],
+  ['PUT stores/:store/ttl/:key', (request) => withKey('PEXPIRE', request)],
+  ['DELETE stores/:store/ttl/:key', (request) => withKey('PERSIST', request)],
   ['GET stores/:store/history/:key', (request) => withKey('HISTORY', request)],
   ['POST stores/:store/restore', plain('RESTORE-TO')],
   ['POST stores/:store/batch/get', plain('GET')],
@@ -72,6 +77,9 @@ const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string, RouteC
   ['GET cluster/repair', plain('CLUSTER', 'REPAIRS')],
   ['GET cluster/events', plain('CLUSTER', 'EVENTS')],
   ['GET cluster/hotkeys', plain('HOTKEYS')],
+  ['GET cluster/slowlog', plain('SLOWLOG', 'GET')],
+  ['GET cluster/latency', plain('LATENCY', 'HISTOGRAM')],
+  ['GET cluster/stats', plain('HSTATS')],
 ]);
 
 /** `path` is the pattern of the route, such as `/api/v1/stores/:store`. HEAD needs the same rights as GET. */

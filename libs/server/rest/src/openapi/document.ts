@@ -7,8 +7,10 @@ import { describeCluster } from './cluster-api.js';
 import { describeClusterOperations } from './cluster-operations-api.js';
 import { describeCollections } from './collections-api.js';
 import { describeConfig } from './config-api.js';
+import { describeDiagnostics } from './diagnostics-api.js';
 import { describeHistory } from './history-api.js';
 import { describeHotKeys } from './hot-keys-api.js';
+import { describeKeyBrowsing } from './key-browsing-api.js';
 import { describeKeys } from './keys-api.js';
 import { describeNodeTools } from './node-tools-api.js';
 import { describeStores } from './stores-api.js';
@@ -61,7 +63,9 @@ function describeOnce(): void {
   describeCluster();
   describeClusterOperations();
   describeHotKeys();
+  describeDiagnostics();
   describeCollections();
+  describeKeyBrowsing();
   describeNodeTools();
   describeConfig();
 }

@@ -24,6 +24,8 @@ import { KEY_PATH_ENCODINGS } from '../key-queries.js';
 import { REST_BOUNDS } from '../rest-options.js';
 import { filterStatisticsReply } from '../store-replies.js';
 import { COLLECTION_SCHEMAS } from './collection-schemas.js';
+import { DIAGNOSTICS_SCHEMAS } from './diagnostics-schemas.js';
+import { KEY_BROWSING_SCHEMAS } from './key-browsing-schemas.js';
 import { OPERATION_SCHEMAS } from './operation-schemas.js';
 import { RING_SCHEMAS } from './ring-schemas.js';
 import {
@@ -174,6 +176,8 @@ export const SCHEMAS = {
   }),
   ...HISTORY_SCHEMAS,
   ...COLLECTION_SCHEMAS,
+  ...KEY_BROWSING_SCHEMAS,
+  ...DIAGNOSTICS_SCHEMAS,
   GetEntry: object('A key to read.', { ...KEY_FIELDS, encoding: encoding('How the value is wanted.') }, [
     'key_encoding',
     'encoding',

@@ -1,0 +1,58 @@
+/** The OpenAPI description of the slow log, latency and statistics routes. */
+import { ApiOperation, ApiTags } from '@nestjs/swagger';
+import { StoreSummary } from '#libs/commands';
+import { storeFromPreset } from '#libs/control/cluster';
+import { DEFAULT_SLOW_LOG_ENTRIES, DiagnosticsController } from '../diagnostics-controller.js';
+import { statisticsReply } from '../store-replies.js';
+import { COMMON_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses, query } from './describe.js';
+
+const SLOW_REQUEST = {
+  id: 7,
+  time: '2026-01-05T10:00:00.000Z',
+  duration_us: 468_437,
+  arguments: ['set', 'user:7', 'ada'],
+  encoding: 'utf8',
+  client_address: '10.0.0.9:51234',
+  client_name: 'checkout',
+  gateway: 'gateway-1',
+  node: 'storage-3',
+  store: 'default',
+  trace_id: '2018962c31dd54599bdbd51490835075',
+  error: null,
+};
+const LATENCY = { command: 'get', calls: 12, buckets: [{ le_us: 256, count: 12 }] };
+const STORE = storeFromPreset('general', { name: 'default', memoryLimitBytes: 268_435_456 });
+
+export function describeDiagnostics(): void {
+  describe(
+    DiagnosticsController,
+    'slowLog',
+    ...operation('listSlowRequests', 'List the latest slow requests'),
+    query(
+      'count',
+      'The maximum number of entries.',
+      { type: 'integer', minimum: 1, maximum: 1000, default: DEFAULT_SLOW_LOG_ENTRIES },
+      DEFAULT_SLOW_LOG_ENTRIES,
+    ),
+    jsonResponse(200, 'The entries', 'SlowLog', { entries: [SLOW_REQUEST], trace_url: null }),
+    ...problemResponses(['INVALID_REQUEST', 'count is "0"; allowed: an integer from 1 to 1000'], ...COMMON_PROBLEMS),
+  );
+  describe(
+    DiagnosticsController,
+    'latency',
+    ...operation('listLatencies', 'Show the calls and the latency histogram of each command'),
+    jsonResponse(200, 'The histograms', 'Latencies', { commands: [LATENCY] }),
+    ...problemResponses(...COMMON_PROBLEMS),
+  );
+  describe(
+    DiagnosticsController,
+    'stats',
+    ...operation('listStatistics', 'Show the statistics of all stores'),
+    jsonResponse(200, 'The statistics', 'AllStatistics', { stores: [statisticsReply(STORE, new StoreSummary())] }),
+    ...problemResponses(['CLUSTER_DOWN', 'The cluster is down'], ...COMMON_PROBLEMS),
+  );
+}
+
+function operation(operationId: string, summary: string): MethodDecorator[] {
+  return [ApiTags('cluster'), ApiOperation({ operationId, summary }), ...commonHeaders()];
+}

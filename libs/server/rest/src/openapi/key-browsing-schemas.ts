@@ -1,0 +1,41 @@
+import { VALUE_TYPES } from '#libs/commands';
+import { EDIT_COMMANDS, MAX_EDIT_ARGUMENTS } from '../collection-edits.js';
+import { REST_BOUNDS } from '../rest-options.js';
+import { choice, count, encoding, KEY_FIELDS, list, nullable, object, text, TTL_LEFT } from './schema-parts.js';
+
+/** The bodies of the routes that list keys, describe one, and change its TTL or elements. */
+export const KEY_BROWSING_SCHEMAS = {
+  KeyPage: object('A page of keys.', {
+    keys: list(object('A key.', KEY_FIELDS), 'In no particular order.'),
+    next_cursor: nullable('string', 'Null on the last page.'),
+  }),
+  KeyMetadata: object(
+    'What a key holds.',
+    {
+      type: choice(VALUE_TYPES, 'The type of the key.'),
+      ttl_ms: TTL_LEFT,
+      length: count('The bytes of a string, or the elements of a collection.'),
+      preview: { ...text('The first bytes of a string, in base64.'), contentEncoding: 'base64' },
+    },
+    ['preview'],
+  ),
+  Ttl: object('A time to live.', {
+    ttl_ms: { type: 'integer', minimum: 1, maximum: REST_BOUNDS.maxTtlMs, description: 'Milliseconds from now.' },
+  }),
+  CollectionEdit: object(
+    'A command for the key in the path.',
+    {
+      command: choice(EDIT_COMMANDS, 'The name of the command.'),
+      arguments: {
+        ...list(text('An argument.'), 'The arguments after the key.'),
+        minItems: 1,
+        maxItems: MAX_EDIT_ARGUMENTS,
+      },
+      encoding: encoding('Of all arguments.'),
+    },
+    ['encoding'],
+  ),
+  CollectionEditResult: object('The outcome of an edit.', {
+    result: { type: ['number', 'string', 'null'], description: 'The reply of the command.' },
+  }),
+};
