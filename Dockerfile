@@ -13,6 +13,7 @@ COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
 COPY tsconfig.json tsconfig.build.json .swcrc ./
 COPY scripts scripts
+COPY console console
 COPY libs libs
 COPY apps apps
 RUN npm run build

@@ -40,6 +40,8 @@ x-gateway: &gateway
   environment: &gateway-environment
     <<: *environment
     HC_NODE_ID: gateway-1
+    # The web console links to traces here. The address is for the browser, so it has the published port.
+    HC_HTTP_TRACE_URL: 'http://localhost:${JAEGER_PORT:-16686}/trace/{trace_id}'
     # Cluster clients connect to the announced address, so it must be one that they can reach: the published port.
     HC_ADVERTISE_HOST: ${HC_ADVERTISE_HOST:-127.0.0.1}
     HC_ADVERTISE_RESP_PORT: ${HC_RESP_PORT:-6379}

@@ -67,6 +67,8 @@ describe('the container image', () => {
         client.close();
         const value = await fetch(`http://127.0.0.1:${httpPort}/api/v1/stores/default/keys/greeting`);
         expect(await value.text()).toBe('hello');
+        const page = await fetch(`http://127.0.0.1:${httpPort}/console`);
+        expect(await page.text()).toContain('<title>HyperCache</title>');
         await promisify(execFile)(process.execPath, ['healthcheck.mjs'], {
           cwd: image.folder,
           env: { HC_ADMIN_PORT: String(adminPort) },

@@ -83,7 +83,9 @@ describe('the package', () => {
   it('holds the bundled programs, and no specs, benchmarks, chaos runner or simulator', () => {
     const chunks = packedFiles.filter((path) => /^dist\/shared\/[^/]+\.js$/.test(path));
     const library = packedFiles.filter((path) => /^dist\/cache\/[\w/-]+\.(js|d\.ts)$/.test(path));
-    expect(packedFiles.filter((path) => !chunks.includes(path) && !library.includes(path)).toSorted()).toEqual([
+    const consoleFiles = packedFiles.filter((path) => path.startsWith('dist/console/'));
+    const generated = [...chunks, ...library, ...consoleFiles];
+    expect(packedFiles.filter((path) => !generated.includes(path)).toSorted()).toEqual([
       'CHANGELOG.md',
       'LICENSE',
       'README.md',
@@ -144,6 +146,8 @@ describe('the package', () => {
       const origin = /HTTP (http:\S+),/.exec(server.output())![1];
       const asset = await fetch(`${origin}/docs/swagger-ui.css`, { headers: { connection: 'close' } });
       expect(await asset.text()).toContain('.swagger-ui');
+      const page = await fetch(`${origin}/console`, { headers: { connection: 'close' } });
+      expect(await page.text()).toContain('<title>HyperCache</title>');
       expect(await server.stop()).toEqual([0, null]);
       expect(existsSync(join(project, 'data/standalone'))).toBe(true);
       expect(existsSync(join(project, 'node_modules/hypercache/data'))).toBe(false);

@@ -17,8 +17,11 @@ const isLibIndex = (file: SourceFile): boolean => file.path.endsWith('/src/index
 const isTest = (file: SourceFile): boolean => isSpec(file) || file.path.endsWith('.contract.ts');
 const pathsOf = (files: readonly SourceFile[]): string[] => files.map((file) => file.path);
 
-const production = sourceFiles(['apps', 'libs']).filter((file) => !isTest(file));
-const everything = sourceFiles(['apps', 'libs', 'bench', 'chaos', 'test', 'scripts'], ['.ts', '.mjs']);
+const production = sourceFiles(['apps', 'libs', 'console'], ['.ts', '.tsx']).filter((file) => !isTest(file));
+const everything = sourceFiles(
+  ['apps', 'libs', 'bench', 'chaos', 'console', 'test', 'scripts'],
+  ['.ts', '.tsx', '.mjs'],
+);
 
 function hasOpeningComment(file: SourceFile): boolean {
   const body = file.text.replace(/^import [^;]*;\n/gm, '');

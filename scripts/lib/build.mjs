@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { buildConsole, isConsoleBuilt } from './build-console.mjs';
 import { bundle } from './bundle.mjs';
 import { compileSources } from './compilers.mjs';
 import { withLock } from './lock.mjs';
@@ -72,6 +73,10 @@ function writeStamp(stamp) {
 
 /** True when dist mirrors the sources. */
 export function isBuilt() {
+  return isCompiled() && isConsoleBuilt();
+}
+
+function isCompiled() {
   const files = sources();
   if (!outputsExist(files)) return false;
   const stamp = readStamp();
@@ -93,7 +98,7 @@ function removeStaleOutputs(files) {
 }
 
 /**
- * Compiles apps, libs, bench and chaos into dist, unless dist is up to date.
+ * Compiles apps, libs, bench, chaos and the console into dist, unless dist is up to date.
  * @param {{ clean?: boolean, quiet?: boolean }} [options] clean: start from an empty dist
  * @returns {Promise<boolean>} whether there was something to do
  * @throws {Error} with the compiler's output
@@ -103,9 +108,16 @@ export async function build(options = {}) {
   return withLock('build', async () => {
     if (options.clean) rmSync(DIST, { recursive: true, force: true });
     if (isBuilt()) return false;
-    await (options.quiet ? compile() : withProgress({ begins: 'building', ended: 'built' }, compile));
+    await (options.quiet ? buildStale() : withProgress({ begins: 'building', ended: 'built' }, buildStale));
     return true;
   });
+}
+
+/** Both builds run to their end, so that neither writes to dist after the lock is released. */
+async function buildStale() {
+  const results = await Promise.allSettled([buildConsole(), isCompiled() ? undefined : compile()]);
+  const failed = results.find(({ status }) => status === 'rejected');
+  if (failed !== undefined) throw failed.reason;
 }
 
 async function compile() {

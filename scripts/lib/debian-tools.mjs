@@ -16,6 +16,7 @@ const PACKAGE_OF_PROGRAM = {
   curl: 'curl',
   // Only the long specs need these, and they are large.
   ...(IS_LONG_RUN && {
+    ...(process.env.CHROMIUM === undefined && { chromium: 'chromium' }),
     prometheus: 'prometheus',
     promtool: 'prometheus',
     amtool: 'prometheus-alertmanager',

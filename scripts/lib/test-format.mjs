@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { inRoot } from './paths.mjs';
 
-const SOURCES = '**/*.{ts,mjs}';
+const SOURCES = '**/*.{ts,tsx,mjs}';
 /** With more suspect files than this, Prettier checks everything, which keeps its command line short. */
 const MAX_LISTED_FILES = 200;
 

@@ -32,11 +32,18 @@ async function buildStep() {
 }
 
 /** The native compiler takes a fifth of the time of tsc. It is a preview, so `npm run test:long` uses tsc. */
-function checkTypes() {
-  const args = ['--noEmit', '-p', 'tsconfig.build.json', '--tsBuildInfoFile'];
+function checkProject(config, name) {
+  const args = ['--noEmit', '-p', config, '--tsBuildInfoFile'];
   return process.env.TEST_LONG === '1'
-    ? node('typescript/bin/tsc', ...args, join(CACHE_DIR, 'types.tsbuildinfo'))
-    : node('@typescript/native-preview/bin/tsgo', ...args, join(CACHE_DIR, 'native-types.tsbuildinfo'));
+    ? node('typescript/bin/tsc', ...args, join(CACHE_DIR, `${name}.tsbuildinfo`))
+    : node('@typescript/native-preview/bin/tsgo', ...args, join(CACHE_DIR, `native-${name}.tsbuildinfo`));
+}
+
+/** The console is a project of its own, because it has the browser's globals instead of Node's. */
+async function checkTypes() {
+  const server = await checkProject('tsconfig.build.json', 'types');
+  const browser = await checkProject('console/tsconfig.json', 'console-types');
+  return { ok: server.ok && browser.ok, output: server.output + browser.output };
 }
 
 /** name → check, in the order in which they start. */

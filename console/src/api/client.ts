@@ -1,0 +1,86 @@
+/** Calls the REST API. The credentials stay in this module's memory, so reloading the page logs out. */
+import { base64Of, utf8 } from '../data/bytes.js';
+
+/** Relative to the page, so that the console also works below a proxy's path prefix. */
+const API_URL = '../api/v1/';
+const READ_TIMEOUT_MS = 30_000;
+/** A larger JSON reply would make the page unresponsive. */
+const MAX_JSON_BYTES = 8 * 1024 * 1024;
+
+export class ApiError extends Error {
+  /** `status` is 0 if the gateway did not report the error. */
+  constructor(
+    message: string,
+    readonly status: number,
+    readonly code: string,
+  ) {
+    super(message);
+  }
+}
+
+export interface RequestOptions {
+  readonly query?: Readonly<Record<string, string | number | undefined>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly json?: unknown;
+  readonly body?: BodyInit;
+  readonly signal?: AbortSignal;
+}
+
+let authorization: string | undefined;
+let onUnauthorized = (): void => undefined;
+
+export function basicAuthorization(user: string, password: string): string {
+  return `Basic ${base64Of(utf8(`${user}:${password}`))}`;
+}
+
+export function setAuthorization(header: string | undefined): void {
+  authorization = header;
+}
+
+/** Sets the function that is called when the gateway replies with 401. */
+export function watchUnauthorized(listener: () => void): void {
+  onUnauthorized = listener;
+}
+
+/** Rejects with an {@link ApiError} unless the status is 2xx. */
+export async function send(method: string, path: string, options: RequestOptions = {}): Promise<Response> {
+  const url = new URL(API_URL + path, location.href);
+  for (const [name, value] of Object.entries(options.query ?? {})) {
+    if (value !== undefined) url.searchParams.set(name, String(value));
+  }
+  const headers = new Headers({ 'X-Requested-With': 'login-form', ...options.headers });
+  if (authorization !== undefined) headers.set('Authorization', authorization);
+  if (options.json !== undefined) headers.set('Content-Type', 'application/json');
+  const body = options.json === undefined ? options.body : JSON.stringify(options.json);
+  const response = await fetch(url, { method, headers, body, cache: 'no-store', signal: options.signal }).catch(() => {
+    const outcome = method === 'GET' ? '' : ' The change may or may not have been made.';
+    throw new ApiError(`The gateway did not reply.${outcome}`, 0, 'UNREACHABLE');
+  });
+  if (response.ok) return response;
+  if (response.status === 401) onUnauthorized();
+  throw await errorOf(response);
+}
+
+export async function get<T>(path: string, query?: RequestOptions['query']): Promise<T> {
+  const response = await send('GET', path, { query, signal: AbortSignal.timeout(READ_TIMEOUT_MS) });
+  if (Number(response.headers.get('Content-Length')) > MAX_JSON_BYTES) {
+    await response.body?.cancel();
+    throw new ApiError('The reply is too large to show. Use a Redis client to read it.', 0, 'TOO_LARGE');
+  }
+  return (await response.json()) as T;
+}
+
+export function storePath(store: string): string {
+  return `stores/${encodeURIComponent(store)}`;
+}
+
+export function hasCode(error: unknown, code: string): boolean {
+  return error instanceof ApiError && error.code === code;
+}
+
+/** A proxy's error page is not a problem document. */
+async function errorOf(response: Response): Promise<ApiError> {
+  const problem = (await response.json().catch(() => null)) as Partial<Record<string, string>> | null;
+  const { title = `The request failed with status ${response.status}`, detail, code = 'HTTP_ERROR' } = problem ?? {};
+  return new ApiError(detail === undefined ? title : `${title}: ${detail}`, response.status, code);
+}

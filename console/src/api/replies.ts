@@ -1,0 +1,154 @@
+/** The fields of the REST replies that the console uses. `/docs` describes all of them. */
+import type { Encoding } from '../data/bytes.js';
+
+export interface ClusterNode {
+  readonly id: string;
+  readonly role: string;
+  readonly state: string;
+  readonly self: boolean;
+  readonly address: { readonly host: string };
+  readonly partitions: number;
+  readonly copies?: number;
+  readonly zone?: string;
+  readonly version?: string;
+}
+
+export interface Cluster {
+  readonly mode: string;
+  readonly state: string;
+  readonly coordinators: string;
+  readonly refused_stores: readonly string[];
+  readonly rebalance_stopped: boolean;
+  readonly health: {
+    readonly state: string;
+    readonly slow_nodes: readonly string[];
+    readonly lagging_replicas: readonly string[];
+    readonly refusing_disks: readonly string[];
+    readonly down_nodes: readonly string[];
+    readonly missing_coordinators: readonly string[];
+    readonly split: boolean;
+  };
+  readonly leader: { readonly id: string | null };
+  readonly partitions: { readonly total: number; readonly served: number; readonly under_replicated: number };
+  readonly nodes: readonly ClusterNode[];
+  readonly absent: readonly string[];
+}
+
+export interface Partition {
+  readonly partition: number;
+  readonly epoch: number;
+  readonly primary: string | null;
+  readonly owners: readonly string[];
+  readonly moving_to: string | null;
+}
+
+export interface Move {
+  readonly partition: number;
+  readonly from: string;
+  readonly to: string;
+  readonly bytes: number;
+  readonly since: string;
+  readonly state: string;
+}
+
+export interface CommandLatency {
+  readonly command: string;
+  readonly calls: number;
+  /** The counts are cumulative. */
+  readonly buckets: readonly { readonly le_us: number; readonly count: number }[];
+}
+
+export interface StoreStatistics {
+  readonly store: string;
+  readonly health: string;
+  readonly items: number;
+  readonly used_bytes: number;
+  readonly limit_bytes: number;
+  readonly hits: number;
+  readonly misses: number;
+  readonly evicted: number;
+}
+
+export interface Store {
+  readonly name: string;
+  readonly type: string;
+  readonly policy: string;
+  readonly replicas: number;
+  readonly history_ms: number;
+  readonly [setting: string]: unknown;
+}
+
+export interface EncodedKey {
+  readonly key: string;
+  readonly key_encoding: Encoding;
+}
+
+export interface KeyPage {
+  readonly keys: readonly EncodedKey[];
+  readonly next_cursor: string | null;
+}
+
+export type CollectionType = 'hash' | 'list' | 'set' | 'zset' | 'stream';
+
+export interface KeyMetadata {
+  readonly type: 'string' | CollectionType;
+  readonly ttl_ms: number | null;
+  readonly length: number;
+  readonly preview?: string;
+}
+
+export interface CollectionPage {
+  readonly type: CollectionType;
+  readonly elements: readonly unknown[];
+  readonly next_cursor: string | null;
+}
+
+export interface Version {
+  readonly at_ms: number | null;
+  readonly cause: string;
+  readonly type?: string;
+  readonly value_bytes?: number | null;
+  readonly value?: string;
+}
+
+export interface Restored {
+  readonly set: number;
+  readonly deleted: number;
+  readonly left: number;
+  readonly skipped: number;
+}
+
+export interface SlowRequest {
+  readonly id: number;
+  readonly time: string;
+  readonly duration_us: number;
+  readonly arguments: readonly string[];
+  readonly encoding: Encoding;
+  readonly client_address: string;
+  readonly client_name: string | null;
+  readonly gateway: string | null;
+  readonly node: string | null;
+  readonly store: string | null;
+  readonly trace_id: string | null;
+  readonly error: string | null;
+}
+
+export interface SlowLog {
+  readonly entries: readonly SlowRequest[];
+  readonly trace_url: string | null;
+}
+
+export interface HotKey extends EncodedKey {
+  readonly store: string;
+  readonly database: number;
+  readonly node: string | null;
+  readonly requests: number;
+  readonly requests_per_second: number;
+}
+
+export interface ClusterEvent {
+  readonly index: number;
+  readonly time: string;
+  readonly name: string;
+  readonly fields: Readonly<Record<string, string>>;
+}

@@ -1,0 +1,53 @@
+/** Loads data for a component, and optionally polls it. */
+import { useEffect, useEffectEvent, useState } from 'react';
+import { ApiError } from './client.js';
+
+export const POLL_MS = 2000;
+
+export interface Resource<T> {
+  /** The latest data. It is kept after a failed poll. */
+  readonly data?: T;
+  readonly error?: Error;
+  reload(): void;
+}
+
+interface Options {
+  /** The time from the end of one request to the start of the next. */
+  readonly pollMs?: number;
+  /** A change loads the data again, and keeps the old data visible meanwhile. */
+  readonly revision?: number;
+}
+
+/**
+ * A change of `id` discards the data and loads it again. Polling pauses while the tab is hidden, and stops on a 403,
+ * because each refusal is written to the ACL log.
+ */
+export function useResource<T>(id: string, load: () => Promise<T>, options: Options = {}): Resource<T> {
+  const { pollMs, revision } = options;
+  const [state, setState] = useState<{ id: string; data?: T; error?: Error }>({ id });
+  const [reloads, setReloads] = useState(0);
+  const loadLatest = useEffectEvent(load);
+  useEffect(() => {
+    let isCurrent = true;
+    let timer: number | undefined;
+    const schedule = (): void => {
+      if (isCurrent && pollMs !== undefined) timer = setTimeout(() => (document.hidden ? schedule() : run()), pollMs);
+    };
+    const run = async (): Promise<void> => {
+      try {
+        const data = await loadLatest();
+        if (isCurrent) setState({ id, data });
+      } catch (error) {
+        if (isCurrent) setState((old) => ({ id, data: old.id === id ? old.data : undefined, error: error as Error }));
+        if (error instanceof ApiError && error.status === 403) return;
+      }
+      schedule();
+    };
+    void run();
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [id, pollMs, revision, reloads]);
+  return { ...(state.id === id && state), reload: () => setReloads((count) => count + 1) };
+}

@@ -1,0 +1,62 @@
+/** The timeline of cluster events, newest first. */
+import { type ReactNode, useState } from 'react';
+import { get } from '../api/client.js';
+import type { ClusterEvent } from '../api/replies.js';
+import { POLL_MS, useResource } from '../api/use-resource.js';
+import { formatTime } from '../data/format.js';
+import { Loaded } from '../parts/feedback.js';
+import { Card, Table } from '../parts/layout.js';
+
+const MAX_EVENTS = 200;
+const TYPES = ['cluster', 'node', 'partition', 'store', 'setting', 'user', 'script'];
+/** One failover causes an event for each partition, which would hide all others. */
+const WITHOUT_PARTITIONS = TYPES.filter((type) => type !== 'partition').join(',');
+const TONES: Readonly<Record<string, string>> = {
+  NodeDown: 'bad',
+  NodeSuspected: 'warning',
+  NodeDraining: 'warning',
+  MoveAborted: 'warning',
+  StoreDropped: 'warning',
+  NodeJoined: 'good',
+  NodeUp: 'good',
+};
+
+export function EventsPage(): ReactNode {
+  const [type, setType] = useState(WITHOUT_PARTITIONS);
+  const load = () => get<{ events: ClusterEvent[] }>('cluster/events', { type, limit: MAX_EVENTS });
+  const events = useResource(type, load, { pollMs: POLL_MS });
+  const filter = (
+    <select aria-label="Event type" value={type} onChange={(event) => setType(event.target.value)}>
+      <option value={WITHOUT_PARTITIONS}>All except partitions</option>
+      <option value={TYPES.join(',')}>All</option>
+      {TYPES.map((each) => (
+        <option key={each}>{each}</option>
+      ))}
+    </select>
+  );
+  return (
+    <Card title="Latest events" aside={filter}>
+      <Loaded resource={events}>
+        {(data) => (
+          <Table columns={['Time', 'Event', 'Details']} empty="There are no events of this type.">
+            {data.events.toReversed().map(({ index, time, name, fields }) => (
+              <tr key={`${index} ${name}`}>
+                <td className="nowrap">{formatTime(time)}</td>
+                <td>
+                  <span className={`badge ${TONES[name] ?? 'plain'}`}>{name}</span>
+                </td>
+                <td className="wide">
+                  {Object.entries(fields).map(([field, value]) => (
+                    <span key={field} className="pair">
+                      <span className="muted">{field}</span> {value}{' '}
+                    </span>
+                  ))}
+                </td>
+              </tr>
+            ))}
+          </Table>
+        )}
+      </Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,77 @@
+/** For each type of collection: how an element becomes a table row, and the commands that edit it. */
+import type { CollectionEdit } from '../../api/keys.js';
+import type { CollectionType } from '../../api/replies.js';
+import { type Bytes, fromBase64, utf8 } from '../../data/bytes.js';
+
+export type Row = readonly Bytes[];
+
+export interface CollectionKind {
+  readonly columns: readonly string[];
+  /** `element` has its strings in base64. `index` counts from the start of a list. */
+  readonly row: (element: never, index: number) => Row;
+  /** The fields of the form that adds an element. */
+  readonly inputs: readonly string[];
+  readonly add: (inputs: Row) => CollectionEdit;
+  /** Replaces the second column of a row. */
+  readonly change?: (row: Row, value: Bytes) => CollectionEdit;
+  readonly remove: (row: Row) => CollectionEdit;
+  readonly addNote?: string;
+  readonly changeNote?: string;
+  readonly removeNote?: string;
+}
+
+interface Field {
+  readonly field: string;
+  readonly value: string;
+}
+
+const edit = (command: string, ...words: Row): CollectionEdit => ({ command, arguments: words });
+const fieldRow = ({ field, value }: Field): Row => [fromBase64(field), fromBase64(value)];
+
+export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> = {
+  hash: {
+    columns: ['Field', 'Value'],
+    row: fieldRow,
+    inputs: ['Field', 'Value'],
+    add: (inputs) => edit('HSET', ...inputs),
+    change: ([field], value) => edit('HSET', field, value),
+    remove: ([field]) => edit('HDEL', field),
+    addNote: 'If the field exists, its value is replaced.',
+  },
+  list: {
+    columns: ['Index', 'Value'],
+    row: (value: string, index) => [utf8(String(index)), fromBase64(value)],
+    inputs: ['Value'],
+    add: (inputs) => edit('RPUSH', ...inputs),
+    change: ([index], value) => edit('LSET', index, value),
+    remove: ([, value]) => edit('LREM', utf8('1'), value),
+    addNote: 'The value is appended to the list.',
+    changeNote: 'This replaces the element that has this index when you save, even if the list has changed.',
+    removeNote: 'The first element with this value is removed.',
+  },
+  set: {
+    columns: ['Member'],
+    row: (member: string) => [fromBase64(member)],
+    inputs: ['Member'],
+    add: (inputs) => edit('SADD', ...inputs),
+    remove: ([member]) => edit('SREM', member),
+  },
+  zset: {
+    columns: ['Member', 'Score'],
+    row: ({ member, score }: { member: string; score: number | string }) => [fromBase64(member), utf8(String(score))],
+    inputs: ['Member', 'Score'],
+    add: ([member, score]) => edit('ZADD', score, member),
+    change: ([member], score) => edit('ZADD', score, member),
+    remove: ([member]) => edit('ZREM', member),
+    addNote: 'If the member exists, its score is replaced.',
+  },
+  stream: {
+    columns: ['Id', 'Fields'],
+    row: ({ id, fields }: { id: string; fields: Field[] }) => [utf8(id), ...fields.flatMap(fieldRow)],
+    inputs: ['Field', 'Value'],
+    add: (inputs) => edit('XADD', utf8('*'), ...inputs),
+    remove: ([id]) => edit('XDEL', id),
+  },
+};
+
+export const KEY_TYPES = ['string', ...Object.keys(COLLECTION_KINDS)];

@@ -1,0 +1,135 @@
+/** One key: its type, TTL, value and history. */
+import { type ReactNode, useState } from 'react';
+import { hasCode } from '../../api/client.js';
+import { getForKey, type KeyAddress, MAX_KEY_BYTES, sendForKey } from '../../api/keys.js';
+import type { KeyMetadata } from '../../api/replies.js';
+import { useResource } from '../../api/use-resource.js';
+import { counted, formatBytes, formatMs } from '../../data/format.js';
+import { BytesText } from '../../parts/bytes-text.js';
+import { Empty, Loaded } from '../../parts/feedback.js';
+import { DialogButton, fieldText } from '../../parts/form.js';
+import { CollectionValue } from './collection-value.js';
+import { KeyHistory } from './key-history.js';
+import { PREVIEW_BYTES, readString, type StringEntry, StringValue } from './string-value.js';
+
+interface Entry extends KeyMetadata {
+  readonly string?: StringEntry;
+}
+
+/** Returns null if the key does not exist. */
+async function readEntry(address: KeyAddress): Promise<Entry | null> {
+  if (address.key.length === 0 || address.key.length > MAX_KEY_BYTES) {
+    throw new Error(
+      `The console opens keys of 1 byte to ${formatBytes(MAX_KEY_BYTES)}. Use a Redis client for this one.`,
+    );
+  }
+  try {
+    const metadata = await getForKey<KeyMetadata>('metadata', address, { preview: PREVIEW_BYTES });
+    return metadata.type === 'string' ? { ...metadata, string: await readString(address, metadata) } : metadata;
+  } catch (error) {
+    if (hasCode(error, 'NO_SUCH_KEY')) return null;
+    throw error;
+  }
+}
+
+interface KeyDetailProps {
+  readonly address: KeyAddress;
+  /** Called when the key may have been deleted or created. */
+  readonly onListChange: () => void;
+}
+
+export function KeyDetail({ address, onListChange }: KeyDetailProps): ReactNode {
+  const entry = useResource('entry', () => readEntry(address));
+  const [revision, setRevision] = useState(0);
+  const reload = (): void => {
+    entry.reload();
+    setRevision((old) => old + 1);
+  };
+  const reloadAll = (): void => {
+    reload();
+    onListChange();
+  };
+  return (
+    <div className="stack">
+      <section className="card" aria-label="Selected key">
+        <header>
+          <h2>
+            <BytesText bytes={address.key} />
+          </h2>
+          <div className="row">
+            <button onClick={reload}>Refresh</button>
+            {entry.data && (
+              <KeyActions address={address} ttlMs={entry.data.ttl_ms} onChange={reload} onDelete={reloadAll} />
+            )}
+          </div>
+        </header>
+        <Loaded resource={entry}>
+          {(data) =>
+            data === null ? (
+              <Empty>This key does not exist.</Empty>
+            ) : (
+              <>
+                <p className="row">
+                  <span className="badge plain">{data.type}</span>
+                  <span>{data.type === 'string' ? formatBytes(data.length) : counted(data.length, 'element')}</span>
+                  <span className="muted">
+                    {data.ttl_ms === null ? 'No TTL' : `Expires in ${formatMs(data.ttl_ms)}`}
+                  </span>
+                </p>
+                {data.string && <StringValue address={address} entry={data.string} onChange={reload} />}
+                {data.type !== 'string' && (
+                  <CollectionValue
+                    key={data.type}
+                    address={address}
+                    type={data.type}
+                    revision={revision}
+                    onChange={reload}
+                  />
+                )}
+              </>
+            )
+          }
+        </Loaded>
+      </section>
+      {entry.data !== undefined && <KeyHistory address={address} revision={revision} onRestore={reloadAll} />}
+    </div>
+  );
+}
+
+interface KeyActionsProps {
+  readonly address: KeyAddress;
+  readonly ttlMs: number | null;
+  readonly onChange: () => void;
+  readonly onDelete: () => void;
+}
+
+function KeyActions({ address, ttlMs, onChange, onDelete }: KeyActionsProps): ReactNode {
+  const setTtl = async (fields: FormData): Promise<void> => {
+    const seconds = fieldText(fields, 'seconds');
+    if (seconds === '') await sendForKey('DELETE', 'ttl', address);
+    else await sendForKey('PUT', 'ttl', address, { json: { ttl_ms: Number(seconds) * 1000 } });
+    onChange();
+  };
+  return (
+    <>
+      <DialogButton label="Set TTL" title="Set the TTL" confirm="Save" action={setTtl}>
+        <p>The key is deleted when the time is up. Leave the field empty to remove the TTL.</p>
+        <label>
+          Seconds from now
+          <input name="seconds" type="number" min={1} defaultValue={ttlMs === null ? '' : Math.ceil(ttlMs / 1000)} />
+        </label>
+      </DialogButton>
+      <DialogButton
+        label="Delete"
+        title="Delete this key?"
+        confirm="Delete key"
+        isDestructive
+        action={() => sendForKey('DELETE', 'keys', address).then(onDelete)}
+      >
+        <p>
+          <BytesText bytes={address.key} /> is deleted from the store {address.store}.
+        </p>
+      </DialogButton>
+    </>
+  );
+}

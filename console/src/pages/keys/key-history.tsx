@@ -1,0 +1,102 @@
+/** Lists the versions of a key, and restores one. */
+import type { ReactNode } from 'react';
+import { hasCode } from '../../api/client.js';
+import { getForKey, type KeyAddress, restore } from '../../api/keys.js';
+import type { Version } from '../../api/replies.js';
+import { useResource } from '../../api/use-resource.js';
+import { fromBase64, literalPattern, textOf } from '../../data/bytes.js';
+import { formatBytes, formatTime } from '../../data/format.js';
+import { BytesText } from '../../parts/bytes-text.js';
+import { Empty, Loaded } from '../../parts/feedback.js';
+import { DialogButton } from '../../parts/form.js';
+import { Card, Table } from '../../parts/layout.js';
+
+const MAX_VERSIONS = 50;
+
+/** Returns null if the store keeps no history. */
+async function readVersions(address: KeyAddress): Promise<readonly Version[] | null> {
+  try {
+    return (await getForKey<{ versions: Version[] }>('history', address, { count: MAX_VERSIONS })).versions;
+  } catch (error) {
+    if (hasCode(error, 'NO_HISTORY')) return null;
+    throw error;
+  }
+}
+
+/**
+ * Returns the time that restores a version. A restore addresses milliseconds, so a version that was replaced within its
+ * own millisecond has none. The version that the history began with lasted until the next one.
+ */
+function restoreTimeOf(version: Version, newer: Version | undefined): number | undefined {
+  if (newer?.at_ms == null || newer.at_ms === version.at_ms) return undefined;
+  return version.at_ms ?? newer.at_ms - 1;
+}
+
+interface KeyHistoryProps {
+  readonly address: KeyAddress;
+  readonly revision: number;
+  readonly onRestore: () => void;
+}
+
+export function KeyHistory({ address, revision, onRestore }: KeyHistoryProps): ReactNode {
+  const history = useResource('history', () => readVersions(address), { revision });
+  const restoreTo = async (atMs: number): Promise<void> => {
+    const name = textOf(address.key);
+    if (name === undefined) throw new Error('This key is not UTF-8. Restore it with RESTORE-TO in a Redis client.');
+    const { set, deleted, left, skipped } = await restore(address, { to: String(atMs), match: literalPattern(name) });
+    if (skipped > 0)
+      throw new Error('Nothing was restored: the history does not keep the elements of large collections.');
+    if (set + deleted + left === 0)
+      throw new Error('Nothing was restored: the key is absent now, and so is that version, or it has expired.');
+    onRestore();
+  };
+  return (
+    <Card title="History">
+      <Loaded resource={history}>
+        {(versions) =>
+          versions === null ? (
+            <Empty>This store keeps no history. You can turn it on in the store’s settings.</Empty>
+          ) : (
+            <Table columns={['Time', 'Cause', 'Value', '']} empty="The history has no version of this key.">
+              {versions.map((version, index) => {
+                const atMs = restoreTimeOf(version, versions[index - 1]);
+                return (
+                  <tr key={`${version.at_ms} ${versions.length - index}`}>
+                    <td className="nowrap">
+                      {version.at_ms === null ? 'Before the history' : formatTime(version.at_ms)}
+                    </td>
+                    <td>{version.cause}</td>
+                    <td className="wide">
+                      <VersionValue version={version} />
+                    </td>
+                    <td className="actions">
+                      {atMs !== undefined && (
+                        <DialogButton
+                          label="Restore"
+                          title="Restore this version?"
+                          confirm="Restore"
+                          isDestructive
+                          action={() => restoreTo(atMs)}
+                        >
+                          <p>
+                            <BytesText bytes={address.key} /> gets the value and expiry that it had at{' '}
+                            {formatTime(atMs)}. It is deleted if it did not exist then, or if that expiry has passed.
+                          </p>
+                        </DialogButton>
+                      )}
+                    </td>
+                  </tr>
+                );
+              })}
+            </Table>
+          )
+        }
+      </Loaded>
+    </Card>
+  );
+}
+
+function VersionValue({ version: { type, value, value_bytes: length } }: { readonly version: Version }): ReactNode {
+  if (value != null) return <BytesText bytes={fromBase64(value)} />;
+  return <span className="muted">{length == null ? type : `${type}, ${formatBytes(length)}`}</span>;
+}

@@ -1,0 +1,97 @@
+/** Shows, edits, downloads and replaces a string. Only the start of a large one is loaded. */
+import type { ReactNode } from 'react';
+import { hasCode } from '../../api/client.js';
+import { type KeyAddress, sendForKey } from '../../api/keys.js';
+import type { KeyMetadata } from '../../api/replies.js';
+import { type Bytes, fromBase64, shown } from '../../data/bytes.js';
+import { formatBytes } from '../../data/format.js';
+import { BytesField, fieldBytes, MAX_EDITED_BYTES } from '../../parts/bytes-text.js';
+import { Empty, Failure } from '../../parts/feedback.js';
+import { DialogButton, useSubmission } from '../../parts/form.js';
+
+export const PREVIEW_BYTES = 16 * 1024;
+const DOWNLOAD_URL_LIFETIME_MS = 60_000;
+
+export interface StringEntry {
+  readonly bytes: Bytes;
+  /** The version that was read. Undefined if `bytes` is only the start of the value. */
+  readonly etag?: string;
+}
+
+export async function readString(address: KeyAddress, { length, preview = '' }: KeyMetadata): Promise<StringEntry> {
+  if (length > MAX_EDITED_BYTES) return { bytes: fromBase64(preview) };
+  const response = await sendForKey('GET', 'keys', address);
+  const bytes = new Uint8Array(await response.arrayBuffer());
+  // The value can have grown since its length was read.
+  if (bytes.length > MAX_EDITED_BYTES) return { bytes: bytes.slice(0, PREVIEW_BYTES) };
+  return { bytes, etag: response.headers.get('ETag') ?? '*' };
+}
+
+interface StringValueProps {
+  readonly address: KeyAddress;
+  readonly entry: StringEntry;
+  readonly onChange: () => void;
+}
+
+export function StringValue({ address, entry: { bytes, etag }, onChange }: StringValueProps): ReactNode {
+  const isCut = etag === undefined;
+  const { text, isEscaped } = shown(bytes, isCut);
+  const download = useSubmission(() => save(address));
+  const replace = async (body: BodyInit): Promise<void> => {
+    const options = { body, query: { keep_ttl: 'true' }, headers: { 'If-Match': etag ?? '*' } };
+    await sendForKey('PUT', 'keys', address, options).catch((error: unknown) => {
+      if (!hasCode(error, 'PRECONDITION_FAILED')) throw error;
+      throw new Error('The key has changed since it was loaded, so nothing was saved. Cancel, refresh and try again.');
+    });
+    onChange();
+  };
+  return (
+    <>
+      {bytes.length === 0 ? <Empty>The value is empty.</Empty> : <pre tabIndex={0}>{text}</pre>}
+      {isCut && (
+        <p className="muted">
+          Only the first {formatBytes(bytes.length)} are shown. Download the value to see all of it.
+        </p>
+      )}
+      {isEscaped && <p className="muted">Bytes that are not printable text are shown as \xNN.</p>}
+      <div className="row">
+        {!isCut && (
+          <DialogButton
+            label="Edit"
+            title="Edit the value"
+            confirm="Save"
+            action={async (fields) => replace(fieldBytes(fields, 'Value'))}
+          >
+            <BytesField name="Value" initial={bytes} rows={12} />
+          </DialogButton>
+        )}
+        <DialogButton
+          label="Upload"
+          title="Replace the value with a file?"
+          confirm="Replace"
+          isDestructive
+          action={(fields) => replace(fields.get('file') as File)}
+        >
+          <label>
+            File
+            <input name="file" type="file" required />
+          </label>
+        </DialogButton>
+        <form className="inline" onSubmit={download.onSubmit}>
+          <button aria-disabled={download.isBusy}>Download</button>
+        </form>
+      </div>
+      <Failure error={download.error} />
+    </>
+  );
+}
+
+/** A plain link cannot be used, because it would not carry the credentials. */
+async function save(address: KeyAddress): Promise<void> {
+  const url = URL.createObjectURL(await (await sendForKey('GET', 'keys', address)).blob());
+  const name = shown(address.key)
+    .text.replace(/[^\w-]+/g, '_')
+    .slice(0, 100);
+  Object.assign(document.createElement('a'), { href: url, download: `${name}.bin` }).click();
+  setTimeout(() => URL.revokeObjectURL(url), DOWNLOAD_URL_LIFETIME_MS);
+}

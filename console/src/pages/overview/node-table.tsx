@@ -1,0 +1,85 @@
+/** The members of the cluster, with the actions for storage nodes. */
+import type { ReactNode } from 'react';
+import { send } from '../../api/client.js';
+import type { Cluster, ClusterNode } from '../../api/replies.js';
+import { Badge } from '../../parts/feedback.js';
+import { DialogButton } from '../../parts/form.js';
+import { Table } from '../../parts/layout.js';
+import type { NodeColors } from './ring.js';
+
+const ACTIONS = [
+  {
+    label: 'Fail over',
+    state: 'up',
+    method: 'POST',
+    path: 'failover',
+    effect: 'Other replicas become the primaries of its partitions. The node keeps its data.',
+  },
+  {
+    label: 'Drain',
+    state: 'up',
+    method: 'POST',
+    path: 'drain',
+    effect:
+      'All its partitions move to other nodes, which need the memory for them. The node can be stopped afterwards.',
+  },
+  { label: 'Undrain', state: 'draining', method: 'DELETE', path: 'drain', effect: 'Partitions move back to the node.' },
+] as const;
+
+interface NodeTableProps {
+  readonly cluster: Cluster;
+  readonly colors: NodeColors;
+  readonly onChange: () => void;
+}
+
+export function NodeTable({ cluster, colors, onChange }: NodeTableProps): ReactNode {
+  const nodes = cluster.nodes.toSorted(
+    (a, b) => b.role.localeCompare(a.role) || a.id.localeCompare(b.id, 'en', { numeric: true }),
+  );
+  return (
+    <Table
+      columns={['Node', 'Role', 'State', 'Primaries', 'Replicas', 'Host', 'Version', '']}
+      empty="No node has joined yet."
+    >
+      {nodes.map((node) => (
+        <tr key={node.id}>
+          <th scope="row" className="nowrap">
+            <span className="swatch" style={{ background: colors.get(node.id) }} />
+            {node.id}
+          </th>
+          <td className="nowrap">
+            {node.role}
+            {node.role === 'coordinator' && node.id === cluster.leader.id && <span className="muted"> (leader)</span>}
+          </td>
+          <td>
+            <Badge state={node.state} />
+          </td>
+          <td>{colors.has(node.id) && node.partitions}</td>
+          <td>{colors.has(node.id) && (node.copies ?? node.partitions) - node.partitions}</td>
+          <td>
+            {node.address.host} <span className="muted">{node.zone}</span>
+          </td>
+          <td>{node.version}</td>
+          <td className="actions">
+            {cluster.mode === 'cluster' && colors.has(node.id) && <NodeActions node={node} onChange={onChange} />}
+          </td>
+        </tr>
+      ))}
+    </Table>
+  );
+}
+
+function NodeActions({ node, onChange }: { readonly node: ClusterNode; readonly onChange: () => void }): ReactNode {
+  return ACTIONS.filter(({ state }) => state === node.state).map(({ label, method, path, effect }) => (
+    <DialogButton
+      key={label}
+      label={label}
+      title={`${label} ${node.id}?`}
+      confirm={label}
+      isDestructive
+      action={() => send(method, `cluster/nodes/${encodeURIComponent(node.id)}/${path}`).then(onChange)}
+    >
+      <p>{effect}</p>
+    </DialogButton>
+  ));
+}

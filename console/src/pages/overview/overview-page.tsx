@@ -1,0 +1,108 @@
+/** The cluster at a glance: its problems, live metrics, the ring, the nodes and the moves in progress. */
+import { type ReactNode, useState } from 'react';
+import { get } from '../../api/client.js';
+import type { Cluster, Move, Partition } from '../../api/replies.js';
+import { POLL_MS, useResource } from '../../api/use-resource.js';
+import { counted, formatBytes, formatTime } from '../../data/format.js';
+import { Badge, Loaded } from '../../parts/feedback.js';
+import { Card, Table } from '../../parts/layout.js';
+import { Metrics } from './metrics.js';
+import { NodeTable } from './node-table.js';
+import { nodeColors, Ring } from './ring.js';
+
+export function OverviewPage(): ReactNode {
+  const cluster = useResource('cluster', () => get<Cluster>('cluster'), { pollMs: POLL_MS });
+  const partitions = useResource('partitions', () => get<{ partitions: Partition[] }>('cluster/partitions'), {
+    pollMs: POLL_MS,
+  });
+  const moves = useResource('moves', () => get<{ moves: Move[] }>('cluster/moves'), { pollMs: POLL_MS });
+  const colors = nodeColors(cluster.data?.nodes ?? []);
+  return (
+    <>
+      {cluster.data && <Problems cluster={cluster.data} />}
+      <Metrics />
+      <div className="split">
+        <Card title="Ring">
+          <Loaded resource={partitions}>{(data) => <Ring partitions={data.partitions} colors={colors} />}</Loaded>
+        </Card>
+        <Card title="Nodes" aside={cluster.data && !cluster.error && <Badge state={stateOf(cluster.data)} />}>
+          <Loaded resource={cluster}>
+            {(data) => <NodeTable cluster={data} colors={colors} onChange={cluster.reload} />}
+          </Loaded>
+        </Card>
+      </div>
+      <Card title="Moves in progress">
+        <Loaded resource={moves}>{(data) => <MoveTable moves={data.moves} />}</Loaded>
+      </Card>
+      {partitions.data && <PartitionList partitions={partitions.data.partitions} />}
+    </>
+  );
+}
+
+const stateOf = ({ state, health }: Cluster): string => (state === 'ok' ? health.state : state);
+
+function Problems({ cluster }: { readonly cluster: Cluster }): ReactNode {
+  const { health, partitions } = cluster;
+  const named = (label: string, names: readonly string[]) => names.length > 0 && `${label}: ${names.join(', ')}.`;
+  const partly = (label: string, count: number) => count > 0 && `${label}: ${counted(count, 'partition')}.`;
+  const problems = [
+    health.split && 'This gateway cannot reach a quorum of coordinators.',
+    partly('Not served', partitions.total - partitions.served),
+    named('Unavailable stores', cluster.refused_stores),
+    named('Down', health.down_nodes),
+    named('Missing coordinators', health.missing_coordinators),
+    named('Cannot write their log', health.refusing_disks),
+    named('Slow', health.slow_nodes),
+    named('Lagging replicas', health.lagging_replicas),
+    partly('Under-replicated', partitions.under_replicated),
+    named('Never joined', cluster.absent),
+    cluster.rebalance_stopped && 'Rebalancing is stopped.',
+  ].filter(Boolean);
+  return (
+    problems.length > 0 && (
+      <p role="status" className="notice">
+        {problems.join(' ')}
+      </p>
+    )
+  );
+}
+
+function MoveTable({ moves }: { readonly moves: readonly Move[] }): ReactNode {
+  return (
+    <Table columns={['Partition', 'From', 'To', 'State', 'Copied', 'Since']} empty="No partition is moving.">
+      {moves.map((move) => (
+        <tr key={move.partition}>
+          <td>{move.partition}</td>
+          <td>{move.from}</td>
+          <td>{move.to}</td>
+          <td>{move.state}</td>
+          <td>{formatBytes(move.bytes)}</td>
+          <td>{formatTime(move.since)}</td>
+        </tr>
+      ))}
+    </Table>
+  );
+}
+
+/** The ring as a table. Its rows are rendered only while it is open. */
+function PartitionList({ partitions }: { readonly partitions: readonly Partition[] }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details className="card" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>All partitions</summary>
+      {isOpen && (
+        <Table columns={['Partition', 'Primary', 'Owners', 'Epoch', 'Moving to']} empty="There are no partitions.">
+          {partitions.map((each) => (
+            <tr key={each.partition}>
+              <td>{each.partition}</td>
+              <td>{each.primary ?? <Badge state="down" />}</td>
+              <td>{each.owners.join(', ')}</td>
+              <td>{each.epoch}</td>
+              <td>{each.moving_to}</td>
+            </tr>
+          ))}
+        </Table>
+      )}
+    </details>
+  );
+}

@@ -1,0 +1,145 @@
+/** Lists the stores with their statistics, and creates, changes and drops them. */
+import type { ReactNode } from 'react';
+import { get, send, storePath } from '../api/client.js';
+import type { Store, StoreStatistics } from '../api/replies.js';
+import { POLL_MS, useResource } from '../api/use-resource.js';
+import { formatBytes, formatCount, formatPercent } from '../data/format.js';
+import { Badge, Failure, Loaded } from '../parts/feedback.js';
+import { DialogButton, fieldText } from '../parts/form.js';
+import { Card, Table } from '../parts/layout.js';
+import { keysLink, useRoute } from '../route.js';
+import { editedSettings, SettingFields, SettingList } from './store-settings.js';
+
+const COLUMNS = ['Store', 'Type', 'Policy', 'Replicas', 'Health', 'Keys', 'Memory', 'Hit ratio', 'Evicted', ''];
+
+export function StoresPage(): ReactNode {
+  // The definitions are not polled, so they cannot change under an open form.
+  const stores = useResource('stores', () => get<{ stores: Store[] }>('stores'));
+  const statistics = useResource('stats', () => get<{ stores: StoreStatistics[] }>('cluster/stats'), {
+    pollMs: POLL_MS,
+  });
+  const name = useRoute().parameters.get('store');
+  const selected = stores.data?.stores.find((store) => store.name === name) ?? stores.data?.stores[0];
+  return (
+    <>
+      <Card title="Stores" aside={<NewStore onChange={stores.reload} />}>
+        {!stores.error && <Failure error={statistics.error} />}
+        <Loaded resource={stores}>
+          {(data) => (
+            <Table columns={COLUMNS} empty="You may not use any store.">
+              {data.stores.map((store) => (
+                <StoreRow
+                  key={store.name}
+                  store={store}
+                  isSelected={store === selected}
+                  statistics={statistics.data?.stores.find((each) => each.store === store.name)}
+                />
+              ))}
+            </Table>
+          )}
+        </Loaded>
+      </Card>
+      {selected && (
+        <Card title={`Settings of ${selected.name}`} aside={<StoreActions store={selected} onChange={stores.reload} />}>
+          <SettingList store={selected} />
+        </Card>
+      )}
+    </>
+  );
+}
+
+interface StoreRowProps {
+  readonly store: Store;
+  readonly isSelected: boolean;
+  readonly statistics: StoreStatistics | undefined;
+}
+
+function StoreRow({ store, isSelected, statistics: figures }: StoreRowProps): ReactNode {
+  const reads = figures === undefined ? 0 : figures.hits + figures.misses;
+  return (
+    <tr>
+      <th scope="row">
+        <a href={`#/stores?store=${encodeURIComponent(store.name)}`} aria-current={isSelected}>
+          {store.name}
+        </a>
+      </th>
+      <td>{store.type}</td>
+      <td>{store.policy}</td>
+      <td>{store.replicas}</td>
+      <td>{figures && <Badge state={figures.health} />}</td>
+      <td>{figures && formatCount(figures.items)}</td>
+      <td>
+        {figures && formatBytes(figures.used_bytes)}
+        {figures && figures.limit_bytes > 0 && <span className="muted"> of {formatBytes(figures.limit_bytes)}</span>}
+      </td>
+      <td>{figures && reads > 0 ? formatPercent(figures.hits / reads) : '–'}</td>
+      <td>{figures && formatCount(figures.evicted)}</td>
+      <td className="actions">
+        <a href={keysLink({ store: store.name, database: 0 })}>Browse keys</a>
+      </td>
+    </tr>
+  );
+}
+
+function NewStore({ onChange }: { readonly onChange: () => void }): ReactNode {
+  const create = async (fields: FormData): Promise<void> => {
+    const [name, type, replicas] = ['name', 'type', 'replicas'].map((field) => fieldText(fields, field));
+    await send('POST', 'stores', { json: { name, type, replicas: replicas === '' ? undefined : Number(replicas) } });
+    location.hash = `#/stores?store=${encodeURIComponent(name)}`;
+    onChange();
+  };
+  return (
+    <DialogButton label="New store" title="New store" confirm="Create" action={create}>
+      <label>
+        Name
+        <input name="name" required />
+      </label>
+      <label>
+        Type
+        <select name="type">
+          <option>general</option>
+          <option>session</option>
+          <option>ttl-only</option>
+        </select>
+      </label>
+      <label>
+        Replicas (cannot be changed later)
+        <input name="replicas" type="number" min={1} placeholder="The cluster's default" />
+      </label>
+    </DialogButton>
+  );
+}
+
+function StoreActions({ store, onChange }: { readonly store: Store; readonly onChange: () => void }): ReactNode {
+  const path = storePath(store.name);
+  const save = async (fields: FormData): Promise<void> => {
+    const json = editedSettings(store, fields);
+    if (Object.keys(json).length > 0) await send('PATCH', path, { json });
+    onChange();
+  };
+  const drop = async (fields: FormData): Promise<void> => {
+    if (fieldText(fields, 'name') !== store.name) throw new Error(`Type ${store.name} to confirm.`);
+    await send('DELETE', path);
+    onChange();
+  };
+  return (
+    <>
+      <DialogButton label="Edit" title={`Edit ${store.name}`} confirm="Save" action={save}>
+        <SettingFields store={store} />
+        <p className="notice">
+          0 means none. A lower memory limit evicts entries, a lower maximum TTL expires them, and a shorter history
+          discards versions. These cannot be undone.
+        </p>
+      </DialogButton>
+      {store.name !== 'default' && (
+        <DialogButton label="Drop" title={`Drop ${store.name}?`} confirm="Drop store" isDestructive action={drop}>
+          <p>All its entries and their history are deleted. This cannot be undone.</p>
+          <label>
+            Type the name of the store
+            <input name="name" autoComplete="off" />
+          </label>
+        </DialogButton>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,90 @@
+/** Forms that send a request, and the dialog that every change goes through. */
+import { type ReactNode, type SubmitEvent, useEffect, useId, useRef, useState } from 'react';
+import { Failure } from './feedback.js';
+
+export const fieldText = (fields: FormData, name: string): string => String(fields.get(name) ?? '');
+
+interface Submission {
+  readonly isBusy: boolean;
+  readonly error: Error | undefined;
+  onSubmit(event: SubmitEvent<HTMLFormElement>): void;
+}
+
+/** Runs `action` with the form's fields, one submission at a time. */
+export function useSubmission(action: (fields: FormData) => Promise<unknown>): Submission {
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<Error>();
+  const run = async (fields: FormData): Promise<void> => {
+    setBusy(true);
+    setError(undefined);
+    await action(fields).catch(setError);
+    setBusy(false);
+  };
+  return {
+    isBusy,
+    error,
+    onSubmit(event) {
+      event.preventDefault();
+      if (!isBusy) void run(new FormData(event.currentTarget));
+    },
+  };
+}
+
+interface DialogProps {
+  readonly title: string;
+  /** The label of the button that confirms. */
+  readonly confirm: string;
+  readonly isDestructive?: boolean;
+  /** The dialog closes when the promise resolves, unless its value is `'keep-open'`. It shows a rejection as an error. */
+  readonly action: (fields: FormData) => Promise<unknown>;
+  readonly onClose?: () => void;
+  readonly children: ReactNode;
+}
+
+/** A button that opens a modal dialog. Without fields, Cancel has the focus, so pressing Enter twice changes nothing. */
+export function DialogButton({ label, ...dialog }: DialogProps & { readonly label: string }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  const close = (): void => {
+    setOpen(false);
+    dialog.onClose?.();
+  };
+  return (
+    <>
+      <button type="button" aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {isOpen && <Dialog {...dialog} onClose={close} />}
+    </>
+  );
+}
+
+function Dialog(props: DialogProps): ReactNode {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const titleId = useId();
+  const { isBusy, error, onSubmit } = useSubmission(async (fields) => {
+    if ((await props.action(fields)) !== 'keep-open') dialog.current?.close();
+  });
+  useEffect(() => dialog.current?.showModal(), []);
+  return (
+    <dialog
+      ref={dialog}
+      aria-labelledby={titleId}
+      onClose={props.onClose}
+      onCancel={(event) => isBusy && event.preventDefault()}
+    >
+      <form onSubmit={onSubmit}>
+        <h2 id={titleId}>{props.title}</h2>
+        {props.children}
+        <Failure error={error} />
+        <div className="row end">
+          <button type="button" disabled={isBusy} onClick={() => dialog.current?.close()}>
+            Cancel
+          </button>
+          <button className={props.isDestructive ? 'danger' : 'primary'} aria-disabled={isBusy}>
+            {isBusy ? 'Working…' : props.confirm}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}

@@ -1,0 +1,25 @@
+/** The current page and its parameters are in the URL's fragment, so links and the Back button work. */
+import { useSyncExternalStore } from 'react';
+import type { Database } from './api/keys.js';
+import { base64UrlOf, type Bytes } from './data/bytes.js';
+
+export interface Route {
+  readonly page: string;
+  readonly parameters: URLSearchParams;
+}
+
+function subscribe(onChange: () => void): () => void {
+  addEventListener('hashchange', onChange);
+  return () => removeEventListener('hashchange', onChange);
+}
+
+export function useRoute(): Route {
+  const [page, query] = useSyncExternalStore(subscribe, () => location.hash.slice(2)).split('?');
+  return { page, parameters: new URLSearchParams(query) };
+}
+
+export function keysLink({ store, database }: Database, key?: Bytes): string {
+  const parameters = new URLSearchParams({ store, database: String(database) });
+  if (key !== undefined) parameters.set('key', base64UrlOf(key));
+  return `#/keys?${parameters}`;
+}
