@@ -43,6 +43,7 @@ import { OperationLog } from '../tracing/operation-log.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { KeyTracking } from '../tracking/key-tracking.js';
 import type { NodeTransactions } from '../transactions/node-transactions.js';
+import { TransactionPacer } from '../transactions/transaction-pacer.js';
 import { ReplyEstimator } from './reply-estimator.js';
 
 const MINUS = 0x2d;
@@ -119,6 +120,8 @@ export class OperationExecutor implements StorageContext {
   private deferralStatus: number = REPLY_STATUS.deferred;
   private awaitedKeys = NO_NAMES;
   private awaited: AwaitedReplicas | undefined;
+  private readonly pacer = new TransactionPacer();
+  private readonly clock: Clock;
   private readonly estimator = new ReplyEstimator();
   /** The running operation's reader, and the offset of its reply. */
   private running: OperationsReader | undefined;
@@ -139,6 +142,7 @@ export class OperationExecutor implements StorageContext {
     this.statistics = parts.statistics;
     this.traces = parts.traces;
     this.logger = parts.logger;
+    this.clock = parts.clock;
     this.durability = parts.durability;
     this.shardClock = parts.shardClock;
     this.isSendingHugeReply = parts.isSendingHugeReply;
@@ -347,6 +351,8 @@ export class OperationExecutor implements StorageContext {
     if (refusal !== undefined) return refusal;
     const runsCommands = request.kind === 'execute' || request.kind === 'run';
     if (runsCommands && budget.isTight(reader) && !budget.allows(reader, TRANSACTION_REPLY_BYTES)) return 'deferred';
+    // Only an operation of a flow can be deferred.
+    if (runsCommands && this.pacer.mustRest(this.clock.monotonicMs()) && reader.flowId !== 0) return 'deferred';
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, partition);
     const call = { store, partition, nowMs: this.nowMs, handlers: this };
     const tracker = reader.tracker();
@@ -359,6 +365,7 @@ export class OperationExecutor implements StorageContext {
       return wait?.outcome ?? 'done';
     } finally {
       this.request = this.scanner;
+      if (runsCommands) this.pacer.onEnd(this.clock.monotonicMs());
     }
   }
 

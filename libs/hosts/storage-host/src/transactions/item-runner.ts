@@ -4,6 +4,7 @@
  */
 import {
   ABSENT,
+  argumentBytes,
   arityMatches,
   type CommandTable,
   hasKeys,
@@ -126,11 +127,15 @@ export class ItemRunner implements ScriptEnvironment {
 
   /** Returns the names of the keys that the items declare. */
   keyNames(storeId: number, items: readonly TransactionItem[]): string[] {
-    return items.flatMap((item) => {
-      if (item.kind === 'command') return this.namesOf(storeId, this.open(item), this.parts.scanner, item.database);
-      const keys = item.kind === 'script' ? declaredKeys(item) : [item.key];
-      return keys.map((key) => keyName(storeId, item.database, key, 0, key.length));
-    });
+    return items.flatMap((item) => this.keysOf(item).map((key) => keyName(storeId, item.database, key, 0, key.length)));
+  }
+
+  /** Loads the declared keys of a transaction on a tiered store. Only those in the first item's database are loaded together. */
+  preload(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+    if (run.store.tier === undefined || items.length === 0) return undefined;
+    const [{ database }] = items;
+    const keys = items.filter((item) => item.database === database).flatMap((item) => this.keysOf(item));
+    return this.parts.admission.preload(run, database, keys);
   }
 
   /** Runs a command of the current script. */
@@ -239,6 +244,8 @@ export class ItemRunner implements ScriptEnvironment {
     const { run } = this;
     const { admission, keyspace } = this.parts;
     const { buffer, offsets, lengths } = request;
+    const loading = run.store.tier && admission.preload(run, database, this.keyArguments(command, request));
+    if (loading !== undefined) return loading;
     const count = this.findKeys(command, request);
     for (let i = 0; i < count; i++) {
       const index = this.keys[i];
@@ -333,10 +340,18 @@ export class ItemRunner implements ScriptEnvironment {
     return bytes > options.maxBytes && workspace.isReversible ? withError('TRANSACTION_TOO_LARGE') : undefined;
   }
 
-  private namesOf(storeId: number, command: StorageCommand, request: Request, database: number): string[] {
-    const { buffer, offsets, lengths } = request;
+  private keysOf(item: TransactionItem): Uint8Array[] {
+    if (item.kind === 'command') return this.keyArguments(this.open(item), this.parts.scanner);
+    return item.kind === 'script' ? declaredKeys(item) : [item.key];
+  }
+
+  private keyArguments(command: StorageCommand, request: Request): Uint8Array[] {
     const count = this.findKeys(command, request);
-    return Array.from(this.keys.subarray(0, count), (i) => keyName(storeId, database, buffer, offsets[i], lengths[i]));
+    return Array.from(this.keys.subarray(0, count), (index) => argumentBytes(request, index));
+  }
+
+  private namesOf(storeId: number, command: StorageCommand, request: Request, database: number): string[] {
+    return this.keyArguments(command, request).map((key) => keyName(storeId, database, key, 0, key.length));
   }
 
   private findKeys(command: StorageCommand, request: Request): number {

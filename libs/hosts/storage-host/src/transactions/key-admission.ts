@@ -4,7 +4,7 @@
  *
  * Deadlocks are avoided by wait-die: a draft waits only for a younger one, or for a holder that needs no more locks.
  */
-import { type CommandTable, type Request, requestOfWords, type StorageCommand } from '#libs/commands';
+import { argumentBytes, type CommandTable, type Request, requestOfWords, type StorageCommand } from '#libs/commands';
 import { EntryView } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
 import { DATABASE_COUNT, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
@@ -17,7 +17,7 @@ import type { StoreShards } from '../stores/store-shards.js';
 import { type Interruption, withError, withStatus } from './interruption.js';
 import type { Workspace } from './workspace.js';
 
-const GET = latin1Bytes('GET');
+const MGET = latin1Bytes('MGET');
 
 /** Where and when a transaction request runs. */
 export interface TransactionSite {
@@ -42,10 +42,10 @@ export interface KeyAdmissionParts {
 export class KeyAdmission {
   /** The keys that the draft must lock, as Latin-1 text. */
   readonly locked = new Set<string>();
-  private readonly get: StorageCommand | undefined;
+  private readonly mget: StorageCommand | undefined;
 
   constructor(private readonly parts: KeyAdmissionParts) {
-    this.get = parts.commands.byName('get') as StorageCommand | undefined;
+    this.mget = parts.commands.byName('mget') as StorageCommand | undefined;
   }
 
   /** Returns undefined if the transaction may use the key argument, which is in `partition`. */
@@ -72,13 +72,27 @@ export class KeyAdmission {
       const interruption = this.lock(site, latin1Text(buffer, offsets[index], lengths[index]));
       if (interruption !== undefined) return interruption;
     }
-    return store.tier === undefined ? undefined : this.load(site, database, request, index);
+    return store.tier === undefined ? undefined : this.load(site, database, [argumentBytes(request, index)]);
+  }
+
+  /**
+   * Reads the values of many keys from disk together. Otherwise each would make the transaction wait and start again.
+   * Errors are left to {@link admit}, which needs memory for one value only.
+   */
+  preload(site: TransactionSite, database: number, keys: readonly Uint8Array[]): Interruption | undefined {
+    const { store, ownership, spansAll } = site;
+    const own = keys.filter((key) => {
+      const partition = store.partitionOf(key, 0, key.length);
+      return spansAll ? ownership.isServing(partition) : partition === site.partition;
+    });
+    const interruption = own.length > 1 ? this.load(site, database, own) : undefined;
+    return interruption?.kind === 'wait' ? interruption : undefined;
   }
 
   /** For a command that may use its keys in any database. */
   loadInAllDatabases(site: TransactionSite, request: Request, index: number): Interruption | undefined {
     for (let database = 0; site.store.tier !== undefined && database < DATABASE_COUNT; database++) {
-      const interruption = this.load(site, database, request, index);
+      const interruption = this.load(site, database, [argumentBytes(request, index)]);
       if (interruption !== undefined) return interruption;
     }
     return undefined;
@@ -118,19 +132,28 @@ export class KeyAdmission {
   private load(
     { store, nowMs }: TransactionSite,
     database: number,
-    { buffer, offsets, lengths }: Request,
-    index: number,
+    keys: readonly Uint8Array[],
   ): Interruption | undefined {
     const { stores, events, workspace } = this.parts;
-    if (stores.tier === undefined || store.tier === undefined || this.get === undefined) return undefined;
-    const key = buffer.subarray(offsets[index], offsets[index] + lengths[index]);
+    if (stores.tier === undefined || store.tier === undefined || this.mget === undefined) return undefined;
     const eventsAt = events.length;
-    const outcome = stores.tier.gate.admit(this.get, requestOfWords([GET, key]), store, store.tier, database, nowMs);
+    const outcome = stores.tier.gate.admit(
+      this.mget,
+      requestOfWords([MGET, ...keys]),
+      store,
+      store.tier,
+      database,
+      nowMs,
+    );
     // The gate removes an expired entry from disk, which cannot be undone.
     workspace.makePermanent(eventsAt);
     if (outcome === 'done') return undefined;
     if (outcome !== 'wait-disk') return withError(outcome);
-    return { kind: 'wait', outcome, names: [keyName(store.definition.id, database, key, 0, key.length)] };
+    return {
+      kind: 'wait',
+      outcome,
+      names: keys.map((key) => keyName(store.definition.id, database, key, 0, key.length)),
+    };
   }
 }
 

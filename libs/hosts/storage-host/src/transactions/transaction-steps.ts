@@ -58,7 +58,11 @@ export class TransactionSteps {
   /** Like the other requests, it either writes the reply or returns why it has changed nothing. */
   execute(call: TransactionCall, { spansAll, items }: ExecuteRequest): Interruption | undefined {
     const run = this.prepareRun(call, items, spansAll, undefined);
-    const interruption = this.checkWatches(run, items) ?? this.checkMemory(run, items) ?? this.executeItems(run, items);
+    const interruption =
+      this.parts.items.preload(run, items) ??
+      this.checkWatches(run, items) ??
+      this.checkMemory(run, items) ??
+      this.executeItems(run, items);
     if (interruption === undefined) this.endWatches(call.store, items);
     if (interruption?.kind !== 'wait') return interruption;
     // Later operations on any of the transaction's keys must not overtake it.
@@ -79,7 +83,12 @@ export class TransactionSteps {
     admission.locked.clear();
     for (const key of draft?.keys ?? []) admission.locked.add(key);
     try {
-      return this.checkWatches(run, step.items) ?? this.checkMemory(run, step.items) ?? this.extend(run, step, draft);
+      return (
+        this.parts.items.preload(run, step.items) ??
+        this.checkWatches(run, step.items) ??
+        this.checkMemory(run, step.items) ??
+        this.extend(run, step, draft)
+      );
     } finally {
       admission.locked.clear();
     }

@@ -5,7 +5,9 @@ import { decodeUnresolved, type TransactionItem, type UnresolvedTransaction } fr
 import { STORAGE_DEFAULTS, type StorageOptions } from '../index.js';
 import { ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import { DEFAULT_STORE, MIB, oneNode, SUBJECTS, type TestGateway } from '../storage-bench.support.spec.js';
+import { TIERED, TierRig } from '../tier/tier-rig.support.spec.js';
 import { storeOf } from '../types/collections.support.spec.js';
+import { TransactionPacer } from './transaction-pacer.js';
 import { ask, execute, item, operation, run, textOf } from './transaction-requests.support.spec.js';
 
 const OK = '+OK\r\n';
@@ -89,6 +91,20 @@ describe('execute', () => {
     expect(ask(gateway, 0, execute(item('del', 'k0'), item('exists', 'a')))).toBe(':1\r\n:0\r\n');
   });
 
+  it('reads its values from disk together, and runs once', () => {
+    const { bench } = new TierRig();
+    const gateway = bench.gateway();
+    const value = 'x'.repeat(2_000);
+    for (let i = 0; i < 1_000; i++) gateway.call({ command: ['set', `k${i}`, value], store: TIERED });
+    bench.time.advance(500);
+    const host = bench.hosts.get('s1')!;
+    const items = Array.from({ length: 50 }, (_, i) => item('strlen', `k${i}`));
+    const [reply] = gateway.call({ ...operation(0, { kind: 'execute', spansAll: true, items }), store: TIERED });
+    expect(textOf(reply)).toBe(':2000\r\n'.repeat(50));
+    expect(host.stores.get(TIERED)?.tier?.statistics.hits).toBeGreaterThan(25);
+    expect(host.statistics.operations[bench.table.byName('strlen')!.id]).toBe(50);
+  });
+
   it('restores a pinned large value', () => {
     const { gateway } = oneNode({}, 1, 8 * MIB);
     gateway.call(['set', 'a', 'x'.repeat(2 * MIB)]);
@@ -100,6 +116,23 @@ describe('execute', () => {
     ];
     expect(ask(gateway, 0, execute(...items))).toBe('spans');
     expect(gateway.call(['bitcount', 'a'])).toEqual([`:${8 * MIB}\r\n`]);
+  });
+});
+
+describe('the pacer', () => {
+  it('lets short transactions take most of the time', () => {
+    const pacer = new TransactionPacer();
+    for (let nowMs = 0; nowMs < 2_000; nowMs++) {
+      expect(pacer.mustRest(nowMs)).toBe(false);
+      pacer.onEnd(nowMs + 0.75);
+    }
+  });
+
+  it('defers transactions for a quarter of the time of a long one', () => {
+    const pacer = new TransactionPacer();
+    pacer.mustRest(0);
+    pacer.onEnd(400);
+    expect([400, 450, 499, 500].map((nowMs) => pacer.mustRest(nowMs))).toEqual([true, true, true, false]);
   });
 });
 

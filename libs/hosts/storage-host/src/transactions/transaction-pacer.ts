@@ -1,0 +1,30 @@
+/**
+ * Bounds the share of a node's time that transactions take. Each one has a time limit, but many long ones in a row would
+ * still delay heartbeats and lease renewals. The time of a transaction is a debt, which the time between transactions
+ * repays. Above a threshold, the node defers further transactions until it has repaid all of it.
+ */
+
+/** With the longest transaction on top, this stays within a lease. */
+const MAX_DEBT_MS = 100;
+/** Transactions may take this many times as long as the node's other work and idle time. */
+const REPAYMENT_FACTOR = 4;
+
+export class TransactionPacer {
+  private debtMs = 0;
+  private settledAtMs = 0;
+  private isResting = false;
+
+  /** Whether a transaction should be deferred. Call it with the monotonic time before each one. */
+  mustRest(nowMs: number): boolean {
+    this.debtMs = Math.max(0, this.debtMs - REPAYMENT_FACTOR * (nowMs - this.settledAtMs));
+    this.settledAtMs = nowMs;
+    this.isResting = this.debtMs > (this.isResting ? 0 : MAX_DEBT_MS);
+    return this.isResting;
+  }
+
+  /** Charges the time since {@link mustRest}. */
+  onEnd(nowMs: number): void {
+    this.debtMs += nowMs - this.settledAtMs;
+    this.settledAtMs = nowMs;
+  }
+}
