@@ -1,5 +1,5 @@
 /** The cluster suite with transactions and scripts as its workload. */
-import { gatewayName } from '../cluster-settings.js';
+import { gatewayName, storageName } from '../cluster-settings.js';
 import { type ClusterPlan, type ClusterStep, forgetsNode } from '../cluster/cluster-plan.js';
 import { simulateCluster } from '../cluster/cluster-run.js';
 import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
@@ -26,6 +26,8 @@ const MAX_HOP_MS = 8;
 const LOCK_TIMEOUTS_MS = [100, 300, 1_000];
 const LOCK_WAIT_MS = 600;
 const GATEWAY_FAULT_EVERY_MS = 1_500;
+/** The share of the replicated runs that begin with the loss of unreplicated records. */
+const LOST_TAIL_RUNS = 0.6;
 
 export const TRANSACTION_SUITE: RunSuite<ClusterPlan> = {
   ...CLUSTER_SUITE,
@@ -57,7 +59,9 @@ function drawTransactionPlan(seed: number, size: RunSize): ClusterPlan {
   const common = plan.steps
     .filter((step) => copies > 1 || !forgetsNode(step))
     .flatMap((step) => (isRandomFault(step) && !rng.chance(kept) ? [] : [milder(step)]));
-  const steps = [...common, ...drawGatewayFaults(rng, plan.endMs)].toSorted((a, b) => a.atMs - b.atMs);
+  const gatewayFaults = drawGatewayFaults(rng, plan.endMs);
+  const lostTail = copies > 1 && rng.chance(LOST_TAIL_RUNS) ? drawLostTail(rng, plan.storageNodes) : [];
+  const steps = [...common, ...gatewayFaults, ...lostTail].toSorted((a, b) => a.atMs - b.atMs);
   return { ...plan, ...SIZES, steps, locks, isAtOne, isKept: true, hasSingleStore: false, hasReaders: false };
 }
 
@@ -80,4 +84,20 @@ function drawGatewayFaults(rng: SimRng, endMs: number): ClusterStep[] {
     if (rng.chance(0.3)) return { ...fault, kind: 'pause', forMs: rng.between(50, 1_200) };
     return { ...fault, kind: 'crash', forMs: rng.between(5, 300), power: false };
   });
+}
+
+/**
+ * A primary still serves the gateways but reaches no replica, and then crashes until others have taken over. This happens
+ * early, while most transactions still commit.
+ */
+function drawLostTail(rng: SimRng, storageNodes: number): ClusterStep[] {
+  const nodes = Array.from({ length: storageNodes }, (_, i) => storageName(i));
+  const machine = rng.pick(nodes);
+  const atMs = Math.round(rng.between(100, 1_000));
+  const forMs = Math.round(rng.between(50, 300));
+  const replicas = nodes.filter((name) => name !== machine);
+  return [
+    ...replicas.map((to): ClusterStep => ({ atMs, kind: 'cut', from: machine, to, both: false, forMs: forMs + 1 })),
+    { atMs: atMs + forMs, kind: 'crash', machine, forMs: rng.between(800, 1_200), power: false },
+  ];
 }
