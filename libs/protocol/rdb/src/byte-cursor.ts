@@ -4,6 +4,8 @@ import { type Int64, narrowed } from './int64.js';
 
 export class ByteCursor {
   at = 0;
+  /** After a read past the end, the number of bytes that the buffer lacks at least. */
+  missingBytes = 0;
   private readonly view: DataView;
 
   constructor(readonly buffer: Uint8Array) {
@@ -52,8 +54,13 @@ export class ByteCursor {
     return this.buffer.subarray(this.advance(length), this.at);
   }
 
+  protected checkRemaining(length: number, problem: string): void {
+    if (length > this.remaining) this.missingBytes = length - this.remaining;
+    check(length <= this.remaining, problem);
+  }
+
   private advance(length: number): number {
-    check(length <= this.remaining, 'the data is truncated');
+    this.checkRemaining(length, 'the data is truncated');
     this.at += length;
     return this.at - length;
   }

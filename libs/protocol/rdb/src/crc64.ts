@@ -17,9 +17,10 @@ for (let byte = 0; byte < 256; byte++) {
   LOW[byte] = low;
 }
 
-export function crc64(bytes: Uint8Array): bigint {
-  let high = 0;
-  let low = 0;
+/** `previous` is the checksum of the preceding bytes. */
+export function crc64(bytes: Uint8Array, previous = 0n): bigint {
+  let high = previous === 0n ? 0 : Number(previous >> 32n) | 0;
+  let low = previous === 0n ? 0 : Number(previous & 0xffffffffn) | 0;
   for (let i = 0; i < bytes.length; i++) {
     const index = (low ^ bytes[i]) & 0xff;
     low = ((low >>> 8) | (high << 24)) ^ LOW[index];

@@ -34,6 +34,22 @@ export const TYPES = {
   library: 245,
 } as const;
 
+/** The bytes that take the place of a type in a file, and start something other than a key. */
+export const OPCODES = {
+  slotInfo: 244,
+  library: TYPES.library,
+  previewFunction: 246,
+  moduleData: 247,
+  idleTime: 248,
+  frequency: 249,
+  auxiliary: 250,
+  tableSizes: 251,
+  expiryMs: 252,
+  expirySeconds: 253,
+  database: 254,
+  end: 255,
+} as const;
+
 /** The version of Redis 7.0. */
 export const WRITTEN_VERSION = 10;
 /** The latest version of Redis 8. A new version adds types and leaves the existing ones unchanged. */

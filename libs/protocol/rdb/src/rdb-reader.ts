@@ -23,12 +23,22 @@ export interface ReadOptions {
   readonly hashSeed: number;
 }
 
+/** The limits of tools that copy whole data sets. A target applies its own when it stores a value. */
+export const TRANSFER_LIMITS: ReadOptions = {
+  maxStringBytes: 2 ** 31,
+  maxNameBytes: 2 ** 20,
+  maxElements: 2 ** 26,
+  maxBytes: 2 ** 31,
+  hashSeed: 0x2545f491,
+};
+
 /** Added to the decoded size for each string, so that the limit also bounds the number of empty strings. */
 const STRING_OVERHEAD_BYTES = 8;
 
 export class RdbReader extends ByteCursor {
+  /** The size of the current value so far. */
+  decodedBytes = 0;
   private elementCount = 0;
-  private decodedBytes = 0;
   private decompressedBytes = 0;
 
   constructor(
@@ -57,9 +67,9 @@ export class RdbReader extends ByteCursor {
 
   /** Reads the number of the following things, each of which takes at least one byte. */
   count(): number {
-    const count = this.unsigned();
-    check(count <= this.remaining, 'a count exceeds the data');
-    return Number(count);
+    const count = Number(this.unsigned());
+    this.checkRemaining(count, 'a count exceeds the data');
+    return count;
   }
 
   /** Reads a string in any encoding. The result may be a view of the input. */

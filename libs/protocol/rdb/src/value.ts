@@ -9,6 +9,19 @@ export type RdbValue =
   | RdbHash
   | RdbStream;
 
+export interface RdbKey {
+  readonly key: Uint8Array;
+  /** In Unix milliseconds, or 0 for none. */
+  readonly expiresAtMs: number;
+  readonly value: RdbValue;
+}
+
+/** A key whose value has a type that this library does not read. */
+export interface UnsupportedKey {
+  readonly key: Uint8Array;
+  readonly problem: string;
+}
+
 export interface RdbHash {
   readonly type: 'hash';
   readonly fields: ByteStrings;

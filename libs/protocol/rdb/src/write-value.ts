@@ -6,9 +6,10 @@ import type { RdbWriter } from './rdb-writer.js';
 import type { RdbValue } from './value.js';
 import { writeStream } from './write-stream.js';
 
-/** Writes the type byte and the value. */
-export function writeValue(out: RdbWriter, value: RdbValue): void {
+/** Writes the type byte and the value. In a file, the key is between them. */
+export function writeValue(out: RdbWriter, value: RdbValue, key?: Uint8Array): void {
   out.u8(value.type === 'stream' ? TYPES.streamV2 : TYPES[value.type]);
+  if (key !== undefined) out.string(key);
   switch (value.type) {
     case 'string':
       return out.string(value.bytes);

@@ -1,0 +1,54 @@
+/** Writes an RDB file of Redis 7.0 in chunks. Redis refuses a file in which a key occurs twice in one database. */
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { crc64 } from './crc64.js';
+import { OPCODES, WRITTEN_VERSION } from './format.js';
+import { RdbWriter } from './rdb-writer.js';
+import type { RdbKey } from './value.js';
+import { writeValue } from './write-value.js';
+
+export class RdbFileWriter {
+  /** The number of hashes that were written without the expiries of their fields, for which the format has no place. */
+  hashesWithoutExpiries = 0;
+  private readonly out = new RdbWriter();
+  private checksum = 0n;
+  private database: number | undefined;
+
+  constructor() {
+    this.out.bytes(latin1Bytes(`REDIS${String(WRITTEN_VERSION).padStart(4, '0')}`));
+  }
+
+  addLibrary(code: Uint8Array): void {
+    this.out.u8(OPCODES.library);
+    this.out.string(code);
+  }
+
+  addKey(database: number, { key, expiresAtMs, value }: RdbKey): void {
+    const { out } = this;
+    if (database !== this.database) {
+      out.u8(OPCODES.database);
+      out.unsigned(database);
+      this.database = database;
+    }
+    if (expiresAtMs !== 0) {
+      out.u8(OPCODES.expiryMs);
+      out.i64(expiresAtMs);
+    }
+    if (value.type === 'hash' && value.expiries.some((timeMs) => timeMs !== 0)) this.hashesWithoutExpiries++;
+    writeValue(out, value, key);
+  }
+
+  /** Returns the bytes that were added since the last call. */
+  take(): Uint8Array {
+    const chunk = this.out.toBytes();
+    this.out.reset();
+    this.checksum = crc64(chunk, this.checksum);
+    return chunk;
+  }
+
+  /** Returns the last bytes of the file. */
+  finish(): Uint8Array {
+    this.out.u8(OPCODES.end);
+    this.out.i64(crc64(this.out.written(), this.checksum));
+    return this.take();
+  }
+}
