@@ -72,6 +72,7 @@ export { traceparent } from './connection/traceparent.js';
 export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } from './table/define-command.js';
 export type {
   ClientSession,
+  SyncOptions,
   ClientBuffers,
   ClientWait,
   AbsentMember,

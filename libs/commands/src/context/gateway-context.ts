@@ -84,6 +84,8 @@ export interface ClientSession {
   authenticated: boolean;
   noEvict: boolean;
   noTouch: boolean;
+  /** What the client has asked for with REPLCONF. */
+  syncOptions?: SyncOptions | undefined;
   /** The default consistency level of the connection's operations. Undefined selects the store's level. */
   consistency: ConsistencyLevel | undefined;
   /** The client's subscriptions, or undefined if it has none. */
@@ -96,6 +98,14 @@ export interface ClientSession {
   readonly watches?: { readonly size: number } | undefined;
   /** The mode set by CLIENT REPLY. Replies are dropped unless it is `on`. */
   replyMode: 'on' | 'off' | 'skip';
+}
+
+export interface SyncOptions {
+  /** The client accepts a file that ends with a mark, instead of starting with its length. */
+  acceptsEndMark: boolean;
+  /** The client wants a file, and no changes after it. */
+  isFileOnly: boolean;
+  isFunctionsOnly: boolean;
 }
 
 /** A cluster member, as CLUSTER NODES and similar commands show it. */
@@ -372,6 +382,8 @@ export interface GatewayContext {
   waitFor<T>(begin: (done: (result: T) => void) => void, answer: (reply: ReplyWriter, result: T) => void): void;
   /** Writes checkpoints that include the client's earlier writes. Defers the reply until they are durable or one fails. */
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void;
+  /** Replies with the selected store as an RDB file, and then closes the connection. */
+  sendRdb(): void;
   /** Reads change feeds, blocking if the request asks for it. Defers the reply as {@link changeCluster} does. */
   readFeeds(request: FeedRequest, answer: (reply: ReplyWriter, outcome: FeedOutcome) => void): void;
   /** Runs a request on a consumer group of a change feed. Defers the reply as {@link changeCluster} does. */

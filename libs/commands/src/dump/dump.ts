@@ -23,6 +23,7 @@ export const dump = defineStorageCommand({
   since: '2.6.0',
   summary: 'Returns the value of a key as a payload for RESTORE, without the expiry of the key.',
   differences:
+    'It does not count as a use of the key. ' +
     'The payload is uncompressed and has the format of Redis 7.0, which later versions and Valkey also read. That ' +
     'format has no field expiry and no active time of stream consumers. HyperCache appends both and restores them, but ' +
     'Redis and Valkey ignore them, so the fields of a hash do not expire there. Redis 8.8 and Valkey 9.1 cannot read a ' +
@@ -35,7 +36,8 @@ export const dump = defineStorageCommand({
 
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply } = context;
-  const ref = keyspace.lookup(1);
+  // A backup reads every key. It must not renew idle times or change the order of eviction.
+  const ref = keyspace.peek(1);
   if (ref === ABSENT) return replyNil(context);
   const { type, buffer, valueOffset, valueLength } = keyspace.view(ref);
   let payload: Uint8Array;

@@ -19,8 +19,10 @@ import { flushall } from './flushall.js';
 import { flushdb } from './flushdb.js';
 import { info } from './info.js';
 import { lastsave } from './lastsave.js';
+import { replconf } from './replconf.js';
 import { save } from './save.js';
 import { swapdb } from './swapdb.js';
+import { sync } from './sync.js';
 import { time } from './time.js';
 
 /** Commands that inspect and administer the server. */
@@ -48,4 +50,6 @@ export const SERVER_COMMANDS: readonly Command[] = [
   bgsave,
   bgrewriteaof,
   lastsave,
+  replconf,
+  sync,
 ];

@@ -246,6 +246,7 @@ export class GatewayBench {
       },
       waitFor: (begin, answer) => begin((result) => answer(this.reply, result)),
       save: (answer) => answer(this.reply, undefined),
+      sendRdb: () => assert(false, 'SYNC is tested on a real gateway'),
       table: this.table,
       channels: this.channels,
       serverVersion: '7.4.0',

@@ -184,6 +184,7 @@ export class GatewayHost {
     feeds.stop();
     restores.stop();
     saves.stop();
+    this.parts.rdbTransfers.stop();
     this.parts.crossPartition.stop();
     this.parts.recovery.stop();
     this.onIdle = () => {
@@ -250,6 +251,7 @@ export class GatewayHost {
     this.parts.blocked.sweep(nowMs);
     this.parts.crossPartition.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);
+    this.parts.rdbTransfers.sweep(nowMs);
     connections.sweep(nowMs);
   }
 

@@ -27,6 +27,7 @@ import { GatewayInfo } from './admin/gateway-info.js';
 import { GatewaySettings } from './admin/gateway-settings.js';
 import { nodeMemoryOf } from './admin/node-memory.js';
 import { NodeStatsRequests } from './admin/node-stats-requests.js';
+import { RdbTransfers } from './admin/rdb-transfers.js';
 import { Restores } from './admin/restores.js';
 import { Saves } from './admin/saves.js';
 import { StorageReports } from './admin/storage-reports.js';
@@ -138,6 +139,7 @@ interface LongRunning {
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
   readonly saves: Saves;
+  readonly rdbTransfers: RdbTransfers;
 }
 
 interface Runners {
@@ -373,7 +375,13 @@ function wireLongRunning(base: Base, { change }: Admin): LongRunning {
     rng,
     run: (words, onValue) => nested.add(DEFAULT_STORE_NAME, words, onValue),
   });
-  return { feeds: new GatewayFeeds(parts), restores: new Restores(parts), saves };
+  const rdbTransfers = new RdbTransfers({
+    clock,
+    rng,
+    logger: ports.logger,
+    run: ({ store, database }, words, onValue) => nested.add(store, words, onValue, database),
+  });
+  return { feeds: new GatewayFeeds(parts), restores: new Restores(parts), saves, rdbTransfers };
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
@@ -434,12 +442,13 @@ function deferredReplies(
   { turn, nested, stores }: Base,
   { connections, waits, diagnostics }: DataPath,
   { change, questions, info, nodeStats, scripts }: Admin,
-  { feeds, restores, saves }: LongRunning,
+  { feeds, restores, saves, rdbTransfers }: LongRunning,
 ): LaterAnswers {
   return {
     diagnostics,
     feeds,
     restores,
+    rdbTransfers,
     scripts,
     change,
     monitors: diagnostics.monitors,

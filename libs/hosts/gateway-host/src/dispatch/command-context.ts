@@ -45,6 +45,7 @@ import type { NearFilters } from '../near-filter/near-filters.js';
 import type { GatewayOptions } from '../context/options.js';
 import { ClientChannels } from '../pubsub/client-channels.js';
 import type { PubSub } from '../pubsub/pubsub.js';
+import type { RdbTransfers } from '../admin/rdb-transfers.js';
 import type { Restores } from '../admin/restores.js';
 import type { GatewayTracking } from '../tracking/gateway-tracking.js';
 import type { ClientTransactions } from '../transactions/client-transactions.js';
@@ -80,6 +81,7 @@ export interface LaterAnswers {
   readonly diagnostics: Diagnostics;
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
+  readonly rdbTransfers: RdbTransfers;
   readonly scripts: ScriptRegistry;
   awaitReplicas(session: GatewaySession, replicas: number, timeoutMs: number, onReached: OnReached): void;
 }
@@ -299,6 +301,18 @@ export class CommandContext implements GatewayContext {
 
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void {
     this.deferred = (finish) => this.later.save((error) => finish((reply) => answer(reply, error)));
+  }
+
+  sendRdb(): void {
+    const { target, registry, later, reply } = this;
+    if (target.socket instanceof DirectClient) return reply.error('ERR SYNC needs a RESP connection');
+    if (later.rdbTransfers.isFull) return reply.error('BUSY this gateway is sending too many RDB files');
+    this.deferred = (finish) => {
+      // The transfer ends by closing the connection, so the hold is never released.
+      registry.hold(target);
+      const header = later.rdbTransfers.begin(target, () => registry.close(target));
+      finish((first) => first.raw(header));
+    };
   }
 
   readFeeds(request: FeedRequest, answer: (reply: ReplyWriter, outcome: FeedOutcome) => void): void {

@@ -1,3 +1,4 @@
+import type { Words } from '#libs/protocol/rdb';
 import { decodeReply, encodeCommand, type RespValue } from '#libs/protocol/resp';
 import type { ExecuteOptions } from './direct-client.js';
 
@@ -7,7 +8,8 @@ interface CommandExecutor {
 
 interface NestedCommand {
   readonly store: string;
-  readonly words: readonly string[];
+  readonly database: number;
+  readonly words: Words;
   readonly onValue: (value: RespValue) => void;
 }
 
@@ -17,8 +19,8 @@ export class NestedCommands {
 
   constructor(private readonly onAdded: () => void) {}
 
-  add(store: string, words: readonly string[], onValue: (value: RespValue) => void): void {
-    this.commands.push({ store, words, onValue });
+  add(store: string, words: Words, onValue: (value: RespValue) => void, database = 0): void {
+    this.commands.push({ store, database, words, onValue });
     this.onAdded();
   }
 
@@ -26,8 +28,8 @@ export class NestedCommands {
     const { commands } = this;
     if (commands.length === 0) return;
     this.commands = [];
-    for (const { store, words, onValue } of commands) {
-      executor.execute(encodeCommand(words), { store, database: 0 }, (bytes) => onValue(decodeReply(bytes)));
+    for (const { store, database, words, onValue } of commands) {
+      executor.execute(encodeCommand(words), { store, database }, (bytes) => onValue(decodeReply(bytes)));
     }
   }
 }

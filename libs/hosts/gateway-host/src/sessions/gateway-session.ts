@@ -1,5 +1,5 @@
 import type { ConsistencyLevel } from '#libs/control/cluster';
-import type { ClientBuffers, ClientSession, ClientWait, Permissions } from '#libs/commands';
+import type { ClientBuffers, ClientSession, ClientWait, Permissions, SyncOptions } from '#libs/commands';
 import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput, type RespVersion } from '#libs/protocol/resp';
@@ -67,6 +67,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   awaitsChange = false;
   noEvict = false;
   noTouch = false;
+  syncOptions: SyncOptions | undefined = undefined;
   isMonitor = false;
   replyMode: ReplyMode = 'on';
   /** The consistency level, encoded as operation flags. */

@@ -1,0 +1,27 @@
+import type { GatewayContext } from '../context/gateway-context.js';
+import { failWith } from '../context/replies.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import { READS_ALL_KEYS } from '../table/request-uses.js';
+
+/** SYNC: the request of `redis-cli --rdb`. A replica is refused, because no changes would follow the file. */
+export const sync = defineGatewayCommand({
+  id: 1101,
+  name: 'sync',
+  arity: 1,
+  flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
+  group: 'server',
+  since: '1.0.0',
+  uses: () => [READS_ALL_KEYS],
+  summary: 'Sends the selected store and the function libraries as an RDB file, and closes the connection.',
+  differences:
+    'It serves `redis-cli --rdb` and refuses replicas. The file is not a snapshot of one moment, and has no expiries ' +
+    'of hash fields.',
+  complexity: 'O(N) where N is the size of the store.',
+  run,
+});
+
+function run(context: GatewayContext): void {
+  const { syncOptions, replyMode } = context.session;
+  if (syncOptions?.isFileOnly === true && syncOptions.acceptsEndMark && replyMode === 'on') return context.sendRdb();
+  failWith(context, 'ERR replicas are not supported; SYNC needs REPLCONF capa eof rdb-only 1, as from redis-cli --rdb');
+}

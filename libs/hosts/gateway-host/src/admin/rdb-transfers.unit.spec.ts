@@ -1,0 +1,82 @@
+import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { RdbFileReader } from '#libs/protocol/rdb';
+import { formed, manyKeys } from '../whole-stack.support.spec.js';
+
+const REQUEST = ['REPLCONF capa eof', 'REPLCONF rdb-only 1', 'SYNC'];
+const LIBRARY = "#!lua name=one\nredis.register_function('one', function() return 1 end)";
+
+/** Returns `database key` for each key of the file in a reply, and the code of each library. */
+function recordsOf(reply: string): string[] {
+  const [, , file] = /\$EOF:(\w{40})\r\n([^]*)\1$/.exec(reply)!;
+  const reader = new RdbFileReader(file.length);
+  reader.push(latin1Bytes(file));
+  const records: string[] = [];
+  for (let record = reader.next()!; record.type !== 'end'; record = reader.next()!) {
+    const bytes = record.type === 'key' ? record.key : record.code;
+    records.push((record.type === 'key' ? `${record.database} ` : '') + latin1Text(bytes, 0, bytes.length));
+  }
+  return records;
+}
+
+describe('SYNC', () => {
+  it('sends the libraries and all databases after the earlier replies, and closes the connection', () => {
+    const cluster = formed();
+    const client = cluster.client();
+    client.post(['FUNCTION', 'LOAD', LIBRARY], 'SET a 1', 'SELECT 9', 'RPUSH b x', ...REQUEST, 'PING');
+    cluster.advance(500);
+    expect(recordsOf(client.socket.text)).toEqual([LIBRARY, '0 a', '9 b']);
+    expect(client.socket.isEnded).toBe(true);
+
+    const second = cluster.client();
+    second.post('REPLCONF rdb-filter-only functions', ...REQUEST);
+    cluster.advance(100);
+    expect(recordsOf(second.socket.text)).toEqual([LIBRARY]);
+  });
+
+  it('pauses while its client is behind, and limits the transfers', () => {
+    const cluster = formed({ nodes: 1 });
+    cluster.client().call('SET a 1');
+    const [slow, stuck] = [cluster.client(), cluster.client()];
+    for (const { call, socket } of [slow, stuck]) {
+      call(...REQUEST);
+      socket.queuedBytes = 2 ** 21;
+    }
+    cluster.advance(200);
+    expect(slow.socket.text).toBe('');
+    expect(cluster.client().call(...REQUEST)).toContain('-BUSY');
+    slow.socket.queuedBytes = 0;
+    cluster.advance(100);
+    expect([slow.socket.text.startsWith('REDIS0010'), slow.socket.isEnded]).toEqual([true, true]);
+    cluster.advance(60_000);
+    expect([stuck.socket.text, stuck.socket.isDestroyed]).toEqual(['', true]);
+  });
+
+  it('waits for a storage node that is unreachable, and sends each key once', () => {
+    const cluster = formed();
+    const client = cluster.client();
+    client.call(...manyKeys(40).map((key) => `SET ${key} 1`));
+    cluster.cutOff('g1', true);
+    client.post(...REQUEST);
+    cluster.advance(3_000);
+    expect(client.socket.isEnded).toBe(false);
+    cluster.cutOff('g1', false);
+    cluster.advance(5_000);
+    expect(recordsOf(client.socket.text).toSorted()).toEqual(
+      manyKeys(40)
+        .map((key) => `0 ${key}`)
+        .toSorted(),
+    );
+  });
+
+  it('refuses replicas, and users without the admin category or all keys', () => {
+    const cluster = formed({ nodes: 1 });
+    const client = cluster.client();
+    expect(client.call('REPLCONF capa eof', 'SYNC')).toContain('-ERR replicas are not supported');
+    expect(client.call('REPLCONF ack 1', 'REPLCONF capa')).toMatch(/^-ERR Unrecognized.*\r\n-ERR syntax/);
+    client.post('ACL SETUSER reader on nopass ~* +@all -@admin', 'ACL SETUSER partial on nopass ~a* +@all');
+    cluster.advance(200);
+    for (const user of ['reader', 'partial']) {
+      expect(cluster.client().call(`AUTH ${user} x`, ...REQUEST)).toMatch(/-NOPERM[^\n]*\n$/);
+    }
+  });
+});
