@@ -6,6 +6,7 @@ import { PACKAGE_ROOT } from '#libs/server/launcher';
 import { addClusterCommand } from './cluster/cluster-command.js';
 import { addConfigCommand } from './config-command.js';
 import type { Invocation } from './invocation.js';
+import { addMigrationCommands } from './migration/migration-commands.js';
 import { addSanityCommand } from './sanity/sanity-command.js';
 import { addServiceCommands } from './service-commands.js';
 import { addToolCommands } from './tools/tool-commands.js';
@@ -36,6 +37,7 @@ function createProgram(invocation: Invocation): Command {
   addClusterCommand(program, invocation);
   addSanityCommand(program, invocation);
   addConfigCommand(program, invocation);
+  addMigrationCommands(program, invocation);
   addToolCommands(program, invocation);
   return program;
 }

@@ -14,8 +14,8 @@ export interface Address {
 
 /** The flags as they were typed. */
 export type ConnectionFlags = {
-  readonly [Name in 'gateways' | 'user' | 'password' | 'cacert' | 'cert' | 'key' | 'sni']?: string;
-} & { readonly tls?: boolean };
+  readonly [Name in 'gateways' | 'user' | 'password' | 'cacert' | 'cert' | 'key' | 'sni']?: string | undefined;
+} & { readonly tls?: boolean | undefined };
 
 export interface Connection {
   /** At least one. */

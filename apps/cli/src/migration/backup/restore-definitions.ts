@@ -1,0 +1,70 @@
+/** Gives a target the stores and users of a backup. */
+import { listOf, textOf } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
+import type { Connection } from '../connection.js';
+import type { Reporter } from '../reporter.js';
+import { changeableOptions, fixedOptions, listStores, prefixOptions, type StoreFields } from '../store-definitions.js';
+
+/** Unlike `reset`, these add no flag to the user's line. */
+const CLEARING_RULES = ['resetpass', 'resetkeys', 'resetchannels', 'allstores', '-@all', 'clearselectors'];
+
+/** Leaves the store empty. A store that exists is created anew, except for `default`, which cannot be dropped. */
+export async function restoreStore(
+  target: Connection,
+  wanted: StoreFields,
+  existing: StoreFields | undefined,
+  reporter: Reporter,
+): Promise<void> {
+  const { name } = wanted;
+  const options = [...changeableOptions(wanted), ...prefixOptions(wanted)];
+  if (name !== 'default' || existing === undefined) {
+    if (existing !== undefined) await change(target, ['STORE', 'DROP', name], false);
+    return change(target, ['STORE', 'CREATE', name, ...options, ...fixedOptions(wanted)], true);
+  }
+  const alter = (words: readonly string[]): Promise<unknown> =>
+    target.call(['STORE', 'ALTER', name, ...words], undefined, `STORE ALTER ${name}`);
+  if (existing.ttl_prefixes.length > 0) await alter(prefixOptions(existing, true));
+  await alter(options);
+  await target.call(['FLUSHALL']);
+  const [kept, backedUp] = [existing, wanted].map((store) => fixedOptions(store).join(' '));
+  if (kept !== backedUp) reporter.warn(`The store default keeps "${kept}". In the backup, it has "${backedUp}".`);
+}
+
+/** Creates or drops a store. After an unknown outcome, the repeated command fails although the change was made. */
+async function change(target: Connection, words: readonly string[], shouldExist: boolean): Promise<void> {
+  const reply = await target.reply(words);
+  if (!(reply instanceof RespError)) return;
+  if ((await listStores(target)).some(({ name }) => name === words[2]) === shouldExist) return;
+  throw target.failure(`${words.slice(0, 3).join(' ')}: ${reply.message}`);
+}
+
+/**
+ * Returns the lines of the users that the target has afterwards. An existing user is replaced only on request, because
+ * a backup could otherwise remove the password of `default`.
+ */
+export async function restoreUsers(
+  target: Connection,
+  lines: readonly string[],
+  replacesUsers: boolean,
+  reporter: Reporter,
+): Promise<string[]> {
+  if (lines.length === 0) return [];
+  const nameOf = (line: string): string => line.split(' ')[1];
+  const existing = new Map(
+    listOf(await target.call(['ACL', 'LIST'])).map((line) => [nameOf(textOf(line)), textOf(line)]),
+  );
+  const self = textOf(await target.call(['ACL', 'WHOAMI']));
+  const restored: string[] = [];
+  // The user of this connection comes last, because the change can take away its rights.
+  for (const line of lines.toSorted((a, b) => Number(nameOf(a) === self) - Number(nameOf(b) === self))) {
+    const [, name, ...rules] = line.split(' ');
+    if (existing.has(name) && existing.get(name) !== line && !replacesUsers) {
+      reporter.warn(`The user ${name} exists with other passwords or rules and was kept; --replace-users replaces it.`);
+      continue;
+    }
+    const words = [name, ...CLEARING_RULES, ...rules].map((word) => Buffer.from(word, 'latin1'));
+    if (existing.get(name) !== line) await target.call(['ACL', 'SETUSER', ...words], undefined, `ACL SETUSER ${name}`);
+    restored.push(line);
+  }
+  return restored;
+}

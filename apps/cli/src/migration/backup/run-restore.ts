@@ -1,0 +1,123 @@
+/** `hypercache restore`: checks the file and the target, then restores the stores, libraries, keys and users, in that order. */
+import { ToolError } from '../../tools/tool-error.js';
+import { Connection } from '../connection.js';
+import type { Job } from '../job.js';
+import { counted, withSentence } from '../messages.js';
+import { hyperCacheSource, librariesOf } from '../sources/server-source.js';
+import { totalKeys } from '../sources/source.js';
+import { checkStoreNames, listStores, placesOf, type StoreFields } from '../store-definitions.js';
+import { KeyCopy, loadLibraries } from '../target/copy-keys.js';
+import { verifyKeys } from '../target/verify-keys.js';
+import type { Manifest } from './backup-file.js';
+import { type Backup, openBackup } from './backup-source.js';
+import { restoreStore, restoreUsers } from './restore-definitions.js';
+import { contentsText } from './run-backup.js';
+
+export interface RestoreOptions {
+  /** Restores only these stores, and no users or function libraries. Empty for everything. */
+  readonly stores: readonly string[];
+  /** Replication factors by store name, in place of those in the backup. */
+  readonly replicas: ReadonlyMap<string, number>;
+  /** Only checks the file. */
+  readonly check?: boolean;
+  readonly overwrite?: boolean;
+  readonly replaceUsers?: boolean;
+  readonly allowEviction?: boolean;
+  readonly verify?: boolean;
+}
+
+export async function runRestore(job: Job, path: string, options: RestoreOptions): Promise<void> {
+  let backup: Backup | undefined;
+  let target: Connection | undefined;
+  let isChanging = false;
+  try {
+    const includes = (store: string): boolean => options.stores.length === 0 || options.stores.includes(store);
+    backup = await openBackup(path, includes, job.signal);
+    const plan = planOf(backup.manifest, options);
+    if (options.check === true) {
+      return job.reporter.result(
+        `${path} is intact. It holds ${contentsText(totalKeys(backup), plan)} from ${plan.startedAt}.`,
+      );
+    }
+    target = await Connection.open(job.server, job);
+    const existing = await listStores(target);
+    checkDefaultReplicas(existing, options);
+    if (options.overwrite !== true) await checkEmpty(target, existing, plan);
+    isChanging = true;
+    await restore(job, { backup, plan, target, existing }, options);
+  } catch (error) {
+    throw isChanging ? error : withSentence(error, 'Nothing was changed.');
+  } finally {
+    target?.close();
+    await backup?.close();
+  }
+}
+
+/** Returns the part of the backup to restore, with the chosen replication factors. */
+function planOf(manifest: Manifest, { stores: names, replicas }: RestoreOptions): Manifest {
+  checkStoreNames([...names, ...replicas.keys()], manifest.stores, 'the backup');
+  const stores = manifest.stores.map((store) => ({ ...store, replicas: replicas.get(store.name) ?? store.replicas }));
+  const tiered = stores.find((store) => store.engine === 'tiered' && store.replicas > 1);
+  if (tiered !== undefined) throw new ToolError(`the store ${tiered.name} is tiered, so it can have only one replica`);
+  if (names.length === 0) return { ...manifest, stores };
+  return { ...manifest, stores: stores.filter(({ name }) => names.includes(name)), users: [], libraries: [] };
+}
+
+function checkDefaultReplicas(existing: readonly StoreFields[], { replicas }: RestoreOptions): void {
+  const actual = existing.find(({ name }) => name === 'default')?.replicas;
+  if ((replicas.get('default') ?? actual) === actual) return;
+  const advice = 'start a new cluster with another cluster.replication_factor';
+  throw new ToolError(`the store default has the replication factor ${actual} and cannot be created anew; ${advice}`);
+}
+
+/** A backup of chosen stores has no users, and needs only those stores to be empty. */
+async function checkEmpty(target: Connection, existing: readonly StoreFields[], plan: Manifest): Promise<void> {
+  const isWhole = plan.users.length > 0;
+  const refuse = (problem: string): Error => target.failure(`${problem}; --overwrite replaces what the backup holds`);
+  for (const { name } of existing) {
+    if (!isWhole && !plan.stores.some((store) => store.name === name)) continue;
+    const keys = totalKeys(await hyperCacheSource(target, placesOf(name)));
+    if (keys > 0) throw refuse(`the target is not empty: the store ${name} has ${counted(keys, 'key')}`);
+  }
+  if (plan.libraries.length > 0 && (await librariesOf(target)).length > 0) {
+    throw refuse('the target is not empty: it has function libraries');
+  }
+}
+
+interface Restore {
+  readonly backup: Backup;
+  readonly plan: Manifest;
+  readonly target: Connection;
+  readonly existing: readonly StoreFields[];
+}
+
+async function restore(job: Job, { backup, plan, target, existing }: Restore, options: RestoreOptions): Promise<void> {
+  const { reporter } = job;
+  const allowsEviction = options.allowEviction === true;
+  const copy = new KeyCopy(target, plan.stores, job, { skipsUnsupported: false, allowsEviction });
+  try {
+    for (const store of plan.stores) {
+      job.signal.throwIfAborted();
+      await restoreStore(
+        target,
+        store,
+        existing.find(({ name }) => name === store.name),
+        reporter,
+      );
+    }
+    if (plan.libraries.length > 0) {
+      await target.call(['FUNCTION', 'FLUSH']);
+      await loadLibraries(target, backup.libraries);
+    }
+    reporter.begin('Restoring', totalKeys(backup));
+    await copy.copy(backup.batches());
+    if (options.verify === true) await verifyKeys(backup, target, plan.stores, job);
+    const users = await restoreUsers(target, plan.users, options.replaceUsers === true, reporter);
+    reporter.result(
+      `Restored ${contentsText(copy.written, { ...plan, users })} from ${plan.startedAt}.${copy.leftOut}`,
+    );
+  } catch (error) {
+    const restored = `Restored ${counted(copy.written, 'key')} before that.`;
+    throw withSentence(error, `${restored} Repeat the command with --overwrite to start again.`);
+  }
+}

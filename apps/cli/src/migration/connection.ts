@@ -1,0 +1,159 @@
+/** A connection that outlasts failovers: it reconnects, and repeats commands that failed with a transient error. */
+import type { Duplex } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Fetch, FetchError, isTransient, type Words } from '#libs/protocol/rdb';
+import { RespError, type RespValue } from '#libs/protocol/resp';
+import { ToolError } from '../tools/tool-error.js';
+import { keyAt, type Place } from './messages.js';
+import { ConnectionLost, Pipeline } from './pipeline.js';
+
+const FIRST_DELAY_MS = 20;
+const MAX_DELAY_MS = 1_000;
+const FIRST_PLACE: Place = { store: 'default', database: 0 };
+
+export interface Server {
+  /** The address, for messages. */
+  readonly name: string;
+  readonly connect: () => Promise<Duplex>;
+  readonly user?: string | undefined;
+  readonly password?: string | undefined;
+}
+
+export interface ConnectionOptions {
+  /** How long to repeat commands while none of them succeeds. */
+  readonly retryMs: number;
+  /** The level for HyperCache's CONSISTENCY command. */
+  readonly consistency?: string;
+  /** Keeps reads from counting as a use of the keys, where the server supports it. */
+  readonly isUntouching?: boolean;
+  /** Ends the retries. */
+  readonly signal?: AbortSignal;
+}
+
+/** Commands that are repeated together, so executing all of them twice must have the same effect as once. */
+export type Unit = readonly Words[];
+
+export class Connection {
+  private pipeline: Pipeline | undefined;
+  private selected = FIRST_PLACE;
+
+  private constructor(
+    readonly server: Server,
+    private readonly options: ConnectionOptions,
+  ) {}
+
+  /** The first attempt to connect is not repeated, so that a wrong address fails at once. */
+  static async open(server: Server, options: ConnectionOptions): Promise<Connection> {
+    const connection = new Connection(server, options);
+    try {
+      await connection.connect();
+    } catch (error) {
+      connection.close();
+      throw error instanceof ConnectionLost ? connection.failure(error.message) : error;
+    }
+    return connection;
+  }
+
+  /** Returns the replies of each unit. After the retry time, they can still contain transient errors. */
+  async run(units: readonly Unit[], place = FIRST_PLACE): Promise<RespValue[][]> {
+    const results = new Array<RespValue[]>(units.length);
+    let open = units.map((_, index) => index);
+    let delayMs = FIRST_DELAY_MS;
+    let failingSinceMs: number | undefined;
+    while (open.length > 0) {
+      const replies = await this.attempt(
+        open.flatMap((index) => units[index]),
+        place,
+      );
+      if (!(replies instanceof ConnectionLost)) {
+        let at = 0;
+        for (const index of open) results[index] = replies.slice(at, (at += units[index].length));
+        const failed = open.filter((index) => results[index].some(isTransient));
+        if (failed.length === 0) break;
+        if (failed.length < open.length) failingSinceMs = undefined;
+        open = failed;
+      }
+      failingSinceMs ??= performance.now();
+      this.options.signal?.throwIfAborted();
+      if (performance.now() - failingSinceMs >= this.options.retryMs) {
+        if (replies instanceof ConnectionLost) throw this.failure(replies.message);
+        break;
+      }
+      await sleep(delayMs);
+      delayMs = Math.min(2 * delayMs, MAX_DELAY_MS);
+    }
+    return results;
+  }
+
+  /** Returns an error reply instead of throwing it. */
+  async reply(words: Words, place?: Place): Promise<RespValue> {
+    return (await this.run([[words]], place))[0][0];
+  }
+
+  /** Throws on an error reply. `purpose` names the command in the message. */
+  async call(words: Words, place?: Place, purpose = words.slice(0, 2).join(' ')): Promise<RespValue> {
+    const reply = await this.reply(words, place);
+    if (reply instanceof RespError) throw this.failure(`${purpose}: ${reply.message}`);
+    return reply;
+  }
+
+  async fetch<Result>(steps: Fetch<Result>, place: Place): Promise<Result> {
+    try {
+      let step = steps.next();
+      while (step.done !== true) {
+        const units = step.value.map((words) => [words]);
+        step = steps.next((await this.run(units, place)).map(([reply]) => reply));
+      }
+      return step.value;
+    } catch (error) {
+      if (!(error instanceof FetchError)) throw error;
+      throw this.failure(`cannot read ${error.key ? keyAt(error.key, place) : 'the keys'}: ${error.message}`);
+    }
+  }
+
+  failure(problem: string): ToolError {
+    return new ToolError(`${this.server.name}: ${problem}`);
+  }
+
+  close(): void {
+    this.pipeline?.close();
+    this.pipeline = undefined;
+  }
+
+  private async attempt(commands: readonly Words[], place: Place): Promise<RespValue[] | ConnectionLost> {
+    try {
+      const pipeline = this.pipeline ?? (await this.connect());
+      if (place.store !== this.selected.store || place.database !== this.selected.database) {
+        // SELECT is not pipelined: if it failed, the commands would reach the previous store.
+        await this.prepare(pipeline, ['SELECT', place.store === 'default' ? String(place.database) : place.store]);
+        this.selected = place;
+      }
+      return await pipeline.send(commands);
+    } catch (error) {
+      if (!(error instanceof ConnectionLost)) throw error;
+      this.close();
+      return error;
+    }
+  }
+
+  private async connect(): Promise<Pipeline> {
+    const { user, password } = this.server;
+    const { consistency, isUntouching } = this.options;
+    const socket = await this.server.connect().catch((error: NodeJS.ErrnoException) => {
+      throw new ConnectionLost(error.message || error.code);
+    });
+    const pipeline = (this.pipeline = new Pipeline(socket));
+    this.selected = FIRST_PLACE;
+    if (password !== undefined) await this.prepare(pipeline, ['AUTH', ...(user === undefined ? [] : [user]), password]);
+    if (isUntouching === true) await pipeline.send([['CLIENT', 'NO-TOUCH', 'ON']]);
+    if (consistency !== undefined) await this.prepare(pipeline, ['CONSISTENCY', consistency]);
+    return pipeline;
+  }
+
+  private async prepare(pipeline: Pipeline, words: readonly string[]): Promise<void> {
+    const [reply] = await pipeline.send([words]);
+    if (reply instanceof RespError && isTransient(reply)) throw new ConnectionLost(reply.message);
+    const shown = words[0] === 'AUTH' ? 'AUTH' : words.join(' ');
+    if (reply instanceof RespError) throw this.failure(`${shown}: ${reply.message}`);
+  }
+}

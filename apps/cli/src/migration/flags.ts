@@ -1,0 +1,80 @@
+/** The flags of the migration commands, and the parsers of their values. The parsers throw a `UsageError`. */
+import { resolve } from 'node:path';
+import { MAX_REPLICATION_FACTOR } from '#libs/foundation/kernel';
+import type { Address, ConnectionFlags } from '../connection/connection-options.js';
+import { type IntegerRange, parseInteger, UsageError } from '../usage-error.js';
+
+export type JobFlags = ConnectionFlags & {
+  readonly consistency: string;
+  readonly retrySeconds: string;
+  readonly store?: string;
+};
+
+type Switches<Name extends string> = { readonly [Each in Name]?: boolean };
+
+export type ImportFlags = JobFlags &
+  Switches<'resume' | 'verify' | 'verifyOnly' | 'skipUnsupported' | 'skipFunctions' | 'allowEviction'> & {
+    readonly [Name in 'database' | 'sourceCacert' | 'sourceCert' | 'sourceKey' | 'sourceSni']?: string;
+  } & { readonly stateFile: string };
+
+export type RestoreFlags = JobFlags &
+  Switches<'check' | 'overwrite' | 'replaceUsers' | 'verify' | 'allowEviction'> & { readonly replicas?: string };
+
+export type SourceAddress =
+  | { readonly kind: 'file'; readonly path: string }
+  | (Address & {
+      readonly kind: 'redis' | 'memcached';
+      readonly usesTls: boolean;
+      readonly user: string | undefined;
+      readonly password: string | undefined;
+      readonly database: string | undefined;
+    });
+
+const DEFAULT_PORTS = { redis: 6379, memcached: 11_211 } as const;
+
+/** An error does not repeat the address, which can contain a password. */
+export function parseSource(text: string, env: NodeJS.ProcessEnv): SourceAddress {
+  if (!text.includes('://')) return { kind: 'file', path: resolve(text) };
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  const scheme = /^(redis|valkey|memcached)(s?):$/.exec(url?.protocol ?? '');
+  if (url === undefined || scheme === null || url.hostname === '' || url.search + url.hash !== '') {
+    throw new UsageError(['the source: use a file, redis://host:port, rediss://host:port or memcached://host:port']);
+  }
+  const kind = scheme[1] === 'memcached' ? 'memcached' : 'redis';
+  if (kind === 'memcached' && url.username + url.password !== '') {
+    throw new UsageError(['the source: authentication is not supported for Memcached']);
+  }
+  return {
+    kind,
+    host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
+    port: url.port === '' ? DEFAULT_PORTS[kind] : Number(url.port),
+    usesTls: scheme[2] === 's',
+    user: decoded(url.username) || undefined,
+    password: env['HC_SOURCE_PASSWORD'] || decoded(url.password) || undefined,
+    database: url.pathname.slice(1) || undefined,
+  };
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    throw new UsageError(['the source: write % in the user or password as %25']);
+  }
+}
+
+export function integerFlag(flag: string, text: string, range: IntegerRange): number {
+  const problems: string[] = [];
+  const value = parseInteger(flag, text, range, problems);
+  if (value === undefined) throw new UsageError(problems);
+  return value;
+}
+
+export function parseReplicas(text: string | undefined): Map<string, number> {
+  const pairs = (text?.split(',') ?? []).map((pair): [string, number] => {
+    const match = /^([^=]+)=(.*)$/.exec(pair);
+    if (match === null) throw new UsageError([`--replicas ${pair}: use store=n, such as sessions=3`]);
+    return [match[1], integerFlag('--replicas', match[2], { min: 1, max: MAX_REPLICATION_FACTOR })];
+  });
+  return new Map(pairs);
+}

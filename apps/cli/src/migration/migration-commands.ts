@@ -1,0 +1,74 @@
+/** `hypercache import`, `export`, `backup` and `restore`: their flags and help texts. */
+import { type Command, Option } from 'commander';
+import { withConnectionFlags } from '../connection/connection-options.js';
+import type { Invocation } from '../invocation.js';
+import type { ImportFlags, JobFlags, RestoreFlags } from './flags.js';
+
+const IMPORT = `Copies keys with their types, databases and expiries, and function libraries,
+into HyperCache. A key that exists is replaced. The source is one of:
+
+  dump.rdb                         an RDB file of Redis or Valkey
+  redis://[user:password@]host     Redis, Valkey or any node of a cluster
+  rediss://[user:password@]host    the same with TLS
+  memcached://host                 Memcached 1.6
+
+An address can end with :port. HC_SOURCE_PASSWORD replaces the password in it.
+Writes that reach the source during the import may be missed.`;
+
+const EXPORT = `Writes one store and the function libraries as an RDB file that Redis 7.0 and
+later versions load. The format has no expiry for hash fields.`;
+
+const BACKUP = `Writes the keys of all stores, the store definitions, the users and the function
+libraries to a checksummed file, while clients keep working. Each key has a
+value that it had during the backup; the file is not a snapshot of one moment.
+It holds password hashes, so only its owner can read it.`;
+
+const RESTORE = `Loads a backup into a standalone server or a cluster of any size. It checks the
+whole file first, and refuses a target that is not empty.`;
+
+const ALLOW_EVICTION = 'continue when a full store evicts keys';
+
+function jobCommand(program: Command, name: string, summary: string, description: string): Command {
+  const level = new Option('--consistency <level>', 'consistency level of the reads and writes');
+  return withConnectionFlags(program.command(name).summary(summary).description(description))
+    .addOption(level.choices(['one', 'quorum', 'all']).default('quorum'))
+    .option('--retry-seconds <n>', 'how long to retry while a server is unavailable', '30');
+}
+
+export function addMigrationCommands(program: Command, { setExitCode }: Invocation): void {
+  const jobs = (): Promise<typeof import('./start-job.js')> => import('./start-job.js');
+  jobCommand(program, 'import', 'copy data from Redis, Valkey, Memcached or an RDB file', IMPORT)
+    .argument('<source>')
+    .option('--store <name>', 'store to import into', 'default')
+    .option('--database <n>', 'import only this database of the source')
+    .option('--resume', 'continue an interrupted import')
+    .option('--state-file <file>', 'where to record the position for --resume', 'hypercache-import.json')
+    .option('--verify', 'afterwards, compare every key with the source')
+    .option('--verify-only', 'compare without importing')
+    .option('--skip-unsupported', 'leave out keys of module types')
+    .option('--skip-functions', 'leave out function libraries')
+    .option('--allow-eviction', ALLOW_EVICTION)
+    .option('--source-cacert <file>', "CAs that sign the source's certificates (Node's own)")
+    .option('--source-cert <file>', 'client certificate for the source')
+    .option('--source-key <file>', 'key of that certificate')
+    .option('--source-sni <name>', "name to expect in the source's certificates (the host)")
+    .action(async (source: string, flags: ImportFlags) => setExitCode(await (await jobs()).startImport(source, flags)));
+  jobCommand(program, 'export', 'write a store as an RDB file', EXPORT)
+    .argument('<file>')
+    .option('--store <name>', 'store to export', 'default')
+    .action(async (path: string, flags: JobFlags) => setExitCode(await (await jobs()).startExport(path, flags)));
+  jobCommand(program, 'backup', 'write a backup of a running cluster or server', BACKUP)
+    .argument('<file>')
+    .option('--store <name,...>', 'back up only these stores, without users and functions')
+    .action(async (path: string, flags: JobFlags) => setExitCode(await (await jobs()).startBackup(path, flags)));
+  jobCommand(program, 'restore', 'load a backup', RESTORE)
+    .argument('<file>')
+    .option('--check', 'only check the file, without connecting')
+    .option('--store <name,...>', 'restore only these stores, without users and functions')
+    .option('--replicas <store=n,...>', 'replication factors in place of those in the backup')
+    .option('--overwrite', "delete the target's keys in the restored stores, and its functions")
+    .option('--replace-users', 'also replace users that exist, such as "default"')
+    .option('--verify', 'afterwards, compare every key with the backup')
+    .option('--allow-eviction', ALLOW_EVICTION)
+    .action(async (path: string, flags: RestoreFlags) => setExitCode(await (await jobs()).startRestore(path, flags)));
+}

@@ -1,0 +1,303 @@
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Duplex } from 'node:stream';
+import { RdbFileWriter } from '#libs/protocol/rdb';
+import { runBackup } from './backup/run-backup.js';
+import { type RestoreOptions, runRestore } from './backup/run-restore.js';
+import { parseReplicas, parseSource } from './flags.js';
+import { Rig } from './migration-rig.support.spec.js';
+import { runExport } from './run-export.js';
+import { type ImportOptions, runImport } from './run-import.js';
+import { openMemcachedSource } from './sources/memcached-source.js';
+import { openRdbSource } from './sources/rdb-source.js';
+import { openRedisSource } from './sources/server-source.js';
+
+const LATER_MS = 4_000_000_000_000;
+const LIBRARY = "#!lua name=one\nredis.register_function('one', function() return 1 end)";
+/** Six such elements make a collection that is written in two pieces. */
+const LONG = 'x'.repeat(110_000);
+const SIX = [1, 2, 3, 4, 5, 6];
+
+let folder: string;
+let stateFile: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'hc-migration-'));
+  stateFile = join(folder, 'state.json');
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+function importFile(rig: Rig, path: string, options: Partial<ImportOptions> = {}): Promise<void> {
+  const openSource = () => openRdbSource(path, { needsAllKeys: () => options.skipUnsupported !== true });
+  return runImport(rig.job, { sourceName: path, openSource, store: 'default', stateFile, ...options });
+}
+
+function importLive(rig: Rig, source: Rig, options: Partial<ImportOptions> = {}): Promise<void> {
+  const openSource = () =>
+    openRedisSource(source.server, { retryMs: 0, serverAt: () => source.server, warn: () => {} });
+  return runImport(rig.job, { sourceName: 'source', openSource, store: 'default', stateFile, ...options });
+}
+
+function restore(rig: Rig, path: string, options: Partial<RestoreOptions> = {}): Promise<void> {
+  return runRestore(rig.job, path, { stores: [], replicas: new Map(), ...options });
+}
+
+/** Writes a file of strings. Each key is a database, a name and a value. */
+function rdbFile(keys: readonly (readonly [number, string, string, number?])[]): string {
+  const writer = new RdbFileWriter();
+  for (const [database, name, text, expiresAtMs = 0] of keys) {
+    writer.addKey(database, {
+      key: Buffer.from(name),
+      expiresAtMs,
+      value: { type: 'string', bytes: Buffer.from(text) },
+    });
+  }
+  const path = join(folder, 'dump.rdb');
+  writeFileSync(path, writer.finish());
+  return path;
+}
+
+function withEveryType(padding = ''): Rig {
+  const rig = new Rig();
+  for (const i of SIX) {
+    const text = i + padding;
+    rig.call(`RPUSH list ${text}`, `SADD set ${text}`, `ZADD zset ${i / 3} ${text}`, `HSET hash f${i} ${text}`);
+    rig.call(`XADD stream ${i}-1 field ${text}`, `XADD stream ${i}-2 field short`);
+  }
+  rig.call(
+    'XGROUP CREATE stream readers 0',
+    'XREADGROUP GROUP readers first COUNT 3 STREAMS stream >',
+    'XDEL stream 1-2',
+  );
+  rig.call(`HPEXPIREAT hash ${LATER_MS} FIELDS 1 f6`, `PEXPIREAT list ${LATER_MS}`, 'ZADD zset -inf lowest');
+  rig.call(['FUNCTION', 'LOAD', LIBRARY], 'SELECT 5', `SET text hello PXAT ${LATER_MS}`);
+  return rig;
+}
+
+const READS = ['LRANGE list 0 -1', 'PEXPIRETIME list', 'SCARD set', 'ZRANGE zset 0 -1 WITHSCORES', 'HGET hash f6'];
+const STREAM_READS = ['XINFO STREAM stream', 'XINFO GROUPS stream', 'XPENDING stream readers'];
+
+function contentOf(rig: Rig): string[] {
+  const replies = [...READS, ...STREAM_READS, 'FCALL one 0'].map((read) => rig.call(read).replaceAll(LONG, '...'));
+  return [...replies, rig.call('SELECT 5', 'PEXPIRETIME text')];
+}
+
+describe('import', () => {
+  it('loads an export with every type, which loses only the expiries of fields', async () => {
+    const [source, target] = [withEveryType(), new Rig()];
+    const path = join(folder, 'export.rdb');
+    await runExport(source.job, path, 'default');
+    expect(source.output).toContain('the fields of 1 hash will not expire');
+    await importFile(target, path, { verify: true });
+    expect(target.output).toContain('Imported 6 keys and 1 function library.');
+    expect(contentOf(target)).toEqual(contentOf(source));
+
+    target.call('PERSIST list', 'SREM set 1', 'DEL zset', 'SET hash 1');
+    await expect(importFile(target, path, { verifyOnly: true })).rejects.toThrow('failed for 4 of 6 keys');
+    for (const difference of ['"list" in database 0 has another expiry', '"set" in database 0 has another value']) {
+      expect(target.output).toContain(difference);
+    }
+  });
+
+  it('reads and writes large collections in pieces, and repeats pieces whose outcome is unknown', async () => {
+    const [source, target] = [withEveryType(LONG), new Rig()];
+    source.fault = (request, replies) => {
+      expect(request).not.toContain('DUMP');
+      return request.includes('USAGE') ? replies.replaceAll(/:\d+/g, ':9999999') : replies;
+    };
+    const seen = new Set<string>();
+    target.fault = (request, replies) => {
+      if (!/RPUSH|XADD/.test(request) || seen.has(request)) return replies;
+      seen.add(request);
+      return seen.size % 2 === 0
+        ? undefined
+        : replies.replace(/^.*(?:\r\n\d+-\d+)?/, '-TIMEOUT the outcome is unknown');
+    };
+    await importLive(target, source);
+    expect(seen.size).toBe(4);
+    expect(contentOf(target)).toEqual(contentOf(source));
+    expect(target.call('HPEXPIRETIME hash FIELDS 2 f5 f6')).toBe(`*2\r\n:-1\r\n:${LATER_MS}\r\n`);
+
+    target.fault = (request, replies) => (request.includes('SCARD') ? ':5\r\n' : replies);
+    await expect(importLive(target, source)).rejects.toThrow(
+      'key "set" in database 0: it lacks some of its 6 elements',
+    );
+    expect(target.call('EXISTS set')).toBe(':0\r\n');
+  });
+
+  it('names the key that a target refuses as text, and resumes there', async () => {
+    const target = new Rig();
+    const path = rdbFile([
+      [0, 'first', '1'],
+      [1, 'gone', '1', 5],
+      [2, '\u001b[2J\u009b', '1'],
+    ]);
+    target.fault = (request, replies) => (request.includes('[2J') ? '-OOM no room\r\n' : replies);
+    await expect(importFile(target, path)).rejects.toThrow(
+      'cannot write key "\\u001b[2J\\u009b" in database 2: OOM no room. Imported 1 key before that. Repeat the command with --resume',
+    );
+    await expect(importFile(target, path, { database: 2 })).rejects.toThrow('state.json belongs to the import of');
+    target.fault = (_, replies) => replies;
+    target.call('SET first changed');
+    await importFile(target, path, { resume: true });
+    expect(target.output).toContain('Imported 2 keys');
+    expect([target.call('GET first'), existsSync(stateFile)]).toEqual(['$7\r\nchanged\r\n', false]);
+  });
+
+  it('says what was imported when the source dies', async () => {
+    const [source, target] = [withEveryType(), new Rig()];
+    source.fault = (request, replies) => (request.includes('text') ? undefined : replies);
+    await expect(importLive(target, source)).rejects.toThrow('the connection was closed. Imported 5 keys before that.');
+  });
+
+  it('fails when a full store evicts, and keeps keys free of the default TTL', async () => {
+    const target = new Rig();
+    target.call('STORE CREATE small MAXMEMORY 1mb TTL 60000');
+    const path = rdbFile(Array.from({ length: 12 }, (_, i) => [3, `key${i}`, LONG] as const));
+    await expect(importFile(target, path, { store: 'small' })).rejects.toThrow(
+      'the store small is full and has evicted',
+    );
+    await importFile(target, rdbFile([[3, 'plain', '1']]), { store: 'small', allowEviction: true });
+    expect(target.call('SELECT small', 'TTL plain')).toBe(':-1\r\n');
+  });
+
+  it('imports nothing from a file that is damaged or does not fit the databases', async () => {
+    const target = new Rig();
+    const path = rdbFile([
+      [0, 'a', 'first'],
+      [16, 'b', 'second'],
+    ]);
+    await expect(importFile(target, path)).rejects.toThrow('the source has database 16');
+    await expect(importFile(target, path, { store: 'other' })).rejects.toThrow('has no store other');
+    const bytes = readFileSync(path);
+    writeFileSync(path, bytes.subarray(0, -12));
+    await expect(importFile(target, path)).rejects.toThrow(
+      'at offset 22, key "b": the file ends before this record does. No keys were imported.',
+    );
+    expect(target.call('DBSIZE')).toBe(':0\r\n');
+  });
+
+  it('skips module types only on request', async () => {
+    const target = new Rig();
+    const path = join(folder, 'module.rdb');
+    const module = '\x07\x03doc\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03\x05\x02{}\x00';
+    writeFileSync(path, `REDIS0010\x00\x01a\x011${module}\xff${'\0'.repeat(8)}`, 'latin1');
+    await expect(importFile(target, path)).rejects.toThrow('key "doc" in database 0: the module type ReJSON-RL');
+    await importFile(target, path, { skipUnsupported: true });
+    expect(target.output).toContain('Imported 1 key and 0 function libraries. Left out 1 unsupported key.');
+  });
+
+  it('reads the replies of Memcached', async () => {
+    const listing = ['a%20b', 'gone'].map((key) => `key=${key} exp=-1 la=1 cas=1 fetch=no cls=1 size=70\n`).join('');
+    const replies = new Map([
+      ['lru_crawler metadump hash\r\n', `${listing}END\r\n`],
+      ['mg YSBi b v t f u\r\nmg gone v t f u\r\n', 'VA 3 t-1 f4\r\n1\r\n\r\nEN\r\n'],
+    ]);
+    const socket: Duplex = new Duplex({
+      read: () => undefined,
+      write: (request: Buffer, _, done) => done(void socket.push(replies.get(request.toString()))),
+    });
+    const [target, warnings] = [new Rig(), [] as string[]];
+    const server = { name: 'memcached', connect: () => Promise.resolve(socket) };
+    const openSource = () => openMemcachedSource(server, { retryMs: 0, warn: (text) => warnings.push(text) });
+    await runImport(target.job, { sourceName: 'memcached', openSource, store: 'default', stateFile });
+    expect(target.call(['GET', 'a b'])).toBe('$3\r\n1\r\n\r\n');
+    expect(warnings).toEqual([expect.stringContaining('1 listed key'), expect.stringContaining('client flags')]);
+  });
+});
+
+describe('backup and restore', () => {
+  const JOBS =
+    'STORE CREATE jobs REPLICAS 2 TOGETHER mail: TOGETHER ttl TTLPREFIX x: 500 FILTER 0.001 CHANGES keys POLICY lru';
+
+  it('keep keys, stores, users and functions', async () => {
+    const [source, target] = [withEveryType(), new Rig()];
+    source.call(
+      JOBS,
+      'SELECT jobs',
+      'SET mail:1 a',
+      'STORE CREATE web TYPE session',
+      'STORE ALTER default MAXMEMORY 9mb',
+    );
+    source.call('ACL SETUSER shop on >secret ~shop:* +@all (%R~* +get)');
+    target.call('STORE ALTER default TTLPREFIX old: 100');
+    const path = join(folder, 'all');
+    await runBackup(source.job, path, []);
+    expect(statSync(path).mode & 0o777).toBe(0o600);
+    await restore(target, path, { verify: true });
+    expect(target.output).toContain('Restored 7 keys, 3 stores, 2 users and 1 function library');
+    expect(contentOf(target)).toEqual(contentOf(source));
+    for (const read of ['STORE LIST', 'ACL LIST', 'HPEXPIRETIME hash FIELDS 1 f6']) {
+      expect(target.call(read)).toBe(source.call(read));
+    }
+
+    target.call('SET extra 1', 'SELECT jobs', 'SET extra 1', 'ACL SETUSER shop off');
+    await expect(restore(target, path)).rejects.toThrow(/not empty: the store default has 7 keys.*Nothing was changed/);
+    await expect(restore(target, path, { replicas: parseReplicas('default=8') })).rejects.toThrow('cannot be created');
+    await restore(target, path, { overwrite: true, stores: ['jobs'], replicas: parseReplicas('jobs=4') });
+    expect(target.call('STORE INFO jobs')).toContain('replicas\r\n:4');
+    expect([target.call('EXISTS extra'), target.call('SELECT jobs', 'KEYS *')]).toEqual([
+      ':1\r\n',
+      '*1\r\n$6\r\nmail:1\r\n',
+    ]);
+    await restore(target, path, { overwrite: true });
+    expect([target.call('EXISTS extra'), target.call('ACL LIST').includes('shop off')]).toEqual([':0\r\n', true]);
+    await restore(target, path, { overwrite: true, replaceUsers: true });
+    expect(target.call('ACL LIST')).toBe(source.call('ACL LIST'));
+  });
+
+  it('change nothing if the file is damaged anywhere', async () => {
+    const rig = new Rig();
+    rig.call('SET a 1');
+    const path = join(folder, 'all');
+    await runBackup(rig.job, path, []);
+    await restore(rig, path, { check: true });
+    expect(rig.output).toContain('is intact. It holds 1 key, 1 store');
+    rig.call('SET a 2');
+    const bytes = readFileSync(path);
+    const flipped = [0, 11, 14, 100, bytes.length - 80, bytes.length - 1].map((at) => bytes.with(at, bytes[at] ^ 1));
+    for (const damaged of [...flipped, bytes.subarray(0, -37), bytes.subarray(0, -50), Buffer.concat([bytes, bytes])]) {
+      writeFileSync(path, damaged);
+      await expect(restore(rig, path, { overwrite: true })).rejects.toThrow(/(offset \d+|backup).*Nothing was changed/);
+    }
+    expect(rig.call('GET a')).toBe('$1\r\n2\r\n');
+  });
+
+  it('keep the previous file if a backup fails or would be incomplete', async () => {
+    const rig = new Rig();
+    const path = join(folder, 'all');
+    writeFileSync(path, 'previous');
+    rig.call('SET a 1');
+    rig.fault = (request, replies) => (request.includes('DUMP') ? '-IOERR unreadable\r\n:-1\r\n' : replies);
+    await expect(runBackup(rig.job, path, [])).rejects.toThrow('key "a" in database 0: IOERR unreadable. No file was');
+    rig.call('ACL SETUSER default resetkeys ~b*');
+    await expect(runBackup(rig.job, path, [])).rejects.toThrow('may not read all keys');
+    await expect(runBackup(rig.job, path, ['default'])).rejects.toThrow('may not read all keys');
+    await expect(runExport(rig.job, path, 'default')).rejects.toThrow('may not read all keys');
+    expect([readdirSync(folder), readFileSync(path, 'utf8')]).toEqual([['all'], 'previous']);
+  });
+
+  it('do not renew the idle time of sessions', async () => {
+    const rig = new Rig();
+    rig.call('STORE CREATE web TYPE session IDLE 10000', 'SELECT web', 'SET session 1');
+    rig.advance(6_000);
+    await runBackup(rig.job, join(folder, 'all'), ['web']);
+    rig.advance(6_000);
+    expect([rig.output.includes('Backed up 1 key'), rig.call('SELECT web', 'EXISTS session')]).toEqual([
+      true,
+      ':0\r\n',
+    ]);
+  });
+});
+
+describe('the source of an import', () => {
+  it('is a file or an address, whose errors hide the password', () => {
+    const address = { kind: 'redis', host: '::1', port: 6379, usesTls: true, user: 'u', password: 'p@', database: '2' };
+    expect(parseSource('rediss://u:p%40@[::1]/2', {})).toEqual(address);
+    expect(parseSource('memcached://cache', {})).toMatchObject({ kind: 'memcached', port: 11_211 });
+    expect(parseSource('/dump.rdb', {})).toEqual({ kind: 'file', path: '/dump.rdb' });
+    for (const text of ['http://:secret@host', 'redis://:secret%@host', 'memcached://u:secret@host']) {
+      expect(() => parseSource(text, {})).toThrow(/^the source: (?!.*secret)/);
+    }
+  });
+});

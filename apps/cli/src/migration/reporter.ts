@@ -1,0 +1,66 @@
+/** Shows progress as a bar on a terminal and as plain lines elsewhere, and prints messages with control characters escaped. */
+import type { Writable } from 'node:stream';
+import { Presets, SingleBar } from 'cli-progress';
+import { terminalText } from '../terminal-text.js';
+import { counted } from './messages.js';
+
+const LINE_INTERVAL_MS = 5_000;
+/** Further messages of a series are only counted. */
+export const MAX_LISTED_KEYS = 20;
+
+export class Reporter {
+  private bar: SingleBar | undefined;
+  private phase = { title: '', total: 0, shownAtMs: 0 };
+  private count = 0;
+
+  /** Results go to `output`. Progress, warnings and errors go to `errors`. */
+  constructor(
+    private readonly output: Writable,
+    private readonly errors: Writable & { readonly isTTY?: boolean },
+  ) {}
+
+  /** `total` is an estimate. */
+  begin(title: string, total: number, count = 0): void {
+    this.end();
+    this.phase = { title, total, shownAtMs: performance.now() };
+    this.count = count;
+    if (this.errors.isTTY === true) this.showBar();
+    else this.errors.write(`${title}: ${count.toLocaleString('en-US')} of ${counted(total, 'key')}\n`);
+  }
+
+  advance(keys: number): void {
+    const { phase, bar } = this;
+    this.count += keys;
+    phase.total = Math.max(phase.total, this.count);
+    bar?.setTotal(phase.total);
+    bar?.update(this.count);
+    if (bar !== undefined || performance.now() - phase.shownAtMs < LINE_INTERVAL_MS) return;
+    this.begin(phase.title, phase.total, this.count);
+  }
+
+  end(): void {
+    this.bar?.stop();
+    this.bar = undefined;
+  }
+
+  result(text: string): void {
+    this.end();
+    this.output.write(`${terminalText(text)}\n`);
+  }
+
+  warn(text: string): void {
+    const hadBar = this.bar !== undefined;
+    this.end();
+    this.errors.write(`${terminalText(text)}\n`);
+    if (hadBar) this.showBar();
+  }
+
+  private showBar(): void {
+    const { title, total } = this.phase;
+    const format = `${title} {bar} {percentage}% | {value} of {total} keys | {eta_formatted} left`;
+    // `linewrap` leaves the terminal's settings alone, which a killed process could not restore.
+    const options = { format, stream: this.errors, barsize: 24, clearOnComplete: true, linewrap: true };
+    this.bar = new SingleBar(options, Presets.shades_classic);
+    this.bar.start(total, this.count);
+  }
+}

@@ -1,0 +1,40 @@
+/** `hypercache export`: writes one store and the function libraries as an RDB file. */
+import { RdbFileWriter } from '#libs/protocol/rdb';
+import { Connection } from './connection.js';
+import type { Job } from './job.js';
+import { counted, withSentence } from './messages.js';
+import { writeOutputFile } from './output-file.js';
+import { checkSeesAllKeys, readKeys } from './read-keys.js';
+import { hyperCacheSource, librariesIfAny } from './sources/server-source.js';
+import { checkStoreNames, listStores, placesOf } from './store-definitions.js';
+
+export async function runExport(job: Job, path: string, store: string): Promise<void> {
+  const { server, reporter } = job;
+  const writer = new RdbFileWriter();
+  let count = 0;
+  async function* chunks(connection: Connection): AsyncGenerator<Uint8Array> {
+    checkStoreNames([store], await listStores(connection), server.name);
+    await checkSeesAllKeys(connection, placesOf(store));
+    for (const code of await librariesIfAny(connection, (text) => reporter.warn(text))) writer.addLibrary(code);
+    for await (const { place, keys } of readKeys(
+      await hyperCacheSource(connection, placesOf(store)),
+      'Exporting',
+      job,
+    )) {
+      for (const key of keys) writer.addKey(place.database, key);
+      count += keys.length;
+      yield writer.take();
+    }
+    yield writer.finish();
+  }
+  try {
+    const connection = await Connection.open(server, job);
+    const bytes = await writeOutputFile(path, chunks(connection)).finally(() => connection.close());
+    reporter.result(`Exported ${counted(count, 'key')} to ${path} (${counted(bytes, 'byte')}).`);
+  } catch (error) {
+    throw withSentence(error, 'No file was written.');
+  }
+  if (writer.hashesWithoutExpiries === 0) return;
+  const hashes = counted(writer.hashesWithoutExpiries, 'hash', 'hashes');
+  reporter.warn(`The format of Redis 7.0 has no field expiry, so the fields of ${hashes} will not expire.`);
+}

@@ -1,0 +1,92 @@
+/** Turns flags into a job, runs it until it ends or is interrupted, and returns the exit code. */
+import { addressText, parseConnection, parseTls } from '../connection/connection-options.js';
+import { onStopSignal } from '../stop-signals.js';
+import { ToolError } from '../tools/tool-error.js';
+import { runBackup } from './backup/run-backup.js';
+import { runRestore } from './backup/run-restore.js';
+import type { Server } from './connection.js';
+import {
+  type ImportFlags,
+  integerFlag,
+  type JobFlags,
+  parseReplicas,
+  parseSource,
+  type RestoreFlags,
+  type SourceAddress,
+} from './flags.js';
+import type { Job } from './job.js';
+import { isExpected } from './messages.js';
+import { Reporter } from './reporter.js';
+import { runExport } from './run-export.js';
+import { runImport } from './run-import.js';
+import { openMemcachedSource } from './sources/memcached-source.js';
+import { openRdbSource } from './sources/rdb-source.js';
+import { openRedisSource } from './sources/server-source.js';
+import type { Source } from './sources/source.js';
+import { tcpServer } from './tcp-server.js';
+
+export function startImport(text: string, flags: ImportFlags): Promise<number> {
+  const address = parseSource(text, process.env);
+  const chosen = flags.database ?? (address.kind === 'file' ? undefined : address.database);
+  const database = chosen === undefined ? undefined : integerFlag('--database', chosen, { min: 0, max: 999_999_999 });
+  const sourceName = address.kind === 'file' ? address.path : addressText(address);
+  return start('import', flags, (job) => {
+    const openSource = (): Promise<Source> => openAt(address, job, flags, database);
+    return runImport(job, { ...flags, store: flags.store ?? 'default', database, sourceName, openSource });
+  });
+}
+
+function openAt(address: SourceAddress, job: Job, flags: ImportFlags, database: number | undefined): Promise<Source> {
+  const { retryMs, signal, reporter } = job;
+  if (address.kind === 'file') {
+    const needsAllKeys = (index: number): boolean => flags.skipUnsupported !== true && (database ?? index) === index;
+    return openRdbSource(address.path, { needsAllKeys, signal });
+  }
+  const { sourceCacert: cacert, sourceCert: cert, sourceKey: key, sourceSni: sni } = flags;
+  const tls = parseTls({ tls: address.usesTls || undefined, cacert, cert, key, sni }, '--source-');
+  const serverAt = (host: string | undefined, port: number): Server =>
+    tcpServer({
+      gateways: [{ host: host ?? address.host, port }],
+      user: address.user,
+      password: address.password,
+      tls,
+    });
+  const options = { retryMs, signal, serverAt, isUntouching: true, warn: (line: string) => reporter.warn(line) };
+  return (address.kind === 'redis' ? openRedisSource : openMemcachedSource)(serverAt(undefined, address.port), options);
+}
+
+export function startExport(path: string, flags: JobFlags): Promise<number> {
+  return start('export', flags, (job) => runExport(job, path, flags.store ?? 'default'));
+}
+
+export function startBackup(path: string, flags: JobFlags): Promise<number> {
+  return start('backup', flags, (job) => runBackup(job, path, flags.store?.split(',') ?? []));
+}
+
+export function startRestore(path: string, flags: RestoreFlags): Promise<number> {
+  const options = { ...flags, stores: flags.store?.split(',') ?? [], replicas: parseReplicas(flags.replicas) };
+  return start('restore', flags, (job) => runRestore(job, path, options));
+}
+
+async function start(name: string, flags: JobFlags, run: (job: Job) => Promise<void>): Promise<number> {
+  const retryMs = 1000 * integerFlag('--retry-seconds', flags.retrySeconds, { min: 0, max: 86_400 });
+  const server = tcpServer(await parseConnection(flags, process.env));
+  const reporter = new Reporter(process.stdout, process.stderr);
+  const interruption = new AbortController();
+  const stopListening = onStopSignal((signal) => {
+    // A second signal ends the process at once.
+    stopListening();
+    interruption.abort(new ToolError(`interrupted by ${signal}`));
+  });
+  try {
+    await run({ server, reporter, retryMs, consistency: flags.consistency, signal: interruption.signal });
+    return 0;
+  } catch (error) {
+    reporter.end();
+    if (!isExpected(error)) throw error;
+    reporter.warn(`${name}: ${error.message}`);
+    return 1;
+  } finally {
+    stopListening();
+  }
+}

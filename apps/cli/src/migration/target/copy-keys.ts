@@ -1,0 +1,119 @@
+/** Copies batches to HyperCache. The next batch is read while the previous one is written, so at most two are in memory. */
+import { fieldsOf, type RdbKey } from '#libs/protocol/rdb';
+import { ToolError } from '../../tools/tool-error.js';
+import type { Connection } from '../connection.js';
+import type { Job } from '../job.js';
+import { counted, keyAt } from '../messages.js';
+import { MAX_LISTED_KEYS } from '../reporter.js';
+import type { Batch } from '../sources/source.js';
+import type { StoreFields } from '../store-definitions.js';
+import { KeyWriter } from './key-writer.js';
+
+const EVICTION_CHECK_MS = 1_000;
+
+export interface CopyOptions {
+  readonly skipsUnsupported: boolean;
+  readonly allowsEviction: boolean;
+  /** Called once all keys before the position are written. */
+  readonly onPosition?: (position: string) => Promise<void>;
+}
+
+export class KeyCopy {
+  expired = 0;
+  skipped = 0;
+  private readonly writer: KeyWriter;
+  /** The eviction count of each store before the first write to it. */
+  private readonly evictions = new Map<string, number>();
+  private checkedAtMs = performance.now();
+
+  constructor(
+    private readonly target: Connection,
+    stores: readonly StoreFields[],
+    private readonly job: Job,
+    private readonly options: CopyOptions,
+  ) {
+    this.writer = new KeyWriter(target, stores, job.signal);
+  }
+
+  get written(): number {
+    return this.writer.written;
+  }
+
+  /** A sentence about the keys that were left out, with a leading space. Empty if there were none. */
+  get leftOut(): string {
+    const reasons = [
+      ...(this.expired > 0 ? [counted(this.expired, 'expired key')] : []),
+      ...(this.skipped > 0 ? [counted(this.skipped, 'unsupported key')] : []),
+    ];
+    return reasons.length === 0 ? '' : ` Left out ${reasons.join(' and ')}.`;
+  }
+
+  async copy(batches: AsyncIterable<Batch>): Promise<void> {
+    let writing = Promise.resolve();
+    try {
+      for await (const batch of batches) {
+        await writing;
+        this.job.signal.throwIfAborted();
+        writing = this.write(batch);
+        // A failure is thrown by the next `await`.
+        writing.catch(() => undefined);
+      }
+    } finally {
+      await writing;
+    }
+    await this.checkEvictions();
+  }
+
+  private async write({ place, keys, position }: Batch): Promise<void> {
+    const { reporter } = this.job;
+    const nowMs = Date.now();
+    const live: RdbKey[] = [];
+    for (const key of keys) {
+      if ('problem' in key) this.skip(`${keyAt(key.key, place)}: ${key.problem}`);
+      else if (hasExpired(key, nowMs)) this.expired++;
+      else live.push(key);
+    }
+    if (!this.options.allowsEviction && !this.evictions.has(place.store)) {
+      this.evictions.set(place.store, await this.evictionsOf(place.store));
+    }
+    await this.writer.write(place, live);
+    reporter.advance(keys.length);
+    if (performance.now() - this.checkedAtMs >= EVICTION_CHECK_MS) await this.checkEvictions();
+    if (position !== undefined) await this.options.onPosition?.(position);
+  }
+
+  private skip(problem: string): void {
+    if (!this.options.skipsUnsupported) throw new ToolError(`${problem}; --skip-unsupported leaves such keys out`);
+    if (++this.skipped <= MAX_LISTED_KEYS) this.job.reporter.warn(`Skipped ${problem}.`);
+  }
+
+  /** A full store that may evict acknowledges every write, and drops other keys instead. */
+  private async checkEvictions(): Promise<void> {
+    this.checkedAtMs = performance.now();
+    for (const [store, before] of this.evictions) {
+      const evicted = (await this.evictionsOf(store)) - before;
+      if (evicted <= 0) continue;
+      const problem = `the store ${store} is full and has evicted ${counted(evicted, 'key')}`;
+      throw new StoreEvicts(`${this.target.server.name}: ${problem}; give it more memory, or pass --allow-eviction`);
+    }
+  }
+
+  private async evictionsOf(store: string): Promise<number> {
+    return Number(fieldsOf(await this.target.call(['HSTATS', store])).get('evicted'));
+  }
+}
+
+/** Keys that were written earlier may be gone. */
+export class StoreEvicts extends ToolError {}
+
+export function hasExpired({ expiresAtMs, value }: RdbKey, nowMs: number): boolean {
+  const isOver = (timeMs: number): boolean => timeMs !== 0 && timeMs <= nowMs;
+  return isOver(expiresAtMs) || (value.type === 'hash' && value.expiries.every(isOver));
+}
+
+export async function loadLibraries(target: Connection, libraries: readonly Uint8Array[]): Promise<void> {
+  for (const code of libraries) {
+    const [header] = Buffer.from(code.subarray(0, 100)).toString().split('\n');
+    await target.call(['FUNCTION', 'LOAD', 'REPLACE', code], undefined, `cannot load the function library "${header}"`);
+  }
+}

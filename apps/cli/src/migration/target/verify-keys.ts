@@ -1,0 +1,105 @@
+/** Compares the keys of a source with those in HyperCache. It does not look for keys that only HyperCache has. */
+import { assertNever } from '#libs/foundation/kernel';
+import {
+  type ByteStrings,
+  type FetchedKey,
+  fetchKeys,
+  planFetch,
+  type RdbKey,
+  type RdbValue,
+} from '#libs/protocol/rdb';
+import { ToolError } from '../../tools/tool-error.js';
+import type { Connection } from '../connection.js';
+import type { Job } from '../job.js';
+import { counted, keyAt } from '../messages.js';
+import { MAX_LISTED_KEYS } from '../reporter.js';
+import { HYPERCACHE_FETCH } from '../sources/server-source.js';
+import { type Source, totalKeys } from '../sources/source.js';
+import type { StoreFields } from '../store-definitions.js';
+import { hasExpired } from './copy-keys.js';
+import { idText } from './pieces.js';
+
+/** A gateway reports expiries by its own clock, which can round them differently. */
+const MIN_PRECISION_MS = 2;
+
+/** Prints the first differences, and throws if there are any. */
+export async function verifyKeys(
+  source: Source,
+  target: Connection,
+  stores: readonly StoreFields[],
+  { reporter, signal }: Job,
+): Promise<void> {
+  const limited = new Set(stores.filter((store) => store.max_ttl_ms + store.idle_ttl_ms > 0).map(({ name }) => name));
+  let compared = 0;
+  let different = 0;
+  reporter.begin('Verifying', totalKeys(source));
+  for await (const { place, keys } of source.batches()) {
+    signal.throwIfAborted();
+    // A store with its own lifetimes may shorten any expiry.
+    const precisionMs = limited.has(place.store) ? Infinity : Math.max(source.expiryPrecisionMs, MIN_PRECISION_MS);
+    const expected = keys.filter((key) => 'value' in key);
+    let next = 0;
+    for (const group of await target.fetch(planFetch(expected.map(({ key }) => key)), place)) {
+      for (const actual of await target.fetch(fetchKeys(group, HYPERCACHE_FETCH), place)) {
+        const wanted = expected[next++];
+        if (hasExpired(wanted, Date.now() + source.expiryPrecisionMs)) continue;
+        compared++;
+        const difference = differenceOf(wanted, actual, precisionMs);
+        if (difference === undefined || ++different > MAX_LISTED_KEYS) continue;
+        reporter.warn(`The ${keyAt(wanted.key, place)} ${difference}.`);
+      }
+    }
+    reporter.advance(keys.length);
+  }
+  if (different > 0) throw new ToolError(`verification failed for ${different} of ${counted(compared, 'key')}`);
+  reporter.result(`Verified ${counted(compared, 'key')}.`);
+}
+
+function differenceOf(wanted: RdbKey, actual: FetchedKey | undefined, precisionMs: number): string | undefined {
+  if (actual === undefined || 'problem' in actual) return 'is missing';
+  if (actual.value.type !== wanted.value.type) return `is a ${actual.value.type} instead of a ${wanted.value.type}`;
+  const nowMs = Date.now();
+  const [a, b] = [wanted, actual].map(({ value }) => contentOf(value, nowMs));
+  if (a.length !== b.length || a.some((item, i) => item !== b[i])) return 'has another value';
+  return Math.abs(actual.expiresAtMs - wanted.expiresAtMs) > precisionMs ? 'has another expiry' : undefined;
+}
+
+/** Lists the content in an order that does not depend on the encoding. It omits the times of stream consumers. */
+function contentOf(value: RdbValue, nowMs: number): string[] {
+  switch (value.type) {
+    case 'string':
+      return [latin1(value.bytes)];
+    case 'list':
+      return textsOf(value.elements);
+    case 'set':
+      return textsOf(value.elements).sort();
+    case 'zset':
+      return textsOf(value.members)
+        .map((member, i) => `${value.scores[i]} ${member}`)
+        .sort();
+    case 'hash':
+      return textsOf(value.fields)
+        .map((field, i) => `${value.expiries[i]} ${field.length} ${field}${latin1(value.values.at(i))}`)
+        .filter((_, i) => value.expiries[i] === 0 || value.expiries[i] > nowMs)
+        .sort();
+    case 'stream': {
+      const groups = value.groups.flatMap(({ name, lastId, consumers, pending }) => [
+        JSON.stringify([name, idText(lastId), consumers.map((consumer) => consumer.name).sort()]),
+        ...pending.map(({ id, consumer, deliveries }) => JSON.stringify([name, idText(id), consumer, `${deliveries}`])),
+      ]);
+      const ids = value.entries.map(({ id, start, end }) => `${idText(id)} ${end - start}`);
+      const header = `${idText(value.lastId)} ${idText(value.maxDeletedId)} ${value.entriesAdded}`;
+      return [header, ...ids, ...textsOf(value.strings), ...groups.sort()];
+    }
+    default:
+      return assertNever(value);
+  }
+}
+
+function textsOf(strings: ByteStrings): string[] {
+  return Array.from({ length: strings.count }, (_, i) => latin1(strings.at(i)));
+}
+
+function latin1({ buffer, byteOffset, length }: Uint8Array): string {
+  return Buffer.from(buffer, byteOffset, length).toString('latin1');
+}

@@ -1,0 +1,30 @@
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls, type ConnectionOptions } from 'node:tls';
+import { type Address, addressText, type Connection } from '../connection/connection-options.js';
+import type { Server } from './connection.js';
+
+const CONNECT_LIMIT_MS = 5_000;
+
+/** Each new connection goes to the next address, so that a reconnect leaves a gateway that has failed. */
+export function tcpServer({ gateways, user, password, tls }: Connection): Server {
+  let next = 0;
+  async function connectToAny(): Promise<Socket> {
+    for (let left = gateways.length; ; left--) {
+      try {
+        return await connectTo(gateways[next++ % gateways.length], tls);
+      } catch (error) {
+        if (left === 1) throw error;
+      }
+    }
+  }
+  return { name: gateways.map(addressText).join(','), connect: connectToAny, user, password };
+}
+
+async function connectTo({ host, port }: Address, tls: ConnectionOptions | undefined): Promise<Socket> {
+  const socket = (tls === undefined ? connect(port, host) : connectTls(port, host, tls)).setNoDelay();
+  const giveUp = (): void => void socket.destroy(new Error(`no connection within ${CONNECT_LIMIT_MS / 1000} s`));
+  const limit = setTimeout(giveUp, CONNECT_LIMIT_MS);
+  await once(socket, tls === undefined ? 'connect' : 'secureConnect').finally(() => clearTimeout(limit));
+  return socket;
+}

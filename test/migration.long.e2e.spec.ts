@@ -1,0 +1,283 @@
+// The commands import, export, backup and restore, and `redis-cli --rdb`, with real servers on both sides.
+// REDIS_8_SERVER and VALKEY_SERVER name further servers to import from.
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, rmSync, statSync, existsSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { Redis } from 'ioredis';
+import { type HyperCacheCluster, startCluster, startStandalone, temporaryFolder } from './support/hypercache.js';
+import { ROOT } from './support/source-tree.js';
+import { eventually, until } from './support/until.js';
+
+const TIME_LIMIT_MS = 300_000;
+const LATER_MS = 4_000_000_000_000;
+/** Enough elements for collections that are both read and written in pieces. */
+const LARGE = 11_000;
+const LIBRARY = "#!lua name=greetings\nredis.register_function('greet', function() return 'hello' end)";
+const MAIN = join(ROOT, 'dist/apps/cli/src/main.js');
+const folder = temporaryFolder();
+const cleanups: (() => unknown)[] = [];
+
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const timed = (title: string, test: () => Promise<void>): void => it(title, test, TIME_LIMIT_MS);
+
+function launch(program: string, args: readonly string[]) {
+  let child!: ChildProcess;
+  const result = new Promise<{ code: unknown; output: string }>((resolve) => {
+    child = execFile(program, args, { cwd: folder }, (error, stdout, stderr) =>
+      resolve({ code: error?.code ?? 0, output: stderr + stdout }),
+    );
+  });
+  return { child, result };
+}
+
+const start = (port: number, ...args: string[]) =>
+  launch(process.execPath, [MAIN, ...args, '--gateways', `127.0.0.1:${port}`]);
+
+async function succeed(port: number, ...args: string[]): Promise<string> {
+  const result = await start(port, ...args).result;
+  if (result.code !== 0) throw new Error(`${args.join(' ')} exited with ${String(result.code)}:\n${result.output}`);
+  return result.output;
+}
+
+function clientOf(port: number, options = {}): Redis {
+  const client = new Redis({ port, host: '127.0.0.1', protocol: 2, ...options }).on('error', () => undefined);
+  cleanups.push(() => client.disconnect());
+  return client;
+}
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
+}
+
+function background(program: string, args: readonly string[]): ChildProcess {
+  const child = spawn(program, args, { stdio: 'ignore' });
+  const exited = once(child, 'exit');
+  cleanups.push(() => child.kill('SIGKILL') && exited);
+  return child;
+}
+
+async function startRedis(program = 'redis-server', ...args: string[]) {
+  const port = await freePort();
+  const dir = join(folder, String(port));
+  mkdirSync(dir);
+  const settings = ['--bind', '127.0.0.1', '--save', '', '--enable-debug-command', 'yes', '--dir', dir];
+  const child = background(program, ['--port', String(port), ...settings, ...args]);
+  const client = clientOf(port, { maxRetriesPerRequest: 100 });
+  await client.ping();
+  return { port, client, child, url: `redis://127.0.0.1:${port}`, file: join(dir, 'dump.rdb') };
+}
+
+async function standalone(environment = {}): Promise<number> {
+  const { service, stop } = await startStandalone(environment);
+  cleanups.push(stop);
+  return service.ports.respPort;
+}
+
+async function cluster(storageNodes: number): Promise<HyperCacheCluster> {
+  const started = await startCluster({ storageNodes, environment: { HC_CLUSTER_PARTITIONS: '16' } });
+  cleanups.push(() => started.stop());
+  await started.whenReady();
+  return started;
+}
+
+/** Every type in its small and large encodings, in two databases. */
+async function fill(client: Redis, large: number): Promise<void> {
+  const script = `
+    for name, count in pairs({ small = 3, medium = 600, large = tonumber(ARGV[1]) }) do
+      for i = 1, count do
+        local text = i .. string.rep('x', name == 'large' and 400 or 0)
+        redis.call('RPUSH', name .. ':list', text)
+        redis.call('SADD', name .. ':set', text)
+        redis.call('HSET', name .. ':hash', text, i)
+        redis.call('ZADD', name .. ':zset', i / 3, text)
+        redis.call('XADD', name .. ':stream', i .. '-1', 'field', text)
+      end
+      local stream = name .. ':stream'
+      redis.call('ZADD', name .. ':zset', '-inf', 'lowest')
+      redis.call('XGROUP', 'CREATE', stream, 'readers', '0')
+      redis.call('XREADGROUP', 'GROUP', 'readers', 'first', 'COUNT', 2, 'STREAMS', stream, '>')
+      redis.call('XDEL', stream, '2-1')
+      redis.call('PEXPIREAT', name .. ':list', '${LATER_MS}')
+    end
+    for i = 1, 3000 do redis.call('SET', 'string:' .. i, i) end
+    redis.call('SET', '\\27[2J\\255', string.rep('\\0\\255', 1000), 'PXAT', '${LATER_MS}')
+    redis.call('PFADD', 'visitors', 'a', 'b')
+    redis.call('GEOADD', 'places', 13.4, 52.5, 'centre')
+    redis.call('SELECT', 7)
+    redis.call('SETBIT', 'bits', 100, 1)`;
+  await client.eval(script, 0, large);
+  await client.call('FUNCTION', 'LOAD', LIBRARY);
+}
+
+/** What Redis's digest leaves out: the times of expiry, the groups and the functions. */
+async function contentOf(client: Redis) {
+  const streams = ['small', 'large'].map(async (size) => [
+    await client.xpending(`${size}:stream`, 'readers'),
+    await client.xinfo('GROUPS', `${size}:stream`),
+  ]);
+  return {
+    digest: await client.call('DEBUG', 'DIGEST'),
+    expiries: [await client.pexpiretime('large:list'), await client.pexpiretime('small:list')],
+    streams: await Promise.all(streams),
+    greeting: await client.call('FCALL', 'greet', 0),
+  };
+}
+
+const loadIntoRedis = async (file: string) =>
+  (await startRedis('redis-server', '--dir', folder, '--dbfilename', file)).client;
+
+timed('copies every type from Redis into a cluster and back', async () => {
+  const source = await startRedis();
+  await fill(source.client, LARGE);
+  const { respPort } = (await cluster(3)).gateways[0].ports;
+  expect(await succeed(respPort, 'import', source.url, '--verify')).toContain('Verified 3,019 keys.');
+  await succeed(respPort, 'export', 'export.rdb');
+  const expected = await contentOf(source.client);
+  expect(await contentOf(await loadIntoRedis('export.rdb'))).toEqual(expected);
+
+  expect(await launch('redis-cli', ['-p', String(respPort), '--rdb', 'sync.rdb']).result).toMatchObject({ code: 0 });
+  expect(await contentOf(await loadIntoRedis('sync.rdb'))).toEqual(expected);
+});
+
+describe.each(['redis-server', process.env['REDIS_8_SERVER'], process.env['VALKEY_SERVER']].filter(Boolean))(
+  '%s',
+  (program) => {
+    timed('is imported from its file and while it runs', async () => {
+      const source = await startRedis(program, '--maxmemory-policy', 'allkeys-lfu');
+      await fill(source.client, 2_100);
+      const hasFieldExpiry = program !== 'redis-server';
+      for (const [key, field] of hasFieldExpiry
+        ? [
+            ['small:hash', '1'],
+            ['large:hash', `1${'x'.repeat(400)}`],
+          ]
+        : []) {
+        expect(await source.client.call('HPEXPIREAT', key, LATER_MS, 'FIELDS', 1, field)).toEqual([1]);
+      }
+      await source.client.save();
+      const port = await standalone();
+      const target = clientOf(port);
+      expect(await succeed(port, 'import', source.file)).toContain('Imported 3,019 keys and 1 function library.');
+      await succeed(port, 'import', source.url, '--verify-only');
+      expect(await target.call('HPEXPIRETIME', 'small:hash', 'FIELDS', 1, '1')).toEqual([
+        hasFieldExpiry ? LATER_MS : -1,
+      ]);
+      await target.flushall();
+      await succeed(port, 'import', source.url);
+      await succeed(port, 'import', source.file, '--verify-only');
+    });
+  },
+);
+
+timed('imports all primaries of a Redis Cluster', async () => {
+  const nodes = [];
+  for (const [from, to] of [
+    [0, 8000],
+    [8001, 16_383],
+  ]) {
+    const busPort = await freePort();
+    const node = await startRedis('redis-server', '--cluster-enabled', 'yes', '--cluster-port', String(busPort));
+    await node.client.call('CLUSTER', 'ADDSLOTSRANGE', from, to);
+    nodes.push({ ...node, busPort });
+  }
+  const [first, second] = nodes;
+  await first.client.call('CLUSTER', 'MEET', '127.0.0.1', second.port, second.busPort);
+  await eventually('the cluster is up', () => Promise.all([first.client.set('b', '1'), second.client.set('a', '2')]));
+  await second.client.save();
+  const port = await standalone();
+  await succeed(port, 'import', first.url, '--verify');
+  expect(await clientOf(port).mget('b', 'a')).toEqual(['1', '2']);
+  expect(await succeed(port, 'import', second.file)).toContain('Imported 1 key ');
+});
+
+timed('resumes after an interruption, and reports a source that dies', async () => {
+  const source = await startRedis();
+  await source.client.call('DEBUG', 'POPULATE', 60_000);
+  const port = await standalone();
+  const target = clientOf(port);
+  const stateFile = join(folder, 'hypercache-import.json');
+  const interrupted = start(port, 'import', source.url);
+  await until('a position is saved', () => existsSync(stateFile), 60_000);
+  interrupted.child.kill('SIGINT');
+  expect((await interrupted.result).output).toMatch(
+    /interrupted by SIGINT\. Imported [\d,]+ keys before that.*--resume/,
+  );
+  expect(await succeed(port, 'import', source.url, '--resume')).toMatch(/^Importing: [1-9][^]*Imported 60,000 keys/);
+  expect([await target.dbsize(), existsSync(stateFile)]).toEqual([60_000, false]);
+
+  const orphaned = start(port, 'import', source.url, '--retry-seconds', '1');
+  await until('a position is saved', () => existsSync(stateFile), 60_000);
+  source.child.kill('SIGKILL');
+  const output = expect.stringMatching(new RegExp(`import: 127.0.0.1:${source.port}: .*Imported [\\d,]+ keys before`));
+  expect(await orphaned.result).toEqual({ code: 1, output });
+  rmSync(stateFile);
+});
+
+timed('imports from Memcached', async () => {
+  const memcachedPort = await freePort();
+  background('memcached', ['-l', '127.0.0.1', '-p', String(memcachedPort), '-u', 'nobody']);
+  const items = Array.from({ length: 2_500 }, (_, i) => `set item%${i} 0 0 4 noreply\r\na\r\nb\r\n`);
+  await eventually('Memcached has the items', async () => {
+    const socket = connect(memcachedPort, '127.0.0.1');
+    socket.write(`${items.join('')}set brief 5 600 1\r\nx\r\n`);
+    await once(socket, 'data').finally(() => socket.destroy());
+  });
+  const port = await standalone();
+  const output = await succeed(port, 'import', `memcached://127.0.0.1:${memcachedPort}`, '--verify');
+  expect(output).toMatch(/1 item had client flags[^]*Verified 2,501 keys/);
+  const target = clientOf(port);
+  expect([await target.get('item%20'), await target.ttl('item%20')]).toEqual(['a\r\nb', -1]);
+  expect(await target.ttl('brief')).toBeGreaterThan(300);
+});
+
+timed('restores a backup of three nodes under writes into standalone and into five nodes', async () => {
+  const source = await startRedis();
+  await fill(source.client, 2_100);
+  const three = await cluster(3);
+  const { respPort } = three.gateways[0].ports;
+  await succeed(respPort, 'import', source.url);
+  const writer = clientOf(respPort);
+  await writer.call('ACL', 'SETUSER', 'shop', 'on', '>secret', '~shop:*', '+@all', '(%R~* +get)');
+  await writer.call('STORE', 'CREATE', 'jobs', 'REPLICAS', 2, 'TOGETHER', 'mail:', 'POLICY', 'noeviction');
+  await writer.call('SELECT', 'jobs');
+  let acknowledged = 0;
+  let isWriting = true;
+  const writing = (async () => {
+    while (isWriting) {
+      const next = acknowledged + 1;
+      const written = writer.call('CONSISTENCY', 'QUORUM', 'MSET', 'mail:count', next, `mail:${next}`, next);
+      acknowledged += await written.then(() => 1).catch(() => 0);
+    }
+  })();
+  await until('there are writes', () => acknowledged > 100, 60_000);
+  const before = acknowledged;
+  await succeed(respPort, 'backup', 'all.backup').finally(() => (isWriting = false));
+  await writing;
+  expect(acknowledged).toBeGreaterThan(before);
+  expect(statSync(join(folder, 'all.backup')).mode & 0o777).toBe(0o600);
+  expect(readFileSync(join(folder, 'all.backup'), 'latin1')).not.toContain('secret');
+  const users = await writer.call('ACL', 'LIST');
+  await three.stop();
+
+  for (const startTarget of [() => standalone(), async () => (await cluster(5)).gateways[0].ports.respPort]) {
+    const port = await startTarget();
+    await succeed(port, 'restore', 'all.backup', '--replicas', 'jobs=3', '--verify');
+    await succeed(port, 'import', source.url, '--verify-only');
+    const target = clientOf(port);
+    expect([await target.call('ACL', 'LIST'), await target.call('FCALL', 'greet', 0)]).toEqual([users, 'hello']);
+    expect(JSON.stringify(await target.call('STORE', 'INFO', 'jobs'))).toMatch(/"replicas",3,.*"together",\["mail:"\]/);
+    await target.call('SELECT', 'jobs');
+    expect(Number(await target.get('mail:count'))).toBeGreaterThanOrEqual(before);
+    expect(await target.exists(Array.from({ length: before }, (_, i) => `mail:${i + 1}`))).toBe(before);
+  }
+});
