@@ -5,6 +5,8 @@ import { until } from '../support/until.js';
 import type { AskTarget } from './target.js';
 
 const JOBS = 16;
+/** Across partitions, one job takes dozens of round trips, which a busy machine makes slow. */
+const LIMIT_MS = 60_000;
 
 export function bullmqCases(target: AskTarget): void {
   // The store `default` keeps keys that begin with `bull:` in one partition. Any other prefix spreads them.
@@ -42,31 +44,35 @@ export function bullmqCases(target: AskTarget): void {
       }
       const ofType = (wanted: string) => seen.filter(({ type }) => type === wanted);
       const untilSeen = (type: string, count: number) =>
-        until(`${count} jobs are ${type}`, () => errors.length > 0 || ofType(type).length >= count, 25_000);
+        until(`${count} jobs are ${type}`, () => errors.length > 0 || ofType(type).length >= count, LIMIT_MS);
       return { seen, ofType, untilSeen };
     }
 
-    it('processes each job once, with concurrent workers at every gateway', async () => {
-      const queue = open(new Queue('plain', at(0)));
-      const { ofType, untilSeen } = eventsOf('plain');
-      const processed = [];
-      const double = async ({ data }) => {
-        processed.push(data);
-        return 2 * data;
-      };
-      for (const gateway of [0, -1]) open(new Worker('plain', double, { ...at(gateway), concurrency: 4 }));
-      const numbers = Array.from({ length: JOBS }, (_each, i) => i + 1);
-      const jobs = await Promise.all([
-        queue.addBulk(numbers.slice(0, JOBS / 2).map((data) => ({ name: 'double', data }))),
-        ...numbers.slice(JOBS / 2).map((data) => queue.add('double', data)),
-      ]);
-      await untilSeen('completed', JOBS);
-      expect(processed.toSorted((a, b) => a - b)).toEqual(numbers);
-      expect(new Map(ofType('completed').map(({ jobId, returnvalue }) => [jobId, returnvalue]))).toEqual(
-        new Map(jobs.flat().map(({ id, data }) => [id, 2 * data])),
-      );
-      expect(await queue.getJobCounts()).toMatchObject({ completed: JOBS, waiting: 0, active: 0, failed: 0 });
-    });
+    it(
+      'processes each job once, with concurrent workers at every gateway',
+      async () => {
+        const queue = open(new Queue('plain', at(0)));
+        const { ofType, untilSeen } = eventsOf('plain');
+        const processed = [];
+        const double = async ({ data }) => {
+          processed.push(data);
+          return 2 * data;
+        };
+        for (const gateway of [0, -1]) open(new Worker('plain', double, { ...at(gateway), concurrency: 4 }));
+        const numbers = Array.from({ length: JOBS }, (_each, i) => i + 1);
+        const jobs = await Promise.all([
+          queue.addBulk(numbers.slice(0, JOBS / 2).map((data) => ({ name: 'double', data }))),
+          ...numbers.slice(JOBS / 2).map((data) => queue.add('double', data)),
+        ]);
+        await untilSeen('completed', JOBS);
+        expect(processed.toSorted((a, b) => a - b)).toEqual(numbers);
+        expect(new Map(ofType('completed').map(({ jobId, returnvalue }) => [jobId, returnvalue]))).toEqual(
+          new Map(jobs.flat().map(({ id, data }) => [id, 2 * data])),
+        );
+        expect(await queue.getJobCounts()).toMatchObject({ completed: JOBS, waiting: 0, active: 0, failed: 0 });
+      },
+      2 * LIMIT_MS,
+    );
 
     it('runs a delayed job when it is due or promoted', async () => {
       const queue = open(new Queue('delays', at(0)));
