@@ -78,6 +78,7 @@ export type {
   AbsentMember,
   AnnouncedShard,
   ClusterNodeView,
+  MemberView,
   NodeReport,
   ClusterView,
   CoverageView,

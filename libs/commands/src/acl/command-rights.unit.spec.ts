@@ -50,7 +50,7 @@ describe('the rows of commands', () => {
 
   it.each(
     `store|create store|alter store|drop hfilter hset_filter hc.resetstat hc.checkpoint cluster|drain cluster|forget
-    cluster|failover cluster|rebalance cluster|repair cluster|events acl|log acl|dryrun`.split(/\s+/),
+    cluster|failover cluster|rebalance cluster|repair cluster|events cluster|members acl|log acl|dryrun`.split(/\s+/),
   )('put %s into @admin and @dangerous', (name) => {
     const row = ALL_COMMANDS.find((each) => each.name === name);
     expect(aclCategories(row!)).toEqual(expect.arrayContaining(['admin', 'dangerous']));

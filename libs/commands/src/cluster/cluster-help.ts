@@ -19,6 +19,8 @@ export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', gr
   '    Return the hash slot of a key.',
   'LEADER',
   '    Return the coordinator that leads.',
+  'MEMBERS',
+  '    Return the gateways, storage nodes and coordinators, with their state, load and replication lag.',
   'MOVES',
   '    Return the partitions that are on their way to another node.',
   'MYID',

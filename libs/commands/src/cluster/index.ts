@@ -9,6 +9,7 @@ import { clusterHelp } from './cluster-help.js';
 import { clusterInfo } from './cluster-info.js';
 import { clusterKeyslot } from './cluster-keyslot.js';
 import { clusterLeader } from './cluster-leader.js';
+import { clusterMembers } from './cluster-members.js';
 import { clusterMoves } from './cluster-moves.js';
 import { clusterMyid } from './cluster-myid.js';
 import { clusterNodes } from './cluster-nodes.js';
@@ -36,6 +37,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
   clusterForget,
   clusterFailover,
   clusterRebalance,
+  clusterMembers,
   clusterMoves,
   clusterEvents,
   clusterRepair,

@@ -5,8 +5,11 @@ import type {
   ConsistencyLevel,
   EventsReply,
   EventsRequest,
+  Heartbeat,
   HeldBack,
+  NodeStatus,
   ReplicationReport,
+  TableNode,
   TableStore,
 } from '#libs/control/cluster';
 import type { RepairAsked, RepairReport } from '#libs/durability/replication';
@@ -134,6 +137,22 @@ export interface NodeReport {
   readonly capabilities: readonly string[];
 }
 
+/** A member of the cluster table, and what the heartbeats say about it. */
+export interface MemberView {
+  readonly node: TableNode;
+  /** The status in the table, or `suspect` for a live member whose heartbeats have stopped. */
+  readonly state: NodeStatus;
+  /** Undefined if this gateway has not heard from the member recently. */
+  readonly heartbeat: Heartbeat | undefined;
+  /** The number of partitions that it owns, as primary or replica. */
+  readonly partitions: number;
+  readonly primaryOf: readonly number[];
+  /** The partitions that it is the primary of and does not serve yet, under the table version of its heartbeat. */
+  readonly unservedPartitions: number;
+  /** The longest wait for its acknowledgement that a primary reported in its last heartbeat. */
+  readonly replicaLagMs: number;
+}
+
 /** The leader of the coordinators. */
 export interface LeaderView {
   readonly nodeId: string;
@@ -242,6 +261,8 @@ export interface ClusterView {
   isSilent(nodeId: string): boolean;
   /** Members that are kept marked as down for a while, although they may be reachable, because they were flapping. */
   heldBack(): readonly HeldBack[];
+  /** Empty before the first cluster table arrives. */
+  members(): readonly MemberView[];
   /** The moves in progress, ordered by partition. */
   moves(): readonly MoveView[];
   /** The replica counts of the partitions. Undefined before the first cluster table arrives. */

@@ -199,6 +199,7 @@ export class GatewayBench {
         nodes: this.nodes,
         absent: this.absent,
         reportOf: () => undefined,
+        members: () => [],
         leader: () => this.leader,
         leaderless: () => (this.leader === undefined ? { sinceMs: 1_600_000_000_000, term: 6 } : undefined),
         isSilent: (nodeId) => this.silent.includes(nodeId),

@@ -166,6 +166,25 @@ describe('what a gateway knows of members', () => {
     expect(counts).toEqual([2, 4, 3, 0, 2]);
   });
 
+  it('is listed by CLUSTER MEMBERS, without figures once a member is silent', () => {
+    const bench = new GatewayBench();
+    const { view } = bench.gateway;
+    const client = bench.client();
+    const member = (id: string) => view.members().find(({ node }) => node.nodeId === id)!;
+    const [partition] = member('s1').primaryOf;
+    const replication = { laggingCount: 1, lagging: [{ partition, epoch: 1, owners: 1 }] };
+    const delays = { stalledMs: 0, replicas: [{ nodeId: 's2', lagMs: 300 }] };
+    bench.network
+      .bus()
+      .publish(SUBJECTS.heartbeat, heartbeatOf('s1', { usedBytes: 77 }, 'storage-node', { replication, delays }));
+    bench.network.settle();
+    expect([member('s1').state, member('s1').unservedPartitions, member('s2').replicaLagMs]).toEqual(['up', 1, 300]);
+    expect(client.call('cluster members')).toMatch(/s1\r\n.*storage-node\r\n.*used_bytes\r\n:77\r\n/s);
+    bench.network.time.advance(5_000);
+    expect(member('s1').state).toBe('suspect');
+    expect(client.call('cluster members')).not.toContain('used_bytes');
+  });
+
   it('tells which of the configured ones are absent', () => {
     const bench = new GatewayBench({ members: ['g1', 's1', 's2', 's9'], noTable: true });
     const { view } = bench.gateway;

@@ -8,6 +8,7 @@ import type {
   HealthView,
   LeaderlessView,
   LeaderView,
+  MemberView,
   MoveView,
   NodeReport,
 } from '#libs/commands';
@@ -27,6 +28,7 @@ import type { Clock } from '#libs/foundation/ports';
 import { ringReport, type RingReport } from '#libs/control/ring';
 import { announcedShard } from './announced-shard.js';
 import { LeaderReport, MISSED_HEARTBEATS } from './leader-report.js';
+import { memberViews } from './member-views.js';
 import { MovesUnderWay } from './moves-under-way.js';
 import { NodeReports } from './node-reports.js';
 import type { GatewayOptions } from '../context/options.js';
@@ -196,6 +198,10 @@ export class GatewayClusterView implements ClusterView {
 
   isSilent(nodeId: string): boolean {
     return this.reports.isSilent(nodeId);
+  }
+
+  members(): readonly MemberView[] {
+    return this.routing === undefined ? [] : memberViews(this.routing, this.reports);
   }
 
   moves(): readonly MoveView[] {

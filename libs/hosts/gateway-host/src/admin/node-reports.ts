@@ -9,6 +9,7 @@ interface Heard extends NodeReport {
   readonly incarnation: number;
   readonly tableVersion: number;
   readonly laggingPartitions: number;
+  readonly heartbeat: Heartbeat;
 }
 
 export class NodeReports {
@@ -22,11 +23,24 @@ export class NodeReports {
     this.startedAtMs = clock.monotonicMs();
   }
 
-  heard({ nodeId, incarnation, stats, capabilities, tableVersion, replication }: Heartbeat): void {
+  heard(heartbeat: Heartbeat): void {
+    const { nodeId, incarnation, stats, capabilities, tableVersion, replication } = heartbeat;
     if (this.byId.size >= CLUSTER_LIMITS.maxNodes && !this.byId.has(nodeId)) return;
     const [atMs, capacityBytes] = [this.clock.monotonicMs(), stats.limitBytes];
     const laggingPartitions = replication?.laggingCount ?? 0;
-    this.byId.set(nodeId, { atMs, incarnation, capacityBytes, capabilities, tableVersion, laggingPartitions });
+    this.byId.set(nodeId, {
+      atMs,
+      incarnation,
+      capacityBytes,
+      capabilities,
+      tableVersion,
+      laggingPartitions,
+      heartbeat,
+    });
+  }
+
+  recentHeartbeatOf(nodeId: string): Heartbeat | undefined {
+    return this.isSilent(nodeId) ? undefined : this.byId.get(nodeId)?.heartbeat;
   }
 
   /** Not heard lately. A member that was never heard has the benefit of the doubt for a while. */

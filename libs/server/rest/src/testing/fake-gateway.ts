@@ -259,6 +259,7 @@ const VIEW: ClusterView = {
   leader: () => ({ nodeId: 'c1', host: '127.0.0.1', raftId: 5, term: 2 }),
   leaderless: () => undefined,
   isSilent: () => false,
+  members: () => [],
   health: () => ({
     state: 'degraded',
     slowNodes: ['s1'],
