@@ -42,7 +42,7 @@ describe('npm run sanity', () => {
   it('passes every check on a healthy cluster, and leaves no key behind', async () => {
     const { code, stdout } = await onCluster();
     expect(stdout).not.toContain('FAIL');
-    expect(stdout.match(/^PASS {2}/gm)).toHaveLength(7);
+    expect(stdout.match(/^PASS {2}/gm)).toHaveLength(8);
     expect(stdout).toContain('10 clients x 50 INCR = 500');
     expect(code).toBe(0);
     const left = await withRaw(cluster.gateways[0].ports.respPort, async (raw) => {
@@ -119,7 +119,7 @@ describe('npm run sanity against a standalone server', () => {
       const { respPort } = standalone.service.ports;
       const { code, stdout } = await sanity('--gateways', `127.0.0.1:${respPort}`, '--increments', '5');
       expect(stdout).not.toContain('FAIL');
-      expect(stdout.match(/^PASS {2}/gm)).toHaveLength(7);
+      expect(stdout.match(/^PASS {2}/gm)).toHaveLength(8);
       expect(stdout).toContain('50 clients x 5 INCR = 250');
       expect(code).toBe(0);
       expect(await withRaw(respPort, (raw) => raw.run('DBSIZE'))).toBe(0);

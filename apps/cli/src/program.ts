@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, CommanderError } from 'commander';
 import { PACKAGE_ROOT } from '#libs/server/launcher';
+import { addAdminCommands } from './admin/admin-commands.js';
 import { addClusterCommand } from './cluster/cluster-command.js';
 import { addConfigCommand } from './config-command.js';
 import type { Invocation } from './invocation.js';
@@ -36,6 +37,7 @@ function createProgram(invocation: Invocation): Command {
   addServiceCommands(program, invocation);
   addClusterCommand(program, invocation);
   addSanityCommand(program, invocation);
+  addAdminCommands(program, invocation);
   addConfigCommand(program, invocation);
   addMigrationCommands(program, invocation);
   addToolCommands(program, invocation);

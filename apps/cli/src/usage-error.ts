@@ -19,3 +19,11 @@ export function parseInteger(flag: string, text: string, range: IntegerRange, pr
   problems.push(`${flag} ${text}: allowed is an integer from ${range.min} to ${range.max}`);
   return undefined;
 }
+
+/** Parses the value of an integer flag, or throws a UsageError. */
+export function requireInteger(flag: string, text: string, range: IntegerRange): number {
+  const problems: string[] = [];
+  const value = parseInteger(flag, text, range, problems);
+  if (value === undefined) throw new UsageError(problems);
+  return value;
+}

@@ -4,9 +4,12 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { discoverGateways, type Connect } from './gateway-discovery.js';
-import { fieldsOf, type Reply, type RespClient } from './resp-client.js';
-import type { SanityOptions } from './sanity-options.js';
+import { isRetired, readPlacement, type Member } from '../admin/cluster-state.js';
+import { plural } from '../admin/format.js';
+import { fieldsOf, type RespClient } from '../connection/resp-client.js';
+import type { Check, CheckContext } from './check.js';
+import { discoverGateways } from './gateway-discovery.js';
+import { checkReplicationLag } from './replication-lag.js';
 
 const KEY_PREFIX = `sanity:${randomBytes(4).toString('hex')}`;
 /** Enough keys to reach every partition, with high probability. */
@@ -18,19 +21,6 @@ const DECISION_LIMIT_MS = 5_000;
 const POLL_MS = 50;
 const ROLE_FIELDS = ['storage_nodes', 'gateways', 'coordinators'];
 
-export interface CheckContext {
-  readonly options: SanityOptions;
-  /** Opens a connection that is closed after the last check. */
-  readonly connect: Connect;
-  /** One connection per gateway, set by the first check. */
-  gateways: readonly RespClient[];
-}
-
-interface Check {
-  readonly name: string;
-  readonly run: (context: CheckContext) => Promise<string>;
-}
-
 export const CHECKS: readonly Check[] = [
   { name: 'gateways', run: checkGateways },
   // Runs before "services": if there is no leader, the gateways notice the silent coordinators during this check.
@@ -40,10 +30,10 @@ export const CHECKS: readonly Check[] = [
   { name: 'same values at these gateways', run: checkSameValues },
   { name: 'write, read and delete at different gateways', run: checkWriteReadDelete },
   { name: 'clients that count at once', run: checkConcurrentIncrements },
+  { name: 'replication lag', run: checkReplicationLag },
 ];
 
 const names = (clients: readonly RespClient[]): string => clients.map(({ name }) => name).join(', ');
-const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 async function checkGateways(context: CheckContext): Promise<string> {
   const { gateways, unreachable } = await discoverGateways(context.options.gateways, context.connect);
@@ -96,13 +86,19 @@ async function checkServices({ gateways }: CheckContext): Promise<string> {
   let summary = '';
   for (const gateway of gateways) {
     const info = fieldsOf(await gateway.run('CLUSTER_INFO'));
+    const placement = await readPlacement(gateway);
+    // A storage node that was drained and stopped stays in the table for a minute.
+    const storageNodes = placement.members.filter((member) => member.role === 'storage-node' && !isRetired(member));
+    info['storage_nodes'] = storageNodes.length;
     const roles = ROLE_FIELDS.filter((role) => Number(info[role]) > 0);
     for (const role of roles) {
       const up = info[`${role}_up`];
       if (up !== info[role]) problems.push(`${gateway.name} sees ${up} of ${info[role]} ${role} up`);
     }
     if (info['state'] !== 'ok') problems.push(`${gateway.name} says that the cluster is ${info['state']}`);
-    problems.push(...(await ringProblems(gateway)));
+    problems.push(...storageNodes.filter((node) => !isHealthy(node)).map(({ id, state }) => `${id} is ${state}`));
+    if (placement.unowned > 0)
+      problems.push(`${gateway.name} knows no owner of ${plural(placement.unowned, 'partition')}`);
     const counts = roles.map((role) => `${info[role]} ${role.replace('_', ' ')}`);
     summary = `${counts.join(', ')} up, ${info['partitions']} partitions served`;
   }
@@ -111,15 +107,8 @@ async function checkServices({ gateways }: CheckContext): Promise<string> {
 }
 
 /** A fully drained node is healthy: an operator asked for that state. */
-async function ringProblems(gateway: RespClient): Promise<string[]> {
-  const ring = fieldsOf(await gateway.run('CLUSTER', 'RING'));
-  const problems = (ring['nodes'] as Reply[])
-    .map(fieldsOf)
-    .filter(({ state, partitions }) => state !== 'up' && !(state === 'draining' && partitions === 0))
-    .map(({ id, state }) => `${id} is ${state}`);
-  const unowned = Number(ring['unowned']);
-  if (unowned > 0) problems.push(`${gateway.name} knows no owner of ${plural(unowned, 'partition')}`);
-  return problems;
+function isHealthy({ state, partitions }: Member): boolean {
+  return state === 'up' || (state === 'draining' && partitions === 0);
 }
 
 /** The table changes while partitions move, so the gateways get time to agree. */

@@ -1,6 +1,6 @@
 /** Connects to the given gateways, and to the others that CLUSTER NODES lists. */
 import type { Address } from '../connection/connection-options.js';
-import { fieldsOf, type Reply, type RespClient } from './resp-client.js';
+import { fieldsOf, type Reply, type RespClient } from '../connection/resp-client.js';
 
 export type Connect = (address: Address) => Promise<RespClient>;
 

@@ -1,9 +1,13 @@
-import { CHECKS, type CheckContext } from './checks.js';
-import { RespClient } from './resp-client.js';
+import { Output } from '../admin/output.js';
+import { RespClient } from '../connection/resp-client.js';
+import type { CheckContext } from './check.js';
+import { CHECKS } from './checks.js';
+import { markerChecks } from './restart-markers.js';
 import type { SanityOptions } from './sanity-options.js';
 
 /** Prints one line per check and returns the exit code. */
 export async function runSanity(options: SanityOptions): Promise<number> {
+  const output = new Output(process.stdout, process.stderr, options.isJson);
   const opened: RespClient[] = [];
   const context: CheckContext = {
     options,
@@ -15,19 +19,21 @@ export async function runSanity(options: SanityOptions): Promise<number> {
       return client;
     },
   };
+  const checks = [...CHECKS, ...markerChecks(options)];
   const startedAt = performance.now();
   let failed = 0;
-  for (const { name, run } of CHECKS) {
-    try {
-      console.log(`PASS  ${name}: ${await run(context)}`);
-    } catch (error) {
-      failed++;
-      console.log(`FAIL  ${name}: ${(error as Error).message}`);
-      if (context.gateways.length === 0) break;
-    }
+  for (const { name, run } of checks) {
+    const { passed, detail } = await run(context).then(
+      (summary) => ({ passed: true, detail: summary }),
+      (error: Error) => ({ passed: false, detail: error.message.trim() }),
+    );
+    output.result({ check: name, passed, detail }, [`${passed ? 'PASS' : 'FAIL'}  ${name}: ${detail}`]);
+    if (!passed) failed++;
+    if (context.gateways.length === 0) break;
   }
   for (const client of opened) client.close();
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  console.log(failed === 0 ? `The cluster is sane (${seconds} s).` : `${failed} of ${CHECKS.length} checks failed.`);
+  const summary = failed === 0 ? `The cluster is sane (${seconds} s).` : `${failed} of ${checks.length} checks failed.`;
+  output.result({ checks: checks.length, failed }, [summary]);
   return failed === 0 ? 0 : 1;
 }

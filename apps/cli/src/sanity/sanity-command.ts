@@ -6,9 +6,12 @@ import { parseSanityOptions, PRESETS, type SanityFlags } from './sanity-options.
 
 const DESCRIPTION = `Connects to a running cluster or standalone server as a Redis client and
 checks that the coordinators have a leader, every service is up, every
-partition is served, all gateways see the same table and values, and no
-concurrent increment is lost. It writes keys that start with "sanity:" to the
-store "default" and deletes them again.
+partition is served, all gateways see the same table and values, no
+concurrent increment is lost, and the replicas keep up. It writes keys that
+start with "sanity:" to the store "default" and deletes them again.
+
+To check that data survives a restart, run it with --write-markers, restart
+the storage nodes, and run it with --verify-markers.
 
 Prints one line per check. Exits with 0 if all pass and with 1 otherwise.`;
 
@@ -23,6 +26,10 @@ export function addSanityCommand(program: Command, invocation: Invocation): void
   withConnectionFlags(command, 'Redis addresses; other gateways are discovered')
     .option('--clients <n>', `clients that increment concurrently (${PRESETS.clients})`)
     .option('--increments <n>', `increments per client (${PRESETS.increments})`)
+    .option('--max-lag-ms <n>', `time that replicas have to confirm a write (${PRESETS.maxLagMs})`)
+    .option('--write-markers <file>', 'leave marker keys, and describe them in a new file')
+    .option('--verify-markers <file>', 'check the markers after a restart, then remove them and the file')
+    .option('--json', 'print JSON, one object per line')
     .addHelpText('after', invocation.npmScript === undefined ? FOOTER : CHECKOUT_FOOTER)
     .action(async (flags: SanityFlags) => {
       const options = await parseSanityOptions(flags, process.env);

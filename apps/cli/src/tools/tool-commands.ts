@@ -1,8 +1,9 @@
 /** The flags and help texts of `hypercache profile`, `frames` and `inspect`. */
 import { Argument, type Command } from 'commander';
 import type { Invocation } from '../invocation.js';
-import { type IntegerRange, parseInteger, UsageError } from '../usage-error.js';
+import { type IntegerRange, requireInteger, UsageError } from '../usage-error.js';
 import type { GatewayClient, GatewayFlags } from './gateway/gateway-client.js';
+import { exitOnOutputError } from './output-errors.js';
 import { jsonText, Printer } from './printer.js';
 import { ToolError } from './tool-error.js';
 
@@ -63,7 +64,7 @@ function addProfileCommand(command: Command, invocation: Invocation): void {
       const options = {
         type,
         node,
-        seconds: integer('--seconds', flags.seconds, PROFILE_SECONDS),
+        seconds: requireInteger('--seconds', flags.seconds, PROFILE_SECONDS),
         output: flags.output,
         force: flags.force === true,
       };
@@ -99,8 +100,8 @@ function addFramesCommand(command: Command, invocation: Invocation): void {
         serviceFlags: settings.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value])),
         subjects: subjects.length > 0 ? subjects : DATA_SUBJECTS,
         showsValues: flags.values === true,
-        maxMessages: flags.count === undefined ? Infinity : integer('--count', flags.count, MESSAGES),
-        seconds: integer('--seconds', flags.seconds, WATCH_SECONDS),
+        maxMessages: flags.count === undefined ? Infinity : requireInteger('--count', flags.count, MESSAGES),
+        seconds: requireInteger('--seconds', flags.seconds, WATCH_SECONDS),
       };
       const { runFrames } = await import('./frames/run-frames.js');
       await runFrames(options, printerOf(flags));
@@ -150,19 +151,6 @@ async function gatewayOf(flags: GatewayFlags): Promise<GatewayClient> {
 
 function printerOf({ json }: OutputFlags): Printer {
   return new Printer(process.stdout, json === true);
-}
-
-function integer(flag: string, text: string, range: IntegerRange): number {
-  const problems: string[] = [];
-  const value = parseInteger(flag, text, range, problems);
-  if (value === undefined) throw new UsageError(problems);
-  return value;
-}
-
-/** A reader such as `head` may close the output early, which is not a failure. */
-function exitOnOutputError(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'EPIPE') console.error(`the output cannot be written: ${error.message}`);
-  process.exit(error.code === 'EPIPE' ? 0 : 1);
 }
 
 /** Prints expected failures, including those of system calls, as one line. */

@@ -2,12 +2,26 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { decodeReply, encodeCommand, replyLength, RespError } from '#libs/protocol/resp';
-import { addressText, type Address, type Connection } from '../connection/connection-options.js';
+import { addressText, type Address, type Connection } from './connection-options.js';
 
 const CONNECT_LIMIT_MS = 5_000;
 const REPLY_LIMIT_MS = 10_000;
 
 export type Reply = string | number | null | Reply[];
+
+/** The server could not be reached or did not reply. A command that was sent may have been executed. */
+export class ConnectionError extends Error {}
+
+/** The server replied with an error. */
+export class ReplyError extends Error {
+  constructor(
+    message: string,
+    /** The error as the server sent it. */
+    readonly reply: string,
+  ) {
+    super(message);
+  }
+}
 
 interface PendingCommand {
   readonly name: string;
@@ -43,13 +57,19 @@ export class RespClient {
   /** Rejects on an error reply. */
   run(name: string, ...args: string[]): Promise<Reply> {
     return new Promise((resolve, reject) => {
+      if (this.isClosed)
+        return reject(new ConnectionError(`${this.name}: the connection was closed before ${name} was sent`));
       const timeout = setTimeout(
-        () => reject(new Error(`${this.name}: no reply to ${name} within ${REPLY_LIMIT_MS / 1000} s`)),
+        () => reject(new ConnectionError(`${this.name}: no reply to ${name} within ${REPLY_LIMIT_MS / 1000} s`)),
         REPLY_LIMIT_MS,
       );
       this.pending.push({ name, timeout, resolve, reject });
       this.socket.write(encodeCommand([name, ...args].map((word) => Buffer.from(word, 'utf8'))));
     });
+  }
+
+  get isClosed(): boolean {
+    return this.socket.destroyed;
   }
 
   close(): void {
@@ -60,7 +80,7 @@ export class RespClient {
     return new Promise((resolve, reject) => {
       const fail = (reason: string | undefined): void => {
         clearTimeout(timeout);
-        reject(new Error(`${this.name}: ${reason}`));
+        reject(new ConnectionError(`${this.name}: ${reason}`));
       };
       const timeout = setTimeout(() => fail(`no connection within ${CONNECT_LIMIT_MS / 1000} s`), CONNECT_LIMIT_MS);
       this.socket.once('error', (error: NodeJS.ErrnoException) => fail(error.message || error.code));
@@ -78,7 +98,7 @@ export class RespClient {
     while (offset < bytes.length) {
       const length = replyLength(bytes, offset, bytes.length);
       if (length === 0) break;
-      if (length < 0) return void this.socket.destroy(new Error('what came is no reply'));
+      if (length < 0) return void this.socket.destroy(new Error('the server does not speak the Redis protocol'));
       this.onReply(decodeReply(bytes.subarray(offset, offset + length)));
       offset += length;
     }
@@ -90,7 +110,7 @@ export class RespClient {
     if (command === undefined) return;
     clearTimeout(command.timeout);
     if (reply instanceof RespError) {
-      command.reject(new Error(`${this.name}: ${command.name} answered "${reply.message}"`));
+      command.reject(new ReplyError(`${this.name}: ${command.name} answered "${reply.message}"`, reply.message));
     } else {
       command.resolve(decodeStrings(reply));
     }
@@ -99,7 +119,7 @@ export class RespClient {
   private rejectPending(reason: string): void {
     for (const { name, timeout, reject } of this.pending.splice(0)) {
       clearTimeout(timeout);
-      reject(new Error(`${this.name}: ${reason} before ${name} was answered`));
+      reject(new ConnectionError(`${this.name}: ${reason} before ${name} was answered`));
     }
   }
 }
@@ -112,7 +132,11 @@ function decodeStrings(value: unknown): Reply {
 /** Converts a RESP2 map, which is a flat list of names and values, to an object. */
 export function fieldsOf(reply: Reply): Record<string, Reply> {
   const list = Array.isArray(reply) ? reply : [];
-  const fields: Record<string, Reply> = {};
+  const fields: Record<string, Reply> = Object.create(null);
   for (let index = 0; index < list.length; index += 2) fields[String(list[index])] = list[index + 1];
   return fields;
+}
+
+export function listOf(reply: Reply | undefined): Reply[] {
+  return Array.isArray(reply) ? reply : [];
 }

@@ -1,0 +1,126 @@
+/** The flags and help texts of the admin commands. Their implementations are loaded on demand. */
+import type { Command } from 'commander';
+import { parseConnection, withConnectionFlags, type ConnectionFlags } from '../connection/connection-options.js';
+import type { Invocation } from '../invocation.js';
+import { requireInteger, UsageError, type IntegerRange } from '../usage-error.js';
+import type { FailoverTarget, WaitOptions } from './node-operations.js';
+import type { AdminAction } from './run-admin.js';
+
+type Flags = ConnectionFlags & {
+  readonly [Name in 'json' | 'follow' | 'undo' | 'wait']?: boolean;
+} & { readonly [Name in 'interval' | 'count' | 'since' | 'type' | 'timeout' | 'partition' | 'to']?: string };
+
+/** Validates the command's own arguments, and loads its implementation. */
+type Prepare = (flags: Flags, args: readonly string[]) => Promise<AdminAction>;
+
+const INTERVAL_SECONDS: IntegerRange = { min: 1, max: 3_600 };
+const TIMEOUT_SECONDS: IntegerRange = { min: 1, max: 604_800 };
+const POSITIVE: IntegerRange = { min: 1, max: 999_999_999 };
+const EVENTS: IntegerRange = { min: 1, max: 1_000 };
+const PARTITION: IntegerRange = { min: 0, max: 16_383 };
+
+const EXIT_CODES_HELP = `
+Exit codes: 0 success, 1 unhealthy or refused, 2 invalid arguments,
+3 no gateway reachable, 4 login or permission denied, 5 timeout.`;
+
+export function addAdminCommands(program: Command, invocation: Invocation): void {
+  const add = (command: Command, prepare: Prepare): void => {
+    withConnectionFlags(command.option('--json', 'print JSON, one object per line'))
+      .addHelpText('after', EXIT_CODES_HELP)
+      .action(async () => {
+        const flags = command.opts<Flags>();
+        const action = await prepare(flags, command.args);
+        const connection = await parseConnection(flags, process.env);
+        const { runAdmin } = await import('./run-admin.js');
+        invocation.setExitCode(await runAdmin(command.name(), connection, flags.json === true, action));
+      });
+  };
+  const command = (name: string, summary: string): Command => program.command(name).description(summary);
+  add(
+    command('status', 'print the health and size of a cluster'),
+    async () => (await import('./status.js')).showStatus,
+  );
+  add(
+    command('doctor', 'name what is wrong and what to do about it'),
+    async () => (await import('./doctor.js')).runDoctor,
+  );
+  add(
+    command('top', 'watch throughput, latency, nodes and hot keys')
+      .option('--interval <seconds>', 'time between two frames', '2')
+      .option('--count <n>', 'stop after this many frames'),
+    prepareTop,
+  );
+  add(command('nodes', 'list the members of a cluster'), async () => (await import('./nodes.js')).showNodes);
+  add(command('stores', 'list the stores and their statistics'), async () => (await import('./stores.js')).showStores);
+  add(
+    command('events', 'print or follow the cluster events')
+      .option('-f, --follow', 'keep printing new events')
+      .option('--count <n>', `events to print at first, at most ${EVENTS.max}`, '20')
+      .option('--since <index>', 'begin at this event instead of printing the newest')
+      .option('--type <type,...>', 'cluster, node, partition, store, setting, user or script'),
+    prepareEvents,
+  );
+  add(
+    withWaitFlags(command('drain', 'move all partitions off a storage node'), '600')
+      .argument('<NODE>', 'the id of a storage node')
+      .option('--undo', 'return the node to service'),
+    prepareDrain,
+  );
+  add(
+    withWaitFlags(command('failover', 'move primaries to other storage nodes'), '60')
+      .argument('[NODE]', 'the storage node that gives up all its primaries')
+      .option('--partition <n>', 'move the primary of this partition instead')
+      .option('--to <node>', 'the new primary of --partition'),
+    prepareFailover,
+  );
+}
+
+function withWaitFlags(command: Command, defaultSeconds: string): Command {
+  return command
+    .option('--timeout <seconds>', 'how long to wait for completion', defaultSeconds)
+    .option('--no-wait', 'return once the cluster has accepted the request');
+}
+
+function waitOptions({ wait, timeout = '' }: Flags): WaitOptions {
+  return { waits: wait === true, timeoutMs: requireInteger('--timeout', timeout, TIMEOUT_SECONDS) * 1_000 };
+}
+
+async function prepareTop({ interval = '', count }: Flags): Promise<AdminAction> {
+  const options = {
+    intervalMs: requireInteger('--interval', interval, INTERVAL_SECONDS) * 1_000,
+    maxFrames: count === undefined ? Infinity : requireInteger('--count', count, POSITIVE),
+  };
+  const { runTop } = await import('./top.js');
+  return (context) => runTop(context, options);
+}
+
+async function prepareEvents({ since, count = '', type, follow }: Flags): Promise<AdminAction> {
+  const options = {
+    since: since === undefined ? undefined : requireInteger('--since', since, POSITIVE),
+    count: requireInteger('--count', count, EVENTS),
+    types: type,
+    follows: follow === true,
+  };
+  const { showEvents } = await import('./events.js');
+  return (context) => showEvents(context, options);
+}
+
+async function prepareDrain(flags: Flags, [node]: readonly string[]): Promise<AdminAction> {
+  const options = waitOptions(flags);
+  const { drain, undoDrain } = await import('./node-operations.js');
+  return (context) => (flags.undo === true ? undoDrain : drain)(context, node, options);
+}
+
+async function prepareFailover(flags: Flags, args: readonly string[]): Promise<AdminAction> {
+  const target = failoverTarget(flags, args.at(0));
+  const options = waitOptions(flags);
+  const { failover } = await import('./node-operations.js');
+  return (context) => failover(context, target, options);
+}
+
+function failoverTarget({ partition, to }: Flags, node: string | undefined): FailoverTarget {
+  if (node !== undefined && partition === undefined && to === undefined) return { node };
+  if (node === undefined && partition !== undefined)
+    return { partition: requireInteger('--partition', partition, PARTITION), to };
+  throw new UsageError(['give either a node, or --partition with an optional --to']);
+}

@@ -1,0 +1,294 @@
+// The admin commands against scripted replies. test/admin-commands.long.e2e.spec.ts runs them against real servers.
+import { readText } from '../../../../test/support/source-tree.js';
+import { ConnectionError, ReplyError } from '../connection/resp-client.js';
+import { poll } from './admin-context.js';
+import { runDoctor } from './doctor.js';
+import { showEvents } from './events.js';
+import { drain, failover, undoDrain } from './node-operations.js';
+import { showNodes } from './nodes.js';
+import { Output } from './output.js';
+import { RUNBOOKS } from './runbooks.js';
+import { showStatus } from './status.js';
+import { showStores } from './stores.js';
+import { runTop } from './top.js';
+
+const flat = (fields) => Object.entries(fields).flat();
+const refusal = (text) => new ReplyError(text, text);
+const WAIT = { waits: true, timeoutMs: 60_000 };
+
+function rig({ isJson = false, terminal = {} } = {}) {
+  const storage = (id, primary_of) => ({
+    id,
+    role: 'storage-node',
+    state: 'up',
+    zone: '',
+    version: '1',
+    incarnation: '1',
+    partitions: 2,
+    primaries: 1,
+    primary_of,
+    table_version: 5,
+    primary_keys: 10,
+    used_bytes: 1_024,
+    limit_bytes: 2 ** 20,
+  });
+  const other = (id, role) => ({ id, role, state: 'up', zone: '', partitions: 0, primaries: 0 });
+  const cluster = {
+    members: {
+      g1: other('g1', 'gateway'),
+      s1: storage('s1', ['0']),
+      s2: storage('s2', ['1']),
+      c1: other('c1', 'coordinator'),
+    },
+    ring: {
+      'table-version': 5,
+      partitions: 2,
+      unowned: 0,
+      'under-replicated': 0,
+      'changing-owners': 0,
+      'moves-active': 0,
+    },
+    info: { copies_wanted: 2, copies_possible: 2 },
+    leader: { id: 'c1' },
+    store: { name: 'default', health: 'ok', items: 40, hits: 1, hit_ratio: '0.2500', ttl_prefixes: ['a:', 5] },
+  };
+  const replies = {
+    'CLUSTER RING': () => flat(cluster.ring),
+    'CLUSTER MEMBERS': () => Object.values(cluster.members).map(flat),
+    'CLUSTER INFO': () =>
+      Object.entries(cluster.info)
+        .map(([name, value]) => `hypercache_${name}:${value}\r\n`)
+        .join(''),
+    'CLUSTER LEADER': () => flat(cluster.leader),
+    'INFO keyspace': () =>
+      '# Keyspace\r\ndb0:keys=15,expires=0\r\ndb3:keys=5,expires=0\r\nstore_other:keys=7,expires=0\r\n',
+    'STORE LIST': () => [flat(cluster.store)],
+    'STORE INFO': () => flat(cluster.store),
+  };
+  const printed = { stdout: '', stderr: '' };
+  const stream = (name) => ({ ...terminal, write: (text) => (printed[name] += text) });
+  const interrupt = new AbortController();
+  const run = async (...words) => {
+    const reply = replies[words.slice(0, 2).join(' ')](...words.slice(2));
+    if (reply instanceof Error) throw reply;
+    return reply;
+  };
+  const context = {
+    gateway: { run },
+    output: new Output(stream('stdout'), stream('stderr'), isJson),
+    interrupt: interrupt.signal,
+  };
+  return { cluster, replies, printed, context, interrupt, json: () => JSON.parse(printed.stdout) };
+}
+
+describe('doctor', () => {
+  const set = (id, fields) => (cluster) => Object.assign(cluster.members[id], fields);
+  const info = (fields) => (cluster) => Object.assign(cluster.info, fields);
+
+  it.each([
+    [[], 0, () => undefined],
+    [[], 0, set('s1', { state: 'left', partitions: 0 })],
+    [[], 0, set('g1', { state: 'left' })],
+    [['storage-node-down'], 1, set('s1', { state: 'left' })],
+    [
+      ['node-flapping'],
+      1,
+      (cluster) => [set('s1', { state: 'down' })(cluster), info({ held_back_ms: 's1=900' })(cluster)],
+    ],
+    [['gateway-down'], 1, set('g1', { state: 'down' })],
+    [
+      ['no-quorum', 'coordinator-down'],
+      1,
+      (cluster) => [set('c1', { state: 'suspect' })(cluster), (cluster.leader = {})],
+    ],
+    [
+      ['gateway-isolated'],
+      1,
+      (cluster) => [['c1', 's1', 's2'].map((id) => set(id, { state: 'suspect' })(cluster)), (cluster.leader = {})],
+    ],
+    [['data-unavailable'], 1, info({ refused_stores: 'default' })],
+    [
+      ['log-unwritable', 'checkpoint-failed', 'clock-skew'],
+      1,
+      set('s2', { log_unwritable: 1, checkpoint_failed: 1, clock_error_ms: -900 }),
+    ],
+    [
+      ['node-slow', 'replica-lagging', 'members-absent'],
+      1,
+      info({ slow_nodes: 's1', lagging_replicas: 's2', absent_members: 1 }),
+    ],
+    [['under-replicated'], 1, (cluster) => (cluster.ring['under-replicated'] = 2)],
+    [
+      ['store-full', 'requests-failing'],
+      1,
+      (cluster) => Object.assign(cluster.store, { health: 'full', statistics_error: 'TIMEOUT' }),
+    ],
+    [
+      ['node-memory-full', 'node-draining', 'mixed-versions', 'persistence-off'],
+      0,
+      set('s1', { used_bytes: 2 ** 20, state: 'draining', version: '2', persistent: 0 }),
+    ],
+    [['rebalancing-stopped'], 0, info({ rebalance_stopped: 1 })],
+    [['rebalancing'], 0, (cluster) => (cluster.ring['moves-active'] = 1)],
+  ])('finds %j and exits with %d', async (codes, exitCode, change) => {
+    const { cluster, context, json } = rig({ isJson: true });
+    change(cluster);
+    expect(await runDoctor(context)).toBe(exitCode);
+    expect(json().findings.map(({ code }) => code)).toEqual(codes);
+  });
+
+  it.each([
+    [refusal('WRONGPASS invalid'), 'login-failed', 4],
+    [refusal('NOPERM no'), 'not-permitted', 4],
+    [refusal('CLUSTERDOWN no table'), 'gateway-not-ready', 1],
+    [new ConnectionError('self-signed certificate'), 'tls-failed', 3],
+    [new ConnectionError('ECONNREFUSED'), 'gateway-unreachable', 3],
+  ])('explains %s', async (error, code, exitCode) => {
+    const { replies, context, json } = rig({ isJson: true });
+    replies['STORE LIST'] = () => error;
+    expect([await runDoctor(context), json().findings[0].code]).toEqual([exitCode, code]);
+  });
+
+  it.each(Object.values(RUNBOOKS))('refers to the existing section $path', ({ name, path }) => {
+    expect(readText(path.split('#')[0])).toContain(`## ${name}\n`);
+  });
+});
+
+describe('status, nodes and stores', () => {
+  it('print tables, with text from the server escaped', async () => {
+    const { cluster, context, printed } = rig();
+    cluster.members.s2.state = 'down';
+    cluster.members.s1.zone = 'a\u001b[2J';
+    cluster.info.refused_stores = 'x\u009b';
+    expect([await showStatus(context), await showNodes(context), await showStores(context)]).toEqual([1, 0, 0]);
+    expect(printed.stdout).toMatch(
+      /^Health +critical\n.*Storage nodes +1 of 2 up\n.*Keys +20\nMemory +2.0KiB of 2.0MiB\n/s,
+    );
+    expect(printed.stdout).toMatch(/^c1 +coordinator\* .*\ns1 +storage-node +up +- +a\\u001b\[2J /m);
+    expect(printed.stdout).toMatch(/^default .* 20 .* 25.0% /m);
+    expect(printed.stdout.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
+  });
+
+  it('give numbers and maps in JSON, and fail without statistics', async () => {
+    const { cluster, context, json } = rig({ isJson: true });
+    cluster.store.statistics_error = 'TIMEOUT';
+    expect(await showStores(context)).toBe(1);
+    expect(json().stores).toMatchObject([{ hit_ratio: 0.25, ttl_prefixes: { 'a:': 5 } }]);
+  });
+
+  it('list the storage nodes of a gateway without CLUSTER MEMBERS', async () => {
+    const { cluster, replies, context, json } = rig({ isJson: true });
+    replies['CLUSTER MEMBERS'] = () => refusal("ERR unknown subcommand 'MEMBERS'");
+    cluster.ring.nodes = [flat({ id: 's1', zone: '', state: 'up', partitions: 2, primaries: 2 })];
+    await showNodes(context);
+    expect(json().nodes).toMatchObject([{ id: 's1', role: 'storage-node', partitions: 2, keys: null }]);
+  });
+});
+
+describe('top', () => {
+  it('shows the rates of the last interval, and redraws within the size of a terminal', async () => {
+    const { cluster, replies, context, printed } = rig({ terminal: { isTTY: true, columns: 70, rows: 14 } });
+    const histograms = [
+      [8, 1_000],
+      [8, 1_001, 2_048, 1_100],
+    ];
+    replies['LATENCY HISTOGRAM'] = () => flat({ get: flat({ histogram_usec: histograms.shift() }) });
+    replies['HOTKEYS COUNT'] = () => {
+      const { hits = 0, misses = 0 } = cluster.members.s1;
+      Object.assign(cluster.members.s1, { hits: hits + 3, misses: misses + 1 });
+      return [flat({ key: 'k'.repeat(200) }), flat({ key: 'beyond the last row' })];
+    };
+    Object.assign(cluster.members.s1, { hits: 0, misses: 500 });
+    expect(await runTop(context, { intervalMs: 1, maxFrames: 1 })).toBe(0);
+    const lines = printed.stdout.split('\u001b[K\n');
+    expect(lines[1]).toMatch(/p50 2.0ms {2}p99 2.0ms {2}hits 75.0%$/);
+    expect([lines.length, lines[0].startsWith('\u001b[H'), lines.at(-1)]).toEqual([14, true, '\u001b[J']);
+    expect(Math.max(...lines.map(({ length }) => length))).toBeLessThan(70);
+  });
+});
+
+describe('events', () => {
+  it('follows without repeating an event, and reports a gap', async () => {
+    const { replies, context, printed, interrupt } = rig();
+    const pages = [
+      [1, 9, [4]],
+      [12, 14, [12]],
+      [12, 14, [14]],
+      [1, 3, []],
+    ] as const;
+    const asked: string[] = [];
+    replies['CLUSTER EVENTS'] = (_, since) => {
+      const [first_index, last_index, indexes] = pages[asked.push(since) - 1];
+      if (asked.length === pages.length) interrupt.abort();
+      const events = indexes.map((index) => flat({ index, time_ms: 0, name: 'Changed', fields: ['text', 'a b'] }));
+      return flat({ first_index, last_index, events });
+    };
+    expect(await showEvents(context, { since: undefined, count: 1, types: undefined, follows: true })).toBe(0);
+    expect(asked).toEqual(['0', '5', '13', '15']);
+    expect(printed.stdout).toBe(
+      [4, 12, 14].map((index) => `1970-01-01T00:00:00.000Z ${index} Changed text="a b"\n`).join(''),
+    );
+    expect(printed.stderr).toBe('Events 5 to 11 are no longer retained.\n');
+  });
+});
+
+describe('polling', () => {
+  it('retries a transient failure up to its limit, and no other failure', async () => {
+    const { context, printed } = rig();
+    const failing = (error) => () => Promise.reject(error);
+    await expect(
+      poll(context, { intervalMs: 1, outageLimitMs: 5 }, failing(new ConnectionError('gone'))),
+    ).rejects.toThrow('gone');
+    await expect(poll(context, { intervalMs: 1, outageLimitMs: Infinity }, failing(refusal('NOPERM')))).rejects.toThrow(
+      'NOPERM',
+    );
+    expect(printed.stderr).toBe('gone; retrying\n');
+  });
+});
+
+describe('drain and failover', () => {
+  function changing(command, change) {
+    const bench = rig();
+    bench.replies[command] = () => void change(bench.cluster.members, bench.cluster);
+    return bench;
+  }
+  const drained = { state: 'draining', partitions: 0, primaries: 0 };
+
+  it('finish once the node owns nothing', async () => {
+    const { context, printed } = changing('CLUSTER DRAIN', ({ s1 }) => Object.assign(s1, drained));
+    expect(await drain(context, 's1', WAIT)).toBe(0);
+    expect(printed).toEqual({
+      stdout: 's1 is drained and can be stopped.\n',
+      stderr: expect.stringContaining('only 1 storage node'),
+    });
+  });
+
+  it.each([
+    ['2 of 2 partitions left', ({ s1 }) => (s1.state = 'draining')],
+    ['new primaries', ({ s1 }, { ring }) => [Object.assign(s1, drained), (ring['changing-owners'] = 1)]],
+    ['new primaries', ({ s1, s2 }) => [Object.assign(s1, drained), (s2.unserved_partitions = 1)]],
+    ['new primaries', ({ s1 }, { ring }) => [Object.assign(s1, drained), ring['table-version']++]],
+  ])('time out while waiting for %s', async (text, change) => {
+    const waiting = drain(changing('CLUSTER DRAIN', change).context, 's1', { waits: true, timeoutMs: 0 });
+    await expect(waiting).rejects.toMatchObject({ kind: 'timeout', message: expect.stringContaining(text) });
+  });
+
+  it('fail if the node stops early, and return at once with --no-wait', async () => {
+    const { context } = changing('CLUSTER DRAIN', ({ s1 }) => (s1.state = 'down'));
+    await expect(drain(context, 's1', WAIT)).rejects.toThrow('s1 stopped with 2 partitions left');
+    expect(await undoDrain(context, 's1', { ...WAIT, waits: false })).toBe(0);
+  });
+
+  it('move primaries, and never take an unknown node for a partition', async () => {
+    const { context, printed } = changing('CLUSTER FAILOVER', ({ s1, s2 }) => {
+      Object.assign(s1, { primaries: 0, primary_of: [] });
+      Object.assign(s2, { primaries: 2, primary_of: ['0', '1'] });
+    });
+    await expect(failover(context, { node: '0' }, WAIT)).rejects.toThrow(
+      'there is no storage node "0"; there are s1, s2',
+    );
+    await failover(context, { partition: 0, to: undefined }, WAIT);
+    await failover(context, { node: 's1' }, WAIT);
+    expect(printed.stdout).toMatch(/^s2 is the primary of partition 0.\ns1 is no longer a primary/);
+  });
+});

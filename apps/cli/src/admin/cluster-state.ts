@@ -1,0 +1,148 @@
+/** Reads the cluster's state from a gateway. The field names are those of the JSON output. */
+import { fieldsOf, listOf, type Reply } from '../connection/resp-client.js';
+import { AdminError, unlessRefused } from './failures.js';
+import type { Gateway } from './gateway-session.js';
+
+const FIGURES = [
+  'table_version',
+  'operations',
+  'connections',
+  'keys',
+  'primary_keys',
+  'used_bytes',
+  'limit_bytes',
+  'hits',
+  'misses',
+  'evicted',
+  'cpu_ms',
+  'unserved_partitions',
+  'lagging_partitions',
+  'replica_lag_ms',
+  'clock_error_ms',
+] as const;
+const CONDITIONS = ['persistent', 'checkpoint_failed', 'log_unwritable'] as const;
+const ROLES = ['coordinator', 'storage-node', 'gateway'];
+const NO_CLUSTER_SUPPORT = /^ERR (This instance has cluster support disabled|unknown (sub)?command)/i;
+
+export type Figure = (typeof FIGURES)[number];
+
+/** A figure or condition is null if the member's role does not have it, or if the member is silent. */
+export interface Member
+  extends Readonly<Record<Figure, number | null>>, Readonly<Record<(typeof CONDITIONS)[number], boolean | null>> {
+  readonly id: string;
+  readonly role: string;
+  readonly state: string;
+  readonly host: string | null;
+  readonly zone: string;
+  readonly version: string | null;
+  /** Changes whenever the process restarts. */
+  readonly incarnation: string | null;
+  readonly partitions: number;
+  readonly primaries: number;
+  readonly primary_of: readonly number[] | null;
+}
+
+export interface Placement {
+  readonly tableVersion: number;
+  readonly partitions: number;
+  readonly unowned: number;
+  readonly underReplicated: number;
+  readonly changingOwners: number;
+  readonly movesActive: number;
+  readonly movesPending: number;
+  readonly members: readonly Member[];
+  /** False at a gateway of release 0.1.0, which lists only the storage nodes and has no figures for them. */
+  readonly hasAllMembers: boolean;
+}
+
+export interface ClusterState extends Placement {
+  readonly mode: 'standalone' | 'cluster';
+  /** The leading coordinator. */
+  readonly leader: string | null;
+  /** The fields of CLUSTER INFO, without the prefix `hypercache_`. A standalone server has none. */
+  readonly info: Readonly<Record<string, string | undefined>>;
+}
+
+export async function readPlacement(gateway: Gateway): Promise<Placement> {
+  const [ringReply, membersReply] = await Promise.all([
+    unlessRefused(gateway.run('CLUSTER', 'RING'), NO_CLUSTER_SUPPORT),
+    unlessRefused(gateway.run('CLUSTER', 'MEMBERS'), NO_CLUSTER_SUPPORT),
+  ]);
+  if (ringReply === undefined) throw new AdminError('unreachable', 'the server at this address is not HyperCache');
+  const ring = fieldsOf(ringReply);
+  const members = listOf(membersReply ?? ring['nodes']).map(memberOf);
+  return {
+    tableVersion: Number(ring['table-version']),
+    partitions: Number(ring['partitions']),
+    unowned: Number(ring['unowned']),
+    underReplicated: Number(ring['under-replicated']),
+    changingOwners: Number(ring['changing-owners']),
+    movesActive: Number(ring['moves-active']),
+    movesPending: Number(ring['moves-pending']),
+    members: members.toSorted(
+      (a, b) => ROLES.indexOf(a.role) - ROLES.indexOf(b.role) || a.id.localeCompare(b.id, 'en', { numeric: true }),
+    ),
+    hasAllMembers: membersReply !== undefined,
+  };
+}
+
+export async function readClusterState(gateway: Gateway): Promise<ClusterState> {
+  const [placement, info, leaderReply] = await Promise.all([
+    readPlacement(gateway),
+    readClusterInfo(gateway),
+    unlessRefused(gateway.run('CLUSTER', 'LEADER'), NO_CLUSTER_SUPPORT),
+  ]);
+  const leader = textOf(fieldsOf(leaderReply ?? null)['id']);
+  return { ...placement, mode: info === undefined ? 'standalone' : 'cluster', leader, info: info ?? {} };
+}
+
+/** Undefined for a standalone server. */
+async function readClusterInfo(gateway: Gateway): Promise<ClusterState['info'] | undefined> {
+  const reply = await unlessRefused(gateway.run('CLUSTER', 'INFO'), NO_CLUSTER_SUPPORT);
+  if (reply === undefined) return undefined;
+  const lines = String(reply).matchAll(/^(?:hypercache_)?(\w+):(.*)$/gm);
+  return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
+}
+
+function memberOf(reply: Reply): Member {
+  const fields = fieldsOf(reply);
+  const figures = FIGURES.map((name) => [name, name in fields ? Number(fields[name]) : null]);
+  const conditions = CONDITIONS.map((name) => [name, name in fields ? fields[name] === 1 : null]);
+  return {
+    id: String(fields['id']),
+    role: textOf(fields['role']) ?? 'storage-node',
+    state: String(fields['state']),
+    host: textOf(fields['host']),
+    zone: String(fields['zone']),
+    version: textOf(fields['version']),
+    incarnation: textOf(fields['incarnation']),
+    partitions: Number(fields['partitions']),
+    primaries: Number(fields['primaries']),
+    primary_of: 'primary_of' in fields ? listOf(fields['primary_of']).map(Number) : null,
+    ...Object.fromEntries([...figures, ...conditions]),
+  };
+}
+
+function textOf(reply: Reply | undefined): string | null {
+  return typeof reply === 'string' ? reply : null;
+}
+
+/** The names in a field of CLUSTER INFO. */
+export function namesIn(field: string | undefined): string[] {
+  return field ? field.split(',') : [];
+}
+
+export function isRunning({ state }: Member): boolean {
+  return state === 'up' || state === 'joining' || state === 'draining';
+}
+
+/** A gateway or a drained storage node that was stopped on purpose. The cluster does not miss it. */
+export function isRetired({ role, state, partitions }: Member): boolean {
+  return state === 'left' && role !== 'coordinator' && partitions === 0;
+}
+
+/** The sum of a figure, or null if no member has it. */
+export function totalOf(members: readonly Member[], figure: Figure): number | null {
+  const values = members.flatMap((member) => member[figure] ?? []);
+  return values.length === 0 ? null : values.reduce((sum, value) => sum + value, 0);
+}

@@ -1,0 +1,265 @@
+/** The rules of `doctor` and `status`: what is wrong with a cluster, and what to do about it. */
+import { isRetired, isRunning, namesIn, type ClusterState, type Member } from './cluster-state.js';
+import type { AdminError } from './failures.js';
+import { percentText, plural } from './format.js';
+import { RUNBOOKS, type Runbook } from './runbooks.js';
+import type { Store } from './stores.js';
+
+const SEVERITIES = ['critical', 'warning', 'notice'] as const;
+const NODE_MEMORY_WARNING_RATIO = 0.95;
+
+export type Health = 'ok' | 'degraded' | 'critical';
+
+export interface Finding {
+  /** `critical`: requests or failovers fail. `warning`: they are at risk. `notice`: a state that may be intended. */
+  readonly severity: (typeof SEVERITIES)[number];
+  /** A stable name for scripts. */
+  readonly code: string;
+  readonly node?: string;
+  readonly problem: string;
+  readonly action: string;
+  readonly runbook: Runbook;
+}
+
+/** Returns the most severe findings first. */
+export function diagnose(state: ClusterState, stores: readonly Store[] = []): Finding[] {
+  const hearsNobody = state.leader === null && state.members.length > 0 && !state.members.some(isHeardPeer);
+  // A gateway that hears nobody knows nothing about the other members.
+  if (hearsNobody && state.hasAllMembers) return [ISOLATED_GATEWAY];
+  const findings = [
+    ...availability(state),
+    ...state.members.flatMap((member) => [...membership(member, state), ...storageNode(member, state)]),
+    ...replication(state),
+    ...storeMemory(stores),
+    ...maintenance(state),
+  ];
+  return findings.toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+}
+
+export function healthOf(findings: readonly Finding[]): Health {
+  if (findings.some(({ severity }) => severity === 'critical')) return 'critical';
+  return findings.some(({ severity }) => severity === 'warning') ? 'degraded' : 'ok';
+}
+
+/** Explains why the cluster's state could not be read. */
+export function accessFinding({ kind, message }: AdminError): Finding {
+  const finding = (code: string, action: string, runbook: Runbook): Finding => ({
+    severity: 'critical',
+    code,
+    problem: message,
+    action,
+    runbook,
+  });
+  if (kind === 'denied' && message.includes('NOPERM')) {
+    return finding('not-permitted', 'Use a user who may run CLUSTER, STORE LIST and STORE INFO.', RUNBOOKS.rules);
+  }
+  if (kind === 'denied') {
+    const action = 'Check --user, and the password in --password, HC_PASSWORD or HC_PASSWORD_FILE.';
+    return finding('login-failed', action, RUNBOOKS.users);
+  }
+  if (kind === 'unreachable' && /certificate|SSL|TLS/.test(message)) {
+    const action = 'Check that the port uses TLS, and check --cacert, --sni, --cert and --key.';
+    return finding('tls-failed', action, RUNBOOKS.tls);
+  }
+  if (kind === 'unreachable') {
+    const action = "Check that --gateways names a running gateway's Redis port. Add --tls if that port uses TLS.";
+    return finding('gateway-unreachable', action, RUNBOOKS.unreachable);
+  }
+  const action =
+    "Read /readyz on the gateway's admin port. A new gateway needs NATS and a majority of the coordinators.";
+  return finding('gateway-not-ready', action, RUNBOOKS.unreachable);
+}
+
+const ISOLATED_GATEWAY: Finding = {
+  severity: 'critical',
+  code: 'gateway-isolated',
+  problem: 'This gateway hears no coordinator and no storage node.',
+  action: 'Check that NATS is running and that the gateway can reach it. Otherwise start the other services.',
+  runbook: RUNBOOKS.natsOutage,
+};
+
+function isHeardPeer(member: Member): boolean {
+  return member.role !== 'gateway' && isRunning(member);
+}
+
+function* availability({ leader, info, unowned, members }: ClusterState): Iterable<Finding> {
+  const refused = namesIn(info['refused_stores']);
+  if (refused.length > 0 || unowned > 0) {
+    const owners = members.filter(({ partitions }) => partitions > 0);
+    const isMajorityLost = owners.filter(isRunning).length * 2 <= owners.length;
+    yield {
+      severity: 'critical',
+      code: 'data-unavailable',
+      problem:
+        refused.length > 0
+          ? `Some keys cannot be read or written in these stores: ${refused.join(', ')}.`
+          : `No storage node owns ${plural(unowned, 'partition')}.`,
+      action: 'Start the missing storage nodes with their data folders. Forget a node only if it will not return.',
+      runbook: isMajorityLost ? RUNBOOKS.lostMajority : RUNBOOKS.lostNode,
+    };
+  }
+  if (leader === null) {
+    yield {
+      severity: 'critical',
+      code: 'no-quorum',
+      problem: 'The coordinators have no leader, so failovers and cluster changes have stopped.',
+      action: 'Start coordinators with their data folders until more than half are up, and check that they reach NATS.',
+      runbook: RUNBOOKS.lostCoordinators,
+    };
+  }
+}
+
+function* membership(member: Member, { info }: ClusterState): Iterable<Finding> {
+  if (isRunning(member) || isRetired(member)) return;
+  const { id: node, role, state, partitions } = member;
+  const condition = { left: 'was stopped', suspect: 'does not respond' }[state] ?? `is ${state}`;
+  const common = { severity: 'warning', node } as const;
+  if (namesIn(info['held_back_ms']).some((held) => held.startsWith(`${node}=`))) {
+    yield {
+      ...common,
+      code: 'node-flapping',
+      problem: `${node} has failed repeatedly, so the coordinators keep it down for a while.`,
+      action: 'Find the cause in its log. It is admitted again once it has been stable.',
+      runbook: RUNBOOKS.unreachable,
+    };
+  } else if (role === 'storage-node') {
+    yield {
+      ...common,
+      code: 'storage-node-down',
+      problem: `Storage node ${node} ${condition}. It owns ${plural(partitions, 'partition')}.`,
+      action: `Start it with its data folder. If it will not return, run CLUSTER FORGET ${node} and add a new node.`,
+      runbook: RUNBOOKS.lostNode,
+    };
+  } else if (role === 'coordinator') {
+    yield {
+      ...common,
+      code: 'coordinator-down',
+      problem: `Coordinator ${node} ${condition}.`,
+      action: 'Start it with its data folder, or replace it if the folder is lost.',
+      runbook: RUNBOOKS.lostCoordinators,
+    };
+  } else {
+    yield {
+      ...common,
+      code: 'gateway-down',
+      problem: `Gateway ${node} ${condition}.`,
+      action: `Start it again, or remove it with CLUSTER FORGET ${node}. Its clients can use any other gateway.`,
+      runbook: RUNBOOKS.unreachable,
+    };
+  }
+}
+
+function* storageNode(member: Member, { info }: ClusterState): Iterable<Finding> {
+  if (member.role !== 'storage-node' || !isRunning(member)) return;
+  const { id: node } = member;
+  const warning = (code: string, problem: string, action: string, runbook: Runbook): Finding => ({
+    severity: 'warning',
+    code,
+    node,
+    problem: `${node} ${problem}.`,
+    action,
+    runbook,
+  });
+  if (member.log_unwritable === true) {
+    const action = 'Free space on its disk or repair the disk. Never delete files in the data folder.';
+    yield { ...warning('log-unwritable', 'cannot write its log', action, RUNBOOKS.fullDisk), severity: 'critical' };
+  }
+  if (member.checkpoint_failed === true) {
+    const action = 'Read the error in its log and check the free disk space. Then run BGSAVE.';
+    yield warning('checkpoint-failed', 'could not write its last checkpoint', action, RUNBOOKS.checkpoints);
+  }
+  if (namesIn(info['slow_nodes']).includes(node)) {
+    const action = `Check its CPU, disk and network. "hypercache failover ${node}" moves its primaries meanwhile.`;
+    yield warning('node-slow', 'replies slowly', action, RUNBOOKS.slowNode);
+  }
+  if (namesIn(info['lagging_replicas']).includes(node)) {
+    const action = 'Wait if it has just started. Otherwise check its CPU, disk and memory.';
+    yield warning('replica-lagging', 'lags behind its primaries', action, RUNBOOKS.replicationLag);
+  }
+  if (member.clock_error_ms) {
+    const problem = `has a clock that differs from the others by ${Math.abs(member.clock_error_ms)} ms`;
+    yield warning('clock-skew', problem, 'Repair time synchronization on its machine.', RUNBOOKS.clockSkew);
+  }
+  const usage = member.limit_bytes ? (member.used_bytes ?? 0) / member.limit_bytes : 0;
+  if (usage >= NODE_MEMORY_WARNING_RATIO) {
+    const action = 'If evictions are not intended, raise memory.node_limit or add storage nodes.';
+    const problem = `uses ${percentText(usage)} of its memory limit`;
+    yield { ...warning('node-memory-full', problem, action, RUNBOOKS.nodeMemory), severity: 'notice' };
+  }
+}
+
+function* replication({ info, underReplicated, partitions }: ClusterState): Iterable<Finding> {
+  if (underReplicated === 0) return;
+  const [wanted, possible] = [Number(info['copies_wanted']), Number(info['copies_possible'])];
+  yield {
+    severity: 'warning',
+    code: 'under-replicated',
+    problem: `${underReplicated} of ${partitions} partitions have fewer live replicas than their stores require.`,
+    action:
+      possible < wanted
+        ? `Add storage nodes: the stores require ${wanted} replicas, and the cluster can hold ${possible}.`
+        : 'Start the missing nodes, or follow their replacement with CLUSTER MOVES.',
+    runbook: RUNBOOKS.underReplicated,
+  };
+}
+
+function* storeMemory(stores: readonly Store[]): Iterable<Finding> {
+  for (const store of stores.filter(({ health }) => health === 'full')) {
+    yield {
+      severity: 'warning',
+      code: 'store-full',
+      problem: `Store ${String(store['name'])} is full, so writes wait for evictions or are refused.`,
+      action: 'Raise its memory limit, delete entries, choose a policy that evicts, or add storage nodes.',
+      runbook: RUNBOOKS.storeMemory,
+    };
+  }
+  const error = stores.map((store) => store['statistics_error']).find((text) => text !== undefined);
+  if (error !== undefined) {
+    yield {
+      severity: 'warning',
+      code: 'requests-failing',
+      problem: `A request to all storage nodes failed: ${String(error)}`,
+      action: 'Resolve the other findings first. If there are none, check the load of the storage nodes and of NATS.',
+      runbook: RUNBOOKS.timeouts,
+    };
+  }
+}
+
+function* maintenance({ members, info, movesActive, movesPending }: ClusterState): Iterable<Finding> {
+  const notice = (code: string, problem: string, action: string, runbook: Runbook): Finding => ({
+    severity: 'notice',
+    code,
+    problem,
+    action,
+    runbook,
+  });
+  const { storageNodes, upgrade, durability, unreachable } = RUNBOOKS;
+  const running = members.filter(isRunning);
+  for (const { id, partitions } of running.filter(({ state }) => state === 'draining')) {
+    const problem = partitions === 0 ? 'is drained' : `is draining, with ${plural(partitions, 'partition')} left`;
+    const action = `Stop it once it is drained, or return it to service with "hypercache drain ${id} --undo".`;
+    yield { ...notice('node-draining', `${id} ${problem}.`, action, storageNodes), node: id };
+  }
+  if (info['rebalance_stopped'] === '1') {
+    yield notice('rebalancing-stopped', 'Rebalancing is stopped.', 'Resume it with CLUSTER REBALANCE.', storageNodes);
+  } else if (movesActive > 0) {
+    const problem = `Partitions are moving: ${movesActive} active, ${movesPending} pending.`;
+    yield notice('rebalancing', problem, 'Wait for the moves before you stop a storage node.', storageNodes);
+  }
+  const absent = Number(info['absent_members'] ?? 0);
+  if (absent > 0) {
+    const problem = `${plural(absent, 'node')} in cluster.members never joined.`;
+    const action = 'INFO hypercache names them. Start them, or remove them from the setting.';
+    yield { ...notice('members-absent', problem, action, unreachable), severity: 'warning' };
+  }
+  const versions = new Set(running.flatMap(({ version }) => version || []));
+  if (versions.size > 1) {
+    const problem = `The members run different releases: ${[...versions].join(', ')}.`;
+    yield notice('mixed-versions', problem, 'Finish the upgrade.', upgrade);
+  }
+  const volatile = running.filter(({ persistent }) => persistent === false).map(({ id }) => id);
+  if (volatile.length > 0) {
+    const action = 'Set persistence.enabled if their data must survive a restart.';
+    yield notice('persistence-off', `Persistence is off on ${volatile.join(', ')}.`, action, durability);
+  }
+}

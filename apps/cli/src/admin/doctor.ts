@@ -1,0 +1,37 @@
+/** `hypercache doctor`: names each problem, what to do about it, and the runbook. It changes nothing. */
+import type { AdminContext } from './admin-context.js';
+import { readClusterState } from './cluster-state.js';
+import { accessFinding, diagnose, healthOf, type Finding } from './diagnosis.js';
+import { EXIT_CODES, failureOf } from './failures.js';
+import { plural } from './format.js';
+import type { Output } from './output.js';
+import { readStores } from './stores.js';
+
+export async function runDoctor({ gateway, output, interrupt }: AdminContext): Promise<number> {
+  let findings: Finding[];
+  try {
+    // The statistics come first, because they may wait for a failed node while the state changes.
+    const stores = await readStores(gateway);
+    findings = diagnose(await readClusterState(gateway), stores);
+  } catch (error) {
+    interrupt.throwIfAborted();
+    const failure = failureOf(error);
+    print(output, failure.kind === 'problem' ? 'critical' : 'unknown', [accessFinding(failure)]);
+    return EXIT_CODES[failure.kind];
+  }
+  const health = healthOf(findings);
+  print(output, health, findings);
+  return health === 'ok' ? EXIT_CODES.ok : EXIT_CODES.problem;
+}
+
+function print(output: Output, health: string, findings: readonly Finding[]): void {
+  const lines = findings.flatMap(({ severity, problem, action, runbook }) => [
+    `${severity.toUpperCase().padEnd(11)}${problem}`,
+    `  Do:      ${action}`,
+    `  Runbook: ${runbook.name} (${runbook.path})`,
+    '',
+  ]);
+  const problems = findings.filter(({ severity }) => severity !== 'notice').length;
+  const summary = problems === 0 ? 'No problems found.' : `${plural(problems, 'problem')} found.`;
+  output.result({ health, findings }, [...lines, summary]);
+}

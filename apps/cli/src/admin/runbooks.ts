@@ -1,0 +1,34 @@
+/** The sections of the manual that findings refer to. */
+
+export interface Runbook {
+  /** The heading of the section. */
+  readonly name: string;
+  readonly path: string;
+}
+
+function section(page: string, name: string): Runbook {
+  return { name, path: `docs/operations/${page}.md#${name.toLowerCase().replaceAll(' ', '-')}` };
+}
+
+export const RUNBOOKS = {
+  lostNode: section('runbooks', 'Storage nodes'),
+  storageNodes: section('runbooks', 'Storage nodes'),
+  lostMajority: section('runbooks', 'Most storage nodes are gone'),
+  lostCoordinators: section('runbooks', 'Coordinators'),
+  natsOutage: section('alerts', 'HyperCacheBusDrops'),
+  fullDisk: section('alerts', 'HyperCacheLogUnwritable'),
+  upgrade: section('upgrades', 'Rolling upgrade'),
+  unreachable: section('alerts', 'HyperCacheServiceUnreachable'),
+  underReplicated: section('alerts', 'HyperCacheUnderReplicated'),
+  replicationLag: section('alerts', 'HyperCacheReplicationLag'),
+  slowNode: section('alerts', 'HyperCacheNodeSlow'),
+  checkpoints: section('alerts', 'HyperCacheCheckpointsFailing'),
+  clockSkew: section('alerts', 'HyperCacheClockSkew'),
+  nodeMemory: section('alerts', 'HyperCacheNodeMemoryFull'),
+  storeMemory: section('alerts', 'HyperCacheMemoryFull'),
+  timeouts: section('alerts', 'HyperCacheTimeouts'),
+  durability: section('durability', 'What survives'),
+  users: section('security', 'Users'),
+  rules: section('security', 'Rules'),
+  tls: section('security', 'TLS'),
+} as const;

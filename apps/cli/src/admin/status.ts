@@ -1,0 +1,61 @@
+/** `hypercache status`: the cluster on one screen. It uses only what the gateway knows, so a failed node cannot delay it. */
+import type { AdminContext } from './admin-context.js';
+import { isRetired, isRunning, readClusterState, totalOf, type ClusterState } from './cluster-state.js';
+import { diagnose, healthOf } from './diagnosis.js';
+import { EXIT_CODES } from './failures.js';
+import { sizeText } from './format.js';
+
+interface RoleCount {
+  readonly up: number;
+  readonly total: number;
+}
+
+export async function showStatus({ gateway, output }: AdminContext): Promise<number> {
+  const state = await readClusterState(gateway);
+  const findings = diagnose(state);
+  const status = {
+    health: healthOf(findings),
+    mode: state.mode,
+    leader: state.leader,
+    table_version: state.tableVersion,
+    coordinators: countOf(state, 'coordinator'),
+    storage_nodes: countOf(state, 'storage-node'),
+    gateways: countOf(state, 'gateway'),
+    partitions: { total: state.partitions, under_replicated: state.underReplicated, moving: state.movesActive },
+    keys: totalOf(state.members, 'primary_keys'),
+    used_bytes: totalOf(state.members, 'used_bytes'),
+    limit_bytes: totalOf(state.members, 'limit_bytes'),
+    connections: totalOf(state.members, 'connections'),
+    findings,
+  };
+  const clusterRows = [
+    ['Coordinators', `${countText(status.coordinators)}, leader ${state.leader ?? 'none'}`],
+    ['Storage nodes', countText(status.storage_nodes)],
+    ['Gateways', countText(status.gateways)],
+    ['Partitions', `${state.partitions}, ${state.underReplicated} under-replicated, ${state.movesActive} moving`],
+  ];
+  const rows = [
+    ['Health', status.health],
+    ['Mode', state.mode],
+    ...(state.mode === 'cluster' ? clusterRows : []),
+    ['Keys', status.keys ?? '-'],
+    ['Memory', `${sizeText(status.used_bytes)} of ${sizeText(status.limit_bytes)}`],
+    ['Connections', status.connections ?? '-'],
+  ];
+  output.result(status, [
+    ...rows.map(([name, value]) => `${String(name).padEnd(15)}${value}`),
+    ...(findings.length === 0 ? [] : ['']),
+    ...findings.map(({ severity, problem }) => `${severity}: ${problem}`),
+    ...(status.health === 'ok' ? [] : ['Run "hypercache doctor" to see what to do.']),
+  ]);
+  return status.health === 'ok' ? EXIT_CODES.ok : EXIT_CODES.problem;
+}
+
+function countOf({ members }: ClusterState, role: string): RoleCount | null {
+  const expected = members.filter((member) => member.role === role && !isRetired(member));
+  return expected.length === 0 ? null : { up: expected.filter(isRunning).length, total: expected.length };
+}
+
+function countText(count: RoleCount | null): string {
+  return count === null ? 'unknown' : `${count.up} of ${count.total} up`;
+}
