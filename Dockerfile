@@ -31,7 +31,7 @@ COPY package.json ./
 COPY --from=dependencies /app/node_modules node_modules
 COPY --from=build /app/dist dist
 COPY configs configs
-COPY infra/docker/healthcheck.mjs infra/docker/own-folder.sh ./
+COPY infra/docker/healthcheck.mjs infra/docker/own-folder.sh infra/docker/scale-down.mjs ./
 USER node
 VOLUME /data
 EXPOSE 6380

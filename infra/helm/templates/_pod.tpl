@@ -1,0 +1,202 @@
+{{/* The parts that pods share. Unless noted, each template takes (list $ role). */}}
+
+{{/* Takes $. 1000 is the images' user `node`. */}}
+{{- define "hypercache.podSecurity" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "hypercache.containerSecurity" -}}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{- define "hypercache.placement" -}}
+{{- $ := first . }}
+{{- $role := get $.Values (last . | trimSuffix "-node") }}
+{{- $selector := dict "matchLabels" (include "hypercache.selector" . | fromYaml) }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector -}}
+affinity:
+  podAntiAffinity:
+    {{- /* Gateways hold no data, and a strict rule would block autoscaling and rolling updates. */}}
+    {{- if and (eq $.Values.antiAffinity "required") (ne (last .) "gateway") }}
+    requiredDuringSchedulingIgnoredDuringExecution:
+      {{- list $term | toYaml | nindent 6 }}
+    {{- else }}
+    preferredDuringSchedulingIgnoredDuringExecution:
+      {{- list (dict "weight" 100 "podAffinityTerm" $term) | toYaml | nindent 6 }}
+    {{- end }}
+topologySpreadConstraints:
+  - maxSkew: 1
+    topologyKey: topology.kubernetes.io/zone
+    whenUnsatisfiable: {{ $.Values.zoneSpread }}
+    labelSelector:
+      {{- toYaml $selector | nindent 6 }}
+nodeSelector: {{ toJson $role.nodeSelector }}
+tolerations: {{ toJson $role.tolerations }}
+{{- end }}
+
+{{/* The variables with plain values. No value depends on the number of storage nodes, so scaling restarts no pod. */}}
+{{- define "hypercache.chartSettings" -}}
+{{- $ := first . }}
+{{- $role := last . }}
+{{- $nats := $.Values.nats -}}
+HC_CLUSTER: {{ quote $.Values.cluster.name }}
+HC_REPLICATION_FACTOR: {{ $.Values.cluster.replicationFactor }}
+NATS_URL: {{ include "hypercache.natsUrl" $ | quote }}
+HC_NATS_STARTUP_TIMEOUT_MS: 120000
+{{- if eq $nats.auth "users" }}
+HC_NATS_USER: {{ $role }}
+{{- else if eq $nats.auth "creds" }}
+HC_NATS_CREDS_FILE: /etc/hypercache/nats-creds/nats.creds
+{{- end }}
+{{- if $nats.tls.enabled }}
+HC_NATS_TLS_ENABLED: true
+{{- if $nats.tls.existingSecret }}
+HC_NATS_TLS_CA_FILE: /etc/hypercache/nats-tls/ca.crt
+{{- end }}
+{{- end }}
+{{- if eq $role "coordinator" }}
+HC_CLUSTER_COORDINATORS: {{ include "hypercache.podNames" . }}
+HC_CLUSTER_FORMATION_DELAY_MS: 10000
+{{- else if eq $role "storage-node" }}
+HC_DRAIN_TIMEOUT_MS: {{ mul $.Values.storage.drainTimeoutSeconds 1000 }}
+{{- else if $.Values.tls.existingSecret }}
+{{- range list "RESP" "REST" }}
+HC_TLS_{{ . }}_CERT_FILE: /etc/hypercache/tls/tls.crt
+HC_TLS_{{ . }}_KEY_FILE: /etc/hypercache/tls/tls.key
+{{- if $.Values.tls.clientAuth }}
+HC_TLS_{{ . }}_CA_FILE: /etc/hypercache/tls/{{ $.Values.tls.caKey }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "hypercache.env" -}}
+{{- $ := first . }}
+{{- $role := get $.Values (last . | trimSuffix "-node") }}
+{{- $settings := include "hypercache.chartSettings" . | fromYaml }}
+{{- range $overrides := list $.Values.settings $role.settings }}
+{{- range $name, $value := $overrides }}{{ $_ := set $settings $name $value }}{{ end }}
+{{- end -}}
+- name: HC_NODE_ID
+  valueFrom: { fieldRef: { fieldPath: metadata.name } }
+{{- if not (hasKey $settings "HC_ADVERTISE_HOST") }}
+- name: HC_ADVERTISE_HOST
+  valueFrom: { fieldRef: { fieldPath: status.podIP } }
+{{- end }}
+{{- if not (hasKey $settings "HC_ZONE") }}
+- name: HC_ZONE
+  valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+{{- end }}
+{{- if eq $.Values.nats.auth "users" }}
+- name: HC_NATS_PASSWORD
+  valueFrom: { secretKeyRef: { name: {{ include "hypercache.natsSecret" $ | quote }}, key: {{ last . }} } }
+{{- end }}
+{{- if and $.Values.auth.enabled (eq (last .) "gateway") }}
+- name: HC_PASSWORD
+  valueFrom: { secretKeyRef: { name: {{ include "hypercache.authSecret" $ | quote }}, key: password } }
+{{- end }}
+{{- range $name, $value := $settings }}
+- name: {{ $name }}
+  value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
+{{- end }}
+{{- with $role.extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* The secrets that a role reads as files, by their folder under /etc/hypercache. */}}
+{{- define "hypercache.secretVolumes" -}}
+{{- $values := (first .).Values }}
+{{- if and $values.tls.existingSecret (eq (last .) "gateway") }}
+tls: { secretName: {{ quote $values.tls.existingSecret }} }
+{{- end }}
+{{- if and $values.nats.tls.enabled $values.nats.tls.existingSecret }}
+nats-tls: { secretName: {{ quote $values.nats.tls.existingSecret }}, items: [{ key: ca.crt, path: ca.crt }] }
+{{- end }}
+{{- if eq $values.nats.auth "creds" }}
+nats-creds: { secretName: {{ quote $values.nats.existingSecret }} }
+{{- end }}
+{{- end }}
+
+{{/* The pod template of a coordinator, a storage node or a gateway. */}}
+{{- define "hypercache.pod" -}}
+{{- $ := first . }}
+{{- $role := get $.Values (last . | trimSuffix "-node") }}
+{{- $isGateway := eq (last .) "gateway" }}
+{{- $secrets := include "hypercache.secretVolumes" . | fromYaml -}}
+metadata:
+  labels:
+    {{- include "hypercache.selector" . | nindent 4 }}
+  annotations: {{ toJson $role.podAnnotations }}
+spec:
+  {{- include "hypercache.podSecurity" $ | nindent 2 }}
+  {{- include "hypercache.placement" . | nindent 2 }}
+  terminationGracePeriodSeconds: {{ add 30 ($role.drainTimeoutSeconds | default 0) }}
+  containers:
+    - name: {{ last . }}
+      image: {{ include "hypercache.image" . }}
+      imagePullPolicy: {{ $.Values.image.pullPolicy }}
+      {{- include "hypercache.containerSecurity" $ | nindent 6 }}
+      env:
+        {{- include "hypercache.env" . | nindent 8 }}
+      ports:
+        - { name: admin, containerPort: 6380 }
+        {{- if $isGateway }}
+        - { name: resp, containerPort: 6379 }
+        - { name: rest, containerPort: 8080 }
+        {{- end }}
+      startupProbe:
+        httpGet: { path: /healthz, port: admin }
+        periodSeconds: 2
+        timeoutSeconds: 2
+        failureThreshold: 300
+      livenessProbe:
+        httpGet: { path: /healthz, port: admin }
+        periodSeconds: 10
+        timeoutSeconds: 5
+        failureThreshold: 6
+      {{- /* All gateways report 503 while a partition has no primary, so the threshold must outlast a failover. */}}
+      readinessProbe:
+        httpGet: { path: /readyz, port: admin }
+        periodSeconds: 5
+        timeoutSeconds: 3
+        failureThreshold: {{ ternary 6 2 $isGateway }}
+      {{- if $isGateway }}
+      {{- /* Keeps serving until the Service has stopped sending new connections. */}}
+      lifecycle:
+        preStop:
+          exec: { command: [sleep, "5"] }
+      {{- end }}
+      resources: {{ toJson $role.resources }}
+      volumeMounts:
+        - { name: data, mountPath: /data }
+        - { name: tmp, mountPath: /tmp }
+        {{- range $name, $_ := $secrets }}
+        - { name: {{ $name }}, mountPath: /etc/hypercache/{{ $name }}, readOnly: true }
+        {{- end }}
+  volumes:
+    - { name: tmp, emptyDir: {} }
+    {{- if $isGateway }}
+    - { name: data, emptyDir: {} }
+    {{- end }}
+    {{- range $name, $secret := $secrets }}
+    - { name: {{ $name }}, secret: {{ toJson $secret }} }
+    {{- end }}
+{{- end }}

@@ -1,0 +1,132 @@
+# See docs/operations/kubernetes.md. values.schema.json lists the allowed values.
+
+image:
+  # The images are <repository>/coordinator, <repository>/storage-node and <repository>/gateway.
+  repository: hypercache
+  # The chart's appVersion if empty. A role's imageTag overrides it.
+  tag: ''
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+cluster:
+  # Clusters that share NATS need different names.
+  name: hypercache
+  # The default number of replicas. An existing store keeps its own.
+  replicationFactor: 3
+
+# Settings of all roles by variable name, such as HC_LOG_LEVEL: DEBUG. Lists and mappings are passed as JSON. Each role also has
+# `settings` of its own, and `extraEnv` for variables that come from secrets.
+settings: {}
+
+auth:
+  enabled: true
+  # A secret with the key `password`, for the user `default`. If empty, the chart generates one.
+  existingSecret: ''
+
+# TLS for the Redis protocol and REST.
+tls:
+  # A secret with tls.crt and tls.key. Setting it turns TLS on.
+  existingSecret: ''
+  # The secret's key for the CA certificate; empty to trust the system's CAs.
+  caKey: ca.crt
+  # A name that the certificate covers; <name>.<namespace>.svc if empty.
+  serverName: ''
+  # Require client certificates. The scale-down job then presents tls.crt, which must allow client authentication.
+  clientAuth: false
+
+# With `required`, two pods of one role never share a Kubernetes node. Use `preferred` for a test cluster with fewer nodes.
+antiAffinity: required
+# DoNotSchedule enforces an even spread of each role over the zones, and needs a zone label on every Kubernetes node.
+zoneSpread: ScheduleAnyway
+
+# The job that drains surplus storage nodes before an upgrade or a rollback removes them.
+scaleDown:
+  enabled: true
+  # Give Helm a longer --timeout than this.
+  timeoutSeconds: 1500
+  # Proceed even if the entries may not fit into the remaining nodes.
+  allowEviction: false
+
+coordinator:
+  replicas: 3
+  imageTag: ''
+  persistence: { size: 1Gi, storageClass: '' }
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 512Mi }
+  settings: {}
+  extraEnv: []
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
+storage:
+  # Change this with `helm upgrade`. `kubectl scale` does not drain the nodes that it removes.
+  replicas: 3
+  imageTag: ''
+  persistence: { size: 10Gi, storageClass: '' }
+  # How long a stopping node may transfer partitions.
+  drainTimeoutSeconds: 30
+  # How long a restarted node has to catch up before a rolling update stops the next one.
+  minReadySeconds: 30
+  # The stores may use 60 % of the memory limit, unless HC_NODE_MEMORY_LIMIT is set.
+  resources:
+    requests: { cpu: '1', memory: 2Gi }
+    limits: { memory: 2Gi }
+  settings: {}
+  extraEnv: []
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
+gateway:
+  # Ignored with autoscaling.
+  replicas: 2
+  imageTag: ''
+  autoscaling:
+    enabled: false
+    minReplicas: 2
+    maxReplicas: 8
+    # In percent of the CPU request. A gateway uses about one core at most.
+    targetCpuPercent: 70
+  service:
+    type: ClusterIP
+    annotations: {}
+  resources:
+    requests: { cpu: '1', memory: 512Mi }
+    limits: { memory: 1Gi }
+  settings: {}
+  extraEnv: []
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
+nats:
+  # Servers of an external NATS cluster, such as nats://nats.example:4222. If empty, the chart runs NATS.
+  externalServers: []
+  # How services log in to an external cluster: users, creds or none. The bundled servers need `users`.
+  auth: users
+  # For `users`, the keys gateway, storage-node and coordinator hold those users' passwords. The bundled servers also need
+  # operator and route; the chart generates all five if this is empty. For `creds`, the key nats.creds holds the file.
+  existingSecret: ''
+  tls:
+    enabled: false
+    # A secret with ca.crt, and with tls.crt and tls.key for the bundled servers. Optional for an external cluster.
+    existingSecret: ''
+  # The remaining values apply to the bundled servers.
+  replicas: 3
+  image: nats:2.14-alpine
+  resources:
+    requests: { cpu: 500m, memory: 1280Mi }
+    limits: { memory: 1280Mi }
+  # Keep this below the memory limit.
+  goMemoryLimit: 1GiB
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
+# Needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}

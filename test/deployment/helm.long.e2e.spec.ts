@@ -1,0 +1,127 @@
+// The chart passes `helm lint`, and gives each role settings that the release accepts.
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
+import { runProgram } from '../support/programs.js';
+import { ROOT } from '../support/source-tree.js';
+import { describeWithHelm, helm, preparePod, render, userSecrets, workload, type Manifest } from './helm-chart.js';
+
+const ROLES = ['coordinator', 'storage-node', 'gateway'];
+const EXTERNAL = ['nats://a.example:4222', 'nats://b.example:4222'];
+const NATS_TLS = { enabled: true, existingSecret: 'my-tls' };
+const VARIANTS: Record<string, [values: object, gatewayEnv: object]> = {
+  defaults: [{}, { HC_PASSWORD: expect.stringMatching(/^\w{40}$/), HC_NATS_USER: 'gateway' }],
+  TLS: [
+    { tls: { existingSecret: 'my-tls', clientAuth: true }, nats: { tls: NATS_TLS } },
+    { HC_TLS_RESP_CA_FILE: expect.any(String), HC_TLS_REST_KEY_FILE: expect.any(String), HC_NATS_TLS_ENABLED: 'true' },
+  ],
+  'existing secrets': [
+    { auth: { existingSecret: 'my-auth' }, nats: { existingSecret: 'my-nats' } },
+    { HC_PASSWORD: 'my-password', HC_NATS_PASSWORD: 'passwordOfgateway' },
+  ],
+  'external NATS with users': [
+    { nats: { externalServers: EXTERNAL, existingSecret: 'my-nats', tls: NATS_TLS } },
+    { NATS_URL: EXTERNAL.join(), HC_NATS_PASSWORD: 'passwordOfgateway' },
+  ],
+  'external NATS with a credentials file': [
+    { nats: { externalServers: EXTERNAL, auth: 'creds', existingSecret: 'my-creds' } },
+    { HC_NATS_CREDS_FILE: expect.stringMatching(/nats.creds$/) },
+  ],
+  'own settings, autoscaling and no logins': [
+    {
+      auth: { enabled: false },
+      nats: { externalServers: EXTERNAL, auth: 'none' },
+      settings: { HC_STORES: [{ name: 'sessions', type: 'session' }], HC_LOG_LEVEL: 'WARN', HC_ZONE: 'one' },
+      gateway: { autoscaling: { enabled: true }, settings: { HC_MAX_CLIENTS: 1_000_000, HC_LOG_LEVEL: 'DEBUG' } },
+      serviceMonitor: { enabled: true, labels: { release: 'prometheus' } },
+    },
+    { HC_MAX_CLIENTS: '1000000', HC_LOG_LEVEL: 'DEBUG', HC_ZONE: 'one' },
+  ],
+};
+
+describeWithHelm('the Helm chart', () => {
+  let folder: string;
+  let secrets: ReturnType<typeof userSecrets>;
+  beforeAll(() => {
+    ensureBuilt();
+    folder = temporaryFolder();
+    secrets = userSecrets(folder);
+  }, 120_000);
+  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+  const envOf = (manifests: Manifest[], role: string) => preparePod(manifests, role, 0, { folder, secrets }).env;
+  const check = (env: Record<string, string>) =>
+    runProgram([process.execPath, join(ROOT, 'dist/apps/cli/src/main.js'), 'config', 'check'], folder, env);
+  const namesOf = (manifests: Manifest[], wanted: string) =>
+    manifests.filter(({ kind }) => kind === wanted).map(({ metadata }) => metadata.name);
+
+  it.each(Object.keys(VARIANTS))(
+    'passes lint and config check with %s',
+    async (variant) => {
+      const [values, gatewayEnv] = VARIANTS[variant];
+      expect(await helm(folder, ['lint', '--strict'], values)).toMatchObject({ code: 0 });
+      const manifests = await render(folder, values);
+      expect(envOf(manifests, 'gateway')).toMatchObject(gatewayEnv);
+      for (const role of ROLES) {
+        const { code, output } = await check(envOf(manifests, role));
+        expect(output).toMatch(/^defaults and environment: ok/);
+        expect(output).not.toContain('warning');
+        expect(code).toBe(0);
+      }
+    },
+    120_000,
+  );
+
+  it('passes a wrong setting on, and config check rejects it', async () => {
+    const manifests = await render(folder, { storage: { settings: { HC_WEIGHT: 0 } } });
+    expect(await check(envOf(manifests, 'storage-node'))).toMatchObject({
+      code: 1,
+      output: expect.stringContaining('cluster.weight'),
+    });
+  }, 60_000);
+
+  it('selects the pods of one role in each service and disruption budget, by ports that they have', async () => {
+    const manifests = await render(folder, {});
+    const pods = manifests.flatMap(({ spec }) => spec?.template ?? []);
+    expect(namesOf(manifests, 'PodDisruptionBudget')).toHaveLength(4);
+    for (const { spec } of manifests.filter(({ kind }) => ['Service', 'PodDisruptionBudget'].includes(kind))) {
+      const selector = Object.entries(spec.selector.matchLabels ?? spec.selector);
+      const selected = pods.filter(({ metadata }) =>
+        selector.every(([name, value]) => metadata.labels[name] === value),
+      );
+      expect(selected).toHaveLength(1);
+      const ports = selected[0].spec.containers[0].ports.map(({ name }: Manifest) => name);
+      for (const { targetPort } of spec.ports ?? []) expect(ports).toContain(targetPort);
+    }
+  }, 60_000);
+
+  it('leaves out what the user provides, and the replica count that the autoscaler owns', async () => {
+    const manifests = await render(folder, {
+      auth: { existingSecret: 'my-auth' },
+      nats: { externalServers: EXTERNAL, existingSecret: 'my-nats' },
+      gateway: { autoscaling: { enabled: true } },
+    });
+    expect(namesOf(manifests, 'Secret')).toEqual([]);
+    expect(workload(manifests, 'nats')).toBeUndefined();
+    expect(namesOf(manifests, 'HorizontalPodAutoscaler')).toEqual(['hypercache-gateway']);
+    expect(workload(manifests, 'gateway')?.spec).not.toHaveProperty('replicas');
+  }, 60_000);
+
+  it('restarts no pod when the number of storage nodes changes', async () => {
+    const templates = async (replicas: number) => {
+      const manifests = await render(folder, { storage: { replicas } });
+      return [...ROLES, 'nats'].map((role) => workload(manifests, role)?.spec.template);
+    };
+    expect(await templates(5)).toEqual(await templates(3));
+  }, 60_000);
+
+  it.each([
+    [{ storage: { replicas: 2 } }, 'at least cluster.replicationFactor'],
+    [{ storage: { replica: 5 } }, 'replica'],
+    [{ coordinator: { replicas: 2 } }, 'coordinator'],
+    [{ tls: { clientAuth: true } }, 'needs tls.existingSecret'],
+    [{ nats: { externalServers: EXTERNAL } }, 'needs nats.existingSecret'],
+    [{ nats: { auth: 'none' } }, 'needs nats.auth: users'],
+    [{ nats: { tls: { enabled: true } } }, 'needs nats.tls.existingSecret'],
+  ])('refuses %j', (values, message) => expect(render(folder, values)).rejects.toThrow(message), 60_000);
+});
