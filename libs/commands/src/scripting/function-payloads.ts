@@ -6,7 +6,7 @@ import { argumentBytes, argumentIs } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import { changeRegistry, failFunctionSyntax, withRegistry } from './registry-commands.js';
+import { failFunctionSyntax, loadLibraries, withRegistry } from './registry-commands.js';
 
 const SHARED = {
   group: 'scripting',
@@ -49,16 +49,15 @@ export const functionRestore = defineGatewayCommand({
 });
 
 function restore(context: GatewayContext): void {
-  const { request, reply, scripts } = context;
+  const { request, reply } = context;
   if (request.count > 4) return failFunctionSyntax(context);
   const policy = request.count === 3 ? 'append' : LIBRARY_POLICIES.find((each) => argumentIs(request, 3, each));
   if (policy === undefined) {
     return reply.error('ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.');
   }
   const sources = sourcesOf(argumentBytes(request, 2));
-  const libraries = typeof sources === 'string' ? sources : scripts.compileLibraries(sources);
-  if (typeof libraries === 'string') return reply.error(libraries);
-  changeRegistry(context, { type: 'LoadLibraries', libraries, policy });
+  if (typeof sources === 'string') return reply.error(sources);
+  loadLibraries(context, sources, policy, (later) => later.ok());
 }
 
 function sourcesOf(payload: Uint8Array): readonly Uint8Array[] | string {

@@ -4,7 +4,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
-import { changeRegistry, failFunctionSyntax, hasValidFlushMode, NOT_BUSY, withRegistry } from './registry-commands.js';
+import { changeRegistry, failFunctionSyntax, hasValidFlushMode, loadLibraries, NOT_BUSY, withRegistry } from './registry-commands.js';
 
 const SHARED = { group: 'scripting', since: '7.0.0' } as const;
 
@@ -105,15 +105,13 @@ export const functionHelp = defineHelpCommand({ ...SHARED, id: 1049, container: 
 ]);
 
 function load(context: GatewayContext): void {
-  const { request, reply, scripts } = context;
+  const { request, reply } = context;
   const last = request.count - 1;
   for (let i = 2; i < last; i++) {
     if (!argumentIs(request, i, 'replace')) return reply.error(`ERR Unknown option given: ${argumentText(request, i)}`);
   }
-  const libraries = scripts.compileLibraries([argumentBytes(request, last)]);
-  if (typeof libraries === 'string') return reply.error(libraries);
   const policy = last > 2 ? 'replace' : 'append';
-  changeRegistry(context, { type: 'LoadLibraries', libraries, policy }, (later) => later.bulkText(libraries[0].name));
+  loadLibraries(context, [argumentBytes(request, last)], policy, (later, [{ name }]) => later.bulkText(name));
 }
 
 function stats({ reply, scripts: { libraries } }: GatewayContext): void {

@@ -1,4 +1,5 @@
 /** The parts that the subcommands of SCRIPT and FUNCTION share. */
+import type { LoadLibraries, TableLibrary } from '#libs/control/cluster';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { argumentIs, argumentText } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
@@ -15,16 +16,30 @@ export function withRegistry(run: (context: GatewayContext) => void): (context: 
   };
 }
 
-/** Makes the change, and replies with its error or with what `onSuccess` writes. */
-export function changeRegistry(
-  context: GatewayContext,
-  change: RegistryChange,
-  onSuccess: (reply: ReplyWriter) => void = (reply) => reply.ok(),
-): void {
+/** Makes the change, and replies with its error or OK. */
+export function changeRegistry(context: GatewayContext, change: RegistryChange): void {
   const { scripts } = context;
   context.waitFor<string | undefined>(
     (done) => scripts.change(change, done),
-    (reply, error) => (error === undefined ? onSuccess(reply) : reply.error(error)),
+    (reply, error) => (error === undefined ? reply.ok() : reply.error(error)),
+  );
+}
+
+/** Compiles and loads libraries, and replies with an error or with what `onSuccess` writes. */
+export function loadLibraries(
+  context: GatewayContext,
+  sources: readonly Uint8Array[],
+  policy: LoadLibraries['policy'],
+  onSuccess: (reply: ReplyWriter, libraries: readonly TableLibrary[]) => void,
+): void {
+  const { scripts } = context;
+  context.waitFor<readonly TableLibrary[] | string>(
+    (done) =>
+      scripts.compileLibraries(sources, (libraries) => {
+        if (typeof libraries === 'string') done(libraries);
+        else scripts.change({ type: 'LoadLibraries', libraries, policy }, (error) => done(error ?? libraries));
+      }),
+    (reply, result) => (typeof result === 'string' ? reply.error(result) : onSuccess(reply, result)),
   );
 }
 

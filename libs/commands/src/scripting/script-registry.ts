@@ -11,11 +11,11 @@ export interface ScriptRegistry {
   /** Ordered by name. */
   readonly libraries: readonly TableLibrary[];
   /** Compiles a script and caches it at every gateway. */
-  load(source: Uint8Array): { readonly sha: string } | string;
+  load(source: Uint8Array, done: (loaded: { readonly sha: string } | string) => void): void;
   /** Reports which of the scripts any gateway has. */
   exist(shas: readonly string[], done: (found: readonly boolean[]) => void): void;
   /** Runs the top level of each library to find its functions. It does not load the libraries. */
-  compileLibraries(sources: readonly Uint8Array[]): readonly TableLibrary[] | string;
+  compileLibraries(sources: readonly Uint8Array[], done: (libraries: readonly TableLibrary[] | string) => void): void;
   /** Calls back once every gateway has applied the change. */
   change(change: RegistryChange, done: (error: string | undefined) => void): void;
 }

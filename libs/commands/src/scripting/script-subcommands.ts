@@ -28,11 +28,7 @@ export const scriptLoad = defineGatewayCommand({
   complexity: 'O(N) where N is the length of the script.',
   differences: 'The cache is bounded, so a loaded script can be evicted.',
   arguments: [{ name: 'script', type: 'string' }],
-  run: withRegistry(({ scripts, request, reply }) => {
-    const loaded = scripts.load(argumentBytes(request, 2));
-    if (typeof loaded === 'string') reply.error(loaded);
-    else reply.bulkText(loaded.sha);
-  }),
+  run: withRegistry(load),
 });
 
 export const scriptExists = defineGatewayCommand({
@@ -104,6 +100,15 @@ export const scriptHelp = defineHelpCommand({ id: 1036, container: 'script', gro
   'LOAD <script>',
   '    Cache a script without running it, and return its SHA1.',
 ]);
+
+function load(context: GatewayContext): void {
+  const { request, scripts } = context;
+  const source = argumentBytes(request, 2);
+  context.waitFor<{ readonly sha: string } | string>(
+    (done) => scripts.load(source, done),
+    (reply, loaded) => (typeof loaded === 'string' ? reply.error(loaded) : reply.bulkText(loaded.sha)),
+  );
+}
 
 function exists(context: GatewayContext): void {
   const { request, scripts } = context;

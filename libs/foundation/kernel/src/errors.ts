@@ -156,6 +156,12 @@ export const ERRORS = {
     httpStatus: 400,
     retriable: false,
   },
+  TRANSACTION_TOO_LONG: {
+    prefix: 'ERR',
+    text: 'the transaction across partitions ran longer than transactions.lock_wait_ms plus 20 times transactions.max_run_ms; nothing was changed',
+    httpStatus: 400,
+    retriable: false,
+  },
   TRANSACTION_ABORTED: {
     prefix: 'TRYAGAIN',
     text: 'the transaction could not lock or reach its keys in time; nothing was changed',

@@ -36,6 +36,7 @@ import { GatewayFeeds, type GatewayFeedsParts } from './change-feed/gateway-feed
 import type { GatewayPorts } from './context/gateway-ports.js';
 import type { GatewayOptions } from './context/options.js';
 import { NO_SETTINGS } from './context/settings-source.js';
+import { LuaBudget } from './context/lua-budget.js';
 import { GatewayStatistics } from './context/statistics.js';
 import { Turn } from './context/turn.js';
 import { GatewayDiagnostics } from './diagnostics/gateway-diagnostics.js';
@@ -92,6 +93,7 @@ interface Base extends GatewayInputs {
   readonly subjects: Subjects;
   readonly statistics: GatewayStatistics;
   readonly turn: Turn;
+  readonly lua: LuaBudget;
   readonly member: ClusterMember;
   readonly scanner: RequestScanner;
   readonly reply: ReplyWriter;
@@ -174,6 +176,7 @@ function wireBase(inputs: GatewayInputs): Base {
     subjects,
     statistics,
     turn,
+    lua: new LuaBudget(ports.clock, ports.timers, turn),
     member,
     scanner: new RequestScanner(requestLimits(options)),
     reply: new ReplyWriter(INITIAL_REPLY_BYTES),
@@ -309,6 +312,7 @@ function wireAdmin(base: Base, { submitter, router, nearFilters, pubsub, diagnos
     ports,
     options,
     turn,
+    lua: base.lua,
     queries: diagnostics.queries,
     refusal: () => submitter.refusal,
     requestTable: () => member.requestTable(),

@@ -11,9 +11,10 @@ import {
   librariesBytes,
   type TableLibrary,
 } from '#libs/control/cluster';
-import { latin1Bytes, latin1Text, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
+import { errorText, latin1Bytes, latin1Text, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
 import { flagBits } from '#libs/hosts/script-host';
 import type { GatewayPorts } from '../context/gateway-ports.js';
+import type { LuaBudget } from '../context/lua-budget.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { Turn } from '../context/turn.js';
 import type { GatewayQueries } from '../diagnostics/gateway-queries.js';
@@ -34,6 +35,7 @@ export interface GatewayScriptsParts {
   readonly options: GatewayOptions;
   readonly queries: GatewayQueries;
   readonly turn: Turn;
+  readonly lua: LuaBudget;
   refusal(): string | undefined;
   requestTable(): void;
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
@@ -94,11 +96,25 @@ export class GatewayScripts implements ScriptRegistry {
     return script;
   }
 
-  load(source: Uint8Array): CachedScript | string {
-    if (!this.cache.admits(source.length)) return TOO_LARGE;
-    const script = this.remember(source, true);
-    if (typeof script !== 'string' && this.hasPeers) this.exchange.offer(source);
-    return script;
+  /** Whether work that needs the Lua runtime has to go through {@link whenReady}. */
+  get isBusy(): boolean {
+    return this.parts.lua.isSpent;
+  }
+
+  /** Calls `run` once the gateway has time for Lua, in order of arrival, or `onRefused` if too many runs are waiting. */
+  whenReady(run: () => void, onRefused: (error: string) => void): void {
+    const { lua } = this.parts;
+    if (lua.isFull) onRefused(errorText('BUSY'));
+    else lua.schedule(run);
+  }
+
+  load(source: Uint8Array, done: (loaded: CachedScript | string) => void): void {
+    if (!this.cache.admits(source.length)) return done(TOO_LARGE);
+    this.whenReady(() => {
+      const script = this.remember(source, true);
+      if (typeof script !== 'string' && this.hasPeers) this.exchange.offer(source);
+      done(script);
+    }, done);
   }
 
   exist(shas: readonly string[], done: (found: readonly boolean[]) => void): void {
@@ -113,19 +129,23 @@ export class GatewayScripts implements ScriptRegistry {
     return this.functions.get(name.toLowerCase());
   }
 
-  compileLibraries(sources: readonly Uint8Array[]): readonly TableLibrary[] | string {
-    const { scripts: runtime, clock } = this.parts.ports;
-    if (runtime === undefined) return NO_RUNTIME;
-    const deadlineMs = clock.monotonicMs() + MAX_COMPILE_MS;
+  compileLibraries(sources: readonly Uint8Array[], done: (libraries: readonly TableLibrary[] | string) => void): void {
+    const { clock } = this.parts.ports;
     const libraries: TableLibrary[] = [];
-    for (const source of sources) {
-      if (source.length > this.maxLibrariesBytes) return this.librariesTooLarge;
-      if (clock.monotonicMs() > deadlineMs) return TOO_SLOW;
-      const library = runtime.loadLibrary({ sha: sha1Hex(source), source });
-      if (typeof library === 'string') return library;
-      libraries.push({ name: library.name, functions: library.functions, code: latin1Text(source, 0, source.length) });
-    }
-    return libraries;
+    let spentMs = 0;
+    const proceed = (): void => {
+      while (libraries.length < sources.length) {
+        if (spentMs > MAX_COMPILE_MS) return done(TOO_SLOW);
+        if (this.isBusy) return this.whenReady(proceed, done);
+        const beganMs = clock.monotonicMs();
+        const library = this.compileLibrary(sources[libraries.length]);
+        if (typeof library === 'string') return done(library);
+        libraries.push(library);
+        spentMs += clock.monotonicMs() - beganMs;
+      }
+      done(libraries);
+    };
+    proceed();
   }
 
   change(change: RegistryChange, done: (error: string | undefined) => void): void {
@@ -153,6 +173,15 @@ export class GatewayScripts implements ScriptRegistry {
     return `ERR All libraries together can have at most ${this.maxLibrariesBytes} bytes`;
   }
 
+  private compileLibrary(source: Uint8Array): TableLibrary | string {
+    const runtime = this.parts.ports.scripts;
+    if (runtime === undefined) return NO_RUNTIME;
+    if (source.length > this.maxLibrariesBytes) return this.librariesTooLarge;
+    const library = this.parts.lua.measure(() => runtime.loadLibrary({ sha: sha1Hex(source), source }));
+    if (typeof library === 'string') return library;
+    return { name: library.name, functions: library.functions, code: latin1Text(source, 0, source.length) };
+  }
+
   private compile(sha: string, source: Uint8Array): CachedScript | string {
     const runtime = this.parts.ports.scripts;
     if (runtime === undefined) return NO_RUNTIME;
@@ -160,7 +189,8 @@ export class GatewayScripts implements ScriptRegistry {
     if (typeof shebang === 'string') return shebang;
     const { flags } = shebang;
     const declaresWrites = flags !== undefined && !flags.includes('no-writes');
-    return runtime.check({ sha, source }) ?? { sha, source, flagBits: flagBits(flags ?? []), declaresWrites };
+    const error = this.parts.lua.measure(() => runtime.check({ sha, source }));
+    return error ?? { sha, source, flagBits: flagBits(flags ?? []), declaresWrites };
   }
 }
 

@@ -8,7 +8,7 @@ import {
   requestOfWords,
   type ScriptCallCommand,
 } from '#libs/commands';
-import { assert, errorText } from '#libs/foundation/kernel';
+import { assert, errorText, sha1Hex } from '#libs/foundation/kernel';
 import { FIRST_KEY, ScriptCallEncoder } from '#libs/hosts/script-host';
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import type { GatewayPorts } from '../context/gateway-ports.js';
@@ -56,31 +56,55 @@ export class ScriptItems implements ScriptCalls {
 
   /** A script that is loaded inside MULTI can be called later in the same transaction. */
   beforeExec(_session: GatewaySession, command: CommandRow, request: Request): void {
-    if (command.name === 'script|load') this.scripts.remember(argumentBytes(request, 2), true);
+    if (command.name !== 'script|load') return;
+    const source = argumentBytes(request, 2);
+    // If this is refused, the command still loads the script after the commit.
+    this.scripts.whenReady(
+      () => void this.scripts.remember(source, true),
+      () => undefined,
+    );
   }
 
-  private bySource(call: Call): ScriptLookup {
+  private bySource(call: Call): ScriptLookup | ScriptFetch {
     const { request } = call;
-    const code =
-      this.scripts.cache.findRecentSource(request.buffer, request.offsets[1], request.lengths[1]) ??
-      this.scripts.remember(argumentBytes(request, 1), false);
-    return typeof code === 'string' ? code : this.itemOf(call, code);
+    const { scripts } = this;
+    const recent = scripts.cache.findRecentSource(request.buffer, request.offsets[1], request.lengths[1]);
+    if (recent !== undefined) return this.itemOf(call, recent);
+    const source = argumentBytes(request, 1);
+    if (!scripts.isBusy || scripts.cache.get(sha1Hex(source)) !== undefined)
+      return this.lookupOf(call, scripts.remember(source, false));
+    return this.later(call, (found) => found(scripts.remember(source, false)));
   }
 
+  /** While the gateway is busy, an earlier command of the same transaction may still be waiting to compile the script. */
   private bySha(call: Call): ScriptLookup | ScriptFetch {
     const { request } = call;
-    const { cache, exchange } = this.scripts;
+    const { scripts } = this;
+    const { cache, exchange } = scripts;
     const code = cache.findSha(request.buffer, request.offsets[1]);
     if (code !== undefined) return this.itemOf(call, code);
-    if (!this.scripts.hasPeers) return NO_SCRIPT;
+    if (!scripts.hasPeers && !scripts.isBusy) return NO_SCRIPT;
     const sha = argumentText(request, 1).toLowerCase();
-    const copy = requestOfWords(Array.from({ length: request.count }, (_, i) => argumentBytes(request, i)));
-    const later = { ...call, request: copy, context: { ...call.context } };
-    return (done) =>
-      exchange.fetch(sha, () => {
-        const fetched = cache.get(sha);
-        done(() => (fetched === undefined ? NO_SCRIPT : this.itemOf(later, fetched)));
-      });
+    return this.later(call, (found) => {
+      const finish = (): void => found(cache.get(sha) ?? NO_SCRIPT);
+      if (scripts.hasPeers && cache.get(sha) === undefined) exchange.fetch(sha, finish);
+      else finish();
+    });
+  }
+
+  /** Copies the call, and looks for its code once the gateway has time to compile it. */
+  private later(call: Call, find: (found: (code: CachedScript | string) => void) => void): ScriptFetch {
+    const { request } = call;
+    const words = requestOfWords(Array.from({ length: request.count }, (_, i) => argumentBytes(request, i)));
+    const copy = { ...call, request: words, context: { ...call.context } };
+    return (done) => {
+      const found = (code: CachedScript | string): void => done(() => this.lookupOf(copy, code));
+      this.scripts.whenReady(() => find(found), found);
+    };
+  }
+
+  private lookupOf(call: Call, code: CachedScript | string): ScriptLookup {
+    return typeof code === 'string' ? code : this.itemOf(call, code);
   }
 
   private itemOf({ session, command, request, context }: Call, code: CachedScript): ScriptLookup {

@@ -6,6 +6,7 @@ import type { Clock, Rng } from '#libs/foundation/ports';
 import type { ScriptRunner } from '#libs/hosts/script-host';
 import { CONSISTENCY, consistencyOf, type TransactionReply, type WatchItem } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
+import type { LuaBudget } from '../context/lua-budget.js';
 import type { GatewayOptions } from '../context/options.js';
 import { Drafts } from './drafts.js';
 import { Execution } from './execution.js';
@@ -32,6 +33,7 @@ export interface AttemptParts {
   readonly sender: TransactionSender;
   readonly resolver: Resolver;
   readonly scriptRunner: Pick<ScriptRunner, 'run'> | undefined;
+  readonly lua: LuaBudget;
   readonly clock: Clock;
   readonly rng: Rng;
   /** The replies and recorded calls that all attempts keep. */
@@ -54,8 +56,8 @@ export interface AttemptPlan {
   readonly startedAtMs: number;
   /** The keys to lock before all others. */
   readonly contended: Contended | undefined;
-  /** Returns an error once the transaction has no time left. */
-  overdue(): TransactionReply | undefined;
+  /** Returns an error once the transaction has no time left. `luaWaitMs` is the attempt's wait for the Lua budget. */
+  overdue(luaWaitMs: number): TransactionReply | undefined;
   onReply(reply: CrossPartitionReply): void;
   /** Nothing was changed. */
   onFailure(failure: TransactionReply, contended: Contended | undefined): void;
@@ -68,12 +70,13 @@ export class Attempt {
   /** A draft is not durable, so `run` waits for no replica. The second phase confirms what it has read. */
   private readonly runFields: TransactionFields;
   private heldBytes = 0;
+  private luaWaitMs = 0;
 
   constructor(
     private readonly parts: AttemptParts,
     private readonly plan: AttemptPlan,
   ) {
-    const { commands, options, sender, resolver, scriptRunner: runner, clock, rng } = parts;
+    const { commands, options, sender, resolver, scriptRunner: runner, lua, clock, rng } = parts;
     const { request, routing, id, startedAtMs } = plan;
     const { storeId, trace, tracker } = request;
     const limits = options.transactions;
@@ -85,14 +88,14 @@ export class Attempt {
       maxBytes: limits.maxBytes,
       randomU32: rng.nextU32(),
     };
-    this.program = new Program(commands, this.placement, new ScriptReplay({ runner, clock, limits, hold: this.hold }));
+    this.program = new Program(commands, this.placement, new ScriptReplay({ runner, lua, clock, limits, hold: this.hold }));
     this.runFields = { storeId, levelFlags: AT_ONE, trace, tracker };
   }
 
   start(): void {
-    const { drafts, program, hold, refusal } = this;
+    const { drafts, program, hold, awaitLua, refusal } = this;
     const { contended, request } = this.plan;
-    const execution = new Execution({ drafts, fields: this.runFields, watches: this.watches(), hold, refusal });
+    const execution = new Execution({ drafts, fields: this.runFields, watches: this.watches(), hold, awaitLua, refusal });
     const run = (): void => {
       if (drafts.failure === undefined) this.beginPhase('run');
       execution.run(program.run(request.items), (error) => this.onProgramEnd(error));
@@ -126,12 +129,22 @@ export class Attempt {
     this.parts.held.bytes += bytes;
   };
 
+  /** The number of running transactions bounds these waits. */
+  private readonly awaitLua = (done: () => void): void => {
+    const { lua, clock } = this.parts;
+    const beganMs = clock.monotonicMs();
+    lua.schedule(() => {
+      this.luaWaitMs += clock.monotonicMs() - beganMs;
+      done();
+    });
+  };
+
   private readonly refusal = (): TransactionReply | undefined => {
     const { maxBytes } = this.parts.options.transactions;
     if (this.heldBytes > maxBytes) return errorReply(errorText('TRANSACTION_TOO_LARGE'));
     const isCrowded = this.parts.held.bytes > SHARED_BYTES_FACTOR * maxBytes;
     if (isCrowded && this.heldBytes > SMALL_ATTEMPT_BYTES) return errorReply(errorText('BUSY'));
-    return this.plan.overdue();
+    return this.plan.overdue(this.luaWaitMs);
   };
 
   private onProgramEnd(error: Uint8Array | undefined): void {

@@ -1,6 +1,7 @@
 import type { CommandTable } from '#libs/commands';
 import { ScriptRunner } from '#libs/hosts/script-host';
 import type { GatewayPorts } from '../context/gateway-ports.js';
+import type { LuaBudget } from '../context/lua-budget.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { Turn } from '../context/turn.js';
 import type { OperationRouter } from '../routing/operation-router.js';
@@ -14,19 +15,20 @@ export interface CoordinatorInputs {
   readonly commands: CommandTable;
   readonly statistics: GatewayStatistics;
   readonly turn: Turn;
+  readonly lua: LuaBudget;
   readonly router: OperationRouter;
 }
 
 /** Constructs the components that run and recover transactions across partitions. */
 export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: CrossPartition; recovery: Recovery } {
-  const { ports, commands, turn, router } = inputs;
+  const { ports, commands, turn, lua, router } = inputs;
   const { clock, timers, rng, logger, scripts } = ports;
   const statistics = inputs.statistics.transactions;
   const shared = { sender: new TransactionSender(router), options: router.options, clock, timers, turn };
   const resolver = new Resolver(shared);
   const scriptRunner = scripts && new ScriptRunner({ scripts, commands, logger, sharedSources: ports.sharedSources });
   return {
-    crossPartition: new CrossPartition({ ...shared, commands, router, resolver, scriptRunner, rng, statistics }),
+    crossPartition: new CrossPartition({ ...shared, commands, router, resolver, scriptRunner, lua, rng, statistics }),
     recovery: new Recovery({ resolver, statistics, logger, routing: () => router.routing }),
   };
 }

@@ -55,6 +55,7 @@ export class Drafts {
   /** The reason why the attempt has failed. A final reason replaces a transient one. */
   failure: TransactionReply | undefined;
   private inFlight = 0;
+  private isPaused = false;
   private onSettled: (() => void) | undefined;
 
   constructor(private readonly parts: DraftsParts) {}
@@ -68,12 +69,23 @@ export class Drafts {
     this.settleOne();
   }
 
-  /** Renews the drafts that have been idle since `idleBeforeMs`, while the attempt waits for another partition. */
+  /** Waits for something other than a request. Calls back once `wait` has, and no renewal is in flight. */
+  pause(wait: (done: () => void) => void, onSettled: () => void): void {
+    this.onSettled = onSettled;
+    this.inFlight++;
+    this.isPaused = true;
+    wait(() => {
+      this.isPaused = false;
+      this.settleOne();
+    });
+  }
+
+  /** Renews the drafts that have been idle since `idleBeforeMs`, while the attempt is paused or waits for another partition. */
   keepAlive(fields: TransactionFields, idleBeforeMs: number): void {
     const drafts = [...this.byPartition.values()];
     const { onSettled } = this;
-    if (onSettled === undefined || !drafts.some(({ queue }) => queue.length > 0 && queue[0].request !== KEEP_ALIVE))
-      return;
+    const isWaiting = this.isPaused || drafts.some(({ queue }) => queue.length > 0 && queue[0].request !== KEEP_ALIVE);
+    if (onSettled === undefined || !isWaiting) return;
     const idle = drafts.filter((draft) => isOpen(draft) && draft.idleSinceMs <= idleBeforeMs);
     this.send(
       idle.map(({ partition }) => ({ partition, fields, request: KEEP_ALIVE })),

@@ -4,6 +4,7 @@ import { errorText } from '#libs/foundation/kernel';
 import { replyLength } from '#libs/protocol/resp';
 import type { TransactionItem, TransactionReply, WatchItem } from '#libs/protocol/wire';
 import type { DraftCall, Drafts } from './drafts.js';
+import { AWAIT_LUA } from './script-replay.js';
 import { errorReply, type TransactionFields } from './transaction-sender.js';
 
 export interface ExecutionParts {
@@ -13,6 +14,8 @@ export interface ExecutionParts {
   readonly watches: Map<number, WatchItem[]>;
   /** Counts bytes that are kept until the attempt ends. */
   hold(bytes: number): void;
+  /** Calls back when the gateway has time for Lua again. */
+  awaitLua(done: () => void): void;
   /** Returns the reason why the attempt may not continue, if there is one. */
   refusal(): TransactionReply | undefined;
 }
@@ -39,6 +42,7 @@ export class Execution {
       for (let last = replies; this.mayContinue(); last = []) {
         const next = program.next(last);
         if (next.done === true) return onEnd(next.value);
+        if (next.value === AWAIT_LUA) return drafts.pause(this.parts.awaitLua, () => resume([]));
         const batches = this.withWatches(this.batchesOf(next.value));
         if (batches.length === 0) continue;
         const received = Array.from<Uint8Array>({ length: next.value.length });

@@ -5,7 +5,7 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 /** The item for a script call, or the text of an error. */
 export type ScriptLookup = ScriptItem | string;
 
-/** Fetches a script that this gateway does not have. Calls back exactly once, with a function that builds the item. */
+/** Fetches or compiles a script that this gateway does not have. Calls back exactly once, with a function that builds the item. */
 export type ScriptFetch = (done: (build: () => ScriptLookup) => void) => void;
 
 /** Inside MULTI, these can differ from the session's current values. */

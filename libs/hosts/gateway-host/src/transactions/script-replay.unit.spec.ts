@@ -110,6 +110,7 @@ describe('ScriptReplay', () => {
     const clock = { wallMs: () => 0, monotonicMs: () => nowMs };
     const scripts = new ScriptReplay({
       runner: { run },
+      lua: { isSpent: false, measure: (action) => action() },
       clock,
       limits: GATEWAY_DEFAULTS.transactions,
       hold: () => undefined,

@@ -34,7 +34,9 @@ export class Transaction {
   /** No attempt starts after this time. */
   private retryUntilMs: number;
   /** An attempt whose program has not ended by this time is aborted. */
-  private runUntilMs: number;
+  private readonly runUntilMs: number;
+  /** The same, because the gateway is stopping. */
+  private stopByMs = Infinity;
   private attempts = 0;
   private attempt: Attempt | undefined;
   private contended: Contended | undefined;
@@ -72,7 +74,7 @@ export class Transaction {
   /** Shortens the transaction's time, because the gateway is stopping. A commit that has begun is not affected. */
   endBy(deadlineMs: number): void {
     this.retryUntilMs = Math.min(this.retryUntilMs, deadlineMs);
-    this.runUntilMs = Math.min(this.runUntilMs, deadlineMs);
+    this.stopByMs = Math.min(this.stopByMs, deadlineMs);
   }
 
   /** Replies with a failure, after which nothing was changed. */
@@ -91,11 +93,18 @@ export class Transaction {
       ordinal,
       startedAtMs,
       contended,
-      overdue: () => (this.parts.clock.monotonicMs() > this.runUntilMs ? timedOut() : undefined),
+      overdue: (luaWaitMs) => this.overdue(luaWaitMs),
       onReply: (reply) => this.finish(reply),
       onFailure: (failure, keys) => this.onFailure(failure, keys),
     });
     this.attempt.start();
+  }
+
+  /** Another try is worthwhile only if the gateway is stopping, or if other clients' scripts took most of the time. */
+  private overdue(luaWaitMs: number): TransactionReply | undefined {
+    const nowMs = this.parts.clock.monotonicMs();
+    if (nowMs <= this.runUntilMs) return nowMs > this.stopByMs ? timedOut() : undefined;
+    return errorReply(errorText(2 * luaWaitMs > nowMs - this.startedMs ? 'BUSY' : 'TRANSACTION_TOO_LONG'));
   }
 
   private onFailure(failure: TransactionReply, contended: Contended | undefined): void {
