@@ -37,6 +37,10 @@ export interface CommandItem {
   readonly command: Uint8Array;
   /** Sends no keyspace notifications. */
   readonly isSilent?: boolean;
+  /** May write to a full store, by a bounded amount. Set for the calls of some scripts. */
+  readonly allowsOom?: boolean;
+  /** If a full store refuses the command, the error is the item's reply, and the request does not fail. */
+  readonly repliesOom?: boolean;
   /**
    * The results of `export` items, for the command's keys in other partitions. Changes to these keys are discarded. Only
    * the last item of a `run` may have imports. Keys in other partitions without an import count as absent.
@@ -119,7 +123,7 @@ const REQUEST_KINDS = [
   'unwatch',
 ] as const satisfies readonly TransactionRequest['kind'][];
 const ITEM_KINDS = ['command', 'script', 'export', 'watch'] as const satisfies readonly TransactionItem['kind'][];
-const ITEM_FLAGS = { resp3: 1, silent: 2, imports: 4 } as const;
+const ITEM_FLAGS = { resp3: 1, silent: 2, imports: 4, allowsOom: 8, repliesOom: 16 } as const;
 
 /** Appends the bytes of an operation, including {@link TRANSACTION_COMMAND}. */
 export function writeTransactionRequest(out: ByteWriter, request: TransactionRequest): void {
@@ -214,7 +218,8 @@ function flagsOf(item: TransactionItem): number {
   if (item.kind === 'export' || item.kind === 'watch') return 0;
   const resp3 = item.isResp3 ? ITEM_FLAGS.resp3 : 0;
   if (item.kind === 'script') return resp3;
-  return resp3 | (item.isSilent === true ? ITEM_FLAGS.silent : 0) | (item.imports ? ITEM_FLAGS.imports : 0);
+  const oom = (item.allowsOom === true ? ITEM_FLAGS.allowsOom : 0) | (item.repliesOom === true ? ITEM_FLAGS.repliesOom : 0);
+  return resp3 | oom | (item.isSilent === true ? ITEM_FLAGS.silent : 0) | (item.imports ? ITEM_FLAGS.imports : 0);
 }
 
 function readItems(reader: ByteReader): TransactionItem[] {
@@ -232,7 +237,10 @@ function readItem(reader: ByteReader): TransactionItem {
   switch (kind) {
     case 'command': {
       const imports = (flags & ITEM_FLAGS.imports) === 0 ? undefined : readStrings(reader);
-      return { kind, database, isResp3, command: bytes, isSilent: (flags & ITEM_FLAGS.silent) !== 0, imports };
+      const isSilent = (flags & ITEM_FLAGS.silent) !== 0;
+      const allowsOom = (flags & ITEM_FLAGS.allowsOom) !== 0;
+      const repliesOom = (flags & ITEM_FLAGS.repliesOom) !== 0;
+      return { kind, database, isResp3, command: bytes, isSilent, allowsOom, repliesOom, imports };
     }
     case 'script':
       return { kind, database, isResp3, call: bytes };

@@ -88,7 +88,8 @@ export class Attempt {
       maxBytes: limits.maxBytes,
       randomU32: rng.nextU32(),
     };
-    this.program = new Program(commands, this.placement, new ScriptReplay({ runner, lua, clock, limits, hold: this.hold }));
+    const scripts = new ScriptReplay({ runner, lua, clock, limits, hold: this.hold });
+    this.program = new Program(commands, this.placement, scripts, this.drafts);
     this.runFields = { storeId, levelFlags: AT_ONE, trace, tracker };
   }
 

@@ -54,6 +54,8 @@ export class Drafts {
   readonly conflicts: DraftCall[] = [];
   /** The reason why the attempt has failed. A final reason replaces a transient one. */
   failure: TransactionReply | undefined;
+  /** True once any draft has changes. */
+  hasChanges = false;
   private inFlight = 0;
   private isPaused = false;
   private onSettled: (() => void) | undefined;
@@ -143,6 +145,7 @@ export class Drafts {
     if (request.kind === 'run') {
       draft.step++;
       draft.hasChanges ||= reply.hasChanges;
+      this.hasChanges ||= reply.hasChanges;
     }
     return this.failure === undefined ? onDone?.(reply) : undefined;
   }

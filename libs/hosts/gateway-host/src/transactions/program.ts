@@ -1,7 +1,7 @@
 /** Turns the commands and scripts of a transaction into groups of steps, with as few round trips as their order allows. */
 import { type CommandTable, keyIndexes, type Step, type Steps, type StorageCommand } from '#libs/commands';
 import { assert, ByteWriter } from '#libs/foundation/kernel';
-import { declaredKeys } from '#libs/hosts/script-host';
+import { allowsOom, declaredKeys } from '#libs/hosts/script-host';
 import { encodeCommand, RequestScanner } from '#libs/protocol/resp';
 import type { CommandItem, ScriptItem, TransactionItem } from '#libs/protocol/wire';
 import { type AcrossContext, partitionOfCommand, runAcross } from './multi-key/run-across.js';
@@ -28,6 +28,7 @@ export class Program {
     private readonly commands: CommandTable,
     private readonly placement: Placement,
     private readonly scripts: ScriptReplay,
+    private readonly drafts: { readonly hasChanges: boolean },
   ) {}
 
   /** Returns a RESP error if the transaction must be aborted. */
@@ -89,12 +90,31 @@ export class Program {
   private *runScript(item: ScriptItem): Steps<Uint8Array | undefined> {
     yield* this.flush(this.lockSteps(declaredKeys(item).map((key) => ({ database: item.database, key }))));
     const scanner = new RequestScanner();
-    const call = (called: CommandItem): Steps => runAcross(this.scan(called, scanner), scanner, this.contextOf(called));
+    const call = (called: CommandItem): Steps => this.runCall(item, called, scanner);
     const { isStopped, reply, afterCommit } = yield* this.scripts.run(item, call);
     if (isStopped) return reply;
     this.replies.bytes(reply);
     this.afterCommit.bytes(afterCommit);
     return undefined;
+  }
+
+  /**
+   * As on a storage node, a script may write to a full store if it has `allow-oom` or has changed something. OOM is the
+   * reply of a call that is a single step. It aborts a call of several steps, which must not be applied in part.
+   */
+  private *runCall(script: ScriptItem, called: CommandItem, scanner: RequestScanner): Steps {
+    const command = this.scan(called, scanner);
+    const context = this.contextOf(called);
+    const flags = {
+      allowsOom: allowsOom(script) || this.drafts.hasChanges,
+      repliesOom: partitionOfCommand(command, scanner, context) !== undefined,
+    };
+    const flagged = (step: Step): Step =>
+      step.item.kind === 'command' ? { ...step, item: { ...step.item, ...flags } } : step;
+    const steps = runAcross(command, scanner, context);
+    let next = steps.next([]);
+    while (next.done !== true) next = steps.next(yield next.value.map(flagged));
+    return next.value;
   }
 
   /** Runs the batch, together with steps whose replies are not needed. */

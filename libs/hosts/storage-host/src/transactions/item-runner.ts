@@ -114,6 +114,11 @@ export class ItemRunner implements ScriptEnvironment {
     return items.some((item) => item.kind === 'command' && this.open(item).flags.includes('denyoom'));
   }
 
+  /** Whether a full store refuses the whole request. */
+  failsForMemory(run: ItemRun, items: readonly TransactionItem[]): boolean {
+    return items.some((item) => item.kind === 'command' && item.repliesOom !== true && this.refusesItem(run, item));
+  }
+
   /** Admits the keys of all commands in advance, for a transaction that cannot be undone. */
   admitAll(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
     this.run = run;
@@ -166,6 +171,8 @@ export class ItemRunner implements ScriptEnvironment {
     switch (item.kind) {
       case 'command':
         this.parts.reply.version = item.isResp3 ? 3 : 2;
+        if (item.repliesOom === true && this.refusesItem(this.run, item))
+          return void this.parts.reply.error(errorText('OUT_OF_MEMORY'));
         return this.import(item) ?? this.runCommand(this.open(item), this.parts.scanner, item.database, item);
       case 'script':
         return this.runScript(item);
@@ -206,10 +213,18 @@ export class ItemRunner implements ScriptEnvironment {
 
   /** As in Redis, a script that has changed something may continue in a full store, though only by a bounded amount. */
   private refusesForMemory(command: StorageCommand): boolean {
-    const { isOutOfMemory, store } = this.run;
-    if (!isOutOfMemory || !command.flags.includes('denyoom')) return false;
-    if (store.engine.usedBytes > store.share.targetBytes + this.parts.options.maxBytes) return true;
+    if (!this.run.isOutOfMemory || !command.flags.includes('denyoom')) return false;
+    if (this.isOverHardLimit(this.run)) return true;
     return this.parts.workspace.recordBytes === 0 && !allowsOom(this.script as ScriptItem);
+  }
+
+  private refusesItem(run: ItemRun, item: CommandItem): boolean {
+    if (!run.isOutOfMemory || !this.open(item).flags.includes('denyoom')) return false;
+    return item.allowsOom !== true || this.isOverHardLimit(run);
+  }
+
+  private isOverHardLimit({ store }: ItemRun): boolean {
+    return store.engine.usedBytes > store.share.targetBytes + this.parts.options.maxBytes;
   }
 
   private runCommand(

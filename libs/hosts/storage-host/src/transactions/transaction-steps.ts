@@ -139,9 +139,9 @@ export class TransactionSteps {
     return { store, ownership, partition, nowMs, spansAll, step, handlers, isOutOfMemory: !hasMemory };
   }
 
-  private checkMemory({ isOutOfMemory, store }: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
-    if (!isOutOfMemory || !this.parts.items.needsMemory(items)) return undefined;
-    store.statistics.refusals++;
+  private checkMemory(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+    if (!run.isOutOfMemory || !this.parts.items.failsForMemory(run, items)) return undefined;
+    run.store.statistics.refusals++;
     return withError('OUT_OF_MEMORY');
   }
 
