@@ -11,9 +11,6 @@ import { HostFailure, type InterruptionReason } from './interruption.js';
 import { type CompiledCode, LuaInterpreter } from './lua-interpreter.js';
 import { LUA_DEFAULTS, type LuaOptions } from './lua-options.js';
 
-/** The errors of cjson and cmsgpack for data that is nested too deeply. A script may catch them, as in Redis. */
-const NESTING_ERROR =
-  /^ERR (?:user_\w+:\d+: )?(?:Cannot serialise, excessive nesting|Found too many nested data|stack overflow \(in function mp_decode)/;
 /** Leaves room for an error reply under the smallest memory limit. */
 const MIN_REPLY_BYTES = 4 << 20;
 
@@ -49,7 +46,7 @@ export class LuaScripts implements Scripts {
       const interpreter = this.started();
       const error = typeof interpreter === 'string' ? interpreter : interpreter.run(compiled, run, host);
       if (error === undefined) return { outcome: 'returned', reply: this.output.written() };
-      return this.failed(NESTING_ERROR.test(error) ? 'stopped' : 'raised', error);
+      return this.failed('raised', error);
     } catch (exception) {
       const reason = this.recover(exception);
       if (reason !== 'abandoned') return this.failed('stopped', this.limitError(reason));

@@ -51,12 +51,17 @@ describe('limits', () => {
     ['local t = {} t[1] = t return t', /nested more than 60 levels/],
     ['local t = {} t.map = {[t] = t} return t', /nested more than 60 levels/],
     [`${TREE} return t`, /scripts.max_steps/],
-    ['local t = {} t[1] = t return cjson.encode(t)', /excessive nesting/],
     ['cjson.encode_max_depth(1e9) local t = {} t[1] = t return cjson.encode(t)', /stack overflow|excessive nesting/],
-    ['return cjson.decode(string.rep("[", 2000))', /too many nested/],
-    ['return cmsgpack.unpack(string.rep("\\145", 2e4))', /stack overflow/],
   ])('stops %s', (script, error) => {
     expect(run(script)).toEqual(['stopped', expect.stringMatching(error)]);
+  });
+
+  it.each([
+    ['local t = {} t[1] = t return cjson.encode(t)', /excessive nesting/],
+    ['return cjson.decode(string.rep("[", 2000))', /too many nested/],
+    ['return cmsgpack.unpack(string.rep("\\145", 2e4))', /stack overflow/],
+  ])('raises an ordinary error for %s, as Redis does', (script, error) => {
+    expect(run(script)).toEqual(['raised', expect.stringMatching(error)]);
   });
 
   it('stops at the same point in every run', () => {
