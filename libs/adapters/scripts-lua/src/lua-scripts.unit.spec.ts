@@ -51,7 +51,6 @@ describe('limits', () => {
     ['local t = {} t[1] = t return t', /nested more than 60 levels/],
     ['local t = {} t.map = {[t] = t} return t', /nested more than 60 levels/],
     [`${TREE} return t`, /scripts.max_steps/],
-    ['cjson.encode_max_depth(1e9) local t = {} t[1] = t return cjson.encode(t)', /stack overflow|excessive nesting/],
   ])('stops %s', (script, error) => {
     expect(run(script)).toEqual(['stopped', expect.stringMatching(error)]);
   });
@@ -62,6 +61,11 @@ describe('limits', () => {
     ['return cmsgpack.unpack(string.rep("\\145", 2e4))', /stack overflow/],
   ])('raises an ordinary error for %s, as Redis does', (script, error) => {
     expect(run(script)).toEqual(['raised', expect.stringMatching(error)]);
+  });
+
+  it("ends a cyclic cjson.encode without a depth limit at Lua's stack limit or at Node's", () => {
+    const [outcome, reply] = run('cjson.encode_max_depth(1e9) local t = {} t[1] = t return cjson.encode(t)');
+    expect(`${outcome} ${reply}`).toMatch(/^(raised .*excessive nesting|stopped .*stack overflow)/);
   });
 
   it('stops at the same point in every run', () => {

@@ -4,7 +4,14 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
-import { changeRegistry, failFunctionSyntax, hasValidFlushMode, loadLibraries, NOT_BUSY, withRegistry } from './registry-commands.js';
+import {
+  changeRegistry,
+  failFunctionSyntax,
+  hasValidFlushMode,
+  loadLibraries,
+  NOT_BUSY,
+  withRegistry,
+} from './registry-commands.js';
 
 const SHARED = { group: 'scripting', since: '7.0.0' } as const;
 

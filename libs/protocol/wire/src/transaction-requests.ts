@@ -218,7 +218,8 @@ function flagsOf(item: TransactionItem): number {
   if (item.kind === 'export' || item.kind === 'watch') return 0;
   const resp3 = item.isResp3 ? ITEM_FLAGS.resp3 : 0;
   if (item.kind === 'script') return resp3;
-  const oom = (item.allowsOom === true ? ITEM_FLAGS.allowsOom : 0) | (item.repliesOom === true ? ITEM_FLAGS.repliesOom : 0);
+  const oom =
+    (item.allowsOom === true ? ITEM_FLAGS.allowsOom : 0) | (item.repliesOom === true ? ITEM_FLAGS.repliesOom : 0);
   return resp3 | oom | (item.isSilent === true ? ITEM_FLAGS.silent : 0) | (item.imports ? ITEM_FLAGS.imports : 0);
 }
 

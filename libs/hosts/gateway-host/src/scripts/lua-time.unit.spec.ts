@@ -1,5 +1,4 @@
 // The time that a gateway spends in Lua. Each call of the runtime moves the clock forward by a chosen amount.
-import { jest } from '@jest/globals';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { LUA_PAUSE_MS, LUA_TURN_MS, LuaBudget, MAX_WAITING_RUNS } from '../context/lua-budget.js';
 import { GATEWAY_DEFAULTS } from '../context/options.js';
@@ -11,12 +10,9 @@ function slowRig(method: 'run' | 'check' | 'loadLibrary', callMs: number, limits
   const { time } = rig.cluster.network;
   const now = time.monotonicMs.bind(time);
   const call = SHARED_SCRIPTS[method].bind(SHARED_SCRIPTS) as (...args) => never;
-  let addedMs = 0;
-  time.monotonicMs = () => now() + addedMs;
-  const spy = jest.spyOn(SHARED_SCRIPTS, method).mockImplementation((...args) => {
-    addedMs += callMs;
-    return call(...args);
-  });
+  let calls = 0;
+  time.monotonicMs = () => now() + calls * callMs;
+  SHARED_SCRIPTS[method] = (...args) => (calls++, call(...args));
   const start = (...commands) => {
     const client = rig.cluster.client();
     let replies = '';
@@ -24,14 +20,20 @@ function slowRig(method: 'run' | 'check' | 'loadLibrary', callMs: number, limits
     rig.cluster.network.settle();
     return (): string => execReply((replies += client.socket.take()));
   };
-  return { ...rig, start, calls: () => spy.mock.calls.length };
+  return { ...rig, start, calls: () => calls };
 }
 
-afterEach(() => jest.restoreAllMocks());
+afterEach(() => {
+  for (const method of ['run', 'check', 'loadLibrary']) Reflect.deleteProperty(SHARED_SCRIPTS, method);
+});
 
 describe('a gateway that has spent its time for Lua', () => {
   it.each([
-    ['run', (i: number, keys: string[]) => ['EVAL', 'return "x"', '2', ...keys.map((key) => `{${key}}${i}`)], () => 'x'],
+    [
+      'run',
+      (i: number, keys: string[]) => ['EVAL', 'return "x"', '2', ...keys.map((key) => `{${key}}${i}`)],
+      () => 'x',
+    ],
     ['check', (i: number) => ['EVAL', `return "${i}"`, '0'], String],
     ['check', (i: number) => ['SCRIPT', 'LOAD', `return ${i}`], (i: number) => shaOf(`return ${i}`)],
     ['loadLibrary', (i: number) => ['FUNCTION', 'LOAD', libraryOf(`f${i}`, '')], (i: number) => `f${i}`],
@@ -48,21 +50,26 @@ describe('a gateway that has spent its time for Lua', () => {
   it('finds a script that waits to be compiled earlier in the same transaction', () => {
     const { start, until } = slowRig('check', LUA_TURN_MS);
     const bySha = (source: string) => ['EVALSHA', shaOf(source), '0'];
-    const sources = [['EVAL', 'return 1', '0'], ['EVAL', 'return 2', '0'], ['SCRIPT', 'LOAD', 'return 3']];
+    const sources = [
+      ['EVAL', 'return 1', '0'],
+      ['EVAL', 'return 2', '0'],
+      ['SCRIPT', 'LOAD', 'return 3'],
+    ];
     const reply = start(...multi(...sources, bySha('return 2'), bySha('return 3')));
     until(() => reply() !== '');
     expect(reply()).toBe(`*5\r\n:1\r\n:2\r\n${bulk(shaOf('return 3'))}:2\r\n:3\r\n`);
   });
 
   it('keeps the locks of a waiting transaction for longer than their timeout', () => {
-    const { start, until, keys, statistics, cluster } = slowRig('run', 0, { lockWaitMs: 60_000 });
-    const schedule = jest.spyOn(LuaBudget.prototype, 'schedule').mockImplementation(() => undefined);
-    const isSpent = jest.spyOn(LuaBudget.prototype, 'isSpent', 'get').mockReturnValue(true);
-    isSpent.mockReturnValueOnce(false);
+    const { start, until, keys, statistics, cluster } = slowRig('run', LUA_TURN_MS);
+    const { time } = cluster.network;
+    const after = time.after.bind(time);
+    const pauseMs = 1.5 * GATEWAY_DEFAULTS.transactions.lockTimeoutMs;
+    time.after = (ms, callback) => after(ms === LUA_PAUSE_MS ? pauseMs : ms, callback);
     const reply = start(['EVAL', `return redis.call('INCR', KEYS[1])`, '2', keys[0], keys[1]]);
-    for (let ms = 0; ms < 1.5 * GATEWAY_DEFAULTS.transactions.lockTimeoutMs; ms += 100) cluster.advance(100);
-    isSpent.mockRestore();
-    schedule.mock.calls[0][0]();
+    time.after = after;
+    for (let ms = 100; ms < pauseMs; ms += 100) cluster.advance(100);
+    expect(reply()).toBe('');
     until(() => reply() !== '');
     expect([reply(), statistics.retries.failure]).toEqual([':1\r\n', 0]);
   });
@@ -86,7 +93,10 @@ describe('the time limit of a transaction across partitions', () => {
     rig.cluster.advance(301);
     rig.release();
     rig.until(() => reply() !== '' && rig.leftovers().length === 0);
-    expect([reply(), rig.valuesOf(a)]).toEqual([expect.stringMatching(/^-ERR .*20 times transactions.max_run_ms/), [null]]);
+    expect([reply(), rig.valuesOf(a)]).toEqual([
+      expect.stringMatching(/^-ERR .*20 times transactions.max_run_ms/),
+      [null],
+    ]);
   });
 });
 
@@ -94,25 +104,28 @@ describe('LuaBudget', () => {
   function bench() {
     let nowMs = 0;
     const due: (() => void)[] = [];
-    const timers = { endOfTurn: (end) => due.push(end), after: jest.fn((_ms, resume) => due.push(resume)) };
-    const budget = new LuaBudget({ monotonicMs: () => nowMs, wallMs: () => 0 }, timers as never, { open: () => undefined });
-    return { budget, timers, next: () => due.shift()?.(), spend: (ms: number) => budget.measure(() => (nowMs += ms)) };
+    const pauses: number[] = [];
+    const timers = { endOfTurn: (end) => due.push(end), after: (ms, resume) => (pauses.push(ms), due.push(resume)) };
+    const budget = new LuaBudget({ monotonicMs: () => nowMs, wallMs: () => 0 }, timers as never, {
+      open: () => undefined,
+    });
+    return { budget, pauses, next: () => due.shift()?.(), spend: (ms: number) => budget.measure(() => (nowMs += ms)) };
   }
 
   it('starts each turn afresh', () => {
-    const { budget, spend, next, timers } = bench();
+    const { budget, spend, next, pauses } = bench();
     spend(LUA_TURN_MS - 1);
     next();
     spend(LUA_TURN_MS - 1);
-    expect([budget.isSpent, timers.after.mock.calls]).toEqual([false, []]);
+    expect([budget.isSpent, pauses]).toEqual([false, []]);
   });
 
   it('resumes waiting runs in order, with a pause after each budget', () => {
-    const { budget, spend, next, timers } = bench();
+    const { budget, spend, next, pauses } = bench();
     const ran: number[] = [];
     for (let i = 0; i < 5; i++) budget.schedule(() => void (ran.push(i), spend(LUA_TURN_MS / 2)));
     next();
-    expect([ran, timers.after.mock.calls]).toEqual([[0, 1], [[LUA_PAUSE_MS, expect.anything()]]]);
+    expect([ran, pauses]).toEqual([[0, 1], [LUA_PAUSE_MS]]);
     next();
     expect(ran).toEqual([0, 1, 2, 3]);
   });

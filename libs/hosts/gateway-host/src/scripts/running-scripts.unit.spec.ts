@@ -142,15 +142,19 @@ describe.each(MODES)('a script in a full store (%s)', (mode) => {
     client.call('STORE CREATE full MAXMEMORY 1mb POLICY noeviction', 'SELECT full', 'RPUSH jobs 1 2');
     const keys = ['{a}', '{b}', '{c}', '{d}'];
     const value = 'x'.repeat(20_000);
-    for (let i = 0; i < 60; i++) client.call(...keys.map((key) => ['SET', `${key}${i}`, value]));
     const lua = (source: string) => client.lua(source, '4', ...keys, value);
+    const fill = `for i = 1, 60 do for _, key in ipairs(KEYS) do redis.call('SET', key .. i, ARGV[1]) end end return 1`;
+    expect(lua(`#!lua flags=allow-oom\n${fill}`)).toBe(':1\r\n');
     const setAll = `for _, key in ipairs(KEYS) do redis.call('SET', key, ARGV[1]) end return 1`;
     expect([lua(setAll), client.call(['EXISTS', ...keys])]).toEqual([expect.stringMatching(/^-OOM/), ':0\r\n']);
     expect(lua(`return redis.pcall('SET', KEYS[1], ARGV[1]).err:sub(1, 3)`)).toBe(bulk('OOM'));
     expect(lua(`#!lua flags=allow-oom\n${setAll}`)).toBe(':1\r\n');
     expect(lua(`redis.call('LPOP', 'jobs') ${setAll}`)).toBe(':1\r\n');
     const setAtOnce = `return redis.call('MSET', KEYS[1], 1, KEYS[2], 1, KEYS[3], 1, KEYS[4], 1)`;
-    expect([lua(setAtOnce), lua(`#!lua flags=allow-oom\n${setAtOnce}`)]).toEqual([expect.stringMatching(/^-OOM/), '+OK\r\n']);
+    expect([lua(setAtOnce), lua(`#!lua flags=allow-oom\n${setAtOnce}`)]).toEqual([
+      expect.stringMatching(/^-OOM/),
+      '+OK\r\n',
+    ]);
   });
 });
 

@@ -96,7 +96,14 @@ export class Attempt {
   start(): void {
     const { drafts, program, hold, awaitLua, refusal } = this;
     const { contended, request } = this.plan;
-    const execution = new Execution({ drafts, fields: this.runFields, watches: this.watches(), hold, awaitLua, refusal });
+    const execution = new Execution({
+      drafts,
+      fields: this.runFields,
+      watches: this.watches(),
+      hold,
+      awaitLua,
+      refusal,
+    });
     const run = (): void => {
       if (drafts.failure === undefined) this.beginPhase('run');
       execution.run(program.run(request.items), (error) => this.onProgramEnd(error));
