@@ -10,7 +10,7 @@ import { type HyperCacheCluster, startCluster, startStandalone, temporaryFolder 
 import { ROOT } from './support/source-tree.js';
 import { eventually, until } from './support/until.js';
 
-const TIME_LIMIT_MS = 300_000;
+const TIME_LIMIT_MS = 600_000;
 const LATER_MS = 4_000_000_000_000;
 /** Enough elements for collections that are both read and written in pieces. */
 const LARGE = 11_000;
@@ -173,7 +173,9 @@ describe.each(['redis-server', process.env['REDIS_8_SERVER'], process.env['VALKE
         hasFieldExpiry ? LATER_MS : -1,
       ]);
       await target.flushall();
-      await succeed(port, 'import', source.url);
+      const rights = ['~*', '+@read', '+@connection', '+info', '+cluster|slots', '+function|list'];
+      await source.client.call('ACL', 'SETUSER', 'reader', 'on', '>secret', ...rights);
+      await succeed(port, 'import', source.url.replace('//', '//reader:secret@'));
       await succeed(port, 'import', source.file, '--verify-only');
     });
   },

@@ -277,11 +277,13 @@ describe('backup and restore', () => {
     expect([readdirSync(folder), readFileSync(path, 'utf8')]).toEqual([['all'], 'previous']);
   });
 
-  it('do not renew the idle time of sessions', async () => {
+  it('need only the documented rights, and do not renew the idle time of sessions', async () => {
     const rig = new Rig();
     rig.call('STORE CREATE web TYPE session IDLE 10000', 'SELECT web', 'SET session 1');
+    rig.call('ACL SETUSER saver on >secret ~* +@read +@connection +store|list +acl|list +acl|whoami +function|list');
     rig.advance(6_000);
-    await runBackup(rig.job, join(folder, 'all'), ['web']);
+    const server = { ...rig.server, user: 'saver', password: 'secret' };
+    await runBackup({ ...rig.job, server }, join(folder, 'all'), []);
     rig.advance(6_000);
     expect([rig.output.includes('Backed up 1 key'), rig.call('SELECT web', 'EXISTS session')]).toEqual([
       true,

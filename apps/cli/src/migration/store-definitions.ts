@@ -17,8 +17,7 @@ export interface StoreFields {
   readonly max_ttl_ms: number;
   /** Prefixes and their TTLs, alternating. */
   readonly ttl_prefixes: readonly (string | number)[];
-  /** Release 0.1.0 does not report it. */
-  readonly together?: readonly string[];
+  readonly together: readonly string[];
 }
 
 /** The options that take the value of one field. */
@@ -67,7 +66,7 @@ export function changeableOptions(store: StoreFields): string[] {
 }
 
 /** The options that are fixed when a store is created. */
-export function fixedOptions({ replicas, engine, together = [] }: StoreFields): string[] {
+export function fixedOptions({ replicas, engine, together }: StoreFields): string[] {
   return ['REPLICAS', String(replicas), 'ENGINE', engine, ...together.flatMap((prefix) => ['TOGETHER', prefix])];
 }
 

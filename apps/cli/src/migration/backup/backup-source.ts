@@ -1,3 +1,4 @@
+/** A backup file as a source of keys. */
 import { open } from 'node:fs/promises';
 import type { Place } from '../messages.js';
 import type { Source } from '../sources/source.js';

@@ -48,9 +48,7 @@ async function readManifest(connection: Connection, storeNames: readonly string[
   }
   const users = listOf(await connection.call(['ACL', 'LIST'])).map(textOf);
   await checkSeesAllStores(connection, users);
-  // Release 0.1.0 has no functions.
-  const hasFunctions = listOf(await connection.call(['COMMAND', 'INFO', 'FUNCTION']))[0] !== null;
-  return { startedAt, stores, users, libraries: hasFunctions ? (await librariesOf(connection)).map(textOf) : [] };
+  return { startedAt, stores, users, libraries: (await librariesOf(connection)).map(textOf) };
 }
 
 /** STORE LIST silently omits the stores that the user may not use. */
