@@ -331,6 +331,10 @@ it(
         code: 1,
         stderr: expect.stringContaining('standalone'),
       });
+      expect(await run('events', '--type', 'nodes')).toMatchObject({
+        code: 2,
+        stderr: expect.stringContaining('--type'),
+      });
       expect(await bare('doctor', '--tls')).toMatchObject({ code: 3, stdout: expect.stringContaining('Runbook: TLS') });
       expect(await bare('doctor')).toMatchObject({ code: 3, stdout: expect.stringContaining('--tls') });
       const markers = join(folder, 'lost.json');

@@ -95,6 +95,7 @@ async function prepareTop({ interval = '', count }: Flags): Promise<AdminAction>
 }
 
 async function prepareEvents({ since, count = '', type, follow }: Flags): Promise<AdminAction> {
+  if (type !== undefined) await checkEventTypes(type);
   const options = {
     since: since === undefined ? undefined : requireInteger('--since', since, POSITIVE),
     count: requireInteger('--count', count, EVENTS),
@@ -103,6 +104,12 @@ async function prepareEvents({ since, count = '', type, follow }: Flags): Promis
   };
   const { showEvents } = await import('./events.js');
   return (context) => showEvents(context, options);
+}
+
+async function checkEventTypes(text: string): Promise<void> {
+  const known: readonly string[] = (await import('#libs/control/cluster')).EVENT_KINDS;
+  if (text.split(',').every((type) => known.includes(type))) return;
+  throw new UsageError([`--type ${text}: allowed are ${known.join(', ')}`]);
 }
 
 async function prepareDrain(flags: Flags, [node]: readonly string[]): Promise<AdminAction> {

@@ -11,13 +11,13 @@ function section(page: string, name: string): Runbook {
 }
 
 export const RUNBOOKS = {
-  lostNode: section('runbooks', 'Storage nodes'),
+  lostNode: section('runbooks', 'A storage node is lost'),
   storageNodes: section('runbooks', 'Storage nodes'),
   lostMajority: section('runbooks', 'Most storage nodes are gone'),
   lostCoordinators: section('runbooks', 'Coordinators'),
-  natsOutage: section('alerts', 'HyperCacheBusDrops'),
-  fullDisk: section('alerts', 'HyperCacheLogUnwritable'),
-  upgrade: section('upgrades', 'Rolling upgrade'),
+  natsOutage: section('runbooks', 'NATS is down'),
+  fullDisk: section('runbooks', 'A disk is full'),
+  upgrade: section('runbooks', 'Rolling upgrade'),
   unreachable: section('alerts', 'HyperCacheServiceUnreachable'),
   underReplicated: section('alerts', 'HyperCacheUnderReplicated'),
   replicationLag: section('alerts', 'HyperCacheReplicationLag'),

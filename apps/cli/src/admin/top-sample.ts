@@ -101,7 +101,7 @@ export function frameBetween(before: Sample, after: Sample): Frame {
     ),
     ...(after.latencies === undefined && { ops_per_second: null }),
     hit_ratio: lookups === 0 ? null : rounded(totalRate('hits') / lookups, 4),
-    evictions_per_second: rounded(totalRate('evicted'), 1),
+    evictions_per_second: totalOf(members, 'evicted') === null ? null : rounded(totalRate('evicted'), 1),
     keys: totalOf(members, 'primary_keys'),
     used_bytes: totalOf(members, 'used_bytes'),
     limit_bytes: totalOf(members, 'limit_bytes'),

@@ -57,7 +57,7 @@ function frameLines(frame: Frame): string[] {
   return [
     `${frame.time}  health ${frame.health}`,
     `ops/s ${frame.ops_per_second ?? '-'}  ${latency}  hits ${percentText(frame.hit_ratio)}`,
-    `keys ${frame.keys ?? '-'}  memory ${memory}  evictions/s ${frame.evictions_per_second}`,
+    `keys ${frame.keys ?? '-'}  memory ${memory}  evictions/s ${frame.evictions_per_second ?? '-'}`,
     ...section(NODE_COLUMNS, frame.nodes),
     ...section(COMMAND_COLUMNS, frame.commands),
     ...section(KEY_COLUMNS, frame.hot_keys),
