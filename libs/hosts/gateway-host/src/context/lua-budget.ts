@@ -11,6 +11,8 @@ export const LUA_PAUSE_MS = 10;
 export const MAX_WAITING_RUNS = 2 ** 17;
 
 export class LuaBudget {
+  /** All time in Lua since the gateway started. */
+  totalMs = 0;
   private spentMs = 0;
   /** Not empty only while the budget is spent, or while it is being drained. */
   private readonly waiting = new Set<{ readonly run: () => void }>();
@@ -45,6 +47,7 @@ export class LuaBudget {
   }
 
   private charge(ms: number): void {
+    this.totalMs += ms;
     if (ms <= 0 || this.isSpent) return;
     if (this.spentMs === 0) this.timers.endOfTurn(this.endTurn);
     this.spentMs += ms;

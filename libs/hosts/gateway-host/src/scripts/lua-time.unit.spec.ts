@@ -85,6 +85,15 @@ describe('the time limit of a transaction across partitions', () => {
     expect(valuesOf(keys[0], keys[1])).toEqual([null, null]);
   });
 
+  it('invites a retry if the scripts of other clients took the time', () => {
+    const { start, until, keys } = slowRig('run', LUA_TURN_MS, { maxRunMs: 10, lockWaitMs: 100 });
+    const clients = Array.from({ length: 10 }, (_, i) =>
+      start(['EVAL', 'return 1', '2', `{${keys[0]}}${i}`, `{${keys[1]}}${i}`]),
+    );
+    until(() => clients.every((reply) => reply() !== ''));
+    expect(new Set(clients.map((reply) => reply().split(/\s/)[0]))).toEqual(new Set([':1', '-TRYAGAIN']));
+  });
+
   it('is named in an error that does not invite a retry', () => {
     const rig = slowRig('run', 0, { maxRunMs: 10, lockWaitMs: 100 });
     const [a, b] = rig.keys;

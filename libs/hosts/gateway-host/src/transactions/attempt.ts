@@ -56,8 +56,8 @@ export interface AttemptPlan {
   readonly startedAtMs: number;
   /** The keys to lock before all others. */
   readonly contended: Contended | undefined;
-  /** Returns an error once the transaction has no time left. `luaWaitMs` is the attempt's wait for the Lua budget. */
-  overdue(luaWaitMs: number): TransactionReply | undefined;
+  /** Returns an error once the transaction has no time left. */
+  overdue(): TransactionReply | undefined;
   onReply(reply: CrossPartitionReply): void;
   /** Nothing was changed. */
   onFailure(failure: TransactionReply, contended: Contended | undefined): void;
@@ -70,7 +70,6 @@ export class Attempt {
   /** A draft is not durable, so `run` waits for no replica. The second phase confirms what it has read. */
   private readonly runFields: TransactionFields;
   private heldBytes = 0;
-  private luaWaitMs = 0;
 
   constructor(
     private readonly parts: AttemptParts,
@@ -138,21 +137,14 @@ export class Attempt {
   };
 
   /** The number of running transactions bounds these waits. */
-  private readonly awaitLua = (done: () => void): void => {
-    const { lua, clock } = this.parts;
-    const beganMs = clock.monotonicMs();
-    lua.schedule(() => {
-      this.luaWaitMs += clock.monotonicMs() - beganMs;
-      done();
-    });
-  };
+  private readonly awaitLua = (done: () => void): void => this.parts.lua.schedule(done);
 
   private readonly refusal = (): TransactionReply | undefined => {
     const { maxBytes } = this.parts.options.transactions;
     if (this.heldBytes > maxBytes) return errorReply(errorText('TRANSACTION_TOO_LARGE'));
     const isCrowded = this.parts.held.bytes > SHARED_BYTES_FACTOR * maxBytes;
     if (isCrowded && this.heldBytes > SMALL_ATTEMPT_BYTES) return errorReply(errorText('BUSY'));
-    return this.plan.overdue(this.luaWaitMs);
+    return this.plan.overdue();
   };
 
   private onProgramEnd(error: Uint8Array | undefined): void {

@@ -30,6 +30,7 @@ export interface TransactionParts extends AttemptParts {
 export class Transaction {
   private readonly startedMs: number;
   private readonly startedAtMs: number;
+  private readonly luaMsAtStart: number;
   private readonly phases: Phases;
   /** No attempt starts after this time. */
   private retryUntilMs: number;
@@ -51,6 +52,7 @@ export class Transaction {
     const { lockWaitMs, maxRunMs } = parts.options.transactions;
     this.startedMs = parts.clock.monotonicMs();
     this.startedAtMs = Math.floor(parts.clock.wallMs());
+    this.luaMsAtStart = parts.lua.totalMs;
     this.retryUntilMs = this.startedMs + lockWaitMs;
     this.runUntilMs = this.retryUntilMs + 2 * REPLAY_TIME_FACTOR * maxRunMs;
     this.phases = new Phases(parts.router, request.trace);
@@ -93,18 +95,22 @@ export class Transaction {
       ordinal,
       startedAtMs,
       contended,
-      overdue: (luaWaitMs) => this.overdue(luaWaitMs),
+      overdue: () => this.overdue(),
       onReply: (reply) => this.finish(reply),
       onFailure: (failure, keys) => this.onFailure(failure, keys),
     });
     this.attempt.start();
   }
 
-  /** Another try is worthwhile only if the gateway is stopping, or if other clients' scripts took most of the time. */
-  private overdue(luaWaitMs: number): TransactionReply | undefined {
+  /**
+   * Another try is worthwhile only if the gateway is stopping, or if it spent most of the time in Lua. That Lua was partly
+   * other clients', because the transaction's own is limited to less than half of its time.
+   */
+  private overdue(): TransactionReply | undefined {
     const nowMs = this.parts.clock.monotonicMs();
     if (nowMs <= this.runUntilMs) return nowMs > this.stopByMs ? timedOut() : undefined;
-    return errorReply(errorText(2 * luaWaitMs > nowMs - this.startedMs ? 'BUSY' : 'TRANSACTION_TOO_LONG'));
+    const luaMs = this.parts.lua.totalMs - this.luaMsAtStart;
+    return errorReply(errorText(2 * luaMs > nowMs - this.startedMs ? 'BUSY' : 'TRANSACTION_TOO_LONG'));
   }
 
   private onFailure(failure: TransactionReply, contended: Contended | undefined): void {
