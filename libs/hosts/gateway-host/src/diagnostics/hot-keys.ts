@@ -72,7 +72,9 @@ export class HotKeys {
 
   sample(session: GatewaySession, command: CommandRow, request: Request): void {
     const routing = this.parts.routing();
-    const count = routing === undefined || command.route === 'gateway' ? 0 : this.findKeys(command, request);
+    // HC.RESTORE declares its cursor as a key.
+    const hasNoKeys = command.route === 'gateway' || command.route === 'cursor';
+    const count = routing === undefined || hasNoKeys ? 0 : this.findKeys(command, request);
     const taken = Math.min(count, MAX_SAMPLED_KEYS);
     const first = count > taken ? this.draw(count) : 0;
     for (let i = 0; routing !== undefined && i < taken; i++) {

@@ -51,6 +51,12 @@ describe('HOTKEYS', () => {
     expect(two.ask('hotkeys count 100')).toHaveLength(1);
   });
 
+  it('does not count the cursors of a restore as keys', () => {
+    const { one } = twoGateways();
+    one.call('hc.restore 0 check 1 0 - -', 'get real');
+    expect(one.ask('hotkeys').map(fieldsOf)).toMatchObject([{ key: 'real' }]);
+  });
+
   it('rejects bad arguments', () => {
     const { one } = twoGateways();
     for (const words of ['count', 'other 1']) expect(one.ask(`hotkeys ${words}`)).toBe('-ERR syntax error');
