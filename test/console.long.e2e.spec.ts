@@ -101,7 +101,7 @@ describe('the console of a standalone server', () => {
     await page.getByRole('alert').getByText('invalid user or password').waitFor();
     await screenshot(page, 'login');
     await logIn('default', PASSWORD);
-    await row('Nodes', 'standalone-1').getByText('up', { exact: true }).waitFor();
+    await row('Nodes', 'standalone-1').getByText('up', { exact: true }).first().waitFor();
     await card('Memory').getByText(/MiB/).first().waitFor();
     await screenshot(page, 'standalone');
   });
@@ -198,6 +198,10 @@ describe('the console of a standalone server', () => {
     await openKey('list');
     await button('Next', card('Selected key')).click();
     await change('item-55', 'Edit', 'Save', { Value: 'changed' });
+    await redis.run('SADD', 'set', `${'x'.repeat(300)} the end`);
+    await openKey('set');
+    await button('More').click();
+    await change('the end', 'Remove', 'Remove');
     await openKey('zset');
     await change('ada', 'Edit', 'Save', { Score: '7' });
     await openKey('set');
@@ -213,6 +217,32 @@ describe('the console of a standalone server', () => {
     await button('Delete').click();
     await confirm('Delete key');
     expect(await run('EXISTS stream')).toBe(0);
+  });
+
+  scenario('pages through many keys, and shrinks a page of huge elements', async () => {
+    await run('SELECT 1');
+    await redis.run('MSET', ...Array.from({ length: 250 }, (_, index) => [`many:${index}`, 'v']).flat());
+    await redis.run('RPUSH', 'huge', 'a'.repeat(4_000_000), 'b'.repeat(4_000_000));
+    await run('SELECT 0');
+    await page.evaluate(`location.hash = '#/keys?store=default&database=1&key=${btoa('huge').replaceAll('=', '')}'`);
+    await row('Selected key', 'aaaa').getByText('3.81 MiB').waitFor();
+    await button('Next', card('Selected key')).click();
+    await row('Selected key', 'bbbb').waitFor();
+    const seen = new Set<string>();
+    await until(
+      'every key has been listed',
+      async () => {
+        await card('Keys').getByText('on this page').waitFor();
+        for (const key of await card('Keys').getByRole('link').allTextContents()) seen.add(key);
+        await button('Next', card('Keys')).press('Enter');
+        return seen.size === 251;
+      },
+      60_000,
+    );
+    await run('SELECT 1');
+    await run('FLUSHDB');
+    await run('SELECT 0');
+    await page.getByLabel('Database').selectOption('0');
   });
 
   scenario('creates a key, and restores a pattern after a preview', async () => {
@@ -271,7 +301,7 @@ describe('the console of a standalone server', () => {
       const pages = {
         Diagnostics: HTML_KEY,
         Events: 'StoreDropped',
-        Stores: 'MiB',
+        Stores: 'KiB',
         Overview: 'No partition is moving.',
       };
       for (const [name, text] of Object.entries(pages)) {
@@ -297,7 +327,7 @@ describe('the console of a standalone server', () => {
     await page.getByLabel('Token', { exact: true }).fill(TOKEN);
     await page.keyboard.press('Enter');
     await goTo('Overview');
-    await row('Nodes', 'standalone-1').waitFor();
+    await row('Nodes', 'standalone-1').first().waitFor();
     await server.service.kill();
     await card('Nodes').getByText('The gateway did not reply. The data below may be out of date.').waitFor();
     await page.setViewportSize({ width: 420, height: 820 });
@@ -308,7 +338,16 @@ describe('the console of a standalone server', () => {
 describe('the console of a cluster', () => {
   let cluster: HyperCacheCluster;
   beforeAll(async () => {
-    cluster = await startCluster({ environment: { HC_REPLICATION_FACTOR: '2' } });
+    cluster = await startCluster({
+      environment: {
+        HC_REPLICATION_FACTOR: '2',
+        // Slow moves stay in progress until the page has polled.
+        HC_REBALANCE_MAX_CONCURRENT_MOVES: '1',
+        HC_REBALANCE_MAX_BYTES_PER_SECOND: '16kb',
+        // Chromium competes for the CPU, and only the killed node may be marked down.
+        HC_CLUSTER_FAILURE_DETECTOR_MIN_STD_MS: '1000',
+      },
+    });
     await cluster.whenReady();
     redis = await RawConnection.open(cluster.gateways[0].ports.respPort);
     tab = await openConsole(browser, cluster.gateways[0].ports.httpPort);
@@ -332,17 +371,16 @@ describe('the console of a cluster', () => {
   });
 
   scenario('drains a node after asking, and shows the moves', async () => {
+    for (let i = 0; i < 1000; i++) redis.send('SET', `key:${i}`, 'x'.repeat(2000));
+    await redis.replies(1000, LIMIT_MS);
     await button('Drain', row('Nodes', 'storage-3')).click();
-    // A paused target keeps the moves in progress until the page has polled.
-    cluster.storageNodes[0].signal('SIGSTOP');
-    try {
-      await confirm('Drain');
-      await card('Moves in progress').getByRole('row').nth(1).waitFor();
-      await screenshot(page, 'moves');
-    } finally {
-      cluster.storageNodes[0].signal('SIGCONT');
-    }
+    await confirm('Drain');
     await row('Nodes', 'storage-3').getByText('draining').waitFor();
+    await row('Moves in progress', 'storage-').first().waitFor();
+    await screenshot(page, 'moves');
+    await button('Undrain').click();
+    await confirm('Undrain');
+    await row('Nodes', 'storage-3').getByText('up', { exact: true }).waitFor();
   });
 
   scenario('shows a killed node as down, and lists the event', async () => {
@@ -353,6 +391,8 @@ describe('the console of a cluster', () => {
       .getByRole('status')
       .getByText(/Down: .*storage-2/)
       .waitFor();
+    // The statistics fail while the node is missing, and return after the failover.
+    await card('Memory').locator('.figure').getByText(/B$/).waitFor();
     await screenshot(page, 'killed');
     await goTo('Events');
     await row('Latest events', 'NodeDown').filter({ hasText: 'storage-2' }).first().waitFor();

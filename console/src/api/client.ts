@@ -82,5 +82,6 @@ export function hasCode(error: unknown, code: string): boolean {
 async function errorOf(response: Response): Promise<ApiError> {
   const problem = (await response.json().catch(() => null)) as Partial<Record<string, string>> | null;
   const { title = `The request failed with status ${response.status}`, detail, code = 'HTTP_ERROR' } = problem ?? {};
-  return new ApiError(detail === undefined ? title : `${title}: ${detail}`, response.status, code);
+  const addsNothing = detail === undefined || detail.toLowerCase() === title.toLowerCase();
+  return new ApiError(addsNothing ? title : `${title}: ${detail}`, response.status, code);
 }

@@ -14,7 +14,7 @@ import { keysLink } from '../route.js';
 
 const POLL_MS = 5000;
 const MAX_SLOW_REQUESTS = 128;
-const MAX_HOT_KEYS = 20;
+const MAX_HOT_KEYS = 10;
 
 export function DiagnosticsPage(): ReactNode {
   const slowLog = useResource('slowlog', () => get<SlowLog>('cluster/slowlog', { count: MAX_SLOW_REQUESTS }), {

@@ -40,7 +40,10 @@ export function StoresPage(): ReactNode {
         </Loaded>
       </Card>
       {selected && (
-        <Card title={`Settings of ${selected.name}`} aside={<StoreActions store={selected} onChange={stores.reload} />}>
+        <Card
+          title={`Settings of ${selected.name}`}
+          aside={<StoreActions key={selected.name} store={selected} onChange={stores.reload} />}
+        >
           <SettingList store={selected} />
         </Card>
       )}

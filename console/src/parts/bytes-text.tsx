@@ -1,22 +1,43 @@
 /** Shows and edits keys and values. They only ever become text nodes and field values, never markup. */
-import type { ReactNode } from 'react';
+import { type ReactNode, useState } from 'react';
 import { type Bytes, bytesOf, shown } from '../data/bytes.js';
 import { formatBytes } from '../data/format.js';
 import { fieldText } from './form.js';
 
 /** The largest value that a text field edits. */
 export const MAX_EDITED_BYTES = 256 * 1024;
+/** How much of a larger value is shown. */
+export const PREVIEW_BYTES = 16 * 1024;
 const MAX_INLINE_BYTES = 256;
 
-export function BytesText({ bytes }: { readonly bytes: Bytes }): ReactNode {
+interface BytesTextProps {
+  readonly bytes: Bytes;
+  readonly maxBytes?: number;
+}
+
+export function BytesText({ bytes, maxBytes = MAX_INLINE_BYTES }: BytesTextProps): ReactNode {
   if (bytes.length === 0) return <span className="muted">(empty)</span>;
-  const isCut = bytes.length > MAX_INLINE_BYTES;
-  const { text, isEscaped } = shown(bytes.subarray(0, MAX_INLINE_BYTES), isCut);
+  const isCut = bytes.length > maxBytes;
+  const { text, isEscaped } = shown(bytes.subarray(0, maxBytes), isCut);
   return (
     <>
       <code dir="ltr">{text}</code>
       {isCut && <span className="muted">… ({formatBytes(bytes.length)})</span>}
       {isEscaped && <span className="badge plain">escaped</span>}
+    </>
+  );
+}
+
+export function ExpandableBytes({ bytes }: { readonly bytes: Bytes }): ReactNode {
+  const [isExpanded, setExpanded] = useState(false);
+  return (
+    <>
+      <BytesText bytes={bytes} maxBytes={isExpanded ? PREVIEW_BYTES : MAX_INLINE_BYTES} />
+      {bytes.length > MAX_INLINE_BYTES && (
+        <button className="small" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
+          {isExpanded ? 'Less' : 'More'}
+        </button>
+      )}
     </>
   );
 }

@@ -40,6 +40,18 @@ export function Chart({ definition, data }: ChartProps): ReactNode {
   return <div ref={container} className="chart" />;
 }
 
+/** Reads the data itself, because uPlot widens the range of a single sample to years. */
+function timeRange({ data: [times] }: uPlot): uPlot.Range.MinMax {
+  const last = times[times.length - 1] ?? Date.now() / 1000;
+  return [Math.min(times[0] ?? last, last - MIN_WINDOW_SECONDS), last];
+}
+
+/** A value between two gaps has no line, so it is drawn as a point. */
+function isolatedPoints({ data }: uPlot, series: number): number[] {
+  const values = Array.from<number | null | undefined>(data[series] ?? []);
+  return [...values.keys()].filter((i) => values[i] != null && values[i - 1] == null && values[i + 1] == null);
+}
+
 function optionsOf({ series, format, max }: ChartDefinition, width: number): uPlot.Options {
   const clock = (seconds: number): string => new Date(seconds * 1000).toLocaleTimeString('sv');
   return {
@@ -48,7 +60,7 @@ function optionsOf({ series, format, max }: ChartDefinition, width: number): uPl
     padding: [8, 24, 0, 0],
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {
-      x: { range: (_, first, last) => [Math.min(first, last - MIN_WINDOW_SECONDS), last] },
+      x: { range: timeRange },
       y: { range: (_, _low, high) => [0, max ?? (high * 1.15 || 1)] },
     },
     axes: [
@@ -62,7 +74,7 @@ function optionsOf({ series, format, max }: ChartDefinition, width: number): uPl
         stroke: LINE_COLORS[index],
         fill: series.length === 1 ? `${LINE_COLORS[index]}22` : undefined,
         width: 1.5,
-        points: { size: 3 },
+        points: { show: false, size: 4, fill: LINE_COLORS[index], filter: isolatedPoints },
         value: (_, value) => (value == null ? '' : format(value)),
       })),
     ],

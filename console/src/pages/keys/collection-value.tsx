@@ -5,7 +5,7 @@ import { type CollectionEdit, editCollection, getForKey, type KeyAddress } from 
 import type { CollectionPage, CollectionType } from '../../api/replies.js';
 import { useResource } from '../../api/use-resource.js';
 import { base64Of } from '../../data/bytes.js';
-import { BytesField, BytesText, fieldBytes, MAX_EDITED_BYTES } from '../../parts/bytes-text.js';
+import { BytesField, BytesText, ExpandableBytes, fieldBytes, MAX_EDITED_BYTES } from '../../parts/bytes-text.js';
 import { Loaded } from '../../parts/feedback.js';
 import { DialogButton } from '../../parts/form.js';
 import { Table } from '../../parts/layout.js';
@@ -52,11 +52,11 @@ export function CollectionValue({ address, type, revision, onChange }: Collectio
             {rows.map((row, index) => (
               <tr key={`${index} ${base64Of(row[0].subarray(0, 32))}`}>
                 <td className={row.length === 1 ? 'wide' : 'name'}>
-                  <BytesText bytes={row[0]} />
+                  <ExpandableBytes bytes={row[0]} />
                 </td>
                 {row.length > 1 && (
                   <td className="wide">
-                    {type === 'stream' ? <StreamFields words={row.slice(1)} /> : <BytesText bytes={row[1]} />}
+                    {type === 'stream' ? <StreamFields words={row.slice(1)} /> : <ExpandableBytes bytes={row[1]} />}
                   </td>
                 )}
                 <td className="actions">
@@ -87,7 +87,7 @@ function StreamFields({ words }: { readonly words: Row }): ReactNode {
       {Array.from({ length: Math.min(count, MAX_SHOWN_FIELDS) }, (_, index) => (
         <div key={index}>
           <BytesText bytes={words[2 * index]} /> <span className="muted">=</span>{' '}
-          <BytesText bytes={words[2 * index + 1]} />
+          <ExpandableBytes bytes={words[2 * index + 1]} />
         </div>
       ))}
       {count > MAX_SHOWN_FIELDS && <span className="muted">and {count - MAX_SHOWN_FIELDS} more</span>}

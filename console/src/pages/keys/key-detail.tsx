@@ -5,12 +5,12 @@ import { getForKey, type KeyAddress, MAX_KEY_BYTES, sendForKey } from '../../api
 import type { KeyMetadata } from '../../api/replies.js';
 import { useResource } from '../../api/use-resource.js';
 import { counted, formatBytes, formatMs } from '../../data/format.js';
-import { BytesText } from '../../parts/bytes-text.js';
+import { BytesText, PREVIEW_BYTES } from '../../parts/bytes-text.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
 import { DialogButton, fieldText } from '../../parts/form.js';
 import { CollectionValue } from './collection-value.js';
 import { KeyHistory } from './key-history.js';
-import { PREVIEW_BYTES, readString, type StringEntry, StringValue } from './string-value.js';
+import { readString, type StringEntry, StringValue } from './string-value.js';
 
 interface Entry extends KeyMetadata {
   readonly string?: StringEntry;

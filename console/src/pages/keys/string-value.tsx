@@ -5,11 +5,10 @@ import { type KeyAddress, sendForKey } from '../../api/keys.js';
 import type { KeyMetadata } from '../../api/replies.js';
 import { type Bytes, fromBase64, shown } from '../../data/bytes.js';
 import { formatBytes } from '../../data/format.js';
-import { BytesField, fieldBytes, MAX_EDITED_BYTES } from '../../parts/bytes-text.js';
+import { BytesField, fieldBytes, MAX_EDITED_BYTES, PREVIEW_BYTES } from '../../parts/bytes-text.js';
 import { Empty, Failure } from '../../parts/feedback.js';
 import { DialogButton, useSubmission } from '../../parts/form.js';
 
-export const PREVIEW_BYTES = 16 * 1024;
 const DOWNLOAD_URL_LIFETIME_MS = 60_000;
 
 export interface StringEntry {

@@ -82,7 +82,10 @@ function Metric({ title, definition, samples: { data, error }, fields, unit }: M
   );
   return (
     <Card title={title} aside={figure}>
-      {error ? <Failure error={error} /> : <Chart definition={definition} data={columns as uPlot.AlignedData} />}
+      {(data !== undefined || error === undefined) && (
+        <Chart definition={definition} data={columns as uPlot.AlignedData} />
+      )}
+      <Failure error={error} />
     </Card>
   );
 }

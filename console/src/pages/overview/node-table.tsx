@@ -10,21 +10,27 @@ import type { NodeColors } from './ring.js';
 const ACTIONS = [
   {
     label: 'Fail over',
-    state: 'up',
+    states: ['up', 'suspect'],
     method: 'POST',
     path: 'failover',
     effect: 'Other replicas become the primaries of its partitions. The node keeps its data.',
   },
   {
     label: 'Drain',
-    state: 'up',
+    states: ['up', 'suspect'],
     method: 'POST',
     path: 'drain',
     effect:
       'All its partitions move to other nodes, which need the memory for them. The node can be stopped afterwards.',
   },
-  { label: 'Undrain', state: 'draining', method: 'DELETE', path: 'drain', effect: 'Partitions move back to the node.' },
-] as const;
+  {
+    label: 'Undrain',
+    states: ['draining'],
+    method: 'DELETE',
+    path: 'drain',
+    effect: 'Partitions move back to the node.',
+  },
+];
 
 interface NodeTableProps {
   readonly cluster: Cluster;
@@ -70,7 +76,7 @@ export function NodeTable({ cluster, colors, onChange }: NodeTableProps): ReactN
 }
 
 function NodeActions({ node, onChange }: { readonly node: ClusterNode; readonly onChange: () => void }): ReactNode {
-  return ACTIONS.filter(({ state }) => state === node.state).map(({ label, method, path, effect }) => (
+  return ACTIONS.filter(({ states }) => states.includes(node.state)).map(({ label, method, path, effect }) => (
     <DialogButton
       key={label}
       label={label}
