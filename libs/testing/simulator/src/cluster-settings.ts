@@ -32,6 +32,8 @@ export interface ClusterSettings {
   readonly hasSingleStore: boolean;
   /** Of the store `default`: at which clients read and write. */
   readonly consistency: Level;
+  /** Whether the store needs a majority for a failover even at the level ONE. */
+  readonly isSafe?: boolean;
   /** Whether that store has a change feed. */
   readonly hasChanges: boolean;
   /** When storage nodes force their logs to the disk; undefined where they have none, and a crash takes what they hold. */
@@ -148,6 +150,7 @@ export function coordinatorSettings(
         replicas: settings.replicas,
         replicaStalenessMs: settings.replicaStalenessMs,
         consistency: CONSISTENCY[settings.consistency],
+        ...(settings.isSafe === true && { failover: 'safe' }),
         changes: settings.hasChanges ? 'keys' : 'off',
         filter: {
           enabled: true,

@@ -85,7 +85,7 @@ export interface ClusterPlan {
   readonly hasSingleStore: boolean;
   /** Whether every other client only reads, all of them through the last gateway, which the others leave to them. */
   readonly hasReaders: boolean;
-  /** Whether clients use the level ONE although storage nodes keep their logs. */
+  /** Whether clients use the level ONE, on a `safe` store whose storage nodes keep their logs. */
   readonly isAtOne?: boolean;
   readonly locks?: LockTimes;
   /** When these logs are forced to the disk; but for `always` storage nodes do not lose their power. */

@@ -376,6 +376,8 @@ function settingsOf(plan: ClusterPlan): ClusterSettings {
     tuning,
     locks,
     ...(isKept && { consistency: isAtOne === true ? 'ONE' : 'QUORUM', storageSync: sync }),
+    // After a takeover without a majority, a transaction may tear.
+    ...(isAtOne === true && { isSafe: true }),
     ...(copies > 1 && { replicas: copies, heartbeatMs: HEARTBEAT_MS / 2 }),
   };
 }
