@@ -10,20 +10,13 @@ import { ROOT } from '../support/source-tree.js';
 export type Manifest = Record<string, any>;
 type Texts = Record<string, string>;
 
-const HELM = process.env['HELM'];
-
-/** A suite that needs the Helm 3.14 or newer that HELM names. Without it, one test says what is missing. */
-export function describeWithHelm(title: string, suite: () => void): void {
-  describe(title, () => {
-    if (HELM !== undefined) suite();
-    else it('needs the path of helm in HELM, and checks nothing without it', () => expect(HELM).toBeUndefined());
-  });
-}
+/** Helm 3.14 or newer. */
+const HELM = process.env['HELM'] ?? 'helm';
 
 export function helm(folder: string, command: readonly string[], values: object): Program['exited'] {
   writeFileSync(join(folder, 'values.json'), JSON.stringify(values));
   const args = [...command, join(ROOT, 'infra/helm'), '--namespace', 'cache', '--values', 'values.json'];
-  return runProgram([HELM ?? 'helm', ...args], folder, { KUBECONFIG: '/dev/null' });
+  return runProgram([HELM, ...args], folder, { KUBECONFIG: '/dev/null' });
 }
 
 export async function render(folder: string, values: object): Promise<Manifest[]> {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram } from '../support/programs.js';
 import { ROOT } from '../support/source-tree.js';
-import { describeWithHelm, helm, preparePod, render, userSecrets, workload, type Manifest } from './helm-chart.js';
+import { helm, preparePod, render, userSecrets, workload, type Manifest } from './helm-chart.js';
 
 const ROLES = ['coordinator', 'storage-node', 'gateway'];
 const EXTERNAL = ['nats://a.example:4222', 'nats://b.example:4222'];
@@ -39,7 +39,7 @@ const VARIANTS: Record<string, [values: object, gatewayEnv: object]> = {
   ],
 };
 
-describeWithHelm('the Helm chart', () => {
+describe('the Helm chart', () => {
   let folder: string;
   let secrets: ReturnType<typeof userSecrets>;
   beforeAll(() => {

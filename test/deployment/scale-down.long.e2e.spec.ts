@@ -10,7 +10,7 @@ import { startProgram, type Program } from '../support/programs.js';
 import { ServiceProcess, type Role } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
-import { describeWithHelm, preparePod, render, userSecrets, type Manifest } from './helm-chart.js';
+import { preparePod, render, userSecrets, type Manifest } from './helm-chart.js';
 
 const KEYS = Array.from({ length: 2_000 }, (_, index) => `key:${index}`);
 const STORES = ['default', 'single'];
@@ -36,7 +36,7 @@ const valuesFor = (replicas: number, more: object = {}): object => ({
   ...more,
 });
 
-describeWithHelm('scaling the chart down', () => {
+describe('scaling the chart down', () => {
   let folder: string;
   let secrets: ReturnType<typeof userSecrets>;
   let services: ServiceProcess[] = [];
