@@ -16,7 +16,7 @@ describe('an attempt', () => {
   it('is rejected if it is truncated, has an unknown mode, or names no valid gateway', () => {
     const trailer = trailerOf();
     const truncated = Array.from(trailer, (_, length) => trailer.subarray(0, length));
-    for (const bad of [...truncated, trailer.with(0, 42), trailer.with(1, 4), trailerOf({ gatewayId: 'a.b' })]) {
+    for (const bad of [...truncated, trailer.with(0, 42), trailer.with(1, 5), trailerOf({ gatewayId: 'a.b' })]) {
       expect(() => decode(bad)).toThrow(DecodeError);
     }
   });
