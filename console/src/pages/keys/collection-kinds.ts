@@ -34,9 +34,9 @@ export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> 
     row: fieldRow,
     inputs: ['Field', 'Value'],
     add: (inputs) => edit('HSET', ...inputs),
-    change: ([field], value) => edit('HSET', field, value),
+    change: ([field], value) => edit('HSETEX', utf8('KEEPTTL'), utf8('FIELDS'), utf8('1'), field, value),
     remove: ([field]) => edit('HDEL', field),
-    addNote: 'If the field exists, its value is replaced.',
+    addNote: 'If the field exists, its value is replaced and its expiry is removed.',
   },
   list: {
     columns: ['Index', 'Value'],
@@ -47,7 +47,8 @@ export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> 
     remove: ([, value]) => edit('LREM', utf8('1'), value),
     addNote: 'The value is appended to the list.',
     changeNote: 'This replaces the element that has this index when you save, even if the list has changed.',
-    removeNote: 'The first element with this value is removed.',
+    removeNote:
+      'Removal is by value, not by index. If the list has this value more than once, the occurrence with the lowest index is removed, which may not be the row that you chose.',
   },
   set: {
     columns: ['Member'],

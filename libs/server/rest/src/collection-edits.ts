@@ -7,7 +7,7 @@ import { bytesOf, textOfBytes } from './batch-text.js';
 import { invalidField } from './problem.js';
 
 /** Each of these has exactly one key, as its first argument, and replies with a single value. */
-export const EDIT_COMMANDS = 'HSET HDEL LPUSH RPUSH LSET LREM SADD SREM ZADD ZREM XADD XDEL'.split(' ');
+export const EDIT_COMMANDS = 'HSET HSETEX HDEL LPUSH RPUSH LSET LREM SADD SREM ZADD ZREM XADD XDEL'.split(' ');
 export const MAX_EDIT_ARGUMENTS = 1000;
 
 const ARGUMENTS = { message: `a list of 1 to ${MAX_EDIT_ARGUMENTS} texts` };
