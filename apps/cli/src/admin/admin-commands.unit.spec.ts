@@ -165,6 +165,7 @@ describe('status, nodes and stores', () => {
       /^Health +critical\n.*Storage nodes +1 of 2 up\n.*Keys +20\nMemory +2.0KiB of 2.0MiB\n/s,
     );
     expect(printed.stdout).toMatch(/^c1 +coordinator\* .*\ns1 +storage-node +up +- +a\\u001b\[2J /m);
+    expect(printed.stderr).toContain('The key count may be partial');
     expect(printed.stdout).toMatch(/^default .* 20 .* 25.0% /m);
     expect(printed.stdout.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
   });

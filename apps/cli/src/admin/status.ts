@@ -48,6 +48,9 @@ export async function showStatus({ gateway, output }: AdminContext): Promise<num
     ...findings.map(({ severity, problem }) => `${severity}: ${problem}`),
     ...(status.health === 'ok' ? [] : ['Run "hypercache doctor" to see what to do.']),
   ]);
+  if (status.storage_nodes !== null && status.storage_nodes.up < status.storage_nodes.total) {
+    output.note('The key count may be partial, because a storage node is down.');
+  }
   return status.health === 'ok' ? EXIT_CODES.ok : EXIT_CODES.problem;
 }
 

@@ -37,6 +37,7 @@ export async function showStores({ gateway, output }: AdminContext): Promise<num
   output.result({ stores }, tableLines(COLUMNS, stores));
   const errors = new Set(stores.flatMap((store) => store['statistics_error'] ?? []));
   for (const error of errors) output.note(`The statistics are missing: ${String(error)}`);
+  if (errors.size > 0 && keys !== null) output.note('The key counts may be partial.');
   return errors.size === 0 ? EXIT_CODES.ok : EXIT_CODES.problem;
 }
 
