@@ -1,4 +1,13 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
@@ -17,6 +26,7 @@ const LATER_MS = 4_000_000_000_000;
 const LIBRARY = "#!lua name=one\nredis.register_function('one', function() return 1 end)";
 /** Six such elements make a collection that is written in two pieces. */
 const LONG = 'x'.repeat(110_000);
+const RESTORE_RIGHTS = '+@read +@write +@connection +store +hstats +acl|whoami +acl|dryrun';
 const SIX = [1, 2, 3, 4, 5, 6];
 
 let folder: string;
@@ -144,6 +154,37 @@ describe('import', () => {
     expect([target.call('GET first'), existsSync(stateFile)]).toEqual(['$7\r\nchanged\r\n', false]);
   });
 
+  it('starts again on resume if the target was flushed', async () => {
+    const target = new Rig();
+    const path = rdbFile([
+      [0, 'first', '1', LATER_MS],
+      [1, 'second', '1'],
+    ]);
+    target.fault = (request, replies) => (request.includes('second') ? '-OOM no room\r\n' : replies);
+    await expect(importFile(target, path)).rejects.toThrow('--resume');
+    target.fault = (_, replies) => replies;
+    target.call('FLUSHALL');
+    await importFile(target, path, { resume: true, verify: true });
+    expect(target.output).toMatch(/lacks keys that were imported earlier.*Verified 2 keys/s);
+  });
+
+  it('warns if the source lacks the chosen database', async () => {
+    const target = new Rig();
+    await importFile(target, rdbFile([[0, 'a', '1']]), { database: 7, verifyOnly: true });
+    expect(target.output).toContain('The source has no keys in database 7.');
+  });
+
+  it('does not let the default TTL expire a collection between its pieces', async () => {
+    const [source, target] = [withEveryType(LONG), new Rig()];
+    target.call('STORE CREATE short TTL 30');
+    target.fault = (_, replies) => {
+      target.advance(50);
+      return replies;
+    };
+    await importLive(target, source, { store: 'short', database: 0, verify: true });
+    expect(target.output).toContain('Verified 5 keys');
+  });
+
   it('says what was imported when the source dies', async () => {
     const [source, target] = [withEveryType(), new Rig()];
     source.fault = (request, replies) => (request.includes('text') ? undefined : replies);
@@ -244,6 +285,74 @@ describe('backup and restore', () => {
     expect([target.call('EXISTS extra'), target.call('ACL LIST').includes('shop off')]).toEqual([':0\r\n', true]);
     await restore(target, path, { overwrite: true, replaceUsers: true });
     expect(target.call('ACL LIST')).toBe(source.call('ACL LIST'));
+  });
+
+  it('restart the idle time of sessions, and keep their own expiries and the end of MAXTTL', async () => {
+    const rig = new Rig();
+    rig.call('STORE CREATE web TYPE session IDLE 1000 MAXTTL 0', 'SELECT web', 'SET a 1', `SET b 1 PXAT ${LATER_MS}`);
+    rig.call(`STORE CREATE capped TYPE session IDLE 1000 MAXTTL ${LATER_MS / 2}`, 'SELECT capped', 'SET c 1');
+    const expiries = () => [
+      ...['a', 'b', 'absent'].map((key) => rig.call('SELECT web', `HC.PEXPIRETIME ${key}`)),
+      rig.call('SELECT capped', 'HC.PEXPIRETIME c'),
+    ];
+    const before = expiries();
+    expect(before).toEqual([':-1\r\n', `:${LATER_MS}\r\n`, ':-2\r\n', expect.stringMatching(/^:\d{13}/)]);
+    const path = join(folder, 'all');
+    await runBackup(rig.job, path, []);
+    rig.advance(3_000);
+    await restore(rig, path, { overwrite: true, verify: true });
+    expect(expiries()).toEqual(before);
+    for (let i = 0; i < 4; i++) {
+      rig.advance(400);
+      expect(rig.call('SELECT web', 'GET a')).toBe('$1\r\n1\r\n');
+    }
+  });
+
+  it('do not drop a store unnoticed, or without the right to create it', async () => {
+    const rig = new Rig();
+    const path = join(folder, 'all');
+    rig.call('STORE CREATE cat');
+    await runBackup(rig.job, path, ['cat']);
+    await restore(rig, path);
+    expect(rig.output).toContain('The empty store cat was dropped and recreated');
+    expect(rig.call('STORE ALTER cat HISTORY 60000')).toBe('+OK\r\n');
+    await expect(restore(rig, path)).rejects.toThrow(/cat keeps a history.*Nothing was changed/);
+
+    const overwriteAs = (rules: string) => {
+      rig.call(`ACL SETUSER loader reset on >secret ${rules}`);
+      const server = { ...rig.server, user: 'loader', password: 'secret' };
+      return runRestore({ ...rig.job, server }, path, { stores: [], replicas: new Map(), overwrite: true });
+    };
+    rig.call('SELECT cat', 'SET a 1');
+    await expect(overwriteAs('~* +@all -store|create')).rejects.toThrow(/store\|create.*Nothing was changed/);
+    await expect(overwriteAs('~* +@all -restore')).rejects.toThrow(/'restore'.*Nothing was changed/);
+    expect(rig.call('SELECT cat', 'EXISTS a')).toBe(':1\r\n');
+    await overwriteAs(`~* ${RESTORE_RIGHTS}`);
+
+    rig.fault = (request, replies) => {
+      if (request.includes('DROP') && !request.includes('DRYRUN')) rig.call('ACL SETUSER loader -store|create');
+      return replies;
+    };
+    await expect(overwriteAs('~* +@all')).rejects.toThrow('The previous store cat was already dropped.');
+  });
+
+  it('restore everything with the documented rights', async () => {
+    const [source, target] = [withEveryType(), new Rig()];
+    const path = join(folder, 'all');
+    source.call('STORE CREATE cat TTL 60000', 'SELECT cat', 'SET a 1', 'PERSIST a', 'ACL SETUSER shop');
+    await runBackup(source.job, path, []);
+    target.call(`ACL SETUSER loader on >secret ~* ${RESTORE_RIGHTS} +function +acl|list +acl|setuser`);
+    const server = { ...target.server, user: 'loader', password: 'secret' };
+    await runRestore({ ...target.job, server }, path, { stores: [], replicas: new Map(), verify: true });
+    expect(target.output).toContain('Restored 7 keys, 2 stores, 2 users and 1 function library');
+  });
+
+  it('write only regular files', async () => {
+    const rig = new Rig();
+    symlinkSync('elsewhere', join(folder, 'link'));
+    for (const path of [folder, join(folder, 'link')]) {
+      await expect(runBackup(rig.job, path, [])).rejects.toThrow('is not a regular file. No file was written.');
+    }
   });
 
   it('change nothing if the file is damaged anywhere', async () => {

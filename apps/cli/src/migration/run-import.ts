@@ -8,6 +8,7 @@ import { counted, type Place, withSentence } from './messages.js';
 import { type Source, totalKeys } from './sources/source.js';
 import { checkStoreNames, listStores, type StoreFields } from './store-definitions.js';
 import { KeyCopy, loadLibraries, StoreEvicts } from './target/copy-keys.js';
+import { hasLostKeys } from './target/sample-keys.js';
 import { verifyKeys } from './target/verify-keys.js';
 
 const STATE_INTERVAL_MS = 1_000;
@@ -44,8 +45,11 @@ export async function runImport(job: Job, options: ImportOptions): Promise<void>
     checkStoreNames([options.store], stores, job.server.name);
     source = await options.openSource();
     const ends = { source: placed(source, options), target, stores };
+    if (options.database !== undefined && totalKeys(ends.source) === 0) {
+      job.reporter.warn(`The source has no keys in database ${options.database}.`);
+    }
     if (options.verifyOnly !== true) {
-      const start = await startOf(job, source, options);
+      const start = await startOf(job, ends, options);
       if (options.skipFunctions !== true) await loadLibraries(target, source.libraries);
       isWriting = true;
       await importKeys(job, ends, start, options);
@@ -88,7 +92,8 @@ function placed(source: Source, { database, store }: ImportOptions): Source {
 
 type Start = Omit<ImportState, 'position'> & { readonly position?: string };
 
-async function startOf({ server, reporter }: Job, { identity }: Source, options: ImportOptions): Promise<Start> {
+async function startOf({ server, reporter }: Job, { source, target }: Ends, options: ImportOptions): Promise<Start> {
+  const { identity } = source;
   const { sourceName, database, store, stateFile } = options;
   const chosen = database === undefined ? sourceName : `database ${database} of ${sourceName}`;
   const subject = `${chosen} into the store ${store} at ${server.name}`;
@@ -97,8 +102,11 @@ async function startOf({ server, reporter }: Job, { identity }: Source, options:
     throw new ToolError(`${stateFile} belongs to the import of ${saved.subject}; delete it, or pass --state-file`);
   }
   if (options.resume === true) {
-    if (saved?.identity === identity) return saved;
-    const reason = saved === undefined ? `${stateFile} does not exist` : 'The source has changed or restarted';
+    let reason: string;
+    if (saved === undefined) reason = `${stateFile} does not exist`;
+    else if (saved.identity !== identity) reason = 'The source has changed or restarted';
+    else if (await hasLostKeys(source, target, saved.keys)) reason = 'The target lacks keys that were imported earlier';
+    else return saved;
     reporter.warn(`${reason}, so the import starts from the beginning.`);
   }
   await removeState(stateFile);

@@ -15,6 +15,7 @@ export interface StoreFields {
   readonly default_ttl_ms: number;
   readonly idle_ttl_ms: number;
   readonly max_ttl_ms: number;
+  readonly history_ms: number;
   /** Prefixes and their TTLs, alternating. */
   readonly ttl_prefixes: readonly (string | number)[];
   readonly together: readonly string[];

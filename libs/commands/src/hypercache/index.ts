@@ -7,6 +7,7 @@ import { hcFiltercopy } from './hc-filtercopy.js';
 import { hcGet } from './hc-get.js';
 import { hcLastcheckpoint } from './hc-lastcheckpoint.js';
 import { hcNodestats } from './hc-nodestats.js';
+import { hcPexpiretime } from './hc-pexpiretime.js';
 import { hcResetstat } from './hc-resetstat.js';
 import { hcSave } from './hc-save.js';
 import { hcSet } from './hc-set.js';
@@ -21,6 +22,7 @@ import { hstats } from './hstats.js';
 export const HYPERCACHE_COMMANDS: readonly Command[] = [
   hcGet,
   hentry,
+  hcPexpiretime,
   hcSet,
   hcAwaitreplicas,
   hcDel,

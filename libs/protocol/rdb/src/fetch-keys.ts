@@ -22,6 +22,8 @@ export interface FetchOptions {
   readonly readsPieces: boolean;
   /** False for servers before Redis 7.0, which report only the remaining time. */
   readonly hasExpireTime: boolean;
+  /** Reads each key's own expiry from HyperCache. PEXPIRETIME reports the end of the idle timeout if that is earlier. */
+  readonly ignoresIdleTimeout?: boolean;
   readonly wallMs: () => number;
 }
 
@@ -60,7 +62,11 @@ export function* planFetch(keys: readonly Uint8Array[]): Fetch<KeyGroup[]> {
 
 /** Returns one result per key, which is undefined if the key does not exist. Throws a `FetchError`. */
 export function* fetchKeys({ keys, isLarge }: KeyGroup, options: FetchOptions): Fetch<(FetchedKey | undefined)[]> {
-  const expiryOf = (key: Uint8Array): Words => [options.hasExpireTime ? 'PEXPIRETIME' : 'PTTL', key];
+  const redisCommand = options.hasExpireTime ? 'PEXPIRETIME' : 'PTTL';
+  const expiryOf = (key: Uint8Array): Words => [
+    options.ignoresIdleTimeout === true ? 'HC.PEXPIRETIME' : redisCommand,
+    key,
+  ];
   let [key] = keys;
   try {
     if (isLarge && options.readsPieces) {

@@ -2,6 +2,7 @@
 import { listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import type { Connection } from '../connection.js';
+import { withSentence } from '../messages.js';
 import type { Reporter } from '../reporter.js';
 import { changeableOptions, fixedOptions, listStores, prefixOptions, type StoreFields } from '../store-definitions.js';
 
@@ -19,7 +20,11 @@ export async function restoreStore(
   const options = [...changeableOptions(wanted), ...prefixOptions(wanted)];
   if (name !== 'default' || existing === undefined) {
     if (existing !== undefined) await change(target, ['STORE', 'DROP', name], false);
-    return change(target, ['STORE', 'CREATE', name, ...options, ...fixedOptions(wanted)], true);
+    return change(target, ['STORE', 'CREATE', name, ...options, ...fixedOptions(wanted)], true).catch(
+      (error: unknown) => {
+        throw existing === undefined ? error : withSentence(error, `The previous store ${name} was already dropped.`);
+      },
+    );
   }
   const alter = (words: readonly string[]): Promise<unknown> =>
     target.call(['STORE', 'ALTER', name, ...words], undefined, `STORE ALTER ${name}`);

@@ -17,7 +17,8 @@ export async function runBackup(job: Job, path: string, storeNames: readonly str
     const manifest = await readManifest(connection, storeNames);
     const places = manifest.stores.flatMap(({ name }) => placesOf(name));
     await checkSeesAllKeys(connection, places);
-    const source = await hyperCacheSource(connection, places);
+    const idleStores = manifest.stores.filter((store) => store.idle_ttl_ms > 0).map(({ name }) => name);
+    const source = await hyperCacheSource(connection, places, idleStores);
     let count = 0;
     async function* batches(): AsyncGenerator<BackupKeys> {
       for await (const batch of readKeys(source, 'Backing up', job)) {

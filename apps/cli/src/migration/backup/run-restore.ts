@@ -10,6 +10,7 @@ import { KeyCopy, loadLibraries } from '../target/copy-keys.js';
 import { verifyKeys } from '../target/verify-keys.js';
 import type { Manifest } from './backup-file.js';
 import { type Backup, openBackup } from './backup-source.js';
+import { checkRights } from './restore-rights.js';
 import { restoreStore, restoreUsers } from './restore-definitions.js';
 import { contentsText } from './run-backup.js';
 
@@ -42,7 +43,11 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
     target = await Connection.open(job.server, job);
     const existing = await listStores(target);
     checkDefaultReplicas(existing, options);
-    if (options.overwrite !== true) await checkEmpty(target, existing, plan);
+    await checkRights(target, existing, plan);
+    if (options.overwrite !== true) {
+      await checkEmpty(target, existing, plan);
+      checkKeepsHistories(target, existing, plan);
+    }
     isChanging = true;
     await restore(job, { backup, plan, target, existing }, options);
   } catch (error) {
@@ -84,6 +89,15 @@ async function checkEmpty(target: Connection, existing: readonly StoreFields[], 
   }
 }
 
+/** A store without keys can still have a history. Dropping the store deletes it, and so does a shorter HISTORY. */
+function checkKeepsHistories(target: Connection, existing: readonly StoreFields[], plan: Manifest): void {
+  for (const { name, history_ms: historyMs } of existing) {
+    const wanted = plan.stores.find((store) => store.name === name);
+    if (wanted === undefined || historyMs <= (name === 'default' ? wanted.history_ms : 0)) continue;
+    throw target.failure(`the store ${name} keeps a history, which the restore would delete; --overwrite allows that`);
+  }
+}
+
 interface Restore {
   readonly backup: Backup;
   readonly plan: Manifest;
@@ -98,12 +112,11 @@ async function restore(job: Job, { backup, plan, target, existing }: Restore, op
   try {
     for (const store of plan.stores) {
       job.signal.throwIfAborted();
-      await restoreStore(
-        target,
-        store,
-        existing.find(({ name }) => name === store.name),
-        reporter,
-      );
+      const previous = existing.find(({ name }) => name === store.name);
+      await restoreStore(target, store, previous, reporter);
+      if (previous !== undefined && store.name !== 'default' && options.overwrite !== true) {
+        reporter.warn(`The empty store ${store.name} was dropped and recreated with the settings in the backup.`);
+      }
     }
     if (plan.libraries.length > 0) {
       await target.call(['FUNCTION', 'FLUSH']);

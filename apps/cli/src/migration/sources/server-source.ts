@@ -32,8 +32,15 @@ export interface RedisSourceOptions extends ConnectionOptions {
   readonly warn: (text: string) => void;
 }
 
-/** Reads the given places of HyperCache. The caller closes the connection. */
-export async function hyperCacheSource(connection: Connection, places: readonly Place[]): Promise<Source> {
+/**
+ * Reads the given places of HyperCache. The caller closes the connection. In `idleStores`, the expiries of keys ignore
+ * the idle timeout.
+ */
+export async function hyperCacheSource(
+  connection: Connection,
+  places: readonly Place[],
+  idleStores: readonly string[] = [],
+): Promise<Source> {
   const parts: Part[] = [];
   for (const place of places) parts.push({ connection, place, keys: Number(await connection.call(['DBSIZE'], place)) });
   return {
@@ -41,7 +48,12 @@ export async function hyperCacheSource(connection: Connection, places: readonly 
     sizes: parts,
     libraries: [],
     expiryPrecisionMs: 0,
-    batches: (position) => scanParts(parts, HYPERCACHE_FETCH, position),
+    batches: (position) =>
+      scanParts(
+        parts,
+        ({ store }) => ({ ...HYPERCACHE_FETCH, ignoresIdleTimeout: idleStores.includes(store) }),
+        position,
+      ),
     close: () => undefined,
   };
 }
@@ -70,7 +82,7 @@ export async function openRedisSource(server: Server, options: RedisSourceOption
       libraries: await librariesIfAny(nodes[0], options.warn),
       expiryPrecisionMs: hasExpireTime ? 0 : RELATIVE_EXPIRY_PRECISION_MS,
       async *batches(position) {
-        yield* scanParts(parts, { readsPieces: isHyperCache, hasExpireTime, wallMs: Date.now }, position);
+        yield* scanParts(parts, () => ({ readsPieces: isHyperCache, hasExpireTime, wallMs: Date.now }), position);
         if ((await layout()) === layoutAtStart) return;
         throw first.failure('the source has restarted or moved slots meanwhile, so keys may have been missed');
       },
@@ -123,7 +135,11 @@ async function partsOf(connection: Connection): Promise<Part[]> {
 }
 
 /** A position is the index of a part and a cursor in it. */
-async function* scanParts(parts: readonly Part[], options: FetchOptions, position = '0 0'): AsyncGenerator<Batch> {
+async function* scanParts(
+  parts: readonly Part[],
+  optionsOf: (place: Place) => FetchOptions,
+  position = '0 0',
+): AsyncGenerator<Batch> {
   let index = Number(position.split(' ')[0]);
   let cursor = position.split(' ')[1];
   while (index < parts.length) {
@@ -133,7 +149,9 @@ async function* scanParts(parts: readonly Part[], options: FetchOptions, positio
     if (cursor === '0') index++;
     const groups = await connection.fetch(planFetch(page.keys), place);
     for (const group of groups) {
-      const keys = (await connection.fetch(fetchKeys(group, options), place)).filter((key) => key !== undefined);
+      const keys = (await connection.fetch(fetchKeys(group, optionsOf(place)), place)).filter(
+        (key) => key !== undefined,
+      );
       yield { place, keys, position: group === groups.at(-1) ? `${index} ${cursor}` : undefined };
     }
   }

@@ -66,7 +66,7 @@ export class KeyWriter {
     await this.run(place, key, [['DEL', key]]);
     for (const unit of piecesOf(key, value)) {
       this.signal.throwIfAborted();
-      await this.run(place, key, unit);
+      await this.run(place, key, this.storesWithTtls.has(place.store) ? withPersist(key, unit) : unit);
     }
     const count = Number((await this.run(place, key, [[COUNT_COMMANDS[value.type], key]]))[0]);
     const lasting =
@@ -84,6 +84,15 @@ export class KeyWriter {
   private refusal(place: Place, key: Uint8Array, problem: string): Error {
     return this.target.failure(`cannot write ${keyAt(key, place)}: ${problem}`);
   }
+}
+
+/**
+ * Removes the store's default TTL right after the first command that can create the key, so that the key cannot expire
+ * between pieces. Every piece needs this, because a hash is deleted if all its fields so far have expired.
+ */
+function withPersist(key: Uint8Array, unit: Unit): Unit {
+  const creating = unit.findIndex(([command]) => command !== 'DEL' && command !== 'LTRIM');
+  return unit.toSpliced(creating + 1, 0, ['PERSIST', key]);
 }
 
 function firstError(replies: readonly RespValue[]): string | undefined {
