@@ -165,8 +165,9 @@ export const SCENARIOS: readonly Scenario[] = [
       for (const reply of sent) counts[reply.wait().outcome]++;
       cluster.network.interfere = undefined;
       const total = Number(stage.ask(client, get('c')).answers[0]);
-      stage.demand(counts.ok > 60 && counts.failed === 0, `outcomes: ${JSON.stringify(counts)}`);
-      stage.demand(total >= counts.ok && total <= counts.ok + counts.unknown, `${total} of ${JSON.stringify(counts)}`);
+      // The node reports an overtaken frame as missed, so its commands fail definitely instead of timing out.
+      stage.demand(counts.ok > 60 && counts.unknown === 0, `outcomes: ${JSON.stringify(counts)}`);
+      stage.demand(total === counts.ok, `${total} of ${JSON.stringify(counts)}`);
     },
   },
   {
