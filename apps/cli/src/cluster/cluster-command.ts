@@ -16,15 +16,19 @@ const FOOTER = `
   SIGUSR2      restarts the processes that are down; send it to the "pid"
                in cluster.json
 
-No data is removed on exit. Starting with the same --data-dir resumes.`;
+No data is removed on exit. Starting with the same --data-dir resumes,
+with at least as many storage nodes as before.`;
 
 const FLAGS: readonly (readonly [flag: string, description: string])[] = [
+  ['--auto', 'choose the numbers of gateways and storage nodes and the memory limits to fit this machine'],
   ['--gateways <n>', `number of gateways (${PRESETS.gateways})`],
   ['--storage <n>', `number of storage nodes (${PRESETS.storage})`],
   ['--coordinators <n>', `number of coordinators; use 3 or 5 for fault tolerance (${PRESETS.coordinators})`],
   ['--rf <n>', `default replication factor of stores (${PRESETS.rf}, or the number of storage nodes if lower)`],
   ['--resp-port <port>', `Redis port of the first gateway; others count up; 0 for free ports (${PRESETS.respPort})`],
   ['--http-port <port>', `REST port of the first gateway; others count up; 0 for free ports (${PRESETS.httpPort})`],
+  ['--shared-port', 'all gateways listen on the same Redis and REST ports (default with --auto, where supported)'],
+  ['--no-shared-port', 'each gateway listens on its own ports'],
   ['--nats-port <port>', `port of the nats-server; 0 for a free port (${PRESETS.natsPort})`],
   ['--host <address>', `addresses to listen on, separated by commas (${PRESETS.host})`],
   ['--name <name>', `name of the cluster (${PRESETS.name})`],

@@ -2,12 +2,13 @@
 import { join, resolve } from 'node:path';
 import type { MemberOptions } from '#libs/server/launcher';
 import { parseInteger, UsageError, type IntegerRange } from '../usage-error.js';
+import { MAX_PROCESSES } from './sizing.js';
 
 export const LOG_LEVELS = ['ERROR', 'WARN', 'INFO', 'DEBUG', 'TRACE'];
 const MAX_PORT = 65_535;
 const CLUSTER_NAME = /^[A-Za-z0-9_-]{1,64}$/;
 const PORTS: IntegerRange = { min: 0, max: MAX_PORT };
-const PROCESSES: IntegerRange = { min: 1, max: 64 };
+const PROCESSES: IntegerRange = { min: 1, max: MAX_PROCESSES };
 const COORDINATORS: IntegerRange = { min: 1, max: 15 };
 const REPLICAS: IntegerRange = { min: 1, max: 8 };
 
@@ -28,7 +29,17 @@ export const PRESETS = {
 /** The flags as they were typed. */
 export type ClusterFlags = { readonly [Name in keyof typeof PRESETS | 'join' | 'dataDir']?: string } & {
   readonly restart?: boolean;
+  readonly auto?: boolean;
+  readonly sharedPort?: boolean;
 };
+
+/** The size that the flags ask for, before defaults. Neither `--auto` nor the data folder overrides these values. */
+interface GivenSize {
+  readonly gateways: number | undefined;
+  readonly storage: number | undefined;
+  readonly replicationFactor: number | undefined;
+  readonly sharedPort: boolean | undefined;
+}
 
 /** The inputs that are not flags. */
 export interface ClusterContext {
@@ -46,6 +57,8 @@ export type ClusterOptions = MemberOptions &
     /** An absolute path, or undefined for a temporary folder. */
     readonly dataDir: string | undefined;
     readonly restart: boolean;
+    readonly auto: boolean;
+    readonly given: GivenSize;
   };
 
 /** Throws a UsageError that lists every invalid flag. */
@@ -54,14 +67,20 @@ export function parseClusterOptions(flags: ClusterFlags, context: ClusterContext
   const integer = (flag: string, text: string | undefined, range: IntegerRange): number | undefined =>
     text === undefined ? undefined : parseInteger(flag, text, range, problems);
   const respPort = integer('--resp-port', flags.respPort, PORTS) ?? PRESETS.respPort;
-  const storage = integer('--storage', flags.storage, PROCESSES) ?? PRESETS.storage;
+  const given: GivenSize = {
+    storage: integer('--storage', flags.storage, PROCESSES),
+    gateways: integer('--gateways', flags.gateways, PROCESSES),
+    replicationFactor: integer('--rf', flags.rf, REPLICAS),
+    sharedPort: flags.sharedPort,
+  };
+  const storage = given.storage ?? PRESETS.storage;
   const defaultDataDir = respPort === 0 ? undefined : join(context.workingDirectory, 'data', `cluster-${respPort}`);
   const options: ClusterOptions = {
     ...context,
-    gateways: integer('--gateways', flags.gateways, PROCESSES) ?? PRESETS.gateways,
+    gateways: given.gateways ?? PRESETS.gateways,
     storage,
     coordinators: integer('--coordinators', flags.coordinators, COORDINATORS) ?? PRESETS.coordinators,
-    replicationFactor: integer('--rf', flags.rf, REPLICAS) ?? Math.min(PRESETS.rf, storage),
+    replicationFactor: replicationFactorOf(given, storage),
     join: integer('--join', flags.join, PROCESSES) ?? 0,
     respPort,
     httpPort: integer('--http-port', flags.httpPort, PORTS) ?? PRESETS.httpPort,
@@ -71,10 +90,36 @@ export function parseClusterOptions(flags: ClusterFlags, context: ClusterContext
     logLevel: (flags.logLevel ?? PRESETS.logLevel).toUpperCase().replace(/^WARNING$/, 'WARN'),
     dataDir: flags.dataDir === undefined ? defaultDataDir : resolve(flags.dataDir),
     restart: flags.restart === true,
+    auto: flags.auto === true,
+    sharedPort: given.sharedPort === true,
+    given,
   };
-  problems.push(...textProblems(options), ...portProblems(options));
+  if (options.auto && options.join > 0) problems.push('--auto sizes a whole cluster and cannot be used with --join');
+  problems.push(...textProblems(options));
+  // With --auto, the number of ports is known only after sizing.
+  if (!options.auto) problems.push(...portProblems(options));
   if (problems.length > 0) throw new UsageError(problems);
   return options;
+}
+
+/** Returns the options with another size. Throws a UsageError if the ports of that size overlap. */
+export function withSize(
+  options: ClusterOptions,
+  size: Pick<ClusterOptions, 'storage'> & Partial<Pick<ClusterOptions, 'gateways' | 'nodeMemoryBytes' | 'sharedPort'>>,
+): ClusterOptions {
+  const sized = { ...options, ...size, replicationFactor: replicationFactorOf(options.given, size.storage) };
+  const problems = portProblems(sized);
+  if (problems.length > 0) throw new UsageError(problems);
+  return sized;
+}
+
+/** The number of RESP ports, which is also the number of REST ports. */
+export function clientPortCount({ gateways, sharedPort }: ClusterOptions): number {
+  return sharedPort === true ? 1 : gateways;
+}
+
+function replicationFactorOf(given: GivenSize, storage: number): number {
+  return given.replicationFactor ?? Math.min(PRESETS.rf, storage);
 }
 
 function textProblems({ name, logLevel }: ClusterOptions): string[] {
@@ -87,7 +132,8 @@ function textProblems({ name, logLevel }: ClusterOptions): string[] {
 }
 
 /** Finds port ranges that overlap or exceed the highest port. */
-function portProblems({ gateways, respPort, httpPort, natsPort, natsUrl }: ClusterOptions): string[] {
+function portProblems(options: ClusterOptions): string[] {
+  const { gateways, respPort, httpPort, natsPort, natsUrl } = options;
   const owners = new Map<number, string>();
   const claim = (flag: string, first: number, count: number): string[] => {
     if (first === 0) return [];
@@ -99,8 +145,8 @@ function portProblems({ gateways, respPort, httpPort, natsPort, natsUrl }: Clust
     return [];
   };
   return [
-    ...claim('--resp-port', respPort, gateways),
-    ...claim('--http-port', httpPort, gateways),
+    ...claim('--resp-port', respPort, clientPortCount(options)),
+    ...claim('--http-port', httpPort, clientPortCount(options)),
     ...(natsUrl === undefined ? claim('--nats-port', natsPort, 1) : []),
   ];
 }

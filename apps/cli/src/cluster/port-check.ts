@@ -1,8 +1,13 @@
 /** Checks the fixed ports of a cluster before any process starts. */
+import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
-import { hostAndPort, usableAddresses } from '#libs/server/config';
+import { hostAndPort, usableAddresses, type ListenAddress } from '#libs/server/config';
 import { NATS_HOST } from '#libs/server/launcher';
-import type { ClusterOptions } from './cluster-options.js';
+import { clientPortCount, type ClusterOptions } from './cluster-options.js';
+
+/** Below the ranges from which outgoing connections and services take free ports, so that a port stays free until it is used. */
+const FREE_PORTS = { first: 12_000, end: 20_000 };
+const FREE_PORT_TRIES = 32;
 
 interface WantedPort {
   readonly host: string;
@@ -10,7 +15,10 @@ interface WantedPort {
   readonly flag: string;
 }
 
-/** Returns one line for each port that cannot be used. */
+/**
+ * Returns one line for each port that cannot be used. The check never shares a port, so it also finds the shared port of
+ * another cluster, whose connections the new gateways would otherwise take.
+ */
 export async function unavailablePorts(options: ClusterOptions): Promise<string[]> {
   const hosts = (await usableAddresses(options.host)).map(({ host }) => host);
   const problems: (string | undefined)[] = [];
@@ -19,12 +27,29 @@ export async function unavailablePorts(options: ClusterOptions): Promise<string[
   return problems.filter((problem) => problem !== undefined);
 }
 
-function fixedPorts(
-  { gateways, respPort, httpPort, natsPort, natsUrl }: ClusterOptions,
-  hosts: readonly string[],
-): WantedPort[] {
+/** Replaces a shared port of 0 with a free port, because each gateway would otherwise choose its own. */
+export async function withSharedPortsChosen(options: ClusterOptions): Promise<ClusterOptions> {
+  if (options.sharedPort !== true) return options;
+  const addresses = await usableAddresses(options.host);
+  const respPort = options.respPort || (await freePort(addresses, [options.httpPort, options.natsPort]));
+  const httpPort = options.httpPort || (await freePort(addresses, [respPort, options.natsPort]));
+  return { ...options, respPort, httpPort };
+}
+
+async function freePort(addresses: readonly ListenAddress[], taken: readonly number[]): Promise<number> {
+  for (let tries = 0; tries < FREE_PORT_TRIES; tries++) {
+    const port = randomInt(FREE_PORTS.first, FREE_PORTS.end);
+    let isFree = !taken.includes(port);
+    for (const { host } of addresses) isFree &&= (await tryListening({ host, port, flag: '' })) === undefined;
+    if (isFree) return port;
+  }
+  throw new Error('found no free port to share; check --host, or give --resp-port and --http-port');
+}
+
+function fixedPorts(options: ClusterOptions, hosts: readonly string[]): WantedPort[] {
+  const { respPort, httpPort, natsPort, natsUrl } = options;
   const wanted: WantedPort[] = [];
-  for (let index = 0; index < gateways; index++) {
+  for (let index = 0; index < clientPortCount(options); index++) {
     for (const host of hosts) {
       if (respPort !== 0) wanted.push({ host, port: respPort + index, flag: '--resp-port' });
       if (httpPort !== 0) wanted.push({ host, port: httpPort + index, flag: '--http-port' });

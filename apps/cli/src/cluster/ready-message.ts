@@ -39,7 +39,7 @@ export function readyMessage({ host: hostList, coordinators }: ClusterOptions, c
   const { processes, natsUrl, dataDir, startMs } = cluster;
   const gateways = processes.filter(({ role, state }) => role === 'gateway' && state === 'ready');
   const addresses = (name: 'resp' | 'http'): string =>
-    gateways.map(({ ports }) => hostAndPort(host, ports[name])).join(', ');
+    [...new Set(gateways.map(({ ports }) => hostAndPort(host, ports[name])))].join(', ');
   const counts = (['gateway', 'storage-node', 'coordinator'] as const).map((role) => countText(processes, role));
   const lines = [
     `Cluster ready in ${(startMs / 1000).toFixed(1)} s: RESP ${addresses('resp')}; REST ${addresses('http')}; ` +

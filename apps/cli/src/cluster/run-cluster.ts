@@ -3,24 +3,32 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ConfigError, loadConfig, portSharingProblem } from '#libs/server/config';
 import { findNatsServer } from '#libs/server/launcher';
 import { onStopSignal } from '../stop-signals.js';
+import { chooseSize, type SizeFacts } from './choose-size.js';
 import { storedClusterId } from './cluster-id.js';
 import type { ClusterOptions } from './cluster-options.js';
 import { clusterFilePath, runningClusterIn } from './data-folder.js';
 import { LocalCluster, type NatsSource } from './local-cluster.js';
-import { unavailablePorts } from './port-check.js';
+import { thisMachine } from './machine-size.js';
+import { unavailablePorts, withSharedPortsChosen } from './port-check.js';
+import { readStoredSize, writeStoredSize } from './stored-size.js';
 
 const CLUSTER_ID_BYTES = 16;
 
 /** Returns the exit code: 0 if every process stopped gracefully. */
-export async function runCluster(options: ClusterOptions): Promise<number> {
+export async function runCluster(requested: ClusterOptions): Promise<number> {
   try {
     const nats: NatsSource =
-      options.natsUrl === undefined ? { program: findNatsServer(process.env) } : { url: options.natsUrl };
-    await checkPreconditions(options);
+      requested.natsUrl === undefined ? { program: findNatsServer(process.env) } : { url: requested.natsUrl };
+    const { options: sized, notes } = chooseSize(requested, sizeFacts(requested));
+    await checkPreconditions(sized);
+    const options = await withSharedPortsChosen(sized);
+    for (const note of notes) console.log(note);
     const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'hypercache-cluster-'));
     mkdirSync(dataDir, { recursive: true });
+    writeStoredSize(dataDir, options);
     const clusterId = storedClusterId(dataDir) ?? randomBytes(CLUSTER_ID_BYTES).toString('hex');
     const cluster = new LocalCluster({ ...options, clusterId }, dataDir);
     onStopSignal(() => void cluster.stop(0));
@@ -34,6 +42,29 @@ export async function runCluster(options: ClusterOptions): Promise<number> {
   } catch (error) {
     for (const line of (error as Error).message.split('\n')) console.error(`cluster: ${line}`);
     return 1;
+  }
+}
+
+function sizeFacts(options: ClusterOptions): SizeFacts {
+  return {
+    machine: thisMachine(),
+    stored: options.dataDir === undefined ? undefined : readStoredSize(options.dataDir),
+    configuredNodeBytes: options.auto ? configuredNodeBytes(options) : undefined,
+    sharingProblem: portSharingProblem(),
+  };
+}
+
+/** Reads `memory.node_limit` as the services will, from their working directory. They also report an invalid configuration. */
+function configuredNodeBytes({ serviceFlags, workingDirectory }: ClusterOptions): number | undefined {
+  const ownDirectory = process.cwd();
+  process.chdir(workingDirectory);
+  try {
+    return loadConfig({ argv: serviceFlags, env: process.env, role: 'storage-node' }).memory.nodeLimit || undefined;
+  } catch (error) {
+    if (error instanceof ConfigError) return undefined;
+    throw error;
+  } finally {
+    process.chdir(ownDirectory);
   }
 }
 

@@ -5,6 +5,8 @@ export interface RespListenerOptions<Session> {
   readonly addresses: readonly BindAddress[];
   /** 0 picks a free port, which `start` returns. */
   readonly port: number;
+  /** Whether other processes that also set this option may listen on the port. */
+  readonly reusePort?: boolean;
   readonly handler: ClientSocketHandler<Session>;
   /** Unfinished TLS handshakes count as clients. */
   readonly maxClients: number;

@@ -287,6 +287,24 @@ describe('RespListener', () => {
     );
   });
 
+  (process.platform === 'linux' ? it : it.skip).each(['TCP', 'TLS'])('shares a %s port on request', async (kind) => {
+    const credentials = kind === 'TLS' ? selfSigned() : undefined;
+    const options = { reusePort: true, tls: credentials };
+    const [first, second] = [echoHandler(), echoHandler()];
+    const { listener, port } = await listen(first, options);
+    await listen(second, { ...options, port });
+    await expect(listen(echoHandler(), { port })).rejects.toThrow('is in use');
+    const ask = async (): Promise<void> => {
+      const peer = await connectTo(port, credentials?.cert);
+      peer.send(Buffer.from('ping'));
+      await until(() => peer.text === '+OK\r\n');
+    };
+    for (let i = 0; i < 40 && (first.sessions.length === 0 || second.sessions.length === 0); i++) await ask();
+    expect([first.sessions.length > 0, second.sessions.length > 0]).toEqual([true, true]);
+    await listener.close({ graceMs: 0 });
+    for (let i = 0; i < 4; i++) await ask();
+  });
+
   it('says what to do when the address is not of this machine', async () => {
     await expect(listen(echoHandler(), { addresses: [{ host: '192.0.2.1' }] })).rejects.toThrow(
       'is no address of this machine',

@@ -45,6 +45,7 @@ export class RespListener<Session> {
     this.server = new SocketServer({
       addresses: options.addresses,
       port: options.port,
+      reusePort: options.reusePort,
       socket: this.socketOptions(),
       tls: options.tls,
       hasRoom: () => this.server.openSockets < this.options.maxClients + MAX_REFUSALS,

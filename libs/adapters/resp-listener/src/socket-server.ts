@@ -32,6 +32,8 @@ export interface SocketServerOptions {
   readonly addresses: readonly BindAddress[];
   /** 0 picks a port that is free on the first address. */
   readonly port: number;
+  /** Whether other processes that also set this option may listen on the port (SO_REUSEPORT). */
+  readonly reusePort?: boolean | undefined;
   readonly socket: net.ServerOpts;
   readonly tls?: ServerTls | undefined;
   /** Called before the handshake. If it returns false, the connection is closed without a reply. */
@@ -93,10 +95,11 @@ export class SocketServer {
 
   private listen({ host, ipv6Only = false }: BindAddress, port: number): Promise<number> {
     const server = net.createServer(this.options.socket, this.accept);
+    const { reusePort = false } = this.options;
     return new Promise((resolve, reject) => {
       const onError = (error: NodeJS.ErrnoException): void => reject(new ListenError(host, port, error));
       server.once('error', onError);
-      server.listen({ host, port, ipv6Only: ipv6Only && net.isIPv6(host), backlog: BACKLOG }, () => {
+      server.listen({ host, port, ipv6Only: ipv6Only && net.isIPv6(host), reusePort, backlog: BACKLOG }, () => {
         server.off('error', onError);
         server.on('error', () => this.count('failedAccepts'));
         this.servers.push(server);

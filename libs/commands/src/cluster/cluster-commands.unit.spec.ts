@@ -30,6 +30,14 @@ describe('CLUSTER', () => {
     expect(bench.run('CLUSTER SLOTS')).toContain(`${ID_A}%0\r\n`);
   });
 
+  it('SLOTS lists an address that gateways share once', () => {
+    bench.mode = 'cluster';
+    bench.nodes = [A, { ...B, host: A.host }];
+    expect(bench.run('CLUSTER SLOTS')).toBe(
+      `*1\r\n*3\r\n:0\r\n:16383\r\n*4\r\n$8\r\n10.0.0.1\r\n:6379\r\n${ID_A}*0\r\n`,
+    );
+  });
+
   it('SHARDS gives one shard with each gateway once', () => {
     bench.mode = 'cluster';
     const reply = bench.run('CLUSTER SHARDS');

@@ -23,12 +23,19 @@ function run(context: GatewayContext): void {
   const { reply } = context;
   if (!isClusterMode(context)) return;
   const { primary, replicas } = context.cluster.announcedShard();
-  const nodes = [primary, ...replicas.filter(({ state }) => state !== 'down')];
+  const nodes = onePerAddress([primary, ...replicas.filter(({ state }) => state !== 'down')]);
   reply.arrayHeader(1);
   reply.arrayHeader(2 + nodes.length);
   reply.integer(0);
   reply.integer(SLOT_COUNT - 1);
   for (const node of nodes) writeNode(reply, node);
+}
+
+/** Gateways may share a port. Clients identify these nodes by address, and one address cannot be both primary and replica. */
+function onePerAddress(nodes: readonly ClusterNodeView[]): ClusterNodeView[] {
+  return nodes.filter(
+    (node) => node === nodes.find(({ host, respPort }) => host === node.host && respPort === node.respPort),
+  );
 }
 
 /** Host, port, id, and a map of further addresses, of which there are none. */

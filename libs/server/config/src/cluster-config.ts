@@ -35,7 +35,8 @@ export class ClusterConfig {
 
   @TokenSetting({
     doc: 'Name of this node, unique in the cluster.',
-    defaultText: 'derived from role and host name, then kept in `<data_dir>/node-id`',
+    defaultText:
+      'derived from role and host name, then kept in `<data_dir>/node-id`; with `network.reuse_port`, a gateway adds its admin port and keeps no file',
     env: ['HC_NODE_ID'],
     flag: 'node-id',
     optional: true,

@@ -20,6 +20,7 @@ export { NetworkConfig, ProtocolsConfig } from './network-config.js';
 export { MAX_NODE_ID_LENGTH, resolveNodeId } from './node-id.js';
 export { MemoryConfig, PressureConfig } from './memory-config.js';
 export { FSYNC_POLICIES, LoggingConfig, PersistenceConfig, type FsyncPolicy } from './operations-config.js';
+export { PORT_SHARING_SYSTEMS, portSharingProblem } from './port-sharing.js';
 export { defaultStoreChanges } from './redis/default-store.js';
 export { renderConfigurationReference, renderDefaultFile } from './reference.js';
 export { changeOf, rewriteText } from './rewrite.js';

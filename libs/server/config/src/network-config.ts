@@ -29,6 +29,15 @@ export class NetworkConfig {
     flag: 'admin-port',
   })
   adminPort = 6_380;
+
+  @BooleanSetting({
+    doc:
+      'Whether several gateways of one cluster may listen on the same Redis and REST ports; the kernel distributes the ' +
+      'connections. Each gateway needs its own admin port. Not available on macOS or Windows, or in standalone mode.',
+    env: ['HC_REUSE_PORT'],
+    flag: 'reuse-port',
+  })
+  reusePort = false;
 }
 
 /** The protocols that a gateway serves, and how nodes communicate with each other. */

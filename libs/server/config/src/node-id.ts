@@ -17,13 +17,19 @@ export const MAX_NODE_ID_LENGTH = 64;
 /** Returns the node id. Throws ConfigError if the file holds an invalid id or cannot be written. */
 export function resolveNodeId(config: HyperCacheConfig, role: Role, host: string = hostname()): string {
   if (config.cluster.nodeId !== '') return config.cluster.nodeId;
+  const byHost = `${role}-${host.replace(/[^A-Za-z0-9_-]/g, '-')}`;
+  if (role === 'gateway' && config.network.reusePort) {
+    // Gateways on one port have the same host name and often the same folder, but never the same admin port.
+    const suffix = `-${config.network.adminPort || `p${process.pid}`}`;
+    return byHost.slice(0, MAX_NODE_ID_LENGTH - suffix.length) + suffix;
+  }
   const file = join(config.persistence.dataDir, FILE_NAME);
   const kept = readIfPresent(file);
   if (kept !== undefined) {
     if (isSubjectToken(kept)) return kept;
     throw new ConfigError([notAllowed(file, kept, '1 to 64 letters, digits, "-" and "_", or remove the file')]);
   }
-  const made = `${role}-${host.replace(/[^A-Za-z0-9_-]/g, '-')}`.slice(0, MAX_NODE_ID_LENGTH);
+  const made = byHost.slice(0, MAX_NODE_ID_LENGTH);
   write(config.persistence.dataDir, file, made);
   return made;
 }

@@ -37,6 +37,16 @@ describe('the node id', () => {
     expect(readFileSync(join(folder, 'a', 'b', 'c', 'node-id'), 'utf8')).toBe(`${nodeId}\n`);
   });
 
+  it('differs between gateways that share a port, a host and a folder', () => {
+    config.network.reusePort = true;
+    expect(resolveNodeId(config, 'gateway', 'one')).toBe('gateway-one-6380');
+    expect(resolveNodeId(config, 'gateway', 'h'.repeat(200))).toMatch(/^.{59}-6380$/);
+    config.network.adminPort = 0;
+    expect(resolveNodeId(config, 'gateway', 'one')).toBe(`gateway-one-p${process.pid}`);
+    expect(readdirSync(folder)).toEqual([]);
+    expect(resolveNodeId(config, 'storage-node', 'one')).toBe('storage-node-one');
+  });
+
   it('is cut to the length of a subject token', () => {
     expect(resolveNodeId(config, 'gateway', 'h'.repeat(200))).toHaveLength(64);
   });

@@ -31,6 +31,10 @@ export interface MemberOptions {
   /** The ports of the first gateway. Further gateways count up from them; 0 selects free ports. */
   readonly respPort: number;
   readonly httpPort: number;
+  /** Whether all gateways listen on the first gateway's ports, which must then not be 0. */
+  readonly sharedPort?: boolean;
+  /** The memory limit of each storage node. */
+  readonly nodeMemoryBytes?: number | undefined;
   readonly natsPort: number;
   readonly natsHost?: string;
   readonly logLevel: string;
@@ -130,6 +134,8 @@ function clusterFlags(role: ServiceRole, options: MemberOptions): string[] {
   flags.push('--expected-storage-nodes', String(options.storage));
   if (clusterId) flags.push('--cluster-id', clusterId);
   if (replicationFactor > 1) flags.push('--replication-factor', String(replicationFactor));
+  if (options.nodeMemoryBytes !== undefined) flags.push('--node-memory-limit', String(options.nodeMemoryBytes));
+  if (role === 'gateway' && options.sharedPort === true) flags.push('--reuse-port', 'true');
   if (role === 'coordinator') {
     const ids = Array.from({ length: options.coordinators }, (_, index) => serviceId('coordinator', index));
     flags.push('--coordinators', ids.join(','));
@@ -139,7 +145,8 @@ function clusterFlags(role: ServiceRole, options: MemberOptions): string[] {
 
 /** A restarted gateway gets its previous ports, so that clients can reconnect. */
 function gatewayPortFlags(index: number, options: MemberOptions, previous: ProcessPorts): string[] {
-  const nth = (firstPort: number): number => (firstPort === 0 ? 0 : firstPort + index);
+  const nth = (firstPort: number): number =>
+    firstPort === 0 || options.sharedPort === true ? firstPort : firstPort + index;
   const resp = previous.resp || nth(options.respPort);
   const http = previous.http || nth(options.httpPort);
   return ['--resp-port', String(resp), '--http-port', String(http)];

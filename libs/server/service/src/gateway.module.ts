@@ -11,6 +11,7 @@ import { endWithoutId } from './end-without-id.js';
 import { memberId } from './member-id.js';
 import { RespServer } from './resp-server.js';
 import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
+import { waitForTable } from './shared-port.js';
 import { stopHost } from './stop-host.js';
 import { addTableVersionMetric } from './table-version-metric.js';
 import { gatewayState } from './tools/node-state.js';
@@ -33,6 +34,9 @@ function makeGateway(context: ServiceContext): GatewayHost {
   context.settings.onChange((config) => host.tune(gatewayTuning(config)));
   host.onIdLost = (to) => endWithoutId(memberId(context, 'gateway'), context.config.cluster.name, to);
   lifecycle.onStart('start-hosts', 'gateway', async () => host.start());
+  if (context.config.network.reusePort) {
+    lifecycle.onStart('open-listeners', 'cluster table', () => waitForTable(context, () => host.routing !== undefined));
+  }
   // Connections close once their replies are there: those that wait for changes get theirs now.
   lifecycle.onStop('close-listeners', 'change feeds', async () => host.feeds.stop());
   lifecycle.onStop('stop-gateway', 'gateway', () => stopHost(host));

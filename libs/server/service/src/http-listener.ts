@@ -9,18 +9,21 @@ import type { ServiceContext } from './service-context.js';
 export class HttpListener {
   private readonly server: SocketServer;
   private readonly tls: ListenerTls | undefined;
+  private readonly isShared: boolean;
   private closed: Promise<void> | undefined;
 
   constructor(
     private readonly app: NestExpressApplication,
     private readonly setting: 'admin_port' | 'http_port',
-    { addresses, endpoints, settings, tls }: ServiceContext,
+    { addresses, config, endpoints, settings, tls }: ServiceContext,
   ) {
     const http: Server = app.getHttpServer();
     this.tls = setting === 'http_port' ? tls.rest : undefined;
+    this.isShared = setting === 'http_port' && config.network.reusePort;
     this.server = new SocketServer({
       addresses,
       port: setting === 'http_port' ? endpoints.httpPort : endpoints.adminPort,
+      reusePort: this.isShared,
       socket: { allowHalfOpen: true, noDelay: true },
       tls: this.tls?.serverOptions,
       hasRoom: () => this.server.pendingHandshakes < settings.current.limits.maxClients,
@@ -33,7 +36,9 @@ export class HttpListener {
     await this.app.init();
     // On this event, the HTTP server starts to track connections, which its request timeouts and `close` depend on.
     this.app.getHttpServer().emit('listening');
-    await this.server.start().catch((error: unknown) => Promise.reject(listenError(this.setting, error)));
+    await this.server
+      .start()
+      .catch((error: unknown) => Promise.reject(listenError(this.setting, error, this.isShared)));
     this.tls?.watch((credentials) => this.server.setCredentials(credentials));
   }
 

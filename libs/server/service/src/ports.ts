@@ -6,6 +6,7 @@ import {
   errorCode,
   hostAndPort,
   isMissingAddress,
+  PORT_SHARING_SYSTEMS,
   reasonOf,
   resolveAdvertiseHost,
   usableAddresses,
@@ -74,16 +75,23 @@ async function listenBriefly(addresses: readonly ListenAddress[], wanted: number
 }
 
 /** Converts a ListenError to a StartError that names the setting to change. Other errors are returned unchanged. */
-export function listenError(setting: PortSetting, error: unknown): unknown {
-  return error instanceof ListenError ? new StartError(advice(setting, error), { cause: error.cause }) : error;
+export function listenError(setting: PortSetting, error: unknown, isShared = false): unknown {
+  return error instanceof ListenError
+    ? new StartError(advice(setting, error, isShared), { cause: error.cause })
+    : error;
 }
 
-function advice(setting: PortSetting, { host, port, cause }: ListenError): string {
+function advice(setting: PortSetting, { host, port, cause }: ListenError, isShared: boolean): string {
   if (isMissingAddress(cause)) {
     return `network.host: ${host} is no address of this machine; choose another with HC_HOST or --host, 0.0.0.0 for all`;
   }
   const how = `HC_${setting.toUpperCase()} or --${setting.replace('_', '-')}`;
-  switch (errorCode(cause)) {
+  const code = errorCode(cause);
+  if (isShared && code === 'ENOTSUP') return `network.reuse_port: a shared port needs ${PORT_SHARING_SYSTEMS}`;
+  if (isShared && code === 'EADDRINUSE') {
+    return `network.${setting}: port ${port} is in use on ${host} by a process that does not share it; run all its gateways as one user and with network.reuse_port, or choose another port with ${how}`;
+  }
+  switch (code) {
     case 'EADDRINUSE':
       return `network.${setting}: port ${port} is in use on ${host}; stop the program that has it, or choose another port with ${how}`;
     case 'EACCES':

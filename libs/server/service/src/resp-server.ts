@@ -37,6 +37,7 @@ export class RespServer {
     return new RespListener({
       addresses,
       port: endpoints.respPort,
+      reusePort: config.network.reusePort,
       tls: tls.resp?.serverOptions,
       handler: gateway.sockets,
       ...listenerTuning(config),
@@ -56,7 +57,8 @@ export class RespServer {
     const { config, health, tls } = this.context;
     // Who waits for the port may write at once. Where a cluster does not serve yet, commands say so.
     await whenReady(health, config.limits.requestTimeoutMs);
-    await listener.start().catch((error: unknown) => Promise.reject(listenError('resp_port', error)));
+    const { reusePort } = config.network;
+    await listener.start().catch((error: unknown) => Promise.reject(listenError('resp_port', error, reusePort)));
     tls.resp?.watch((credentials) => listener.setCredentials(credentials));
   }
 }

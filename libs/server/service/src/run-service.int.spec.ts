@@ -265,6 +265,29 @@ describe('a service that cannot start', () => {
     other.close();
   });
 
+  it('does not let standalone servers share a port', async () => {
+    const host = processWith({ HC_REUSE_PORT: 'true' });
+    await runService({ ...OPTIONS, role: 'standalone' }, host);
+    expect(host.exitCode).toBe(1);
+    expect(host.stderrText).toContain('network.reuse_port: standalone servers cannot share a port');
+  });
+
+  (process.platform === 'linux' ? it : it.skip).each([
+    ['http_port', 'can share', true, ''],
+    ['http_port', 'cannot share', false, 'by a process that does not share it'],
+    ['admin_port', 'cannot share', true, 'is in use on 127.0.0.1; stop the program'],
+  ])('with reuse_port, its %s %s a port whose owner has reusePort %s', async (setting, _, reusePort, error) => {
+    const other = createServer((socket) => socket.destroy());
+    await new Promise<void>((resolve) => other.listen({ port: 0, host: '127.0.0.1', reusePort }, resolve));
+    const { port } = other.address() as AddressInfo;
+    const host = processWith({ HC_REUSE_PORT: 'true', [`HC_${setting.toUpperCase()}`]: String(port) });
+    await runService(OPTIONS, host);
+    other.close();
+    if (host.exitCode === undefined) host.emit('SIGTERM');
+    expect(await host.exited()).toBe(error === '' ? 0 : 1);
+    expect(host.stderrText).toContain(error);
+  });
+
   it('names an address that the machine does not have', async () => {
     const host = processWith({ HC_HOST: '192.0.2.1' });
     await runService(OPTIONS, host);

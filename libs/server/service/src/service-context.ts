@@ -58,6 +58,8 @@ export interface ServiceContext {
   readonly metrics: MetricsRegistry;
   readonly health: ServiceHealth;
   readonly lifecycle: ServiceLifecycle;
+  /** Aborted when the process is asked to stop. A start step that waits without a limit must observe it. */
+  readonly stopSignal: AbortSignal;
   readonly tools: ProcessTools;
 }
 

@@ -35,6 +35,7 @@ import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
 import { ServiceHealth } from './service-health.js';
 import { ServiceLifecycle } from './service-lifecycle.js';
 import { ServiceModule } from './service.module.js';
+import { checkPortSharing } from './shared-port.js';
 import { SOFTWARE_VERSION } from './software-version.js';
 import { telemetryOptions } from './telemetry-options.js';
 import { NodeTools } from './tools/node-tools.js';
@@ -66,7 +67,7 @@ export interface RunningService {
 }
 
 /**
- * Starts a service. `signal` aborts the wait for NATS. Rejects with ConfigError, NatsConnectError, StartError or a
+ * Starts a service. `signal` aborts the waits for NATS and for the cluster table. Rejects with ConfigError, NatsConnectError, StartError or a
  * host's error, and then leaves nothing open.
  */
 export async function startService(
@@ -76,6 +77,7 @@ export async function startService(
   nodeId: string = resolveNodeId(config, definition.role),
   signal: AbortSignal = new AbortController().signal,
 ): Promise<RunningService> {
+  checkPortSharing(config, definition.role);
   const addresses = await chooseAddresses(config);
   const endpoints = await chooseEndpoints(config, definition.role, addresses);
   const tls = {
@@ -121,6 +123,7 @@ export async function startService(
     health: new ServiceHealth(),
     lifecycle: new ServiceLifecycle(logger),
     tools,
+    stopSignal: signal,
   };
   followSettings(settings, logger, telemetry);
   tools.attach(context);

@@ -1,0 +1,93 @@
+/** The rule by which `hypercache cluster --auto` fits a cluster to a machine. It does no I/O. */
+
+export const MIB = 2 ** 20;
+/** The most gateways, and the most storage nodes, that one launcher runs. */
+export const MAX_PROCESSES = 64;
+/** The relative CPU cost of one unpipelined operation in each kind of process. Coordinators are not on the request path. */
+const CPU_WEIGHTS = { gateway: 1.75, storage: 1, nats: 1 } as const;
+/** The memory that is reserved for a process, apart from its stores. */
+const PROCESS_BYTES = { gateway: 150 * MIB, storage: 200 * MIB, coordinator: 100 * MIB, nats: 100 * MIB } as const;
+/** The share of the machine for all stores. A single storage node takes the same share by default. */
+const STORES_SHARE = 0.6;
+const MIN_NODE_BYTES = 16 * MIB;
+
+export interface Machine {
+  readonly cores: number;
+  readonly memoryBytes: number;
+}
+
+/** What the rule may not choose. It chooses the values that are undefined. */
+export interface SizeConstraints {
+  readonly gateways?: number | undefined;
+  readonly storage?: number | undefined;
+  readonly nodeMemoryBytes?: number | undefined;
+  readonly coordinators: number;
+  /** The replication factor, if the user gave one. */
+  readonly minStorage?: number | undefined;
+  /** The memory limit under which the existing data was written. A lower limit could evict entries. */
+  readonly minNodeMemoryBytes?: number | undefined;
+  /** Whether the launcher starts nats-server on this machine. */
+  readonly runsNats: boolean;
+}
+
+interface Counts {
+  readonly gateways: number;
+  readonly storage: number;
+}
+
+export interface ClusterSize extends Counts {
+  readonly nodeMemoryBytes: number;
+}
+
+export type Sizing =
+  | { readonly fits: true; readonly size: ClusterSize }
+  | { readonly fits: false; readonly size: ClusterSize; readonly neededBytes: number };
+
+/** Divides the cores by CPU cost, and the memory equally among the storage nodes. */
+export function sizeCluster(machine: Machine, constraints: SizeConstraints): Sizing {
+  const counts = fitToMemory(countsForCores(machine.cores, constraints), machine.memoryBytes, constraints);
+  if (constraints.nodeMemoryBytes !== undefined) {
+    return { fits: true, size: { ...counts, nodeMemoryBytes: constraints.nodeMemoryBytes } };
+  }
+  const reserved = reservedBytes(counts, constraints);
+  const storesBytes = Math.min(STORES_SHARE * machine.memoryBytes, machine.memoryBytes - reserved);
+  const share = Math.floor(storesBytes / counts.storage / MIB) * MIB;
+  const size = { ...counts, nodeMemoryBytes: Math.max(share, constraints.minNodeMemoryBytes ?? MIN_NODE_BYTES) };
+  const neededBytes = reserved + size.storage * size.nodeMemoryBytes;
+  return neededBytes <= machine.memoryBytes ? { fits: true, size } : { fits: false, size, neededBytes };
+}
+
+function countsForCores(cores: number, { gateways, storage, minStorage = 1, runsNats }: SizeConstraints): Counts {
+  const total = CPU_WEIGHTS.gateway + CPU_WEIGHTS.storage + (runsNats ? CPU_WEIGHTS.nats : 0);
+  const countFor = (weight: number, min: number): number =>
+    Math.min(MAX_PROCESSES, Math.max(min, Math.round((cores * weight) / total)));
+  return {
+    gateways: gateways ?? countFor(CPU_WEIGHTS.gateway, 1),
+    storage: storage ?? countFor(CPU_WEIGHTS.storage, minStorage),
+  };
+}
+
+/** Removes processes, keeping their ratio, until they leave the stores their share or no process can be removed. */
+function fitToMemory(wanted: Counts, memoryBytes: number, constraints: SizeConstraints): Counts {
+  let { gateways, storage } = wanted;
+  const nodeBytes = constraints.nodeMemoryBytes ?? constraints.minNodeMemoryBytes ?? 0;
+  const storesBytes = (): number => Math.max(STORES_SHARE * memoryBytes, storage * nodeBytes);
+  while (reservedBytes({ gateways, storage }, constraints) + storesBytes() > memoryBytes) {
+    const canRemoveGateway = constraints.gateways === undefined && gateways > 1;
+    const canRemoveStorage = constraints.storage === undefined && storage > (constraints.minStorage ?? 1);
+    const hasSpareGateway = gateways / CPU_WEIGHTS.gateway > storage / CPU_WEIGHTS.storage;
+    if (canRemoveGateway && (hasSpareGateway || !canRemoveStorage)) gateways--;
+    else if (canRemoveStorage) storage--;
+    else break;
+  }
+  return { gateways, storage };
+}
+
+function reservedBytes({ gateways, storage }: Counts, { coordinators, runsNats }: SizeConstraints): number {
+  return (
+    gateways * PROCESS_BYTES.gateway +
+    storage * PROCESS_BYTES.storage +
+    coordinators * PROCESS_BYTES.coordinator +
+    (runsNats ? PROCESS_BYTES.nats : 0)
+  );
+}
