@@ -3,6 +3,7 @@
  * be compared. Sizes are spread evenly over powers of two.
  */
 import { Xorshift } from '../lib/xorshift.js';
+import { zipf } from '../lib/zipf.js';
 import type { Trace } from './trace.js';
 
 const SEED = 0x2545f491;
@@ -17,23 +18,6 @@ const LOOP_OBJECTS = 10_000;
 const SMALLEST_BYTES = 512;
 const SIZE_DOUBLINGS = 7;
 const REQUESTS_PER_SECOND = 100;
-
-/** Draws numbers below `count`, of which number n is asked for in proportion to 1 / (n + 1)^exponent. */
-function zipf(count: number, rng: Xorshift): () => number {
-  const cumulated = new Float64Array(count);
-  let sum = 0;
-  for (let n = 0; n < count; n++) cumulated[n] = sum += (n + 1) ** -ZIPF_EXPONENT;
-  return () => {
-    const wanted = rng.next() * sum;
-    let low = 0;
-    for (let high = count - 1; low < high;) {
-      const middle = (low + high) >>> 1;
-      if (cumulated[middle] > wanted) high = middle;
-      else low = middle + 1;
-    }
-    return low;
-  };
-}
 
 function build(name: string, ids: ArrayLike<number>): Trace {
   const rng = new Xorshift(SEED);
@@ -58,7 +42,7 @@ function build(name: string, ids: ArrayLike<number>): Trace {
 
 /** Zipf's law alone; the same with scans of objects that never come again; a loop over the same objects. */
 export function generatedTraces(requests = REQUESTS): readonly Trace[] {
-  const draw = zipf(OBJECTS, new Xorshift(SEED));
+  const draw = zipf(OBJECTS, ZIPF_EXPONENT, new Xorshift(SEED));
   const popular = Uint32Array.from({ length: requests }, draw);
   let scanned = OBJECTS;
   const withScans = popular.map((id, i) => (i % SCAN_EVERY < SCAN_OBJECTS ? scanned++ : id));

@@ -27,7 +27,7 @@ async function sourceState(): Promise<Pick<MachineFacts, 'commit' | 'modified'>>
   try {
     const git = findProgram('git');
     const commit = await outputOf(git, ['rev-parse', '--short', 'HEAD'], ROOT);
-    const changes = await outputOf(git, ['status', '--porcelain', '--', '.', ':!bench/results'], ROOT);
+    const changes = await outputOf(git, ['status', '--porcelain', '--', '.', ':!bench/results', ':!docs/charts'], ROOT);
     return { commit, modified: changes !== '' };
   } catch {
     return { commit: 'unknown', modified: true };

@@ -10,6 +10,14 @@ export async function metricOf(adminPort: number, name: string, host: string = L
   return line === null ? undefined : Number(line[1]);
 }
 
+/** The sum of all series of a metric, or of those whose labels contain `label`, such as `direction="out"`. */
+export async function metricSum(adminPort: number, name: string, label = ''): Promise<number> {
+  const body = await pageOf(LOOPBACK, adminPort);
+  if (body === '') throw new Error(`port ${adminPort} returned no metrics`);
+  const series = [...body.matchAll(new RegExp(`^${name}(\\{[^}]*\\})? (\\S+)$`, 'gm'))];
+  return series.reduce((sum, [, labels = '', value]) => sum + (labels.includes(label) ? Number(value) : 0), 0);
+}
+
 async function pageOf(host: string, adminPort: number): Promise<string> {
   try {
     const answer = await fetch(`http://${host}:${adminPort}/metrics`, {

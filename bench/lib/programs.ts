@@ -18,7 +18,7 @@ const OUTPUT_LIMIT_BYTES = 16 * 2 ** 20;
 
 const execute = promisify(execFile);
 
-function isExecutable(path: string): boolean {
+export function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return true;
@@ -31,13 +31,18 @@ function isExecutable(path: string): boolean {
 export function findProgram(name: string): string {
   const named = name === 'nats-server' ? process.env['NATS_SERVER'] : undefined;
   if (named !== undefined && isExecutable(named)) return named;
+  const found = searchProgram(name);
+  if (found !== undefined) return found;
+  throw new Error(`${name} was not found; on Debian or Ubuntu: sudo apt-get install ${PACKAGES[name] ?? name}`);
+}
+
+/** The path of a program on the PATH or in the usual folders for servers. */
+export function searchProgram(name: string): string | undefined {
   const folders = [
     ...(process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== ''),
     ...FURTHER_FOLDERS,
   ];
-  const found = folders.map((folder) => join(folder, name)).find(isExecutable);
-  if (found !== undefined) return found;
-  throw new Error(`${name} was not found; on Debian or Ubuntu: sudo apt-get install ${PACKAGES[name] ?? name}`);
+  return folders.map((folder) => join(folder, name)).find(isExecutable);
 }
 
 /** Runs a program that ends soon and answers its output. Throws an Error with what it said on stderr. */
@@ -48,7 +53,7 @@ export async function outputOf(program: string, args: readonly string[], cwd?: s
 }
 
 /** `7.0.15` of what `--version` says. */
-export async function versionOf(name: string): Promise<string> {
-  const text = await outputOf(findProgram(name), ['--version']);
+export async function versionOf(name: string, program = findProgram(name)): Promise<string> {
+  const text = await outputOf(program, ['--version']);
   return /\d+\.\d+(\.\d+)?/.exec(text)?.[0] ?? text;
 }

@@ -24,6 +24,16 @@ export function formatTable(columns: readonly Column[], rows: readonly (readonly
   return [line(columns.map(({ title }) => title)), rule, ...rows.map(line)].join('\n');
 }
 
+/** The same table in Markdown. Cells are padded, so that it is also readable in a terminal. */
+export function formatMarkdownTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
+  const widths = columns.map(({ title }, i) => Math.max(3, title.length, ...rows.map((row) => (row[i] ?? '').length)));
+  const pad = (cell: string, i: number): string =>
+    columns[i].align === 'left' ? cell.padEnd(widths[i]) : cell.padStart(widths[i]);
+  const line = (cells: readonly string[]): string => `| ${columns.map((_, i) => pad(cells[i] ?? '', i)).join(' | ')} |`;
+  const rule = columns.map(({ align }, i) => '-'.repeat(widths[i] - 1) + (align === 'left' ? '-' : ':'));
+  return [columns.map(({ title }) => title), rule, ...rows].map(line).join('\n');
+}
+
 /** 123,456 */
 export const formatCount = (value: number): string => Math.round(value).toLocaleString('en-US');
 

@@ -38,7 +38,7 @@ export async function measureResident(server: ServerName, load: ResidentLoad, ex
 }
 
 /** Servers give memory back, and collect garbage, some time after a load. */
-async function settledBytes(pid: number): Promise<number> {
+export async function settledBytes(pid: number): Promise<number> {
   const readings: number[] = [];
   while (readings.length < MAX_READINGS) {
     const bytes = residentBytes(pid);

@@ -1,5 +1,6 @@
 /** The servers whose resident memory is compared; each is started empty, with nothing written to disk. */
 import { userInfo } from 'node:os';
+import { basename } from 'node:path';
 import { BenchProcess } from '../lib/child-process.js';
 import { serviceReady, spawnService } from '../lib/hypercache.js';
 import { accepts, freePort, LOOPBACK } from '../lib/ports.js';
@@ -28,26 +29,30 @@ async function startRedis(resources: Resources): Promise<Server> {
   const folder = resources.temporaryFolder('memory');
   const port = await freePort();
   const args = ['--bind', LOOPBACK, '--port', String(port), '--dir', folder, '--save', '', '--appendonly', 'no'];
-  return { process: await start('redis-server', args, port, folder, resources), port, template: respTemplate };
+  return {
+    process: await start(findProgram('redis-server'), args, port, folder, resources),
+    port,
+    template: respTemplate,
+  };
 }
 
-async function startMemcached(resources: Resources): Promise<Server> {
+export async function startMemcached(resources: Resources, program = findProgram('memcached')): Promise<Server> {
   const folder = resources.temporaryFolder('memory');
   const port = await freePort();
   // memcached refuses to run as root without being told a user.
   const user = process.getuid?.() === 0 ? ['-u', userInfo().username] : [];
   const args = ['-l', LOOPBACK, '-p', String(port), '-m', MEMCACHED_MEBIBYTES, ...user];
-  return { process: await start('memcached', args, port, folder, resources), port, template: memcachedTemplate };
+  return { process: await start(program, args, port, folder, resources), port, template: memcachedTemplate };
 }
 
 async function start(
-  name: string,
+  command: string,
   args: readonly string[],
   port: number,
   folder: string,
   resources: Resources,
 ): Promise<BenchProcess> {
-  const command = findProgram(name);
+  const name = basename(command);
   const server = BenchProcess.start({ name, command, args, logFile: `${folder}/${name}.log` }, resources);
   await server.until(() => accepts(port));
   return server;

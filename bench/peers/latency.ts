@@ -1,0 +1,79 @@
+/** Latency with one connection, and under an open-loop load at fixed rates. */
+import { Histogram } from '../lib/histogram.js';
+import { progress } from '../lib/suite.js';
+import { latencyReport } from './latency-report.js';
+import { openLoopRowOf, type OpenLoopRow, type RoundTripRow } from './latency-rows.js';
+import { runClosedLoop, storeKeys } from './load/closed-loop.js';
+import { drawKeys, keyRange } from './load/keys.js';
+import { runOpenLoop, type OpenRun } from './load/open-loop.js';
+import { GET, SET } from './load/protocol.js';
+import { MIX } from './load/schedule.js';
+import { WORKLOAD, type Part } from './part.js';
+import { inTurn } from './rounds.js';
+import { waitForRewrite } from './server-info.js';
+import { SUBJECTS } from './subject-names.js';
+import type { Subject } from './subjects.js';
+
+const ROUNDS = 3;
+const RUN_MS = 1_000;
+/** The length of a one-connection run relative to an open-loop run. */
+const ROUND_TRIP_RUN_SHARE = 0.2;
+const WARM_UP_PER_SECOND = 50_000;
+
+interface Timing {
+  readonly rounds: number;
+  readonly runMs: number;
+}
+
+async function measureRoundTrips(subjects: readonly Subject[], { rounds, runMs }: Timing): Promise<RoundTripRow[]> {
+  const keys = drawKeys('uniform', WORKLOAD.keys, WORKLOAD.keys);
+  const load = { ...WORKLOAD, keys, connections: 1, pipeline: 1, durationMs: ROUND_TRIP_RUN_SHARE * runMs };
+  const series = subjects.map((subject) => ({ subject, get: new Histogram(), set: new Histogram() }));
+  for (let round = 0; round < rounds; round++) {
+    progress(`one connection: round ${round + 1} of ${rounds}`);
+    for (const { subject, get, set } of inTurn(series, round)) {
+      await runClosedLoop(subject, { ...load, command: GET, roundTrips: get });
+      await runClosedLoop(subject, { ...load, command: SET, roundTrips: set });
+      await waitForRewrite(subject);
+    }
+  }
+  return series.map(({ subject, get, set }) => ({
+    subject: subject.name,
+    getMs: get.percentileMs(50),
+    setMs: set.percentileMs(50),
+  }));
+}
+
+async function runAtRate(subject: Subject, perSecond: number, durationMs: number): Promise<OpenRun> {
+  const run = await runOpenLoop(subject, { ...WORKLOAD, perSecond, durationMs });
+  await waitForRewrite(subject);
+  return run;
+}
+
+async function measureRate(subjects: readonly Subject[], perSecond: number, timing: Timing): Promise<OpenLoopRow[]> {
+  const series = subjects.map((subject) => ({ subject, runs: [] as OpenRun[] }));
+  for (let round = 0; round < timing.rounds; round++) {
+    progress(`open loop, ${perSecond} requests per second: round ${round + 1} of ${timing.rounds}`);
+    for (const { subject, runs } of inTurn(series, round)) runs.push(await runAtRate(subject, perSecond, timing.runMs));
+  }
+  return series.map(({ subject, runs }) => openLoopRowOf(subject.name, perSecond, runs));
+}
+
+export const latency: Part = {
+  subjects: SUBJECTS,
+  measure({ options, subjects: names, versions, runner }) {
+    const timing = { rounds: options.rounds ?? ROUNDS, runMs: options.runMs ?? RUN_MS };
+    return runner.run(names, async (subjects) => {
+      progress('latency: warm-up');
+      for (const subject of subjects) {
+        await storeKeys(subject, keyRange(0, WORKLOAD.keys), WORKLOAD.valueBytes);
+        await runAtRate(subject, WARM_UP_PER_SECOND, timing.runMs);
+      }
+      const roundTrips = await measureRoundTrips(subjects, timing);
+      const openLoop: OpenLoopRow[] = [];
+      for (const perSecond of options.rates) openLoop.push(...(await measureRate(subjects, perSecond, timing)));
+      const report = latencyReport(roundTrips, openLoop, versions);
+      return { report, stored: { options: { ...WORKLOAD, ...timing, mix: MIX }, roundTrips, openLoop } };
+    });
+  },
+};

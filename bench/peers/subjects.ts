@@ -1,0 +1,92 @@
+/** Starts the subjects, each empty and on free ports. HyperCache runs with its default settings, so its log is on. */
+import { ClusterServices } from '../lib/cluster-services.js';
+import { serviceReady, spawnService, type Member } from '../lib/hypercache.js';
+import { startRedis } from '../lib/redis-server.js';
+import { Resources } from '../lib/resources.js';
+import { startMemcached } from '../memory/servers.js';
+import type { PeerPaths } from './find-peers.js';
+import type { Endpoint } from './load/connection.js';
+import type { SubjectName } from './subject-names.js';
+
+export interface Subject extends Endpoint {
+  readonly name: SubjectName;
+  readonly members: readonly Member[];
+  /** Throws if the load did not take the path that the subject is meant to measure. */
+  readonly verify?: () => Promise<void>;
+}
+
+type Started = Omit<Subject, 'name'>;
+
+const AOF_EVERYSEC = ['--appendonly', 'yes', '--appendfsync', 'everysec'];
+const DIRECT_CARRIER = ['--protocols-binary-enabled', 'true', '--network-binary-port', '0'];
+
+const oneProcess = (pid: number): Member[] => [{ name: 'server', pid }];
+
+async function startStandalone(resources: Resources): Promise<Started> {
+  const folder = resources.temporaryFolder('standalone');
+  const service = await serviceReady(spawnService('standalone', 'standalone', folder, [], resources), folder);
+  return { port: service.respPort, protocol: 'resp', members: oneProcess(service.process.pid) };
+}
+
+async function startCluster(isDirect: boolean, resources: Resources): Promise<Started> {
+  const size = { gateways: 1, storage: 1, coordinators: 1 };
+  const cluster = await ClusterServices.start(size, resources, isDirect ? DIRECT_CARRIER : []);
+  const [gateway, storage] = [cluster.of('gateway-1'), cluster.of('storage-1')];
+  const members = [
+    { name: 'gateway', pid: gateway.process.pid },
+    { name: 'storage node', pid: storage.process.pid },
+    { name: 'NATS', pid: cluster.nats.pid },
+    { name: 'coordinator', pid: cluster.of('coordinator-1').process.pid },
+  ];
+  return { port: gateway.respPort, protocol: 'resp', members };
+}
+
+async function start(name: SubjectName, paths: PeerPaths, resources: Resources): Promise<Started> {
+  const redisLike = async (program: string | undefined, settings: readonly string[]): Promise<Started> => {
+    const { process: server, port } = await startRedis(resources, settings, program);
+    return { port, protocol: 'resp', members: oneProcess(server.pid) };
+  };
+  switch (name) {
+    case 'standalone':
+      return startStandalone(resources);
+    case 'cluster-nats':
+      return startCluster(false, resources);
+    case 'cluster-direct':
+      return startCluster(true, resources);
+    case 'valkey':
+      return redisLike(paths.valkey, []);
+    case 'valkey-aof':
+      return redisLike(paths.valkey, AOF_EVERYSEC);
+    case 'redis':
+      return redisLike(paths.redis, []);
+    case 'redis-aof':
+      return redisLike(paths.redis, AOF_EVERYSEC);
+    case 'memcached': {
+      const { process: server, port } = await startMemcached(resources, paths.memcached);
+      return { port, protocol: 'memcached', members: oneProcess(server.pid) };
+    }
+  }
+}
+
+export class SubjectRunner {
+  constructor(
+    private readonly paths: PeerPaths,
+    /** The suite's resources, which a signal releases. */
+    private readonly resources: Resources,
+  ) {}
+
+  /** Starts the subjects, measures them, verifies them and stops them. */
+  async run<T>(names: readonly SubjectName[], measure: (subjects: readonly Subject[]) => Promise<T>): Promise<T> {
+    const own = new Resources();
+    this.resources.add(() => own.releaseAll());
+    try {
+      const subjects: Subject[] = [];
+      for (const name of names) subjects.push({ name, ...(await start(name, this.paths, own)) });
+      const result = await measure(subjects);
+      for (const subject of subjects) await subject.verify?.();
+      return result;
+    } finally {
+      await own.releaseAll();
+    }
+  }
+}

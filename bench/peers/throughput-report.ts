@@ -1,0 +1,83 @@
+/** The tables of the throughput part. */
+import { median } from '../lib/statistics.js';
+import { formatCount, formatFixed, formatPercent, left, right } from '../lib/table.js';
+import { captioned, optional, thousands, times, unique, WORKLOAD } from './part.js';
+import type { Ratio, ThroughputRow } from './ratios.js';
+import { totalCpuMicros } from './rounds.js';
+import { labelOf, type SubjectName, type Versions } from './subject-names.js';
+
+function ratioCell({ ratio, peer, target }: Ratio, versions: Versions): string {
+  // Rounded down, so that a ratio just below its target does not look as if it met it.
+  const text = `${times(Math.floor(100 * ratio) / 100)} ${labelOf(peer, versions).replace(/,.*/, '')}`;
+  return target === undefined
+    ? text
+    : `${text} (target ${formatFixed(target, 2)}, ${ratio >= target ? 'met' : 'missed'})`;
+}
+
+function ratioRows(ratios: readonly Ratio[], pipelines: readonly number[], versions: Versions): string[][] {
+  const titleOf = ({ subject, command, withAof }: Ratio): string =>
+    `${labelOf(subject, versions)}: ${command}${withAof ? ', peers with AOF' : ''}`;
+  return unique(ratios.map(titleOf)).map((title) => [
+    title,
+    ...pipelines.map((pipeline) => {
+      const ratio = ratios.find((one) => titleOf(one) === title && one.pipeline === pipeline);
+      return ratio === undefined ? '' : ratioCell(ratio, versions);
+    }),
+  ]);
+}
+
+export function throughputReport(
+  rows: readonly ThroughputRow[],
+  ratios: readonly Ratio[],
+  versions: Versions,
+  rounds: number,
+): string[] {
+  const subjects = unique(rows.map(({ subject }) => subject));
+  const pipelines = unique(rows.map(({ pipeline }) => pipeline));
+  const columns = [left('Subject'), ...pipelines.map((pipeline) => right(`Pipeline ${pipeline}`))];
+  // The rows of one subject and depth are in the order SET, GET, DELETE.
+  const cells = (subject: SubjectName, format: (row: ThroughputRow) => string): string[] =>
+    pipelines.map((pipeline) =>
+      rows
+        .filter((row) => row.subject === subject && row.pipeline === pipeline)
+        .map(format)
+        .join(' / '),
+    );
+  const rates = subjects.map((subject) => [
+    labelOf(subject, versions),
+    ...cells(subject, (row) => thousands(row.opsPerSecond)),
+  ]);
+  const cpu = subjects.flatMap((subject) => {
+    const members = Object.keys(rows.find((row) => row.subject === subject)?.cpuMicros ?? {});
+    return [
+      [labelOf(subject, versions), ...cells(subject, (row) => optional(totalCpuMicros(row), 2))],
+      ...(members.length > 1 ? members : []).map((member) => [
+        `– ${member}`,
+        ...cells(subject, (row) => optional(row.cpuMicros[member], 2)),
+      ]),
+    ];
+  });
+  const spreads = rows.map(({ spread }) => spread);
+  return [
+    ...captioned(
+      `SET / GET / DELETE in thousands of operations per second, as the median of ${rounds} alternating rounds with ` +
+        `${WORKLOAD.connections} connections, ${WORKLOAD.valueBytes}-byte values and ${formatCount(WORKLOAD.keys)} keys. ` +
+        'HyperCache writes its log. Peers marked AOF use `appendfsync everysec`, and the others have persistence off. ' +
+        "redis-benchmark sends SET and GET, and cannot drive Memcached. The suite's own generator sends DELETE. Every key exists.",
+      columns,
+      rates,
+    ),
+    `The range of the rounds is typically ${formatPercent(median(spreads), 0)} of their median, and at most ` +
+      `${formatPercent(Math.max(...spreads), 0)}.`,
+    ...captioned(
+      'Throughput relative to the faster of Valkey and Redis:',
+      columns,
+      ratioRows(ratios, pipelines, versions),
+    ),
+    ...captioned(
+      'Server CPU time per SET / GET / DELETE in µs: user and system time of all threads, with checkpoints and AOF rewrites.',
+      columns,
+      cpu,
+    ),
+  ];
+}
