@@ -66,10 +66,15 @@ network: # Listening addresses; port 0 picks a free port
   http_port: 8080 # Port for REST and its documentation (gateway).
   admin_port: 6380 # Port for health checks and metrics (every service).
   reuse_port: false # Whether several gateways of one cluster may listen on the same Redis and REST ports; the kernel distributes the connections. Each gateway needs its own admin port. Not available on macOS or Windows, or in standalone mode.
+  binary_port: 7946 # Port of the direct carrier (storage node, with protocols.binary_enabled).
+  # binary_host: '' # Addresses on which the direct carrier listens, in the form of network.host. Default: network.host.
+  # binary_advertise_host: '' # Address at which other nodes reach this node's direct carrier. Default: network.binary_host if that is set, otherwise cluster.advertise_host.
+  # binary_advertise_port: 0 # Port at which other nodes reach this node's direct carrier, if it differs from network.binary_port. Default: 0: network.binary_port.
 
 protocols: # Gateway protocols and compression between nodes
   resp_enabled: true # Whether the gateway serves the Redis protocol.
   rest_enabled: true # Whether the gateway serves REST.
+  binary_enabled: false # Whether this gateway or storage node sends operations, replies and replication over direct TCP connections to the nodes that also enable it, instead of through NATS. NATS is still required. Unused in standalone mode.
   compression: false # Whether this node compresses large frames to other nodes: snapshots, replication and large values. Useful on a slow or metered network; on a fast one it costs more time than it saves. Compressed frames are always accepted.
 
 nats: # The bus between the services; unused in standalone mode
@@ -136,6 +141,12 @@ tls: # TLS for clients of the gateway
     # key_passphrase: '' # Passphrase of the private key, if it is encrypted. Default: none.
     # ca_file: '' # PEM file of the CAs that may sign client certificates. Default: none.
     # client_auth: # Whether clients must present a certificate. With optional, a certificate is verified if there is one. Default: yes if ca_file is set, otherwise no.
+    min_version: TLSv1.2 # Oldest protocol version that is accepted.
+  binary: # Mutual TLS for the direct carrier
+    # cert_file: '' # PEM file of this node's certificate, followed by its intermediates. If set, direct connections use only TLS. Default: none: no TLS.
+    # key_file: '' # PEM file of the private key. Default: none.
+    # key_passphrase: '' # Passphrase of the private key, if it is encrypted. Default: none.
+    # ca_file: '' # PEM file of the CAs that may sign other nodes' certificates. Default: none.
     min_version: TLSv1.2 # Oldest protocol version that is accepted.
 
 stores: # The stores. A store named default is added if it is not listed.

@@ -64,7 +64,7 @@ export interface NatsServerEvent {
   readonly server: string;
 }
 
-/** The subjects that a process must be allowed to publish to. */
+/** The subjects that a process must be allowed to use. */
 export interface NeededSubjects {
   /** Subjects without subscribers, which are probed on every connect. */
   readonly probed: readonly string[];

@@ -43,7 +43,7 @@ export class PermissionWatch {
     if (!(error instanceof errors.PermissionViolationError)) return;
     const { subject } = error;
     const isPublish = error.operation === 'publish';
-    if (isPublish && this.needed?.includes(subject) === false) return;
+    if (this.needed?.includes(subject) === false) return;
     const description = `${isPublish ? 'publish' : 'subscribe'} to ${subject}`;
     if (this.denials.size >= MAX_DENIALS && !this.denials.has(description)) return;
     const probeSubject = isPublish && this.needed?.mayProbe(subject) === true ? subject : undefined;

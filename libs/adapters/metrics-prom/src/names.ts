@@ -169,6 +169,30 @@ export const METRICS = {
     name: 'hypercache_bus_messages_total',
     help: 'Messages over the bus, by connection (control, data) and direction (in, out, dropped).',
   },
+  carrierPeers: {
+    name: 'hypercache_carrier_peers',
+    help: 'Peers of a node with the direct carrier, by carrier: direct (an open connection) or nats.',
+  },
+  carrierFrames: {
+    name: 'hypercache_carrier_frames_total',
+    help: 'Data messages of a node with the direct carrier, by carrier (direct, nats) and direction (in, out).',
+  },
+  carrierBytes: {
+    name: 'hypercache_carrier_bytes_total',
+    help: 'Payload bytes of data messages, by carrier (direct, nats) and direction (in, out).',
+  },
+  carrierFallbacks: {
+    name: 'hypercache_carrier_fallbacks_total',
+    help: 'Direct connections that failed, so that their frames went back to NATS.',
+  },
+  carrierFailedAttempts: {
+    name: 'hypercache_carrier_failed_attempts_total',
+    help: 'Attempts to set up a direct connection that failed.',
+  },
+  carrierRejectedConnections: {
+    name: 'hypercache_carrier_rejected_connections_total',
+    help: 'Connections to the port of the direct carrier that were closed before they authenticated.',
+  },
   compressedBytes: {
     name: 'hypercache_compressed_frames_bytes_total',
     help: 'Bytes of frames that were sent compressed, by stage (before, after).',

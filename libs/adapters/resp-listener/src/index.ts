@@ -4,4 +4,5 @@
 export type { ListenerTraffic, ListenerTuning, RespListenerOptions } from './listener-options.js';
 export { ListenError } from './listen-error.js';
 export { RespListener } from './resp-listener.js';
+export { SharedReader, withSharedReads } from './shared-reads.js';
 export { SocketServer, type BindAddress, type ServerTls, type TlsCredentials } from './socket-server.js';

@@ -110,6 +110,10 @@ export class GatewayHost {
     return this.parts.member.routing;
   }
 
+  get incarnation(): number {
+    return this.parts.member.incarnation;
+  }
+
   /** The stores of the cluster. Until the first cluster table arrives, this is only the default store. */
   get stores(): readonly TableStore[] {
     return this.parts.stores();

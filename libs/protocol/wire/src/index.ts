@@ -140,3 +140,4 @@ export {
   type Invalidations,
   type TrackingRenewal,
 } from './tracking-frames.js';
+export { DirectSubjects, directSignalPrefixOf } from './direct-subjects.js';

@@ -10,6 +10,7 @@ const LINK_REPLY_KINDS: ReadonlyMap<string, string> = new Map([
   ['op', 're'],
   ['re', 'op'],
   ['mv', 'mv'],
+  ['direct', 'direct'],
 ]);
 /** The subjects of any HyperCache cluster, and those that NATS itself serves. */
 const RESERVED = /^(?:hc\.[^.]+\.v1\.|\$)/;

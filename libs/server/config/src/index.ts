@@ -3,7 +3,7 @@
 
 import 'reflect-metadata';
 
-export { resolveAdvertiseHost } from './advertise-host.js';
+export { resolveAdvertiseHost, resolveBinaryHost } from './advertise-host.js';
 export { ClusterConfig } from './cluster-config.js';
 export { RebalanceConfig } from './rebalance-config.js';
 export { ConfigError, HelpRequested } from './config-error.js';
@@ -15,7 +15,7 @@ export { clientOutputBytes, LimitsConfig } from './limits-config.js';
 export { hostAndPort, isLoopback, isWildcard, listenAddresses, type ListenAddress } from './listen-addresses.js';
 export { DEFAULT_CONFIG_FILE, loadConfig, type ConfigSources } from './load-config.js';
 export { machineMemoryBytes, nodeMemoryBytes } from './machine-memory.js';
-export { NatsConfig, NatsTlsConfig } from './nats-config.js';
+export { NatsConfig, NatsTlsConfig, usesTls } from './nats-config.js';
 export { NetworkConfig, ProtocolsConfig } from './network-config.js';
 export { MAX_NODE_ID_LENGTH, resolveNodeId } from './node-id.js';
 export { MemoryConfig, PressureConfig } from './memory-config.js';
@@ -30,7 +30,7 @@ export { SecurityConfig, UserConfig } from './security-config.js';
 export { defaultStore, StoreConfig, storeDefinition, type StoreDefaults } from './stores-config.js';
 export { usageMessage } from './usage-message.js';
 export { errorCode, reasonOf } from './system-error.js';
-export { clientAuthOf, ListenerTlsConfig, TlsConfig } from './tls-config.js';
+export { clientAuthOf, ListenerTlsConfig, TlsConfig, type TlsFilesConfig } from './tls-config.js';
 export { isMissingAddress, usableAddresses } from './usable-addresses.js';
 export { configuredRules } from './user-rules.js';
 export { TracingConfig } from './tracing-config.js';

@@ -12,6 +12,7 @@ import { formatOf } from './file-format.js';
 import { readFileText } from './file-text.js';
 import type { HyperCacheConfig, Role } from './hypercache-config.js';
 import { SourceBuilder, type Layer, type LayerValue } from './layer.js';
+import { usesTls } from './nats-config.js';
 import { memoryWarnings } from './machine-memory.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
@@ -39,8 +40,20 @@ export function loadConfig({ argv, env, role, commandName }: ConfigSources): Hyp
     flags: commandLine,
   });
   const config = buildConfig([roleDefaults(role), tracingDefaults(layer), layer], { file, warnings: [] }, errors);
-  config.origin = { ...config.origin, storeDirectives, warnings: [...warnings, ...memoryWarnings(config)] };
+  config.origin = {
+    ...config.origin,
+    storeDirectives,
+    warnings: [...warnings, ...memoryWarnings(config), ...carrierWarnings(config, role)],
+  };
   return config;
+}
+
+function carrierWarnings({ protocols, nats, tls }: HyperCacheConfig, role: Role): string[] {
+  if (!protocols.binaryEnabled || role === 'coordinator') return [];
+  if (role === 'standalone')
+    return ['protocols.binary_enabled has no effect in standalone mode, which has no other nodes'];
+  if (!usesTls(nats) || tls.binary.certFile !== '') return [];
+  return ['protocols.binary_enabled: NATS uses TLS, but direct connections are unencrypted until tls.binary is set'];
 }
 
 function roleDefaults(role: Role): Layer {

@@ -77,3 +77,8 @@ export class NatsConfig {
   @MillisecondsSetting({ doc: 'Interval between pings on an idle connection.', min: 100, max: 600_000 })
   pingIntervalMs = 2_000;
 }
+
+export function usesTls({ servers, tls }: NatsConfig): boolean {
+  const hasFiles = tls.caFile !== '' || tls.certFile !== '';
+  return tls.enabled || tls.handshakeFirst || hasFiles || servers.some((server) => server.startsWith('tls://'));
+}

@@ -1,5 +1,5 @@
 import { parseHostList } from './listen-addresses.js';
-import { BooleanSetting, PortSetting } from './setting-types.js';
+import { BooleanSetting, PortSetting, TextSetting } from './setting-types.js';
 import { settingDecorator } from './setting.js';
 
 /** Where the node listens. Port 0 takes any free port. */
@@ -38,6 +38,41 @@ export class NetworkConfig {
     flag: 'reuse-port',
   })
   reusePort = false;
+
+  @PortSetting({
+    doc: 'Port of the direct carrier (storage node, with `protocols.binary_enabled`).',
+    env: ['HC_BINARY_PORT'],
+    flag: 'binary-port',
+  })
+  binaryPort = 7_946;
+
+  @settingDecorator(
+    {
+      allowed: 'a host name or an address, such as 127.0.0.1 or 0.0.0.0',
+      parse: (raw) => (raw === '' ? '' : parseHostList(raw)),
+    },
+    {
+      doc: 'Addresses on which the direct carrier listens, in the form of `network.host`.',
+      defaultText: '`network.host`',
+      env: ['HC_BINARY_HOST'],
+      flag: 'binary-host',
+    },
+  )
+  binaryHost = '';
+
+  @TextSetting({
+    doc: "Address at which other nodes reach this node's direct carrier.",
+    defaultText: '`network.binary_host` if that is set, otherwise `cluster.advertise_host`',
+    pattern: /^[^\s/]{0,253}$/,
+    allowed: 'a host name or an address, without a port',
+  })
+  binaryAdvertiseHost = '';
+
+  @PortSetting({
+    doc: "Port at which other nodes reach this node's direct carrier, if it differs from `network.binary_port`.",
+    defaultText: '0: `network.binary_port`',
+  })
+  binaryAdvertisePort = 0;
 }
 
 /** The protocols that a gateway serves, and how nodes communicate with each other. */
@@ -51,6 +86,15 @@ export class ProtocolsConfig {
 
   @BooleanSetting({ doc: 'Whether the gateway serves REST.', env: ['HC_REST_ENABLED'], flag: 'rest-enabled' })
   restEnabled = true;
+
+  @BooleanSetting({
+    doc:
+      'Whether this gateway or storage node sends operations, replies and replication over direct TCP connections ' +
+      'to the nodes that also enable it, instead of through NATS. NATS is still required. Unused in standalone mode.',
+    env: ['HC_BINARY_ENABLED'],
+    flag: 'binary-enabled',
+  })
+  binaryEnabled = false;
 
   @BooleanSetting({
     doc:

@@ -120,6 +120,7 @@ function portRelations({ network, protocols }: HyperCacheConfig, fault: Fault): 
     ['network.admin_port', network.adminPort],
     ...(protocols.respEnabled ? [['network.resp_port', network.respPort] as const] : []),
     ...(protocols.restEnabled ? [['network.http_port', network.httpPort] as const] : []),
+    ...(protocols.binaryEnabled ? [['network.binary_port', network.binaryPort] as const] : []),
   ] as const;
   return ports.flatMap(([path, port], i) => {
     const other = ports.slice(0, i).find(([, taken]) => port !== 0 && taken === port);

@@ -1,4 +1,4 @@
-/** TLS for clients of a gateway. The admin port always serves plain HTTP, so health checks need no certificate. */
+/** TLS for clients and for the direct carrier. The admin port always serves plain HTTP, so health checks need no certificate. */
 import { ChoiceSetting, MillisecondsSetting, SectionOf, TextSetting } from './setting-types.js';
 import { settingDecorator } from './setting.js';
 import { parseBoolean } from './values.js';
@@ -44,6 +44,30 @@ export class ListenerTlsConfig {
   minVersion: (typeof TLS_VERSIONS)[number] = 'TLSv1.2';
 }
 
+/** Mutual TLS between nodes. Each node uses its certificate both as a server and as a client. */
+export class BinaryTlsConfig {
+  @TextSetting({
+    doc: "PEM file of this node's certificate, followed by its intermediates. If set, direct connections use only TLS.",
+    defaultText: 'none: no TLS',
+  })
+  certFile = '';
+
+  @TextSetting({ doc: 'PEM file of the private key.', defaultText: 'none' })
+  keyFile = '';
+
+  @TextSetting({ doc: 'Passphrase of the private key, if it is encrypted.', defaultText: 'none', secret: true })
+  keyPassphrase = '';
+
+  @TextSetting({ doc: "PEM file of the CAs that may sign other nodes' certificates.", defaultText: 'none' })
+  caFile = '';
+
+  @ChoiceSetting({ doc: 'Oldest protocol version that is accepted.', choices: TLS_VERSIONS })
+  minVersion: (typeof TLS_VERSIONS)[number] = 'TLSv1.2';
+}
+
+/** What the TLS sections of all protocols have in common. */
+export type TlsFilesConfig = BinaryTlsConfig & { readonly clientAuth?: ClientAuth | undefined };
+
 export class TlsConfig {
   @MillisecondsSetting({ doc: 'Time that a client has to complete the handshake.', min: 50, max: 600_000 })
   handshakeTimeoutMs = 10_000;
@@ -56,15 +80,18 @@ export class TlsConfig {
 
   @SectionOf(ListenerTlsConfig, 'TLS for REST')
   rest = new ListenerTlsConfig();
+
+  @SectionOf(BinaryTlsConfig, 'Mutual TLS for the direct carrier')
+  binary = new BinaryTlsConfig();
 }
 
-export function clientAuthOf({ clientAuth, caFile }: ListenerTlsConfig): ClientAuth {
+export function clientAuthOf({ clientAuth, caFile }: TlsFilesConfig): ClientAuth {
   return clientAuth ?? (caFile === '' ? 'no' : 'yes');
 }
 
 /** Returns one line for each incomplete combination. A partial configuration must not start a port without TLS. */
 export function tlsRelations(tls: TlsConfig): string[] {
-  return (['resp', 'rest'] as const).flatMap((protocol) => {
+  return (['resp', 'rest', 'binary'] as const).flatMap((protocol) => {
     const { certFile, keyFile, keyPassphrase, caFile } = tls[protocol];
     const verifiesClients = clientAuthOf(tls[protocol]) !== 'no';
     const rules = [
@@ -72,6 +99,7 @@ export function tlsRelations(tls: TlsConfig): string[] {
       ['key_file', 'cert_file', keyFile !== '' && certFile === ''],
       ['key_passphrase', 'key_file', keyPassphrase !== '' && keyFile === ''],
       ['ca_file', 'cert_file', caFile !== '' && certFile === ''],
+      ['cert_file', 'ca_file', protocol === 'binary' && certFile !== '' && caFile === ''],
       ['client_auth', 'ca_file', verifiesClients && caFile === ''],
     ] as const;
     return rules

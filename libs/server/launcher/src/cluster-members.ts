@@ -97,6 +97,7 @@ export function serviceMember(
   const [command, ...wrapped] = [...place.wrapper, process.execPath];
   const flags = ['--node-id', id, '--host', place.host, '--nats-servers', place.natsUrl];
   flags.push('--data-dir', join(folders.data, id), '--admin-port', '0', ...clusterFlags(role, options));
+  if (role === 'storage-node') flags.push('--binary-port', '0');
   return {
     role,
     id,

@@ -2,6 +2,7 @@
 import type { HyperCacheConfig, Role } from '#libs/server/config';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { Bus, Logger, Streams, Timers } from '#libs/foundation/ports';
+import type { DirectCarrier } from './direct-carrier.js';
 import { NatsLog } from './nats-log.js';
 import { protocolOptions } from './nats-protocol.js';
 
@@ -10,6 +11,8 @@ export interface Buses {
   readonly data: Bus;
   /** JetStream, over the data connection. */
   readonly streams?: Streams;
+  /** Present if `data` sends frames over direct connections. */
+  readonly carrier?: DirectCarrier | undefined;
   /** Describes a setting of the bus, such as a missing permission, that keeps the service from working. */
   fault?(): string | undefined;
   /** Sends pending messages and closes both connections. */
@@ -29,7 +32,9 @@ export interface BusNeeds {
 export type ConnectBuses = (needs: BusNeeds) => Promise<Buses>;
 
 /** Connects to NATS. Rejects with a NatsConnectError whose message names the servers. */
-export const natsBuses: ConnectBuses = async ({ config: { nats, cluster }, role, nodeId, logger, signal }) => {
+export const natsBuses: ConnectBuses = async (needs) => {
+  const { config, role, nodeId, logger, signal } = needs;
+  const { nats, cluster } = config;
   const [{ NatsConnections, NatsStreams }, { natsOptions }] = await Promise.all([
     import('#libs/adapters/bus-nats'),
     import('./nats-settings.js'),
@@ -44,14 +49,29 @@ export const natsBuses: ConnectBuses = async ({ config: { nats, cluster }, role,
     onServerEvent: (event) => log.onServerEvent(event),
   });
   const { control, data } = connections;
+  const carrier = await openCarrier(data, needs).catch(async (error: unknown) => {
+    await connections.close();
+    throw error;
+  });
   return {
     control,
-    data,
+    data: carrier?.bus ?? data,
+    carrier,
     streams: new NatsStreams(data),
     fault: () => control.fault ?? data.fault,
-    close: () => connections.close(),
+    close: async () => {
+      await carrier?.close();
+      await connections.close();
+    },
   };
 };
+
+/** Coordinators send no frames, so they have no carrier. */
+async function openCarrier(data: Bus, needs: BusNeeds): Promise<DirectCarrier | undefined> {
+  if (!needs.config.protocols.binaryEnabled || needs.role === 'coordinator') return undefined;
+  const { DirectCarrier } = await import('./direct-carrier.js');
+  return DirectCarrier.open(data, needs);
+}
 
 export const inProcessBuses: ConnectBuses = async ({ timers, logger }) => {
   const { InProcessBroker, InProcessBus } = await import('#libs/adapters/bus-inprocess');

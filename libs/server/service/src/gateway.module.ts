@@ -30,6 +30,7 @@ function makeGateway(context: ServiceContext): GatewayHost {
   host.onNewTable = (table) => {
     context.settings.follow(table.settings);
     context.compression?.follow(table);
+    context.carrier?.follow(table, host.incarnation);
   };
   context.settings.onChange((config) => host.tune(gatewayTuning(config)));
   host.onIdLost = (to) => endWithoutId(memberId(context, 'gateway'), context.config.cluster.name, to);

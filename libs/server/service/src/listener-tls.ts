@@ -7,9 +7,12 @@ import type { LogComponent, Logger } from '#libs/foundation/ports';
 import { clientAuthOf, type TlsConfig } from '#libs/server/config';
 import { checkTlsFiles, readTlsFiles, type CheckedCredentials, type TlsFiles } from './tls-credentials.js';
 
-export type TlsProtocol = 'resp' | 'rest';
+export type TlsProtocol = 'resp' | 'rest' | 'binary';
 
-const COMPONENTS = { resp: 'RESP_SERVER', rest: 'HTTP_API' } as const satisfies Record<TlsProtocol, LogComponent>;
+const COMPONENTS = { resp: 'RESP_SERVER', rest: 'HTTP_API', binary: 'EVENT_BUS' } as const satisfies Record<
+  TlsProtocol,
+  LogComponent
+>;
 /** Failed handshakes are logged at most this often, because any client can cause them. */
 const HANDSHAKE_WARNING_INTERVAL_MS = 10_000;
 

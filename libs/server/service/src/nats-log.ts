@@ -5,6 +5,7 @@ import type { Logger } from '#libs/foundation/ports';
 /** Errors that can recur with every message are logged once per subject in each interval. */
 const INTERVAL_MS = 10_000;
 const MAX_LINES_PER_INTERVAL = 64;
+const CARRIER_SUBJECT = /^hc\.[^.]+\.v1\.direct\./;
 
 const MESSAGE_ERRORS: Partial<Record<NatsErrorKind, string>> = {
   permission: 'NATS denied a permission for',
@@ -15,6 +16,7 @@ const MESSAGE_ERRORS: Partial<Record<NatsErrorKind, string>> = {
 export class NatsLog {
   private readonly logged = new Set<string>();
   private intervalStartMs = -Infinity;
+  private isCarrierDenied = false;
 
   constructor(
     private readonly logger: Logger,
@@ -22,6 +24,7 @@ export class NatsLog {
   ) {}
 
   onError({ kind, error, subject }: NatsBusError): void {
+    if (kind === 'permission' && CARRIER_SUBJECT.test(subject ?? '')) return this.onCarrierDenied(subject);
     const fields = { error, ...(subject !== undefined && { details: { subject } }) };
     const text = MESSAGE_ERRORS[kind];
     if (text === undefined) return this.logger.log('WARN', 'EVENT_BUS', `NATS: ${kind}`, fields);
@@ -40,6 +43,13 @@ export class NatsLog {
       case 'moved':
         return this.logger.log('INFO', 'EVENT_BUS', `moved to NATS at ${server}`);
     }
+  }
+
+  /** The node works without this permission, and keeps trying, so one line is enough. */
+  private onCarrierDenied(subject: string | undefined): void {
+    if (this.isCarrierDenied) return;
+    this.isCarrierDenied = true;
+    this.logger.log('WARN', 'EVENT_BUS', `NATS denied a permission for ${subject}, which the direct carrier needs`);
   }
 
   private isDue(message: string): boolean {

@@ -1,7 +1,7 @@
 /** The NATS options that follow from HyperCache's own protocol: its subjects and its message sizes. */
 import type { NatsOptions, NeededSubjects } from '#libs/adapters/bus-nats';
 import { BOUNDS } from '#libs/foundation/kernel';
-import { ReplySubjects, subjectPrefixOf, subjectsOf } from '#libs/protocol/wire';
+import { directSignalPrefixOf, ReplySubjects, subjectPrefixOf, subjectsOf } from '#libs/protocol/wire';
 import type { Role } from '#libs/server/config';
 
 /** The default max_payload of NATS. Every message is designed to fit it. */
@@ -28,8 +28,9 @@ export function protocolOptions(cluster: string, role: Role): Partial<NatsOption
 
 function neededSubjects(cluster: string, role: Role): NeededSubjects {
   const prefix = `${subjectPrefixOf(cluster)}.`;
-  // A gateway or storage node that may not publish its events can still serve, so it must stay ready.
-  const isOptional = (subject: string): boolean => role !== 'coordinator' && subject.startsWith(`${prefix}ev.`);
+  const optional = role === 'coordinator' ? [] : [`${prefix}ev.`, directSignalPrefixOf(cluster)];
+  // A gateway or storage node can serve without its events and without the direct carrier, so it must stay ready.
+  const isOptional = (subject: string): boolean => optional.some((start) => subject.startsWith(start));
   return {
     probed: probedSubjects(cluster, role),
     includes: (subject) => (subject.startsWith(prefix) && !isOptional(subject)) || subject.startsWith('$JS.'),

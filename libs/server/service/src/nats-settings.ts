@@ -1,5 +1,5 @@
 import type { NatsCredentials, NatsOptions, NatsTlsOptions } from '#libs/adapters/bus-nats';
-import type { NatsConfig } from '#libs/server/config';
+import { type NatsConfig, usesTls } from '#libs/server/config';
 
 /** The section `nats` as the adapter takes it. */
 export function natsOptions(nats: NatsConfig): NatsOptions {
@@ -25,10 +25,9 @@ function credentialsOf({ user, password, token, credsFile, nkeySeedFile }: NatsC
 }
 
 /** The client library takes `tls://` for `nats://`: without options it goes on unencrypted where the server has no TLS. */
-function tlsOf({ servers, tls }: NatsConfig): NatsTlsOptions | undefined {
-  const { caFile, certFile, keyFile, handshakeFirst } = tls;
-  const isWanted = tls.enabled || handshakeFirst || servers.some((server) => server.startsWith('tls://'));
-  if (!isWanted && caFile === '' && certFile === '') return undefined;
+function tlsOf(nats: NatsConfig): NatsTlsOptions | undefined {
+  if (!usesTls(nats)) return undefined;
+  const { caFile, certFile, keyFile, handshakeFirst } = nats.tls;
   return {
     ...(caFile !== '' && { caFile }),
     ...(certFile !== '' && { certFile }),

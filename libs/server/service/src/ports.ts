@@ -27,7 +27,7 @@ export class StartError extends Error {
   override readonly name = 'StartError';
 }
 
-export type PortSetting = 'resp_port' | 'http_port' | 'admin_port';
+export type PortSetting = 'resp_port' | 'http_port' | 'admin_port' | 'binary_port';
 
 /** Returns the addresses to listen on. Rejects with a StartError if there is none. */
 export async function chooseAddresses({ network }: HyperCacheConfig): Promise<readonly ListenAddress[]> {

@@ -17,6 +17,7 @@ import type {
   Timers,
 } from '#libs/foundation/ports';
 import type { SharedSources } from '#libs/hosts/script-host';
+import type { DirectCarrier } from './direct-carrier.js';
 import type { ListenerTls, TlsProtocol } from './listener-tls.js';
 import type { ServiceHealth } from './service-health.js';
 import type { ServiceLifecycle } from './service-lifecycle.js';
@@ -35,13 +36,15 @@ export interface ServiceContext {
   /** The addresses that every port of this process listens on. */
   readonly addresses: readonly ListenAddress[];
   /** Undefined for a protocol that is served without TLS or not at all. */
-  readonly tls: Readonly<Record<TlsProtocol, ListenerTls | undefined>>;
+  readonly tls: Readonly<Record<Exclude<TlsProtocol, 'binary'>, ListenerTls | undefined>>;
   readonly control: Bus;
   readonly data: Bus;
   /** JetStream. Absent if the bus is not NATS. */
   readonly streams?: Streams;
   /** The data bus, if it supports compressed frames. It must be notified of each cluster table. */
   readonly compression: CompressingBus | undefined;
+  /** The direct carrier, if it is enabled. It must be notified of each cluster table. */
+  readonly carrier?: DirectCarrier | undefined;
   readonly disk: Disk;
   /** The ordered stores in the data folder. Absent if the service has none. */
   readonly ordered?: OrderedStores;

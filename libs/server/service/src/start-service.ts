@@ -104,6 +104,7 @@ export async function startService(
     control: new LoggingBus(buses.control, logger),
     data: compression ?? data,
     compression,
+    carrier: buses.carrier,
     ...(buses.streams !== undefined && { streams: buses.streams }),
     disk: new FilesDisk(config.persistence.dataDir),
     ...(ordered !== undefined && { ordered }),
@@ -128,6 +129,7 @@ export async function startService(
   followSettings(settings, logger, telemetry);
   tools.attach(context);
   addBusMetrics(context.metrics, buses);
+  buses.carrier?.addMetrics(context.metrics);
   if (compression !== undefined) addCompressionMetrics(context.metrics, compression);
   registerLastSteps(context, telemetry, buses);
   endWithoutBus(context);

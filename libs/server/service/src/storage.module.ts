@@ -68,6 +68,7 @@ function makeStorage(context: ServiceContext): StorageHost {
   host.onNewTable = (table) => {
     context.settings.follow(table.settings);
     context.compression?.follow(table);
+    context.carrier?.follow(table, host.incarnation);
   };
   context.settings.onChange((changed) => {
     host.nodeStores.memory.configure(nodeMemoryBytes(changed), changed.memory.pressure);

@@ -3,7 +3,7 @@ import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import type { TlsCredentials } from '#libs/adapters/resp-listener';
-import { clientAuthOf, reasonOf, type ListenerTlsConfig } from '#libs/server/config';
+import { clientAuthOf, reasonOf, type TlsFilesConfig } from '#libs/server/config';
 import { StartError } from './ports.js';
 
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
@@ -26,7 +26,7 @@ export interface CheckedCredentials extends TlsCredentials {
 }
 
 /** `section` is the path of the settings, such as `tls.resp`. Rejects with a StartError. */
-export async function readTlsFiles(section: string, config: ListenerTlsConfig): Promise<TlsFiles> {
+export async function readTlsFiles(section: string, config: TlsFilesConfig): Promise<TlsFiles> {
   return {
     cert: await read(`${section}.cert_file`, config.certFile),
     key: await read(`${section}.key_file`, config.keyFile),

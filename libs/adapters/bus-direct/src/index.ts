@@ -1,0 +1,15 @@
+// The direct carrier: a bus that sends point-to-point messages over TCP or TLS connections between nodes, and all other
+// messages over the bus that it wraps.
+
+export { DirectBus } from './direct-bus.js';
+export {
+  DIRECT_BOUNDS,
+  type DirectAddress,
+  type DirectBounds,
+  type DirectEvent,
+  type DirectMember,
+  type DirectOptions,
+  type DirectRoutes,
+  type DirectStatistics,
+  type OpenSocket,
+} from './direct-options.js';
