@@ -44,3 +44,14 @@ it.each([true, false])('keeps a script that is in use while others pass through 
   }
   expect(cache.evictions).toBe(SCRIPTS.length - BOUNDS.maxCachedScripts);
 });
+
+it.each([true, false])('evicts a new script last, even if all others were in use (loaded: %s)', (isLoaded) => {
+  const cache = new ScriptCache({ ...BOUNDS, maxCachedBytes: 1 << 20 });
+  for (const script of SCRIPTS.slice(0, BOUNDS.maxCachedScripts)) {
+    cache.add(script, isLoaded);
+    cache.get(script.sha);
+  }
+  const added = SCRIPTS.slice(BOUNDS.maxCachedScripts, 2 * BOUNDS.maxCachedScripts);
+  for (const script of added) cache.add(script, isLoaded);
+  expect(added.map(({ sha }) => cache.get(sha)?.sha)).toEqual(added.map(({ sha }) => sha));
+});

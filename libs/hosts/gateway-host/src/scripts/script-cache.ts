@@ -38,14 +38,18 @@ class Queue {
     if (this.entries.delete(entry.sha)) this.bytes -= bytesOf(entry.source);
   }
 
+  moveToEnd(entry: Entry): void {
+    this.entries.delete(entry.sha);
+    this.entries.set(entry.sha, entry);
+  }
+
   /** Returns the oldest entry that is neither used nor `spared`. The used entries before it move to the end. */
   victim(spared: Entry): Entry | undefined {
     for (const entry of this.entries.values()) {
       if (entry === spared) continue;
       if (!entry.isUsed) return entry;
       entry.isUsed = false;
-      this.entries.delete(entry.sha);
-      this.entries.set(entry.sha, entry);
+      this.moveToEnd(entry);
     }
     return undefined;
   }
@@ -107,10 +111,13 @@ export class ScriptCache {
     this.bySource[sourceSlot(source, 0, source.length)] = entry;
     if (this.isLoaded(sha)) return;
     this.evaluated.delete(entry);
-    (isLoaded ? this.loaded : this.evaluated).add(entry);
+    const queue = isLoaded ? this.loaded : this.evaluated;
+    queue.add(entry);
     while (this.count > this.bounds.maxCachedScripts || this.bytes > this.bounds.maxCachedBytes) {
-      if (!this.evictOtherThan(entry)) return;
+      if (!this.evictOtherThan(entry)) break;
     }
+    // An eviction pass moves used scripts behind the new one, which would then be the next victim.
+    queue.moveToEnd(entry);
   }
 
   clear(): void {
