@@ -15,7 +15,7 @@ export class ClusterServices {
   private constructor(
     readonly nats: BenchProcess,
     readonly natsUrl: string,
-    private readonly folder: string,
+    readonly folder: string,
     private readonly flags: readonly string[],
     private readonly resources: Resources,
   ) {}

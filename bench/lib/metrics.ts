@@ -18,7 +18,13 @@ export async function metricSum(adminPort: number, name: string, label = ''): Pr
   return series.reduce((sum, [, labels = '', value]) => sum + (labels.includes(label) ? Number(value) : 0), 0);
 }
 
-async function pageOf(host: string, adminPort: number): Promise<string> {
+/** Returns the values of a metric on a metrics page, one for each combination of labels. */
+export function valuesIn(page: string, name: string): number[] {
+  return [...page.matchAll(new RegExp(`^${name}(?:\\{[^}]*\\})? (\\S+)$`, 'gm'))].map((line) => Number(line[1]));
+}
+
+/** Returns a service's metrics page, or an empty string if the service does not respond. */
+export async function pageOf(host: string, adminPort: number): Promise<string> {
   try {
     const answer = await fetch(`http://${host}:${adminPort}/metrics`, {
       signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
