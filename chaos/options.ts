@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import type { Level } from '#libs/testing/linearizability';
 import { choicesFlag, integerFlag, UsageError } from '../bench/lib/flags.js';
 import { inRoot } from '../bench/lib/root.js';
-import { DEFAULT_KINDS, FAULT_KINDS, type FaultKind } from './nemesis/fault.js';
+import { DEFAULT_KINDS, FAULT_KINDS, type FaultKind, PRESSURE_KINDS } from './nemesis/fault.js';
 
 export interface ChaosOptions {
   readonly minutes: number;
@@ -39,10 +39,12 @@ Transfers between accounts in different partitions must keep their sum in every 
 
   --minutes <n>        duration of load and faults; 0.1 is six seconds (${PRESET.minutes})
   --seed <n>           seed of the faults and the load (random, and printed)
-  --faults <list>      any of ${FAULT_KINDS.join(', ')} (${DEFAULT_KINDS.join(', ')});
+  --faults <list>      any of ${FAULT_KINDS.join(', ')}
+                       (${DEFAULT_KINDS.join(', ')});
                        disk fills the disks of storage nodes; disk and partition need Linux
                        namespaces, and root or user namespaces; io makes file writes and syncs of storage
-                       nodes fail with EIO, and needs Linux, strace and permission to trace
+                       nodes fail with EIO, and needs Linux, strace and permission to trace;
+                       overload floods the gateways; memory fills the storage nodes to their memory limit
   --storage <n>        storage nodes; one more joins and leaves (${PRESET.storage})
   --coordinators <n>   1, 3 or 5 (${PRESET.coordinators})
   --gateways <n>       gateways (${PRESET.gateways})
@@ -82,7 +84,7 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
   return {
     minutes: minutesOf(values.minutes),
     seed,
-    faults: choicesFlag('faults', values.faults ?? DEFAULT_KINDS.join(), FAULT_KINDS),
+    faults: faultsOf(values.faults),
     storage: count('storage', 1, MAX_PROCESSES),
     coordinators,
     gateways: count('gateways', 1, MAX_PROCESSES),
@@ -107,6 +109,13 @@ export function repetitionOf(options: ChaosOptions): string {
     .map((name) => ` --${name} ${options[name]}`);
   const kinds = faults.join() === DEFAULT_KINDS.join() ? '' : ` --faults ${faults.join()}`;
   return `npm run chaos -- --seed ${seed} --minutes ${minutes}${kinds}${counts.join('')}`;
+}
+
+function faultsOf(text: string | undefined): readonly FaultKind[] {
+  const faults = choicesFlag('faults', text ?? DEFAULT_KINDS.join(), FAULT_KINDS);
+  const pressure = faults.find((kind) => PRESSURE_KINDS.includes(kind));
+  if (pressure === undefined || !faults.includes('disk')) return faults;
+  throw new UsageError(`--faults ${text}: ${pressure} writes more than the small disks of the disk fault can hold`);
 }
 
 function minutesOf(text: string | undefined): number {

@@ -30,6 +30,7 @@ describe('the flags of chaos', () => {
     [['--minutes', '0'], /--minutes 0/],
     [['--minutes', 'soon'], /--minutes soon/],
     [['--faults', 'kill,meteor'], /--faults kill,meteor: allowed are kill, pause,/],
+    [['--faults', 'disk,memory'], /memory writes more than the small disks/],
     [['--storage', '0'], /--storage 0/],
     [['--coordinators', '2'], /--coordinators 2: allowed are 1, 3 and 5/],
     [['--seed', '0x7'], /--seed 0x7/],

@@ -17,9 +17,12 @@ import { Recorder } from './load/recorder.js';
 import { StallWatch } from './load/running-time.js';
 import { TransferLoad } from './load/transfer-load.js';
 import { episodesOf, episodesWithGatewayKills } from './nemesis/draw-episode.js';
+import { PRESSURE_KINDS } from './nemesis/fault.js';
 import { describeEntry, Journal, missedFaults } from './nemesis/journal.js';
 import { Nemesis } from './nemesis/nemesis.js';
 import { type ChaosOptions, levelFor, repetitionOf } from './options.js';
+import { whenWritable } from './pressure/recovery.js';
+import { createPressureStores } from './pressure/setup.js';
 import { NamespaceWorld } from './world/namespace-world.js';
 import { LoopbackWorld, type World } from './world/world.js';
 
@@ -42,6 +45,7 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   progress(`seed ${seed}, ${faults.join(', ')}, ${minutes} minutes; results in ${results}`);
   const level = levelFor(options);
   await cluster.start(level);
+  await createPressureStores(cluster.addressOf(cluster.cast.gateways[0]), faults);
   progress('the cluster is ready');
 
   const recorder = new Recorder(level);
@@ -102,6 +106,9 @@ async function live(
   await Promise.all([load.stop(), transferLoad?.stop()]);
   progress('healed; every key is read');
   const findings = await whenWhole(cluster, names, recorder);
+  if (faults.some((kind) => PRESSURE_KINDS.includes(kind))) {
+    await whenWritable(cluster, 'ALL').catch((error: Error) => findings.push(`writes at ALL: ${error.message}`));
+  }
   if (transferLoad === undefined) return { findings, notes: [] };
   await transferLoad.verify();
   return { findings: [...findings, ...transferLoad.findings], notes: [transferLoad.summary] };

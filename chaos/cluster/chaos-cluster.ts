@@ -9,8 +9,9 @@ import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
 import { metricOf } from '../../bench/lib/metrics.js';
 import { ROOT } from '../../bench/lib/root.js';
 import type { Address } from '../load/chaos-connection.js';
-import { NATS } from '../nemesis/fault.js';
+import { type FaultKind, NATS } from '../nemesis/fault.js';
 import type { Cast } from '../nemesis/draw-episode.js';
+import { pressureFlags } from '../pressure/setup.js';
 import type { World } from '../world/world.js';
 import {
   type ClusterFolders,
@@ -30,6 +31,7 @@ export interface ClusterSize {
   readonly gateways: number;
   /** Of each entry. */
   readonly copies: number;
+  readonly faults: readonly FaultKind[];
 }
 
 /** Draining, and what follows on SIGTERM. */
@@ -72,7 +74,7 @@ export class ChaosCluster {
       natsPort: 0,
       logLevel: 'INFO',
       workingDirectory: ROOT,
-      serviceFlags: [...SERVICE_FLAGS, '--replication-factor', `${copies}`],
+      serviceFlags: [...SERVICE_FLAGS, ...pressureFlags(size.faults), '--replication-factor', `${copies}`],
       placeOf: (id) => world.placeOf(id, this.of(NATS).ports.nats ?? 0),
     };
   }

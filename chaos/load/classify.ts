@@ -41,7 +41,7 @@ export function classifyReply(operation: Operation, kind: ReplyKind, text: strin
   return { outcome: 'ok', result };
 }
 
-function classifyError(text: string): Classified {
+export function classifyError(text: string): Classified {
   const found = CODES.find((each) => text.startsWith(each.text))?.code;
   const reason = text.split(' ', 1)[0];
   if (found !== undefined && (ERRORS[found].retriable || REFUSALS.has(found))) {

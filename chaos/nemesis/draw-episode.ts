@@ -37,6 +37,9 @@ const DURATIONS_MS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   io: [1_500, 5_000],
   join: [1_000, 9_000],
   drain: [300, 6_000],
+  // These two durations begin once the fault has had its effect.
+  overload: [1_000, 6_000],
+  memory: [1_000, 5_000],
 };
 const QUICK_MS = 200;
 const EPISODES_PER_GATEWAY_KILL = 3;
@@ -120,6 +123,10 @@ function drawTargets(rng: SimRng, cast: Cast, kind: FaultKind, hitsStorage: bool
       return [NATS];
     case 'join':
       return [newcomer];
+    case 'overload':
+      return gateways;
+    case 'memory':
+      return storage;
     case 'disk':
     case 'io':
     case 'drain':
@@ -139,13 +146,15 @@ function drawTargets(rng: SimRng, cast: Cast, kind: FaultKind, hitsStorage: bool
 /** The second fault, perhaps at the node of the first. */
 function targeted(rng: SimRng, second: Fault, first: Fault): Fault {
   const isTargeted = rng.chance(SAME_NODE_RATE) && hitsProcesses(second);
-  return isTargeted && isAboutItsNode(first) ? { ...second, targets: first.targets } : second;
+  if (!isTargeted || !isAboutItsNode(first)) return second;
+  return { ...second, targets: first.targets.length === 1 ? first.targets : [rng.pick(first.targets)] };
 }
 
 const hitsProcesses = ({ kind }: Fault): boolean => kind === 'kill' || kind === 'pause' || kind === 'partition';
 /** Whether a node can suffer from it and from something else at once. */
 const isAboutItsNode = (fault: Fault): boolean =>
-  ['join', 'disk', 'io'].includes(fault.kind) || (fault.kind === 'drain' && fault.way === 'command');
+  ['join', 'disk', 'io', 'overload', 'memory'].includes(fault.kind) ||
+  (fault.kind === 'drain' && fault.way === 'command');
 
 function canOverlap(first: Fault, second: Fault): boolean {
   if (isAboutItsNode(first) && hitsProcesses(second)) return true;

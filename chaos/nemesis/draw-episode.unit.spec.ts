@@ -54,6 +54,8 @@ describe('episodesOf', () => {
     }
     for (const kind of ['disk', 'io', 'drain'] as const) expect(hit(kind).sort()).toEqual(CAST.storage);
     expect(hit('join')).toEqual([CAST.newcomer]);
+    expect(hit('overload')).toEqual(CAST.gateways);
+    expect(hit('memory')).toEqual(CAST.storage);
     expect(hit('nats')).toEqual([NATS]);
   });
 
@@ -89,7 +91,7 @@ describe('episodesOf', () => {
     } of many) {
       // prettier-ignore
       if (second === undefined || !second.targets.some((target) => first.targets.includes(target))) continue;
-      expect(['join', 'disk', 'io', 'drain']).toContain(first.kind);
+      expect(['join', 'disk', 'io', 'drain', 'overload', 'memory']).toContain(first.kind);
       expect(['kill', 'pause', 'partition']).toContain(second.kind);
     }
   });

@@ -1,12 +1,25 @@
 /** What goes wrong in a run: faults as values, drawn before they happen, so that they can be printed and lived again. */
 
-export const FAULT_KINDS = ['kill', 'pause', 'nats', 'partition', 'disk', 'io', 'join', 'drain'] as const;
+export const FAULT_KINDS = [
+  'kill',
+  'pause',
+  'nats',
+  'partition',
+  'disk',
+  'io',
+  'join',
+  'drain',
+  'overload',
+  'memory',
+] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /** Those that need network or mount namespaces of their own. */
 export const PRIVILEGED_KINDS: readonly FaultKind[] = ['partition', 'disk'];
-/** Those that need nothing but nats-server. */
-export const DEFAULT_KINDS = FAULT_KINDS.filter((kind) => !PRIVILEGED_KINDS.includes(kind) && kind !== 'io');
+/** Those that add heavy load, and need stores of their own. */
+export const PRESSURE_KINDS: readonly FaultKind[] = ['overload', 'memory'];
+/** Those that need nothing but nats-server, and little processor time. */
+export const DEFAULT_KINDS: readonly FaultKind[] = ['kill', 'pause', 'nats', 'join', 'drain'];
 
 /** The bus as a target, beside the services' names. */
 export const NATS = 'nats';
@@ -20,7 +33,7 @@ export const IO_WAYS = ['writes', 'syncs', 'both'] as const;
 export type IoWay = (typeof IO_WAYS)[number];
 
 export type FaultAction =
-  | { readonly kind: 'kill' | 'pause' | 'disk' | 'join' }
+  | { readonly kind: 'kill' | 'pause' | 'disk' | 'join' | 'overload' | 'memory' }
   | { readonly kind: 'nats'; readonly way: 'kill' | 'pause' }
   | { readonly kind: 'partition'; readonly way: Cut }
   | { readonly kind: 'io'; readonly way: IoWay }
@@ -64,5 +77,9 @@ export function describeFault(fault: Fault): string {
       return `let ${who} join for ${lasting}`;
     case 'drain':
       return fault.way === 'command' ? `drain ${who}, undone after ${lasting}` : `stop ${who}, back after ${lasting}`;
+    case 'overload':
+      return `overload ${who} for ${lasting}`;
+    case 'memory':
+      return `fill the memory of ${who} for ${lasting}`;
   }
 }

@@ -1,24 +1,13 @@
 /** How each fault is begun and healed. An injector answers what heals it; healing has its own time limits. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChaosCluster } from '../cluster/chaos-cluster.js';
+import { memoryFilled } from '../pressure/memory.js';
+import { overloaded } from '../pressure/overload.js';
 import { failCalls, injectedIn } from '../world/io-errors.js';
-import type { World } from '../world/world.js';
 import { type Fault, type FaultKind, type IoWay, NATS } from './fault.js';
+import { type Heal, NotDone, type Scene } from './scene.js';
 
-export interface Scene {
-  readonly cluster: ChaosCluster;
-  readonly world: World;
-  /** Adds to what the journal says of this fault. */
-  readonly note: (text: string) => void;
-}
-
-export type Heal = () => Promise<void>;
 type Injector = (fault: Fault, scene: Scene) => Promise<Heal>;
-
-/** Nothing was done: who was to be hit is not there, the cluster refuses, or healing shows that nothing was hit. */
-export class NotDone extends Error {
-  override readonly name = 'NotDone';
-}
 
 const UNDRAIN_LIMIT_MS = 60_000;
 /** A log that has failed tries again every 5 s at the longest, and may need a checkpoint then. */
@@ -66,6 +55,8 @@ export const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
     await stopped(id, scene);
     return () => broughtUp(id, scene);
   },
+  overload: ({ targets }, scene) => overloaded(targets, scene),
+  memory: (_fault, scene) => memoryFilled(scene),
 };
 
 function readyOnes(targets: readonly string[], { cluster, note }: Scene): readonly string[] {

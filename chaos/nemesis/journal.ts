@@ -1,4 +1,5 @@
 /** Which faults there were, and when, on the clock of the history. */
+import { formatCount } from '../../bench/lib/table.js';
 import { describeFault, type Fault, type FaultKind } from './fault.js';
 
 export interface FaultEntry {
@@ -8,6 +9,8 @@ export interface FaultEntry {
   healedMs: number;
   /** What happened on the way: starts that failed, who was spared. */
   readonly notes: string[];
+  /** What the fault was measured to have caused, by name. */
+  readonly effects: Record<string, number>;
   /** Why it did not take place. */
   spared: string | undefined;
 }
@@ -18,7 +21,14 @@ export class Journal {
   constructor(private readonly nowMs: () => number) {}
 
   begin(fault: Fault): FaultEntry {
-    const entry: FaultEntry = { fault, beganMs: this.nowMs(), healedMs: Infinity, notes: [], spared: undefined };
+    const entry: FaultEntry = {
+      fault,
+      beganMs: this.nowMs(),
+      healedMs: Infinity,
+      notes: [],
+      effects: {},
+      spared: undefined,
+    };
     this.entries.push(entry);
     return entry;
   }
@@ -41,6 +51,20 @@ export function missedFaults(kinds: readonly FaultKind[], { entries }: Journal):
     entries.some(({ fault, spared }) => fault.kind === kind && spared === undefined);
   const missed = kinds.filter((kind) => !isDone(kind));
   return missed.length === 0 ? [] : [`never done, though asked for: ${missed.join(', ')}; give the run more --minutes`];
+}
+
+/** Returns one line for each kind of fault that measures its effects: `memory, done 2 times: evictions 1,200, …` */
+export function effectTotals({ entries }: Journal): string[] {
+  const measured = entries.filter(({ spared, effects }) => spared === undefined && Object.keys(effects).length > 0);
+  return [...new Set(measured.map(({ fault }) => fault.kind))].map((kind) => {
+    const ofKind = measured.filter(({ fault }) => fault.kind === kind);
+    const totals = new Map<string, number>();
+    for (const [effect, amount] of ofKind.flatMap(({ effects }) => Object.entries(effects))) {
+      totals.set(effect, (totals.get(effect) ?? 0) + amount);
+    }
+    const counts = [...totals].map(([effect, amount]) => `${effect} ${formatCount(amount)}`);
+    return `${kind}, done ${ofKind.length === 1 ? 'once' : `${ofKind.length} times`}: ${counts.join(', ')}`;
+  });
 }
 
 const at = (ms: number): string => (ms === Infinity ? 'the end' : `${(ms / 1_000).toFixed(2)} s`);

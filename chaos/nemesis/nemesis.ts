@@ -6,8 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChaosCluster } from '../cluster/chaos-cluster.js';
 import type { World } from '../world/world.js';
 import type { Episode, Fault, FaultKind } from './fault.js';
-import { INJECTORS, NotDone } from './injectors.js';
+import { INJECTORS } from './injectors.js';
 import { describeEntry, type Journal } from './journal.js';
+import { NotDone } from './scene.js';
 
 /** What keeps a process from starting while it lasts. */
 const EXCUSES: readonly FaultKind[] = ['nats', 'partition', 'disk'];
@@ -61,8 +62,18 @@ export class Nemesis {
     await this.lasting(fault.delayMs);
     const entry = this.journal.begin(fault);
     const note = (text: string): void => void entry.notes.push(text);
+    const count = (effect: string, amount: number): void => {
+      entry.effects[effect] = (entry.effects[effect] ?? 0) + amount;
+    };
+    const report = (finding: string): void => void this.findings.push(`${finding}\nFault: ${describeEntry(entry)}`);
     try {
-      const heal = await INJECTORS[fault.kind](fault, { cluster: this.cluster, world: this.world, note });
+      const heal = await INJECTORS[fault.kind](fault, {
+        cluster: this.cluster,
+        world: this.world,
+        note,
+        count,
+        report,
+      });
       await this.lasting(fault.lastsMs);
       await heal();
     } catch (error) {

@@ -1,7 +1,7 @@
 /** What a run has shown, as text. */
 import { formatCount, formatTable, left, right } from '../../bench/lib/table.js';
 import type { Recorder } from '../load/recorder.js';
-import { describeEntry, type Journal } from '../nemesis/journal.js';
+import { describeEntry, effectTotals, type Journal } from '../nemesis/journal.js';
 import type { Verdict } from './verify.js';
 import { lengthOf, unavailabilities } from './unavailability.js';
 
@@ -22,6 +22,7 @@ export function reportText(
     reasonsText(recorder),
     ...notes,
     faultsText(journal),
+    ...effectTotals(journal),
     unavailabilityText(recorder, journal),
     ...(stallMs < BUSY_STALL_MS
       ? []
