@@ -18,6 +18,7 @@ export const HELP = `npm run sim -- [flags]: runs the production hosts in virtua
   --suite collections  the same with clients that use collections as queues
   --suite raft      Raft groups only; flags: npm run sim -- --suite raft --help
   --suite ownership seals, leases and promotions only; flags: npm run sim -- --suite ownership --help
+  --suite scale     one cluster of 100 storage nodes; flags: npm run sim -- --suite scale --help
   --help            this text
 
 Without a seed or a scenario it runs all scenarios and 20 random seeds, which it prints. A seed always produces the

@@ -41,6 +41,8 @@ export interface ClusterSettings {
   readonly tuning: StorageTuning;
   /** Replaces the defaults of these settings. */
   readonly locks?: LockTimes | undefined;
+  /** Whether the hosts keep their default timeouts, intervals and chunk sizes, so that simulated times are realistic. */
+  readonly hasProductionTiming?: boolean;
 }
 
 /** `transactions.lock_timeout_ms` and `transactions.lock_wait_ms`. */
@@ -101,11 +103,23 @@ const FALSE_POSITIVE_RATE = 0.01;
 const SEGMENT_BYTES = 4 * 1024;
 /** Frequent enough that replicas are compared many times in a run. */
 const REPAIR_EVERY_MS = 1_000;
+const FAST_STORAGE_TIMING = {
+  tableRequestMs: 100,
+  parkMs: 60,
+  moveChunkBytes: 64,
+  moveAckMs: 250,
+  drainTimeoutMs: 2_000,
+  repair: { isEnabled: true, intervalMs: REPAIR_EVERY_MS, bytesPerSecond: 1e9 },
+} as const;
 const CONSISTENCY = { ONE: 'one', QUORUM: 'quorum', ALL: 'all' } as const;
 
 /** Whether there are entries that one node alone has, and that outlive its processes: it is waited for where it is away. */
 export function hasSingles({ hasSingleStore, replicas, storageSync }: ClusterSettings): boolean {
   return hasSingleStore || (replicas === 1 && storageSync !== undefined);
+}
+
+export function requestTimeoutOf({ hasProductionTiming }: ClusterSettings): number {
+  return hasProductionTiming === true ? GATEWAY_DEFAULTS.requestTimeoutMs : REQUEST_TIMEOUT_MS;
 }
 
 export const coordinatorName = (index: number): string => `co${index + 1}`;
@@ -116,7 +130,7 @@ export function coordinatorSettings(
   settings: ClusterSettings,
   nodeId: string,
 ): CoordinatorIdentity & Partial<CoordinatorOptions> {
-  const { heartbeatMs, snapshotEvery } = settings;
+  const { heartbeatMs } = settings;
   const founders = Array.from({ length: settings.coordinators }, (_, i) => coordinatorName(i));
   return {
     cluster: CLUSTER_NAME,
@@ -124,25 +138,9 @@ export function coordinatorSettings(
     softwareVersion: VERSION,
     coordinators: founders.includes(nodeId) ? founders : [...founders, nodeId],
     heartbeatMs,
-    suspectAfterMs: SUSPECT_AFTER_HEARTBEATS * heartbeatMs,
-    downAfterMs: DOWN_AFTER_HEARTBEATS * heartbeatMs,
-    raft: { ...DEFAULT_RAFT_OPTIONS, compaction: { snapshotEvery, keepEntries: Math.floor(snapshotEvery / 4) } },
-    failureDetector: {
-      phiThreshold: 8,
-      minStdMs: 20,
-      probePeers: 3,
-      probeTimeoutMs: 60,
-      flapHalfLifeMs: settings.flapHalfLifeMs,
-    },
-    forgetAfterMs: 60_000,
-    tableBeaconMs: 300,
     expectedStorageNodes: settings.storageNodes,
-    formationDelayMs: 1_000,
     partitionCount: settings.partitionCount,
-    rebalanceDelayMs: 150,
-    maxConcurrentMoves: 3,
-    moveTimeoutMs: 1_500,
-    moveRetryMs: 200,
+    ...(settings.hasProductionTiming !== true && fastCoordinatorTiming(settings)),
     stores: [
       storeFromPreset('general', {
         name: 'default',
@@ -170,6 +168,29 @@ export function coordinatorSettings(
   };
 }
 
+function fastCoordinatorTiming(settings: ClusterSettings): Partial<CoordinatorOptions> {
+  const { heartbeatMs, snapshotEvery } = settings;
+  return {
+    suspectAfterMs: SUSPECT_AFTER_HEARTBEATS * heartbeatMs,
+    downAfterMs: DOWN_AFTER_HEARTBEATS * heartbeatMs,
+    raft: { ...DEFAULT_RAFT_OPTIONS, compaction: { snapshotEvery, keepEntries: Math.floor(snapshotEvery / 4) } },
+    failureDetector: {
+      phiThreshold: 8,
+      minStdMs: 20,
+      probePeers: 3,
+      probeTimeoutMs: 60,
+      flapHalfLifeMs: settings.flapHalfLifeMs,
+    },
+    forgetAfterMs: 60_000,
+    tableBeaconMs: 300,
+    formationDelayMs: 1_000,
+    rebalanceDelayMs: 150,
+    maxConcurrentMoves: 3,
+    moveTimeoutMs: 1_500,
+    moveRetryMs: 200,
+  };
+}
+
 export function storageSettings(
   settings: ClusterSettings,
   nodeId: string,
@@ -186,15 +207,10 @@ export function storageSettings(
     zone: '',
     weight: 1,
     heartbeatMs: settings.heartbeatMs,
-    tableRequestMs: 100,
     nodeMemoryBytes: settings.nodeBytes,
-    parkMs: 60,
-    moveChunkBytes: 64,
-    moveAckMs: 250,
-    drainTimeoutMs: 2_000,
+    ...(settings.hasProductionTiming !== true && FAST_STORAGE_TIMING),
     backlogBytes,
     transactions: { ...STORAGE_DEFAULTS.transactions, ...settings.locks },
-    repair: { isEnabled: true, intervalMs: REPAIR_EVERY_MS, bytesPerSecond: 1e9 },
     ...(sync !== undefined && {
       persistence: { sync, segmentBytes: SEGMENT_BYTES, checkpointBytes, retentionBytes, ...overrides },
     }),
@@ -211,8 +227,8 @@ export function gatewaySettings(settings: ClusterSettings, nodeId: string): Gate
     advertise: { host: nodeId, respPort: 6379, httpPort: 8080, adminPort: 6380 },
     zone: '',
     heartbeatMs: settings.heartbeatMs,
-    tableRequestMs: 100,
-    requestTimeoutMs: REQUEST_TIMEOUT_MS,
+    ...(settings.hasProductionTiming !== true && { tableRequestMs: 100 }),
+    requestTimeoutMs: requestTimeoutOf(settings),
     maxInFlightOperations: 4_096,
     transactions: { ...GATEWAY_DEFAULTS.transactions, ...settings.locks },
     users: new Map(),

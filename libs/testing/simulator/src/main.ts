@@ -1,7 +1,7 @@
 /**
  * The entry point of `npm run sim`. `--suite cluster` simulates whole clusters in long runs, `--suite collections` the
- * same with collections, `--suite transactions` with transactions, `--suite raft` only Raft, and
- * `--suite ownership` seals and leases. The default suite runs the hosts for a few seconds, and the named scenarios.
+ * same with collections, `--suite transactions` with transactions, `--suite raft` only Raft, `--suite ownership` seals and leases, and
+ * `--suite scale` 100 storage nodes. The default suite runs the hosts for a few seconds, and the named scenarios.
  */
 import { randomInt } from 'node:crypto';
 import { runCli } from './cli.js';
@@ -10,6 +10,7 @@ import { COLLECTION_SUITE } from './collections/collection-suite.js';
 import { runOwnershipCli } from './ownership/ownership-cli.js';
 import { runSuiteCli } from './runs/suite-cli.js';
 import { RAFT_SUITE } from './raft/raft-suite.js';
+import { runScaleCli } from './scale/scale-cli.js';
 import { TRANSACTION_SUITE } from './transactions/transaction-suite.js';
 
 const args = process.argv.slice(2);
@@ -29,9 +30,10 @@ else if (suite === 'cluster') process.exitCode = await runSuiteCli(CLUSTER_SUITE
 else if (suite === 'collections') process.exitCode = await runSuiteCli(COLLECTION_SUITE, args, ports);
 else if (suite === 'transactions') process.exitCode = await runSuiteCli(TRANSACTION_SUITE, args, ports);
 else if (suite === 'ownership') process.exitCode = runOwnershipCli(args, print, randomSeed);
+else if (suite === 'scale') process.exitCode = runScaleCli(args, print);
 else if (suite === undefined || suite === 'hosts') process.exitCode = runCli(withoutSuite(args), print, randomSeed);
 else {
-  print(`--suite ${suite}: use hosts, cluster, collections, transactions, raft or ownership`);
+  print(`--suite ${suite}: use hosts, cluster, collections, transactions, raft, ownership or scale`);
   process.exitCode = 2;
 }
 

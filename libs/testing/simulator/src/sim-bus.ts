@@ -21,7 +21,7 @@ import type { Interest, Outgoing, Peer, SimNetwork } from './sim-network.js';
 import type { SimProcess } from './sim-process.js';
 import { isPattern, isSubject } from './subjects.js';
 
-const MAX_PAYLOAD_BYTES = 1_048_576;
+export const MAX_PAYLOAD_BYTES = 1_048_576;
 
 interface PendingRequest {
   readonly onOutcome: (outcome: RequestOutcome) => void;

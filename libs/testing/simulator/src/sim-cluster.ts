@@ -15,7 +15,7 @@ import {
   type ClusterSettings,
   DEFAULT_CLUSTER,
   gatewayName,
-  REQUEST_TIMEOUT_MS,
+  requestTimeoutOf,
   storageName,
   hasSingles,
 } from './cluster-settings.js';
@@ -162,7 +162,7 @@ export class SimCluster {
       queue: this.queue,
       history: this.history,
       level: this.settings.consistency,
-      replyWithinMs: REQUEST_TIMEOUT_MS + REPLY_MARGIN_MS,
+      replyWithinMs: requestTimeoutOf(this.settings) + REPLY_MARGIN_MS,
       gatewayPausedMs: () => process.pausedMs,
       tableVersion: () => machine.gateway?.routing?.tableVersion ?? 0,
       onFinding: (text) => this.find(text),
