@@ -31,6 +31,10 @@ export const PERFECT_LINKS: LinkQuality = {
   reorderMs: 0,
 };
 
+/** The direct carrier reuses the memory of these subjects' payloads after the handler, so the simulator overwrites it. */
+const TRANSIENT_SUBJECT = /^hc\.[^.]+\.v1\.(?:op|cancel|track|re|hint|inv|rep|rea)\./;
+const OVERWRITTEN = 0xdb;
+
 /** A message on its way to one subscription, as scenarios and checkers see it. */
 export interface Passage {
   readonly from: string;
@@ -202,7 +206,9 @@ export class SimNetwork {
       const atMs = extraMs > 0 ? this.queue.nowMs + this.hopDelayMs() + extraMs : this.nextArrivalMs(to);
       to.arriveAt(atMs, message, () => {
         this.onArrival?.(passage);
-        handOver({ subject, payload, replyTo, headers, noResponders: false });
+        const own = TRANSIENT_SUBJECT.test(subject) ? payload.slice() : undefined;
+        handOver({ subject, payload: own ?? payload, replyTo, headers, noResponders: false });
+        own?.fill(OVERWRITTEN);
       });
     }
   }
