@@ -49,7 +49,12 @@ export function busTools(current: () => BusFixture) {
 
   function collect(client: Bus, subject: string, queue?: string): BusMessage[] {
     const received: BusMessage[] = [];
-    client.subscribe(subject, (message) => received.push(message), queue === undefined ? {} : { queue });
+    // A payload may be valid only during the handler call.
+    const keep = (message: BusMessage): void => {
+      const { payload, replyTo, headers, noResponders } = message;
+      received.push({ subject: message.subject, payload: payload.slice(), replyTo, headers, noResponders });
+    };
+    client.subscribe(subject, keep, queue === undefined ? {} : { queue });
     return received;
   }
 
