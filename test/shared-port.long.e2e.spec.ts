@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
 import { createCluster } from 'redis';
-import { portSharingProblem } from '#libs/server/config';
 import { serviceArguments } from '#libs/server/launcher';
 import { ClusterScript, runClusterScript, type ProcessRow } from './support/cluster-script.js';
 import { RawConnection } from './support/raw-connection.js';
@@ -13,9 +12,8 @@ import { until } from './support/until.js';
 const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
 /** The chance that so many connections all reach the same one of two gateways is 2^-39. */
 const CONNECTIONS = 40;
-const describeIfSupported = portSharingProblem() === undefined ? describe : describe.skip;
 
-describeIfSupported('two gateways on one port', () => {
+describe('two gateways on one port', () => {
   const cluster = new ClusterScript();
   const opened: RawConnection[] = [];
   const row = (id: string) => cluster.state().processes.find((one) => one.id === id) as ProcessRow;

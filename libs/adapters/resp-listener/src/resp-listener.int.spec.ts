@@ -287,7 +287,7 @@ describe('RespListener', () => {
     );
   });
 
-  (process.platform === 'linux' ? it : it.skip).each(['TCP', 'TLS'])('shares a %s port on request', async (kind) => {
+  it.each(['TCP', 'TLS'])('shares a %s port on request', async (kind) => {
     const credentials = kind === 'TLS' ? selfSigned() : undefined;
     const options = { reusePort: true, tls: credentials };
     const [first, second] = [echoHandler(), echoHandler()];

@@ -272,7 +272,7 @@ describe('a service that cannot start', () => {
     expect(host.stderrText).toContain('network.reuse_port: standalone servers cannot share a port');
   });
 
-  (process.platform === 'linux' ? it : it.skip).each([
+  it.each([
     ['http_port', 'can share', true, ''],
     ['http_port', 'cannot share', false, 'by a process that does not share it'],
     ['admin_port', 'cannot share', true, 'is in use on 127.0.0.1; stop the program'],
