@@ -12,6 +12,7 @@ const NONE = -1;
 /** Low bits of an operation id are its slot, the rest counts the slot's uses: an id is not reused soon. */
 const SLOT_BITS = 18;
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
+const MAX_INSERTION_HINTS = 1_024;
 
 /**
  * Operations without an answer yet, as a struct of arrays: adding and removing one allocates nothing. Slots hang in a list
@@ -46,6 +47,8 @@ export class InFlightOperations {
   private readonly renewed: Uint8Array;
   private readonly next: Int32Array;
   private readonly previous: Int32Array;
+  /** By time, the slot that was last inserted before the tail with that time. It may have been removed since. */
+  private readonly insertionHints = new Map<number, number>();
   private head = NONE;
   private tail = NONE;
   private freeHead = 0;
@@ -178,7 +181,7 @@ export class InFlightOperations {
   private link(slot: number): void {
     let after = this.tail;
     const { countsFromMs } = this;
-    while (after !== NONE && countsFromMs[after] > countsFromMs[slot]) after = this.previous[after];
+    if (after !== NONE && countsFromMs[after] > countsFromMs[slot]) after = this.predecessorOf(slot);
     const before = after === NONE ? this.head : this.next[after];
     this.previous[slot] = after;
     this.next[slot] = before;
@@ -186,6 +189,25 @@ export class InFlightOperations {
     else this.next[after] = slot;
     if (before === NONE) this.tail = slot;
     else this.previous[before] = slot;
+  }
+
+  /**
+   * Returns the slot after which this one belongs, given that the tail is later. A sweep may postpone thousands of operations to
+   * the same few times, and a search from the tail for each would block the gateway for seconds.
+   */
+  private predecessorOf(slot: number): number {
+    const { countsFromMs, insertionHints } = this;
+    const ms = countsFromMs[slot];
+    let after = insertionHints.get(ms) ?? slot;
+    if (after !== slot && this.state[after] !== OPERATION_STATES.free && countsFromMs[after] === ms) {
+      while (countsFromMs[this.next[after]] === ms) after = this.next[after];
+    } else {
+      after = this.tail;
+      while (after !== NONE && countsFromMs[after] > ms) after = this.previous[after];
+    }
+    if (insertionHints.size >= MAX_INSERTION_HINTS) insertionHints.clear();
+    insertionHints.set(ms, slot);
+    return after;
   }
 
   private unlink(slot: number): void {

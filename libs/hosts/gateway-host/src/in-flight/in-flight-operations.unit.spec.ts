@@ -90,6 +90,49 @@ describe('InFlightOperations', () => {
     expect(operations.allocate(SINK, 0, 0, 0, 0, 1)).toBe(slots[0]);
   });
 
+  it('stay ordered when operations are postponed, and first come first among equals', () => {
+    const step = fc.tuple(fc.constantFrom('allocate', 'allocate', 'postpone', 'release'), fc.nat(4), fc.nat(100));
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
+        const operations = new InFlightOperations(80);
+        const model: { slot: number; ms: number }[] = [];
+        for (const [kind, ms, pick] of steps) {
+          if (kind === 'allocate') {
+            const slot = operations.allocate(SINK, 0, 0, 0, ms, 1);
+            operations.state[slot] = OPERATION_STATES.sent;
+            model.push({ slot, ms });
+          } else if (model.length > 0) {
+            const [{ slot }] = model.splice(pick % model.length, 1);
+            if (kind === 'release') operations.release(slot);
+            else {
+              operations.postpone(slot, ms);
+              model.push({ slot, ms });
+            }
+          }
+        }
+        for (const { slot } of model.toSorted((a, b) => a.ms - b.ms)) {
+          expect(operations.oldest()).toBe(slot);
+          operations.release(slot);
+        }
+        expect(operations.oldest()).toBe(-1);
+      }),
+    );
+  });
+
+  it('postpone many operations without walking over the newer ones for each', () => {
+    const count = 1_000;
+    const operations = new InFlightOperations(2 * count);
+    for (let ms = 0; ms < 2 * count; ms++) {
+      operations.state[operations.allocate(SINK, 0, 0, 0, ms, 1)] = OPERATION_STATES.sent;
+    }
+    let reads = 0;
+    const get = (target: Float64Array, key: string | symbol) => (reads++, Reflect.get(target, key));
+    Object.assign(operations, { countsFromMs: new Proxy(operations.countsFromMs, { get }) });
+    // The operations alternate between three links, each with its own time of progress.
+    for (let i = 0; i < count; i++) operations.postpone(operations.oldest(), count + 100 * (i % 3));
+    expect(reads).toBeLessThan(20 * count);
+  });
+
   it('count ordinals up, and refuse what does not fit', () => {
     const operations = new InFlightOperations(1);
     expect([operations.nextOrdinal(), operations.nextOrdinal()]).toEqual([1, 2]);
