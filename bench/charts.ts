@@ -13,7 +13,8 @@ await runSuite(USAGE, async () => {
     const result = newestResult(suite);
     if (result === undefined) {
       missing++;
-      console.log(`${suite}: no result in bench/results; npm run bench -- ${suite} makes one`);
+      const command = suite.replace(/^peers-/, 'peers --parts ');
+      console.log(`${suite}: no result in bench/results; npm run bench -- ${command} makes one`);
       continue;
     }
     for (const file of await writeChart(result)) console.log(`written: ${file}`);

@@ -1,4 +1,4 @@
-// Three storage nodes at replication factors 1 and 3, at ONE and QUORUM: throughput, replica lag and a failover
+// Three storage nodes at replication factors 1 and 3, at ONE and QUORUM: throughput, latency, replicated bytes, replica lag and a failover
 import { parseArgs } from 'node:util';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterServices } from './lib/cluster-services.js';
@@ -6,7 +6,7 @@ import { ClusterView } from './lib/cluster-view.js';
 import { atLeast, below, demandsText, type Demand } from './lib/demands.js';
 import { integerFlag } from './lib/flags.js';
 import { busyWarning, machineFacts, machineText } from './lib/machine.js';
-import { metricOf } from './lib/metrics.js';
+import { metricOf, metricSum } from './lib/metrics.js';
 import { redisBenchmark } from './lib/redis-tools.js';
 import { writeResult } from './lib/result-file.js';
 import { median } from './lib/statistics.js';
@@ -37,8 +37,26 @@ interface Target {
   readonly name: string;
   readonly cluster: ClusterServices;
   readonly consistency: string;
-  readonly runs: number[];
+  readonly runs: Run[];
 }
+
+interface Run {
+  readonly opsPerSecond: number;
+  /** Of one pipeline. */
+  readonly p50Ms: number;
+  readonly replicatedBytesPerWrite: number;
+}
+
+/** The bytes that all storage nodes have sent to replicas. */
+async function replicatedBytes(cluster: ClusterServices): Promise<number> {
+  let bytes = 0;
+  for (let node = 1; node <= SIZE.storage; node++) {
+    bytes += await metricSum(cluster.of(`storage-${node}`).adminPort, 'hypercache_replication_sent_bytes_total');
+  }
+  return bytes;
+}
+
+const medianOf = (runs: readonly Run[], field: keyof Run): number => median(runs.map((run) => run[field]));
 
 async function measureWrites(targets: readonly Target[], rounds: number, requests: number): Promise<number[]> {
   const delaysMs: number[] = [];
@@ -46,11 +64,13 @@ async function measureWrites(targets: readonly Target[], rounds: number, request
     for (const { name, cluster, consistency, runs } of targets) {
       const { respPort, httpPort } = cluster.of('gateway-1');
       await new ClusterView(httpPort).alterStore('default', { consistency });
-      const { opsPerSecond } = await redisBenchmark({ ...LOAD, port: respPort, requests });
+      const bytesBefore = await replicatedBytes(cluster);
+      const { opsPerSecond, p50Ms } = await redisBenchmark({ ...LOAD, port: respPort, requests });
       if (round === 0) continue;
-      runs.push(opsPerSecond);
       const delay = await metricOf(cluster.of('storage-1').adminPort, 'hypercache_replication_delay_seconds');
       if (delay !== undefined) delaysMs.push(delay * 1_000);
+      const replicatedBytesPerWrite = ((await replicatedBytes(cluster)) - bytesBefore) / requests;
+      runs.push({ opsPerSecond, p50Ms, replicatedBytesPerWrite });
       progress(`round ${round} of ${rounds}, ${name}: ${formatCount(opsPerSecond)} sets/s`);
     }
   }
@@ -78,12 +98,14 @@ await runSuite(USAGE, async (args, resources) => {
   const delaysMs = await measureWrites(targets, rounds, requests);
   const calm = await measureDelay(triple, CALM_SHARE, resources);
   const failoverMs = await measureFailover(triple, failovers);
-  const [base, one, quorum] = targets.map(({ runs }) => median(runs));
-  const columns = [left('writes'), right('sets/s'), right('of one copy')];
+  const [base, one, quorum] = targets.map(({ runs }) => medianOf(runs, 'opsPerSecond'));
+  const columns = [left('writes'), right('sets/s'), right('of one copy'), right('p50, ms'), right('replicated B/set')];
   const rows = targets.map(({ name, runs }) => [
     name,
-    formatCount(median(runs)),
-    `${formatFixed(median(runs) / base, 2)}×`,
+    formatCount(medianOf(runs, 'opsPerSecond')),
+    `${formatFixed(medianOf(runs, 'opsPerSecond') / base, 2)}×`,
+    formatFixed(medianOf(runs, 'p50Ms'), 2),
+    formatCount(medianOf(runs, 'replicatedBytesPerWrite')),
   ]);
   const times = (value: number): string => `${formatFixed(value, 2)}×`;
   const ms = (value: number): string => `${formatFixed(value, 1)} ms`;
@@ -98,7 +120,7 @@ await runSuite(USAGE, async (args, resources) => {
   const warning = busyWarning(machine);
   if (warning !== undefined) console.log(`\n${warning}`);
   if (values.save === true) {
-    const runs = targets.map((target) => ({ name: target.name, setsPerSecond: target.runs }));
+    const runs = targets.map((target) => ({ name: target.name, rounds: target.runs }));
     const file = writeResult({ suite: 'replication', startedAt, machine, runs, delaysMs, calm, failoverMs, demands });
     console.log(`\nwritten: ${file}`);
   }

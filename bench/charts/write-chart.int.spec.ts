@@ -11,7 +11,7 @@ const machine: MachineFacts = {
   memoryBytes: 1,
   kernel: 'k',
   node: 'v24',
-  versions: {},
+  versions: { valkey: '9.1.0' },
   commit: '1a2b3c4',
   modified: false,
   loadAverage: [0, 0, 0],
@@ -39,6 +39,21 @@ const SECTIONS: Readonly<Record<string, Record<string, unknown>>> = {
     ],
   },
   'memory-churn': { cleaning: [0.7, 0.95].map((fill) => ({ fill, movedPerWritten: fill / 2 })) },
+  'peers-throughput': {
+    rows: ['GET', 'SET'].flatMap((command) => [
+      { subject: 'standalone', command, pipeline: 16, opsPerSecond: 812_000 },
+      { subject: 'valkey-aof', command, pipeline: 16, opsPerSecond: 1_234_000 },
+    ]),
+  },
+  'peers-latency': {
+    openLoop: ['standalone', 'cluster-nats'].map((subject) => ({
+      subject,
+      perSecond: 50_000,
+      latency: { all: { p50Ms: 0.1, p99Ms: 0.8, p999Ms: 3 } },
+      subjectKeptUp: subject === 'standalone',
+      generatorKeptUp: true,
+    })),
+  },
 };
 const resultOf = (suite: string): ChartedResult => ({
   suite,
@@ -79,7 +94,7 @@ describe('charts', () => {
   });
 
   it('draw bars that can be seen', async () => {
-    for (const suite of ['eviction', 'memory']) {
+    for (const suite of ['eviction', 'memory', 'peers-throughput']) {
       const bars = [...(await draw(suite)).matchAll(/aria-roledescription="bar" d="M[^hv]*h([\d.]+)v([\d.]+)/g)];
       expect(bars.length).toBeGreaterThan(1);
       for (const [, width, height] of bars) expect(Math.min(Number(width), Number(height))).toBeGreaterThan(10);
@@ -91,6 +106,18 @@ describe('charts', () => {
     const svg = await draw('memory');
     expect(svg).toContain('>81.5<');
     expect(svg).toContain('>redis<');
+  });
+
+  it('name the version of a peer', async () => {
+    const svg = await draw('peers-throughput');
+    expect(svg).toContain('>Valkey 9.1, AOF<');
+    expect(svg).toContain('>1,234<');
+  });
+
+  it('mark a subject that did not sustain the rate', async () => {
+    const svg = await draw('peers-latency');
+    expect(svg).toContain('>Cluster, NATS (rate not sustained)<');
+    expect(svg).toContain('>Standalone<');
   });
 
   it('are those of the suites that have some', async () => {

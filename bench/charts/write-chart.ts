@@ -6,9 +6,13 @@ import { inRoot, ROOT } from '../lib/root.js';
 import type { Result } from '../lib/result-file.js';
 import type { Resident } from '../memory/measurement.js';
 import type { Churn } from '../memory-churn/measurement.js';
+import type { OpenLoopRow } from '../peers/latency-rows.js';
+import type { ThroughputRow } from '../peers/ratios.js';
 import { cleaningChart } from './cleaning-chart.js';
 import { evictionChart } from './eviction-chart.js';
 import { memoryChart } from './memory-chart.js';
+import { peersLatencyChart } from './peers-latency-chart.js';
+import { peersThroughputChart } from './peers-throughput-chart.js';
 import { type ChartSpec, renderSvg } from './render.js';
 
 /** What charts need of a result, which may come from a file. */
@@ -37,6 +41,14 @@ const MAKERS: Readonly<Record<string, ChartMaker>> = {
   'memory-churn': (result, subtitle) => {
     const cleaning = result['cleaning'] as readonly Churn[];
     return cleaning.length < 2 ? undefined : { name: 'cleaning-cost', spec: cleaningChart(cleaning, subtitle) };
+  },
+  'peers-throughput': (result, subtitle) => {
+    const rows = result['rows'] as readonly ThroughputRow[];
+    return { name: 'peers-throughput', spec: peersThroughputChart(rows, result.machine.versions, subtitle) };
+  },
+  'peers-latency': (result, subtitle) => {
+    const rows = result['openLoop'] as readonly OpenLoopRow[];
+    return { name: 'peers-latency', spec: peersLatencyChart(rows, result.machine.versions, subtitle) };
   },
 };
 

@@ -1,4 +1,13 @@
-import { formatCount, formatMebibytes, formatPercent, formatRatio, formatTable, left, right } from './table.js';
+import {
+  formatCount,
+  formatMebibytes,
+  formatPercent,
+  formatRatio,
+  formatMarkdownTable,
+  formatTable,
+  left,
+  right,
+} from './table.js';
 
 describe('tables', () => {
   it('are as wide as their widest cell, without blanks at the end', () => {
@@ -32,5 +41,12 @@ describe('formats', () => {
     expect(formatCount(1_234_567.8)).toBe('1,234,568');
     expect(formatPercent(0.125)).toBe('12.5 %');
     expect(formatMebibytes(1_572_864)).toBe('1.5 MiB');
+  });
+});
+
+describe('a Markdown table', () => {
+  it('has aligned cells and an alignment rule', () => {
+    const lines = formatMarkdownTable([left('name'), right('n')], [['a', '1,000'], ['longer']]).split('\n');
+    expect(lines).toEqual(['| name   |     n |', '| ------ | ----: |', '| a      | 1,000 |', '| longer |       |']);
   });
 });

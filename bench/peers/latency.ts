@@ -1,11 +1,12 @@
 /** Latency with one connection, and under an open-loop load at fixed rates. */
+import type { Worker } from 'node:worker_threads';
 import { Histogram } from '../lib/histogram.js';
 import { progress } from '../lib/suite.js';
 import { latencyReport } from './latency-report.js';
 import { openLoopRowOf, type OpenLoopRow, type RoundTripRow } from './latency-rows.js';
-import { runClosedLoop, storeKeys } from './load/closed-loop.js';
-import { drawKeys, keyRange } from './load/keys.js';
-import { runOpenLoop, type OpenRun } from './load/open-loop.js';
+import { runClosedLoop } from './load/closed-loop.js';
+import { drawKeys } from './load/keys.js';
+import { runOpenLoop, withSender, type OpenRun } from './load/open-loop.js';
 import { GET, SET } from './load/protocol.js';
 import { MIX } from './load/schedule.js';
 import { WORKLOAD, type Part } from './part.js';
@@ -13,6 +14,7 @@ import { inTurn } from './rounds.js';
 import { waitForRewrite } from './server-info.js';
 import { SUBJECTS } from './subject-names.js';
 import type { Subject } from './subjects.js';
+import { fillAndWarmUp } from './warm-up.js';
 
 const ROUNDS = 3;
 const RUN_MS = 1_000;
@@ -44,19 +46,29 @@ async function measureRoundTrips(subjects: readonly Subject[], { rounds, runMs }
   }));
 }
 
-async function runAtRate(subject: Subject, perSecond: number, durationMs: number): Promise<OpenRun> {
-  const run = await runOpenLoop(subject, { ...WORKLOAD, perSecond, durationMs });
-  await waitForRewrite(subject);
-  return run;
-}
-
-async function measureRate(subjects: readonly Subject[], perSecond: number, timing: Timing): Promise<OpenLoopRow[]> {
-  const series = subjects.map((subject) => ({ subject, runs: [] as OpenRun[] }));
-  for (let round = 0; round < timing.rounds; round++) {
-    progress(`open loop, ${perSecond} requests per second: round ${round + 1} of ${timing.rounds}`);
-    for (const { subject, runs } of inTurn(series, round)) runs.push(await runAtRate(subject, perSecond, timing.runMs));
+async function measureRates(
+  sender: Worker,
+  subjects: readonly Subject[],
+  rates: readonly number[],
+  { rounds, runMs }: Timing,
+): Promise<OpenLoopRow[]> {
+  const runAt = async (subject: Subject, perSecond: number): Promise<OpenRun> => {
+    const run = await runOpenLoop(sender, subject, { ...WORKLOAD, perSecond, durationMs: runMs });
+    await waitForRewrite(subject);
+    return run;
+  };
+  progress('open loop: warm-up');
+  for (const subject of subjects) await runAt(subject, WARM_UP_PER_SECOND);
+  const rows: OpenLoopRow[] = [];
+  for (const perSecond of rates) {
+    const series = subjects.map((subject) => ({ subject, runs: [] as OpenRun[] }));
+    for (let round = 0; round < rounds; round++) {
+      progress(`open loop, ${perSecond} requests per second: round ${round + 1} of ${rounds}`);
+      for (const { subject, runs } of inTurn(series, round)) runs.push(await runAt(subject, perSecond));
+    }
+    rows.push(...series.map(({ subject, runs }) => openLoopRowOf(subject.name, perSecond, runs)));
   }
-  return series.map(({ subject, runs }) => openLoopRowOf(subject.name, perSecond, runs));
+  return rows;
 }
 
 export const latency: Part = {
@@ -64,14 +76,10 @@ export const latency: Part = {
   measure({ options, subjects: names, versions, runner }) {
     const timing = { rounds: options.rounds ?? ROUNDS, runMs: options.runMs ?? RUN_MS };
     return runner.run(names, async (subjects) => {
-      progress('latency: warm-up');
-      for (const subject of subjects) {
-        await storeKeys(subject, keyRange(0, WORKLOAD.keys), WORKLOAD.valueBytes);
-        await runAtRate(subject, WARM_UP_PER_SECOND, timing.runMs);
-      }
+      for (const subject of subjects) await fillAndWarmUp(subject, options.quick);
+      const openLoop = await withSender((sender) => measureRates(sender, subjects, options.rates, timing));
+      // These runs have few requests, so they come last, when the servers have compiled the code that runs once per read.
       const roundTrips = await measureRoundTrips(subjects, timing);
-      const openLoop: OpenLoopRow[] = [];
-      for (const perSecond of options.rates) openLoop.push(...(await measureRate(subjects, perSecond, timing)));
       const report = latencyReport(roundTrips, openLoop, versions);
       return { report, stored: { options: { ...WORKLOAD, ...timing, mix: MIX }, roundTrips, openLoop } };
     });

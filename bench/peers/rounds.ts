@@ -1,5 +1,5 @@
 /** Alternating rounds of throughput runs, and their summary. */
-import { cpuTimes } from '../lib/process-usage.js';
+import { cpuTimes, type CpuTimes } from '../lib/process-usage.js';
 import { median, relativeSpread } from '../lib/statistics.js';
 import type { Throughput } from './load/closed-loop.js';
 import { waitForRewrite } from './server-info.js';
@@ -25,17 +25,21 @@ export function inTurn<T>(subjects: readonly T[], round: number): T[] {
   return [...subjects.slice(first), ...subjects.slice(0, first)];
 }
 
-/** User and system time of all threads, and of finished child processes such as an AOF rewrite. */
-function cpuMsOf(pid: number): number {
-  const times = cpuTimes(pid);
-  return times === undefined ? Number.NaN : times.ownMs + times.childrenMs;
-}
+const UNKNOWN: CpuTimes = { ownMs: Number.NaN, childrenMs: Number.NaN };
 
+/** CPU time includes a checkpoint or AOF rewrite that the load triggered. A peer rewrites in a child process. */
 export async function measureRun(subject: Subject, load: () => Promise<Throughput>): Promise<Run> {
-  const before = subject.members.map(({ pid }) => cpuMsOf(pid));
+  const read = (): CpuTimes[] => subject.members.map(({ pid }) => cpuTimes(pid) ?? UNKNOWN);
+  const before = read();
   const { requests, opsPerSecond } = await load();
-  await waitForRewrite(subject);
-  const used = subject.members.map(({ name, pid }, i) => [name, cpuMsOf(pid) - before[i]] as const);
+  const afterLoad = read();
+  const hasWaited = await waitForRewrite(subject);
+  const atEnd = read();
+  const used = subject.members.map(({ name }, i) => {
+    // Without a rewrite, the server has only answered INFO since the load, and that is not part of the run.
+    const { ownMs } = hasWaited ? atEnd[i] : afterLoad[i];
+    return [name, ownMs - before[i].ownMs + atEnd[i].childrenMs - before[i].childrenMs] as const;
+  });
   return { requests, opsPerSecond, cpuMs: Object.fromEntries(used.filter(([, ms]) => Number.isFinite(ms))) };
 }
 

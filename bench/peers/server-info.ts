@@ -16,14 +16,17 @@ export async function infoOf({ name, port }: Subject, section: string): Promise<
   };
 }
 
-/** Waits for a running checkpoint or AOF rewrite. Its cost then counts for this subject, and does not slow down the next one. */
-export async function waitForRewrite(subject: Subject): Promise<void> {
-  if (subject.protocol !== 'resp') return;
+/** Waits for a running checkpoint or AOF rewrite, so that it does not slow down the next subject. Returns whether there was one. */
+export async function waitForRewrite(subject: Subject): Promise<boolean> {
+  if (subject.protocol !== 'resp') return false;
+  let hasWaited = false;
   const deadlineMs = performance.now() + REWRITE_LIMIT_MS;
   while ((await infoOf(subject, 'persistence'))('aof_rewrite_in_progress') > 0) {
     if (performance.now() > deadlineMs) {
       throw new Error(`${subject.name} did not finish its checkpoint or rewrite in ${REWRITE_LIMIT_MS / 1_000} s`);
     }
     await sleep(POLL_MS);
+    hasWaited = true;
   }
+  return hasWaited;
 }

@@ -10,6 +10,7 @@ import { inTurn, measureRun, summarize, totalCpuMicros, type Run, type Summary }
 import { waitForRewrite } from './server-info.js';
 import { labelOf, SUBJECTS, type SubjectName, type Versions } from './subject-names.js';
 import type { Subject } from './subjects.js';
+import { fillAndWarmUp } from './warm-up.js';
 
 interface Workload {
   readonly valueBytes: number;
@@ -113,6 +114,7 @@ export const sizes: Part = {
   measure({ options, subjects: names, versions, runner }) {
     const { rounds = ROUNDS, runMs = RUN_MS } = options;
     return runner.run(names, async (subjects) => {
+      for (const subject of subjects) await fillAndWarmUp(subject, options.quick);
       const rows: SizeRow[] = [];
       for (const workload of options.quick ? QUICK_WORKLOADS : WORKLOADS) {
         rows.push(...(await measureWorkload(subjects, workload, rounds, runMs)));

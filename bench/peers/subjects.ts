@@ -4,6 +4,7 @@ import { serviceReady, spawnService, type Member } from '../lib/hypercache.js';
 import { startRedis } from '../lib/redis-server.js';
 import { Resources } from '../lib/resources.js';
 import { startMemcached } from '../memory/servers.js';
+import { DIRECT_CARRIER_FLAGS, verifyDirectCarrier, waitForDirectCarrier } from './direct-carrier.js';
 import type { PeerPaths } from './find-peers.js';
 import type { Endpoint } from './load/connection.js';
 import type { SubjectName } from './subject-names.js';
@@ -18,7 +19,6 @@ export interface Subject extends Endpoint {
 type Started = Omit<Subject, 'name'>;
 
 const AOF_EVERYSEC = ['--appendonly', 'yes', '--appendfsync', 'everysec'];
-const DIRECT_CARRIER = ['--protocols-binary-enabled', 'true', '--network-binary-port', '0'];
 
 const oneProcess = (pid: number): Member[] => [{ name: 'server', pid }];
 
@@ -30,7 +30,7 @@ async function startStandalone(resources: Resources): Promise<Started> {
 
 async function startCluster(isDirect: boolean, resources: Resources): Promise<Started> {
   const size = { gateways: 1, storage: 1, coordinators: 1 };
-  const cluster = await ClusterServices.start(size, resources, isDirect ? DIRECT_CARRIER : []);
+  const cluster = await ClusterServices.start(size, resources, isDirect ? DIRECT_CARRIER_FLAGS : []);
   const [gateway, storage] = [cluster.of('gateway-1'), cluster.of('storage-1')];
   const members = [
     { name: 'gateway', pid: gateway.process.pid },
@@ -38,7 +38,10 @@ async function startCluster(isDirect: boolean, resources: Resources): Promise<St
     { name: 'NATS', pid: cluster.nats.pid },
     { name: 'coordinator', pid: cluster.of('coordinator-1').process.pid },
   ];
-  return { port: gateway.respPort, protocol: 'resp', members };
+  const started: Started = { port: gateway.respPort, protocol: 'resp', members };
+  if (!isDirect) return started;
+  await waitForDirectCarrier([gateway, storage]);
+  return { ...started, verify: () => verifyDirectCarrier([gateway, storage]) };
 }
 
 async function start(name: SubjectName, paths: PeerPaths, resources: Resources): Promise<Started> {

@@ -26,6 +26,12 @@ function ratioRows(ratios: readonly Ratio[], pipelines: readonly number[], versi
   ]);
 }
 
+function spreadText(rows: readonly ThroughputRow[]): string {
+  const spreads = rows.map(({ spread }) => spread);
+  const [typical, widest] = [median(spreads), Math.max(...spreads)].map((share) => formatPercent(share, 0));
+  return `The range of the rounds is typically ${typical} of their median, and at most ${widest}.`;
+}
+
 export function throughputReport(
   rows: readonly ThroughputRow[],
   ratios: readonly Ratio[],
@@ -57,7 +63,6 @@ export function throughputReport(
       ]),
     ];
   });
-  const spreads = rows.map(({ spread }) => spread);
   return [
     ...captioned(
       `SET / GET / DELETE in thousands of operations per second, as the median of ${rounds} alternating rounds with ` +
@@ -67,8 +72,7 @@ export function throughputReport(
       columns,
       rates,
     ),
-    `The range of the rounds is typically ${formatPercent(median(spreads), 0)} of their median, and at most ` +
-      `${formatPercent(Math.max(...spreads), 0)}.`,
+    ...(rounds > 1 ? [spreadText(rows)] : []),
     ...captioned(
       'Throughput relative to the faster of Valkey and Redis:',
       columns,

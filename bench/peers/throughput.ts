@@ -5,7 +5,7 @@
 import { redisBenchmark, redisCli } from '../lib/redis-tools.js';
 import { progress } from '../lib/suite.js';
 import { runClosedLoop, storeKeys } from './load/closed-loop.js';
-import { keyRange, shuffledKeys } from './load/keys.js';
+import { shuffledKeys } from './load/keys.js';
 import { DELETE, type CommandName } from './load/protocol.js';
 import { WORKLOAD, type Part } from './part.js';
 import { ratiosOf, type ThroughputRow } from './ratios.js';
@@ -14,6 +14,7 @@ import { infoOf, waitForRewrite } from './server-info.js';
 import { SUBJECTS } from './subject-names.js';
 import type { Subject } from './subjects.js';
 import { throughputReport } from './throughput-report.js';
+import { fillAndWarmUp } from './warm-up.js';
 
 const ROUNDS = 5;
 const RUN_MS = 700;
@@ -88,7 +89,7 @@ export const throughput: Part = {
     const timing = { rounds: options.rounds ?? ROUNDS, runMs: options.runMs ?? RUN_MS };
     const rows: ThroughputRow[] = [];
     await runner.run(names, async (subjects) => {
-      for (const subject of subjects) await storeKeys(subject, keyRange(0, WORKLOAD.keys), WORKLOAD.valueBytes);
+      for (const subject of subjects) await fillAndWarmUp(subject, options.quick);
       for (const pipeline of options.pipelines) {
         rows.push(...(await measureCommands(subjects, ['SET', 'GET'], pipeline, timing)));
       }

@@ -30,9 +30,9 @@ const STORE_PIPELINE_BYTES = 64 * 1024;
 const STORE_MAX_PIPELINE = 256;
 
 /** Rejects if any reply is an error or a miss. */
-export function runClosedLoop({ port, protocol }: Endpoint, load: ClosedLoad): Promise<Throughput> {
-  const loop = new ClosedLoop(templatesOf(protocol, load.valueBytes)[load.command], load);
-  return withConnections(port, load.connections, loop, (sockets) => loop.run(sockets));
+export function runClosedLoop(endpoint: Endpoint, load: ClosedLoad): Promise<Throughput> {
+  const loop = new ClosedLoop(templatesOf(endpoint.protocol, load.valueBytes)[load.command], load);
+  return withConnections(endpoint, load.connections, loop, (sockets) => loop.run(sockets));
 }
 
 /** Sets each of the keys once. */

@@ -23,12 +23,23 @@ export interface OpenLoad {
 
 export type OpenRun = Replies & SenderReport;
 
-/** The start of each run is not measured: the sender is being compiled, and the server is accepting the connections. */
+/** The start of each run is not measured, because the server has been idle while other subjects ran. */
 const LEAD_IN_MS = 250;
 /** How long after the last request was due the run waits for replies. */
 const DRAIN_LIMIT_MS = 10_000;
 
-export async function runOpenLoop(endpoint: Endpoint, load: OpenLoad): Promise<OpenRun> {
+/** Starts the sender thread for a series of runs. A new thread for each run would be compiled during that run. */
+export async function withSender<T>(use: (sender: Worker) => Promise<T>): Promise<T> {
+  const sender = new Worker(join(import.meta.dirname, 'sender-thread.js'));
+  try {
+    await once(sender, 'message');
+    return await use(sender);
+  } finally {
+    await sender.terminate();
+  }
+}
+
+export async function runOpenLoop(sender: Worker, endpoint: Endpoint, load: OpenLoad): Promise<OpenRun> {
   const requestsIn = (ms: number): number => Math.ceil((load.perSecond * ms) / 1_000);
   const sending: Sending = {
     plan: planOf(requestsIn(LEAD_IN_MS) + requestsIn(load.durationMs), load.keys),
@@ -38,7 +49,7 @@ export async function runOpenLoop(endpoint: Endpoint, load: OpenLoad): Promise<O
   };
   await storeKeys(endpoint, sending.plan.deletedKeys, load.valueBytes);
   const loop = new OpenLoop(load, sending);
-  return withConnections(endpoint.port, load.connections, loop, (sockets) => loop.run(sockets));
+  return withConnections(endpoint, load.connections, loop, (sockets) => loop.run(sender, sockets));
 }
 
 /** Node has no public way to write to a socket from another thread. */
@@ -61,31 +72,36 @@ class OpenLoop implements ConnectionListener {
     this.recorder = new ReplyRecorder(new Schedule(load.perSecond, load.connections), sending, load.connections);
   }
 
-  async run(sockets: readonly Socket[]): Promise<OpenRun> {
-    const { perSecond } = this.load;
-    const workerData: SenderSettings = { ...this.sending, perSecond, descriptors: sockets.map(descriptorOf) };
-    const sender = new Worker(join(import.meta.dirname, 'sender-thread.js'), { workerData });
-    let deadline: NodeJS.Timeout | undefined;
+  async run(sender: Worker, sockets: readonly Socket[]): Promise<OpenRun> {
+    if (this.failure !== undefined) throw this.failure;
+    const descriptors = sockets.map(descriptorOf);
+    const replies = new Promise<Replies>((resolve, reject) => {
+      this.onEnd = () => {
+        this.onEnd = () => undefined;
+        // Replies after the deadline must not change the result.
+        for (const socket of sockets) socket.pause();
+        if (this.failure === undefined) resolve(this.recorder.finish(monotonicMs() - this.startMs));
+        else reject(this.failure);
+      };
+    });
+    const deadline = setTimeout(() => this.onEnd(), this.sending.deadlineMs);
+    this.startMs = monotonicMs();
+    const settings: SenderSettings = {
+      ...this.sending,
+      perSecond: this.load.perSecond,
+      startMs: this.startMs,
+      descriptors,
+    };
+    sender.postMessage(settings);
     try {
-      await once(sender, 'message');
-      if (this.failure !== undefined) throw this.failure;
-      const replies = new Promise<Replies>((resolve, reject) => {
-        this.onEnd = () => {
-          this.onEnd = () => undefined;
-          // Replies after the deadline must not change the result.
-          for (const socket of sockets) socket.pause();
-          if (this.failure === undefined) resolve(this.recorder.finish(monotonicMs() - this.startMs));
-          else reject(this.failure);
-        };
-      });
-      deadline = setTimeout(() => this.onEnd(), this.sending.deadlineMs);
-      this.startMs = monotonicMs();
-      sender.postMessage(this.startMs);
       const [received, [report]] = await Promise.all([replies, once(sender, 'message') as Promise<[SenderReport]>]);
       return { ...received, ...report };
+    } catch (error) {
+      // The sender must stop before the sockets are closed and their descriptors are reused.
+      await sender.terminate();
+      throw error;
     } finally {
       clearTimeout(deadline);
-      await sender.terminate();
     }
   }
 
