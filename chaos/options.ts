@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import type { Level } from '#libs/testing/linearizability';
 import { choicesFlag, integerFlag, UsageError } from '../bench/lib/flags.js';
 import { inRoot } from '../bench/lib/root.js';
-import { DEFAULT_KINDS, FAULT_KINDS, type FaultKind, PRESSURE_KINDS } from './nemesis/fault.js';
+import { CARRIER_KINDS, DEFAULT_KINDS, FAULT_KINDS, type FaultKind, PRESSURE_KINDS } from './nemesis/fault.js';
 
 export interface ChaosOptions {
   readonly minutes: number;
@@ -20,6 +20,8 @@ export interface ChaosOptions {
   readonly transfers: number;
   /** Of each entry. */
   readonly copies: number;
+  /** Whether the nodes use the direct carrier. */
+  readonly carrier: boolean;
   /** An absolute path. */
   readonly results: string;
 }
@@ -45,6 +47,8 @@ Transfers between accounts in different partitions must keep their sum in every 
                        namespaces, and root or user namespaces; io makes file writes and syncs of storage
                        nodes fail with EIO, and needs Linux, strace and permission to trace;
                        overload floods the gateways; memory fills the storage nodes to their memory limit
+  --carrier            use the direct carrier; partition then cuts its connections too, and the faults
+                       carrier and bus, which also need namespaces, cut only those or only NATS
   --storage <n>        storage nodes; one more joins and leaves (${PRESET.storage})
   --coordinators <n>   1, 3 or 5 (${PRESET.coordinators})
   --gateways <n>       gateways (${PRESET.gateways})
@@ -74,7 +78,7 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
   };
   const { values } = parseArgs({
     args,
-    options: { minutes: text, seed: text, faults: text, results: text, ...counts },
+    options: { minutes: text, seed: text, faults: text, results: text, carrier: { type: 'boolean' }, ...counts },
   });
   const count = (flag: keyof typeof counts, min: number, max: number): number =>
     integerFlag(flag, values[flag], PRESET[flag], { min, max });
@@ -84,7 +88,7 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
   return {
     minutes: minutesOf(values.minutes),
     seed,
-    faults: faultsOf(values.faults),
+    faults: faultsOf(values.faults, values.carrier === true),
     storage: count('storage', 1, MAX_PROCESSES),
     coordinators,
     gateways: count('gateways', 1, MAX_PROCESSES),
@@ -92,6 +96,7 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
     clients: count('clients', 1, 1_000),
     transfers: count('transfers', 0, 1_000),
     copies: count('copies', 1, MAX_REPLICAS),
+    carrier: values.carrier === true,
     results: values.results === undefined ? defaultFolder(seed, now) : resolve(values.results),
   };
 }
@@ -108,11 +113,13 @@ export function repetitionOf(options: ChaosOptions): string {
     .filter((name) => options[name] !== PRESET[name])
     .map((name) => ` --${name} ${options[name]}`);
   const kinds = faults.join() === DEFAULT_KINDS.join() ? '' : ` --faults ${faults.join()}`;
-  return `npm run chaos -- --seed ${seed} --minutes ${minutes}${kinds}${counts.join('')}`;
+  return `npm run chaos -- --seed ${seed} --minutes ${minutes}${kinds}${counts.join('')}${options.carrier ? ' --carrier' : ''}`;
 }
 
-function faultsOf(text: string | undefined): readonly FaultKind[] {
+function faultsOf(text: string | undefined, hasCarrier: boolean): readonly FaultKind[] {
   const faults = choicesFlag('faults', text ?? DEFAULT_KINDS.join(), FAULT_KINDS);
+  const oneLink = faults.find((kind) => CARRIER_KINDS.includes(kind));
+  if (oneLink !== undefined && !hasCarrier) throw new UsageError(`--faults ${text}: ${oneLink} needs --carrier`);
   const pressure = faults.find((kind) => PRESSURE_KINDS.includes(kind));
   if (pressure === undefined || !faults.includes('disk')) return faults;
   throw new UsageError(`--faults ${text}: ${pressure} writes more than the small disks of the disk fault can hold`);

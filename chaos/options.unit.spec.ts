@@ -17,6 +17,7 @@ describe('the flags of chaos', () => {
       clients: 16,
       transfers: 4,
       copies: 1,
+      carrier: false,
       results: inRoot('data', 'chaos', '2026-01-31T12-00-00-17'),
     });
   });
@@ -31,6 +32,7 @@ describe('the flags of chaos', () => {
     [['--minutes', 'soon'], /--minutes soon/],
     [['--faults', 'kill,meteor'], /--faults kill,meteor: allowed are kill, pause,/],
     [['--faults', 'disk,memory'], /memory writes more than the small disks/],
+    [['--faults', 'kill,carrier'], /carrier needs --carrier/],
     [['--storage', '0'], /--storage 0/],
     [['--coordinators', '2'], /--coordinators 2: allowed are 1, 3 and 5/],
     [['--seed', '0x7'], /--seed 0x7/],
@@ -45,5 +47,6 @@ describe('the flags of chaos', () => {
       'npm run chaos -- --seed 17 --minutes 0.5 --faults kill,partition --storage 4',
     );
     expect(repetitionOf(parseChaosOptions(['--seed', '3']))).toBe('npm run chaos -- --seed 3 --minutes 5');
+    expect(repetitionOf(parseChaosOptions(['--seed', '3', '--carrier']))).toMatch(/ --carrier$/);
   });
 });

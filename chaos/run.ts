@@ -7,6 +7,7 @@ import { SimRng } from '#libs/testing/simulator';
 import { UsageError } from '../bench/lib/flags.js';
 import type { Resources } from '../bench/lib/resources.js';
 import { progress } from '../bench/lib/suite.js';
+import { checkCarrier } from './cluster/carrier-check.js';
 import { ChaosCluster } from './cluster/chaos-cluster.js';
 import { whenWhole } from './cluster/whole.js';
 import { verify } from './verify/verify.js';
@@ -56,6 +57,11 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   const stalls = new StallWatch();
   const { findings, notes } = await live(options, cluster, recorder, nemesis);
   stalls.stop();
+  if (options.carrier) {
+    const carrier = await checkCarrier(cluster, world);
+    findings.push(...carrier.findings);
+    notes.push(carrier.note);
+  }
 
   progress('the history is judged');
   const verdict = verify(recorder.history, journal);
@@ -79,7 +85,7 @@ function prepare(options: ChaosOptions, isPrivileged: boolean): { cluster: Chaos
     const world = new LoopbackWorld();
     return { world, cluster: new ChaosCluster(options, options.results, world) };
   }
-  const world = new NamespaceWorld();
+  const world = new NamespaceWorld(options.carrier);
   const cluster = new ChaosCluster(options, options.results, world);
   for (const id of cluster.services) world.addService(id);
   for (const id of [...cluster.cast.storage, cluster.cast.newcomer]) world.addDisk(cluster.dataFolderOf(id));

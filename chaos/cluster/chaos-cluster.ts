@@ -32,6 +32,8 @@ export interface ClusterSize {
   /** Of each entry. */
   readonly copies: number;
   readonly faults: readonly FaultKind[];
+  /** Whether the nodes use the direct carrier. */
+  readonly carrier: boolean;
 }
 
 /** Draining, and what follows on SIGTERM. */
@@ -74,7 +76,13 @@ export class ChaosCluster {
       natsPort: 0,
       logLevel: 'INFO',
       workingDirectory: ROOT,
-      serviceFlags: [...SERVICE_FLAGS, ...pressureFlags(size.faults), '--replication-factor', `${copies}`],
+      serviceFlags: [
+        ...SERVICE_FLAGS,
+        ...pressureFlags(size.faults),
+        '--replication-factor',
+        `${copies}`,
+        ...(size.carrier ? ['--binary-enabled', 'true'] : []),
+      ],
       placeOf: (id) => world.placeOf(id, this.of(NATS).ports.nats ?? 0),
     };
   }

@@ -32,6 +32,9 @@ const DURATIONS_MS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   pause: [200, 5_000],
   nats: [100, 4_000],
   partition: [200, 6_000],
+  // Often longer than the time after which a silent connection is closed.
+  carrier: [1_000, 8_000],
+  bus: [1_000, 8_000],
   disk: [500, 5_000],
   // Longer than the second between two syncs of the log.
   io: [1_500, 5_000],
@@ -106,6 +109,8 @@ function drawAction(rng: SimRng, kind: FaultKind): FaultAction {
     case 'nats':
       return { kind, way: rng.chance(0.7) ? 'kill' : 'pause' };
     case 'partition':
+    case 'carrier':
+    case 'bus':
       return { kind, way: rng.chance(0.5) ? 'both' : rng.pick(CUTS) };
     case 'io':
       return { kind, way: rng.pick(IO_WAYS) };
@@ -127,6 +132,9 @@ function drawTargets(rng: SimRng, cast: Cast, kind: FaultKind, hitsStorage: bool
       return gateways;
     case 'memory':
       return storage;
+    case 'carrier':
+    case 'bus':
+      return [rng.pick([...storage, ...gateways])];
     case 'disk':
     case 'io':
     case 'drain':

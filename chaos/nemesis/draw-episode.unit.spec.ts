@@ -56,6 +56,8 @@ describe('episodesOf', () => {
     expect(hit('join')).toEqual([CAST.newcomer]);
     expect(hit('overload')).toEqual(CAST.gateways);
     expect(hit('memory')).toEqual(CAST.storage);
+    for (const kind of ['carrier', 'bus'] as const)
+      expect(hit(kind).sort()).toEqual([...CAST.gateways, ...CAST.storage]);
     expect(hit('nats')).toEqual([NATS]);
   });
 

@@ -11,11 +11,15 @@ export const FAULT_KINDS = [
   'drain',
   'overload',
   'memory',
+  'carrier',
+  'bus',
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
+/** Those that cut only one of a service's two links: that of the direct carrier, or that to NATS. */
+export const CARRIER_KINDS: readonly FaultKind[] = ['carrier', 'bus'];
 /** Those that need network or mount namespaces of their own. */
-export const PRIVILEGED_KINDS: readonly FaultKind[] = ['partition', 'disk'];
+export const PRIVILEGED_KINDS: readonly FaultKind[] = ['partition', 'disk', ...CARRIER_KINDS];
 /** Those that add heavy load, and need stores of their own. */
 export const PRESSURE_KINDS: readonly FaultKind[] = ['overload', 'memory'];
 /** Those that need nothing but nats-server, and little processor time. */
@@ -35,7 +39,7 @@ export type IoWay = (typeof IO_WAYS)[number];
 export type FaultAction =
   | { readonly kind: 'kill' | 'pause' | 'disk' | 'join' | 'overload' | 'memory' }
   | { readonly kind: 'nats'; readonly way: 'kill' | 'pause' }
-  | { readonly kind: 'partition'; readonly way: Cut }
+  | { readonly kind: 'partition' | 'carrier' | 'bus'; readonly way: Cut }
   | { readonly kind: 'io'; readonly way: IoWay }
   /** An operator's wish that is taken back, or SIGTERM to a process that comes back. */
   | { readonly kind: 'drain'; readonly way: 'command' | 'stop' };
@@ -54,6 +58,7 @@ export interface Episode {
   readonly faults: readonly Fault[];
 }
 
+const CUT_FROM = { partition: 'the bus', carrier: 'the direct carrier only', bus: 'NATS only' } as const;
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
 /** `kill storage-2, down for 1.2 s` */
@@ -68,7 +73,9 @@ export function describeFault(fault: Fault): string {
     case 'nats':
       return fault.way === 'kill' ? `kill nats-server, down for ${lasting}` : `pause nats-server for ${lasting}`;
     case 'partition':
-      return `cut ${who} from the bus for ${lasting}${fault.way === 'both' ? '' : `, ${fault.way}bound only`}`;
+    case 'carrier':
+    case 'bus':
+      return `cut ${who} from ${CUT_FROM[fault.kind]} for ${lasting}${fault.way === 'both' ? '' : `, ${fault.way}bound only`}`;
     case 'disk':
       return `fill the disk of ${who} for ${lasting}`;
     case 'io':

@@ -4,6 +4,7 @@ import type { ChaosCluster } from '../cluster/chaos-cluster.js';
 import { memoryFilled } from '../pressure/memory.js';
 import { overloaded } from '../pressure/overload.js';
 import { failCalls, injectedIn } from '../world/io-errors.js';
+import type { Link } from '../world/world.js';
 import { type Fault, type FaultKind, type IoWay, NATS } from './fault.js';
 import { type Heal, NotDone, type Scene } from './scene.js';
 
@@ -23,13 +24,9 @@ export const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
     const isKill = fault.kind === 'nats' && fault.way === 'kill';
     return isKill ? killed([NATS], scene) : paused([NATS], scene);
   },
-  partition: async (fault, { world }) => {
-    const way = fault.kind === 'partition' ? fault.way : 'both';
-    for (const id of fault.targets) world.cut(id, way);
-    return async () => {
-      for (const id of fault.targets) world.repair(id);
-    };
-  },
+  partition: cutting(['bus', 'direct']),
+  carrier: cutting(['direct']),
+  bus: cutting(['bus']),
   disk: async ({ targets }, { cluster, world }) => {
     const folders = targets.map((id) => cluster.dataFolderOf(id));
     const fill = (): void => folders.forEach((folder) => world.fillDisk(folder));
@@ -58,6 +55,16 @@ export const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
   overload: ({ targets }, scene) => overloaded(targets, scene),
   memory: (_fault, scene) => memoryFilled(scene),
 };
+
+function cutting(links: readonly Link[]): Injector {
+  return async (fault, { world }) => {
+    const way = fault.kind === 'partition' || fault.kind === 'carrier' || fault.kind === 'bus' ? fault.way : 'both';
+    for (const id of fault.targets) world.cut(id, way, links);
+    return async () => {
+      for (const id of fault.targets) world.repair(id);
+    };
+  };
+}
 
 function readyOnes(targets: readonly string[], { cluster, note }: Scene): readonly string[] {
   const ready = targets.filter((id) => cluster.of(id).state === 'ready');

@@ -11,7 +11,7 @@ import { describeEntry, type Journal } from './journal.js';
 import { NotDone } from './scene.js';
 
 /** What keeps a process from starting while it lasts. */
-const EXCUSES: readonly FaultKind[] = ['nats', 'partition', 'disk'];
+const EXCUSES: readonly FaultKind[] = ['nats', 'partition', 'bus', 'disk'];
 const START_FAILED = /^a start failed: /;
 const MAX_DRAINS = 4;
 const DRAIN_LIMIT_MS = 30_000;

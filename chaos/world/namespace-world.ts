@@ -4,7 +4,8 @@
  * is made here is seen by nobody else, and is gone when the last process has ended, however it ends.
  *
  *     this program, nats-server            a service
- *     b3: 10.213.3.1  ---- bus ----------  bus: 10.213.3.2        operations, heartbeats: the link that is cut
+ *     b3: 10.213.3.1  ---- bus ----------  bus: 10.213.3.2        NATS: can be cut
+ *     d3: 10.215.3.1  ---- direct -------  direct: 10.215.3.2     direct connections, routed between services: can be cut
  *     c3: 10.214.3.1  ---- clients ------  clients: 10.214.3.2    RESP and REST, which are never cut
  *
  * A cut is silent, as in a network: one end is told a hardware address for the other that nobody has, and its packets are
@@ -12,14 +13,16 @@
  * make sends fail at once, which a far failure does not.)
  */
 import { spawnSync } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Place } from '#libs/server/launcher';
 import type { Cut } from '../nemesis/fault.js';
-import type { World } from './world.js';
+import type { Link, World } from './world.js';
 
 const NAMESPACES = '/run/netns';
 const NOBODY = '02:00:00:00:00:01';
+/** The prefix of the outer interface's name, and the network. */
+const LINKS = { bus: { outer: 'b', network: '10.213' }, direct: { outer: 'd', network: '10.215' } } as const;
 const DISK_BYTES = 32 * 2 ** 20;
 /** Enough pieces to fill the disk, from large to small. */
 const FILLING_STEPS_BYTES = [2 ** 20, 2 ** 12];
@@ -38,8 +41,12 @@ export class NamespaceWorld implements World {
   readonly host = '127.0.0.1';
   private readonly numbers = new Map<string, number>();
   private readonly disks: string[] = [];
+  private readonly links: readonly Link[];
 
-  constructor() {
+  constructor(hasCarrier: boolean) {
+    this.links = hasCarrier ? ['bus', 'direct'] : ['bus'];
+    // This setting belongs to the run's own network namespace.
+    if (hasCarrier) writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
     mkdirSync(NAMESPACES, { recursive: true });
     run('mount', '-t', 'tmpfs', 'tmpfs', NAMESPACES);
     run('ip', 'link', 'set', 'lo', 'up');
@@ -50,8 +57,11 @@ export class NamespaceWorld implements World {
     this.numbers.set(id, number);
     run('ip', 'netns', 'add', id);
     run('ip', '-n', id, 'link', 'set', 'lo', 'up');
-    this.addLink(`b${number}`, id, 'bus', `10.213.${number}`);
+    for (const link of this.links)
+      this.addLink(`${LINKS[link].outer}${number}`, id, link, `${LINKS[link].network}.${number}`);
     this.addLink(`c${number}`, id, 'clients', `10.214.${number}`);
+    if (this.links.includes('direct'))
+      run('ip', '-n', id, 'route', 'add', '10.215.0.0/16', 'via', `10.215.${number}.1`);
   }
 
   /** To be called before the node starts for the first time. */
@@ -67,20 +77,27 @@ export class NamespaceWorld implements World {
 
   placeOf(id: string, natsPort: number): Place {
     const natsUrl = `nats://10.213.${this.numberOf(id)}.1:${natsPort}`;
-    return { host: this.hostOf(id), natsUrl, wrapper: ['ip', 'netns', 'exec', id] };
+    const binaryHost = `HC_BINARY_HOST=10.215.${this.numberOf(id)}.2`;
+    const carrier = this.links.includes('direct') ? ['env', binaryHost] : [];
+    return { host: this.hostOf(id), natsUrl, wrapper: ['ip', 'netns', 'exec', id, ...carrier] };
   }
 
-  cut(id: string, way: Cut): void {
+  cut(id: string, way: Cut, links: readonly Link[]): void {
     const number = this.numberOf(id);
     const misled = ['lladdr', NOBODY, 'nud', 'permanent'];
-    if (way !== 'out') run('ip', 'neigh', 'replace', `10.213.${number}.2`, ...misled, 'dev', `b${number}`);
-    if (way !== 'in') run('ip', '-n', id, 'neigh', 'replace', `10.213.${number}.1`, ...misled, 'dev', 'bus');
+    for (const link of this.links.filter((each) => links.includes(each))) {
+      const { outer, network } = LINKS[link];
+      if (way !== 'out') run('ip', 'neigh', 'replace', `${network}.${number}.2`, ...misled, 'dev', `${outer}${number}`);
+      if (way !== 'in') run('ip', '-n', id, 'neigh', 'replace', `${network}.${number}.1`, ...misled, 'dev', link);
+    }
   }
 
   repair(id: string): void {
     const number = this.numberOf(id);
-    run('ip', 'neigh', 'flush', 'dev', `b${number}`, 'nud', 'permanent');
-    run('ip', '-n', id, 'neigh', 'flush', 'dev', 'bus', 'nud', 'permanent');
+    for (const link of this.links) {
+      run('ip', 'neigh', 'flush', 'dev', `${LINKS[link].outer}${number}`, 'nud', 'permanent');
+      run('ip', '-n', id, 'neigh', 'flush', 'dev', link, 'nud', 'permanent');
+    }
   }
 
   fillDisk(folder: string): void {

@@ -6,6 +6,9 @@ import { LOOPBACK } from '../../bench/lib/ports.js';
 import type { Place } from '#libs/server/launcher';
 import type { Cut } from '../nemesis/fault.js';
 
+/** A service's link to NATS, and the link of its direct connections. */
+export type Link = 'bus' | 'direct';
+
 export interface World {
   /** What nats-server listens on. */
   readonly natsHost: string;
@@ -14,7 +17,7 @@ export interface World {
   /** The address of a service for clients. */
   hostOf(id: string): string;
   placeOf(id: string, natsPort: number): Place;
-  cut(id: string, way: Cut): void;
+  cut(id: string, way: Cut, links: readonly Link[]): void;
   repair(id: string): void;
   /** Uses up what is left of the disk that a data folder is on. */
   fillDisk(folder: string): void;
