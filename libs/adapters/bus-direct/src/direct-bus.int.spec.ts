@@ -199,10 +199,21 @@ describe('a change of carrier', () => {
     expect(b.bus.peerCounts.connected).toBe(0);
   });
 
+  it('follows the table: a peer that stays down loses its connection', async () => {
+    const [a, b] = await startPair({ bounds: { downGraceMs: 30, handshakeMs: 200 } });
+    introduce(a, b);
+    await whenConnected(a, b);
+    b.bus.follow([{ ...MEMBERS[0], isUp: false }, MEMBERS[1]], 2);
+    await until('the connection is closed', () => b.bus.statistics.fallbacks > 0);
+    await until('a new offer has failed', () => a.bus.statistics.failedAttempts > 0);
+    expect(reasonsOf(b)).toEqual(['the cluster table does not list it as running']);
+  });
+
   it("waits for the listener's table if the offer arrives first", async () => {
     const [a, b] = await startPair();
     a.bus.follow(MEMBERS, 1);
     await until('the offer has arrived', () => b.nats.traffic.messagesIn === 1);
+    b.bus.follow(MEMBERS.slice(1), 2);
     b.bus.follow(MEMBERS, 2);
     await whenConnected(a, b);
     expect(a.bus.statistics.failedAttempts).toBe(0);

@@ -50,8 +50,8 @@ export class DirectBus implements Bus {
   private readonly peers = new Map<string, Peer>();
   private readonly peersBySubject = new Map<string, Peer>();
   private readonly peersBySignalSubject = new Map<string, Peer>();
-  /** Offers from processes that this node's table does not list yet, by subject. The next table decides on them. */
-  private readonly earlyOffers = new Map<string, Signal>();
+  /** Offers from processes that this node's table does not list as running yet, by subject. */
+  private readonly earlyOffers = new Map<string, { readonly offer: Signal; waitedMs: number }>();
   private readonly subscriptions = new LocalSubscriptions((subject, error) => this.report(subject, error));
   private readonly listeners = new Set<(status: BusStatus) => void>();
   private readonly gate: Gate;
@@ -136,8 +136,8 @@ export class DirectBus implements Bus {
       if (!routes.dials(self, member) && !routes.dials(member, self)) continue;
       (this.peers.get(member.nodeId) ?? this.add(self, member)).setUp(member.isUp);
     }
-    for (const [subject, offer] of this.earlyOffers) this.peersBySignalSubject.get(subject)?.onSignal(offer);
-    this.earlyOffers.clear();
+    // The map is copied, because an offer whose sender is still unknown is added again.
+    for (const [subject, { offer }] of Array.from(this.earlyOffers)) this.route(subject, offer);
   }
 
   /** Returns whether the listener should keep a new connection, given its number of unfinished TLS handshakes. */
@@ -228,17 +228,26 @@ export class DirectBus implements Bus {
 
   /** The subject names the sender's role and id, so a signal reaches a peer only if the table agrees with both. */
   private onSignal({ subject, payload, noResponders }: BusMessage): void {
-    const peer = this.peersBySignalSubject.get(subject);
-    if (noResponders) return peer?.onNoResponders();
+    if (noResponders) return this.peersBySignalSubject.get(subject)?.onNoResponders();
     const signal = decodeSignal(payload);
-    if (signal === undefined) return;
+    if (signal !== undefined) this.route(subject, signal);
+  }
+
+  private route(subject: string, signal: Signal): void {
+    const peer = this.peersBySignalSubject.get(subject);
     if (signal.kind === 'offer') this.earlyOffers.delete(subject);
-    if (signal.from === peer?.member.incarnation) peer.onSignal(signal);
-    else if (signal.kind === 'offer' && this.earlyOffers.size < MAX_EARLY_OFFERS) this.earlyOffers.set(subject, signal);
+    if (signal.from === peer?.member.incarnation && (peer.isUp || signal.kind !== 'offer')) peer.onSignal(signal);
+    else if (signal.kind === 'offer' && this.earlyOffers.size < MAX_EARLY_OFFERS) {
+      this.earlyOffers.set(subject, { offer: signal, waitedMs: 0 });
+    }
   }
 
   private tick(): void {
     this.gate.tick();
+    for (const [subject, early] of this.earlyOffers) {
+      early.waitedMs += this.bounds.tickMs;
+      if (early.waitedMs > this.bounds.handshakeMs) this.earlyOffers.delete(subject);
+    }
     for (const peer of this.peers.values()) peer.tick();
   }
 

@@ -63,6 +63,8 @@ export const DIRECT_BOUNDS = {
   maxRetryMs: 15_000,
   /** A connection that has lasted this long resets the retry delay. */
   stableMs: 30_000,
+  /** How long a peer keeps its connection after the cluster table has stopped listing it as running. */
+  downGraceMs: 10_000,
   /** How long `close` waits for peers to finish their connections. */
   closeMs: 1_000,
   /** Maximum accepted connections that have not authenticated yet. */

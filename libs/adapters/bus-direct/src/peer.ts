@@ -51,6 +51,7 @@ export class Peer {
   private link: PeerSocket | undefined;
   /** Time in the current state, counted in ticks. */
   private stateMs = 0;
+  private downMs = 0;
   private failures = 0;
   private isReported = false;
   /** Set once either side has said goodbye. */
@@ -79,7 +80,7 @@ export class Peer {
     return this.state.step === 'answered';
   }
 
-  /** A peer that is down is not dialed, but keeps its connection, which may still hold replies. */
+  /** A peer that is down is not dialed, but keeps its connection for a while, because that may still hold replies. */
   setUp(isUp: boolean): void {
     if (isUp === this.isUp) return;
     this.isUp = isUp;
@@ -93,14 +94,16 @@ export class Peer {
 
   tick(): void {
     const { state } = this;
-    const { tickMs, silenceMs, handshakeMs, stableMs, minRetryMs, maxRetryMs } = this.parts.bounds;
+    const { tickMs, silenceMs, handshakeMs, stableMs, downGraceMs, minRetryMs, maxRetryMs } = this.parts.bounds;
     this.stateMs += tickMs;
+    this.downMs = this.isUp ? 0 : this.downMs + tickMs;
     if (state.step === 'idle') {
       if (this.stateMs >= Math.min(maxRetryMs, minRetryMs * 2 ** (this.failures - 1))) this.offer();
     } else if (state.step === 'open') {
       if (this.stateMs >= stableMs) this.failures = 0;
       state.connection.tick();
       if (state.connection.silentTicks * tickMs > silenceMs) this.fail(`nothing was received for ${silenceMs} ms`);
+      else if (this.downMs > downGraceMs) this.fail('the cluster table does not list it as running');
     } else if (this.stateMs > handshakeMs) {
       const isBusAtFault = state.step === 'offered' || state.step === 'switching';
       this.fail(isBusAtFault ? 'it does not respond over NATS; check the NATS permissions' : 'the handshake timed out');

@@ -63,6 +63,7 @@ describe('the TLS settings', () => {
     [{ HC_TLS_REST_KEY_FILE: 'k' }, 'tls.rest.key_file: needs tls.rest.cert_file'],
     [{ HC_TLS_REST_CA_FILE: 'a' }, 'tls.rest.ca_file: needs tls.rest.cert_file'],
     [{ HC_TLS_REST_KEY_PASSPHRASE: 'p' }, 'tls.rest.key_passphrase: needs tls.rest.key_file'],
+    [{ HC_TLS_BINARY_CERT_FILE: 'c', HC_TLS_BINARY_KEY_FILE: 'k' }, 'tls.binary.cert_file: needs tls.binary.ca_file'],
     [{ ...PAIR, HC_TLS_RESP_CLIENT_AUTH: 'optional' }, 'tls.resp.client_auth: needs tls.resp.ca_file'],
     [{ ...PAIR, HC_TLS_RESP_CLIENT_AUTH: 'maybe' }, 'use one of no, optional, yes'],
     [{ ...PAIR, HC_TLS_RESP_MIN_VERSION: 'TLSv1' }, 'use one of TLSv1.2, TLSv1.3'],

@@ -35,7 +35,7 @@ export class DirectCarrier {
   }
 
   /** Call this with each new table. `incarnation` is that of this process. */
-  follow({ nodes }: ClusterTable, incarnation: number): void {
+  follow({ nodes }: Pick<ClusterTable, 'nodes'>, incarnation: number): void {
     const members = nodes.map((node) => ({ ...node, isUp: node.status !== 'down' && node.status !== 'left' }));
     this.bus.follow(members, incarnation);
   }
