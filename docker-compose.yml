@@ -15,6 +15,7 @@ x-service: &service
     NATS_URL: ${NATS_URL:-nats://nats:4222}
     HC_CLUSTER: ${HC_CLUSTER:-hypercache}
     HC_LOG_LEVEL: ${HC_LOG_LEVEL:-INFO}
+    HC_BINARY_ENABLED: ${HC_BINARY_ENABLED:-false}
     HC_MEMORY_LIMIT: ${HC_MEMORY_LIMIT:-256mb}
     # Copies of each entry, in stores that do not say it themselves.
     HC_REPLICATION_FACTOR: ${HC_REPLICATION_FACTOR:-3}
