@@ -36,6 +36,7 @@ const HOST_FOLDERS = {
     'admin',
     'transactions',
     'scripts',
+    'direct',
     'dispatch',
   ],
   'storage-host': [

@@ -21,6 +21,10 @@ export const METRICS = {
     name: 'hypercache_request_timeouts_total',
     help: 'Commands whose deadline passed before a reply.',
   },
+  directOperations: {
+    name: 'hypercache_direct_path_operations_total',
+    help: 'Operations that a standalone server has executed without a frame. Always 0 in a cluster.',
+  },
   nodeRequestDuration: {
     name: 'hypercache_node_request_duration_seconds',
     help: 'Time from sending a batch of operations to its last reply or its failure, by storage node (target).',

@@ -11,6 +11,14 @@ import net from 'node:net';
 const READ_BUFFER_BYTES = 64 * 1024;
 const shared = new Uint8Array(READ_BUFFER_BYTES);
 
+/** Views of the buffer by length, for short reads. Creating a view costs more than scanning a short command. */
+const MAX_KEPT_VIEW_BYTES = 4096;
+const views = new Array<Uint8Array | undefined>(MAX_KEPT_VIEW_BYTES + 1).fill(undefined);
+
+function viewOf(length: number): Uint8Array {
+  return length > MAX_KEPT_VIEW_BYTES ? shared.subarray(0, length) : (views[length] ??= shared.subarray(0, length));
+}
+
 interface WithHandle {
   _handle?: object | null;
 }
@@ -20,8 +28,8 @@ export class SharedReader {
   onChunk: (chunk: Uint8Array) => void = () => undefined;
 
   /** Bound once per connection; answers true to go on reading. */
-  readonly read = (length: number, buffer: Uint8Array): boolean => {
-    this.onChunk(buffer.subarray(0, length));
+  readonly read = (length: number): boolean => {
+    this.onChunk(viewOf(length));
     return true;
   };
 }

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { ClientSocket } from '#libs/foundation/ports';
+import { descriptorOf, writeNow } from './descriptor-writes.js';
 import type { ListenerTraffic } from './listener-options.js';
 
 const NO_BYTES = Buffer.alloc(0);
@@ -24,12 +25,11 @@ export interface ListenerState {
 }
 
 /**
- * One accepted connection. It stays a net.Socket (or TLSSocket) with its stream machinery.
+ * One accepted connection.
  *
- * `write` answers true where the bytes are out of the caller's buffer. On a plain socket libuv tries write(2) at once,
- * inside the call; what the kernel took is gone from `writableLength` when the call returns, so zero means: nothing
- * refers to the buffer any more. Otherwise the stream keeps it until the socket has become writable again. TLS
- * completes its writes in a later turn, so small writes are copied and larger ones return false.
+ * `write` returns true if nothing refers to the caller's buffer any more. While nothing is queued, a plain socket is written
+ * through its descriptor, and only what the kernel does not take goes to the stream, which keeps it until the socket is
+ * writable again. TLS completes its writes in a later turn, so small writes are copied and larger ones return false.
  */
 export class TcpClientSocket implements ClientSocket {
   readonly remoteAddress: string;
@@ -39,6 +39,8 @@ export class TcpClientSocket implements ClientSocket {
   lastTick: number;
   writtenBytes = 0;
   private readonly isTls: boolean;
+  /** -1 if all writes must go through the stream. */
+  private readonly descriptor: number;
   /** The bytes that wait until the stream has sent its current write. */
   private readonly backlog: Uint8Array[] = [];
   private backlogBytes = 0;
@@ -55,16 +57,25 @@ export class TcpClientSocket implements ClientSocket {
     this.localAddress = addressText(socket.localAddress, socket.localPort);
     this.lastTick = state.tick;
     this.isTls = socket instanceof TLSSocket;
+    this.descriptor = this.isTls ? -1 : descriptorOf(socket);
   }
 
   /** After `end` or `destroy`, and when the client is gone, bytes are dropped: `onClose` is under way. */
-  write(bytes: Uint8Array): boolean {
-    const { socket, state } = this;
-    if (this.ending || socket.destroyed || bytes.length === 0) return true;
+  write(bytes: Uint8Array, length = bytes.length): boolean {
+    const { state, descriptor } = this;
+    // A socket is marked as destroyed before its descriptor is closed, so a reused descriptor is never written to.
+    if (this.ending || this.socket.destroyed || length === 0) return true;
     this.awaitingReply = false;
     this.lastTick = state.tick;
-    this.writtenBytes += bytes.length;
-    state.traffic.bytesOut += bytes.length;
+    this.writtenBytes += length;
+    state.traffic.bytesOut += length;
+    const mayWriteNow = descriptor >= 0 && !this.awaitingDrain && length <= PIECE_BYTES;
+    const taken = mayWriteNow ? writeNow(descriptor, bytes, length) : 0;
+    return taken === length || this.writeToStream(bytes.subarray(taken, length));
+  }
+
+  private writeToStream(bytes: Uint8Array): boolean {
+    const { socket } = this;
     if (this.awaitingDrain || bytes.length > PIECE_BYTES) return this.enqueue(bytes);
     const isCopied = this.isTls && bytes.length <= MAX_COPIED_BYTES;
     socket.write(isCopied ? Buffer.from(bytes) : bytes);
@@ -103,7 +114,7 @@ export class TcpClientSocket implements ClientSocket {
   }
 
   get queuedBytes(): number {
-    return this.socket.writableLength + this.backlogBytes;
+    return this.awaitingDrain || this.ending ? this.socket.writableLength + this.backlogBytes : 0;
   }
 
   pauseReading(): void {

@@ -122,6 +122,17 @@ export class ByteWriter {
     this.length = length;
   }
 
+  /** Exchanges the buffer and the written bytes with those of another writer. Neither may have a zero-copy piece in use. */
+  swapBuffers(other: ByteWriter): void {
+    const { buffer, view, length } = this;
+    this.buffer = other.buffer;
+    this.view = other.view;
+    this.truncate(other.length);
+    other.buffer = buffer;
+    other.view = view;
+    other.truncate(length);
+  }
+
   private replaceBuffer(capacityBytes: number): void {
     const replacement = new Uint8Array(capacityBytes);
     replacement.set(this.buffer.subarray(0, this.length));

@@ -4,10 +4,10 @@ export interface ClientSocket {
   readonly remoteAddress: string;
   readonly localAddress: string;
   /**
-   * Sends bytes. Returns true if the caller may reuse the buffer immediately. Returns false if the socket retains the
+   * Sends the first `length` bytes, by default all. Returns true if the caller may reuse the buffer immediately. Returns false if the socket retains the
    * buffer, which the caller must then never modify.
    */
-  write(bytes: Uint8Array): boolean;
+  write(bytes: Uint8Array, length?: number): boolean;
   /** Bytes accepted by write and not yet taken by the operating system. */
   readonly queuedBytes: number;
   pauseReading(): void;

@@ -21,7 +21,8 @@ function setUp(options: Partial<GatewayOptions> = {}, nodes = 3) {
   const slowClient = () => {
     const client = cluster.client();
     const pieces: string[] = [];
-    client.socket.write = (bytes) => {
+    client.socket.write = (buffer, length) => {
+      const bytes = buffer.subarray(0, length);
       client.socket.queuedBytes += bytes.length;
       pieces.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1').replaceAll(VALUE, 'V'));
       cluster.network.published.length = 0;
@@ -271,7 +272,7 @@ describe('huge replies', () => {
     const served: Client[] = [];
     const hugeClient = (): Client => {
       const client = rig.cluster.client();
-      client.socket.write = ({ length }) => {
+      client.socket.write = (buffer, length = buffer.length) => {
         if (length > 16 * MIB) served.push(client);
         client.socket.queuedBytes += length > 16 * MIB ? 240 * MIB : length;
         rig.cluster.network.published.length = 0;

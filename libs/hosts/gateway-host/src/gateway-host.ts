@@ -78,6 +78,7 @@ export class GatewayHost {
       lifecycle: this.lifecycle,
       events: {
         onEndOfTurn: () => this.endTurn(),
+        onDirectReplies: () => this.onDirectReplies(),
         onTable: (routing) => this.onTable(routing),
         onIdLost: (to) => this.onIdLost(to),
       },
@@ -247,6 +248,7 @@ export class GatewayHost {
     const { router, nearFilters, waits, connections } = this.parts;
     const { isStopping } = this.lifecycle;
     router.sweep(nowMs);
+    this.parts.direct.sweep(nowMs);
     this.info.tick(nowMs);
     this.parts.diagnostics.tick(nowMs, SWEEP_MS);
     if (!isStopping) this.view.sweep(nowMs);
@@ -268,6 +270,14 @@ export class GatewayHost {
     if (this.onIdle !== undefined) turn.open();
   }
 
+  /** The storage node is on the call stack, so stalled clients resume in a turn of their own. */
+  private onDirectReplies(): void {
+    const { connections, turn } = this.parts;
+    this.parts.tracking.release();
+    connections.flush();
+    if (connections.hasStalled || this.onIdle !== undefined) turn.open();
+  }
+
   private onHeartbeat(message: BusMessage): void {
     this.parts.guard(() => this.info.onHeartbeat(message.payload));
   }
@@ -277,10 +287,11 @@ export class GatewayHost {
    * turn's frames. Paused connections resume last, because flushing their replies can lift the backpressure.
    */
   private endTurn(): void {
-    const { nested, router, pubsub, connections, changes, questions, waits, blocked } = this.parts;
+    const { nested, router, direct, pubsub, connections, changes, questions, waits, blocked } = this.parts;
     this.statistics.localTimes.endTurn(this.parts.ports.clock, this.parts.turn.nowMs);
     this.parts.tasks.run();
     nested.run(this);
+    direct.endTurn();
     blocked.endTurn();
     router.flush();
     pubsub.flush();
@@ -288,19 +299,23 @@ export class GatewayHost {
     this.parts.tracking.release();
     connections.flush();
     connections.endTurn();
+    if (this.onIdle === undefined) return;
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
     const transactions = this.parts.submitter.waitingCount + this.parts.tasks.count + this.parts.crossPartition.count;
     const queries = this.parts.diagnostics.queries.count + this.parts.scripts.confirmations.count;
-    if (inFlight + blocked.count + transactions + queries === 0) this.onIdle?.();
+    if (inFlight + direct.count + blocked.count + transactions + queries === 0) this.onIdle();
   }
 
   private onTable(routing: RoutingTable): void {
-    const { nested, view, router, nearFilters, connections, runner, nearRunner, changes } = this.parts;
+    const { nested, view, router, direct, nearFilters, connections, runner, nearRunner, changes } = this.parts;
     this.onNewTable(routing.table);
     // Logins can be verified only against a table. Commands queued before the first table run now, while the router has
     // no routes, so that an unverified client cannot reach a storage node.
     if (router.routing === undefined) nested.run(this);
+    direct.execute();
     for (const part of [view, router, nearFilters, connections]) part.onTable(routing);
+    // Near filters and replica reads follow each write through the router.
+    direct.onTable(routing, !nearFilters.isActive && !router.reads.isActive);
     connections.runner = nearFilters.isActive ? nearRunner : runner;
     const { blocked, context, ports } = this.parts;
     blocked.onTable(routing, ({ session, command, request }) =>

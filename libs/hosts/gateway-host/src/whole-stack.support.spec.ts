@@ -5,6 +5,7 @@ import { type DiskFault, MemoryDisk } from '#libs/testing/disk-memory';
 import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
 import type { Bus } from '#libs/foundation/ports';
 import { encodeCommand } from '#libs/protocol/resp';
+import { DirectPathLink } from '#libs/protocol/wire';
 import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from '#libs/hosts/storage-host';
 import {
   CollectingLogger,
@@ -23,6 +24,9 @@ const NEED_SPACE = new Set(['append', 'writeFileAtomic']);
 
 const plain = (bus: ManualBus): Bus => bus;
 
+/** With `directPath`, the first gateway of every cluster has the direct path to the storage node `s1`. */
+export const CLUSTER_DEFAULTS = { directPath: false };
+
 /** A coordinator, storage nodes and gateways on one bus. */
 export class Cluster {
   readonly network: ManualNetwork;
@@ -38,7 +42,9 @@ export class Cluster {
   private readonly gatewayBuses = new Map<string, readonly ManualBus[]>();
   private readonly coordinatorBus: ManualBus;
   private readonly rng = new SeededRng();
+  private pausedDiskWork: (() => void)[] | undefined;
   private readonly isKept: boolean;
+  private readonly directPath: DirectPathLink | undefined;
   private readonly connect: (bus: ManualBus) => Bus;
 
   /** `isKept`: storage nodes have disks, and keep on them what happens. `connect` makes data connections. */
@@ -49,9 +55,11 @@ export class Cluster {
     isKept = false,
     connect = plain,
     isTraced = false,
+    directPath = CLUSTER_DEFAULTS.directPath,
     stores = undefined as StoreDefinition[] | undefined,
   } = {}) {
     this.isKept = isKept;
+    this.directPath = directPath ? new DirectPathLink() : undefined;
     this.telemetry.enabled = isTraced;
     this.connect = connect;
     this.network = new ManualNetwork(undefined, maxPayloadBytes);
@@ -109,7 +117,10 @@ export class Cluster {
       zone: '',
       weight: 1,
     };
-    const runLater = (turn: () => void): void => this.network.time.endOfTurn(turn);
+    const runLater = (turn: () => void): void => {
+      if (this.pausedDiskWork === undefined) this.network.time.endOfTurn(turn);
+      else this.pausedDiskWork.push(turn);
+    };
     const disks = this.disks.get(nodeId) ?? {
       disk: new MemoryDisk({
         runLater,
@@ -122,7 +133,7 @@ export class Cluster {
     const persistence = { sync: 'everysec', segmentBytes: 2 ** 20, checkpointBytes: 2 ** 26 } as const;
     const kept = this.isKept ? { persistence } : {};
     const host = new StorageHost(
-      { ...ports, ...(this.isKept && disks) },
+      { ...ports, ...(this.isKept && disks), directPath: nodeId === 's1' ? this.directPath : undefined },
       { ...STORAGE_DEFAULTS, ...identity, ...kept, ...options },
       TABLE,
     );
@@ -144,10 +155,22 @@ export class Cluster {
       zone: '',
       users: new Map<string, string>(),
     };
-    const gateway = new GatewayHost(ports, { ...GATEWAY_DEFAULTS, ...identity, ...options }, TABLE);
+    const directPath = this.gateways.size === 0 ? this.directPath : undefined;
+    const gateway = new GatewayHost({ ...ports, directPath }, { ...GATEWAY_DEFAULTS, ...identity, ...options }, TABLE);
     this.gateways.set(nodeId, gateway);
     gateway.start();
     return gateway;
+  }
+
+  /** The disks of the storage nodes finish nothing until {@link resumeDisks}. */
+  pauseDisks(): void {
+    this.pausedDiskWork = [];
+  }
+
+  resumeDisks(): void {
+    for (const turn of this.pausedDiskWork ?? []) this.network.time.endOfTurn(turn);
+    this.pausedDiskWork = undefined;
+    this.network.settle();
   }
 
   advance(ms: number): void {

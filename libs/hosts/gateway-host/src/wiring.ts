@@ -40,6 +40,7 @@ import { LuaBudget } from './context/lua-budget.js';
 import { GatewayStatistics } from './context/statistics.js';
 import { Turn } from './context/turn.js';
 import { GatewayDiagnostics } from './diagnostics/gateway-diagnostics.js';
+import { DirectPath } from './direct/direct-path.js';
 import { ClientConnections } from './dispatch/client-connections.js';
 import { CommandContext, type LaterAnswers } from './dispatch/command-context.js';
 import { CommandPlanner } from './dispatch/command-planner.js';
@@ -76,6 +77,8 @@ const INITIAL_STORES: readonly TableStore[] = [
 /** The events that the components report to the host. None fires during construction. */
 export interface GatewayEvents extends Pick<ClusterMemberHost, 'onTable' | 'onIdLost'> {
   onEndOfTurn(): void;
+  /** Replies of the direct path have been passed to clients outside a turn. */
+  onDirectReplies(): void;
 }
 
 export interface GatewayInputs {
@@ -112,6 +115,7 @@ interface DataPath {
   readonly pubsub: PubSub;
   readonly router: OperationRouter;
   readonly retries: RetryTimer;
+  readonly direct: DirectPath;
   readonly planner: CommandPlanner;
   readonly waits: ReplicaWaits;
   readonly nearFilters: NearFilters;
@@ -210,9 +214,10 @@ function wireDataPath(base: Base): DataPath {
   const diagnostics = new GatewayDiagnostics({ ...base, data, clock });
   const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
+  const isRead = (commandId: number): boolean => commands.byId(commandId)?.flags.includes('readonly') === true;
   const router: OperationRouter = new OperationRouter(data, clock, rng, subjects, options, statistics, {
     slow: diagnostics.slow,
-    isRead: (commandId) => commands.byId(commandId)?.flags.includes('readonly') === true,
+    isRead,
     onDirty: () => turn.open(),
     onMultiRejected: (plan) => planner.replan(plan),
     onHeld: retries.arm,
@@ -220,6 +225,19 @@ function wireDataPath(base: Base): DataPath {
     isOutputFull: () => budget.isFull,
     admitsHugeReply: (ownBytes) => budget.admitsHugeReply(ownBytes),
     onWriteResent: (storeId, partitions): void => nearFilters.noteAny(storeId, partitions),
+  });
+  const direct = new DirectPath({
+    link: ports.directPath,
+    clock,
+    statistics,
+    slow: diagnostics.slow,
+    scanner,
+    router,
+    budget,
+    turn,
+    isRead,
+    hasTrackingClients: () => base.tracking.clientCount > 0,
+    onAnswered: base.events.onDirectReplies,
   });
   const planner = new CommandPlanner(router, commands, rng, mode === 'standalone', requestLimits(options), (request) =>
     submitter.submitRequest(request),
@@ -281,6 +299,7 @@ function wireDataPath(base: Base): DataPath {
     pubsub,
     router,
     retries,
+    direct,
     planner,
     waits,
     nearFilters,
@@ -419,6 +438,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     reply,
     context,
     router,
+    direct: dataPath.direct,
     planner,
     blocked: dataPath.blocked,
     submitter: dataPath.submitter,

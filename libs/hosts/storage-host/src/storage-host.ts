@@ -183,6 +183,7 @@ export class StorageHost {
       timers.every(options.expirySweepMs, () => this.sweep()),
       timers.every(TICK_MS, () => this.tick()),
     );
+    if (ports.directPath !== undefined) ports.directPath.node = intake.direct;
     this.member.start();
   }
 
@@ -197,8 +198,9 @@ export class StorageHost {
 
   /** Leaves the cluster. No operation executes between turns, so the callback waits only for the WAL to close. */
   stop(onStopped: () => void): void {
-    const { state, memorySlices, expirySlices, moveSource, history } = this.parts;
+    const { ports, state, memorySlices, expirySlices, moveSource, history } = this.parts;
     state.isStopping = true;
+    if (ports.directPath !== undefined) ports.directPath.node = undefined;
     this.member.stop();
     for (const handle of this.handles) handle.cancel();
     memorySlices.stop();

@@ -140,6 +140,19 @@ export class RequestScanner implements ScanProgress {
     return taken;
   }
 
+  /** Takes a command that has been scanned before: its arguments are those from `first` up to `end` in `found`. */
+  load(buffer: Uint8Array, found: Pick<RequestScanner, 'offsets' | 'lengths'>, first: number, end: number): void {
+    const count = end - first;
+    if (count > this.offsets.length) this.ensureCapacity(count, count, 0);
+    const { offsets, lengths } = this;
+    for (let i = 0; i < count; i++) {
+      offsets[i] = found.offsets[first + i];
+      lengths[i] = found.lengths[first + i];
+    }
+    if (this.buffer !== buffer) this.buffer = buffer;
+    this.count = count;
+  }
+
   /** Turns the arguments after the first `dropped` into a command of their own by copying them after a new header. */
   dropArguments(dropped: number): void {
     const { buffer, offsets, lengths } = this;

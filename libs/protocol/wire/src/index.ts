@@ -141,3 +141,4 @@ export {
   type TrackingRenewal,
 } from './tracking-frames.js';
 export { DirectSubjects, directSignalPrefixOf } from './direct-subjects.js';
+export { DIRECT_BOUNDS, DirectBatch, DirectPathLink, type DirectListener, type DirectNode } from './direct-batch.js';

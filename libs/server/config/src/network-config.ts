@@ -98,6 +98,15 @@ export class ProtocolsConfig {
 
   @BooleanSetting({
     doc:
+      'Whether a standalone server passes commands of one key straight to its storage node. If not, they travel in ' +
+      'frames, as in a cluster, which is slower. The results are the same.',
+    env: ['HC_DIRECT_PATH'],
+    flag: 'direct-path',
+  })
+  directPath = true;
+
+  @BooleanSetting({
+    doc:
       'Whether this node compresses large frames to other nodes: snapshots, replication and large values. Useful on ' +
       'a slow or metered network; on a fast one it costs more time than it saves. Compressed frames are always ' +
       'accepted.',

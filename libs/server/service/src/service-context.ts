@@ -18,6 +18,7 @@ import type {
 } from '#libs/foundation/ports';
 import type { SharedSources } from '#libs/hosts/script-host';
 import type { DirectCarrier } from './direct-carrier.js';
+import type { DirectPathLink } from '#libs/protocol/wire';
 import type { ListenerTls, TlsProtocol } from './listener-tls.js';
 import type { ServiceHealth } from './service-health.js';
 import type { ServiceLifecycle } from './service-lifecycle.js';
@@ -52,6 +53,8 @@ export interface ServiceContext {
   readonly scripts: Scripts;
   /** Only in a standalone server, whose gateway and storage node must have the same object. */
   readonly sharedSources?: SharedSources;
+  /** Only in a standalone server, unless `protocols.direct_path` is off. */
+  readonly directPath?: DirectPathLink;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly rng: Rng;

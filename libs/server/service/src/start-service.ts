@@ -16,6 +16,7 @@ import { browserGuard, REST_APPLICATION_OPTIONS } from '#libs/server/rest';
 import { SystemClock, SystemProcessUsage, SystemRng, SystemTimers } from '#libs/adapters/runtime-node';
 import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry-otel';
 import { SharedSources } from '#libs/hosts/script-host';
+import { DirectPathLink } from '#libs/protocol/wire';
 import { subjectsOf } from '#libs/protocol/wire';
 import { keepBallast, releaseBallast } from './ballast.js';
 import { browserPolicy } from './browser-policy.js';
@@ -114,6 +115,7 @@ export async function startService(
       compiledCacheBytes: config.scripts.compiledCacheSize,
     }),
     ...(definition.role === 'standalone' && { sharedSources: new SharedSources() }),
+    ...(definition.role === 'standalone' && config.protocols.directPath && { directPath: new DirectPathLink() }),
     clock: new SystemClock(),
     processUsage: new SystemProcessUsage(),
     timers,

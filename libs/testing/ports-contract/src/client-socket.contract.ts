@@ -106,7 +106,7 @@ export function clientSocketContract(
       expect(session.input).toBe('PING\r\nECHO x\r\n');
       session.socket.write(bytes('+PONG\r\n'));
       session.socket.write(new Uint8Array(0));
-      session.socket.write(bytes('$1\r\nx\r\n'));
+      session.socket.write(bytes('$1\r\nx\r\nbeyond the length'), 7);
       await until(() => peer.receivedBytes === 14);
       expect(text(peer.received())).toBe('+PONG\r\n$1\r\nx\r\n');
     });

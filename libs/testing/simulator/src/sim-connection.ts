@@ -80,7 +80,8 @@ export class SimConnection<Session> implements ClientSocket {
     this.close();
   }
 
-  write(bytes: Uint8Array): boolean {
+  write(buffer: Uint8Array, length = buffer.length): boolean {
+    const bytes = buffer.subarray(0, length);
     if (this.isClosed || this.isEnding || bytes.length === 0) return true;
     const isKept = !this.isClientReading || this.rng.chance(KEEP_RATE);
     if (isKept) this.queuedBytes += bytes.length;

@@ -13,7 +13,8 @@ export class FakeSocket implements ClientSocket {
   isSlow = false;
   private readonly chunks: Uint8Array[] = [];
 
-  write(bytes: Uint8Array): boolean {
+  write(buffer: Uint8Array, length = buffer.length): boolean {
+    const bytes = buffer.subarray(0, length);
     this.chunks.push(this.isSlow ? bytes : bytes.slice());
     if (!this.isSlow) return true;
     this.queuedBytes += bytes.length;

@@ -1,5 +1,6 @@
 import type { Bus, Clock, Logger, ProcessInfo, Rng, Scripts, Telemetry, Timers } from '#libs/foundation/ports';
 import type { SharedSources } from '#libs/hosts/script-host';
+import type { DirectPathLink } from '#libs/protocol/wire';
 import type { SettingsSource } from './settings-source.js';
 
 /** The ports through which a gateway performs I/O and reads time and randomness. */
@@ -21,4 +22,6 @@ export interface GatewayPorts {
   readonly scripts?: Scripts;
   /** Only in a standalone server, whose gateway and storage node must have the same object. */
   readonly sharedSources?: SharedSources;
+  /** The direct path to a storage node in the same process. Without it, all operations travel in frames. */
+  readonly directPath?: DirectPathLink;
 }

@@ -45,6 +45,8 @@ export class GatewayStatistics {
   retries = 0;
   /** Operations that failed with CLUSTERDOWN. */
   clusterDown = 0;
+  /** Operations that were answered over the direct path. */
+  directOperations = 0;
   malformedFrames = 0;
   framesIn = 0;
   framesOut = 0;
@@ -62,17 +64,25 @@ export class GatewayStatistics {
   }
 
   /** Records the time from reading a command to the reply to one of its operations. */
-  observeLatency(commandId: number, ms: number): void {
+  observeLatency(commandId: number, ms: number, operations = 1): void {
     let bucket = 0;
     while (bucket < BUCKETS - 1 && ms > BOUNDS_MS[bucket]) bucket++;
-    this.latencyCounts[commandId * BUCKETS + bucket]++;
-    this.latencySumSeconds[commandId] += ms / 1000;
+    this.latencyCounts[commandId * BUCKETS + bucket] += operations;
+    this.latencySumSeconds[commandId] += (operations * ms) / 1000;
   }
 
   /** Records the duration of a whole command. */
-  observeCall(commandId: number, ms: number): void {
-    this.callSumSeconds[commandId] += ms / 1000;
-    this.histograms.add(commandId, ms, 1);
+  observeCall(commandId: number, ms: number, calls = 1): void {
+    this.callSumSeconds[commandId] += (calls * ms) / 1000;
+    this.histograms.add(commandId, ms, calls);
+  }
+
+  /** Records calls of one command that took the direct path, and the same time. */
+  observeDirect(commandId: number, ms: number, calls: number): void {
+    if (calls === 0) return;
+    this.directOperations += calls;
+    this.observeLatency(commandId, ms, calls);
+    this.observeCall(commandId, ms, calls);
   }
 
   totalRequests(): number {

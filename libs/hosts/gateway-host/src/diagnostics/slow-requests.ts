@@ -44,7 +44,7 @@ export interface SlowRequest {
   /** The storage node that was to execute it. Empty for a gateway command, if its partition has no primary, or if no single step was the cause. */
   readonly nodeId: string;
   readonly store: string;
-  /** The operation's slot in the router, valid during the hook only, and its partition. Both are -1 for a gateway command and for steps. */
+  /** The operation's slot in the router, valid during the hook only, and its partition. Each is -1 if there is none. */
   readonly slot: number;
   readonly partition: number;
   /** The first word of the error reply, such as `TIMEOUT`. Empty if the request succeeded. */
@@ -59,6 +59,14 @@ export interface LocalCommand {
   readonly session: GatewaySession;
   readonly startedMs: number;
   readonly words: readonly string[];
+}
+
+/** An operation of the direct path. */
+export interface DirectOperation extends Pick<SlowRequest, 'session' | 'nodeId' | 'partition' | 'startedMs' | 'error'> {
+  readonly commandId: number;
+  readonly storeId: number;
+  /** The command as a RESP multibulk. */
+  readonly bytes: Uint8Array;
 }
 
 export interface SlowRequestsParts {
@@ -139,6 +147,21 @@ export class SlowRequests implements SlowOperations {
     const session = client instanceof GatewaySession ? client : undefined;
     const request = { command, session, startedMs, durationMs, nodeId, store, slot, partition, error, traceId };
     this.record(request, shownWords(scanner, SHOWN));
+  }
+
+  /** Returns false if further operations of the same node and duration would not be recorded either. */
+  onSlowDirect({ commandId, storeId, bytes, ...operation }: DirectOperation, nowMs: number): boolean {
+    const command = this.parts.commands.byId(commandId);
+    if (command === undefined || this.timed[commandId] === 0) return true;
+    const durationMs = nowMs - operation.startedMs;
+    this.parts.events.onNodeDelay(operation.nodeId, durationMs);
+    this.parts.events.onRequest(durationMs);
+    if (!this.admits(operation.nodeId, durationMs, nowMs)) return false;
+    const scanner = new RequestScanner();
+    scanner.scan(bytes, 0, bytes.length);
+    const request = { ...operation, command, durationMs, store: this.storeName(storeId), slot: -1, traceId: '' };
+    this.record(request, shownWords(scanner, SHOWN));
+    return true;
   }
 
   /** The entry names a node only if one step took at least half of the time. */

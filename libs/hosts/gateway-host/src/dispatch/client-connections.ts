@@ -167,8 +167,13 @@ export class ClientConnections implements ClientRegistry {
     turn.open();
     this.current = session;
     scanner.authenticated = session.authenticated;
-    this.runner.beginInput(session);
-    if (feed(session.input, scanner, chunk, this.onCommand) === 'error') this.breakOff(session);
+    const { runner } = this;
+    runner.beginInput(session, chunk);
+    try {
+      if (feed(session.input, scanner, chunk, this.onCommand) === 'error') this.breakOff(session);
+    } finally {
+      runner.endInput();
+    }
     this.current = undefined;
   }
 
@@ -264,6 +269,10 @@ export class ClientConnections implements ClientRegistry {
         this.closeFailed(session, error);
       }
     }
+  }
+
+  get hasStalled(): boolean {
+    return this.stalled.size > 0;
   }
 
   /** Call this after the turn's last {@link flush}. The clients that have yielded continue, as part of the next turn. */

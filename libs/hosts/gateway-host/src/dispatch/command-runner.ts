@@ -28,6 +28,7 @@ import type { CommandPlanner } from './command-planner.js';
 import { errorWord } from '../context/error-word.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { LocalCommand } from '../diagnostics/slow-requests.js';
+import type { DirectPath } from '../direct/direct-path.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
@@ -69,6 +70,7 @@ export interface CommandRunnerParts {
   readonly reply: ReplyWriter;
   readonly context: CommandContext;
   readonly router: OperationRouter;
+  readonly direct: DirectPath;
   readonly planner: CommandPlanner;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
@@ -89,6 +91,10 @@ export class CommandRunner {
   private readonly writes: Uint8Array;
   /** By command id, 1 for those that replicas can answer. */
   private readonly replicaReads: Uint8Array;
+  /** By command id, the index of the key if the command cannot block and can have exactly one key; otherwise 0. */
+  private readonly keyIndexes: Uint8Array;
+  /** By command id, the argument count of a request with one key, or 0 if every request has one. */
+  private readonly oneKeyCounts: Uint8Array;
 
   constructor(protected readonly parts: CommandRunnerParts) {
     const { table } = parts;
@@ -98,11 +104,25 @@ export class CommandRunner {
       this.writes[id] = flags.includes('write') ? 1 : 0;
       this.replicaReads[id] = flags.includes('readonly') && needsPrimary !== true ? 1 : 0;
     }
+    this.keyIndexes = new Uint8Array(table.maxId + 1);
+    this.oneKeyCounts = new Uint8Array(table.maxId + 1);
+    for (const command of table.all()) {
+      if (command.route === 'gateway' || command.blocking !== undefined) continue;
+      const { id, route, keys } = command;
+      if (route === 'split') this.oneKeyCounts[id] = 1 + keys.step;
+      if (route === 'split' || (route === 'key' && keys.isSingleKey)) this.keyIndexes[id] = keys.first;
+    }
   }
 
   /** Call this before each chunk of a session's input is executed. */
-  beginInput(session: GatewaySession): void {
+  beginInput(session: GatewaySession, chunk: Uint8Array): void {
     this.parts.tracer.beginInput(session);
+    this.parts.direct.beginInput(chunk);
+  }
+
+  /** Call this after each chunk, even if a command has thrown. */
+  endInput(): void {
+    this.parts.direct.endInput();
   }
 
   /** `turnMs` is the monotonic time of the turn: when the operation started; `wallMs` its wall-clock time. */
@@ -136,8 +156,10 @@ export class CommandRunner {
     if (command.route !== 'gateway') {
       if (session.isMonitor) return this.refuse(session, NOT_FOR_MONITORS, command);
       this.parts.diagnostics.observe(session, command, scanner);
-      return this.sendOut(session, command, turnMs);
+      if (!this.sendDirectly(session, command.id, turnMs)) this.sendOut(session, command, turnMs);
+      return;
     }
+    this.parts.direct.executeFor(session);
     if (isScriptCall(command)) return this.runScript(session, command, turnMs);
     if (isTracingWrapper(command)) return this.runWrapped(session, command, turnMs, wallMs);
     if (this.isExplaining) return this.refuse(session, notExplainableText(command), command);
@@ -374,6 +396,26 @@ export class CommandRunner {
     const error = errorWord(reply.buffer, 0, reply.length);
     trace?.end(error);
     if (timed !== undefined) diagnostics.slow.onLocalEnd(timed, clock.monotonicMs(), error, trace?.context);
+  }
+
+  /** Returns false if the command must be sent in a frame. The client's earlier commands have then left the direct path. */
+  private sendDirectly(session: GatewaySession, commandId: number, turnMs: number): boolean {
+    const { scanner, router, direct, tracer } = this.parts;
+    const { routing } = router;
+    if (!direct.isUsable || routing === undefined) return false;
+    const keyIndex = this.keyIndexes[commandId];
+    const oneKeyCount = this.oneKeyCounts[commandId];
+    const keyLength = scanner.lengths[keyIndex];
+    if (keyIndex > 0 && (oneKeyCount === 0 || oneKeyCount === scanner.count) && keyLength <= BOUNDS.maxKeyBytes) {
+      const partition = routing.partitionOf(session.storeId, scanner.buffer, scanner.offsets[keyIndex], keyLength);
+      if (direct.accepts(session, partition) && tracer.ignores(turnMs)) {
+        direct.add(session, commandId, keyIndex, partition, turnMs);
+        if (this.writes[commandId] === 1) session.noteWrite(partition);
+        return true;
+      }
+    }
+    direct.executeFor(session);
+    return false;
   }
 
   protected sendOut(session: GatewaySession, command: StorageCommand, turnMs: number): void {

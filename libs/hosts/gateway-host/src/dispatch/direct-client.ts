@@ -31,7 +31,8 @@ export class DirectClient implements ClientSocket {
     private readonly onReply: (reply: Uint8Array) => void,
   ) {}
 
-  write(bytes: Uint8Array): boolean {
+  write(buffer: Uint8Array, length = buffer.length): boolean {
+    const bytes = buffer.subarray(0, length);
     this.onReply(bytes.length > BOUNDS.largeBytes ? bytes : bytes.slice());
     return true;
   }

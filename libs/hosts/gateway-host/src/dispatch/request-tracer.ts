@@ -54,6 +54,8 @@ export class RequestTracer {
   caller: CallerContext | undefined;
   private readonly log: RequestLog;
   private lastNumber = 0;
+  /** True if {@link ignores} has sampled the running command. */
+  private isSampledAhead = false;
 
   constructor(private readonly parts: RequestTracerParts) {
     this.log = new RequestLog(parts.ports);
@@ -65,10 +67,19 @@ export class RequestTracer {
     this.log.readLevels();
   }
 
+  /** Whether the command in the scanner needs no context and no log lines. If it does, {@link follow} must be called next. */
+  ignores(turnMs: number): boolean {
+    const { caller } = this;
+    if (this.log.isOn || caller?.correlationId !== undefined || caller?.isExplained === true) return false;
+    this.isSampledAhead = this.isSampled(turnMs);
+    return !this.isSampledAhead;
+  }
+
   /** Returns the sink for the command in the scanner. If the request is followed, sets its context in `router.fields`. */
   follow(sink: ReplySink, session: GatewaySession, command: Command, turnMs: number): ReplySink {
     const { caller } = this;
-    const isSampled = this.isSampled(turnMs);
+    const isSampled = this.isSampledAhead || this.isSampled(turnMs);
+    this.isSampledAhead = false;
     const needsContext = isSampled || caller?.correlationId !== undefined || caller?.isExplained === true;
     if (!needsContext && !this.log.isOn) return sink;
     return this.followed(sink, { session, command, isSampled, needsContext }, turnMs);

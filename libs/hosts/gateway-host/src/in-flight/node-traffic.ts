@@ -18,7 +18,12 @@ export class NodeTraffic {
 
   /** Records a frame whose last operation has been answered or given up. */
   end(sentAtMs: number, hasFailed: boolean): void {
-    const seconds = (this.clock.monotonicMs() - sentAtMs) / 1000;
+    this.record(this.clock.monotonicMs() - sentAtMs, hasFailed);
+  }
+
+  /** Records a frame or a direct batch that took `ms`. */
+  record(ms: number, hasFailed: boolean): void {
+    const seconds = ms / 1000;
     let bucket = 0;
     while (bucket < LATENCY_BUCKETS_SECONDS.length && seconds > LATENCY_BUCKETS_SECONDS[bucket]) bucket++;
     this.latencyCounts[bucket]++;

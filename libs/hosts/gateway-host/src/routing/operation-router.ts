@@ -49,6 +49,8 @@ export class OperationRouter {
   readonly fields = noFields<ClientFlow>();
   routing: RoutingTable | undefined;
   routes = new PartitionRoutes(1);
+  /** Slots that are kept for the operations of a direct batch, in case they must be sent in frames. */
+  reservedSlots = 0;
   readonly links: NodeLinks;
   private readonly replies = new RepliesReader();
   readonly records: InFlightRecords;
@@ -77,11 +79,11 @@ export class OperationRouter {
 
   /** Too much is unanswered: clients are not read until some of it is. */
   get isSaturated(): boolean {
-    return this.operations.isFull || this.links.inFlightBytes > this.options.linkCreditBytes * this.links.count;
+    return !this.hasCapacity(1) || this.links.inFlightBytes > this.options.linkCreditBytes * this.links.count;
   }
 
   hasCapacity(operations: number): boolean {
-    return this.operations.count + operations <= this.operations.capacity;
+    return this.operations.count + this.reservedSlots + operations <= this.operations.capacity;
   }
 
   /** Sends the operation in `fields` to its partition's primary, or keeps it until the partition's route is settled. */

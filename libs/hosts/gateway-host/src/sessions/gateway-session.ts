@@ -115,6 +115,10 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   pendingLocalReplies = 0;
   /** The change feed reads and diagnostic queries in progress. */
   feedReads = 0;
+  /** The commands that took the direct path and have no reply yet. */
+  directUnanswered = 0;
+  /** The client's first run in the direct batch that is being filled, or -1 if it has none. */
+  directRun = -1;
   /** The total bytes read from the socket, and written to it. */
   receivedBytes = 0;
   writtenBytes = 0;
@@ -311,8 +315,14 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
       if (!this.isDirty) this.events.onOutput(this);
       return;
     }
+    this.onNextReplies(1, buffer, offset, length);
+  }
+
+  /** Takes the replies to the first `count` unanswered commands, as one range. It does not count errors. */
+  onNextReplies(count: number, buffer: Uint8Array, offset: number, length: number): void {
+    if (this.isClosed) return;
     this.append(buffer, offset, length);
-    this.headPosition = (this.headPosition + 1) >>> 0;
+    this.headPosition = (this.headPosition + count) >>> 0;
     if (this.early.size > 0) this.appendEarly();
     if (!this.isDirty) this.events.onOutput(this);
   }
@@ -356,7 +366,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
     const { output, outputLength } = this;
     if (output === undefined || this.isClosed) return 0;
     if (outputLength > this.outputPeakBytes) this.outputPeakBytes = outputLength;
-    const isTaken = outputLength === 0 || this.socket.write(output.subarray(0, outputLength));
+    const isTaken = outputLength === 0 || this.socket.write(output, outputLength);
     if (isTaken) this.pool.giveBack(output);
     this.output = undefined;
     this.outputLength = 0;

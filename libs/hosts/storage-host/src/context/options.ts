@@ -115,7 +115,7 @@ export const STORAGE_DEFAULTS = {
   expirySweepEntries: 8_192,
   reclaimPages: 4,
   lookAheadOperations: 32,
-  lookAheadStoreBytes: 16 * 1024 * 1024,
+  lookAheadStoreBytes: 2 * 1024 * 1024,
   filterSweepKeys: 2_048,
   parkMs: 250,
   moveChunkBytes: 32 * 1024,

@@ -12,6 +12,7 @@ import type {
   Timers,
 } from '#libs/foundation/ports';
 import type { SharedSources } from '#libs/hosts/script-host';
+import type { DirectPathLink } from '#libs/protocol/wire';
 
 /** The interfaces through which a storage node performs I/O and reads time and randomness. */
 export interface StoragePorts {
@@ -34,4 +35,6 @@ export interface StoragePorts {
   readonly scripts?: Scripts;
   /** Only in a standalone server, whose gateway and storage node must have the same object. */
   readonly sharedSources?: SharedSources;
+  /** Offers the direct path to a gateway in the same process. */
+  readonly directPath?: DirectPathLink;
 }

@@ -51,6 +51,8 @@ export interface StorageKeyspaceParts {
  */
 export class StorageKeyspace implements Keyspace {
   readonly scope: OperationScope;
+  /** False while replies must be contiguous, so that {@link share} refuses. */
+  mayShare = true;
   private readonly admission: WriteAdmission;
   private readonly keys: KeyLookup;
   private readonly expiry: KeyExpiry;
@@ -127,7 +129,7 @@ export class StorageKeyspace implements Keyspace {
 
   share(ref: EntryRef): boolean {
     const { store } = this.scope;
-    return store.tier === undefined && store.journal === undefined && store.engine.share(ref);
+    return this.mayShare && store.tier === undefined && store.journal === undefined && store.engine.share(ref);
   }
 
   filterCopy(knownVersion: string, maxBytes: number): Uint8Array | 'same' | undefined {

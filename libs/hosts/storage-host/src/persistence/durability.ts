@@ -7,7 +7,7 @@ import type { PersistenceStats } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import type { ErrorCode } from '#libs/foundation/kernel';
-import type { Frame } from '#libs/protocol/wire';
+import type { DirectListener, Frame } from '#libs/protocol/wire';
 import type { TailOutcome, TailRead, LoggedStart, TailVisitor } from '#libs/durability/replication';
 
 /** Where a finished frame goes: a gateway's link, or another node. */
@@ -34,6 +34,8 @@ export interface Durability {
   hasCapacityFor(bytes: number): boolean;
   /** A frame of replies to a gateway, whose operations are told where the log fails. */
   reply(target: FrameTarget, frame: Frame): void;
+  /** As {@link reply}, for the replies of a direct batch. `memory` is the buffer that they take up. */
+  replyDirectly(listener: DirectListener, memory: Uint8Array): void;
   /** Another frame that promises something; it stays away where the log fails. */
   acknowledge(target: FrameTarget, frame: Uint8Array): void;
   /** The end of a turn: all frames since the last one tell of these events, and of none after them. */
@@ -73,6 +75,7 @@ export const NO_LOG: Durability = {
   checkpoints: NO_CHECKPOINTS,
   hasCapacityFor: () => true,
   reply: (target, frame) => target.send(frame),
+  replyDirectly: (listener) => listener.onDurable(),
   acknowledge: (target, frame) => target.send(frame),
   record: () => undefined,
   take: () => undefined,

@@ -9,6 +9,7 @@ import {
   beginRepliesFrame,
   beginReply,
   bytesOf,
+  type DirectListener,
   encodeProgress,
   endReply,
   finishRepliesFrame,
@@ -20,7 +21,8 @@ import {
 import type { FrameTarget } from './durability.js';
 
 interface HeldFrame {
-  readonly target: FrameTarget;
+  /** A listener has the replies of a direct batch, and `frame` is only their memory. */
+  readonly target: FrameTarget | DirectListener;
   readonly frame: Frame;
   /** Holds replies to operations, which are answered in any case. */
   readonly isReplies: boolean;
@@ -46,7 +48,7 @@ export class HeldReplies {
     return this.bytes >= MAX_HELD_BYTES;
   }
 
-  add(target: FrameTarget, frame: Frame, isReplies: boolean): void {
+  add(target: HeldFrame['target'], frame: Frame, isReplies: boolean): void {
     this.held.push({ target, frame, isReplies, ticket: UNKNOWN });
     this.bytes += ownBytes(frame);
   }
@@ -54,7 +56,10 @@ export class HeldReplies {
   /** Tells gateways that what they wait for takes longer, since the log is taking a large value. */
   sendProgress(): void {
     const targets = new Set(this.held.filter(({ isReplies }) => isReplies).map(({ target }) => target));
-    for (const target of targets) target.send(encodeProgress());
+    for (const target of targets) {
+      if ('send' in target) target.send(encodeProgress());
+      else target.onProgress();
+    }
   }
 
   /** Everything that was added since the last call tells of what the log was given up to this ticket. */
@@ -84,25 +89,26 @@ export class HeldReplies {
 
   /** What was added since the last call tells of nothing that has to be kept. */
   releaseNew(): void {
-    for (const { target, frame } of this.takeNew()) target.send(frame);
+    for (const each of this.takeNew()) release(each);
   }
 
   /** The same of replies alone; other frames go on waiting. */
   releaseNewReplies(): void {
     for (const each of this.takeNew()) {
-      if (each.isReplies) each.target.send(each.frame);
+      if (each.isReplies) release(each);
       else this.add(each.target, each.frame, false);
     }
   }
 
   private refuse(lost: readonly HeldFrame[]): void {
     for (const { target, frame, isReplies } of lost) {
-      if (isReplies) target.send(this.refusal(frame, 'LOG_FAILED'));
+      if (!('send' in target)) target.onLost();
+      else if (isReplies) target.send(this.refusal(frame, 'LOG_FAILED'));
     }
   }
 
   private releaseTo(ticket: number): void {
-    for (const { target, frame } of this.takeUpTo(ticket)) target.send(frame);
+    for (const each of this.takeUpTo(ticket)) release(each);
   }
 
   private takeNew(): readonly HeldFrame[] {
@@ -139,4 +145,9 @@ export class HeldReplies {
     finishRepliesFrame(writer, incarnation, tableVersion, count);
     return writer.toBytes();
   }
+}
+
+function release({ target, frame }: HeldFrame): void {
+  if ('send' in target) target.send(frame);
+  else target.onDurable();
 }

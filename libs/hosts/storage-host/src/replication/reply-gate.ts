@@ -73,6 +73,11 @@ export class ReplyGate {
     return levelOf(reader, store) !== CONSISTENCY.one && this.observedBy(reader, store).count <= reader.routeCount;
   }
 
+  /** Whether the reply to an operation of one partition may have to wait for replicas. */
+  involvesReplicas(reader: OperationsReader, store: StoreShards): boolean {
+    return levelOf(reader, store) !== CONSISTENCY.one && this.leadership.tracker.leads(store.groupIn(reader.partition));
+  }
+
   /** Answers, once they have it or the time is over, how many replicas have everything that was written until now. */
   holdsForReplicas(
     reader: OperationsReader,

@@ -8,9 +8,9 @@ import { DecodeError } from '#libs/foundation/kernel';
 import { OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
 
 /** In a frame of fewer operations there is too little to load at once. */
-const MIN_OPERATIONS = 8;
+export const LOOK_AHEAD_MIN_OPERATIONS = 8;
 /** Hashing a longer key twice costs more than the look-ahead brings. */
-const MAX_KEY_BYTES = 128;
+export const LOOK_AHEAD_KEY_BYTES = 128;
 
 const STAR = 0x2a;
 const DOLLAR = 0x24;
@@ -45,7 +45,7 @@ export class LookAhead {
 
   /** Takes a frame that has just been opened. */
   begin({ buffer, remaining }: OperationsReader): void {
-    this.isActive = remaining >= MIN_OPERATIONS && this.window > 0 && this.hasLargeStore();
+    this.isActive = remaining >= LOOK_AHEAD_MIN_OPERATIONS && this.window > 0 && this.hasLargeStore();
     this.pending = 0;
     if (this.isActive) this.reader.open(buffer);
   }
@@ -88,7 +88,7 @@ export class LookAhead {
     const nameLength = this.length(DOLLAR, this.at, end);
     if (nameLength < 0) return;
     const keyLength = this.length(DOLLAR, this.at + nameLength + 2, end);
-    if (keyLength < 0 || keyLength > MAX_KEY_BYTES || this.at + keyLength > end) return;
+    if (keyLength < 0 || keyLength > LOOK_AHEAD_KEY_BYTES || this.at + keyLength > end) return;
     this.batch.add(partition, database, this.at, keyLength);
   }
 

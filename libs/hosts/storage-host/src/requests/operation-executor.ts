@@ -21,6 +21,7 @@ import {
   type Attempt,
   beginReply,
   decodeAttempt,
+  DIRECT_BOUNDS,
   endReply,
   OPERATION_FLAGS,
   type OperationsReader,
@@ -29,7 +30,7 @@ import {
   type Tracker,
 } from '#libs/protocol/wire';
 import type { AttemptRunner } from '../blocking/attempt-runner.js';
-import type { ReplyBudget } from '../gateways/reply-budget.js';
+import { ReplyBudget } from '../gateways/reply-budget.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
@@ -51,6 +52,8 @@ const SCRATCH_BYTES = 64 * 1024;
 /** Flow control assumes this length for the reply of a transaction, whose commands are not known in advance. */
 const TRANSACTION_REPLY_BYTES = 32 * 1024;
 const NO_NAMES: readonly string[] = [];
+/** Direct operations have no flow, so no budget limits them. */
+const NO_BUDGET = new ReplyBudget();
 
 /** `deferred`: the operation was not executed, because its link has no budget for the reply. */
 export type Execution = Outcome | 'deferred';
@@ -101,6 +104,8 @@ export class OperationExecutor implements StorageContext {
   readonly reply: ReplyWriter;
   readonly nodeStats: () => MemberStats;
   readonly log: OperationLog;
+  /** Holds the operation's command. */
+  readonly scanner: RequestScanner;
   readonly storeReports = (): readonly StoreReport[] => storeReports(this.nodeStores.byId.values());
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
   private readonly attempts: AttemptRunner;
@@ -115,7 +120,6 @@ export class OperationExecutor implements StorageContext {
   private readonly logger: Logger;
   private readonly durability: Durability;
   private readonly shardClock: ShardClock;
-  private readonly scanner: RequestScanner;
   private readonly isSendingHugeReply: () => boolean;
   private deferralStatus: number = REPLY_STATUS.deferred;
   private awaitedKeys = NO_NAMES;
@@ -126,6 +130,7 @@ export class OperationExecutor implements StorageContext {
   /** The running operation's reader, and the offset of its reply. */
   private running: OperationsReader | undefined;
   private bodyAt = 0;
+  private isDirect = false;
   private readonly scratchBuffer = new Uint8Array(SCRATCH_BYTES);
 
   constructor(parts: OperationExecutorParts) {
@@ -253,6 +258,55 @@ export class OperationExecutor implements StorageContext {
     return outcome;
   }
 
+  /** Call this before the operations of a direct batch, and {@link endDirect} after them. */
+  beginDirect(nowMs: number): void {
+    this.nowMs = nowMs;
+    this.isDirect = true;
+    this.keyspace.mayShare = false;
+  }
+
+  endDirect(): void {
+    this.running = undefined;
+    this.isDirect = false;
+    this.keyspace.mayShare = true;
+  }
+
+  /**
+   * Executes the command in {@link scanner} and appends its RESP reply, without a record. The caller has checked the route,
+   * and set the database and the reply's version. `deferred` means that nothing was changed or written.
+   */
+  runDirect(
+    operation: OperationsReader,
+    command: StorageCommand,
+    store: StoreShards,
+  ): 'done' | 'over-limit' | 'deferred' {
+    const { reply, statistics } = this;
+    const bodyAt = reply.length;
+    const { hits } = statistics;
+    if (this.running !== operation) this.running = operation;
+    this.bodyAt = bodyAt;
+    let isOverLimit = false;
+    try {
+      if (this.admitAndRun(operation, command, store, NO_BUDGET, undefined) !== 'done') {
+        this.awaitedKeys = NO_NAMES;
+        reply.truncate(bodyAt);
+        return 'deferred';
+      }
+    } catch (error) {
+      reply.truncate(bodyAt);
+      if (error instanceof ReplyMustWait) {
+        statistics.operations[command.id]--;
+        store.statistics.hits -= statistics.hits - hits;
+        statistics.hits = hits;
+        return 'deferred';
+      }
+      this.fail(operation, error);
+      isOverLimit = error instanceof ReplyTooLarge;
+    }
+    if (reply.buffer[bodyAt] === MINUS) statistics.errors[operation.commandId]++;
+    return isOverLimit ? 'over-limit' : 'done';
+  }
+
   /**
    * Only a read can be ended halfway and run again. A write to a collection is ended at the limit too: a pop replies before
    * it changes anything, and what a stream has delivered stays pending. A write to a string returns at most one value.
@@ -265,6 +319,7 @@ export class OperationExecutor implements StorageContext {
     const isRead = command.flags.includes('readonly');
     if (!isRead && (command.group === 'string' || command.group === 'hypercache')) return;
     if (length > (running.maxReplyBytes || BOUNDS.maxAssemblyBytes)) throw new ReplyTooLarge();
+    if (isRead && this.isDirect && length > DIRECT_BOUNDS.longestReadBytes) throw new ReplyMustWait();
     if (!isRead || length <= BOUNDS.hugeReplyBytes || running.flowId === 0) return;
     if (!running.isGranted || this.isSendingHugeReply()) throw new ReplyMustWait();
   }
@@ -291,6 +346,17 @@ export class OperationExecutor implements StorageContext {
       if (command === hcTx) return this.executeTransaction(reader, store, budget, consumed);
       attempt = decodeAttempt(buffer, commandOffset + consumed, commandLength - consumed);
     }
+    return this.admitAndRun(reader, command, store, budget, attempt);
+  }
+
+  /** Runs the command in the scanner, unless it must be refused or must wait. Both paths apply these rules. */
+  private admitAndRun(
+    reader: OperationsReader,
+    command: StorageCommand,
+    store: StoreShards,
+    budget: ReplyBudget,
+    attempt: Attempt | undefined,
+  ): Execution {
     const { refusal } = this.durability;
     if (refusal !== undefined && command.flags.includes('write')) {
       this.reply.error(errorText(refusal));

@@ -21,6 +21,7 @@ import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import { KeyTracking } from '../tracking/key-tracking.js';
 import { NodeTransactions } from '../transactions/node-transactions.js';
+import { DirectRunner } from './direct-runner.js';
 import { reassembleFrame } from './frame-reassembly.js';
 import { FrameSequencer } from './frame-sequencer.js';
 import { LookAhead } from './look-ahead.js';
@@ -59,12 +60,15 @@ export interface OperationIntakeParts {
  * 3. {@link OperationRunner} passes each operation to {@link ReplicaReadHandler}, or through
  *    {@link OperationAdmission} to {@link OperationExecutor}, and sends the replies.
  * 4. An operation that cannot finish yet stays in {@link WaitingOperations}, within its {@link WaitDeadlines}.
+ *
+ * A gateway in the same process passes most operations to {@link DirectRunner} instead.
  */
 export class OperationIntake {
   readonly links: GatewayLinks;
   readonly hints: WaiterHints;
   readonly tracking: KeyTracking;
   readonly transactions: NodeTransactions;
+  readonly direct: DirectRunner;
   readonly missed = new MissedNotices();
   private readonly table = new TableView();
   private readonly malformed: MalformedFrames;
@@ -126,6 +130,11 @@ export class OperationIntake {
     this.deadlines = new WaitDeadlines({ clock, options, table, waiting, memoryWaits: memory.awaited });
     this.admission = new OperationAdmission({ table, commands, durability, executor, reply, statistics });
     this.replicaReads = new ReplicaReadHandler({ table, commands, nodeStores, executor, reply, statistics });
+    const endTurn = (): void => {
+      parts.endTurn();
+      this.wakeUnlocked();
+    };
+    this.direct = new DirectRunner({ ...parts, clock, table, reply, executor, waiting, tracking, endTurn });
     this.runner = new OperationRunner({
       clock,
       shardClock,
@@ -144,10 +153,7 @@ export class OperationIntake {
       deadlines: this.deadlines,
       tracking,
       traces: parts.traces,
-      endTurn: () => {
-        parts.endTurn();
-        this.wakeUnlocked();
-      },
+      endTurn,
     });
     this.sequencer = new FrameSequencer({
       clock,
@@ -170,6 +176,7 @@ export class OperationIntake {
   /** Connects the request path to replication. A node that does not replicate never calls this. */
   attachReplication(gate: ReplyGate, reads: ReplicaReads): void {
     this.runner.attachReplication(gate);
+    this.direct.attachReplication(gate);
     this.admission.attachReplication(gate);
     this.replicaReads.attachReplication(reads);
   }

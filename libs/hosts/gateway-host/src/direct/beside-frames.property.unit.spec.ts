@@ -1,0 +1,94 @@
+/** The direct path and frames give the same replies, events and counters, however the input is cut and interleaved. */
+import fc from 'fast-check';
+import { encodeCommand } from '#libs/protocol/resp';
+import { explorationSize } from '../../../../../test/support/long-run.js';
+import { standalone } from './standalone.support.spec.js';
+
+/** `#` stands for the client's number. Clients share no key, so the order among them does not matter. */
+const COMMANDS = [
+  'get a#',
+  'get b#',
+  'set a# 1',
+  'set b# text',
+  'set a# 7 get',
+  `set b# ${'v'.repeat(100_000)}`,
+  `set b# ${'w'.repeat(140_000)}`,
+  'setrange b# 600000 x',
+  'incr a#',
+  'incr b#',
+  'append a# 1',
+  'getdel b#',
+  'del a#',
+  'del a# b#',
+  'mget a#',
+  'mget a# b#',
+  'mset a# 3',
+  'mset a# 4 b# 5',
+  'rename a# b#',
+  'rpush l# x y',
+  'lpop l#',
+  'lrange l# 0 -1',
+  'lpush a# x',
+  `hset h# ${Array.from({ length: 80 }, (_, i) => `f${i} ${i}`).join(' ')}`,
+  'hgetall h#',
+  'consistency quorum get a#',
+  'get',
+  'nosuch',
+  'ping',
+  'select 0',
+  'select 1',
+  'client reply skip',
+  'client reply off',
+  'client reply on',
+  'watch a#',
+  'multi',
+  'exec',
+  'eval return(redis.call("get",KEYS[1])) 1 a#',
+];
+
+const step = fc.record({
+  client: fc.nat(2),
+  commands: fc.array(fc.constantFrom(...COMMANDS), { maxLength: 12 }),
+  isInline: fc.boolean(),
+  cut: fc.nat(200),
+  endsTurn: fc.boolean(),
+});
+
+function run(steps, directPath) {
+  const { cluster, gateway, storage } = standalone({ directPath, partitionCount: 4 });
+  const clients = [0, 1, 2].map(() => cluster.client());
+  clients[2].call('hello 3');
+  for (const { client, commands, isInline, cut, endsTurn } of steps) {
+    const lines = commands.map((command) => command.replaceAll('#', String(client)));
+    const bytes = Buffer.concat(
+      lines.map((line) =>
+        isInline && /^[\w ]{1,99}$/.test(line) ? Buffer.from(`${line}\r\n`) : encodeCommand(line.split(' ')),
+      ),
+    );
+    for (const chunk of [bytes.subarray(0, cut), bytes.subarray(cut)]) {
+      gateway.sockets.onData(clients[client].session, chunk);
+      // A listener reuses its buffer.
+      chunk.fill(0);
+    }
+    if (endsTurn) cluster.network.settle();
+  }
+  cluster.advance(500);
+  const { requests, errors, errorReplies, directOperations } = gateway.statistics;
+  const { hits, misses, events, operations } = storage.statistics;
+  const replies = clients.map(({ socket }) => socket.take().replace(/(.)\1{99,}/gs, (all) => `<${all.length}>`));
+  const codes = errorReplies.all();
+  return { directOperations, seen: { replies, requests, errors, codes, hits, misses, events, operations } };
+}
+
+it('gives the same results over the direct path as over frames', () => {
+  let direct = 0;
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 5, maxLength: 25 }), (steps) => {
+      const { seen, directOperations } = run(steps, true);
+      direct += directOperations;
+      expect(seen).toEqual(run(steps, false).seen);
+    }),
+    { numRuns: explorationSize(20, 500) },
+  );
+  expect(direct).toBeGreaterThan(100);
+});
