@@ -7,8 +7,7 @@ import { openSocket } from '../load/chaos-connection.js';
 import { classifyError } from '../load/classify.js';
 import { FLOOD_STORE } from './setup.js';
 
-const CLIENT_KINDS = ['pipeline', 'large', 'crowd', 'stalled'] as const;
-export type ClientKind = (typeof CLIENT_KINDS)[number];
+export type ClientKind = 'pipeline' | 'large' | 'crowd' | 'stalled';
 
 interface Behaviour {
   readonly clients: number;
@@ -55,14 +54,16 @@ export class Flood {
   /** The first reply that no client may get. */
   defect: string | undefined;
   private readonly sockets = new Set<Socket>();
-  private readonly clients: Promise<void>[];
+  private readonly clients: Promise<void>[] = [];
   private isStopped = false;
 
-  constructor(private readonly gateway: () => Endpoint) {
-    this.clients = CLIENT_KINDS.flatMap((kind) => {
-      const batch = encodeCommands(BEHAVIOURS[kind].commands());
-      return Array.from({ length: BEHAVIOURS[kind].clients }, () => this.runClient(kind, batch));
-    });
+  constructor(private readonly gateway: () => Endpoint) {}
+
+  /** Starts the clients of one kind. */
+  start(kind: ClientKind): void {
+    const { clients, commands } = BEHAVIOURS[kind];
+    const batch = encodeCommands(commands());
+    for (let i = 0; i < clients; i++) this.clients.push(this.runClient(kind, batch));
   }
 
   /** Resets every connection, whatever it has in flight. */

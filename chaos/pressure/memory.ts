@@ -2,7 +2,6 @@
  * The `memory` fault. It fills a store that evicts until the storage nodes evict. It then also fills the store of the checked keys,
  * which does not evict, until writes get `OOM`. Both stores stay full for the fault's duration, and are emptied afterwards.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Endpoint } from '../../bench/lib/command-client.js';
 import { pageOf, valuesIn } from '../../bench/lib/metrics.js';
 import { type Heal, NotDone, type Scene } from '../nemesis/scene.js';
@@ -10,11 +9,10 @@ import { Filler, type Write } from './filler.js';
 import { watchMemory } from './memory-watch.js';
 import { whenAccepted, whenWritable } from './recovery.js';
 import { EVICTING_STORE } from './setup.js';
+import { waitForEffect } from './wait-for-effect.js';
 
 /** A database of the store `default`, beside the checked keys in database 0. */
 const BALLAST_DATABASE = 1;
-const EFFECT_LIMIT_MS = 30_000;
-const POLL_MS = 250;
 const READS_AT_ONCE = 1_000;
 
 export async function memoryFilled(scene: Scene): Promise<Heal> {
@@ -29,10 +27,10 @@ export async function memoryFilled(scene: Scene): Promise<Heal> {
   await evictions.poll();
 
   const evicting = new Filler(gateway, EVICTING_STORE, prefix);
-  await waitFor(async () => (await evictions.poll()) > 0);
+  await waitForEffect(async () => (await evictions.poll()) > 0);
   evicting.isSlow = true;
   const ballast = new Filler(gateway, BALLAST_DATABASE, prefix);
-  await waitFor(async () => ballast.refused.length > 0);
+  await waitForEffect(() => ballast.refused.length > 0);
 
   return async () => {
     await Promise.all([evicting.stop(), ballast.stop()]);
@@ -51,11 +49,6 @@ export async function memoryFilled(scene: Scene): Promise<Heal> {
     if (evicted === 0) throw new NotDone('nothing was evicted');
     if (ballast.refused.length === 0) throw new NotDone('no write was refused');
   };
-}
-
-async function waitFor(condition: () => Promise<boolean>): Promise<void> {
-  const endMs = performance.now() + EFFECT_LIMIT_MS;
-  while (performance.now() < endMs && !(await condition())) await sleep(POLL_MS);
 }
 
 /** Every acknowledged write must be stored with its length, and no refused write may be stored. */

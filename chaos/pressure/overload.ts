@@ -1,16 +1,18 @@
 /** The `overload` fault: floods the gateways until each pushes back, and then for the fault's duration. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandClient, type Endpoint } from '../../bench/lib/command-client.js';
 import { type Heal, NotDone, type Scene } from '../nemesis/scene.js';
 import { Flood } from './flood.js';
 import { watchMemory } from './memory-watch.js';
 import { whenWritable } from './recovery.js';
+import { waitForEffect } from './wait-for-effect.js';
 
 /** The default of `limits.pause_client_output_bytes`, at which a gateway stops executing a client's commands. */
 const PAUSE_OUTPUT_BYTES = 4 * 2 ** 20;
-const EFFECT_LIMIT_MS = 30_000;
-const POLL_MS = 250;
-const READING_KINDS = ['pipeline', 'large', 'crowd'] as const;
+const REQUIRED_REPLIES = [
+  ['crowd', 1_000],
+  ['large', 6],
+  ['pipeline', 10_000],
+] as const;
 
 interface Effect {
   readonly pausedClients: number;
@@ -22,7 +24,7 @@ export async function overloaded(gateways: readonly string[], scene: Scene): Pro
   const { cluster, count, report } = scene;
   const endWatch = watchMemory(scene);
   const floods = gateways.map((id) => new Flood(() => cluster.addressOf(id)));
-  const effects = await Promise.all(gateways.map((id, i) => whenPushingBack(() => cluster.addressOf(id), floods[i])));
+  const effects = await Promise.all(gateways.map((id, i) => rampUp(() => cluster.addressOf(id), floods[i])));
   return async () => {
     await Promise.all(floods.map((flood) => flood.stop()));
     for (const [i, { replies, errors, connections, defect }] of floods.entries()) {
@@ -39,18 +41,26 @@ export async function overloaded(gateways: readonly string[], scene: Scene): Pro
   };
 }
 
-/** Waits until the gateway has replied to each kind of client that reads, and has paused a client. */
-async function whenPushingBack(gateway: () => Endpoint, { replies }: Flood): Promise<Effect> {
-  const endMs = performance.now() + EFFECT_LIMIT_MS;
+/**
+ * Adds one kind of client after another, each once the previous kind has had its effect. The deep pipelines come last, because a
+ * saturated gateway accepts connections slowly.
+ */
+async function rampUp(gateway: () => Endpoint, flood: Flood): Promise<Effect> {
+  const missing: string[] = [];
   let pausedClients = 0;
-  for (;;) {
+  flood.start('stalled');
+  const hasPaused = async (): Promise<boolean> => {
     // Another fault may have killed the gateway.
-    if (pausedClients === 0) pausedClients = pausedClientsIn(await clientList(gateway()).catch(() => ''));
-    const missing = READING_KINDS.filter((kind) => replies[kind] === 0).map((kind) => `replied to no ${kind} client`);
-    if (pausedClients === 0) missing.push('paused no client');
-    if (missing.length === 0 || performance.now() > endMs) return { pausedClients, missing };
-    await sleep(POLL_MS);
+    pausedClients = pausedClientsIn(await clientList(gateway()).catch(() => ''));
+    return pausedClients > 0;
+  };
+  if (!(await waitForEffect(hasPaused))) missing.push('paused no client');
+  for (const [kind, replies] of REQUIRED_REPLIES) {
+    flood.start(kind);
+    if (!(await waitForEffect(() => flood.replies[kind] >= replies)))
+      missing.push(`sent too few replies to ${kind} clients`);
   }
+  return { pausedClients, missing };
 }
 
 async function clientList(gateway: Endpoint): Promise<string> {
