@@ -7,11 +7,12 @@
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 
 export interface ProbeReading {
+  /** Without compiled code, which grows for many minutes as rarely used functions are optimized. */
   readonly heap: number;
   readonly external: number;
   readonly handles: number;
@@ -20,6 +21,8 @@ export interface ProbeReading {
 }
 
 const RESOLUTION_MS = 20;
+/** The spaces of machine code, and of bytecode and deoptimization data. */
+const CODE_SPACES = /^(code|trusted)_/;
 
 function serve(folder: string): void {
   setFlagsFromString('--expose-gc');
@@ -31,7 +34,10 @@ function serve(folder: string): void {
     collectGarbage();
     // A reset also discards the interval in progress, which contains the collection.
     delays.reset();
-    const { heapUsed: heap, external } = process.memoryUsage();
+    const heap = getHeapSpaceStatistics()
+      .filter((space) => !CODE_SPACES.test(space.space_name))
+      .reduce((sum, space) => sum + space.space_used_size, 0);
+    const { external } = process.memoryUsage();
     const reading: ProbeReading = { heap, external, handles: process.getActiveResourcesInfo().length, loopDelay };
     socket.on('error', () => undefined).end(JSON.stringify(reading));
   });
