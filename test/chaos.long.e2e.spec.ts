@@ -75,6 +75,15 @@ describe('npm run chaos', () => {
     expect(linesOf(results, 'faults.jsonl').join()).toMatch(/storage-1/);
   }, LIMIT_MS); // prettier-ignore
 
+  it('finds nothing under overload and memory pressure, and counts their effects', async () => {
+    const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
+    const run = await chaos(['--minutes', '1', '--seed', '1', '--faults', 'overload,memory', ...size, '--results', resultsFolder()]); // prettier-ignore
+    expect(run.output).toMatch(/^overload, done .*clients paused at the output limit [1-9]/m);
+    expect(run.output).toMatch(/^memory, done .*evictions [1-9].*writes refused with OOM [1-9]/m);
+    expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
+    expect(run.code).toBe(0);
+  }, LIMIT_MS); // prettier-ignore
+
   it('is not blind: it finds the acknowledged writes that a kill costs where nothing is kept', async () => {
     const cast = { storage: ['storage-1'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-2' }; // prettier-ignore
     const size = ['--storage', '1', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
