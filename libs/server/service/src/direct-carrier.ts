@@ -6,10 +6,22 @@ import { ListenError, SharedReader, SocketServer, withSharedReads } from '#libs/
 import type { ClusterTable } from '#libs/control/cluster';
 import type { Bus, BusTraffic, Logger } from '#libs/foundation/ports';
 import { DirectSubjects } from '#libs/protocol/wire';
-import { type HyperCacheConfig, isMissingAddress, resolveBinaryHost, usableAddresses } from '#libs/server/config';
-import type { BusNeeds } from './buses.js';
+import {
+  type HyperCacheConfig,
+  isMissingAddress,
+  resolveBinaryHost,
+  type Role,
+  usableAddresses,
+} from '#libs/server/config';
 import { ListenerTls } from './listener-tls.js';
 import { listenError, StartError } from './ports.js';
+
+interface CarrierNeeds {
+  readonly config: HyperCacheConfig;
+  readonly role: Role;
+  readonly nodeId: string;
+  readonly logger: Logger;
+}
 
 export class DirectCarrier {
   private constructor(
@@ -20,7 +32,7 @@ export class DirectCarrier {
   ) {}
 
   /** Wraps the NATS data connection. Rejects with a StartError if the port or the TLS files are unusable. */
-  static async open(nats: Bus, { config, role, nodeId, logger }: BusNeeds): Promise<DirectCarrier> {
+  static async open(nats: Bus, { config, role, nodeId, logger }: CarrierNeeds): Promise<DirectCarrier> {
     const tls = await ListenerTls.load('binary', config.tls, logger);
     const bus = new DirectBus(nats, {
       nodeId,
