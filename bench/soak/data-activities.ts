@@ -126,6 +126,9 @@ export const transactions: Activity = async (session) => {
 export const scripts: Activity = async (session) => {
   const client = await session.connect();
   const copy = "redis.call('SET', KEYS[2], redis.call('GETDEL', KEYS[1])) return redis.call('GETDEL', KEYS[2])";
+  // A script from EVAL may be evicted at any time, but one from SCRIPT LOAD is in the reserved half of the cache.
+  const copySha = createHash('sha1').update(copy).digest('hex');
+  await session.check(client, [[['SCRIPT', 'LOAD', copy], copySha]]);
   let rounds = 0;
   let version = '';
   return () => {
@@ -133,9 +136,8 @@ export const scripts: Activity = async (session) => {
     const store = `redis.call('SET', KEYS[1], ARGV[1]) return '${version}'`;
     const [from, to, value] = [session.newName(), session.newName(), session.newValue()];
     return session.check(client, [
-      [['EVAL', store, 1, from, 'first'], version],
-      [['EVALSHA', createHash('sha1').update(store).digest('hex'), 1, from, value], version],
-      [['EVAL', copy, 2, from, to], value],
+      [['EVAL', store, 1, from, value], version],
+      [['EVALSHA', copySha, 2, from, to], value],
     ]);
   };
 };
