@@ -14,7 +14,43 @@ type Row<C extends CommandRow> = Omit<C, DefaultedFields | 'route'> & Partial<Pi
 type StatedNotifications =
   { readonly flags: readonly Exclude<CommandFlag, 'write'>[] } | { readonly notifications: Notifications };
 
-const DEFAULTS = { keys: NO_KEYS, keyAccess: [], arguments: [], categories: [], tips: [] } as const;
+/** The fields of a row in a fixed order. Rows that start from them share one shape, which keeps reading them fast in V8. */
+const FIELDS: object = {
+  id: undefined,
+  name: undefined,
+  route: undefined,
+  arity: undefined,
+  flags: undefined,
+  keys: undefined,
+  blocking: undefined,
+  listsKeys: undefined,
+  ignoresEntries: undefined,
+  keyAccess: undefined,
+  keyAccessOf: undefined,
+  uses: undefined,
+  merge: undefined,
+  notifications: undefined,
+  overwritesValue: undefined,
+  crossesDatabases: undefined,
+  readsOtherKeys: undefined,
+  needsStandalone: undefined,
+  needsPrimary: undefined,
+  absentReply: undefined,
+  allowedWhileSubscribed: undefined,
+  crossPartition: undefined,
+  gatewayVariant: undefined,
+  group: undefined,
+  since: undefined,
+  summary: undefined,
+  complexity: undefined,
+  differences: undefined,
+  arguments: undefined,
+  categories: undefined,
+  tips: undefined,
+  deprecated: undefined,
+} satisfies Record<Exclude<keyof StorageCommand, 'execute'>, undefined>;
+
+const DEFAULTS = { ...FIELDS, keys: NO_KEYS, keyAccess: [], arguments: [], categories: [], tips: [] } as const;
 
 /** Defines a command that runs on storage nodes. */
 export function defineStorageCommand(

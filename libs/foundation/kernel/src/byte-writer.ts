@@ -1,7 +1,10 @@
 import { BOUNDS } from './bounds.js';
 import { copyWords } from './bytes.js';
+import { registerView } from './view-copy.js';
 
 const MIN_CAPACITY_BYTES = 256;
+/** A buffer of this size is assumed to be used for long enough to register its view. */
+const MIN_REGISTERED_BYTES = 4096;
 const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** A larger buffer is let go at the next reset, so that one large message does not keep its memory for ever. */
 const MAX_KEPT_BYTES = BOUNDS.largeBytes;
@@ -28,7 +31,7 @@ export class ByteWriter {
 
   constructor(capacityBytes = MIN_CAPACITY_BYTES) {
     this.buffer = new Uint8Array(Math.max(capacityBytes, MIN_CAPACITY_BYTES));
-    this.view = new DataView(this.buffer.buffer);
+    this.view = viewOf(this.buffer);
   }
 
   reset(): void {
@@ -137,6 +140,12 @@ export class ByteWriter {
     const replacement = new Uint8Array(capacityBytes);
     replacement.set(this.buffer.subarray(0, this.length));
     this.buffer = replacement;
-    this.view = new DataView(replacement.buffer);
+    this.view = viewOf(replacement);
   }
+}
+
+function viewOf(buffer: Uint8Array): DataView {
+  const view = new DataView(buffer.buffer);
+  if (buffer.length >= MIN_REGISTERED_BYTES) registerView(buffer, view);
+  return view;
 }

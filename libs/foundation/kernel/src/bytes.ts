@@ -2,6 +2,7 @@
  * Small helpers over byte ranges. A range is always (buffer, offset, length) instead of a sub-array: on the
  * hot path a view object costs more than the few bytes that it points at.
  */
+import { copyByViews } from './view-copy.js';
 
 /** Up to this many bytes a plain loop beats any call. */
 const LOOP_COPY_BYTES = 24;
@@ -50,6 +51,7 @@ export function copyWords(
   targetOffset: number,
   length: number,
 ): void {
+  if (copyByViews(source, sourceOffset, view, targetOffset, length)) return;
   if (length > WORD_COPY_BYTES) return copyLong(source, sourceOffset, target, targetOffset, length);
   const wordsEnd = length & ~3;
   let i = 0;

@@ -6,23 +6,35 @@ import { NO_SLOT, type SlotPrefixes } from './slot-prefixes.js';
 
 export const SLOT_COUNT = 16384;
 
-const CRC16_TABLE = buildTable();
+/** Four tables of 256 entries. The n-th continues a byte's remainder over n zero bytes. */
+const CRC16_TABLES = buildTables();
 
-function buildTable(): Uint16Array {
-  const table = new Uint16Array(256);
+function buildTables(): Uint16Array {
+  const tables = new Uint16Array(4 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte << 8;
-    for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1;
-    table[byte] = crc & 0xffff;
+    for (let n = 0; n < 4; n++) {
+      for (let bit = 0; bit < 8; bit++) crc = (crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1) & 0xffff;
+      tables[n * 256 + byte] = crc;
+    }
   }
-  return table;
+  return tables;
 }
 
+/** Takes four bytes per step, because each step must wait for the table lookups of the one before. */
 export function crc16(buffer: Uint8Array, offset: number, length: number): number {
+  const tables = CRC16_TABLES;
+  const end = offset + length;
   let crc = 0;
-  for (let i = offset; i < offset + length; i++) {
-    crc = ((crc << 8) & 0xffff) ^ CRC16_TABLE[((crc >>> 8) ^ buffer[i]) & 0xff];
+  let i = offset;
+  for (; i + 4 <= end; i += 4) {
+    crc =
+      tables[768 + ((crc >>> 8) ^ buffer[i])] ^
+      tables[512 + ((crc & 0xff) ^ buffer[i + 1])] ^
+      tables[256 + buffer[i + 2]] ^
+      tables[buffer[i + 3]];
   }
+  for (; i < end; i++) crc = ((crc << 8) & 0xffff) ^ tables[(crc >>> 8) ^ buffer[i]];
   return crc;
 }
 

@@ -1,4 +1,4 @@
-import { ByteWriter, copyBytes, latin1Bytes } from '#libs/foundation/kernel';
+import { ByteWriter, copyWords, latin1Bytes } from '#libs/foundation/kernel';
 import {
   COLON,
   COMMA,
@@ -77,7 +77,7 @@ export class ReplyWriter extends ByteWriter {
     this.header(DOLLAR, length);
     const target = this.buffer;
     let at = this.length;
-    copyBytes(buffer, offset, target, at, length);
+    copyWords(buffer, offset, target, this.view, at, length);
     at += length;
     target[at++] = CR;
     target[at++] = LF;

@@ -24,6 +24,7 @@ export const DIRECT_BOUNDS = {
   batches: 8,
 } as const;
 
+const INITIAL_BYTES = 16 * 1024;
 const { operations: OPERATIONS, arguments: ARGUMENTS, mostArguments: MOST_ARGUMENTS } = DIRECT_BOUNDS;
 
 export class DirectBatch {
@@ -31,8 +32,8 @@ export class DirectBatch {
   tableVersion = 0;
   maxReplyBytes = 0;
   /** The commands as RESP multibulks. */
-  readonly commands = new ByteWriter();
-  readonly replies = new ByteWriter();
+  readonly commands = new ByteWriter(INITIAL_BYTES);
+  readonly replies = new ByteWriter(INITIAL_BYTES);
 
   /** The number of operations. Operation `i` has the range from `…Starts[i]` to `…Starts[i + 1]`. */
   count = 0;

@@ -15,7 +15,7 @@
  * A segment can be vacated: nothing is allocated there any more, {@link Arena.relocate} moves what is left elsewhere, and
  * with its last block it is given back. Its free blocks are in no list (`prev` is UNLISTED), but go on being merged.
  */
-import { assert } from '#libs/foundation/kernel';
+import { assert, registerView } from '#libs/foundation/kernel';
 import { FreedMemory } from './freed-memory.js';
 import type { MemoryBudget } from './memory-budget.js';
 import { isMarked, mark, nextMarked, tryAllocate, unmark } from './segment-memory.js';
@@ -302,6 +302,7 @@ export class Arena {
     const segment = this.vacantSegments.at(-1) ?? this.bytes.length;
     if (segment >= this.maxSegments) return 0;
     if (segment < this.bytes.length) this.vacantSegments.pop();
+    registerView(memory);
     this.bytes[segment] = memory;
     this.words[segment] = words;
     this.segments[segment] = new SegmentState(0);

@@ -46,6 +46,7 @@ export class RecordLog {
   idleBytes = 0;
   /** The largest fill of a page. */
   readonly pageBytes: number;
+  private readonly segmentsPerByte: number;
 
   constructor(
     private readonly arena: Arena,
@@ -54,6 +55,7 @@ export class RecordLog {
     private readonly expiry: ExpiryHeap,
   ) {
     this.pageBytes = Math.min(FILL_MASK, arena.segmentBytes / 2);
+    this.segmentsPerByte = 1 / arena.segmentBytes;
   }
 
   /** Bytes of pages and their tables. */
@@ -104,9 +106,10 @@ export class RecordLog {
   /** Points bytes and at at a reference. */
   open(ref: number): void {
     const { arena } = this;
-    const segment = Math.floor(ref / arena.segmentBytes);
-    this.bytes = arena.bytes[segment];
-    this.at = ref - segment * arena.segmentBytes;
+    // A reference can exceed 32 bits. Both operations are exact for it, because the segment size is a power of two.
+    const bytes = arena.bytes[(ref * this.segmentsPerByte) | 0];
+    if (this.bytes !== bytes) this.bytes = bytes;
+    this.at = ref & (arena.segmentBytes - 1);
     this.ref = ref;
   }
 

@@ -7,6 +7,7 @@
  * Records lie behind one another without gaps. What is removed becomes a hole of the same length: a record of type
  * HOLE, or bytes of 0xff, of which each is a hole. So a page can be walked from its beginning.
  */
+import { copyByViews, registeredView } from '#libs/foundation/kernel';
 import { UNIT_BYTES } from '../memory/arena.js';
 import {
   DATABASE_FLAG,
@@ -107,6 +108,7 @@ export function copyRecord(
   targetOffset: number,
   length: number,
 ): void {
+  if (copyByViews(source, sourceOffset, registeredView(target), targetOffset, length)) return;
   if (length <= LOOP_COPY_BYTES) {
     for (let i = 0; i < length; i++) target[targetOffset + i] = source[sourceOffset + i];
     return;

@@ -88,7 +88,7 @@ it('gives the same results over the direct path as over frames', () => {
       direct += directOperations;
       expect(seen).toEqual(run(steps, false).seen);
     }),
-    { numRuns: explorationSize(20, 500) },
+    { numRuns: explorationSize({ short: 20, long: 500 }) },
   );
   expect(direct).toBeGreaterThan(100);
 });

@@ -70,7 +70,7 @@ describe('commands with several keys', () => {
 
   it('have a cross-partition form if they write', () => {
     const writes = rows.filter(({ route, flags }) => route === 'key' && flags.includes('write'));
-    expect(writes.filter((row) => !('crossPartition' in row)).map(({ name }) => name)).toEqual([]);
+    expect(writes.filter((row) => row.crossPartition === undefined).map(({ name }) => name)).toEqual([]);
   });
 
   describe('behave as on a standalone server', () => {
