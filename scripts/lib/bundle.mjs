@@ -1,9 +1,10 @@
 // Joins the modules of services and of their packages, some 2,000 files, in a few: a service starts in two thirds of the time.
 // The bundler's program is an optional package: where that is missing, services load their modules one by one.
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { inRoot } from './paths.mjs';
+import { restoreConstants } from './restore-constants.mjs';
 
 const require = createRequire(import.meta.url);
 
@@ -75,8 +76,10 @@ export async function bundle(programs) {
 }
 
 async function bundleGroup(bundler, entryPoints, chunkPrefix) {
-  await bundler.build({
+  const { outputFiles } = await bundler.build({
     entryPoints,
+    absWorkingDir: inRoot(),
+    write: false,
     outdir: DIST,
     outbase: DIST,
     allowOverwrite: true,
@@ -96,4 +99,12 @@ async function bundleGroup(bundler, entryPoints, chunkPrefix) {
     plugins: [requiredHttp, absentPackages],
     logLevel: 'silent',
   });
+  for (const { path, text } of outputFiles) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, path.endsWith('.js') ? restoreConstants(text, ownSource) : text);
+  }
+}
+
+function ownSource(path) {
+  return path.startsWith('dist/libs/') ? readFileSync(inRoot(path), 'utf8') : undefined;
 }
