@@ -143,8 +143,8 @@ const HASH_START = 0x811c9dc5 | 0;
  * FNV-1a with bit 5 of each byte set, which folds letter case. Other bytes may collide too, so lookups compare them.
  */
 function foldedHash(start: number, buffer: Uint8Array, offset: number, length: number): number {
-  let hash = start;
-  for (let i = offset; i < offset + length; i++) hash = Math.imul(hash ^ (buffer[i] | 0x20), 0x01000193);
+  let hash = start | 0;
+  for (let i = offset | 0; i < offset + length; i++) hash = Math.imul(hash ^ (buffer[i] | 0x20), 0x01000193);
   return hash ^ (hash >>> 15);
 }
 

@@ -65,6 +65,7 @@ export class StoreEngine {
   private readonly activePolicy: ActivePolicy;
   private readonly hasher: KeyHasher;
   private readonly prefetcher: Prefetcher;
+  private expectedKey = -1;
   private readonly incoming = new EntryHeader();
   private readonly walk: ShardWalk;
   private readonly scratch = new ByteWriter();
@@ -92,6 +93,7 @@ export class StoreEngine {
 
   /** Returns the key's entry, even if it has expired, or {@link ABSENT}. */
   find(partition: number, database: number, keyBuffer: Uint8Array, keyOffset: number, keyLength: number): EntryRef {
+    if (this.findExpected(partition, database, keyBuffer, keyOffset, keyLength) >= 0) return this.log.ref;
     const hash = this.hasher.hash(database, keyBuffer, keyOffset, keyLength);
     return this.findHashed(partition, hash, database, keyBuffer, keyOffset, keyLength);
   }
@@ -131,6 +133,22 @@ export class StoreEngine {
   /** Loads the memory that `find` and `applySet` will read for these keys into the CPU cache. Changes nothing. */
   prefetch(batch: PrefetchBatch, keyBuffer: Uint8Array): void {
     this.prefetcher.prefetch(batch, keyBuffer);
+  }
+
+  /** Says that the next `find` or `applySet` is probably for this key of the last {@link prefetch}. A wrong guess only costs time. */
+  expectPrefetched(keyIndex: number): void {
+    this.expectedKey = keyIndex;
+  }
+
+  /** Returns the key's slot, with the log at its record, if it is where the prefetch has found it. Otherwise returns -1. */
+  private findExpected(partition: number, database: number, key: Uint8Array, offset: number, length: number): number {
+    const { expectedKey, prefetcher } = this;
+    if (expectedKey < 0) return -1;
+    this.expectedKey = -1;
+    const slot = prefetcher.slots[expectedKey];
+    if (slot < 0) return -1;
+    const hash = prefetcher.hashes[expectedKey];
+    return this.finder.findAt(partition * SHARD_WORDS, hash, slot, database, key, offset, length) ? slot : -1;
   }
 
   /** Fills a reusable view with the locations of the entry's parts. */
@@ -439,9 +457,12 @@ export class StoreEngine {
     const { entries, incoming: header, housekeeping } = this;
     this.activePolicy.hear(nowMs);
     const shard = partition * SHARD_WORDS;
-    const hash = this.hasher.hash(header.database, body, header.keyOffset, header.keyLength);
-    for (let refusals = 0; !entries.set(shard, hash, version, body, bodyOffset, header, keepsTrees); refusals++) {
-      if (!housekeeping.freeMemory(refusals)) return false;
+    const slot = this.findExpected(partition, header.database, body, header.keyOffset, header.keyLength);
+    if (slot < 0 || !entries.overwriteString(shard, slot, version, body, bodyOffset, header)) {
+      const hash = this.hasher.hash(header.database, body, header.keyOffset, header.keyLength);
+      for (let refusals = 0; !entries.set(shard, hash, version, body, bodyOffset, header, keepsTrees); refusals++) {
+        if (!housekeeping.freeMemory(refusals)) return false;
+      }
     }
     if (header.type === VALUE_TYPE.HASH) this.noteFieldExpiry(partition, body, header);
     housekeeping.afterChange();

@@ -18,6 +18,7 @@ import {
   parseEntryBody,
   POLICY_BITS,
   TYPE_BITS,
+  VALUE_TYPE,
   varintLength,
   writeVarint,
 } from './records/record.js';
@@ -94,6 +95,18 @@ export class StoredEntries {
     if (!this.put(shard, hash, slot, version, body, bodyOffset, header)) return false;
     if (ownsTrees) trees.releaseNoted();
     return true;
+  }
+
+  /** Overwrites the string at `slot`, where the log is, with one of the same length. Returns false, with nothing changed, for anything else. */
+  overwriteString(
+    shard: number,
+    slot: number,
+    version: number,
+    body: Uint8Array,
+    bodyOffset: number,
+    header: EntryHeader,
+  ): boolean {
+    return header.type === VALUE_TYPE.STRING && this.overwriteSame(shard, slot, version, body, bodyOffset, header);
   }
 
   private put(

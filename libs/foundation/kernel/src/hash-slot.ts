@@ -24,9 +24,9 @@ function buildTables(): Uint16Array {
 /** Takes four bytes per step, because each step must wait for the table lookups of the one before. */
 export function crc16(buffer: Uint8Array, offset: number, length: number): number {
   const tables = CRC16_TABLES;
-  const end = offset + length;
+  const end = (offset + length) | 0;
   let crc = 0;
-  let i = offset;
+  let i = offset | 0;
   for (; i + 4 <= end; i += 4) {
     crc =
       tables[768 + ((crc >>> 8) ^ buffer[i])] ^
@@ -47,16 +47,17 @@ const CLOSE_BRACE = 0x7d;
  */
 export function slotOfKey(buffer: Uint8Array, offset: number, length: number, prefixes?: SlotPrefixes): number {
   const end = offset + length;
-  for (let open = offset; open < end; open++) {
-    if (buffer[open] !== OPEN_BRACE) continue;
-    for (let close = open + 1; close < end; close++) {
-      if (buffer[close] !== CLOSE_BRACE) continue;
-      if (close === open + 1) break;
-      return slotOfText(buffer, open + 1, close - open - 1, prefixes);
-    }
-    break;
-  }
-  return slotOfText(buffer, offset, length, prefixes);
+  const open = indexOfByte(buffer, OPEN_BRACE, offset, end);
+  const close = open === end ? end : indexOfByte(buffer, CLOSE_BRACE, open + 1, end);
+  if (close === end || close === open + 1) return slotOfText(buffer, offset, length, prefixes);
+  return slotOfText(buffer, open + 1, close - open - 1, prefixes);
+}
+
+/** Returns `end` if the byte is not found. */
+function indexOfByte(buffer: Uint8Array, byte: number, start: number, end: number): number {
+  let at = start | 0;
+  while (at < end && buffer[at] !== byte) at++;
+  return at;
 }
 
 function slotOfText(buffer: Uint8Array, offset: number, length: number, prefixes: SlotPrefixes | undefined): number {

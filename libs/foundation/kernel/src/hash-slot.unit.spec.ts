@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { latin1Bytes } from './bytes.js';
 import { crc16, partitionShift, SLOT_COUNT, slotOfKey } from './hash-slot.js';
 
@@ -11,6 +12,19 @@ describe('crc16', () => {
     const check = latin1Bytes('123456789');
     expect(crc16(check, 0, check.length)).toBe(0x31c3);
     expect(crc16(check, 0, 0)).toBe(0);
+  });
+
+  it('equals the bitwise definition', () => {
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
+        let crc = 0;
+        for (const byte of bytes) {
+          crc ^= byte << 8;
+          for (let bit = 0; bit < 8; bit++) crc = (crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1) & 0xffff;
+        }
+        expect(crc16(bytes, 0, bytes.length)).toBe(crc);
+      }),
+    );
   });
 
   it('reads the given range alone', () => {

@@ -185,7 +185,7 @@ function feedDirectly(
   onCommand: (scanner: RequestScanner) => boolean,
 ): 'ok' | 'error' {
   const end = chunk.length;
-  let at = offset;
+  let at = offset | 0;
   let taken: number;
   while ((taken = scanner.scan(chunk, at, end)) > 0) {
     at += taken;

@@ -184,6 +184,12 @@ export class ReplyWriter extends ByteWriter {
     buffer[at++] = type;
     if (value < 10) {
       buffer[at++] = ZERO + value;
+    } else if (value < 1000) {
+      const tens = (value / 10) | 0;
+      const hundreds = (tens / 10) | 0;
+      if (hundreds > 0) buffer[at++] = ZERO + hundreds;
+      buffer[at++] = ZERO + tens - hundreds * 10;
+      buffer[at++] = ZERO + value - tens * 10;
     } else {
       let digits = 2;
       for (let limit = 100; value >= limit; limit *= 10) digits++;

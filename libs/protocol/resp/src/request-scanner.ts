@@ -184,8 +184,8 @@ export class RequestScanner implements ScanProgress {
   ): number {
     if (count > this.offsets.length) this.ensureCapacity(count, index, end - position);
     const { offsets, lengths, bulkLimit } = this;
-    let at = position;
-    for (let i = index; i < count; i++) {
+    let at = position | 0;
+    for (let i = index | 0; i < count; i++) {
       let cursor = at + 1;
       const stop = Math.min(cursor + MAX_LENGTH_DIGITS, end - 1);
       let length = 0;

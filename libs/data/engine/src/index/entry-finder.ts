@@ -35,6 +35,22 @@ export class EntryFinder {
     return -1;
   }
 
+  /** As {@link find}, but tries only one slot. The hash and the slot may be anything, because the key is compared. */
+  findAt(
+    shard: number,
+    hash: number,
+    slot: number,
+    database: number,
+    keyBuffer: Uint8Array,
+    keyOffset: number,
+    keyLength: number,
+  ): boolean {
+    const { index, log } = this;
+    if (!index.seekAt(shard, hash, slot)) return false;
+    log.locate(shard, index.addressAt(slot));
+    return this.matches(log.bytes, log.at, database, keyBuffer, keyOffset, keyLength);
+  }
+
   /** The slot of the record that a reference names, or -1. */
   slotOf(shard: number, ref: number): number {
     const { log, index, locator } = this;

@@ -41,7 +41,7 @@ export class KeyHasher {
     let b = secretA ^ secretB;
     const end = offset + length;
     const blocksEnd = end - 3;
-    let at = offset;
+    let at = offset | 0;
     for (; at < blocksEnd; at += 4) {
       const block = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
       a = roundA(a, block ^ secretA);

@@ -6,7 +6,7 @@
  * computing the places is parted from loading them: "group prefetching" (Chen, Ailamaki, Gibbons, Mowry: "Improving hash
  * join performance through prefetching", ICDE 2004), with plain loads, since JavaScript has no prefetch instruction.
  *
- * Nothing changes and nothing is remembered: a look-up afterwards does all of its own work.
+ * Nothing in the store changes. The hash and the slot of each key are kept as a guess, which saves its look-up the search.
  */
 import type { Arena } from '../memory/arena.js';
 import type { KeyHasher } from './key-hash.js';
@@ -16,14 +16,16 @@ import type { RecordLog } from '../records/record-log.js';
 import { SHARD_WORDS } from '../records/shard-state.js';
 import type { SlotIndex } from './slot-index.js';
 
-/** Most short records lie within two cache lines; so far behind a record's first byte the second one is loaded. */
-const SECOND_LINE_BYTES = 63;
+/** Three bytes are loaded at this distance, which covers a record of up to 127 bytes wherever it starts. */
+const LINE_BYTES = 63;
 
 export class Prefetcher {
   /** A mixture of what was loaded: since somebody might read it, no compiler leaves the loads out. */
   trace = 0;
 
-  private readonly hashes = new Int32Array(PREFETCH_KEYS);
+  readonly hashes = new Int32Array(PREFETCH_KEYS);
+  /** By key of the last batch: the first slot with its tag, or -1 if there is none. */
+  readonly slots = new Int32Array(PREFETCH_KEYS);
   private readonly places = new PrefetchPlaces();
 
   constructor(
@@ -53,14 +55,16 @@ export class Prefetcher {
   }
 
   private loadRecords({ count, partitions }: PrefetchBatch): void {
-    const { index, log, hashes, places } = this;
+    const { index, log, hashes, slots, places } = this;
     const { bytes } = this.arena;
     places.clear();
     for (let i = 0; i < count; i++) {
       const shard = partitions[i] * SHARD_WORDS;
+      slots[i] = -1;
       if (!index.seek(shard, hashes[i])) continue;
       const word = index.words[index.base + index.slot];
       if (index.slot < index.count && (word & index.tagMask) === index.target) {
+        slots[i] = index.slot;
         log.placeOf(shard, word & ~index.tagMask, places);
       }
     }
@@ -69,7 +73,8 @@ export class Prefetcher {
     for (let i = 0; i < places.count; i++) {
       const segment = bytes[segments[i]];
       const at = positions[i];
-      trace ^= segment[at] ^ segment[Math.min(at + SECOND_LINE_BYTES, segment.length - 1)];
+      const last = segment.length - 1;
+      trace ^= segment[at] ^ segment[Math.min(at + LINE_BYTES, last)] ^ segment[Math.min(at + 2 * LINE_BYTES, last)];
     }
     this.trace ^= trace;
   }

@@ -75,6 +75,45 @@ describe('prefetching', () => {
     );
   });
 
+  it('gives the same results whether the expected key is right, wrong or out of date', () => {
+    const pool = Array.from({ length: 200 }, (_, i) => ({
+      partition: i % 2,
+      database: i % 3 === 0 ? 1 : 0,
+      text: `k${i >> 2}`,
+    }));
+    const step = fc.record({
+      action: fc.constantFrom('find', 'set', 'set', 'remove', 'prefetch'),
+      index: fc.nat(PREFETCH_KEYS - 1),
+      isRight: fc.boolean(),
+      valueBytes: fc.constantFrom(20, 20, 21, 2_000),
+    });
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 50, maxLength: 200 }), (steps) => {
+        const engine = new StoreEngine({ partitionCount: PARTITIONS, hashSeed: 3, limitBytes: MIB });
+        const model = new Map(pool.map((key) => [JSON.stringify(key), 20]));
+        for (const key of pool) store(engine, key, 20);
+        prefetch(engine, pool.slice(0, PREFETCH_KEYS));
+        for (const { action, index, isRight, valueBytes } of steps) {
+          const key = pool[index];
+          const name = JSON.stringify(key);
+          engine.expectPrefetched(isRight ? index : (index + 1) % PREFETCH_KEYS);
+          if (action === 'prefetch') prefetch(engine, pool.slice(0, PREFETCH_KEYS));
+          else if (action === 'find') expect(find(engine, key)).toBe(model.get(name) ?? -1);
+          else if (action === 'set') {
+            store(engine, key, valueBytes);
+            model.set(name, valueBytes);
+          } else if (model.delete(name)) {
+            const bytes = utf8Bytes(key.text);
+            engine.applyRemove(key.partition, engine.find(key.partition, key.database, bytes, 0, bytes.length));
+          }
+        }
+        expect(pool.map((key) => find(engine, key))).toEqual(pool.map((key) => model.get(JSON.stringify(key)) ?? -1));
+        expect(engine.stats().entries).toBe(model.size);
+      }),
+      { numRuns: 40 },
+    );
+  });
+
   it('follows the index and the log while they grow and shrink', () => {
     const engine = new StoreEngine({ partitionCount: PARTITIONS, hashSeed: 3, limitBytes: 64 * MIB });
     const all = Array.from({ length: 6_000 }, (_, i) => ({ partition: i % PARTITIONS, database: 0, text: `key${i}` }));

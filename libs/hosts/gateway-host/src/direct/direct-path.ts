@@ -91,6 +91,8 @@ export class DirectPath {
     if (this.batch?.isFull === true) this.execute();
     if (this.executed.length === DIRECT_BOUNDS.batches) return false;
     if (router.routes.isHeld(partition) || budget.isFull || !router.hasCapacity(2)) return false;
+    // Whatever could change the answer for a client has its batch executed first.
+    if (session.directAdded > 0) return true;
     return isPlain(session) && !hasOtherCommands(session);
   }
 
@@ -100,13 +102,14 @@ export class DirectPath {
     const flags = session.levelFlags | (session.protocol === 3 ? OPERATION_FLAGS.resp3 : 0);
     if (!batch.continuesRun(session, position, flags)) batch.beginRun(session, position, flags);
     batch.add(this.parts.scanner, this.input, commandId, keyIndex, partition);
+    session.directAdded++;
     session.directUnanswered++;
     this.parts.router.reservedSlots++;
   }
 
   /** Call this before a command of the client takes any other path. */
   executeFor(session: GatewaySession): void {
-    if (session.directRun >= 0) this.execute();
+    if (session.directAdded > 0) this.execute();
   }
 
   /** Has the node execute the batch, and sends in frames what the node has left unexecuted. */
@@ -124,7 +127,7 @@ export class DirectPath {
       else link.node.execute(batch, batch);
     } finally {
       for (let run = 0; run < batch.runCount; run++) {
-        batch.sessions[run].directRun = -1;
+        batch.sessions[run].directAdded = 0;
         for (let at = batch.runExecutedEnds[run]; at < batch.runStarts[run + 1]; at++) this.sendFramed(batch, run, at);
       }
       this.isBusy = false;

@@ -57,7 +57,7 @@ export class GatewayBatch extends DirectBatch implements DirectListener {
 
   beginRun(session: GatewaySession, position: number, flags: number): void {
     const run = this.runCount++;
-    if (session.directRun < 0) session.directRun = run;
+    if (session.directAdded === 0) session.directRun = run;
     this.sessions.push(session);
     this.runPositions[run] = position;
     this.runStarts[run] = this.runExecutedEnds[run] = this.count;

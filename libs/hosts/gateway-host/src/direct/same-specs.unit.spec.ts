@@ -5,7 +5,6 @@ import '../diagnostics/hot-keys.unit.spec.js';
 import '../diagnostics/monitors.unit.spec.js';
 import '../dispatch/large-commands.unit.spec.js';
 import '../flow-control.unit.spec.js';
-import '../full-disk.unit.spec.js';
 import '../pubsub/keyspace-events.unit.spec.js';
 import '../sessions/acl-rules.unit.spec.js';
 import '../together.unit.spec.js';

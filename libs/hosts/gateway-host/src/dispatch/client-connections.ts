@@ -332,7 +332,11 @@ export class ClientConnections implements ClientRegistry {
   private readonly onCommand = (): boolean => {
     const session = this.current as GatewaySession;
     const { nowMs, wallMs } = this.parts.turn;
+    const { directAdded } = session;
     this.runner.run(session, nowMs, wallMs);
+    // A command that has only joined a batch gives no reason to stall, except for the length of the pipeline.
+    const hasOnlyJoined = directAdded > 0 && session.directAdded === directAdded + 1;
+    if (hasOnlyJoined && session.unanswered < this.parts.options.maxPipelinedCommands) return true;
     session.isAlone = this.parts.scanner.commandLength >= BOUNDS.largeBytes;
     if (session.isClosed || session.isStalled || this.closing.includes(session)) return false;
     if (session.localReplyBytes < TURN_REPLY_BYTES) return !this.stallIfNeeded(session);

@@ -133,7 +133,7 @@ export class CommandRunner {
     session.tracking?.beginCommand(command, session.transaction !== undefined);
     session.lastCommandAtMs = wallMs;
     if (command === undefined) return this.refuseUnknown(session);
-    session.lastCommandName = command.name;
+    if (session.lastCommandName !== command.name) session.lastCommandName = command.name;
     statistics.requests[command.id]++;
     if (!arityMatches(command, scanner.count) && !failsAtExec(session, command, scanner.count)) {
       return this.refuse(session, wrongArityText(command), command);

@@ -117,8 +117,9 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   feedReads = 0;
   /** The commands that took the direct path and have no reply yet. */
   directUnanswered = 0;
-  /** The client's first run in the direct batch that is being filled, or -1 if it has none. */
-  directRun = -1;
+  /** The client's commands in the direct batch that is being filled, and its first run there if it has any. */
+  directAdded = 0;
+  directRun = 0;
   /** The total bytes read from the socket, and written to it. */
   receivedBytes = 0;
   writtenBytes = 0;

@@ -52,6 +52,8 @@ export class DirectRunner implements DirectNode {
   private readonly keys = new PrefetchBatch();
   /** The first operation whose entry has not been prefetched. */
   private prefetchedTo = 0;
+  /** By operation: the index of its key in its prefetch, or -1. */
+  private readonly keyIndexes = new Int8Array(DIRECT_BOUNDS.operations);
 
   constructor(private readonly parts: DirectRunnerParts) {}
 
@@ -70,7 +72,7 @@ export class DirectRunner implements DirectNode {
     const beginMs = clock.monotonicMs();
     this.operation.buffer = batch.commands.buffer;
     this.operation.maxReplyBytes = batch.maxReplyBytes;
-    this.prefetchedTo = batch.count < LOOK_AHEAD_MIN_OPERATIONS ? batch.count : 0;
+    this.prefetchedTo = 0;
     reply.swapBuffers(batch.replies);
     executor.beginDirect(nowMs);
     try {
@@ -117,6 +119,7 @@ export class DirectRunner implements DirectNode {
       operation.commandLength = commandStarts[at + 1] - commandStarts[at];
       if (!this.mayExecute(store)) break;
       executor.scanner.load(batch.commands.buffer, batch, argumentStarts[at], argumentStarts[at + 1]);
+      store.engine.expectPrefetched(this.keyIndexes[at]);
       const outcome = executor.runDirect(operation, commands.byId(commandIds[at]) as StorageCommand, store);
       if (outcome === 'deferred') break;
       if (outcome === 'over-limit') batch.runsOverLimit[run] = 1;
@@ -139,16 +142,18 @@ export class DirectRunner implements DirectNode {
     const { lookAheadOperations, lookAheadStoreBytes } = this.parts.options;
     const { keys } = this;
     const { runStarts, partitions, keyArguments, offsets, lengths } = batch;
-    const end = Math.min(batch.count, first + lookAheadOperations);
+    const isWorthwhile = batch.count >= LOOK_AHEAD_MIN_OPERATIONS && engine.usedBytes >= lookAheadStoreBytes;
+    const end = Math.min(batch.count, first + Math.max(1, lookAheadOperations));
     this.prefetchedTo = end;
-    if (engine.usedBytes < lookAheadStoreBytes) return;
     keys.clear();
-    for (let at = first, run = firstRun; at < end && !keys.isFull; at++) {
+    for (let at = first, run = firstRun; at < end; at++) {
       if (at === runStarts[run + 1]) run++;
       const key = keyArguments[at];
-      if (batch.runStoreIds[run] !== definition.id || lengths[key] > LOOK_AHEAD_KEY_BYTES) continue;
-      keys.add(partitions[at], batch.runDatabases[run], offsets[key], lengths[key]);
+      const isEligible = batch.runStoreIds[run] === definition.id && lengths[key] <= LOOK_AHEAD_KEY_BYTES;
+      const isTaken = isWorthwhile && isEligible && !keys.isFull;
+      this.keyIndexes[at] = isTaken ? keys.count : -1;
+      if (isTaken) keys.add(partitions[at], batch.runDatabases[run], offsets[key], lengths[key]);
     }
-    engine.prefetch(keys, batch.commands.buffer);
+    if (keys.count > 1) engine.prefetch(keys, batch.commands.buffer);
   }
 }
