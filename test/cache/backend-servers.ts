@@ -6,6 +6,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
+import { areAllThreadsStopped } from '../support/stopped-threads.js';
 import { until } from '../support/until.js';
 
 const HOST = '127.0.0.1';
@@ -50,8 +51,10 @@ export class BackendServer {
     return this;
   }
 
-  signal(signal: NodeJS.Signals): void {
+  async signal(signal: NodeJS.Signals): Promise<void> {
+    const pid = this.child?.pid;
     this.child?.kill(signal);
+    if (signal === 'SIGSTOP' && pid !== undefined) await until('the server is frozen', () => areAllThreadsStopped(pid));
   }
 
   async kill(): Promise<void> {

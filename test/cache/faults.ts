@@ -4,7 +4,7 @@ import { eventually, until } from '../support/until.js';
 import type { Open } from './open-caches.js';
 
 export interface Faulty {
-  signal(signal: NodeJS.Signals): void;
+  signal(signal: NodeJS.Signals): unknown;
   kill(): Promise<unknown>;
   start(): Promise<unknown>;
 }
@@ -56,7 +56,7 @@ export function faultSuite(open: Open, server: () => Faulty): void {
     const untilOk = (): Promise<void> =>
       until('the server replies', async () => (await cache.health()).status === 'ok');
     await untilOk();
-    server().signal('SIGSTOP');
+    await server().signal('SIGSTOP');
     try {
       await expect(cache.set('k', 1)).rejects.toThrow(BackendTimeoutError);
       const refused = closing.set('k', 1).catch((error) => error);

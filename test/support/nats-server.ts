@@ -1,17 +1,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import {
-  accessSync,
-  constants,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { accessSync, constants, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { areAllThreadsStopped } from './stopped-threads.js';
 import { until } from './until.js';
 
 /**
@@ -208,13 +200,6 @@ class NatsServerProcess implements NatsServer {
       socket.once('error', reject);
     });
   }
-}
-
-/** The signal reaches a busy process's threads one after another; where there is no /proc, nobody can tell. */
-function areAllThreadsStopped(pid: number): boolean {
-  const tasks = `/proc/${pid}/task`;
-  if (!existsSync(tasks)) return true;
-  return readdirSync(tasks).every((task) => /\) [Tt] /.test(readFileSync(`${tasks}/${task}/stat`, 'latin1')));
 }
 
 /** Starts clustered servers and waits until each has a route to all the others. */

@@ -43,11 +43,23 @@ function faults(given: Given): readonly string[] {
   throw new Error('the configuration was accepted');
 }
 
+const NETWORK_DEFAULTS = {
+  host: '127.0.0.1',
+  respPort: 6379,
+  httpPort: 8080,
+  adminPort: 6380,
+  reusePort: false,
+  binaryPort: 7946,
+  binaryHost: '',
+  binaryAdvertiseHost: '',
+  binaryAdvertisePort: 0,
+};
+
 describe('layers', () => {
   it('has defaults for everything', () => {
     const config = load();
     expect(config).toBeInstanceOf(HyperCacheConfig);
-    expect(config.network).toEqual({ host: '127.0.0.1', respPort: 6379, httpPort: 8080, adminPort: 6380 });
+    expect(config.network).toEqual(NETWORK_DEFAULTS);
     expect(config.persistence.dataDir).toBe('data/gateway');
     expect(config.stores.map((store) => storeDefinition(store, storeDefaults(config)))).toEqual([
       storeFromPreset('general', {
@@ -62,7 +74,7 @@ describe('layers', () => {
     const yaml = 'network:\n  resp_port: 1\n  http_port: 2\n  admin_port: 3\n';
     const env = { HC_NETWORK_HTTP_PORT: '20', HC_ADMIN_PORT: '30' };
     const { network } = load({ yaml, env, argv: ['--admin-port', '300'] });
-    expect(network).toEqual({ host: '127.0.0.1', respPort: 1, httpPort: 20, adminPort: 300 });
+    expect(network).toEqual({ ...NETWORK_DEFAULTS, respPort: 1, httpPort: 20, adminPort: 300 });
   });
 
   it('prefers the name made of the path to short and foreign ones, and skips empty variables', () => {

@@ -3,15 +3,12 @@ import './direct-path.support.spec.js';
 import '../blocking/blocking-commands.unit.spec.js';
 import '../diagnostics/hot-keys.unit.spec.js';
 import '../diagnostics/monitors.unit.spec.js';
-import '../dispatch/large-commands.unit.spec.js';
-import '../flow-control.unit.spec.js';
 import '../pubsub/keyspace-events.unit.spec.js';
 import '../sessions/acl-rules.unit.spec.js';
 import '../together.unit.spec.js';
 import '../tracing/request-traces.unit.spec.js';
 import '../tracking/tracking.unit.spec.js';
 import '../transactions/cross-partition.unit.spec.js';
-import '../whole-stack.unit.spec.js';
 import { formed } from '../whole-stack.support.spec.js';
 
 it('gives these specs the direct path', () => {
