@@ -24,8 +24,13 @@ const NEED_SPACE = new Set(['append', 'writeFileAtomic']);
 
 const plain = (bus: ManualBus): Bus => bus;
 
-/** With `directPath`, the first gateway of every cluster has the direct path to the storage node `s1`. */
-export const CLUSTER_DEFAULTS = { directPath: false };
+/**
+ * Gives the first gateway of every cluster the direct path to the storage node `s1`, until the spec file ends. The switch is an
+ * environment variable because those are restored after each spec file, whereas the spec files of a worker share module state.
+ */
+export function useDirectPath(): void {
+  process.env.TEST_DIRECT_PATH = '1';
+}
 
 /** A coordinator, storage nodes and gateways on one bus. */
 export class Cluster {
@@ -55,7 +60,7 @@ export class Cluster {
     isKept = false,
     connect = plain,
     isTraced = false,
-    directPath = CLUSTER_DEFAULTS.directPath,
+    directPath = process.env.TEST_DIRECT_PATH === '1',
     stores = undefined as StoreDefinition[] | undefined,
   } = {}) {
     this.isKept = isKept;
