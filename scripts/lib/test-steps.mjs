@@ -7,6 +7,7 @@ import { build } from './build.mjs';
 import { run } from './child.mjs';
 import { CACHE_DIR, inRoot } from './paths.mjs';
 import { checkFormat } from './test-format.mjs';
+import { testNodeFlags } from './test-node-flags.mjs';
 
 /** Least line coverage of apps and libs, in per cent, over all suites together. */
 export const MIN_LINE_COVERAGE_PERCENT = 90;
@@ -110,7 +111,7 @@ export async function runJest(selection) {
   mkdirSync(CACHE_DIR, { recursive: true });
   rmSync(resultsFile(selection), { force: true });
   if (selection.coverage) rmSync(COVERAGE_SUMMARY, { force: true });
-  const { ok, output } = await run(process.execPath, jestArguments(selection), {
+  const { ok, output } = await run(process.execPath, [...testNodeFlags(), ...jestArguments(selection)], {
     env: { ...process.env, NODE_COMPILE_CACHE: COMPILED_MODULES },
     timeoutMs: JEST_TIMEOUT_MS,
     priority: selection.background ? constants.priority.PRIORITY_BELOW_NORMAL : undefined,
