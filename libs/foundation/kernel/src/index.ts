@@ -2,6 +2,7 @@
 
 export { assert, assertNever, AssertionError } from './assert.js';
 export { BOUNDS } from './bounds.js';
+export { BufferPool } from './buffer-pool.js';
 export { ByteReader, DecodeError } from './byte-reader.js';
 export { parseByteSize } from './byte-size.js';
 export { ByteWriter } from './byte-writer.js';

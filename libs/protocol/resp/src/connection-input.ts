@@ -1,4 +1,4 @@
-import { allocateMessage, BOUNDS, copyBytes } from '#libs/foundation/kernel';
+import { allocateMessage, BOUNDS, BufferPool, copyBytes } from '#libs/foundation/kernel';
 import { NO_BYTES } from './protocol-bytes.js';
 import type { RequestScanner, ScanProgress } from './request-scanner.js';
 
@@ -25,6 +25,11 @@ export class ConnectionInput implements ScanProgress {
   private buffer = NO_BYTES;
   private start = 0;
   private end = 0;
+  /** The last buffer that was given up. It may hold the command that is being executed. */
+  private retired = NO_BYTES;
+
+  /** With a pool, the buffers of long commands are reused. */
+  constructor(private readonly pool?: BufferPool) {}
 
   get heldBytes(): number {
     return this.end - this.start;
@@ -64,7 +69,7 @@ export class ConnectionInput implements ScanProgress {
     this.end += length;
   }
 
-  /** Like `RequestScanner.scan`, over the held bytes. A found command is consumed but valid until the next append. */
+  /** Like `RequestScanner.scan`, over the held bytes. A found command is valid until the next append or release. */
   scan(scanner: RequestScanner): number {
     if (this.heldBytes < this.neededBytes) return 0;
     const taken = scanner.resume(this.buffer, this.start, this.end, this);
@@ -81,7 +86,20 @@ export class ConnectionInput implements ScanProgress {
     this.start = 0;
     this.end = 0;
     this.forgetProgress();
-    if (this.buffer.length > KEPT_BYTES) this.buffer = NO_BYTES;
+    if (this.buffer.length > KEPT_BYTES) this.replaceBuffer(NO_BYTES);
+  }
+
+  /** Returns memory to the pool. Call this when the last found command is no longer needed. */
+  release(): void {
+    if (this.retired.length === 0) return;
+    this.pool?.giveBack(this.retired);
+    this.retired = NO_BYTES;
+  }
+
+  private replaceBuffer(replacement: Uint8Array): void {
+    this.release();
+    if (this.pool !== undefined && this.buffer.length <= BufferPool.MAX_BYTES) this.retired = this.buffer;
+    this.buffer = replacement;
   }
 
   private remember(scanner: ScanProgress & { readonly neededBytes: number }): void {
@@ -109,12 +127,19 @@ export class ConnectionInput implements ScanProgress {
     if (total <= this.buffer.length && this.start >= held && this.start < BOUNDS.largeBytes) {
       this.buffer.copyWithin(0, this.start, this.end);
     } else {
-      const larger = largeBytes > 0 ? allocateMessage(largeBytes) : new Uint8Array(this.capacityFor(total));
+      const larger = largeBytes > 0 ? allocateMessage(largeBytes) : this.allocate(total);
       larger.set(this.buffer.subarray(this.start, this.end));
-      this.buffer = larger;
+      this.replaceBuffer(larger);
     }
     this.start = 0;
     this.end = held;
+  }
+
+  /** A pooled buffer is used only if it keeps the capacity within twice the bytes received. */
+  private allocate(total: number): Uint8Array {
+    const capacity = this.capacityFor(total);
+    const mayPool = BufferPool.capacityFor(capacity) <= 2 * total;
+    return mayPool && this.pool !== undefined ? this.pool.take(capacity) : new Uint8Array(capacity);
   }
 
   /** For a large value of known length, of which enough has arrived: room for all of it, and options behind it; 0 for others. */
@@ -148,6 +173,18 @@ export class ConnectionInput implements ScanProgress {
  * Returns 'error' on a protocol error. The caller must then send `scanner.errorText` and close the connection.
  */
 export function feed(
+  input: ConnectionInput,
+  scanner: RequestScanner,
+  chunk: Uint8Array,
+  onCommand: (scanner: RequestScanner) => boolean,
+): 'ok' | 'error' {
+  if (input.heldBytes === 0) return feedDirectly(input, scanner, chunk, 0, onCommand);
+  const outcome = feedBuffered(input, scanner, chunk, onCommand);
+  input.release();
+  return outcome;
+}
+
+function feedBuffered(
   input: ConnectionInput,
   scanner: RequestScanner,
   chunk: Uint8Array,

@@ -1,4 +1,4 @@
-import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { BufferPool, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import fc from 'fast-check';
 import { ConnectionInput, feed } from './connection-input.js';
 import { encodeCommand } from './encode-command.js';
@@ -213,5 +213,55 @@ describe('held bytes', () => {
     expect(countReads(5000)).toBeLessThan(1.1);
     expect(countReads(50_000)).toBeLessThan(1.1);
     expect(scanner.count).toBe(50_001);
+  });
+});
+
+describe('connections that share a pool', () => {
+  /** Overwrites a free buffer of each size, as the replies to a command could. */
+  function useFreeBuffers(pool) {
+    for (let bytes = BufferPool.capacityFor(0); bytes <= BufferPool.MAX_BYTES; bytes *= 2) {
+      pool.giveBack(pool.take(bytes).fill(0));
+    }
+  }
+
+  it('get each long command intact, however their input is interleaved', () => {
+    const lengths = fc.array(fc.integer({ min: 0, max: 300_000 }), { minLength: 1, maxLength: 4 });
+    const connection = fc.record({ lengths, chunkBytes: fc.integer({ min: 3_000, max: 65_536 }), stops: fc.boolean() });
+    fc.assert(
+      fc.property(fc.array(connection, { minLength: 2, maxLength: 3 }), (drawn) => {
+        const pool = new BufferPool();
+        const scanner = new RequestScanner();
+        const connections = drawn.map(({ lengths, ...rest }, id) => {
+          const sent = lengths.map((length, i) => ['set', `${id}`, 'abcd'[i].concat(`${id}`).repeat(length / 2)]);
+          const bytes = Buffer.concat(sent.map((words) => encodeCommand(words)));
+          return { ...rest, sent, bytes, input: new ConnectionInput(pool), found: [] };
+        });
+        for (let turn = 0; turn < 410; turn++) {
+          for (const { bytes, chunkBytes, stops, input, found } of connections) {
+            feed(input, scanner, bytes.subarray(turn * chunkBytes, (turn + 1) * chunkBytes), () => {
+              useFreeBuffers(pool);
+              found.push(argumentsOf(scanner));
+              return !stops;
+            });
+          }
+        }
+        for (const { found, sent } of connections) expect(found).toEqual(sent);
+      }),
+      { numRuns: 25 },
+    );
+  });
+
+  it('use the same buffer for one long command after another', () => {
+    const pool = new BufferPool();
+    const scanner = new RequestScanner();
+    const bytes = encodeCommand(['set', 'k', 'v'.repeat(65_536)]);
+    const buffers = [];
+    for (const input of [new ConnectionInput(pool), new ConnectionInput(pool)]) {
+      for (const chunk of [bytes.subarray(0, 65_536), bytes.subarray(65_536)]) {
+        feed(input, scanner, chunk, () => buffers.push(scanner.buffer) > 0);
+      }
+    }
+    expect(buffers.length).toBe(2);
+    expect(buffers[0] === buffers[1]).toBe(true);
   });
 });

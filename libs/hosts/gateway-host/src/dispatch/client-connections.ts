@@ -1,6 +1,6 @@
 import type { CommandDirectory } from '#libs/commands';
 import { DEFAULT_STORE_ID, DEFAULT_STORE_NAME, type RoutingTable, type TableStore } from '#libs/control/cluster';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BufferPool, BOUNDS } from '#libs/foundation/kernel';
 import type { ClientSocket, Clock, Logger } from '#libs/foundation/ports';
 import { feed, type RequestScanner } from '#libs/protocol/resp';
 import type { ClientRegistry } from './command-context.js';
@@ -8,7 +8,6 @@ import type { CommandRunner } from './command-runner.js';
 import { GatewaySession, type SessionEvents } from '../sessions/gateway-session.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { OutputBudget } from '../sessions/output-budget.js';
-import { OutputBuffers } from '../sessions/output-buffers.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { Turn } from '../context/turn.js';
 import { UserDirectory } from '../sessions/user-directory.js';
@@ -58,7 +57,7 @@ export class ClientConnections implements ClientRegistry {
   /** The stalled clients that have used up their share of this turn. */
   private readonly yielded = new Set<GatewaySession>();
   private readonly closing: GatewaySession[] = [];
-  private readonly buffers = new OutputBuffers();
+  private readonly buffers = new BufferPool();
   private dirty: GatewaySession[] = [];
   private hasTable = false;
   private lastId: number;

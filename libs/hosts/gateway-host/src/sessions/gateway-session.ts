@@ -1,12 +1,11 @@
 import type { ConsistencyLevel } from '#libs/control/cluster';
 import type { ClientBuffers, ClientSession, ClientWait, Permissions, SyncOptions } from '#libs/commands';
-import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
+import { BOUNDS, BufferPool, copyBytes } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput, type RespVersion } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
 import { ClientFlow, type FlowClient } from './client-flow.js';
 import { UnreadInput } from './unread-input.js';
-import type { OutputBuffers } from './output-buffers.js';
 import type { SessionSubscriptions } from './session-subscriptions.js';
 import type { SessionTransaction, SessionWatches } from './session-transaction.js';
 import type { SessionTracking } from './session-tracking.js';
@@ -16,7 +15,7 @@ import { type Login, WITHOUT_PASSWORD } from './user-directory.js';
 import { WrittenPartitions } from './written-partitions.js';
 
 const MINUS = 0x2d;
-/** A reply of this length gets a buffer of its own size, instead of doubling the output buffer. */
+/** From this length on, a reply that must wait in the socket gets a buffer of its own size instead of a larger one. */
 const OWN_BUFFER_BYTES = 64 * 1024;
 
 export type ReplyMode = 'on' | 'off' | 'skip';
@@ -44,7 +43,7 @@ export interface SessionEvents {
  * command order, regardless of the order in which they arrive. A position is a command's index in that order.
  */
 export class GatewaySession implements ClientSession, ReplySink, FlowClient {
-  readonly input = new ConnectionInput();
+  readonly input: ConnectionInput;
   /** The input that follows {@link input}. It is empty unless the session is stalled. */
   readonly unread = new UnreadInput();
   readonly flow: ClientFlow = new ClientFlow(this);
@@ -152,9 +151,10 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
     readonly connectedAtMs: number,
     public authenticated: boolean,
     defaultStore: { readonly name: string; readonly id: number },
-    private readonly pool: OutputBuffers,
+    private readonly pool: BufferPool,
     private readonly events: SessionEvents,
   ) {
+    this.input = new ConnectionInput(pool);
     this.login = authenticated ? WITHOUT_PASSWORD : undefined;
     this.store = defaultStore.name;
     this.storeId = defaultStore.id;
@@ -375,8 +375,7 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   }
 
   /** Writes the buffered output, then a large reply without copying it. Nothing reuses the buffer of a large reply. */
-  private sendLarge(reply: Uint8Array, output: Uint8Array): void {
-    this.output = output;
+  private sendLarge(reply: Uint8Array): void {
     this.sentBytes += this.sendOutput() + reply.length;
     this.lastLongBytes = reply.length;
     this.lastLongEnd = this.writtenBytes + this.sentBytes;
@@ -410,17 +409,27 @@ export class GatewaySession implements ClientSession, ReplySink, FlowClient {
   }
 
   private append(buffer: Uint8Array, offset: number, length: number): void {
-    let output = this.output ?? this.pool.take();
-    if (this.outputLength + length > output.length) {
-      if (length > BOUNDS.largeBytes) return this.sendLarge(buffer.subarray(offset, offset + length), output);
-      if (length >= OWN_BUFFER_BYTES) return this.sendLarge(buffer.slice(offset, offset + length), output);
-      const grown = new Uint8Array(Math.max(output.length * 2, this.outputLength + length));
-      grown.set(output.subarray(0, this.outputLength));
-      this.pool.giveBack(output);
-      output = grown;
+    let { output } = this;
+    const needed = this.outputLength + length;
+    if (output === undefined || needed > output.length) {
+      if (length > BOUNDS.largeBytes) return this.sendLarge(buffer.subarray(offset, offset + length));
+      if (length >= OWN_BUFFER_BYTES && (needed > BufferPool.MAX_BYTES || this.socket.queuedBytes > 0)) {
+        return this.sendLarge(buffer.slice(offset, offset + length));
+      }
+      output = this.growOutput(needed);
     }
-    this.output = output;
     copyBytes(buffer, offset, output, this.outputLength, length);
-    this.outputLength += length;
+    this.outputLength = needed;
+  }
+
+  private growOutput(needed: number): Uint8Array {
+    const { output, pool } = this;
+    const grown = pool.take(Math.max(needed, 2 * (output?.length ?? 0)));
+    if (output !== undefined) {
+      copyBytes(output, 0, grown, 0, this.outputLength);
+      pool.giveBack(output);
+    }
+    this.output = grown;
+    return grown;
   }
 }

@@ -1,0 +1,39 @@
+/** Values often have a power of two as their length, so each size leaves room for their headers. */
+const MIN_BYTES = 17 * 1024;
+const SIZE_COUNT = 5;
+const MAX_BYTES = MIN_BYTES << (SIZE_COUNT - 1);
+/** Enough for the clients that are answered within one turn. */
+const MAX_KEPT_BYTES_PER_SIZE = 256 * MIN_BYTES;
+
+/** The index of the smallest size that holds `bytes`. */
+const sizeIndexOf = (bytes: number): number =>
+  bytes <= MIN_BYTES ? 0 : 32 - Math.clz32(Math.ceil(bytes / MIN_BYTES) - 1);
+
+/**
+ * Reusable buffers in sizes that double. V8 collects the whole heap after every 64 MB of newly allocated buffers, which
+ * costs more than serving the values in them.
+ */
+export class BufferPool {
+  static readonly MAX_BYTES = MAX_BYTES;
+  private readonly kept: Uint8Array[][] = Array.from({ length: SIZE_COUNT }, () => []);
+
+  /** The length of the buffer that {@link take} returns. */
+  static capacityFor(bytes: number): number {
+    return bytes > MAX_BYTES ? bytes : MIN_BYTES << sizeIndexOf(bytes);
+  }
+
+  /** Returns a buffer of at least `bytes`. It may still hold the bytes of its previous user. */
+  take(bytes: number): Uint8Array {
+    const kept = bytes > MAX_BYTES ? undefined : this.kept[sizeIndexOf(bytes)].pop();
+    return kept ?? new Uint8Array(BufferPool.capacityFor(bytes));
+  }
+
+  /** Nothing may refer to the buffer any more. It is dropped unless it has one of the pool's sizes. */
+  giveBack(buffer: Uint8Array): void {
+    const { length } = buffer;
+    if (length > MAX_BYTES) return;
+    const index = sizeIndexOf(length);
+    const kept = this.kept[index];
+    if (length === MIN_BYTES << index && kept.length * length < MAX_KEPT_BYTES_PER_SIZE) kept.push(buffer);
+  }
+}
