@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { BOUNDS } from './bounds.js';
 import { ByteReader, DecodeError } from './byte-reader.js';
 import { ByteWriter } from './byte-writer.js';
 
@@ -78,5 +79,24 @@ describe('ByteWriter and ByteReader', () => {
     expect(writer.buffer.length).toBeLessThanOrEqual(4 * 1024 * 1024);
     writer.u32(7);
     expect(new ByteReader(writer.toBytes()).u32()).toBe(7);
+  });
+});
+
+describe('the buffer of a ByteWriter', () => {
+  function isKeptAfter(bytes) {
+    const writer = new ByteWriter();
+    const piece = new Uint8Array(65_546);
+    while (writer.length < bytes) writer.bytes(piece, 0, Math.min(piece.length, bytes - writer.length));
+    const { buffer } = writer;
+    writer.reset();
+    return writer.buffer === buffer;
+  }
+
+  it.each([3 * 2 ** 20, BOUNDS.largeBytes - 1])('is kept after %i bytes', (bytes) => {
+    expect(isKeptAfter(bytes)).toBe(true);
+  });
+
+  it('is given up after a large message, which its readers may keep', () => {
+    expect(isKeptAfter(BOUNDS.largeBytes)).toBe(false);
   });
 });

@@ -52,7 +52,9 @@ export class ByteWriter {
     if (this.length + extra <= this.buffer.length) return;
     const needed = this.length + extra;
     this.beforeGrowth?.(needed);
-    this.replaceBuffer(Math.max(this.buffer.length * 2, Math.ceil(needed * SPARE_FACTOR)));
+    const capacity = Math.max(this.buffer.length * 2, Math.ceil(needed * SPARE_FACTOR));
+    // Spare capacity alone must not make the buffer too large to keep, or it would be grown again after every reset.
+    this.replaceBuffer(needed < MAX_KEPT_BYTES ? Math.min(capacity, MAX_KEPT_BYTES - 1) : capacity);
   }
 
   u8(value: number): void {

@@ -21,7 +21,7 @@ export const DIRECT_BOUNDS = {
   /** A read with a longer reply is ended, and executed again in a frame. */
   longestReadBytes: 512 * 1024,
   /** The batches whose replies may wait for the log. Further operations travel in frames. */
-  batches: 8,
+  batches: 16,
 } as const;
 
 const INITIAL_BYTES = 16 * 1024;
