@@ -8,7 +8,7 @@ import { runClosedLoop, storeKeys } from './load/closed-loop.js';
 import { shuffledKeys } from './load/keys.js';
 import { DELETE, type CommandName } from './load/protocol.js';
 import { WORKLOAD, type Part } from './part.js';
-import { ratiosOf, type ThroughputRow } from './ratios.js';
+import { ratiosOf, type Ratio, type ThroughputRow } from './ratios.js';
 import { inTurn, measureRun, summarize, type Run } from './rounds.js';
 import { infoOf, waitForRewrite } from './server-info.js';
 import { SUBJECTS } from './subject-names.js';
@@ -83,6 +83,9 @@ async function verifyHits(subject: Subject): Promise<void> {
   throw new Error(`${subject.name} has ${keys} keys of ${WORKLOAD.keys}, ${hits} hits and ${misses} misses`);
 }
 
+/** A quick run is too short to say whether a target is met. */
+const withoutTarget = (ratio: Ratio): Ratio => ({ ...ratio, target: undefined });
+
 export const throughput: Part = {
   subjects: SUBJECTS.filter((subject) => subject !== 'memcached'),
   async measure({ options, subjects: names, versions, runner }) {
@@ -100,7 +103,7 @@ export const throughput: Part = {
       }
     });
     const ratios = ratiosOf(rows);
-    const report = throughputReport(rows, ratios, versions, timing.rounds);
+    const report = throughputReport(rows, options.quick ? ratios.map(withoutTarget) : ratios, versions, timing.rounds);
     return { report, stored: { options: { ...WORKLOAD, ...timing }, ratios, rows } };
   },
 };
