@@ -42,6 +42,7 @@ export class InProcessBroker {
   readonly timers: Timers;
   readonly maxPayloadBytes: number;
   readonly maxPendingRequests: number;
+  readonly progress = { published: 0, read: 0 };
   private readonly onHandlerError: (error: unknown, subject: string) => void;
   private readonly maxQueuedMessages: number;
   private readonly maxQueuedBytes: number;
@@ -117,6 +118,7 @@ export class InProcessBroker {
 
   private enqueue(message: QueuedMessage): void {
     this.queue.push(message);
+    this.progress.published++;
     if (this.scheduled) return;
     this.scheduled = true;
     queueMicrotask(this.deliver);
@@ -130,6 +132,7 @@ export class InProcessBroker {
         if (message === undefined) break;
         left -= 1 + (message.payload.length >>> RUN_BYTES_SHIFT);
         this.dispatch(message);
+        this.progress.read = this.progress.published - this.queue.length;
       }
     } finally {
       if (this.queue.length === 0) this.scheduled = false;

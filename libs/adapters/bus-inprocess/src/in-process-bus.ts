@@ -50,6 +50,10 @@ export class InProcessBus implements Bus {
     return this.broker.queuedMessages === 0;
   }
 
+  get progress(): Bus['progress'] {
+    return this.broker.progress;
+  }
+
   publish(subject: string, payload: Uint8Array, options?: PublishOptions): boolean {
     return this.send(subject, payload, options?.replyTo, options?.headers);
   }

@@ -54,6 +54,11 @@ export interface Bus {
    */
   readonly isDrained: boolean;
   /**
+   * Set by a bus that reads messages in the order of publication and counts them. A payload may then be reused before the bus is
+   * drained: once `read` has reached the value that `published` had after its publication.
+   */
+  readonly progress?: { readonly published: number; readonly read: number } | undefined;
+  /**
    * Publishes a message. The caller must not modify the payload until the bus {@link isDrained}. Drops the message and
    * returns false if the bus is disconnected, the payload is too large or the send buffer is full.
    */

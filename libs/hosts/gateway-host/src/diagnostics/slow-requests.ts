@@ -18,6 +18,7 @@ import { RequestScanner } from '#libs/protocol/resp';
 import { decodeRequestContext, OperationsReader } from '#libs/protocol/wire';
 import type { GatewayOptions } from '../context/options.js';
 import type { RoutedOperations, SlowOperations, EndedCommand } from '../routing/router-events.js';
+import type { InFlightFrame } from '../in-flight/node-link.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
 import { clientAddress } from './client-address.js';
 import type { LatencyEvents } from './latency-events.js';
@@ -146,6 +147,14 @@ export class SlowRequests implements SlowOperations {
     this.record(request, shownWords(scanner, SHOWN));
   }
 
+  onSlowRun({ link: { nodeId }, sentAtMs }: InFlightFrame, startedMs: number, nowMs: number): boolean {
+    const isFull = Math.floor(nowMs / 1000) === this.second && this.recorded.get(nodeId) === MAX_RECORDS_PER_SECOND;
+    if (!isFull || this.logThresholdMs === 0) return false;
+    this.parts.events.onNodeDelay(nodeId, nowMs - sentAtMs);
+    this.parts.events.onRequest(nowMs - startedMs);
+    return true;
+  }
+
   /** The entry names a node only if one step took at least half of the time. */
   onSlowCommand({ steps, commandId, storeId, words, trace, client, error }: EndedCommand, nowMs: number): void {
     const command = this.parts.commands.byId(commandId);
@@ -158,7 +167,7 @@ export class SlowRequests implements SlowOperations {
     const place = { nodeId, store: this.storeName(storeId), slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : sampledTraceId(trace, 0);
     const request = { command, session, startedMs, durationMs, ...place, error, traceId };
-    this.record(request, shownWords(requestOfWords(words), SHOWN));
+    this.record(request, shownWords(requestOfWords(words()), SHOWN));
   }
 
   private storeName(storeId: number): string {

@@ -90,7 +90,8 @@ export class ScanWalk implements ReplySink {
   }
 
   private reply(buffer: Uint8Array, offset: number, length: number): void {
-    const { steps, words, sink } = this;
+    const { steps, sink } = this;
+    const words = (): Uint8Array[] => this.words;
     const { commandId, storeId, trace, flow } = this.fields;
     const error = errorWord(buffer, offset, length);
     const isAnswered = error === '' || steps.answered > this.hops;

@@ -2,6 +2,7 @@
 import type { ScannedCalls } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { GatewayStatistics } from '../context/statistics.js';
+import type { InFlightFrame } from '../in-flight/node-link.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { EndedCommand, RoutedOperations, SlowOperations } from './router-events.js';
 
@@ -52,6 +53,11 @@ export class Completions {
   /** Whether {@link endSlowly} must be called for a command that is not one operation. */
   isSlow(startedMs: number): boolean {
     return this.nowMs - startedMs >= this.slowMs;
+  }
+
+  /** Whether a run can end as a whole. One that the slow log may record cannot. */
+  takesRun(frame: InFlightFrame, startedMs: number): boolean {
+    return !this.isSlow(startedMs) || this.slow.onSlowRun(frame, startedMs, this.nowMs);
   }
 
   endSlowly(command: EndedCommand): void {

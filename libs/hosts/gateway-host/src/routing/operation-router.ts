@@ -521,8 +521,8 @@ export class OperationRouter {
       countedBytes += countedReplyBytes(calls.replyLengthOf(i));
       if (buffer[at] === MINUS) hasErrors = true;
     }
-    const isUsual = !hasErrors && routes.heldCount === 0 && !completions.isSlow(operations.startedMs[slot]);
-    if (!isUsual || sink.head !== operations.positions[slot]) {
+    const isUsual = !hasErrors && routes.heldCount === 0 && sink.head === operations.positions[slot];
+    if (!isUsual || !completions.takesRun(frame, operations.startedMs[slot])) {
       this.completeEach(this.runs.dissolve(slot), calls, nowMs);
       return countedBytes;
     }

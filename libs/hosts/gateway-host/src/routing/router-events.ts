@@ -1,5 +1,6 @@
 import type { InFlightRecords } from '../in-flight/in-flight-records.js';
 import type { OperationRoutes } from '../in-flight/large-operations.js';
+import type { InFlightFrame } from '../in-flight/node-link.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { CommandSteps } from '../sessions/command-steps.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
@@ -20,8 +21,8 @@ export interface EndedCommand {
   readonly steps: CommandSteps;
   readonly commandId: number;
   readonly storeId: number;
-  /** The arguments as the client sent them. */
-  readonly words: readonly Uint8Array[];
+  /** Returns the arguments as the client sent them. Under overload, few slow commands are recorded. */
+  readonly words: () => readonly Uint8Array[];
   /** The encoded request context, if the command has one. */
   readonly trace: Uint8Array | undefined;
   /** The client's session, or a sink in front of it. */
@@ -36,6 +37,8 @@ export interface SlowOperations {
   /** Called while the operation still has its slot. `error` is the first word of an error reply, or empty. */
   onSlowOperation(router: RoutedOperations, slot: number, nowMs: number, error: string): void;
   onSlowCommand(command: EndedCommand, nowMs: number): void;
+  /** Takes all calls of a slow run together. Returns false if each must be reported, because it may be recorded. */
+  onSlowRun(frame: InFlightFrame, startedMs: number, nowMs: number): boolean;
 }
 
 export type RoutedOperations = Pick<OperationRoutes, 'operations' | 'routing'> & { readonly records: InFlightRecords };

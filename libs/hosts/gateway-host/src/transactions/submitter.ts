@@ -396,8 +396,10 @@ export class Submitter {
     completions.begin(nowMs);
     if (!completions.isSlow(startedMs)) return;
     const error = isError ? errorWord(replies, 0, replies.length) : '';
-    const call = { commandId: command.id, storeId: footprint.storeId, words: wordsOf(command.name, items), trace };
-    completions.endSlowly({ ...call, steps: new CommandSteps(startedMs), client: session, error });
+    const { storeId } = footprint;
+    const words = wordsOf.bind(undefined, command.name, items);
+    const steps = new CommandSteps(startedMs);
+    completions.endSlowly({ steps, commandId: command.id, storeId, words, trace, client: session, error });
   }
 }
 

@@ -13,6 +13,8 @@ const MAX_UNREAD_BYTES = BOUNDS.linkReplyBytes;
 export class ReplyFrames {
   private readonly slab = new FrameSlab();
   private readonly unread: Uint8Array[] = [];
+  /** For each unread frame, the number of messages that the bus has read once it has read that one. */
+  private readonly marks: number[] = [];
   private unreadBytes = 0;
 
   constructor(private readonly bus: Bus) {}
@@ -32,29 +34,40 @@ export class ReplyFrames {
       ]);
     }
     if (length > BOUNDS.largeBytes) return buffer.subarray(0, length);
-    if (this.unreadBytes > 0 && this.bus.isDrained) this.takeBack();
+    if (this.unreadBytes > 0) this.takeBack();
     return this.slab.takeFrom(writer);
   }
 
   /** Publishes `message`, which is the whole frame or a part of it. */
   publish(subject: string, message: Uint8Array, frame: Frame | undefined, options: PublishOptions): boolean {
+    const isPublished = this.bus.publish(subject, message, options);
     if (message === frame) this.note(message);
-    return this.bus.publish(subject, message, options);
+    return isPublished;
   }
 
   private note(frame: Uint8Array): void {
     if (this.unreadBytes > MAX_UNREAD_BYTES) this.forget();
     this.unread.push(frame);
+    this.marks.push(this.bus.progress?.published ?? Infinity);
     this.unreadBytes += frame.length;
   }
 
   private takeBack(): void {
-    for (const frame of this.unread) this.slab.giveBack(frame);
-    this.forget();
+    const { bus, unread, marks } = this;
+    const read = bus.isDrained ? Infinity : (bus.progress?.read ?? 0);
+    let count = 0;
+    for (; count < unread.length && marks[count] <= read; count++) {
+      this.slab.giveBack(unread[count]);
+      this.unreadBytes -= unread[count].length;
+    }
+    if (count === unread.length) return this.forget();
+    if (count === 0) return;
+    unread.splice(0, count);
+    marks.splice(0, count);
   }
 
   private forget(): void {
-    this.unread.length = 0;
+    this.unread.length = this.marks.length = 0;
     this.unreadBytes = 0;
   }
 }

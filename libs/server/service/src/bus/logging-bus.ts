@@ -38,6 +38,10 @@ export class LoggingBus implements Bus {
     return this.bus.isDrained;
   }
 
+  get progress(): Bus['progress'] {
+    return this.bus.progress;
+  }
+
   get traffic(): BusTraffic {
     return this.bus.traffic;
   }
