@@ -44,6 +44,11 @@ export interface Collection {
   readonly count: number;
   /** Whether the collection is stored as trees instead of a packed value. */
   readonly isLarge: boolean;
+  /**
+   * The byte that {@link Mutation.setHint} has left, or 0. It is neither logged nor replicated, and a packed collection has
+   * none. It can therefore save work, but must not affect a result.
+   */
+  readonly hint: number;
   /** Returns the element with this key. The next `find` overwrites the result. It does not move the cursor. */
   find(key: Uint8Array, offset: number, length: number): Element | undefined;
   /** Moves the cursor to a rank and returns the element. The next move overwrites the result. */
@@ -110,6 +115,8 @@ export interface Mutation {
   setBits(key: Uint8Array, keyLength: number, leastLength: number, positions: Uint16Array, count: number): void;
   /** Stores the collection as trees even if it could be packed, so that later changes are logged without the rest. */
   keepLarge(): void;
+  /** Sets {@link Collection.hint}. Other mutations keep the hint, so each one that makes it wrong must set it to 0. */
+  setHint(hint: number): void;
   /** Declares that the collection does not grow, although elements are stored. A full store then accepts the mutation. */
   assumeNoGrowth(): void;
   /** Keeps the mutation from failing a WATCH of the key, unless it creates or removes the key. */

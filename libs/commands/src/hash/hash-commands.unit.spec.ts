@@ -17,6 +17,21 @@ describe('hash commands', () => {
     expect(bench.events).toEqual([change, change, 'deleted h']);
   });
 
+  it('overwrites values of the same length, wherever the previous command has found a field', () => {
+    const bench = new StorageBench();
+    const all = () => decoded(bench.run('HGETALL h'));
+    bench.run('HSET h aa 1 b 22 c 3');
+    expect(bench.run('HINCRBY h c 4')).toBe(':7\r\n');
+    expect(bench.run('HSET h aa 5 b 66')).toBe(':0\r\n');
+    expect(all()).toEqual(['aa', '5', 'b', '66', 'c', '7']);
+    bench.run('HGET h c');
+    bench.run('DEL h');
+    bench.run('HSET h c 1 x 1234\u0001\u0002c3');
+    expect(bench.run('HSET h c 9')).toBe(':0\r\n');
+    expect(all()).toEqual(['c', '9', 'x', '1234\u0001\u0002c3']);
+    expect(bench.events).toEqual(['set h', 'set h', 'set h', 'deleted h', 'set h', 'set h']);
+  });
+
   it('applies no field of a command that runs out of memory, and still removes fields', () => {
     const bench = new StorageBench();
     bench.runWords(['HSET', 'h', ...pairs(200)]);

@@ -22,3 +22,22 @@ compareWithRedis('approximate trims', {
   readBack: [['XLEN', 's']],
   runs: 15,
 });
+
+compareWithRedis('a capped stream', {
+  setUp: fc
+    .array(pairs, { minLength: 1, maxLength: 9 })
+    .map((kinds) =>
+      Array.from({ length: 400 }, (_, i) => [
+        'XADD',
+        's',
+        'MAXLEN',
+        '~',
+        '150',
+        `${i + 1}`,
+        ...kinds[i % kinds.length],
+      ]),
+    ),
+  command: words('XADD', 's', 'MAXLEN', '~', '120', '9000-*', pairs),
+  readBack: [['XLEN', 's']],
+  runs: 5,
+});

@@ -32,7 +32,7 @@ export function changeStreamState({ keyspace }: StorageContext, keyIndex: number
 }
 
 function streamOrError(context: StorageContext, elements: Collection | undefined): Stream | undefined {
-  if (elements !== undefined) return new Stream(elements);
+  if (elements !== undefined) return new Stream(elements, elements.hint);
   fail(context, 'WRONG_TYPE');
   return undefined;
 }

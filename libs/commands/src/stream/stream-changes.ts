@@ -36,8 +36,11 @@ import type { RankRange } from './stream.js';
 /** The buffer for values is released when an entry has grown it beyond this. */
 const RETAINED_BYTES = 64 * 1024;
 
+/** A buffer of this size is registered for fast copies. */
+const INITIAL_BYTES = 4096;
+
 const key = new ByteWriter();
-let value = new ByteWriter();
+let value = new ByteWriter(INITIAL_BYTES);
 
 export class StreamChanges {
   constructor(
@@ -47,7 +50,14 @@ export class StreamChanges {
 
   /** Ranks refer to the unchanged stream, so ranges must be the first changes, and the highest one comes first. */
   removeRange({ rank, count }: RankRange): void {
-    if (count > 0) this.mutation.removeRange(rank, count);
+    if (count === 0) return;
+    this.mutation.removeRange(rank, count);
+    this.setFirstNodeEntries(0);
+  }
+
+  /** Sets `Stream.firstNodeEntries`. Call it after the removals, which reset that. */
+  setFirstNodeEntries(count: number): void {
+    this.mutation.setHint(count);
   }
 
   setHeader({ lastId, maxDeletedId, entriesAdded, idempotence }: StreamHeader): void {
@@ -73,7 +83,7 @@ export class StreamChanges {
       value.bytes(buffer, offsets[index], lengths[index]);
     }
     this.put(ENTRIES, id);
-    if (value.length > RETAINED_BYTES) value = new ByteWriter();
+    if (value.length > RETAINED_BYTES) value = new ByteWriter(INITIAL_BYTES);
   }
 
   /** Adds an entry with `count` fields and values, which `stringAt` returns by index. */
@@ -86,7 +96,7 @@ export class StreamChanges {
       value.bytes(bytes);
     }
     this.put(ENTRIES, id);
-    if (value.length > RETAINED_BYTES) value = new ByteWriter();
+    if (value.length > RETAINED_BYTES) value = new ByteWriter(INITIAL_BYTES);
   }
 
   /** Removes existing entries, and records the greatest id in the header. A full store accepts that. */
@@ -97,6 +107,7 @@ export class StreamChanges {
       if (compareIds(id, maxDeletedId) > 0) maxDeletedId = id;
     }
     this.setHeader({ ...header, maxDeletedId });
+    this.setFirstNodeEntries(0);
     this.allowWhenFull();
   }
 
@@ -182,7 +193,7 @@ export class StreamChanges {
   commit(notifications: readonly string[]): boolean {
     const { mutation } = this;
     mutation.silence();
-    for (const name of notifications) mutation.notify(name);
+    for (let i = 0; i < notifications.length; i++) mutation.notify(notifications[i]);
     return this.keyspace.mutate(mutation);
   }
 

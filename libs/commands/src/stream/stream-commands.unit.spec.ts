@@ -49,6 +49,24 @@ describe('XADD', () => {
 });
 
 describe('approximate trimming', () => {
+  it('removes the same entries whether or not the size of the first node is remembered', () => {
+    const both = (command: string, rest: string): void => {
+      // A renamed collection has no hint.
+      expect([run('RENAME {s}b {s}c'), run('RENAME {s}c {s}b')]).toEqual(['OK', 'OK']);
+      expect(run(`${command} {s}a ${rest}`)).toEqual(run(`${command} {s}b ${rest}`));
+      expect(run('XLEN {s}a')).toBe(run('XLEN {s}b'));
+    };
+    for (const key of ['{s}a', '{s}b']) fill(key, 300);
+    for (let id = 301; id < 1500; id++) {
+      const trim = id % 7 === 0 ? `MINID ~ ${id - 260}` : 'MAXLEN ~ 250';
+      both('XADD', `${trim} ${id} f ${'v'.repeat(1 + (id % 400))}`);
+      if (id % 50 === 0) both('XDEL', `${id - 250} ${id - 251}`);
+      if (id % 170 === 0) both('XTRIM', 'MAXLEN 252');
+      if (id % 30 === 0) both('XGROUP CREATECONSUMER', `g c${id}`);
+    }
+    expect(run('XLEN {s}a')).toBeLessThan(350);
+  });
+
   it.each([
     ['MAXLEN ~ 300', 0],
     ['MAXLEN ~ 100', 200],

@@ -1,4 +1,5 @@
 /** Entry ids: two unsigned 64-bit integers, written as `milliseconds-sequence`. */
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { argumentText, type Request } from '../arguments/request.js';
 import { type Int64, narrowed, plus, UINT64_MAX } from './int64.js';
 
@@ -30,9 +31,15 @@ export function idText({ ms, sequence }: StreamId): string {
   return `${ms}-${sequence}`;
 }
 
+export function replyId(reply: ReplyWriter, id: StreamId): void {
+  const { ms, sequence } = id;
+  if (typeof ms === 'number' && typeof sequence === 'number') reply.bulkPair(ms, sequence);
+  else reply.bulkText(idText(id));
+}
+
 /** Returns the smallest greater id, or undefined if there is none. */
 export function nextId({ ms, sequence }: StreamId): StreamId | undefined {
-  if (sequence !== UINT64_MAX) return { ms, sequence: plus(sequence, 1) };
+  if (typeof sequence === 'number' || sequence !== UINT64_MAX) return { ms, sequence: plus(sequence, 1) };
   return ms === UINT64_MAX ? undefined : { ms: plus(ms, 1), sequence: 0 };
 }
 

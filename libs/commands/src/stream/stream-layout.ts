@@ -153,6 +153,7 @@ export function agingKey({ producer, id, name }: Message): string {
   return AGING_MESSAGES + integerText(id.ms) + integerText(id.sequence) + withLength(producer) + name;
 }
 
+const MAX_INTEGER_BYTES = 9;
 const digits = new ByteWriter();
 
 /** Returns an integer as a part of a key. */
@@ -177,7 +178,7 @@ function withLength(name: string): string {
 
 /** Replaces the writer's contents with a key. */
 export function writeKey(out: ByteWriter, start: string, id?: StreamId): void {
-  out.reset();
+  out.length = 0;
   writeText(out, start);
   if (id !== undefined) writeId(out, id);
 }
@@ -192,16 +193,19 @@ export function writeId(out: ByteWriter, { ms, sequence }: StreamId): void {
 }
 
 export function writeInteger(out: ByteWriter, value: Int64): void {
-  const high = typeof value === 'number' ? Math.floor(value / 2 ** 32) : Number(value >> 32n);
-  const low = typeof value === 'number' ? value >>> 0 : Number(value & 0xffffffffn);
-  const leadingZeros = high === 0 ? 32 + Math.clz32(low) : Math.clz32(high);
-  const length = value > 0 ? 8 - (leadingZeros >>> 3) : 0;
-  out.reserve(1 + length);
-  const { buffer } = out;
-  let at = out.length;
-  buffer[at++] = length;
-  for (let i = length - 1; i >= 0; i--) buffer[at++] = i < 4 ? low >>> (8 * i) : high >>> (8 * (i - 4));
-  out.length = at;
+  const isNumber = typeof value === 'number';
+  if (value <= 0) return out.u8(0);
+  const high = isNumber ? (value / 2 ** 32) | 0 : Number(value >> 32n);
+  const low = isNumber ? value | 0 : Number(value & 0xffffffffn);
+  const top = high === 0 ? low : high;
+  const zeroBytes = Math.clz32(top) >>> 3;
+  const length = (high === 0 ? 4 : 8) - zeroBytes;
+  out.reserve(MAX_INTEGER_BYTES);
+  const { view, length: at } = out;
+  view.setUint8(at, length);
+  view.setInt32(at + 1, top << (8 * zeroBytes));
+  if (high !== 0) view.setInt32(at + length - 3, low);
+  out.length = at + 1 + length;
 }
 
 /** Reads the parts of one key or value in sequence. */

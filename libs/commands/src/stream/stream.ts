@@ -7,8 +7,8 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import type { Element, OrderedElements } from '../context/collections.js';
 import type { StreamExtent } from './group-progress.js';
 import { plus } from './int64.js';
-import { RedisNodes } from './redis-nodes.js';
-import { idText, MIN_ID, nextId, type StreamId } from './stream-id.js';
+import { NODE_ENTRIES, RedisNodes } from './redis-nodes.js';
+import { MIN_ID, nextId, replyId, type StreamId } from './stream-id.js';
 import {
   type Consumer,
   consumerSection,
@@ -34,21 +34,39 @@ export interface RankRange {
   readonly count: number;
 }
 
+/** The entries at the start of a range that make up whole nodes in Redis. */
+export interface WholeNodes {
+  readonly count: number;
+  /** The number of entries in the node that follows them, or 0 if that is unknown. */
+  readonly nextNodeEntries: number;
+}
+
 export const EMPTY_HEADER: StreamHeader = { lastId: MIN_ID, maxDeletedId: MIN_ID, entriesAdded: 0 };
 
 const key = new ByteWriter();
 const parts = new PartReader();
 
 export class Stream {
-  constructor(private readonly elements: OrderedElements) {}
+  /** `firstNodeEntries` is the number of entries in the first node (redis-nodes.ts) if another node follows it, or 0 if unknown. */
+  constructor(
+    private readonly elements: OrderedElements,
+    readonly firstNodeEntries = 0,
+  ) {}
+
+  /** An upper bound of the number of entries that needs no search. */
+  get maxLength(): number {
+    return Math.max(0, this.elements.count - 1);
+  }
 
   get exists(): boolean {
     return this.elements.count > 0;
   }
 
   header(): StreamHeader {
-    const value = this.find(HEADER);
-    if (value === undefined) return EMPTY_HEADER;
+    // The header has the smallest key, so it needs no search.
+    const first = this.elements.at(0);
+    if (first?.keyLength !== HEADER.length || first.keyBuffer[first.keyOffset] !== 0) return EMPTY_HEADER;
+    const value = valueOf(first);
     return {
       lastId: value.id(),
       maxDeletedId: value.id(),
@@ -108,18 +126,22 @@ export class Stream {
   }
 
   /**
-   * Returns how many entries at the start of a range make up whole nodes in Redis. `addedBytes` is the length of the fields
-   * and values of the entry that follows the stream's last one.
+   * Measures the nodes of a range whose first entry starts one. `addedBytes` is the length of the fields and values of the
+   * entry that follows the stream's last one. With `measuresNext`, it reads on to the end of the last node, if that is sure to exist.
    */
-  countInWholeNodes({ rank, count }: RankRange, addedBytes: number): number {
+  wholeNodes({ rank, count }: RankRange, addedBytes: number, measuresNext: boolean): WholeNodes {
+    const { elements } = this;
     const nodes = new RedisNodes();
+    const readsOn = measuresNext && rank + count + NODE_ENTRIES < elements.count;
     let whole = 0;
-    for (let index = 0; index <= count; index++) {
-      const entry = index === 0 ? this.elements.at(rank) : this.elements.next();
-      if (entry === undefined) return nodes.isFullFor(addedBytes) ? index : whole;
-      if (nodes.add(entry)) whole = index;
+    for (let index = 0; index <= count || readsOn; index++) {
+      const entry = index === 0 ? elements.at(rank) : elements.next();
+      if (entry === undefined) return { count: nodes.isFullFor(addedBytes) ? index : whole, nextNodeEntries: 0 };
+      if (!nodes.add(entry)) continue;
+      if (index > count) return { count: whole, nextNodeEntries: index - whole };
+      whole = index;
     }
-    return whole;
+    return { count: whole, nextNodeEntries: 0 };
   }
 
   /** Writes an array of the range's first `limit` entries, or of its last ones in reverse order. */
@@ -136,7 +158,7 @@ export class Stream {
   replyByIds(reply: ReplyWriter, ids: readonly StreamId[], isIdOnly: boolean): void {
     reply.arrayHeader(ids.length);
     for (const id of ids) {
-      if (isIdOnly) reply.bulkText(idText(id));
+      if (isIdOnly) replyId(reply, id);
       else this.replyEntry(reply, id);
     }
   }
@@ -147,7 +169,7 @@ export class Stream {
     const element = this.elements.find(key.buffer, 0, key.length);
     if (element !== undefined) return replyEntry(reply, element, extraItems);
     reply.arrayHeader(2 + extraItems);
-    reply.bulkText(idText(id));
+    replyId(reply, id);
     reply.nullArray();
   }
 
@@ -291,7 +313,7 @@ function readPending(id: StreamId, value: PartReader): Pending {
 
 function replyEntry(reply: ReplyWriter, element: Element, extraItems = 0): void {
   reply.arrayHeader(2 + extraItems);
-  reply.bulkText(idText(keyAfter(ENTRIES, element).id()));
+  replyId(reply, keyAfter(ENTRIES, element).id());
   const value = valueOf(element);
   const count = value.size();
   reply.arrayHeader(count);

@@ -52,9 +52,11 @@ export interface TrimPlan {
   readonly older: readonly RankRange[];
   /** Whether the entry that is being added is trimmed at once. */
   readonly removesAdded: boolean;
+  /** The new value of `Stream.firstNodeEntries`, or 0 if it was not measured. */
+  readonly firstNodeEntries: number;
 }
 
-const NO_TRIM: TrimPlan = { older: [], removesAdded: false };
+const NO_TRIM: TrimPlan = { older: [], removesAdded: false, firstNodeEntries: 0 };
 
 export class TrimOptions {
   policy: ReferencePolicy | undefined;
@@ -69,15 +71,9 @@ export class TrimOptions {
 
   /** Reads the option at `index`. Returns the index after it, `index` if no trimming option is there, or an error. */
   read(request: Request, index: number): number | string {
-    const policy = this.policy === undefined ? policyArgument(request, index) : undefined;
-    if (policy !== undefined) {
-      this.policy = policy;
-      return index + 1;
-    }
-    if (index + 1 >= request.count) return index;
-    if (argumentIs(request, index, 'limit')) return this.readLimit(request, index + 1);
-    const isMaxLength = argumentIs(request, index, 'maxlen');
-    if (!isMaxLength && !argumentIs(request, index, 'minid')) return index;
+    const hasValue = index + 1 < request.count;
+    const isMaxLength = hasValue && argumentIs(request, index, 'maxlen');
+    if (!isMaxLength && !(hasValue && argumentIs(request, index, 'minid'))) return this.readModifier(request, index);
     if (this.hasStrategy) return 'ERR syntax error, MAXLEN and MINID options at the same time are not compatible';
     let at = index + 1;
     if (at + 1 < request.count) {
@@ -111,6 +107,9 @@ export class TrimOptions {
   plan(stream: Stream, addedId?: StreamId, addedBytes = 0): TrimPlan {
     const { maxLength, minId } = this;
     if (!this.hasStrategy) return NO_TRIM;
+    const isByNodes = this.isApproximate && (this.policy === undefined || this.policy === 'keepref');
+    const knownNode = isByNodes ? stream.firstNodeEntries : 0;
+    if (maxLength !== undefined && stream.maxLength + 1 - maxLength < Math.max(1, knownNode)) return NO_TRIM;
     const { rank, count } = stream.entries();
     const length = addedId === undefined ? count : count + 1;
     let kept = Math.min(length, maxLength ?? length);
@@ -118,24 +117,30 @@ export class TrimOptions {
       kept = stream.entries(minId).count + (addedId !== undefined && compareIds(addedId, minId) >= 0 ? 1 : 0);
     }
     let removed = this.withinLimit(length - kept);
-    if (removed === 0) return NO_TRIM;
+    if (removed < Math.max(1, knownNode)) return NO_TRIM;
     if (this.policy === 'acked') return this.planAcknowledged(stream, removed, addedId);
-    if (this.isApproximate && this.policy !== 'delref' && removed < length) {
-      const skipped = Math.max(0, removed - (removed % NODE_ENTRIES) - MAX_MEASURED_ENTRIES);
-      removed = skipped + stream.countInWholeNodes({ rank: rank + skipped, count: removed - skipped }, addedBytes);
+    let firstNodeEntries = 0;
+    if (isByNodes && removed < length) {
+      const assumed = removed - (removed % NODE_ENTRIES) - MAX_MEASURED_ENTRIES;
+      const skipped = assumed > 0 ? assumed : knownNode;
+      const range = { rank: rank + skipped, count: removed - skipped };
+      const whole = stream.wholeNodes(range, addedBytes, addedId !== undefined);
+      removed = skipped + whole.count;
+      firstNodeEntries = whole.nextNodeEntries;
     }
     const older = Math.min(removed, count);
-    return { older: older === 0 ? [] : [{ rank, count: older }], removesAdded: removed > count };
+    return { older: older === 0 ? [] : [{ rank, count: older }], removesAdded: removed > count, firstNodeEntries };
   }
 
   /** Adds the removals of a plan to the changes, of which they must be the first. Returns the number of entries. */
-  apply(stream: Stream, { older }: TrimPlan, changes: StreamChanges): number {
+  apply(stream: Stream, { older, firstNodeEntries }: TrimPlan, changes: StreamChanges): number {
     let removed = 0;
     for (let i = older.length - 1; i >= 0; i--) {
       changes.removeRange(older[i]);
       removed += older[i].count;
     }
     if (this.policy === 'delref') for (const range of older) removeReferences(stream, changes, range);
+    if (firstNodeEntries > 0) changes.setFirstNodeEntries(firstNodeEntries);
     return removed;
   }
 
@@ -148,13 +153,20 @@ export class TrimOptions {
       older.reduce((sum, { count }) => sum + count, 0) < limit &&
       (minId === undefined || compareIds(addedId, minId) < 0) &&
       !isReferenced(stream, stream.groups(), addedId);
-    return { older, removesAdded };
+    return { older, removesAdded, firstNodeEntries: 0 };
   }
 
   private withinLimit(excess: number): number {
     if (!this.isApproximate) return excess;
     const { limit = DEFAULT_TRIM_LIMIT } = this;
     return limit === 0 ? excess : Math.min(excess, limit);
+  }
+
+  private readModifier(request: Request, index: number): number | string {
+    if (index + 1 < request.count && argumentIs(request, index, 'limit')) return this.readLimit(request, index + 1);
+    if (this.policy !== undefined) return index;
+    this.policy = policyArgument(request, index);
+    return this.policy === undefined ? index : index + 1;
   }
 
   private readLimit(request: Request, index: number): number | string {

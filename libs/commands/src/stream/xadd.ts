@@ -8,7 +8,7 @@ import { wrongArityText } from '../table/command-errors.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome, StorageCommand } from '../table/command.js';
 import { defineStreamCommand } from './define-stream-command.js';
-import { plus } from './int64.js';
+import { type Int64, plus } from './int64.js';
 import { changeStream, changeStreamState, readStreamForWrite } from './open-stream.js';
 import {
   type MessageName,
@@ -21,7 +21,7 @@ import {
 } from './producer-options.js';
 import { DEFAULT_IDEMPOTENCE, Producers } from './producers.js';
 import { POLICY_ARGUMENT } from './references.js';
-import { compareIds, idText, INVALID_ID, nextId, parseId, type StreamId } from './stream-id.js';
+import { compareIds, INVALID_ID, nextId, parseId, replyId, type StreamId } from './stream-id.js';
 import type { Idempotence, StreamHeader } from './stream-layout.js';
 import type { Stream } from './stream.js';
 import { TRIM_ARGUMENT, TRIM_DIFFERENCE, TrimOptions } from './trim-options.js';
@@ -70,7 +70,15 @@ export const xadd: StorageCommand = defineStreamCommand({
 });
 
 /** The parts of the id that the client gave. The server chooses the others. */
-type WantedId = Partial<StreamId>;
+interface WantedId {
+  readonly ms: Int64 | undefined;
+  readonly sequence: Int64 | undefined;
+}
+
+const ANY_ID: WantedId = { ms: undefined, sequence: undefined };
+const STAR = 0x2a;
+const ADDED = ['xadd'];
+const ADDED_AND_TRIMMED = ['xadd', 'xtrim'];
 
 interface Addition {
   readonly trim: TrimOptions;
@@ -120,7 +128,7 @@ function append(
   const entriesAdded = plus(header.entriesAdded, 1);
   changes.setHeader({ lastId: id, maxDeletedId: header.maxDeletedId, entriesAdded, idempotence });
   if (!plan.removesAdded) changes.addEntry(id, request, firstField);
-  if (changes.commit(isTrimmed ? ['xadd', 'xtrim'] : ['xadd'])) reply.bulkText(idText(id));
+  if (changes.commit(isTrimmed ? ADDED_AND_TRIMMED : ADDED)) replyId(reply, id);
   return 'done';
 }
 
@@ -129,7 +137,7 @@ function replyDuplicate(context: StorageContext, header: StreamHeader, state: Id
   const changes = changeStreamState(context, 1);
   changes.setHeader({ ...header, idempotence: { ...state, duplicates: plus(state.duplicates, 1) } });
   changes.allowWhenFull();
-  if (changes.commit([])) context.reply.bulkText(idText(id));
+  if (changes.commit([])) replyId(context.reply, id);
   return 'done';
 }
 
@@ -138,24 +146,25 @@ function parse(request: Request): Addition | string {
   let createsStream = true;
   let producer: ProducerOption | undefined;
   let index = 2;
-  while (index < request.count) {
-    const option = producerOptionAt(request, index);
-    if (option !== undefined) {
+  while (index < request.count && !isStar(request, index)) {
+    const next = trim.read(request, index);
+    if (typeof next === 'string') return next;
+    if (next > index) index = next;
+    else if (argumentIs(request, index, 'nomkstream')) {
+      createsStream = false;
+      index++;
+    } else {
+      const option = producerOptionAt(request, index);
+      if (option === undefined) break;
       if (producer !== undefined) return 'ERR syntax error, IDMP/IDMPAUTO specified multiple times';
       const error = producerOptionError(request, option);
       if (error !== undefined) return error;
       producer = option;
       index += option.isAutomatic ? 2 : 3;
-      continue;
     }
-    const isNoStream = argumentIs(request, index, 'nomkstream');
-    const next = isNoStream ? index + 1 : trim.read(request, index);
-    if (typeof next === 'string') return next;
-    if (next === index) break;
-    if (isNoStream) createsStream = false;
-    index = next;
   }
-  const wanted = index < request.count ? parseWantedId(argumentText(request, index)) : {};
+  const isAnyId = index >= request.count || isStar(request, index);
+  const wanted = isAnyId ? ANY_ID : parseWantedId(argumentText(request, index));
   if (wanted === undefined) return INVALID_ID;
   if (producer !== undefined && wanted.ms !== undefined) {
     return 'ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs';
@@ -168,11 +177,14 @@ function parse(request: Request): Addition | string {
   return { trim, createsStream, producer, wanted, firstField: index + 1 };
 }
 
+function isStar({ buffer, offsets, lengths }: Request, index: number): boolean {
+  return lengths[index] === 1 && buffer[offsets[index]] === STAR;
+}
+
 function parseWantedId(text: string): WantedId | undefined {
-  if (text === '*') return {};
   if (!text.endsWith('-*')) return parseId(text);
   const id = parseId(`${text.slice(0, -1)}0`);
-  return id === undefined ? undefined : { ms: id.ms };
+  return id === undefined ? undefined : { ms: id.ms, sequence: undefined };
 }
 
 /** Returns the new entry's id, or an error text. Ids keep growing even if the clock is behind the last one. */

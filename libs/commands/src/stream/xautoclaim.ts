@@ -12,7 +12,7 @@ import { defineStreamCommand } from './define-stream-command.js';
 import { incremented, type Int64, int64Argument } from './int64.js';
 import { readStreamForWrite, reopenStream } from './open-stream.js';
 import { NAME_TOO_LONG, noKeyOrGroupText } from './stream-errors.js';
-import { boundArgument, idText, MIN_ID, type StreamId } from './stream-id.js';
+import { boundArgument, MIN_ID, replyId, type StreamId } from './stream-id.js';
 import { isIdleFor, MAX_NAME_BYTES } from './stream-layout.js';
 
 export const xautoclaim = defineStreamCommand({
@@ -88,7 +88,7 @@ function execute(context: StorageContext): Outcome {
   if (!visit.commit()) return 'done';
   const changed = reopenStream(context, 1);
   reply.arrayHeader(3);
-  reply.bulkText(idText(cursor));
+  replyId(reply, cursor);
   changed.replyByIds(reply, claimed, scan.isIdOnly);
   changed.replyByIds(reply, deleted, true);
   return 'done';

@@ -14,7 +14,7 @@ import { readStream } from './open-stream.js';
 import { Producers } from './producers.js';
 import { NODE_ENTRIES } from './redis-nodes.js';
 import { subcommandSyntaxText } from './stream-errors.js';
-import { idText } from './stream-id.js';
+import { idText, replyId } from './stream-id.js';
 import { GROUPS, releasedSection } from './stream-layout.js';
 import type { PendingList, Stream } from './stream.js';
 
@@ -154,7 +154,7 @@ function replyPending(reply: ReplyWriter, list: PendingList, limit: number, name
   reply.arrayHeader(shown.length);
   for (const { id, consumer, deliveredAtMs, deliveries } of shown) {
     reply.arrayHeader(namesOwners ? 4 : 3);
-    reply.bulkText(idText(id));
+    replyId(reply, id);
     if (namesOwners) reply.bulkText(consumer);
     reply.integer(deliveredAtMs);
     reply.integer(deliveries);

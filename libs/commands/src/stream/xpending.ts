@@ -11,7 +11,7 @@ import type { Outcome } from '../table/command.js';
 import { defineStreamCommand } from './define-stream-command.js';
 import { readStream } from './open-stream.js';
 import { noKeyOrGroupText } from './stream-errors.js';
-import { boundArgument, idText, type StreamId } from './stream-id.js';
+import { boundArgument, replyId, type StreamId } from './stream-id.js';
 import { isIdleFor } from './stream-layout.js';
 import type { PendingList, Stream } from './stream.js';
 
@@ -100,7 +100,7 @@ function replySummary(reply: ReplyWriter, stream: Stream, group: string): void {
     reply.nullBulk();
     return reply.nullArray();
   }
-  for (const position of [0, list.count - 1]) reply.bulkText(idText(list.slice(position, 1)[0].id));
+  for (const position of [0, list.count - 1]) replyId(reply, list.slice(position, 1)[0].id);
   const consumers = stream.consumers(group).map(({ name }) => ({ name, count: stream.pendingList(group, name).count }));
   const owners = consumers.filter(({ count }) => count > 0);
   reply.arrayHeader(owners.length);
@@ -119,7 +119,7 @@ function replyMatches({ reply, nowMs }: StorageContext, list: PendingList, { min
       if (!isIdleFor(pending, minIdleMs, nowMs)) continue;
       const { id, consumer, deliveredAtMs, deliveries, releaseNumber } = pending;
       reply.arrayHeader(4);
-      reply.bulkText(idText(id));
+      replyId(reply, id);
       reply.bulkText(consumer);
       reply.integer(releaseNumber === undefined ? Math.max(0, nowMs - deliveredAtMs) : RELEASED_IDLE_MS);
       reply.integer(deliveries);

@@ -322,7 +322,8 @@ export class StoreEngine {
 
   /**
    * Overwrites the value of an entry with one of the same length, without a lookup or an allocation. `entry` must show
-   * the entry, which must be too short to be shared. A large collection's new root takes over the old root's trees.
+   * the entry, which must be too short to be shared. A large collection's new root takes over the old root's trees. The
+   * value may be the entry's own, if that has been changed in place.
    */
   applyValue(
     partition: number,
@@ -335,7 +336,7 @@ export class StoreEngine {
   ): void {
     const { buffer, valueOffset, valueLength } = entry;
     assert(entry.bodyLength < BOUNDS.largeBytes, 'others may be reading a large entry');
-    copyRecord(value, offset, buffer, valueOffset, valueLength);
+    if (value !== buffer || offset !== valueOffset) copyRecord(value, offset, buffer, valueOffset, valueLength);
     writeVersion(buffer, valueOffset + valueLength, version);
     this.touch(partition, ref, nowMs);
     this.times.noteModified(partition, ref);

@@ -20,6 +20,8 @@ const SPACE = 0x20;
 const QUESTION = 0x3f;
 /** Type, sign, ten digits, CRLF, and the CRLF after a blob. */
 const HEADER_BYTES = 16;
+const BILLION = 1e9;
+const BILLION_DIGITS = 9;
 const MAX_UINT32 = 0xffffffff;
 /** The length of a shorter bulk string has at most two digits. */
 const SHORT_BULK_BYTES = 100;
@@ -117,6 +119,23 @@ export class ReplyWriter extends ByteWriter {
     buffer[at++] = CR;
     buffer[at++] = LF;
     this.length = at;
+  }
+
+  /** Writes `first-second` as a bulk string, which is the form of a stream's ids. Both are safe integers from 0. */
+  bulkPair(first: number, second: number): void {
+    if (second > MAX_UINT32) return this.bulkText(`${first}-${second}`);
+    const high = Math.floor(first / BILLION);
+    const low = first - high * BILLION;
+    const highDigits = high === 0 ? 0 : digitCount(high);
+    const lowDigits = high === 0 ? digitCount(low) : BILLION_DIGITS;
+    const secondDigits = digitCount(second);
+    this.reserve(3 * HEADER_BYTES);
+    this.header(DOLLAR, highDigits + lowDigits + 1 + secondDigits);
+    const at = this.length + highDigits;
+    if (high !== 0) this.digits(this.length, high, highDigits);
+    this.digits(at, low, lowDigits);
+    this.buffer[at + lowDigits] = MINUS;
+    this.digits(at + lowDigits + 1, second, secondDigits);
   }
 
   /** Writes the nil reply for a missing string. */

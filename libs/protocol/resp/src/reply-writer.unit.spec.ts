@@ -22,6 +22,18 @@ describe('ReplyWriter', () => {
     expect(textOf(reply)).toBe(expected);
   });
 
+  it('writes pairs of numbers of any size', () => {
+    const numbers = [0, 9, 10, 1e9 - 1, 1e9, 1e9 + 7, 2 ** 32 - 1, 2 ** 32, 1766766000123, 9e15 - 1, 2 ** 53 - 1];
+    for (const first of numbers) {
+      for (const second of numbers) {
+        const reply = new ReplyWriter();
+        reply.bulkPair(first, second);
+        const text = `${first}-${second}`;
+        expect(textOf(reply)).toBe(`$${text.length}\r\n${text}\r\n`);
+      }
+    }
+  });
+
   it.each([0, -0, 9, 10, 999, 1000, 2 ** 31, 2 ** 32 - 1, 2 ** 32, -1, 0.5, Infinity])(
     'writes the score %p',
     (score) => {

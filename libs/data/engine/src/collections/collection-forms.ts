@@ -3,7 +3,7 @@
  * shrink to a single leaf with half of those limits are packed again. Each conversion costs time proportional to one
  * packed value.
  */
-import { assert } from '#libs/foundation/kernel';
+import { assert, copyBytes } from '#libs/foundation/kernel';
 import { VALUE_TYPE, type ValueType, varintLength } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { CHANGE, type Change, type CollectionSlot, type CollectionValue } from './collection-slot.js';
@@ -22,6 +22,8 @@ export class CollectionForms {
   readonly reader = new PackedReader();
   readonly writer = new PackedWriter();
   private readonly element = new ElementView();
+  /** A root record on its way to a slot. */
+  private readonly rootBytes = new Uint8Array(ROOT_BYTES);
 
   constructor(readonly trees: CollectionTrees) {}
 
@@ -63,6 +65,14 @@ export class CollectionForms {
     return 1 + varintLength(count) + reader.end - reader.bodyOffset - cutBytes + elementBytes <= packedBytes;
   }
 
+  /** Replaces the value of the reader's current element in place. Returns false if the packed value must be rebuilt. */
+  overwrite(slot: CollectionSlot, { valueBuffer, valueOffset, valueLength, score }: ElementView): boolean {
+    const { reader } = this;
+    if (slot.isWritable !== true || reader.valueLength !== valueLength || reader.score !== score) return false;
+    copyBytes(valueBuffer, valueOffset, reader.buffer, reader.valueOffset, valueLength);
+    return true;
+  }
+
   /** Stores the writer's output. */
   storePacked(slot: CollectionSlot, type: number): boolean {
     const { out } = this.writer;
@@ -91,10 +101,10 @@ export class CollectionForms {
   setStamp(slot: CollectionSlot, stamp: number): boolean {
     const isLarge = this.open(slot);
     if (!isLarge && !this.unpack()) return false;
-    this.trees.root.stamp = stamp;
-    if (!isLarge) return this.storeUnpacked(slot, CHANGE.NONE) !== CHANGE.REFUSED;
-    this.update(slot);
-    return true;
+    if (this.storeRoot(slot, stamp)) return true;
+    assert(!isLarge, 'a root takes the place of a root');
+    this.giveUp();
+    return false;
   }
 
   /**
@@ -121,7 +131,11 @@ export class CollectionForms {
 
   /** Stores the root of a large collection that has changed. */
   update(slot: CollectionSlot): void {
-    assert(slot.valueLength === ROOT_BYTES && this.storeRoot(slot), 'a root takes the place of a root');
+    const { root } = this.trees;
+    const { buffer, valueOffset, valueLength } = slot;
+    assert(valueLength === ROOT_BYTES, 'a root takes the place of a root');
+    if (slot.isWritable === true) root.write(buffer, valueOffset);
+    else assert(this.storeRoot(slot, root.readStamp(buffer, valueOffset)), 'a slot accepts a value of the same length');
   }
 
   /** Call after removing elements from a large collection. Stores its root, packs it again or removes its entry. */
@@ -131,10 +145,12 @@ export class CollectionForms {
     else if (root.count > repackElements || !this.repack(slot)) this.update(slot);
   }
 
-  private storeRoot(slot: CollectionSlot): boolean {
+  private storeRoot(slot: CollectionSlot, stamp = 0): boolean {
+    const { rootBytes } = this;
     const { root } = this.trees;
-    root.write();
-    return slot.store(root.type as ValueType, root.bytes, 0, ROOT_BYTES);
+    root.write(rootBytes, 0);
+    root.writeStamp(rootBytes, 0, stamp, 0);
+    return slot.store(root.type as ValueType, rootBytes, 0, ROOT_BYTES);
   }
 
   private giveUp(): Change {

@@ -18,6 +18,8 @@ export interface CollectionValue {
  * referenced.
  */
 export interface CollectionSlot extends CollectionValue {
+  /** Whether a change that keeps the value's length may overwrite its bytes, in place of calling `store`. */
+  readonly isWritable?: boolean;
   /** Creates the entry or replaces its value. Returns false and changes nothing if memory is insufficient. */
   store(type: ValueType, value: Uint8Array, offset: number, length: number): boolean;
   /** Removes the entry, once its collection is empty. */

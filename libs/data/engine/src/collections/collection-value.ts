@@ -2,12 +2,12 @@
  * The first byte of a collection's value, and the value of a large collection:
  *
  *     version 3 bits | form 2 bits | type 3 bits
- *     head LARGE | elements u32 | tree u32 | tree of scores u32 | stamp u64         little-endian; 0 = no such tree
+ *     head LARGE | elements u32 | tree u32 | tree of scores u32 | stamp u56 | hint u8     little-endian; 0 = no such tree
  *
  * The head of an extended type (record.ts) names its layout, a stream. A packed value is self-contained. A large collection's value holds addresses in this process's arena, so it never
  * leaves the process and every decoder rejects it. Large collections are transferred as units (collection-units.ts).
  */
-import { DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
+import { DecodeError, registeredView, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { layoutOf, readVarint, VALUE_TYPE, type ValueType } from '../records/record.js';
 
 const FORMAT_VERSION = 1;
@@ -17,8 +17,12 @@ const FORM_SHIFT = 3;
 const TYPE_MASK = 7;
 export const ROOT_BYTES = 21;
 const STAMP_AT = 13;
+export const HINT_AT = 20;
 /** The offsets of the tree addresses in a large collection's value. */
 export const TREES_AT = [5, 9] as const;
+
+const NO_BYTES = new Uint8Array(0);
+const NO_VIEW = new DataView(NO_BYTES.buffer);
 
 export function headByte(form: number, type: number): number {
   return (FORMAT_VERSION << VERSION_SHIFT) | (form << FORM_SHIFT) | layoutOf(type);
@@ -65,22 +69,22 @@ export function checkHead(head: number, form: number, type: number): void {
 
 /** The value of a large collection. One object is reused for many collections. */
 export class RootRecord {
-  readonly bytes = new Uint8Array(ROOT_BYTES);
   type = 0;
   count = 0;
   /** The tree of elements. A sorted set's tree is keyed by member. */
   tree = 0;
   /** A sorted set's tree by (score, member), or a hash's tree of field expiries. */
   scores = 0;
-  /** Identifies the collection's last change. An element event applies only to the stamp that it follows. */
-  stamp = 0;
+  /** The buffer that was used last, and its view. */
+  private buffer: Uint8Array = NO_BYTES;
+  private view: DataView = NO_VIEW;
 
   read(buffer: Uint8Array, offset: number): void {
-    this.type = typeOfHead(buffer[offset]);
-    this.count = readU32(buffer, offset + 1);
-    this.tree = readU32(buffer, offset + 5);
-    this.scores = readU32(buffer, offset + 9);
-    this.stamp = readStamp(buffer, offset);
+    const view = this.viewOf(buffer);
+    this.type = typeOfHead(view.getUint8(offset));
+    this.count = view.getUint32(offset + 1, true);
+    this.tree = view.getUint32(offset + 5, true);
+    this.scores = view.getUint32(offset + 9, true);
   }
 
   clear(type: number): void {
@@ -88,27 +92,39 @@ export class RootRecord {
     this.count = 0;
     this.tree = 0;
     this.scores = 0;
-    this.stamp = 0;
   }
 
-  /** Fills {@link bytes}. */
-  write(): void {
-    this.bytes[0] = headByte(FORM.LARGE, this.type);
-    writeU32(this.bytes, 1, this.count);
-    writeU32(this.bytes, 5, this.tree);
-    writeU32(this.bytes, 9, this.scores);
-    writeStamp(this.bytes, 0, this.stamp);
+  /** Writes everything but the stamp and the hint. */
+  write(buffer: Uint8Array, offset: number): void {
+    const view = this.viewOf(buffer);
+    view.setUint8(offset, headByte(FORM.LARGE, this.type));
+    view.setUint32(offset + 1, this.count, true);
+    view.setUint32(offset + 5, this.tree, true);
+    view.setUint32(offset + 9, this.scores, true);
   }
-}
 
-/** Returns the stamp of the root record at `offset`. */
-export function readStamp(buffer: Uint8Array, offset: number): number {
-  return readU32(buffer, offset + STAMP_AT + 4) * 2 ** 32 + readU32(buffer, offset + STAMP_AT);
-}
+  /** A stamp identifies the collection's last change. An element event applies only to the stamp that it follows. */
+  readStamp(buffer: Uint8Array, offset: number): number {
+    const view = this.viewOf(buffer);
+    const high = view.getInt32(offset + STAMP_AT + 4, true) & 0xffffff;
+    return high * 2 ** 32 + view.getUint32(offset + STAMP_AT, true);
+  }
 
-export function writeStamp(buffer: Uint8Array, offset: number, stamp: number): void {
-  writeU32(buffer, offset + STAMP_AT, stamp >>> 0);
-  writeU32(buffer, offset + STAMP_AT + 4, Math.floor(stamp / 2 ** 32));
+  /** The hint is a byte that commands keep for themselves; see `Collection.hint`. */
+  writeStamp(buffer: Uint8Array, offset: number, stamp: number, hint: number): void {
+    const view = this.viewOf(buffer);
+    view.setUint32(offset + STAMP_AT, stamp >>> 0, true);
+    view.setInt32(offset + STAMP_AT + 4, (stamp / 2 ** 32) | (hint << 24), true);
+  }
+
+  private viewOf(buffer: Uint8Array): DataView {
+    return buffer === this.buffer ? this.view : this.adopt(buffer);
+  }
+
+  private adopt(buffer: Uint8Array): DataView {
+    this.buffer = buffer;
+    return (this.view = registeredView(buffer) ?? new DataView(buffer.buffer, buffer.byteOffset, buffer.length));
+  }
 }
 
 export function readU32(buffer: Uint8Array, at: number): number {

@@ -20,7 +20,6 @@ import {
   type CollectionType,
   countOf,
   isLargeHead,
-  readStamp,
   readU32,
   RootRecord,
   TREES_AT,
@@ -31,6 +30,7 @@ import { type FrozenCollection, FrozenCollections } from './frozen-collections.j
 import { Hash } from './hash.js';
 import { KeyedCollection } from './keyed-collection.js';
 import { ListCollection } from './list-collection.js';
+import { OpenCollection } from './open-collection.js';
 import { OrderedMap } from './ordered-map.js';
 import { SortedSet } from './sorted-set.js';
 import { TreeMemory } from './tree-memory.js';
@@ -38,6 +38,9 @@ import { TreeRelocator } from './tree-relocator.js';
 import { estimateTreeBytes } from './tree-size.js';
 
 type Layout = Exclude<BasicType, typeof VALUE_TYPE.STRING>;
+
+/** An operation that opens more collections than this allocates the rest. */
+const MAX_POOLED_COLLECTIONS = 16;
 
 export class Collections {
   readonly hashes: Hash;
@@ -55,6 +58,7 @@ export class Collections {
   private readonly units: UnitWriter;
   private readonly rebuilder: CollectionRebuilder;
   private readonly root = new RootRecord();
+  private readonly opened: OpenCollection[] = [];
 
   /** `hashSeed` has 32 bits and must be the same on all nodes of a cluster, because scan cursors depend on it. */
   constructor(arena: Arena, hashSeed: number) {
@@ -136,6 +140,16 @@ export class Collections {
     return new CollectionCursor(this.forms);
   }
 
+  /** Opens the `nth` collection of an operation for reading. The next operation reuses the result. */
+  open(nth: number, type: CollectionType, value: CollectionValue): OpenCollection {
+    const { opened } = this;
+    const collection = nth < opened.length ? opened[nth] : new OpenCollection(this);
+    if (nth === opened.length && nth < MAX_POOLED_COLLECTIONS) opened.push(collection);
+    this.forms.reader.forgetFound();
+    collection.open(type, value);
+    return collection;
+  }
+
   /** Whether a collection's value is the root record of trees, which is meaningful only within this process. */
   isLarge(value: Uint8Array, offset: number): boolean {
     return isLargeHead(value[offset]);
@@ -153,7 +167,7 @@ export class Collections {
 
   /** Returns the stamp of a large collection, or -1 for a packed value, which has none. */
   stampOf(value: Uint8Array, offset: number): number {
-    return isLargeHead(value[offset]) ? readStamp(value, offset) : -1;
+    return isLargeHead(value[offset]) ? this.forms.trees.root.readStamp(value, offset) : -1;
   }
 
   /** Whether the value is a large collection with this stamp. */

@@ -13,8 +13,8 @@
  *
  * In place of a value, setBits has the positions of the bits, each a little-endian u16. It needs feature level 4.
  */
-import { assert, ByteWriter, DecodeError } from '#libs/foundation/kernel';
-import { readVarint, varintLength } from '../records/record.js';
+import { assert, ByteWriter, copyWords, DecodeError } from '#libs/foundation/kernel';
+import { readVarint, varintLength, writeVarint } from '../records/record.js';
 import { ElementView } from './element-view.js';
 import { writeNumber } from './packed-writer.js';
 import { readScore, SCORE_BYTES, writeScore } from './score-bytes.js';
@@ -24,6 +24,8 @@ export type OperationCode = (typeof OPERATION)[keyof typeof OPERATION];
 /** The bits that setBits can address fill this many bytes. */
 export const MAX_BIT_ARRAY_BYTES = 8192;
 const PUT_WITH_SCORE = 2;
+/** A code, a score and two lengths. */
+const MAX_HEAD_BYTES = 19;
 const NO_BYTES = new Uint8Array(0);
 /** A buffer of this size is registered for fast copies. */
 const INITIAL_BYTES = 4096;
@@ -39,7 +41,7 @@ export class OperationWriter {
 
   clear(): void {
     if (this.out.buffer.length > RETAINED_BYTES) this.out = new ByteWriter(INITIAL_BYTES);
-    this.out.reset();
+    this.out.length = 0;
     this.storeCount = 0;
     this.storeBytes = 0;
   }
@@ -56,16 +58,18 @@ export class OperationWriter {
     assert(!Number.isNaN(score), 'a score must be a number');
     const { out } = this;
     const start = out.length;
-    out.u8(score === 0 ? OPERATION.PUT : PUT_WITH_SCORE);
+    out.reserve(MAX_HEAD_BYTES + keyLength + valueLength);
+    const { buffer, view } = out;
+    let at = start + 1;
+    buffer[start] = score === 0 ? OPERATION.PUT : PUT_WITH_SCORE;
     if (score !== 0) {
-      out.reserve(SCORE_BYTES);
-      writeScore(out.buffer, out.length, score);
-      out.length += SCORE_BYTES;
+      writeScore(buffer, at, score);
+      at += SCORE_BYTES;
     }
-    writeNumber(out, keyLength);
-    writeNumber(out, valueLength);
-    out.bytes(key, keyOffset, keyLength);
-    out.bytes(value, valueOffset, valueLength);
+    at = writeVarint(buffer, writeVarint(buffer, at, keyLength), valueLength);
+    copyWords(key, keyOffset, buffer, view, at, keyLength);
+    if (valueLength > 0) copyWords(value, valueOffset, buffer, view, at + keyLength, valueLength);
+    out.length = at + keyLength + valueLength;
     this.countStore(start);
   }
 
@@ -78,10 +82,7 @@ export class OperationWriter {
 
   removeRange(rank: number, count: number): void {
     assert(rank >>> 0 === rank && count >>> 0 === count, 'a range must be within the collection');
-    const { out } = this;
-    out.u8(OPERATION.REMOVE_RANGE);
-    writeNumber(out, rank);
-    writeNumber(out, count);
+    this.head(OPERATION.REMOVE_RANGE, rank, count);
   }
 
   insert(index: number, value: Uint8Array, offset: number, length: number): void {
@@ -97,9 +98,7 @@ export class OperationWriter {
     assert(leastLength <= MAX_BIT_ARRAY_BYTES, 'the bit array is too long');
     const { out } = this;
     const start = out.length;
-    out.u8(OPERATION.SET_BITS);
-    writeNumber(out, leastLength);
-    writeNumber(out, keyLength);
+    this.head(OPERATION.SET_BITS, leastLength, keyLength);
     writeNumber(out, 2 * count);
     out.bytes(key, 0, keyLength);
     for (let i = 0; i < count; i++) out.u16(positions[i]);
@@ -111,11 +110,17 @@ export class OperationWriter {
     assert(index >>> 0 === index, 'an index must be within the list');
     const { out } = this;
     const start = out.length;
-    out.u8(code);
-    writeNumber(out, index);
-    writeNumber(out, length);
+    this.head(code, index, length);
     out.bytes(value, offset, length);
     this.countStore(start);
+  }
+
+  private head(code: OperationCode, first: number, second: number): void {
+    const { out } = this;
+    out.reserve(MAX_HEAD_BYTES);
+    const { buffer, length } = out;
+    buffer[length] = code;
+    out.length = writeVarint(buffer, writeVarint(buffer, length + 1, first), second);
   }
 
   private countStore(start: number): void {
@@ -152,27 +157,21 @@ export class OperationReader {
     const code = this.buffer[this.next++];
     this.element.score = code === PUT_WITH_SCORE ? this.score() : 0;
     this.code = (code === PUT_WITH_SCORE ? OPERATION.PUT : code) as OperationCode;
-    switch (this.code) {
-      case OPERATION.PUT:
-        return this.bytes(this.number(), this.number());
-      case OPERATION.REMOVE:
-        return this.bytes(this.number(), 0);
-      case OPERATION.REMOVE_RANGE:
-        this.index = this.number();
-        this.count = this.number();
-        return this.bytes(0, 0);
-      case OPERATION.INSERT:
-      case OPERATION.REPLACE:
-        this.index = this.number();
-        return this.bytes(0, this.number());
-      case OPERATION.SET_BITS:
-        this.count = this.number();
-        this.bytes(this.number(), this.number());
-        if (this.count <= MAX_BIT_ARRAY_BYTES && this.element.valueLength % 2 === 0) return true;
-        throw new DecodeError('bit operation is invalid');
-      default:
-        throw new DecodeError(`unknown element operation ${code}`);
-    }
+    if (code === 0 || code > OPERATION.SET_BITS) throw new DecodeError(`unknown element operation ${code}`);
+    const first = this.number();
+    const second = code === OPERATION.REMOVE ? 0 : this.number();
+    if (code <= OPERATION.REMOVE) return this.bytes(first, second);
+    if (code === OPERATION.SET_BITS) return this.bits(first, second);
+    this.index = first;
+    this.count = second;
+    return this.bytes(0, code === OPERATION.REMOVE_RANGE ? 0 : second);
+  }
+
+  private bits(leastLength: number, keyLength: number): true {
+    this.count = leastLength;
+    this.bytes(keyLength, this.number());
+    if (leastLength <= MAX_BIT_ARRAY_BYTES && this.element.valueLength % 2 === 0) return true;
+    throw new DecodeError('bit operation is invalid');
   }
 
   private number(): number {

@@ -47,6 +47,7 @@ export class KeyedCollection implements DataType {
     }
     const found = reader.find(element.keyBuffer, element.keyOffset, element.keyLength);
     if (found && this.isSame(element)) return CHANGE.NONE;
+    if (found && forms.overwrite(slot, element)) return CHANGE.REPLACED;
     const count = found ? reader.count : reader.count + 1;
     const { at, next } = reader;
     if (!forms.fits(count, element, next - at)) {

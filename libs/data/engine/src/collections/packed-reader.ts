@@ -43,6 +43,13 @@ export class PackedReader {
   valueOffset = 0;
   valueLength = 0;
   score = 0;
+  /** Whether the next {@link find} may start where the last one ended. The value must not have changed in between. */
+  mayResume = false;
+  /** The value in which {@link find} last succeeded, by its buffer and end, and the element that it found. */
+  private foundBuffer: Uint8Array = NO_BYTES;
+  private foundEnd = 0;
+  private foundIndex = 0;
+  private foundAt = 0;
 
   /** Opens a packed value before its first element. */
   open(buffer: Uint8Array, offset: number, length: number): void {
@@ -113,12 +120,16 @@ export class PackedReader {
 
   /** Moves to the element with this key. If there is none, moves past the last element and returns false. */
   find(key: Uint8Array, offset: number, length: number): boolean {
-    const lastByte = length === 0 ? 0 : key[offset + length - 1];
-    this.rewind();
-    for (this.skipOthers(length, lastByte); this.forward(); this.skipOthers(length, lastByte)) {
-      if (this.keyLength === length && equalBytes(this.buffer, this.keyOffset, key, offset, length)) return true;
-    }
-    return false;
+    if (!(this.mayResume && this.resume(key, offset, length)) && !this.search(key, offset, length)) return false;
+    this.foundBuffer = this.buffer;
+    this.foundEnd = this.end;
+    this.foundIndex = this.index;
+    this.foundAt = this.at;
+    return true;
+  }
+
+  forgetFound(): void {
+    this.foundEnd = 0;
   }
 
   fill(view: ElementView): void {
@@ -129,6 +140,28 @@ export class PackedReader {
     view.valueOffset = this.valueOffset;
     view.valueLength = this.valueLength;
     view.score = this.score;
+  }
+
+  private resume(key: Uint8Array, offset: number, length: number): boolean {
+    if (this.foundEnd !== this.end || this.foundBuffer !== this.buffer) return false;
+    this.index = this.foundIndex;
+    this.at = this.foundAt;
+    this.parse();
+    return this.hasKey(key, offset, length);
+  }
+
+  private search(key: Uint8Array, offset: number, length: number): boolean {
+    const lastByte = length === 0 ? 0 : key[offset + length - 1];
+    this.rewind();
+    do {
+      this.skipOthers(length, lastByte);
+      if (!this.forward()) return false;
+    } while (!this.hasKey(key, offset, length));
+    return true;
+  }
+
+  private hasKey(key: Uint8Array, offset: number, length: number): boolean {
+    return this.keyLength === length && equalBytes(this.buffer, this.keyOffset, key, offset, length);
   }
 
   /** Passes over the next elements without parsing them, while they are short and have another key length or last key byte. */

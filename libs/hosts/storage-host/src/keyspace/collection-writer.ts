@@ -21,7 +21,7 @@ import type { EntryRemover } from '../stores/entry-remover.js';
 import { CreationTimes } from './creation-times.js';
 import type { KeyExpiry } from './key-expiry.js';
 import type { KeyLookup } from './key-lookup.js';
-import type { KeyMutation } from './key-mutation.js';
+import { KEEP_HINT, type KeyMutation } from './key-mutation.js';
 import type { KeyWriterParts } from './key-writer.js';
 import type { OperationScope } from './operation-scope.js';
 import type { WriteAdmission } from './write-admission.js';
@@ -35,6 +35,10 @@ export interface MutationListener {
 
 export class CollectionWriter {
   listener: MutationListener | undefined;
+  /** The entry that the mutation continues. Its value length is 0 if there is none. */
+  readonly old = new EntryView();
+  /** The key argument whose entry the current command has opened in {@link old}, or 0. */
+  openIndex = 0;
   private readonly scope: OperationScope;
   private readonly lookup: KeyLookup;
   private readonly expiry: KeyExpiry;
@@ -42,8 +46,6 @@ export class CollectionWriter {
   private readonly batch: EventBatch;
   private readonly remover: EntryRemover;
   private readonly creationTimes: CreationTimes;
-  /** The entry that the mutation continues. Its value length is 0 if there is none. */
-  private readonly old = new EntryView();
   /** The entry of a large collection, which its event does not contain. */
   private readonly body = new ByteWriter();
   /** The current mutation's partition, and the stamp that it follows. */
@@ -62,17 +64,20 @@ export class CollectionWriter {
 
   /** Returns false if the partition is full or the process cannot allocate memory. */
   write(mutation: KeyMutation): boolean {
-    const { scope, batch, listener } = this;
+    const { scope, lookup, batch, listener } = this;
+    const { keyIndex } = mutation;
     const { engine } = scope.store;
-    this.partition = scope.partitionOf(mutation.keyIndex);
-    const ref = this.lookup.findAgain(this.partition, mutation.keyIndex);
-    scope.beforeChange(this.partition, scope.database, mutation.keyIndex);
+    this.partition = scope.partitionOf(keyIndex);
+    const isOpen = this.openIndex === keyIndex && lookup.isFound(keyIndex) && !this.admission.hasChanged;
+    this.openIndex = 0;
+    const ref = lookup.findAgain(this.partition, keyIndex);
+    scope.beforeChange(this.partition, scope.database, keyIndex);
     listener?.beforeMutation(scope);
     const eventsAt = batch.length;
     const { limitBytes } = engine;
     engine.setLimit(Infinity);
     try {
-      return this.edit(mutation, ref);
+      return this.edit(mutation, ref, isOpen);
     } finally {
       engine.setLimit(limitBytes);
       if (batch.length !== eventsAt) {
@@ -82,22 +87,27 @@ export class CollectionWriter {
     }
   }
 
-  private edit(mutation: KeyMutation, ref: EntryRef): boolean {
+  /** `isOpen` means that nothing has changed since the command read the entry into {@link old}. */
+  private edit(mutation: KeyMutation, ref: EntryRef, isOpen: boolean): boolean {
     const { old } = this;
-    const { engine } = this.scope.store;
+    const { engine, ttlRules } = this.scope.store;
     const { collections } = engine;
     const { editor } = collections;
     const isContinued = ref !== ABSENT && !mutation.isReplacing;
     if (isContinued) {
-      engine.read(ref, old);
+      if (!isOpen) engine.read(ref, old);
       assert(old.type === mutation.type, 'a command must check the type of the key that it changes');
     } else old.valueLength = 0;
     this.follows = isContinued ? collections.stampOf(old.buffer, old.valueOffset) : REPLACES_KEY;
     const isInPlace = this.follows !== REPLACES_KEY;
 
     const { buffer: operations, length } = mutation.operations.out;
-    editor.begin(old.buffer, old.valueOffset, old.valueLength, !mutation.staysLarge && !engine.isFull(this.partition));
-    const appliedBytes = editor.apply(collections.dataTypeOf(mutation.type), operations, 0, length);
+    const mayRepack = !mutation.staysLarge && !engine.isFull(this.partition);
+    // The entry may be changed before it is stored only if that cannot fail, so its expiry and form must be settled.
+    if (isContinued && !ttlRules.needCreation && (isInPlace || !mutation.staysLarge))
+      editor.beginInPlace(old, mayRepack);
+    else editor.begin(old.buffer, old.valueOffset, old.valueLength, mayRepack);
+    const appliedBytes = editor.apply(collections.dataTypeOf(mutation.type), operations, 0, length, isOpen);
     const isWhole = appliedBytes === length;
     // Trees that were changed in place cannot be restored, so the event records the operations that were applied.
     if (!isWhole && !isInPlace) return this.discard(editor);
@@ -152,7 +162,7 @@ export class CollectionWriter {
       this.beginBody(writer, mutation, expiresAtMs, elementChangeHeadBytes(follows, old.valueLength) + appliedBytes);
       writeElementChangeHead(writer, follows, old.buffer, old.valueOffset, old.valueLength);
       writer.bytes(mutation.operations.out.buffer, 0, appliedBytes);
-      editor.setStamp(stampAfter(follows, sequence));
+      editor.setStamp(stampAfter(follows, sequence), mutation.hint === KEEP_HINT ? editor.hint : mutation.hint);
     } else {
       this.beginBody(writer, mutation, expiresAtMs, editor.valueLength);
       writer.bytes(editor.buffer, editor.valueOffset, editor.valueLength);

@@ -1,13 +1,13 @@
 /** Opens the collections of key arguments, and admits and applies their mutations. */
 import { ABSENT, type Collection, dropReply, type EntryRef, type Mutation } from '#libs/commands';
-import { type CollectionType, VALUE_TYPE } from '#libs/data/engine';
+import { type CollectionType, EntryView, VALUE_TYPE } from '#libs/data/engine';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { CollectionWriter } from './collection-writer.js';
 import { FieldExpiry } from './field-expiry.js';
 import { KeyMutation } from './key-mutation.js';
 import type { KeyWriterParts } from './key-writer.js';
 import { MutationAdmission } from './mutation-admission.js';
-import { OpenCollections } from './open-collection.js';
+import type { OperationScope } from './operation-scope.js';
 import { UnexpiredFields } from './unexpired-fields.js';
 
 /** A command that prepares more mutations than this at once allocates the rest. */
@@ -15,12 +15,15 @@ const POOLED_MUTATIONS = 2;
 /** Longer operations give a large collection, whose event contains all of them. */
 const LARGE_REPLACEMENT_BYTES = 64 * 1024;
 const UNUSED = -1;
+/** The value of a key that does not exist. It has the class of other values, which keeps their reader monomorphic. */
+const NO_VALUE = new EntryView();
 
 export class KeyCollections {
   readonly writer: CollectionWriter;
   private readonly admission: MutationAdmission;
   private readonly fieldExpiry: FieldExpiry;
-  private readonly opened = new OpenCollections();
+  private readonly scope: OperationScope;
+  private openCount = 0;
   private readonly mutations = Array.from({ length: POOLED_MUTATIONS }, () => new KeyMutation());
   private mutationCount = 0;
   /** The reply's length when the operation first used a collection. */
@@ -30,6 +33,7 @@ export class KeyCollections {
     private readonly parts: KeyWriterParts,
     private readonly reply: ReplyWriter,
   ) {
+    this.scope = parts.scope;
     this.writer = new CollectionWriter(parts);
     this.fieldExpiry = new FieldExpiry(parts.scope, parts.admission, this.writer);
     this.admission = new MutationAdmission(parts.scope, parts.admission, parts.events, parts.pressured);
@@ -42,20 +46,21 @@ export class KeyCollections {
 
   /** Opens the entry of a key argument. Returns undefined if it has another type. */
   open(keyIndex: number, ref: EntryRef, type: CollectionType): Collection | undefined {
-    const { scope } = this.parts;
     this.use();
-    if (!this.read(ref)) return this.opened.open(scope.store.engine.collections, type, undefined);
-    if (scope.entry.type !== type) return undefined;
-    if (this.fieldExpiry.isDue(scope.entry)) return this.openExpiring(keyIndex);
-    return this.opened.open(scope.store.engine.collections, type, scope.entry);
+    return this.openEntry(keyIndex, this.read(ref, this.scope.entry), type);
+  }
+
+  /** Like {@link open}, for the result of `KeyLookup.forWrite`. A mutation of the key need not read the entry again. */
+  openForWrite(keyIndex: number, ref: EntryRef, type: CollectionType): Collection | undefined {
+    this.use();
+    this.writer.openIndex = keyIndex;
+    return this.openEntry(keyIndex, this.read(ref, this.writer.old), type);
   }
 
   /** Removes some of the expired fields of a key argument. Returns whether more are left. */
   expireFields(keyIndex: number): boolean {
-    const { entry } = this.parts.scope;
-    return (
-      this.read(this.find(keyIndex)) && this.fieldExpiry.isDue(entry) && this.fieldExpiry.remove(keyIndex, entry) > 0
-    );
+    const entry = this.find(keyIndex);
+    return this.fieldExpiry.isDue(entry) && this.fieldExpiry.remove(keyIndex, entry) > 0;
   }
 
   begin(keyIndex: number, type: CollectionType, isReplacing: boolean, expiresAtMs: number): Mutation {
@@ -88,27 +93,33 @@ export class KeyCollections {
     return admission.refuseForTransaction();
   }
 
-  private openExpiring(keyIndex: number): Collection {
-    const { scope } = this.parts;
+  private openEntry(keyIndex: number, entry: EntryView, type: CollectionType): Collection | undefined {
+    if (entry !== NO_VALUE && entry.type !== type) return undefined;
+    if (this.fieldExpiry.isDue(entry)) return this.openExpiring(keyIndex, entry);
+    return this.scope.store.engine.collections.open(this.openCount++, type, entry);
+  }
+
+  private openExpiring(keyIndex: number, entry: EntryView): Collection {
+    const { scope } = this;
     const isPrimary = scope.ownership.isServing(scope.partitionOf(keyIndex));
     // The reply of a replica is discarded, and the primary serves the read.
     if (!isPrimary) scope.hasMetExpired = true;
-    const leftCount = isPrimary ? this.fieldExpiry.remove(keyIndex, scope.entry) : 0;
-    const entry = this.read(this.find(keyIndex)) ? scope.entry : undefined;
-    const hash = this.opened.open(scope.store.engine.collections, VALUE_TYPE.HASH, entry);
+    const leftCount = isPrimary ? this.fieldExpiry.remove(keyIndex, entry) : 0;
+    const hash = scope.store.engine.collections.open(this.openCount++, VALUE_TYPE.HASH, this.find(keyIndex));
     return leftCount === 0 ? hash : new UnexpiredFields(hash, leftCount, scope.nowMs);
   }
 
-  private find(keyIndex: number): EntryRef {
+  /** Reads the live entry of a key argument into the scope's view. */
+  private find(keyIndex: number): EntryView {
     const { scope, lookup } = this.parts;
-    return lookup.findLive(scope.partitionOf(keyIndex), keyIndex, scope.database);
+    return this.read(lookup.findLive(scope.partitionOf(keyIndex), keyIndex, scope.database), scope.entry);
   }
 
-  /** Reads an entry into the scope's view. Returns false for ABSENT. */
-  private read(ref: EntryRef): boolean {
-    const { store, entry } = this.parts.scope;
-    if (ref !== ABSENT) store.read(ref, entry);
-    return ref !== ABSENT;
+  /** Returns the view, or NO_VALUE for ABSENT. */
+  private read(ref: EntryRef, view: EntryView): EntryView {
+    if (ref === ABSENT) return NO_VALUE;
+    this.scope.store.read(ref, view);
+    return view;
   }
 
   private write(mutation: KeyMutation): boolean {
@@ -121,6 +132,7 @@ export class KeyCollections {
     if (this.replyAt !== UNUSED) return;
     this.replyAt = this.reply.length;
     this.mutationCount = 0;
-    this.opened.reset();
+    this.openCount = 0;
+    this.writer.openIndex = 0;
   }
 }

@@ -6,6 +6,8 @@ import { assert, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 const NO_BYTES = new Uint8Array(0);
 const EXPIRY_CELL_BYTES = 12;
 
+export const KEEP_HINT = -1;
+
 export class KeyMutation implements Mutation {
   readonly operations = new OperationWriter();
   keyIndex = 0;
@@ -23,6 +25,8 @@ export class KeyMutation implements Mutation {
   mayGrow = true;
   staysLarge = false;
   isWatched = true;
+  /** The collection's new hint, or KEEP_HINT. */
+  hint: number = KEEP_HINT;
   /** Whether the mutation removes expired fields, which no client has asked for. */
   isExpiry = false;
   added = 0;
@@ -42,6 +46,7 @@ export class KeyMutation implements Mutation {
     this.mayGrow = true;
     this.staysLarge = false;
     this.isWatched = true;
+    this.hint = KEEP_HINT;
     this.isExpiry = false;
     this.isNamed = false;
     this.nameCount = 0;
@@ -116,6 +121,11 @@ export class KeyMutation implements Mutation {
 
   keepLarge(): void {
     this.staysLarge = true;
+  }
+
+  setHint(hint: number): void {
+    assert((hint & 0xff) === hint, 'a hint is one byte');
+    this.hint = hint;
   }
 
   assumeNoGrowth(): void {

@@ -190,7 +190,7 @@ export class StorageKeyspace implements Keyspace {
   }
 
   writeCollection(keyIndex: number, type: CollectionType): Collection | undefined {
-    return this.collections.open(keyIndex, this.keys.forWrite(keyIndex), type);
+    return this.collections.openForWrite(keyIndex, this.keys.forWrite(keyIndex), type);
   }
 
   viewCollection(keyIndex: number, ref: EntryRef, type: CollectionType): Collection | undefined {

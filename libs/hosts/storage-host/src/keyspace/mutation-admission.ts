@@ -28,10 +28,11 @@ export class MutationAdmission {
 
   /** Admits a mutation and those linked to it. Returns false if the error reply has been written or the operation must run again. */
   admit(first: KeyMutation): boolean {
+    let mostBytes = 0;
     for (let mutation: KeyMutation | undefined = first; mutation !== undefined; mutation = mutation.next) {
       if (!this.isAllowed(mutation)) return false;
+      mostBytes += this.bytesOf(mutation, ANY_ELEMENT_COUNT);
     }
-    const mostBytes = this.totalBytes(first, undefined);
     return mostBytes === 0 || this.scope.store.hasCapacityFor(mostBytes) || this.freeMemory(first);
   }
 
@@ -57,11 +58,11 @@ export class MutationAdmission {
   }
 
   /** Entries of one partition share their pages, so the number of partitions bounds how often the grain counts. */
-  private totalBytes(first: KeyMutation, elementCounts: readonly number[] | undefined): number {
+  private totalBytes(first: KeyMutation, elementCounts: readonly number[]): number {
     let total = 0;
     let nth = 0;
     for (let mutation: KeyMutation | undefined = first; mutation !== undefined; mutation = mutation.next, nth++) {
-      const bytes = this.bytesOf(mutation, elementCounts?.[nth] ?? ANY_ELEMENT_COUNT);
+      const bytes = this.bytesOf(mutation, elementCounts[nth]);
       total += bytes > 0 && nth > this.scope.ownership.partitionCount ? bytes - GRAIN_BYTES : bytes;
     }
     return total;

@@ -6,6 +6,7 @@ import type { Collection, Element } from '#libs/commands';
 
 export class UnexpiredFields implements Collection {
   readonly isLarge = true;
+  readonly hint = 0;
   readonly count: number;
   /** The rank in the whole hash of each unexpired field. Built at the first use. */
   private ranks: Uint32Array | undefined;
