@@ -326,8 +326,8 @@ export class EventReader {
 
   /** Positions the reader before the first record of the range. */
   open(buffer: Uint8Array, offset = 0, length = buffer.length - offset): void {
+    if (buffer !== this.buffer) this.view = new DataView(buffer.buffer, buffer.byteOffset, buffer.byteLength);
     this.buffer = buffer;
-    this.view = new DataView(buffer.buffer, buffer.byteOffset, buffer.byteLength);
     this.next = offset;
     this.end = offset + length;
   }

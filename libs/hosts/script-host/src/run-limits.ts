@@ -58,8 +58,8 @@ export class RunDeadline {
 
   constructor(private readonly clock: Clock) {}
 
-  begin(runMs: number): void {
-    this.atMs = this.clock.monotonicMs() + runMs;
+  begin(runMs: number, nowMs = this.clock.monotonicMs()): void {
+    this.atMs = nowMs + runMs;
     this.overtimeMs = OVERTIME_SHARE * runMs;
   }
 

@@ -24,7 +24,7 @@ import {
   type ScriptFlag,
 } from '#libs/foundation/kernel';
 import type { ScriptCode, ScriptKind } from '#libs/foundation/ports';
-import type { ScriptItem, TransactionItem } from '#libs/protocol/wire';
+import type { ReceivedItem, ScriptItem, TransactionItem } from '#libs/protocol/wire';
 import { encodeRights } from './caller-rights.js';
 
 /** The index of the first key in a request of EVAL, EVALSHA or FCALL. */
@@ -255,7 +255,7 @@ export function withSources(items: readonly TransactionItem[]): TransactionItem[
 }
 
 /** Returns the source with this SHA1, if one of the items has it. Throws DecodeError. */
-export function sourceAmong(items: readonly TransactionItem[], sha: string): Uint8Array | undefined {
+export function sourceAmong(items: readonly ReceivedItem[], sha: string): Uint8Array | undefined {
   for (const item of items) {
     if (item.kind !== 'script' || (item.call[AT.callFlags] & CALL_FLAGS.omitsSource) !== 0) continue;
     READER.open(item.call);

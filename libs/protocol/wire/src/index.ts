@@ -130,6 +130,8 @@ export {
   type ExportItem,
   markTicket,
   readTransactionRequest,
+  type ReceivedCommand,
+  type ReceivedItem,
   type Ticket,
   type TicketMode,
   type RunRequest,

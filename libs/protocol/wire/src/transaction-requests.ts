@@ -79,6 +79,15 @@ export interface WatchItem {
 
 export type TransactionItem = CommandItem | ScriptItem | ExportItem | WatchItem;
 
+/** A {@link CommandItem} as a node reads it. The command is a range of the operation's buffer, which saves a view per item. */
+export interface ReceivedCommand extends Omit<CommandItem, 'command'> {
+  readonly buffer: Uint8Array;
+  readonly offset: number;
+  readonly length: number;
+}
+
+export type ReceivedItem = ReceivedCommand | ScriptItem | ExportItem | WatchItem;
+
 /** A step of a transaction that spans partitions. */
 export interface DraftStep {
   /** Identifies one attempt of the transaction in the whole cluster. Latin-1 text of at most 255 characters. */
@@ -106,15 +115,15 @@ export interface Ticket {
   readonly mode: TicketMode;
 }
 
-export interface ExecuteRequest {
+export interface ExecuteRequest<Item = TransactionItem> {
   readonly ticket?: Ticket | undefined;
   readonly kind: 'execute';
   /** The items may use every partition. Only a standalone gateway sets this. */
   readonly spansAll: boolean;
-  readonly items: readonly TransactionItem[];
+  readonly items: readonly Item[];
 }
 
-export interface RunRequest extends DraftStep {
+export interface RunRequest<Item = TransactionItem> extends DraftStep {
   readonly kind: 'run';
   /** The start of the transaction's first attempt, in whole Unix milliseconds. The older transaction may wait for a lock. */
   readonly startedAtMs: number;
@@ -125,12 +134,12 @@ export interface RunRequest extends DraftStep {
    * locks. This applies even if the request then fails, and repeating it changes nothing. Needs feature level 4.
    */
   readonly keptCommands?: number | undefined;
-  readonly items: readonly TransactionItem[];
+  readonly items: readonly Item[];
 }
 
-export type TransactionRequest =
-  | ExecuteRequest
-  | RunRequest
+export type TransactionRequest<Item = TransactionItem> =
+  | ExecuteRequest<Item>
+  | RunRequest<Item>
   | (DraftStep & { readonly kind: 'release' })
   | (DraftStep & { readonly kind: 'prepare'; readonly home: number })
   | (DraftStep & {
@@ -142,7 +151,7 @@ export type TransactionRequest =
   | { readonly kind: 'outcome'; readonly id: string }
   | { readonly kind: 'forget'; readonly id: string }
   | { readonly kind: 'watch'; readonly database: number; readonly keys: readonly Uint8Array[] }
-  | { readonly kind: 'unwatch'; readonly items: readonly TransactionItem[] };
+  | { readonly kind: 'unwatch'; readonly items: readonly Item[] };
 
 /** The position of a name is its code. */
 const REQUEST_KINDS = [
@@ -158,6 +167,7 @@ const REQUEST_KINDS = [
   'unwatch',
 ] as const satisfies readonly TransactionRequest['kind'][];
 const ITEM_KINDS = ['command', 'script', 'export', 'watch'] as const satisfies readonly TransactionItem['kind'][];
+const ITEM_HEADER_BYTES = 7;
 const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2 } as const;
 const ITEM_FLAGS = { resp3: 1, silent: 2, imports: 4, allowsOom: 8, repliesOom: 16, inScript: 32 } as const;
 
@@ -205,14 +215,18 @@ export function writeTransactionRequest(out: ByteWriter, request: TransactionReq
 }
 
 /** Parses what follows {@link TRANSACTION_COMMAND}. The result refers to `buffer`. Throws DecodeError. */
-export function readTransactionRequest(buffer: Uint8Array, offset: number, length: number): TransactionRequest {
+export function readTransactionRequest(
+  buffer: Uint8Array,
+  offset: number,
+  length: number,
+): TransactionRequest<ReceivedItem> {
   const reader = new ByteReader(buffer, offset, length);
   const request = readRequest(reader);
   if (reader.remaining > 0) throw new DecodeError('bytes after a transaction request');
   return request;
 }
 
-function readRequest(reader: ByteReader): TransactionRequest {
+function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
   const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[reader.u8()];
   switch (kind) {
     case 'execute':
@@ -305,33 +319,37 @@ function flagsOf(item: TransactionItem): number {
   );
 }
 
-function readItems(reader: ByteReader): TransactionItem[] {
-  const items: TransactionItem[] = [];
-  for (let left = reader.u32(); left > 0; left--) items.push(readItem(reader));
+function readItems(reader: ByteReader): ReceivedItem[] {
+  const count = reader.u32();
+  if (count * ITEM_HEADER_BYTES > reader.remaining) throw new DecodeError('truncated message');
+  const items = new Array<ReceivedItem>(count);
+  for (let i = 0; i < count; i++) items[i] = readItem(reader);
   return items;
 }
 
-function readItem(reader: ByteReader): TransactionItem {
+function readItem(reader: ByteReader): ReceivedItem {
   const kind: TransactionItem['kind'] | undefined = ITEM_KINDS[reader.u8()];
   const database = reader.u8();
   const flags = reader.u8();
   const isResp3 = (flags & ITEM_FLAGS.resp3) !== 0;
-  const bytes = readString(reader);
   switch (kind) {
     case 'command': {
+      const { buffer } = reader;
+      const length = reader.u32();
+      const offset = reader.skip(length);
       const imports = (flags & ITEM_FLAGS.imports) === 0 ? undefined : readStrings(reader);
       const isSilent = (flags & ITEM_FLAGS.silent) !== 0;
       const allowsOom = (flags & ITEM_FLAGS.allowsOom) !== 0;
       const repliesOom = (flags & ITEM_FLAGS.repliesOom) !== 0;
       const isInScript = (flags & ITEM_FLAGS.inScript) !== 0;
-      return { kind, database, isResp3, command: bytes, isSilent, allowsOom, repliesOom, isInScript, imports };
+      return { kind, database, isResp3, buffer, offset, length, isSilent, allowsOom, repliesOom, isInScript, imports };
     }
     case 'script':
-      return { kind, database, isResp3, call: bytes };
+      return { kind, database, isResp3, call: readString(reader) };
     case 'export':
-      return { kind, database, key: bytes };
+      return { kind, database, key: readString(reader) };
     case 'watch':
-      return { kind, database, key: bytes, token: readText(reader) };
+      return { kind, database, key: readString(reader), token: readText(reader) };
     default:
       kind satisfies undefined;
       throw new DecodeError('transaction item of an unknown kind');

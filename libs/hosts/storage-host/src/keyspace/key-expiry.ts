@@ -20,7 +20,7 @@ export class KeyExpiry {
     const expiry = store.ttlRules.atMost(expiresAtMs, store.engine.times.createdAtMs(partition, ref) || nowMs);
     const offset = request.offsets[keyIndex];
     const length = request.lengths[keyIndex];
-    this.scope.beforeChange(partition, database, keyIndex);
+    this.scope.beforeChange(partition, database, keyIndex, ref);
     const isSet = this.writer.set(store, partition, ref, expiry, nowMs, database, request.buffer, offset, length);
     if (!isSet) return this.admission.refuseExpiry();
     this.admission.hasChanged = true;

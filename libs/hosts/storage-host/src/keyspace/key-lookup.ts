@@ -56,6 +56,11 @@ export class KeyLookup {
     return keyIndex === scope.foundIndex && keyIndex > 0 && scope.store.engine.revision === this.foundRevision;
   }
 
+  /** Returns the live entry that {@link forWrite} has found, while that result is valid. */
+  known(keyIndex: number): EntryRef | undefined {
+    return this.isFound(keyIndex) && this.foundRef !== ABSENT ? this.foundRef : undefined;
+  }
+
   /** Like {@link findLive} in the connection's database, but reuses the result of {@link forWrite} while it is valid. */
   findAgain(partition: number, keyIndex: number): EntryRef {
     return this.isFound(keyIndex) ? this.foundRef : this.findLive(partition, keyIndex, this.scope.database);

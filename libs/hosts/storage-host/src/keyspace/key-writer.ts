@@ -175,7 +175,8 @@ export class KeyWriter {
     expiresAtMs: number,
   ): boolean {
     const { store } = this.scope;
-    this.scope.beforeChange(partition, database, keyIndex);
+    const isKnown = store.journal !== undefined && database === this.scope.database;
+    this.scope.beforeChange(partition, database, keyIndex, isKnown ? this.lookup.known(keyIndex) : undefined);
     if (!store.isNoted) {
       return this.recordAndApply(partition, database, type, keyIndex, value, offset, length, expiresAtMs);
     }

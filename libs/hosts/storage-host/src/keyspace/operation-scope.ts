@@ -1,5 +1,5 @@
 import { type Request, requestOfWords } from '#libs/commands';
-import { EntryView } from '#libs/data/engine';
+import { type EntryRef, EntryView } from '#libs/data/engine';
 import { assert, errorText } from '#libs/foundation/kernel';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -92,9 +92,16 @@ export class OperationScope {
   }
 
   /** Saves the entry of a key argument before it changes, if a transaction or a backup is running. */
-  beforeChange(partition: number, database: number, keyIndex: number): void {
+  beforeChange(partition: number, database: number, keyIndex: number, found?: EntryRef): void {
     const { store, request } = this;
-    store.beforeChange(partition, database, request.buffer, request.offsets[keyIndex], request.lengths[keyIndex]);
+    store.beforeChange(
+      partition,
+      database,
+      request.buffer,
+      request.offsets[keyIndex],
+      request.lengths[keyIndex],
+      found,
+    );
   }
 
   /** Returns the partition of a key argument. The key is hashed only if the operation spans several partitions. */

@@ -397,10 +397,11 @@ export class OperationExecutor implements StorageContext {
     const request = readTransactionRequest(buffer, commandOffset + scannedBytes, commandLength - scannedBytes);
     const runsCommands = request.kind === 'execute' || request.kind === 'run';
     if (runsCommands && budget.mayDefer(call) && !budget.allows(call, TRANSACTION_REPLY_BYTES)) return 'deferred';
+    const startedMs = this.clock.monotonicMs();
     // Only an operation of a flow can be deferred.
-    if (runsCommands && this.pacer.mustPause(this.clock.monotonicMs()) && call.flowId !== 0) return 'deferred';
+    if (runsCommands && this.pacer.mustPause(startedMs) && call.flowId !== 0) return 'deferred';
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, partition);
-    const site = { store, partition, nowMs: this.nowMs, handlers: this, gatewayId: budget.gatewayId };
+    const site = { store, partition, nowMs: this.nowMs, startedMs, handlers: this, gatewayId: budget.gatewayId };
     const tracker = call.tracker();
     try {
       const interruption =

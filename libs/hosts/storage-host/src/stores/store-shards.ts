@@ -161,10 +161,17 @@ export class StoreShards {
     }
   }
 
-  /** A primary calls this before it stores, changes or removes a key's entry. It moves no entry. */
-  beforeChange(partition: number, database: number, key: Uint8Array, offset: number, length: number): void {
+  /** A primary calls this before it stores, changes or removes a key's entry. It moves no entry. `found` is the entry, if it is known. */
+  beforeChange(
+    partition: number,
+    database: number,
+    key: Uint8Array,
+    offset: number,
+    length: number,
+    found?: EntryRef,
+  ): void {
     this.saveForCuts(partition, database, key, offset, length);
-    this.journal?.save(this, partition, database, key, offset, length);
+    this.journal?.save(this, partition, database, key, offset, length, found);
   }
 
   /** The part of {@link beforeChange} for a change that no transaction undoes, or that the journal saves in another way. */

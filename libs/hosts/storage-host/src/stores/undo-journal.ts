@@ -2,7 +2,7 @@
  * Saves entries before a transaction changes them, so that it can be undone within the same turn. Checkpoints, replicas
  * and other operations run only between turns, so they never see a change that is undone.
  *
- * A short entry is copied before each change. A large collection is frozen and a large value is pinned, once per
+ * A short entry is copied before each change, unless the previous change was to the same key. A large collection is frozen and a large value is pinned, once per
  * transaction, so the cost does not depend on their size. Undoing restores the images from the last to the first.
  */
 import {
@@ -16,7 +16,7 @@ import {
   type StoreEngine,
 } from '#libs/data/engine';
 import { bodyWithRange } from '#libs/data/events';
-import { assert, BOUNDS, ByteWriter, latin1Text } from '#libs/foundation/kernel';
+import { assert, BOUNDS, ByteWriter, equalBytes, latin1Text } from '#libs/foundation/kernel';
 import type { FilteredEngine } from './filtered-engine.js';
 
 /** A longer entry is saved only before its first change. */
@@ -27,8 +27,17 @@ interface JournaledStore {
   readonly entries: FilteredEngine;
 }
 
+/** The journal reuses this many images. */
+const KEPT_IMAGES = 256;
+
 /** The state of a key before a change. */
 class Image {
+  kind: 'absent' | 'entry' | 'range' = 'absent';
+  partition = 0;
+  database = 0;
+  /** The location in the journal's buffer of the body of an `entry`, and otherwise of the key. */
+  offset = 0;
+  length = 0;
   /** For a large collection, the view that replaces the root record at the end of the saved body. */
   frozen: FrozenCollection | undefined = undefined;
   /** A large body or a range of a string, which is not in the journal's buffer. */
@@ -38,22 +47,17 @@ class Image {
   version = 0;
   createdAtMs = 0;
   modifiedAtMs = 0;
-
-  /** `offset` and `length` locate the body of an `entry`, and otherwise the key, in the journal's buffer. */
-  constructor(
-    readonly kind: 'absent' | 'entry' | 'range',
-    readonly partition: number,
-    readonly database: number,
-    readonly offset: number,
-    readonly length: number,
-  ) {}
 }
 
 export class UndoJournal {
   /** False for a transaction that is never undone. The journal then saves nothing. */
   isRecording = true;
-  private readonly saved = new ByteWriter();
-  private images: Image[] = [];
+  private readonly saved = new ByteWriter(SHORT_ENTRY_BYTES);
+  private readonly images: Image[] = [];
+  private count = 0;
+  /** The location in the buffer of the last image's key. The length is -1 unless that image is a plain copy of the key's state. */
+  private lastKeyOffset = 0;
+  private lastKeyLength = -1;
   /** The keys whose long entry or large collection has been saved. */
   private readonly longKeys = new Set<string>();
   private readonly entry = new EntryView();
@@ -64,7 +68,7 @@ export class UndoJournal {
     return this.saved.length;
   }
 
-  /** Call this before the key's entry is stored, changed or removed. It moves no entry. */
+  /** Call this before the key's entry is stored, changed or removed. It moves no entry. `found` saves the lookup. */
   save(
     { engine }: JournaledStore,
     partition: number,
@@ -72,26 +76,31 @@ export class UndoJournal {
     key: Uint8Array,
     keyOffset: number,
     keyLength: number,
+    found?: EntryRef,
   ): void {
-    if (!this.isRecording) return;
+    if (!this.isRecording || this.isLastSaved(partition, database, key, keyOffset, keyLength)) return;
     const { entry, saved } = this;
-    const ref = engine.find(partition, database, key, keyOffset, keyLength);
+    const ref = found ?? engine.find(partition, database, key, keyOffset, keyLength);
     if (ref === ABSENT) {
-      this.images.push(new Image('absent', partition, database, saved.length, keyLength));
+      this.add('absent', partition, database, keyLength);
+      this.noteKey(saved.length, keyLength);
       return saved.bytes(key, keyOffset, keyLength);
     }
     engine.read(ref, entry);
     const { buffer, bodyOffset, bodyLength } = entry;
     const isRoot = isCollectionRoot(buffer, entry);
     if ((isRoot || bodyLength > SHORT_ENTRY_BYTES) && !this.isFirstSave()) return;
-    const image = this.add(engine, ref, new Image('entry', partition, database, saved.length, bodyLength));
+    const image = this.addEntry(engine, ref, this.add('entry', partition, database, bodyLength));
     if (bodyLength >= BOUNDS.largeBytes && engine.share(ref)) {
       image.bytes = buffer.subarray(bodyOffset, bodyOffset + bodyLength);
-    } else saved.bytes(buffer, bodyOffset, bodyLength);
+    } else {
+      if (!isRoot) this.noteKey(saved.length + entry.keyOffset - bodyOffset, keyLength);
+      saved.bytes(buffer, bodyOffset, bodyLength);
+    }
     if (!isRoot) return;
     image.frozen = engine.collections.freeze(entry);
     if (image.frozen !== undefined) return;
-    this.images.pop();
+    this.count--;
     throw new RangeError('no memory to save a collection before a transaction changes it');
   }
 
@@ -102,7 +111,7 @@ export class UndoJournal {
     engine.read(ref, entry);
     if (this.longKeys.has(this.keyName())) return;
     const { database, buffer, keyOffset, keyLength, valueOffset } = entry;
-    const image = this.add(engine, ref, new Image('range', partition, database, saved.length, keyLength));
+    const image = this.addEntry(engine, ref, this.add('range', partition, database, keyLength));
     saved.bytes(buffer, keyOffset, keyLength);
     image.start = start;
     image.bytes = buffer.slice(valueOffset + start, valueOffset + start + length);
@@ -112,7 +121,7 @@ export class UndoJournal {
   undo(store: JournaledStore, nowMs: number): void {
     const { images } = this;
     try {
-      for (let i = images.length - 1; i >= 0; i--) this.restore(store, images[i], nowMs);
+      for (let i = this.count - 1; i >= 0; i--) this.restore(store, images[i], nowMs);
     } finally {
       this.clear();
     }
@@ -120,9 +129,16 @@ export class UndoJournal {
 
   /** Keeps the changes. */
   clear(): void {
-    if (this.images.length === 0) return;
-    for (const { frozen } of this.images) frozen?.release();
-    this.images = [];
+    const { images, count } = this;
+    if (count === 0) return;
+    for (let i = 0; i < count; i++) {
+      const image = images[i];
+      image.frozen?.release();
+      image.frozen = image.bytes = undefined;
+    }
+    if (count > KEPT_IMAGES) images.length = KEPT_IMAGES;
+    this.count = 0;
+    this.lastKeyLength = -1;
     if (this.longKeys.size > 0) this.longKeys.clear();
     this.saved.reset();
   }
@@ -138,11 +154,37 @@ export class UndoJournal {
     return `${database}/${latin1Text(buffer, keyOffset, keyLength)}`;
   }
 
-  private add({ times }: StoreEngine, ref: EntryRef, image: Image): Image {
+  /** Whether the last image restores this key, so that it also undoes another change. */
+  private isLastSaved(partition: number, database: number, key: Uint8Array, offset: number, length: number): boolean {
+    if (length !== this.lastKeyLength) return false;
+    const last = this.images[this.count - 1];
+    if (last.partition !== partition || last.database !== database) return false;
+    return equalBytes(key, offset, this.saved.buffer, this.lastKeyOffset, length);
+  }
+
+  private noteKey(offset: number, length: number): void {
+    this.lastKeyOffset = offset;
+    this.lastKeyLength = length;
+  }
+
+  /** The image's bytes must be the next ones in the buffer. */
+  private add(kind: Image['kind'], partition: number, database: number, length: number): Image {
+    const { images } = this;
+    if (this.count === images.length) images.push(new Image());
+    const image = images[this.count++];
+    image.kind = kind;
+    image.partition = partition;
+    image.database = database;
+    image.offset = this.saved.length;
+    image.length = length;
+    this.lastKeyLength = -1;
+    return image;
+  }
+
+  private addEntry({ times }: StoreEngine, ref: EntryRef, image: Image): Image {
     image.version = this.entry.version;
     image.createdAtMs = times.createdAtMs(image.partition, ref);
     image.modifiedAtMs = times.modifiedAtMs(image.partition, ref);
-    this.images.push(image);
     return image;
   }
 

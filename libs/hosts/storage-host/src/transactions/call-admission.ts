@@ -17,7 +17,7 @@ import {
 import { EntryView } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
 import { DATABASE_COUNT, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import type { RunRequest } from '#libs/protocol/wire';
+import type { ReceivedItem, RunRequest } from '#libs/protocol/wire';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
@@ -37,7 +37,7 @@ export interface CallSite {
   readonly store: StoreShards;
   readonly nowMs: number;
   /** The request, if the command runs on a draft. */
-  readonly step: RunRequest | undefined;
+  readonly step: RunRequest<ReceivedItem> | undefined;
 }
 
 export interface TransactionSite extends CallSite {
@@ -204,7 +204,7 @@ export class CallAdmission {
    */
   private yieldToWaiting(
     { definition, transactions }: StoreShards,
-    { startedAtMs }: RunRequest,
+    { startedAtMs }: RunRequest<ReceivedItem>,
     database: number,
     key: string,
   ): Interruption | undefined {
@@ -251,7 +251,7 @@ export function partitionRefusal(site: TransactionSite, partition: number): Inte
   return site.ownership.isServing(partition) ? undefined : withError('TRY_AGAIN');
 }
 
-function mayWait({ holdsNoLocks, startedAtMs, id }: RunRequest, holder: LockHolder): boolean {
+function mayWait({ holdsNoLocks, startedAtMs, id }: RunRequest<ReceivedItem>, holder: LockHolder): boolean {
   if (holdsNoLocks || holder.stage === 'prepared') return true;
   return startedAtMs === holder.startedAtMs ? id < holder.id : startedAtMs < holder.startedAtMs;
 }

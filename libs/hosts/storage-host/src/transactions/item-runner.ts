@@ -27,7 +27,7 @@ import {
   sourceAmong,
 } from '#libs/hosts/script-host';
 import type { ReplyWriter, RequestScanner, RespVersion } from '#libs/protocol/resp';
-import type { CommandItem, ExportItem, ScriptItem, TransactionItem } from '#libs/protocol/wire';
+import type { ReceivedCommand, ExportItem, ScriptItem, ReceivedItem } from '#libs/protocol/wire';
 import type { TransactionOptions } from '../context/options.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import { keyName } from '../stores/key-name.js';
@@ -66,6 +66,8 @@ export interface ItemRunnerParts {
 export interface ItemRun extends TransactionSite {
   readonly handlers: CommandHandlers;
   readonly gatewayId: string;
+  /** The monotonic time from which the time limit counts. */
+  readonly startedMs: number;
   /** The store had no free memory at the start, and none could be freed. */
   readonly isOutOfMemory: boolean;
 }
@@ -76,7 +78,7 @@ export class ItemRunner implements ScriptEnvironment {
   maxSteps: number | undefined = undefined;
   private run!: ItemRun;
   private readonly deadline: RunDeadline;
-  private items: readonly TransactionItem[] = [];
+  private items: readonly ReceivedItem[] = [];
   private repliesAt = 0;
   private readonly keys = new KeyIndexes();
   /** The current script, and what has made it stop. */
@@ -97,18 +99,19 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   /** Returns undefined if all items have run. Calls back after each item that has a reply. Throws DecodeError. */
-  runAll(run: ItemRun, items: readonly TransactionItem[], onReplied?: () => void): Interruption | undefined {
+  runAll(run: ItemRun, items: readonly ReceivedItem[], onReplied?: () => void): Interruption | undefined {
     const { options, workspace } = this.parts;
     const limits = runLimits(options, this.parts.featureLevel());
     this.run = run;
     this.items = items;
-    this.deadline.begin(limits.runMs);
+    this.deadline.begin(limits.runMs, run.startedMs);
     this.maxSteps = limits.maxSteps;
     this.repliesAt = this.parts.reply.length;
-    this.commandsAfterCommit.reset();
-    for (const item of items) {
+    if (this.afterCommitBytes > 0) this.commandsAfterCommit.reset();
+    for (let i = 0; i < items.length; i++) {
+      const item = items[i];
       const replyAt = this.parts.reply.length;
-      const interruption = this.checkTime() ?? this.runItem(item) ?? this.checkSize();
+      const interruption = (i > 0 ? this.checkTime() : undefined) ?? this.runItem(item) ?? this.checkSize();
       if (interruption === undefined) {
         if (item.kind !== 'watch') onReplied?.();
         continue;
@@ -121,23 +124,28 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   /** Whether the items have a command that changes whole shards, and no script that could make undoing it necessary. */
-  isBulkChange(items: readonly TransactionItem[]): boolean {
-    if (items.some(({ kind }) => kind === 'script')) return false;
-    return items.some((item) => item.kind === 'command' && changesShards(this.open(item)));
+  isBulkChange(items: readonly ReceivedItem[]): boolean {
+    let isBulk = false;
+    for (let i = 0; i < items.length; i++) {
+      const item = items[i];
+      if (item.kind === 'script') return false;
+      isBulk ||= item.kind === 'command' && changesShards(this.open(item));
+    }
+    return isBulk;
   }
 
   /** Whether the items have a command that a full store refuses. */
-  needsMemory(items: readonly TransactionItem[]): boolean {
+  needsMemory(items: readonly ReceivedItem[]): boolean {
     return items.some((item) => item.kind === 'command' && this.open(item).flags.includes('denyoom'));
   }
 
   /** Whether a full store refuses the whole request. */
-  failsForMemory(run: ItemRun, items: readonly TransactionItem[]): boolean {
+  failsForMemory(run: ItemRun, items: readonly ReceivedItem[]): boolean {
     return items.some((item) => item.kind === 'command' && item.repliesOom !== true && this.refusesItem(run, item));
   }
 
   /** Admits the keys of all commands in advance, for a transaction that cannot be undone. */
-  admitAll(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+  admitAll(run: ItemRun, items: readonly ReceivedItem[]): Interruption | undefined {
     this.run = run;
     for (const item of items) {
       if (item.kind !== 'command') continue;
@@ -148,12 +156,12 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   /** Returns the names of the keys that the items declare. */
-  keyNames(storeId: number, items: readonly TransactionItem[]): string[] {
+  keyNames(storeId: number, items: readonly ReceivedItem[]): string[] {
     return items.flatMap((item) => this.keysOf(item).map((key) => keyName(storeId, item.database, key, 0, key.length)));
   }
 
   /** Returns the keys that commands and exports use, or `all` if they may use keys that they do not name. */
-  usedKeys(items: readonly TransactionItem[]): Uint8Array[] | 'all' {
+  usedKeys(items: readonly ReceivedItem[]): Uint8Array[] | 'all' {
     const { scanner } = this.parts;
     const keys: Uint8Array[] = [];
     for (const item of items) {
@@ -165,7 +173,7 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   /** Loads the declared keys of a transaction on a tiered store. Only those in the first item's database are loaded together. */
-  preload(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+  preload(run: ItemRun, items: readonly ReceivedItem[]): Interruption | undefined {
     if (run.store.tier === undefined || items.length === 0) return undefined;
     const [{ database }] = items;
     const keys = items.filter((item) => item.database === database).flatMap((item) => this.keysOf(item));
@@ -221,7 +229,7 @@ export class ItemRunner implements ScriptEnvironment {
     if (commandsAfterCommit.length <= this.parts.options.maxBytes) commandsAfterCommit.bytes(command);
   }
 
-  private runItem(item: TransactionItem): Interruption | undefined {
+  private runItem(item: ReceivedItem): Interruption | undefined {
     switch (item.kind) {
       case 'command':
         this.parts.reply.version = item.isResp3 ? 3 : 2;
@@ -239,9 +247,9 @@ export class ItemRunner implements ScriptEnvironment {
     }
   }
 
-  private open({ command: bytes }: CommandItem): StorageCommand {
+  private open({ buffer, offset, length }: ReceivedCommand): StorageCommand {
     const { scanner, commands } = this.parts;
-    const command = scanner.scan(bytes, 0, bytes.length) === bytes.length ? commands.lookup(scanner) : undefined;
+    const command = scanner.scan(buffer, offset, offset + length) === length ? commands.lookup(scanner) : undefined;
     if (command === undefined || command.route === 'gateway' || !arityMatches(command, scanner.count)) {
       throw new DecodeError('a transaction item does not hold one storage command');
     }
@@ -272,7 +280,7 @@ export class ItemRunner implements ScriptEnvironment {
     return this.parts.workspace.recordBytes === 0 && !allowsOom(this.script as ScriptItem);
   }
 
-  private refusesItem(run: ItemRun, item: CommandItem): boolean {
+  private refusesItem(run: ItemRun, item: ReceivedCommand): boolean {
     if (!run.isOutOfMemory || !this.open(item).flags.includes('denyoom')) return false;
     return item.allowsOom !== true || this.isOverHardLimit(run);
   }
@@ -285,7 +293,7 @@ export class ItemRunner implements ScriptEnvironment {
     command: StorageCommand,
     request: Request,
     database: number,
-    item: CommandItem | undefined,
+    item: ReceivedCommand | undefined,
   ): Interruption | undefined {
     const { keyspace, workspace, options } = this.parts;
     const { store, handlers } = this.run;
@@ -363,7 +371,7 @@ export class ItemRunner implements ScriptEnvironment {
     return run.store.heldBytes > options.maxBytes ? withError('TRANSACTION_TOO_LARGE') : undefined;
   }
 
-  private import({ imports }: CommandItem): Interruption | undefined {
+  private import({ imports }: ReceivedCommand): Interruption | undefined {
     if (imports === undefined) return undefined;
     const { store, partition, nowMs, step } = this.run;
     if (step === undefined) throw new DecodeError('only a draft can import keys');
@@ -407,7 +415,7 @@ export class ItemRunner implements ScriptEnvironment {
     return bytes > options.maxBytes && workspace.isReversible ? withError('TRANSACTION_TOO_LARGE') : undefined;
   }
 
-  private keysOf(item: TransactionItem): Uint8Array[] {
+  private keysOf(item: ReceivedItem): Uint8Array[] {
     if (item.kind === 'command') return this.keyArguments(this.open(item), this.parts.scanner);
     return item.kind === 'script' ? declaredKeys(item) : [item.key];
   }

@@ -5,7 +5,7 @@ import { assertNever } from '#libs/foundation/kernel';
 import type { AnnouncedSubscribers } from '#libs/hosts/cluster-member';
 import { ScriptRunner } from '#libs/hosts/script-host';
 import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
-import { type Subjects, type TransactionRequest, writeTransactionStatus } from '#libs/protocol/wire';
+import { type ReceivedItem, type Subjects, type TransactionRequest, writeTransactionStatus } from '#libs/protocol/wire';
 import type { TransactionOptions } from '../context/options.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
@@ -75,7 +75,7 @@ export class NodeTransactions {
   }
 
   /** Writes the request's reply, or returns why it has changed nothing. Throws DecodeError. */
-  handle(call: TransactionCall, request: TransactionRequest): Interruption | undefined {
+  handle(call: TransactionCall, request: TransactionRequest<ReceivedItem>): Interruption | undefined {
     const { reply } = this.parts;
     const ticket = request.kind === 'execute' || request.kind === 'commit' ? request.ticket : undefined;
     const recalled = ticket === undefined || this.replies.recall(call, ticket);
@@ -110,7 +110,7 @@ export class NodeTransactions {
     this.abandoned.tick(this.parts.keyspace.scope.ownership, nowMs, extensionMs);
   }
 
-  private dispatch(call: TransactionCall, request: TransactionRequest): Interruption | undefined {
+  private dispatch(call: TransactionCall, request: TransactionRequest<ReceivedItem>): Interruption | undefined {
     const { steps, protocol } = this;
     switch (request.kind) {
       case 'execute':

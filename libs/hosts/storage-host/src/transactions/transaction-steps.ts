@@ -12,7 +12,7 @@ import {
   type ExecuteRequest,
   type RunRequest,
   type Ticket,
-  type TransactionItem,
+  type ReceivedItem,
   type WatchItem,
 } from '#libs/protocol/wire';
 import type { TransactionOptions } from '../context/options.js';
@@ -39,6 +39,8 @@ export interface TransactionCall {
   readonly store: StoreShards;
   readonly partition: number;
   readonly nowMs: number;
+  /** The monotonic time at which the node began the request. */
+  readonly startedMs: number;
   readonly handlers: CommandHandlers;
   /** The gateway that has sent the request. */
   readonly gatewayId: string;
@@ -62,7 +64,7 @@ export class TransactionSteps {
   constructor(private readonly parts: TransactionStepsParts) {}
 
   /** Like the other requests, it either writes the reply or returns why it has changed nothing. */
-  execute(call: TransactionCall, { spansAll, items, ticket }: ExecuteRequest): Interruption | undefined {
+  execute(call: TransactionCall, { spansAll, items, ticket }: ExecuteRequest<ReceivedItem>): Interruption | undefined {
     const run = this.prepareRun(call, items, spansAll, undefined);
     const interruption =
       this.parts.items.preload(run, items) ??
@@ -78,7 +80,7 @@ export class TransactionSteps {
     };
   }
 
-  run(call: TransactionCall, step: RunRequest): Interruption | undefined {
+  run(call: TransactionCall, step: RunRequest<ReceivedItem>): Interruption | undefined {
     const { admission, options } = this.parts;
     const { store } = call;
     const draft = this.draftOf(call, step.id);
@@ -129,22 +131,26 @@ export class TransactionSteps {
     return undefined;
   }
 
-  endWatches({ definition }: StoreShards, items: readonly TransactionItem[]): void {
-    for (const item of items) if (item.kind === 'watch') this.parts.watches.end(definition.id, item);
+  endWatches({ definition }: StoreShards, items: readonly ReceivedItem[]): void {
+    for (let i = 0; i < items.length; i++) {
+      const item = items[i];
+      if (item.kind === 'watch') this.parts.watches.end(definition.id, item);
+    }
   }
 
   /** Frees memory for the items, because nothing is evicted while they run. */
   private prepareRun(
-    { store, partition, nowMs, handlers, gatewayId }: TransactionCall,
-    items: readonly TransactionItem[],
+    { store, partition, nowMs, startedMs, handlers, gatewayId }: TransactionCall,
+    items: readonly ReceivedItem[],
     spansAll: boolean,
-    step: RunRequest | undefined,
+    step: RunRequest<ReceivedItem> | undefined,
   ): ItemRun {
-    const { stores, keyspace } = this.parts;
+    const { stores, keyspace, clock } = this.parts;
     let bytes = 0;
-    for (const item of items) bytes += estimatedBytes(item);
+    for (let i = 0; i < items.length; i++) bytes += estimatedBytes(items[i]);
+    const hasCapacity = store.hasCapacityFor(bytes);
     const hasMemory =
-      store.hasCapacityFor(bytes) ||
+      hasCapacity ||
       !(items.some(({ kind }) => kind === 'script') || this.parts.items.needsMemory(items)) ||
       stores.pressured.freeMemoryForAll(store, bytes, 0, nowMs, false) === 'made';
     const { ownership } = keyspace.scope;
@@ -155,6 +161,7 @@ export class TransactionSteps {
       ownership,
       partition,
       nowMs,
+      startedMs: hasCapacity ? startedMs : clock.monotonicMs(),
       spansAll,
       step,
       handlers,
@@ -163,14 +170,15 @@ export class TransactionSteps {
     };
   }
 
-  private checkMemory(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
+  private checkMemory(run: ItemRun, items: readonly ReceivedItem[]): Interruption | undefined {
     if (!run.isOutOfMemory || !this.parts.items.failsForMemory(run, items)) return undefined;
     run.store.statistics.refusals++;
     return withError('OUT_OF_MEMORY');
   }
 
-  private checkWatches(run: ItemRun, items: readonly TransactionItem[]): Interruption | undefined {
-    for (const item of items) {
+  private checkWatches(run: ItemRun, items: readonly ReceivedItem[]): Interruption | undefined {
+    for (let i = 0; i < items.length; i++) {
+      const item = items[i];
       if (item.kind !== 'watch') continue;
       const interruption = this.parts.admission.admitKey(run, item.database, item.key);
       if (interruption !== undefined) return interruption;
@@ -184,7 +192,7 @@ export class TransactionSteps {
 
   private executeItems(
     run: ItemRun,
-    items: readonly TransactionItem[],
+    items: readonly ReceivedItem[],
     ticket: Ticket | undefined,
   ): Interruption | undefined {
     const { workspace, reply, items: runner } = this.parts;
@@ -198,7 +206,7 @@ export class TransactionSteps {
       const interruption = runner.runAll(run, items);
       if (interruption !== undefined) return interruption;
       endTransactionReply(reply, at, workspace.recordBytes > 0);
-      reply.bytes(runner.commandsAfterCommit.buffer, 0, runner.commandsAfterCommit.length);
+      if (runner.afterCommitBytes > 0) reply.bytes(runner.commandsAfterCommit.buffer, 0, runner.afterCommitBytes);
       if (ticket !== undefined && workspace.recordBytes > 0) this.parts.replies.keep(run, ticket, at, zeroCopyBytes);
       workspace.keep();
       return undefined;
@@ -208,7 +216,7 @@ export class TransactionSteps {
   }
 
   /** Applies the draft to the step's keys, runs the items on top of it, and undoes both. The new records join the draft. */
-  private extend(run: ItemRun, step: RunRequest, earlier: Draft | undefined): Interruption | undefined {
+  private extend(run: ItemRun, step: RunRequest<ReceivedItem>, earlier: Draft | undefined): Interruption | undefined {
     const { workspace, reply, admission, clock } = this.parts;
     const { store, nowMs } = run;
     const at = beginTransactionReply(reply);
@@ -234,7 +242,11 @@ export class TransactionSteps {
     }
   }
 
-  private applyDraft(store: StoreShards, draft: Draft | undefined, { items }: RunRequest): Interruption | undefined {
+  private applyDraft(
+    store: StoreShards,
+    draft: Draft | undefined,
+    { items }: RunRequest<ReceivedItem>,
+  ): Interruption | undefined {
     const { workspace, drafts } = this.parts;
     if (draft === undefined || items.length === 0) return undefined;
     let isApplied = false;
@@ -247,7 +259,7 @@ export class TransactionSteps {
     return isApplied ? undefined : drafts.failure;
   }
 
-  private beginDraft({ store, partition, nowMs }: ItemRun, { id, startedAtMs }: RunRequest): Draft {
+  private beginDraft({ store, partition, nowMs }: ItemRun, { id, startedAtMs }: RunRequest<ReceivedItem>): Draft {
     const draft: Draft = {
       stage: 'draft',
       partition,
@@ -291,13 +303,13 @@ export class TransactionSteps {
   }
 }
 
-function estimatedBytes(item: TransactionItem): number {
+function estimatedBytes(item: ReceivedItem): number {
   if (item.kind === 'script') return SCRIPT_BYTES;
   if (item.kind !== 'command') return 0;
-  return item.imports?.reduce((bytes, { length }) => bytes + length, item.command.length) ?? item.command.length;
+  return item.imports?.reduce((bytes, { length }) => bytes + length, item.length) ?? item.length;
 }
 
-function hasImports({ items }: RunRequest): boolean {
+function hasImports({ items }: RunRequest<ReceivedItem>): boolean {
   return items.some((item) => item.kind === 'command' && item.imports !== undefined);
 }
 
@@ -312,6 +324,6 @@ function withoutImportedKeys({ store, partition }: ItemRun, { records, notificat
 }
 
 /** The items refer to the operation's frame, which is reused. */
-function copyWatches(items: readonly TransactionItem[]): WatchItem[] {
+function copyWatches(items: readonly ReceivedItem[]): WatchItem[] {
   return items.filter((item) => item.kind === 'watch').map((item) => ({ ...item, key: new Uint8Array(item.key) }));
 }
