@@ -118,7 +118,9 @@ export {
 export {
   beginTransactionReply,
   endTransactionReply,
+  isDoneWithRepliesOnly,
   readTransactionReply,
+  TRANSACTION_REPLY_HEADER_BYTES,
   type TransactionReply,
   type TransactionStatus,
   writeTransactionStatus,
@@ -129,6 +131,7 @@ export {
   type ExecuteRequest,
   type ExportItem,
   markTicket,
+  ExecuteWriter,
   readTransactionRequest,
   type ReceivedCommand,
   type ReceivedItem,

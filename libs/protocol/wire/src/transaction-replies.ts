@@ -31,7 +31,8 @@ export type TransactionStatus = (typeof STATUSES)[number];
 
 const MINUS = 0x2d;
 const HAS_CHANGES = 1;
-const HEADER_BYTES = 6;
+export const TRANSACTION_REPLY_HEADER_BYTES = 6;
+const HEADER_BYTES = TRANSACTION_REPLY_HEADER_BYTES;
 const NO_BYTES = new Uint8Array(0);
 
 export interface TransactionReply {
@@ -46,8 +47,10 @@ export interface TransactionReply {
 /** Begins a reply and returns its offset. Write the RESP replies, then call {@link endTransactionReply}. */
 export function beginTransactionReply(out: ByteWriter): number {
   const at = out.length;
-  out.u16(0);
-  out.u32(0);
+  out.reserve(HEADER_BYTES);
+  out.view.setUint16(at, 0);
+  out.view.setUint32(at + 2, 0);
+  out.length = at + HEADER_BYTES;
   return at;
 }
 
@@ -63,6 +66,15 @@ export function writeTransactionStatus(out: ByteWriter, status: TransactionStatu
   out.buffer[at] = STATUSES.indexOf(status);
 }
 
+/** Whether the status is `done`, and only RESP replies follow the header. */
+export function isDoneWithRepliesOnly(buffer: Uint8Array, offset: number, length: number): boolean {
+  return buffer[offset] === 0 && repliesLength(buffer, offset) === length - HEADER_BYTES;
+}
+
+function repliesLength(buffer: Uint8Array, at: number): number {
+  return (buffer[at + 2] | (buffer[at + 3] << 8) | (buffer[at + 4] << 16) | (buffer[at + 5] << 24)) >>> 0;
+}
+
 /** The result refers to `buffer`. Throws DecodeError. */
 export function readTransactionReply(buffer: Uint8Array, offset: number, length: number): TransactionReply {
   const end = offset + length;
@@ -70,9 +82,7 @@ export function readTransactionReply(buffer: Uint8Array, offset: number, length:
     return { status: 'error', hasChanges: false, replies: buffer.subarray(offset, end), afterCommit: NO_BYTES };
   }
   const status: TransactionStatus | undefined = STATUSES[buffer[offset]];
-  const bytes =
-    buffer[offset + 2] | (buffer[offset + 3] << 8) | (buffer[offset + 4] << 16) | (buffer[offset + 5] << 24);
-  const repliesEnd = offset + HEADER_BYTES + (bytes >>> 0);
+  const repliesEnd = offset + HEADER_BYTES + repliesLength(buffer, offset);
   if (status === undefined || repliesEnd > end) throw new DecodeError('malformed reply to a transaction request');
   return {
     status,

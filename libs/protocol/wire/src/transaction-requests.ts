@@ -19,14 +19,7 @@
  * `execute` and `commit` may end with a ticket: lane u64, slot u32, number u64, mode u8.
  * See docs/internals/transactions.md.
  */
-import {
-  assertNever,
-  ByteReader,
-  type ByteWriter,
-  DecodeError,
-  latin1Bytes,
-  latin1Text,
-} from '#libs/foundation/kernel';
+import { assertNever, ByteReader, ByteWriter, DecodeError, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 
 /** The RESP command that precedes every request. */
 export const TRANSACTION_COMMAND: Uint8Array = latin1Bytes('*1\r\n$5\r\nHC.TX\r\n');
@@ -167,6 +160,8 @@ const REQUEST_KINDS = [
   'unwatch',
 ] as const satisfies readonly TransactionRequest['kind'][];
 const ITEM_KINDS = ['command', 'script', 'export', 'watch'] as const satisfies readonly TransactionItem['kind'][];
+const COMMAND_CODE = ITEM_KINDS.indexOf('command');
+/** The kind, database and flags of an item, and the length of its first byte string. */
 const ITEM_HEADER_BYTES = 7;
 const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2 } as const;
 const ITEM_FLAGS = { resp3: 1, silent: 2, imports: 4, allowsOom: 8, repliesOom: 16, inScript: 32 } as const;
@@ -211,6 +206,66 @@ export function writeTransactionRequest(out: ByteWriter, request: TransactionReq
       return writeItems(out, request.items);
     default:
       return assertNever(request);
+  }
+}
+
+/** The offsets in an `execute` request of `spansAll`, the count of items and the first item. */
+const SPANS_ALL_AT = TRANSACTION_COMMAND.length + 1;
+const ITEM_COUNT_AT = SPANS_ALL_AT + 1;
+const FIRST_ITEM_AT = ITEM_COUNT_AT + 4;
+
+/** Builds `execute` requests item by item, in a buffer that is reused. */
+export class ExecuteWriter {
+  readonly out: ByteWriter;
+  count = 0;
+  private itemsEnd = FIRST_ITEM_AT;
+
+  constructor(capacityBytes: number) {
+    this.out = new ByteWriter(capacityBytes);
+    this.writeHeader();
+  }
+
+  clear(): void {
+    const { out } = this;
+    const { buffer } = out;
+    this.count = 0;
+    this.itemsEnd = FIRST_ITEM_AT;
+    out.reset();
+    if (out.buffer === buffer) out.length = FIRST_ITEM_AT;
+    else this.writeHeader();
+  }
+
+  add(item: TransactionItem): void {
+    writeItem(this.out, item);
+    this.endItem();
+  }
+
+  /** Adds a {@link CommandItem} without options. Returns the offset of the command's copy. */
+  addCommand(database: number, isResp3: boolean, buffer: Uint8Array, offset: number, length: number): number {
+    const { out } = this;
+    writeItemHeader(out, COMMAND_CODE, database, isResp3 ? ITEM_FLAGS.resp3 : 0, length);
+    out.bytes(buffer, offset, length);
+    this.endItem();
+    return out.length - length;
+  }
+
+  /** Completes the request in {@link out}. It may be called again, with another ticket. */
+  finish(spansAll: boolean, ticket: Ticket | undefined): ByteWriter {
+    const { out } = this;
+    out.length = this.itemsEnd;
+    out.view.setUint8(SPANS_ALL_AT, spansAll ? 1 : 0);
+    out.view.setUint32(ITEM_COUNT_AT, this.count, true);
+    writeTicket(out, ticket);
+    return out;
+  }
+
+  private writeHeader(): void {
+    writeTransactionRequest(this.out, { kind: 'execute', spansAll: false, items: [] });
+  }
+
+  private endItem(): void {
+    this.count++;
+    this.itemsEnd = this.out.length;
   }
 }
 
@@ -295,16 +350,22 @@ function readTicket(reader: ByteReader): Ticket | undefined {
 
 function writeItems(out: ByteWriter, items: readonly TransactionItem[]): void {
   out.u32(items.length);
-  for (const item of items) {
-    out.u8(ITEM_KINDS.indexOf(item.kind));
-    out.u8(item.database);
-    out.u8(flagsOf(item));
-    if (item.kind === 'command') {
-      writeString(out, item.command);
-      if (item.imports !== undefined) writeStrings(out, item.imports);
-    } else writeString(out, item.kind === 'script' ? item.call : item.key);
-    if (item.kind === 'watch') writeText(out, item.token);
-  }
+  for (const item of items) writeItem(out, item);
+}
+
+function writeItem(out: ByteWriter, item: TransactionItem): void {
+  const bytes = item.kind === 'command' ? item.command : item.kind === 'script' ? item.call : item.key;
+  writeItemHeader(out, ITEM_KINDS.indexOf(item.kind), item.database, flagsOf(item), bytes.length);
+  out.bytes(bytes, 0, bytes.length);
+  if (item.kind === 'command' && item.imports !== undefined) writeStrings(out, item.imports);
+  if (item.kind === 'watch') writeText(out, item.token);
+}
+
+function writeItemHeader(out: ByteWriter, code: number, database: number, flags: number, length: number): void {
+  out.reserve(ITEM_HEADER_BYTES);
+  out.view.setUint32(out.length, code | (database << 8) | (flags << 16), true);
+  out.view.setUint32(out.length + 3, length, true);
+  out.length += ITEM_HEADER_BYTES;
 }
 
 function flagsOf(item: TransactionItem): number {

@@ -43,7 +43,7 @@ export class TransactionStatistics {
   /** Records a transaction that has its reply. */
   observe(kind: TransactionKind, scope: TransactionScope, outcome: TransactionOutcome, durationMs: number): void {
     this.counts[indexOf(kind, scope, outcome)]++;
-    this.durations[scope].add(durationMs / 1_000);
+    (scope === 'local' ? this.durations.local : this.durations.cross_partition).add(durationMs / 1_000);
   }
 
   count(kind: TransactionKind, scope: TransactionScope, outcome: TransactionOutcome): number {
@@ -52,6 +52,13 @@ export class TransactionStatistics {
 }
 
 function indexOf(kind: TransactionKind, scope: TransactionScope, outcome: TransactionOutcome): number {
-  const row = TRANSACTION_KINDS.indexOf(kind) * TRANSACTION_SCOPES.length + TRANSACTION_SCOPES.indexOf(scope);
-  return row * TRANSACTION_OUTCOMES.length + TRANSACTION_OUTCOMES.indexOf(outcome);
+  const row = placeOf(TRANSACTION_KINDS, kind) * TRANSACTION_SCOPES.length + placeOf(TRANSACTION_SCOPES, scope);
+  return row * TRANSACTION_OUTCOMES.length + placeOf(TRANSACTION_OUTCOMES, outcome);
+}
+
+/** Unlike `indexOf`, the loop is inlined. */
+function placeOf(names: readonly string[], name: string): number {
+  let place = 0;
+  while (names[place] !== name) place++;
+  return place;
 }

@@ -39,7 +39,7 @@ import type { AwaitReply, LocalCommands } from './local-commands.js';
 import { execAbortText, QueuedTransaction } from './queued-transaction.js';
 import type { SessionTransaction } from '../sessions/session-transaction.js';
 import type { ClientTransactions } from '../transactions/client-transactions.js';
-import { KEY_TOO_LONG } from '../transactions/footprint.js';
+import { KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { TurnTasks } from './turn-tasks.js';
 import type { RequestTracer } from './request-tracer.js';
 import type { ScriptCalls, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';

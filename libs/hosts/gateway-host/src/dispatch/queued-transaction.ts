@@ -1,6 +1,7 @@
 /**
  * One EXEC. The storage commands and script calls become the items of one submission. If that commits, the gateway
- * commands run in order, and all replies are joined in the order of the queue.
+ * commands run in order, and all replies are joined in the order of the queue. A queue of storage commands only is already
+ * encoded, and needs no plan.
  */
 import {
   applyQueued,
@@ -17,18 +18,20 @@ import {
 } from '#libs/commands';
 import { assert, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
-import { ReplyWriter, RequestScanner, replyLength } from '#libs/protocol/resp';
-import type { TransactionItem, TransactionReply } from '#libs/protocol/wire';
+import { ReplyWriter, type RequestScanner, replyLength } from '#libs/protocol/resp';
+import type { ExecuteWriter, TransactionItem } from '#libs/protocol/wire';
 import type { GatewayStatistics } from '../context/statistics.js';
+import type { TransactionOutcome } from '../context/transaction-statistics.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { Completions } from '../routing/completions.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { QueuedCommand, SessionTransaction, SessionWatches } from '../sessions/session-transaction.js';
+import type { SessionTransaction, SessionWatches } from '../sessions/session-transaction.js';
 import type { ClientTransactions } from '../transactions/client-transactions.js';
-import { Footprint, KEY_TOO_LONG } from '../transactions/footprint.js';
+import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { ScriptCalls, ScriptLookup } from '../transactions/script-calls.js';
 import type { SessionHolds } from '../transactions/script-pipelines.js';
+import type { Submission } from '../transactions/submission.js';
 import type { SubmittedRequest, Submitter } from '../transactions/submitter.js';
 import type { CommandContext } from './command-context.js';
 import type { LocalCommands } from './local-commands.js';
@@ -51,8 +54,6 @@ const DENIED_ACTIONS: Record<Denial['reason'], string> = {
 
 const EXEC_REQUEST = requestOfWords([latin1Bytes('EXEC')]);
 
-/** Parses queued requests. No result is kept across a callback. */
-const SCANNER = new RequestScanner();
 /** Joins the replies of a transaction that needs only one step for that. */
 const JOINED = new ReplyWriter(0);
 const NO_BYTES = new Uint8Array(0);
@@ -81,15 +82,24 @@ export function execAbortText(error: string): string {
   return `EXECABORT Transaction discarded because of: ${error.startsWith('ERR ') ? error.slice(4) : error}`;
 }
 
-export class QueuedTransaction {
+export class QueuedTransaction implements Submission {
+  readonly kind = 'multi';
+  footprint!: Footprint;
+  encoded: ExecuteWriter | undefined = undefined;
   private readonly session: GatewaySession;
   private readonly permissions: GatewaySession['permissions'];
   private readonly store: string;
-  /** The nil reply, in the protocol at the time of EXEC. */
-  private readonly nil: string;
-  private readonly sources: Source[] = [];
+  private readonly database: number;
+  private readonly isResp3: boolean;
+  /** Undefined if the queue is sent as it is. */
+  private sources: Source[] | undefined = undefined;
+  private knownItems: readonly TransactionItem[] | undefined = undefined;
   /** True if the replies are joined at the end of a turn, while the client's other commands wait. */
-  private isStepwise: boolean;
+  isAlone: boolean;
+  private commands: readonly Command[];
+  private readonly count: number;
+  /** False once the queue may belong to another transaction. */
+  private hasQueue = true;
   private isHolding = false;
   /** The script fetches and watch requests that must end before the submission. */
   private awaited = 0;
@@ -97,25 +107,30 @@ export class QueuedTransaction {
   private scriptBytes = 0;
   private omittedSources: Set<Uint8Array> | undefined;
   private confirmsSubscriptions = false;
-  /** The replies of the items, and the offset of the first that has not been joined yet. */
+  /** The replies of the items, which have been copied up to the first offset, and counted up to the second. */
   private itemReplies: Uint8Array = NO_BYTES;
-  private itemReplyAt = 0;
+  private copiedTo = 0;
+  private countedTo = 0;
+  private itemRepliesEnd = 0;
   private replies = JOINED;
   private replyBytes = 0;
   private next = 0;
 
   constructor(
     private readonly parts: QueuedTransactionParts,
-    private readonly call: SubmittedRequest,
+    readonly origin: SubmittedRequest,
     private readonly queue: SessionTransaction,
     private readonly watches: SessionWatches | undefined,
   ) {
-    this.session = call.session;
-    this.permissions = call.session.permissions;
-    this.store = call.session.store;
-    this.nil = call.session.protocol === 3 ? '_\r\n' : '*-1\r\n';
+    this.commands = queue.commands;
+    this.count = queue.count;
+    this.session = origin.session;
+    this.permissions = origin.session.permissions;
+    this.store = origin.session.store;
+    this.database = origin.session.database;
+    this.isResp3 = origin.session.protocol === 3;
     // Monitors show the commands only if they run, and before the client's later ones.
-    this.isStepwise = parts.diagnostics.monitors.isActive;
+    this.isAlone = parts.diagnostics.monitors.isActive;
   }
 
   start(): void {
@@ -125,38 +140,69 @@ export class QueuedTransaction {
     if (refusal !== undefined || router.routing === undefined) return this.fail(refusal as string);
     if (watches !== undefined && watches.storeId !== session.storeId) return this.fail(execAbortText(ONE_STORE));
     if (watches?.refusal !== undefined) return this.fail(execAbortText(watches.refusal));
-    const footprint = new Footprint(router.routing, session.storeId);
-    const context: QueuedContext = { database: session.database, isResp3: session.protocol === 3 };
+    const ready = watches === undefined ? this.queue.readyFootprint(session, router.routing) : undefined;
+    this.footprint = ready ?? new Footprint(router.routing, session.storeId);
+    if (ready === undefined) return this.planAll();
+    this.encoded = this.queue.request;
+    if (this.isAlone) this.hold();
+    submitter.submit(this);
+  }
+
+  /** The client's next transaction can then reuse the queue while it is in the processor's cache. */
+  onSent(): void {
+    const { session, queue, count, commands } = this;
+    const { diagnostics, transactions } = this.parts;
+    if (!this.hasQueue) return;
+    for (let i = 0; i < count; i++)
+      if (diagnostics.wantsRequest()) diagnostics.show(session, commands[i], queue.scanAt(i));
+    this.commands = commands.slice(0, count);
+    this.hasQueue = false;
+    transactions.recycle(queue);
+  }
+
+  get items(): readonly TransactionItem[] {
+    const { queue } = this;
+    return (this.knownItems ??= Array.from({ length: queue.count }, (_, i) =>
+      commandItem(queue.bytesAt(i), this.context),
+    ));
+  }
+
+  private get context(): QueuedContext {
+    return { database: this.database, isResp3: this.isResp3 };
+  }
+
+  private planAll(): void {
+    const { watches, context } = this;
     const fetches: (() => void)[] = [];
-    for (const queued of this.queue.commands) {
-      if (!this.plan(queued, footprint, context, fetches)) return this.fail(execAbortText(KEY_TOO_LONG));
+    this.sources = [];
+    for (let index = 0; index < this.count; index++) {
+      if (!this.plan(this.sources, index, context, fetches)) return this.fail(execAbortText(KEY_TOO_LONG));
       if (this.hasTooMuchCode) return this.fail(TOO_MUCH_CODE);
     }
     const isPending = watches !== undefined && watches.pending > 0;
     this.awaited = fetches.length + (isPending ? 1 : 0);
-    if (this.awaited > 0 || this.isStepwise) this.hold();
-    if (this.awaited === 0) return this.submit(footprint);
-    if (isPending) watches.onSettled = () => this.onAwaited(footprint);
+    if (this.awaited > 0 || this.isAlone) this.hold();
+    if (this.awaited === 0) return this.submit();
+    if (isPending) watches.onSettled = () => this.onAwaited();
     for (const fetch of fetches) fetch();
   }
 
   /** Adds the source of a command's reply. Returns false if one of its keys is too long. */
-  private plan(queued: QueuedCommand, footprint: Footprint, context: QueuedContext, fetches: (() => void)[]): boolean {
-    const { session, sources } = this;
+  private plan(sources: Source[], index: number, context: QueuedContext, fetches: (() => void)[]): boolean {
+    const { session, queue, footprint } = this;
     const { scriptCalls } = this.parts;
-    const { command, bytes } = queued;
-    const request = scanned(queued);
+    const command = queue.commands[index];
+    const request = queue.scanAt(index);
     const error = this.errorOf(command, request);
     if (error !== undefined) sources.push(error);
     else if (command.route !== 'gateway') {
-      sources.push({ kind: 'command', database: context.database, isResp3: context.isResp3, command: bytes });
+      sources.push(commandItem(queue.bytesAt(index), context));
       return footprint.addRequest(command, request);
     } else if (isScriptCall(command)) {
-      const index = sources.length;
       const found = scriptCalls.toItem(session, command, request, context);
       const onFetched = (build: () => ScriptLookup): void => {
         if (!this.hasTooMuchCode) sources[index] = this.counted(build());
-        this.onAwaited(footprint);
+        this.onAwaited();
       };
       if (typeof found === 'function') fetches.push(() => found(onFetched));
       sources.push(typeof found === 'function' ? '' : this.counted(found));
@@ -165,7 +211,7 @@ export class QueuedTransaction {
       applyQueued(command, request, context);
       if (command.group === 'scripting') scriptCalls.beforeExec(session, command, request);
       sources.push(undefined);
-      this.isStepwise = true;
+      this.isAlone = true;
     }
     return true;
   }
@@ -194,18 +240,15 @@ export class QueuedTransaction {
     return arityMatches(command, request.count) ? queuedError(command) : wrongArityText(command);
   }
 
-  private onAwaited(footprint: Footprint): void {
+  private onAwaited(): void {
     if (--this.awaited > 0) return;
     if (this.hasTooMuchCode) this.fail(TOO_MUCH_CODE);
-    else this.submit(footprint);
+    else this.submit();
   }
 
-  private submit(footprint: Footprint): void {
-    const { call, watches } = this;
-    if (watches?.isLost === true) {
-      this.endWatches();
-      return this.finish(latin1Bytes(this.nil));
-    }
+  private submit(): void {
+    const { footprint, watches } = this;
+    if (watches?.isLost === true) return this.onEnd('watch_failed', NO_BYTES, 0, 0);
     const items: TransactionItem[] = [];
     if (watches !== undefined) {
       for (const [partition, watched] of watches.items) {
@@ -213,20 +256,26 @@ export class QueuedTransaction {
         for (const item of watched) items.push(item);
       }
     }
-    for (const source of this.sources) if (typeof source === 'object') items.push(source);
-    const onReply = (reply: TransactionReply): void => this.onReply(reply);
-    this.parts.submitter.submit({ kind: 'multi', origin: call, items, footprint, isAlone: this.isStepwise, onReply });
+    for (const source of this.sources as Source[]) if (typeof source === 'object') items.push(source);
+    this.knownItems = items;
+    this.parts.submitter.submit(this);
   }
 
   /** Only a commit ends the watches at the primaries. */
-  private onReply({ status, replies }: TransactionReply): void {
-    if (status !== 'done') this.endWatches();
-    if (status !== 'done') return this.finish(status === 'error' ? replies : latin1Bytes(this.nil));
-    if (this.isStepwise) this.replies = new ReplyWriter(0);
+  onEnd(outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number): void {
+    if (outcome !== 'committed') {
+      const nil = this.isResp3 ? '_\r\n' : '*-1\r\n';
+      this.endWatches();
+      return this.finish(outcome === 'watch_failed' ? latin1Bytes(nil) : buffer.subarray(offset, offset + length));
+    }
+    const { isAlone } = this;
+    if (isAlone) this.replies = new ReplyWriter(0);
     this.replies.reset();
-    this.replies.arrayHeader(this.sources.length);
-    this.itemReplies = this.isStepwise ? replies.slice() : replies;
-    if (this.isStepwise) this.continueLater();
+    this.replies.arrayHeader(this.count);
+    this.itemReplies = isAlone ? buffer.slice(offset, offset + length) : buffer;
+    this.copiedTo = this.countedTo = isAlone ? 0 : offset;
+    this.itemRepliesEnd = this.countedTo + length;
+    if (isAlone) this.continueLater();
     else this.joinReplies();
   }
 
@@ -236,48 +285,61 @@ export class QueuedTransaction {
   }
 
   private joinReplies(): void {
-    const { session, sources } = this;
-    const { statistics, diagnostics, context } = this.parts;
+    const { session, sources, queue } = this;
+    const { statistics, diagnostics } = this.parts;
     const turnEndBytes = this.replyBytes + TURN_REPLY_BYTES;
-    while (this.next < sources.length) {
-      const queued = this.queue.commands[this.next];
-      const source = sources[this.next++];
-      const { command } = queued;
+    while (this.next < this.count) {
+      const index = this.next++;
+      const command = this.commands[index];
       statistics.requests[command.id]++;
-      if (source === undefined) {
-        const isAnswered = this.runHere(queued);
-        if (!isAnswered) return;
-        if (this.replyBytes > turnEndBytes) return this.continueLater();
-      } else if (typeof source === 'string') this.addError(command, source);
-      else {
-        if (diagnostics.wantsRequest()) diagnostics.show(session, command, scanned(queued));
+      if (sources === undefined || typeof sources[index] === 'object') {
+        if (this.hasQueue && diagnostics.wantsRequest()) diagnostics.show(session, command, queue.scanAt(index));
         this.addItemReply(command);
+      } else if (sources[index] !== undefined) this.addError(command, sources[index]);
+      else {
+        if (!this.runHere(index)) return;
+        if (this.replyBytes > turnEndBytes) return this.continueLater();
       }
     }
-    const reply = this.joined();
-    if (this.confirmsSubscriptions) context.whenListening(() => this.finish(reply));
-    else this.finish(reply);
+    this.copyItemReplies();
+    if (this.exceedsLimit) session.onReplyTooLarge();
+    if (this.confirmsSubscriptions) this.finishWhenListening();
+    else this.finishJoined();
   }
 
-  private joined(): Uint8Array {
-    if (!this.exceedsLimit) return this.replies.written();
-    this.session.onReplyTooLarge();
-    return errorLine(REPLY_TOO_LARGE);
+  /** Separate, so that other transactions allocate no closure. */
+  private finishWhenListening(): void {
+    this.parts.context.whenListening(() => this.finishJoined());
+  }
+
+  private finishJoined(): void {
+    if (this.exceedsLimit) this.finish(errorLine(REPLY_TOO_LARGE));
+    else this.finish(this.replies.buffer, this.replies.length);
   }
 
   private get exceedsLimit(): boolean {
     return this.replyBytes > this.parts.router.options.maxClientOutputBytes;
   }
 
+  /** Consecutive replies are copied together. */
   private addItemReply({ id, listsKeys }: Command): void {
-    const { itemReplies, itemReplyAt: at, permissions, store } = this;
-    const length = replyLength(itemReplies, at, itemReplies.length);
+    const { itemReplies, countedTo: at, itemRepliesEnd: end, permissions, store } = this;
+    const length = this.next === this.count ? end - at : replyLength(itemReplies, at, end);
     assert(length > 0, 'a committed transaction has one reply for each item');
-    this.itemReplyAt = at + length;
-    if (itemReplies[at] === MINUS) this.parts.completions.countError(id);
-    const showsAll = listsKeys === undefined || permissions === undefined || permissions.showsAllKeys(store);
-    if (showsAll) this.add(itemReplies, at, length);
-    else this.add(withoutHiddenKeys(itemReplies.subarray(at, at + length), listsKeys, permissions, store));
+    if (itemReplies[at] === MINUS) {
+      this.parts.completions.countError(id);
+      this.parts.statistics.errorReplies.add(itemReplies, at, length);
+    } else if (listsKeys !== undefined && permissions !== undefined && !permissions.showsAllKeys(store)) {
+      this.add(withoutHiddenKeys(itemReplies.subarray(at, at + length), listsKeys, permissions, store));
+      this.copiedTo = at + length;
+    }
+    this.countedTo = at + length;
+  }
+
+  private copyItemReplies(): void {
+    const { copiedTo, countedTo } = this;
+    this.copiedTo = countedTo;
+    this.append(this.itemReplies, copiedTo, countedTo - copiedTo);
   }
 
   private addError({ id }: Command, text: string): void {
@@ -286,13 +348,13 @@ export class QueuedTransaction {
   }
 
   /** Runs a gateway command. Returns false if its reply comes later. */
-  private runHere(queued: QueuedCommand): boolean {
+  private runHere(index: number): boolean {
     const { session } = this;
     const { context, reply, local, diagnostics } = this.parts;
-    const { command } = queued;
+    const command = this.queue.commands[index];
     // Nothing would undo a subscription or tracking for a connection that is already closed.
     if (session.isClosed && (command.group === 'connection' || command.allowedWhileSubscribed === true)) return true;
-    const request = scanned(queued);
+    const request = this.queue.scanAt(index);
     const awaitReply = local.run({ session, command, request, isQueued: true });
     if (awaitReply === undefined) this.add(reply.buffer, 0, reply.length);
     diagnostics.observe(session, command, request);
@@ -308,17 +370,22 @@ export class QueuedTransaction {
   private awaitListening(): void {
     const { session } = this;
     this.confirmsSubscriptions = true;
-    if (session.unanswered > 0) session.holdMessagesUntil(this.call.position);
+    if (session.unanswered > 0) session.holdMessagesUntil(this.origin.position);
   }
 
   private add(buffer: Uint8Array, offset = 0, length = buffer.length): void {
+    this.copyItemReplies();
     if (length > 0 && buffer[offset] === MINUS) this.parts.statistics.errorReplies.add(buffer, offset, length);
+    this.append(buffer, offset, length);
+  }
+
+  private append(buffer: Uint8Array, offset: number, length: number): void {
     this.replyBytes += length;
     if (!this.exceedsLimit) this.replies.bytes(buffer, offset, length);
   }
 
   private fail(text: string): void {
-    this.parts.completions.countError(this.call.command.id);
+    this.parts.completions.countError(this.origin.command.id);
     this.endWatches();
     this.finish(errorLine(text));
   }
@@ -333,20 +400,20 @@ export class QueuedTransaction {
     this.parts.connections.hold(this.session);
   }
 
-  private finish(reply: Uint8Array): void {
-    const { session, command, sink, position } = this.call;
+  private finish(reply: Uint8Array, length = reply.length): void {
+    const { session, command, sink, position } = this.origin;
     const { diagnostics, connections, transactions } = this.parts;
     if (diagnostics.monitors.isActive) diagnostics.monitors.show(session, command, EXEC_REQUEST);
-    sink.onReply(position, reply, 0, reply.length);
+    sink.onReply(position, reply, 0, length);
     this.replies.reset();
-    if (this.awaited === 0) transactions.recycle(this.queue);
+    if (this.hasQueue && this.awaited === 0) transactions.recycle(this.queue);
+    this.hasQueue = false;
     if (this.isHolding) connections.release(session);
   }
 }
 
-function scanned({ bytes }: QueuedCommand): RequestScanner {
-  SCANNER.scan(bytes, 0, bytes.length);
-  return SCANNER;
+function commandItem(command: Uint8Array, { database, isResp3 }: QueuedContext): TransactionItem {
+  return { kind: 'command', database, isResp3, command };
 }
 
 function errorLine(text: string): Uint8Array {

@@ -12,7 +12,6 @@ import {
   tailRequest,
   traceparent,
 } from '#libs/commands';
-import { RequestScanner } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 
 /**
@@ -30,8 +29,6 @@ const NEVER_HELD = new Set(['auth', 'client|unpause']);
 const MAX_WRAPPERS = 3;
 
 export class HeldCommands {
-  private readonly queued = new RequestScanner();
-
   constructor(
     private readonly table: CommandTable,
     private readonly scripts: { mayWrite(command: ScriptCallCommand, request: Request): boolean },
@@ -61,10 +58,9 @@ export class HeldCommands {
   }
 
   private hasQueuedWrite({ transaction }: GatewaySession): boolean {
-    return (transaction?.commands ?? []).some(({ command, bytes }) => {
-      this.queued.scan(bytes, 0, bytes.length);
-      return this.mayWrite(command, this.queued);
-    });
+    if (transaction === undefined) return false;
+    const { commands, count } = transaction;
+    return commands.some((command, index) => index < count && this.mayWrite(command, transaction.scanAt(index)));
   }
 
   private mayWrite(command: Command, request: Request): boolean {

@@ -11,7 +11,7 @@ const MINUS = 0x2d;
 export class Completions {
   /** The slow log's threshold. It is read once for all replies of a frame. */
   private slowMs = Infinity;
-  private nowMs = 0;
+  nowMs = 0;
 
   constructor(
     private readonly statistics: GatewayStatistics,

@@ -1,58 +1,111 @@
 /** The commands that a connection has queued since MULTI, and the keys that it watches. */
-import type { ClientTransaction, Command } from '#libs/commands';
-import { copyBytes } from '#libs/foundation/kernel';
-import type { WatchItem } from '#libs/protocol/wire';
+import { arityMatches, type ClientTransaction, type Command, type Permissions } from '#libs/commands';
+import type { RoutingTable } from '#libs/control/cluster';
+import { RequestScanner } from '#libs/protocol/resp';
+import { ExecuteWriter, type WatchItem } from '#libs/protocol/wire';
+import { Footprint } from './footprint.js';
 
 /** An estimate of the memory of a queued command or a watched key, apart from its bytes. */
 export const ENTRY_BYTES = 192;
+/** The first size of a queue's buffer. */
+const FIRST_QUEUE_BYTES = 4_096;
 
-/** Queued commands share chunks of memory, which grow between these sizes. */
-export const FIRST_CHUNK_BYTES = 1_024;
-const MAX_CHUNK_BYTES = 64 * 1_024;
+/** Parses queued requests. */
+const SCANNER = new RequestScanner();
 
-export interface QueuedCommand {
-  readonly command: Command;
-  /** The request, as a RESP array. */
-  readonly bytes: Uint8Array;
+/** What a connection has selected. Only a gateway command can change it. */
+interface QueueOwner {
+  readonly storeId: number;
+  readonly database: number;
+  readonly protocol: number;
+  readonly levelFlags: number;
+  readonly permissions: Permissions | undefined;
 }
 
+/** The queue is stored as an `execute` request, so that one of storage commands only can be sent as it is. */
 export class SessionTransaction implements ClientTransaction {
-  commands: QueuedCommand[] = [];
+  request = new ExecuteWriter(FIRST_QUEUE_BYTES);
+  /** The first {@link count} elements are in use. */
+  commands: Command[] = [];
   commandBytes = 0;
+  /** The consistency level at which MULTI ran. */
+  levelFlags = 0;
   /** True once a command has been refused. EXEC then fails, so the queue stays empty. */
   isAborted = false;
   /** True once CLIENT TRACKING or CLIENT CACHING has been queued. */
   changesTracking = false;
-  private chunk: Uint8Array;
-  private used = 0;
+  /** The offset and the length of each command in the request. */
+  private ranges: number[] = [];
+  /** Undefined once a command has been queued that EXEC must look at again. */
+  private footprint: Footprint | undefined = undefined;
+  private permissions: Permissions | undefined = undefined;
 
-  /** `levelFlags` is the consistency level at which MULTI ran. `firstChunk` may be reused after the transaction's reply. */
-  constructor(
-    readonly levelFlags: number,
-    readonly firstChunk: Uint8Array,
-  ) {
-    this.chunk = firstChunk;
+  /** Starts an empty queue. */
+  begin({ storeId, levelFlags, permissions }: QueueOwner, routing: RoutingTable | undefined): void {
+    this.request.clear();
+    this.commandBytes = 0;
+    this.levelFlags = levelFlags;
+    this.isAborted = this.changesTracking = false;
+    this.footprint = routing && new Footprint(routing, storeId);
+    this.permissions = permissions;
   }
 
   /** Queues a copy of a request. */
-  add(command: Command, buffer: Uint8Array, offset: number, length: number): void {
-    const isAlone = 8 * length > MAX_CHUNK_BYTES;
-    if (!isAlone && this.used + length > this.chunk.length) {
-      this.chunk = new Uint8Array(Math.max(length, Math.min(2 * this.chunk.length, MAX_CHUNK_BYTES)));
-      this.used = 0;
-    }
-    const bytes = isAlone ? new Uint8Array(length) : this.chunk.subarray(this.used, (this.used += length));
-    copyBytes(buffer, offset, bytes, 0, length);
-    this.commands.push({ command, bytes });
-    this.commandBytes += length;
+  add(owner: QueueOwner, command: Command, scanned: RequestScanner): void {
+    const { request, footprint, count } = this;
+    const { buffer, commandOffset, commandLength } = scanned;
+    const at = request.addCommand(owner.database, owner.protocol === 3, buffer, commandOffset, commandLength);
+    this.commands[count] = command;
+    this.ranges[2 * count] = at;
+    this.ranges[2 * count + 1] = commandLength;
+    this.commandBytes += commandLength;
+    const isReady =
+      command.route !== 'gateway' &&
+      owner.permissions === this.permissions &&
+      arityMatches(command, scanned.count) &&
+      footprint?.addRequest(command, scanned) === true;
+    if (!isReady) this.footprint = undefined;
+  }
+
+  /** Returns the queue's footprint if {@link request} can be sent as it is: the table and the client's rights are unchanged. */
+  readyFootprint({ permissions }: QueueOwner, routing: RoutingTable): Footprint | undefined {
+    const { footprint } = this;
+    return footprint?.routing === routing && permissions === this.permissions && this.count > 0 ? footprint : undefined;
+  }
+
+  /** Makes EXEC fail, and frees the queue. */
+  abort(): void {
+    if (this.count > 0) this.request = new ExecuteWriter(0);
+    this.commands = [];
+    this.ranges = [];
+    this.commandBytes = 0;
+    this.isAborted = true;
+  }
+
+  /** Returns a view of a queued request. */
+  bytesAt(index: number): Uint8Array {
+    const at = this.ranges[2 * index];
+    return this.request.out.buffer.subarray(at, at + this.ranges[2 * index + 1]);
+  }
+
+  /** Scans a queued request. The result is valid until the next call on any queue. */
+  scanAt(index: number): RequestScanner {
+    const at = this.ranges[2 * index];
+    SCANNER.scan(this.request.out.buffer, at, at + this.ranges[2 * index + 1]);
+    return SCANNER;
   }
 
   get count(): number {
-    return this.commands.length;
+    return this.request.count;
   }
 
   get heldBytes(): number {
-    return this.commandBytes + this.commands.length * ENTRY_BYTES;
+    return this.commandBytes + this.count * ENTRY_BYTES;
+  }
+
+  /** False once the queue has grown. */
+  get isReusable(): boolean {
+    return this.request.out.buffer.length === FIRST_QUEUE_BYTES;
   }
 }
 

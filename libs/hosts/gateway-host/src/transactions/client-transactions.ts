@@ -14,8 +14,8 @@ import { CONSISTENCY, consistencyFlags, type TransactionReply, type WatchItem } 
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OutputBudget } from '../sessions/output-budget.js';
-import { ENTRY_BYTES, FIRST_CHUNK_BYTES, SessionTransaction, SessionWatches } from '../sessions/session-transaction.js';
-import { KEY_TOO_LONG } from './footprint.js';
+import { ENTRY_BYTES, SessionTransaction, SessionWatches } from '../sessions/session-transaction.js';
+import { KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { Submitter } from './submitter.js';
 import { type TransactionFields, TransactionSender } from './transaction-sender.js';
 
@@ -24,7 +24,9 @@ const TOO_MANY_KEYS = 'ERR the watched keys exceed transactions.max_watched_keys
 const GATEWAY_FULL = 'OOM the gateway has no memory for more queued commands or watched keys';
 const TRACKING_FIRST = 'ERR CLIENT TRACKING and CLIENT CACHING apply only after EXEC: send them before MULTI';
 const TRACKING_COMMANDS = new Set(['client|tracking', 'client|caching']);
-const MAX_SPARE_CHUNKS = 1_024;
+const MAX_SPARE_QUEUES = 512;
+/** The output budget is told at once only of changes to a transaction of this size. It counts the others when it sends replies. */
+const MIN_REPORTED_BYTES = 4_096;
 /** A registration is in the primary's memory only, so there is nothing to wait for. */
 const WATCH_LEVEL = consistencyFlags(CONSISTENCY.one);
 
@@ -35,7 +37,7 @@ export class ClientTransactions {
   private readonly sender: TransactionSender;
   /** The memory of all clients' queues and watches. */
   private heldBytes = 0;
-  private readonly spareChunks: Uint8Array[] = [];
+  private readonly spareQueues: SessionTransaction[] = [];
 
   constructor(
     private readonly router: OperationRouter,
@@ -46,28 +48,26 @@ export class ClientTransactions {
   }
 
   begin(session: GatewaySession): void {
-    session.transaction = new SessionTransaction(
-      session.levelFlags,
-      this.spareChunks.pop() ?? new Uint8Array(FIRST_CHUNK_BYTES),
-    );
+    session.transaction = this.spareQueues.pop() ?? new SessionTransaction();
+    session.transaction.begin(session, this.router.routing);
   }
 
   /** Call this when nothing refers to the transaction's commands any more. */
-  recycle({ firstChunk }: SessionTransaction): void {
-    if (this.spareChunks.length < MAX_SPARE_CHUNKS) this.spareChunks.push(firstChunk);
+  recycle(queue: SessionTransaction): void {
+    if (queue.isReusable && this.spareQueues.length < MAX_SPARE_QUEUES) this.spareQueues.push(queue);
   }
 
   /** Queues a copy of the request, or returns the reason why it is refused. */
   queue(session: GatewaySession, command: Command, request: RequestScanner): string | undefined {
     const transaction = session.transaction as SessionTransaction;
-    const { buffer, commandOffset, commandLength } = request;
+    const { commandLength } = request;
     const refusal = queueRefusal(command, request, session) ?? contextRefusal(session, transaction, command);
     if (refusal !== undefined || transaction.isAborted) return refusal;
     const { maxQueuedCommands, maxBytes } = this.router.options.transactions;
     if (transaction.count >= maxQueuedCommands) return TOO_MANY_COMMANDS;
     if (transaction.commandBytes + commandLength > maxBytes) return errorText('TRANSACTION_TOO_LARGE');
     if (!this.hasCapacity(session, commandLength + ENTRY_BYTES)) return GATEWAY_FULL;
-    transaction.add(command, buffer, commandOffset, commandLength);
+    transaction.add(session, command, request);
     transaction.changesTracking ||= command.route === 'gateway' && TRACKING_COMMANDS.has(command.name);
     this.recount(session, commandLength + ENTRY_BYTES);
     return undefined;
@@ -76,9 +76,7 @@ export class ClientTransactions {
   /** Makes EXEC fail, and frees the queue. */
   abort(session: GatewaySession, transaction: SessionTransaction): void {
     const { heldBytes } = transaction;
-    transaction.isAborted = true;
-    transaction.commands = [];
-    transaction.commandBytes = 0;
+    transaction.abort();
     this.recount(session, -heldBytes);
   }
 
@@ -189,9 +187,8 @@ export class ClientTransactions {
   }
 
   private recount(session: GatewaySession, addedBytes: number): void {
-    if (addedBytes === 0) return;
     this.heldBytes += addedBytes;
-    this.budget.update(session);
+    if (session.transactionBytes - Math.min(addedBytes, 0) >= MIN_REPORTED_BYTES) this.budget.update(session);
   }
 }
 
@@ -201,7 +198,7 @@ function contextRefusal(
   transaction: SessionTransaction,
   command: Command,
 ): string | undefined {
-  if (session.levelFlags !== session.defaultLevelFlags && session.levelFlags !== transaction.levelFlags)
+  if (session.levelFlags !== transaction.levelFlags && session.levelFlags !== session.defaultLevelFlags)
     return ONE_LEVEL;
   const isStorage = command.route !== 'gateway' || isScriptCall(command);
   return isStorage && transaction.changesTracking ? TRACKING_FIRST : undefined;

@@ -69,6 +69,7 @@ export class ScriptPipelines {
 }
 
 /** Only a call that leaves its source out is pipelined. It is of a known script, in a cluster whose nodes support both. */
-function omittedSourceOf({ kind, items: [item] }: Submission): Uint8Array | undefined {
-  return kind === 'script' && item.kind === 'script' ? item.source : undefined;
+function omittedSourceOf(submission: Submission): Uint8Array | undefined {
+  const item = submission.kind === 'script' ? submission.items[0] : undefined;
+  return item?.kind === 'script' ? item.source : undefined;
 }

@@ -1,8 +1,8 @@
 import type { CommandRow } from '#libs/commands';
-import type { TransactionItem, TransactionReply } from '#libs/protocol/wire';
-import type { TransactionKind } from '../context/transaction-statistics.js';
+import type { ExecuteWriter, TransactionItem } from '#libs/protocol/wire';
+import type { TransactionKind, TransactionOutcome } from '../context/transaction-statistics.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { Footprint } from './footprint.js';
+import type { Footprint } from '../sessions/footprint.js';
 
 /** The client command for which a transaction runs. */
 export interface TransactionOrigin {
@@ -23,10 +23,14 @@ export interface TransactionOrigin {
 export interface Submission {
   readonly kind: TransactionKind;
   readonly origin: TransactionOrigin;
-  readonly items: readonly TransactionItem[];
   readonly footprint: Footprint;
+  /** If this is set, it holds the items, and {@link items} is costly. */
+  readonly encoded: ExecuteWriter | undefined;
+  readonly items: readonly TransactionItem[];
   /** Starts only once the client's earlier commands have been answered. */
-  readonly isAlone?: boolean;
-  /** Called once, with the status `done`, `watch-failed` or `error`. The reply's bytes are valid during the call only. */
-  onReply(reply: TransactionReply): void;
+  readonly isAlone: boolean;
+  /** Called once the request is on its way, if it cannot turn out to need other partitions. The items may then be dropped. */
+  onSent?(): void;
+  /** Called once. The range has the replies of the items if they were committed, or else an error. It is valid during the call only. */
+  onEnd(outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number): void;
 }

@@ -11,23 +11,25 @@
  */
 import { argumentBytes, argumentIs, type Denial, hcTx, type Request } from '#libs/commands';
 import { isUsed } from '#libs/control/cluster';
-import { BOUNDS, ByteWriter, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import { BOUNDS, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock, Rng } from '#libs/foundation/ports';
 import { readCallReport, readDenial, requestCallReports, requestWords, withSources } from '#libs/hosts/script-host';
 import { encodeCommand, RequestScanner } from '#libs/protocol/resp';
 import {
   consistencyFlags,
   consistencyOf,
+  ExecuteWriter,
+  isDoneWithRepliesOnly,
   OPERATION_FLAGS,
+  TRANSACTION_REPLY_HEADER_BYTES,
   setTracker,
   type Tracker,
   type TransactionItem,
   type TransactionReply,
-  type TransactionRequest,
-  writeTransactionRequest,
 } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { GatewayStatistics } from '../context/statistics.js';
+import type { TransactionKind, TransactionOutcome } from '../context/transaction-statistics.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import type { PubSub } from '../pubsub/pubsub.js';
@@ -36,7 +38,7 @@ import { CommandSteps } from '../sessions/command-steps.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { CrossPartition } from './cross-partition.js';
-import { Footprint, KEY_TOO_LONG } from './footprint.js';
+import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
 import { outcomeOf } from './outcomes.js';
 import { type ReplyTicket, ReplyTickets, UNKNOWN_OUTCOME } from './reply-tickets.js';
 import { ScriptPipelines, type SessionHolds } from './script-pipelines.js';
@@ -45,6 +47,7 @@ import { decodeTransactionReply, errorReply } from './transaction-sender.js';
 
 const MINUS = 0x2d;
 const NO_BYTES = new Uint8Array(0);
+const WRITER_BYTES = 4_096;
 const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
 export const NEEDS_UPGRADE = 'ERR transactions and scripts need feature level 3; upgrade all members of the cluster';
 
@@ -69,6 +72,23 @@ export interface SubmittedRequest extends TransactionOrigin {
   readonly sink: ReplySink;
 }
 
+/** A script call, or a command whose keys are in several partitions. */
+class SingleItem implements Submission {
+  readonly encoded = undefined;
+  readonly isAlone = false;
+
+  constructor(
+    readonly kind: TransactionKind,
+    readonly origin: SubmittedRequest,
+    readonly footprint: Footprint,
+    readonly items: readonly TransactionItem[],
+  ) {}
+
+  onEnd(_outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number): void {
+    this.origin.sink.onReply(this.origin.position, buffer, offset, length);
+  }
+}
+
 /** A submission in progress, and the sink of its `execute`. */
 class Run implements ReplySink {
   readonly countsAsCall = false;
@@ -78,8 +98,10 @@ class Run implements ReplySink {
   /** The requests that each command of its scripts counts for in HOTKEYS. 0 if it is not a sample. */
   sampleWeight = 0;
   readonly tracker: Tracker | undefined;
-  /** The submission's items, with their sources once a node has asked for them. */
-  items: readonly TransactionItem[];
+  /** The submission's items with their sources, once a node has asked for them. */
+  withSources: readonly TransactionItem[] | undefined = undefined;
+  /** True if the submission's items are no longer available. */
+  isFinal = false;
   /** True if the `execute` is part of its client's flow. */
   isInFlow = false;
   /** Set for a script that later ones may follow: the number of its client's commands up to it. */
@@ -93,10 +115,9 @@ class Run implements ReplySink {
 
   constructor(
     readonly submission: Submission,
-    private readonly onExecuted: (run: Run, reply: TransactionReply) => void,
+    private readonly onExecuted: (run: Run, buffer: Uint8Array, offset: number, length: number) => void,
   ) {
     this.tracker = trackerOf(submission);
-    this.items = submission.items;
   }
 
   get isRead(): boolean {
@@ -108,12 +129,12 @@ class Run implements ReplySink {
   }
 
   onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
-    this.onExecuted(this, decodeTransactionReply(buffer, offset, length));
+    this.onExecuted(this, buffer, offset, length);
   }
 }
 
 export class Submitter {
-  private readonly writer = new ByteWriter();
+  private readonly writer = new ExecuteWriter(WRITER_BYTES);
   /** The runs that wait for their clients' earlier commands. Each client has at most one. */
   private readonly waiting = new Set<Run>();
 
@@ -138,7 +159,7 @@ export class Submitter {
 
   /** Runs one command as a transaction, and passes its RESP reply to the sink. `item` replaces a copy of the request. */
   submitRequest(submitted: SubmittedRequest, item?: TransactionItem): void {
-    const { session, command, request, sink, position } = submitted;
+    const { session, command, request } = submitted;
     const { routing } = this.parts.router;
     const { refusal } = this;
     if (refusal !== undefined || routing === undefined) {
@@ -147,13 +168,8 @@ export class Submitter {
     }
     const footprint = new Footprint(routing, session.storeId);
     if (!footprint.addRequest(command, request)) return replyError(submitted, KEY_TOO_LONG);
-    this.submit({
-      kind: item?.kind === 'script' ? 'script' : 'command',
-      origin: submitted,
-      items: [item ?? commandItem(session, request)],
-      footprint,
-      onReply: ({ replies }) => sink.onReply(position, replies, 0, replies.length),
-    });
+    const kind = item?.kind === 'script' ? 'script' : 'command';
+    this.submit(new SingleItem(kind, submitted, footprint, [item ?? commandItem(session, request)]));
   }
 
   /** Call this only without a {@link refusal}, and before any later command of the client has been executed. */
@@ -164,9 +180,9 @@ export class Submitter {
     if (footprint.isOpen) this.observeScripts(run);
     const { isStandalone } = this;
     run.isAcross = footprint.spans && !isStandalone;
-    if (run.isAcross || submission.isAlone === true || (isStandalone && router.routes.heldCount > 0))
+    if (run.isAcross || submission.isAlone || (isStandalone && router.routes.heldCount > 0))
       return this.startAlone(run);
-    if (submission.items.length === 0) return this.finish(run, NOTHING_DONE);
+    if (isEmpty(submission)) return this.finish(run, NOTHING_DONE);
     const { flow } = submission.origin.session;
     if (flow.isDeferring || (flow.isOrdered && !this.mayFollowScripts(submission))) return this.startAlone(run);
     this.fillExecute(run);
@@ -174,7 +190,10 @@ export class Submitter {
     // A near filter must not answer a later read before it has heard of the writes.
     if (footprint.mayWrite && near.covers(footprint.storeId)) this.hold(run);
     else if (footprint.isOpen && !isStandalone) this.keepOrder(run);
+    // The router has its own copy for retries.
+    run.isFinal = submission.encoded !== undefined && !footprint.isOpen;
     this.sendExecute(run);
+    if (run.isFinal) submission.onSent?.();
   }
 
   private mayFollowScripts({ origin, footprint: { partition } }: Submission): boolean {
@@ -212,34 +231,36 @@ export class Submitter {
     for (const item of run.submission.items) if (item.kind === 'script') requestCallReports(item);
   }
 
-  /** Encodes a request in the router's fields, as an operation of the client's flow. */
-  private fill(request: TransactionRequest, storeId: number, origin: TransactionOrigin): void {
+  private encode(run: Run): ExecuteWriter {
     const { writer } = this;
-    const { fields, deferred } = this.parts.router;
-    writer.reset();
-    writeTransactionRequest(writer, request);
-    fields.commandId = hcTx.id;
-    fields.flags = levelFlagsOf(origin);
-    fields.database = 0;
-    fields.storeId = storeId;
-    fields.trace = origin.trace;
-    fields.buffer = writer.buffer;
-    fields.offset = 0;
-    fields.length = writer.length;
-    deferred.join(origin.session.flow);
+    const items = run.withSources ?? run.submission.items;
+    writer.clear();
+    for (let i = 0; i < items.length; i++) writer.add(items[i]);
+    return writer;
   }
 
   private get isStandalone(): boolean {
     return this.parts.router.options.mode === 'standalone';
   }
 
+  /** Puts the request in the router's fields, as an operation of the client's flow. */
   private fillExecute(run: Run): void {
-    const { submission, items, tracker, endTask } = run;
+    const { submission, tracker, endTask } = run;
     const { footprint, origin } = submission;
-    const { fields, pause } = this.parts.router;
+    const { fields, pause, deferred } = this.parts.router;
     if (footprint.mayWrite && pause.isOn)
       run.ticket ??= this.tickets.take(origin.session, footprint.partition, origin.startedMs);
-    this.fill({ kind: 'execute', spansAll: this.isStandalone, items, ticket: run.ticket }, footprint.storeId, origin);
+    const spansAll = this.isStandalone && (footprint.spans || footprint.isOpen);
+    const { buffer, length } = (submission.encoded ?? this.encode(run)).finish(spansAll, run.ticket);
+    fields.commandId = hcTx.id;
+    fields.flags = levelFlagsOf(origin);
+    fields.database = 0;
+    fields.storeId = footprint.storeId;
+    fields.trace = origin.trace;
+    fields.buffer = buffer;
+    fields.offset = 0;
+    fields.length = length;
+    deferred.join(origin.session.flow);
     setTracker(fields, tracker);
     // The flow waits for the task, so it could not send the operation again.
     if (endTask !== undefined) fields.flow = undefined;
@@ -280,7 +301,7 @@ export class Submitter {
   }
 
   private start(run: Run): void {
-    if (run.submission.items.length === 0) return this.finish(run, NOTHING_DONE);
+    if (isEmpty(run.submission)) return this.finish(run, NOTHING_DONE);
     if (run.isAcross) return this.runAcross(run);
     if (run.ticket?.isRepeated === true && run.ticket.isExpired(this.parts.clock.monotonicMs()))
       return this.finish(run, errorReply(UNKNOWN_OUTCOME));
@@ -303,7 +324,16 @@ export class Submitter {
     });
   }
 
-  private readonly onExecuted = (run: Run, reply: TransactionReply): void => {
+  /** Only a node reports `done`, so the completions have the time of its frame. */
+  private readonly onExecuted = (run: Run, buffer: Uint8Array, offset: number, length: number): void => {
+    const { near, router } = this.parts;
+    if (near.isActive || !isDoneWithRepliesOnly(buffer, offset, length))
+      return this.onDecoded(run, decodeTransactionReply(buffer, offset, length));
+    const skipped = TRANSACTION_REPLY_HEADER_BYTES;
+    this.end(run, 'committed', buffer, offset + skipped, length - skipped, router.completions.nowMs);
+  };
+
+  private onDecoded(run: Run, reply: TransactionReply): void {
     if (reply.status === 'spans' || reply.status === 'unknown-script') return this.runAgain(run, reply.status);
     const { footprint } = run.submission;
     const { near, router } = this.parts;
@@ -313,11 +343,12 @@ export class Submitter {
     }
     const hasFailed = reply.status === 'error' && outcomeOf(reply) === 'aborted';
     this.finish(run, hasFailed && run.ticket?.isRepeated === true ? errorReply(UNKNOWN_OUTCOME) : reply);
-  };
+  }
 
   private releaseTicket(run: Run): void {
+    if (run.ticket === undefined) return;
     const { origin, footprint } = run.submission;
-    if (run.ticket !== undefined) this.tickets.release(origin.session, footprint.partition, run.ticket);
+    this.tickets.release(origin.session, footprint.partition, run.ticket);
     run.ticket = undefined;
   }
 
@@ -329,9 +360,9 @@ export class Submitter {
     const isOvertaken = isPipelined && run.mayBeOvertaken && session.totalCommands > run.pipelinedAt;
     if (status === 'spans') this.releaseTicket(run);
     if (status === 'spans') this.pipelines.noteSpanning(run.submission);
-    if (status === 'spans' && isOvertaken) return this.finish(run, errorReply(errorText('TRY_AGAIN')));
+    if (run.isFinal || (status === 'spans' && isOvertaken)) return this.finish(run, errorReply(errorText('TRY_AGAIN')));
     if (status === 'spans') run.isAcross = true;
-    else if (run.items === run.submission.items) run.items = withSources(run.items);
+    else if (run.withSources === undefined) run.withSources = withSources(run.submission.items);
     else return this.finish(run, errorReply(errorText('INTERNAL')));
     if (run.endTask !== undefined) return this.start(run);
     const isFenced = run.isInFlow && (isPipelined || status === 'unknown-script');
@@ -346,11 +377,24 @@ export class Submitter {
   }
 
   private finish(run: Run, reply: TransactionReply): void {
+    if (reply.afterCommit.length > 0) this.publish(reply.afterCommit, run);
+    this.end(run, outcomeOf(reply), reply.replies, 0, reply.replies.length, this.parts.clock.monotonicMs());
+  }
+
+  private end(
+    run: Run,
+    outcome: TransactionOutcome,
+    buffer: Uint8Array,
+    offset: number,
+    length: number,
+    nowMs: number,
+  ): void {
     const { submission } = run;
     this.releaseTicket(run);
-    if (reply.afterCommit.length > 0) this.publish(reply.afterCommit, run);
-    this.record(run, reply);
-    submission.onReply(reply);
+    const isError =
+      outcome === 'committed' ? submission.kind !== 'multi' && buffer[offset] === MINUS : outcome !== 'watch_failed';
+    this.record(run, outcome, isError ? errorWord(buffer, offset, length) : undefined, nowMs);
+    submission.onEnd(outcome, buffer, offset, length);
     run.endTask?.();
     if (run.pipelinedAt > 0) this.pipelines.remove(submission.origin.session);
     if (run.isHolding) this.parts.connections.release(submission.origin.session);
@@ -381,25 +425,26 @@ export class Submitter {
   }
 
   /** Counts the transaction as one call of the client's command. */
-  private record({ submission, isAcross }: Run, reply: TransactionReply): void {
-    const { kind, origin, items, footprint } = submission;
-    const { status, replies } = reply;
-    const { statistics, clock } = this.parts;
+  private record(
+    { submission, isAcross }: Run,
+    outcome: TransactionOutcome,
+    error: string | undefined,
+    nowMs: number,
+  ): void {
+    const { kind, origin, footprint } = submission;
+    const { statistics } = this.parts;
     const { completions } = this.parts.router;
     const { session, command, startedMs, trace } = origin;
-    const nowMs = clock.monotonicMs();
-    const isError = status === 'error' || (kind !== 'multi' && replies[0] === MINUS);
-    if (!isAcross) statistics.transactions.observe(kind, 'local', outcomeOf(reply), nowMs - startedMs);
-    if (isError) completions.countError(command.id);
+    if (!isAcross) statistics.transactions.observe(kind, 'local', outcome, nowMs - startedMs);
+    if (error !== undefined) completions.countError(command.id);
     if (origin.isCounted === true) return;
     statistics.observe(command.id, nowMs - startedMs, true);
     completions.begin(nowMs);
     if (!completions.isSlow(startedMs)) return;
-    const error = isError ? errorWord(replies, 0, replies.length) : '';
     const { storeId } = footprint;
-    const words = wordsOf.bind(undefined, command.name, items);
+    const words = wordsOf.bind(undefined, command.name, submission);
     const steps = new CommandSteps(startedMs);
-    completions.endSlowly({ steps, commandId: command.id, storeId, words, trace, client: session, error });
+    completions.endSlowly({ steps, commandId: command.id, storeId, words, trace, client: session, error: error ?? '' });
   }
 }
 
@@ -407,6 +452,10 @@ export class Submitter {
 function trackerOf({ kind, origin: { session, command }, footprint }: Submission): Tracker | undefined {
   if (kind !== 'command') session.tracking?.noteOpaque();
   return session.tracking?.trackerFor(footprint.storeId, kind !== 'command' || command.flags.includes('readonly'));
+}
+
+function isEmpty(submission: Submission): boolean {
+  return submission.encoded === undefined && submission.items.length === 0;
 }
 
 function levelFlagsOf({ flags }: TransactionOrigin): number {
@@ -423,9 +472,10 @@ function argumentsOf(request: Request): Uint8Array[] {
 }
 
 /** The words for the slow log. */
-function wordsOf(name: string, [item]: readonly TransactionItem[]): readonly Uint8Array[] {
-  if (name !== 'exec' && item?.kind === 'script') return requestWords(item);
-  if (name === 'exec' || item?.kind !== 'command') return [latin1Bytes(name.toUpperCase())];
+function wordsOf(name: string, submission: Submission): readonly Uint8Array[] {
+  const item = name === 'exec' ? undefined : submission.items.at(0);
+  if (item?.kind === 'script') return requestWords(item);
+  if (item?.kind !== 'command') return [latin1Bytes(name.toUpperCase())];
   const scanner = new RequestScanner();
   scanner.scan(item.command, 0, item.command.length);
   return argumentsOf(scanner);

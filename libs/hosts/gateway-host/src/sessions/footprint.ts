@@ -17,7 +17,7 @@ export class Footprint {
   private first = NO_PARTITION;
 
   constructor(
-    private readonly routing: RoutingTable,
+    readonly routing: RoutingTable,
     readonly storeId: number,
   ) {}
 
