@@ -18,6 +18,12 @@ import { GLOBALS, LuaStack, REGISTRY } from './wasm/lua-stack.js';
 
 /** The registry key of an EVAL script's function. */
 const SCRIPT_KEY = 1;
+const NO_WORDS: ScriptWords = {
+  buffer: new Uint8Array(0),
+  count: 0,
+  offsets: new Int32Array(0),
+  lengths: new Int32Array(0),
+};
 
 export interface CompiledCode {
   /** The state of the interpreter with the code loaded. */
@@ -71,6 +77,8 @@ export class LuaInterpreter {
     const fault = this.load(source.subarray(shebang.bodyOffset), this.names['@user_script']);
     if (fault !== undefined) return `ERR Error compiling script (new function): ${fault}`;
     this.stack.api.rawseti(this.machine.state, REGISTRY, SCRIPT_KEY);
+    // A run then only replaces KEYS and ARGV, and need not add them.
+    this.setGlobalWords(NO_WORDS, 0, 0);
     return { image: this.capture(), library: undefined, functionIndexes: undefined };
   }
 
@@ -113,7 +121,7 @@ export class LuaInterpreter {
           ? this.start(code, run, functionIndex)
           : this.paused.resume(resumption.from as PausedRun, resumption.keepsFrom, this.maxStepsOf(run));
       if (status !== 0) return this.describeError(code.library?.functions[functionIndex].name ?? run.code.sha);
-      api.settop(state, HANDLER_INDEX + 1);
+      if (this.stack.size(state) !== HANDLER_INDEX + 1) api.settop(state, HANDLER_INDEX + 1);
       this.replies.write(run.version, this.redis.version);
       return undefined;
     } finally {
@@ -128,7 +136,10 @@ export class LuaInterpreter {
     this.restore(code.image, this.maxStepsOf(run));
     this.base.generator.seed(run.seed);
     api.rawgeti(state, REGISTRY, SCRIPT_KEY + functionIndex);
-    const argumentCount = code.library === undefined ? this.setGlobalWords(run) : this.pushWordArguments(run);
+    const argumentCount =
+      code.library === undefined
+        ? this.setGlobalWords(run.words, run.firstKey, run.keyCount)
+        : this.pushWordArguments(run);
     return api.pcall(state, argumentCount, HANDLER_INDEX);
   }
 
@@ -158,16 +169,16 @@ export class LuaInterpreter {
   }
 
   /** Sets KEYS and ARGV for a script. Returns the number of its arguments. */
-  private setGlobalWords({ words, firstKey, keyCount }: ScriptRun): number {
+  private setGlobalWords(words: ScriptWords, firstKey: number, keyCount: number): number {
     const { state, api } = this.machine;
-    api.enablereadonlytable(state, GLOBALS, 0);
+    this.stack.setGlobalsReadOnly(false);
     this.stack.pushName(state, this.names.KEYS);
     this.pushWords(words, firstKey, firstKey + keyCount);
     api.rawset(state, GLOBALS);
     this.stack.pushName(state, this.names.ARGV);
     this.pushWords(words, firstKey + keyCount, words.count);
     api.rawset(state, GLOBALS);
-    api.enablereadonlytable(state, GLOBALS, 1);
+    this.stack.setGlobalsReadOnly(true);
     return 0;
   }
 
@@ -183,7 +194,7 @@ export class LuaInterpreter {
     api.createtable(state, end - start, 0);
     for (let index = start; index < end; index++) {
       this.stack.pushBytes(state, words.buffer, words.offsets[index], words.lengths[index]);
-      api.rawseti(state, -2, index - start + 1);
+      this.stack.setElement(state, index - start + 1);
     }
   }
 

@@ -4,6 +4,7 @@
 import { assert } from '#libs/foundation/kernel';
 import type { ScriptPause } from '#libs/foundation/ports';
 import type { BaseFunctions } from './api/base-functions.js';
+import { copyOfWords } from './api/command-words.js';
 import type { OpenCall, RedisFunctions } from './api/redis-functions.js';
 import { HANDLER_INDEX } from './api/sandbox.js';
 import { Continuation } from './wasm/continuation.js';
@@ -50,7 +51,7 @@ export class PausedRuns {
     if (call === undefined || !this.continuation.isPossible(call.state)) return undefined;
     this.resident = {
       bytes: machine.heapBytes,
-      call: { ...call, command: call.command.slice() },
+      call: { ...call, command: copyOfWords(call.command) },
       steps: machine.steps.used,
       randomState: this.base.generator.state,
       image: undefined,

@@ -54,6 +54,7 @@ export type {
   ScriptLogLevel,
   ScriptOutcome,
   ScriptPause,
+  ScriptReply,
   ScriptResult,
   ScriptResumption,
   ScriptRun,

@@ -19,6 +19,13 @@ export interface ScriptWords {
   readonly lengths: Int32Array;
 }
 
+/** One RESP reply, as a range of a buffer. */
+export interface ScriptReply {
+  readonly buffer: Uint8Array;
+  readonly offset: number;
+  readonly length: number;
+}
+
 export interface ScriptRun {
   readonly code: ScriptCode;
   /** The function to call if `code` is a library, or undefined if it is an EVAL script. */
@@ -56,7 +63,7 @@ export type ScriptLogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 export type ScriptAccess = 'allowed' | 'denied' | 'unknown-command' | 'wrong-arity';
 
 /**
- * The services that a running script can use. A `command` is a RESP array of at least one bulk string, and is valid
+ * The services that a running script can use. A `command` has at least one word, and is valid
  * only until the method returns. The methods must not call the runtime. An exception ends the run and reaches its
  * caller.
  */
@@ -65,9 +72,9 @@ export interface ScriptHost {
    * Executes a command for `redis.call` or `redis.pcall`. Returns exactly one reply in the given RESP version, which
    * the runtime reads before it calls the host again. Returning undefined abandons the run.
    */
-  call(command: Uint8Array, version: 2 | 3): Uint8Array | undefined;
+  call(command: ScriptWords, version: 2 | 3): ScriptReply | undefined;
   /** Answers `redis.acl_check_cmd`. */
-  checkAccess(command: Uint8Array): ScriptAccess;
+  checkAccess(command: ScriptWords): ScriptAccess;
   log(level: ScriptLogLevel, message: Uint8Array): void;
   /** Called at fixed numbers of steps, about once per millisecond. Returning false abandons the run. */
   mayContinue?(): boolean;

@@ -13,6 +13,7 @@ import {
   type GatewayCommand,
   hasKeys,
   isDatabaseError,
+  type Request,
   type StorageCommand,
   withoutHiddenKeys,
   wrongArityText,
@@ -26,14 +27,17 @@ import type {
   ScriptHost,
   ScriptLogLevel,
   ScriptPause,
+  ScriptReply,
   ScriptResult,
   ScriptResumption,
   Scripts,
+  ScriptWords,
 } from '#libs/foundation/ports';
-import { parseInt64, REPLIES, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { DEFAULT_SCANNER_LIMITS, parseInt64, REPLIES, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import type { ScriptItem } from '#libs/protocol/wire';
 import { encodeCallReport, reportOfCall } from './call-reports.js';
 import { type CallerRights, RightsDecoder } from './caller-rights.js';
+import { encodeRequest, wholeReply } from './call-bytes.js';
 import { encodeDenial } from './denials.js';
 import { type GatewayAnswers, isAnsweredByGateway } from './gateway-answers.js';
 import { FIRST_KEY, kindOf, mayWrite, ScriptCallDecoder } from './script-call.js';
@@ -47,7 +51,7 @@ export interface ScriptEnvironment {
   /** The gateway of the calling client, if the script runs elsewhere. */
   readonly gatewayId?: string | undefined;
   /** Returns the RESP reply, or undefined to abandon the run. `request` is valid until the method returns. */
-  call(command: StorageCommand, request: RequestScanner, database: number, version: 2 | 3): Uint8Array | undefined;
+  call(command: StorageCommand, request: Request, database: number, version: 2 | 3): ScriptReply | undefined;
   /** Returns the reply to a command that a gateway answers, or undefined to abandon the run. `answer` is undefined without a gateway in this process. */
   askGateway(command: Uint8Array, version: 2 | 3, answer: (() => Uint8Array) | undefined): Uint8Array | undefined;
   /** Returns a source that the item leaves out and the runtime has not compiled, or undefined to abandon the run. */
@@ -132,7 +136,9 @@ const TRAITS = { noScript: 1, writes: 2 } as const;
 export class ScriptRunner implements ScriptHost {
   private readonly decoder: ScriptCallDecoder;
   private readonly rightsDecoder: RightsDecoder;
+  /** The current command. Handlers get the same class of request as from a client, which keeps their code monomorphic. */
   private readonly request = new RequestScanner();
+  private readonly encoded = new ReplyWriter();
   private readonly reply = new ReplyWriter();
   /** The bits of {@link TRAITS}, by command id. */
   private readonly traits: Uint8Array;
@@ -222,34 +228,52 @@ export class ScriptRunner implements ScriptHost {
     return !this.checkKill() && this.environment.mayContinue();
   }
 
-  call(bytes: Uint8Array, version: 2 | 3): Uint8Array | undefined {
+  call(words: ScriptWords, version: 2 | 3): ScriptReply | undefined {
     const { request, rights, isResuming } = this;
     this.isResuming = false;
     // A command may take long, although it counts as few steps.
     if (this.checkKill()) return undefined;
-    if (request.scan(bytes, 0, bytes.length) <= 0) return this.error(TOO_LARGE);
+    if (!this.load(words)) return wholeReply(this.error(TOO_LARGE));
     const command = this.parts.commands.lookup(request);
-    if (command === undefined) return this.error(UNKNOWN_COMMAND);
+    if (command === undefined) return wholeReply(this.error(UNKNOWN_COMMAND));
+    const refusal = this.refusalOf(command);
+    if (refusal !== undefined) return wholeReply(refusal);
+    if (this.decoder.reportsCalls && !isResuming) this.report(command);
+    if (command.route === 'gateway') return wholeReply(this.callWithoutKeys(command, version));
+    const firstKey = command.keys.first;
+    if (firstKey > 0 && request.lengths[firstKey] > BOUNDS.maxKeyBytes) {
+      return wholeReply(this.error(`ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`));
+    }
+    const reply = this.environment.call(command, request, this.database, version);
+    if (rights?.permissions === undefined || command.listsKeys === undefined || reply === undefined) return reply;
+    const listed = reply.buffer.subarray(reply.offset, reply.offset + reply.length);
+    return wholeReply(withoutHiddenKeys(listed, command.listsKeys, rights.permissions, rights.store));
+  }
+
+  /** Returns false if the command exceeds the limits on a client's request. */
+  private load(words: ScriptWords): boolean {
+    const { buffer, count, lengths } = words;
+    const { maxArguments, maxBulkBytes } = DEFAULT_SCANNER_LIMITS;
+    if (count > maxArguments) return false;
+    if (buffer.length > maxBulkBytes) for (let i = 0; i < count; i++) if (lengths[i] > maxBulkBytes) return false;
+    this.request.load(buffer, words, 0, count);
+    return true;
+  }
+
+  /** Returns the error reply if the script may not call the command. */
+  private refusalOf(command: Command): Uint8Array | undefined {
+    const { request, rights } = this;
     if (!arityMatches(command, request.count)) return this.error(arityError(command, request.count));
     const traits = this.traits[command.id];
     if ((traits & TRAITS.noScript) !== 0) return this.error(NOT_ALLOWED);
     const denial = rights?.permissions?.denial(command, request, rights.store);
     if (denial !== undefined) return this.deny(denial);
-    if ((traits & TRAITS.writes) !== 0 && !this.mayWrite) return this.error(NO_WRITES);
-    if (this.decoder.reportsCalls && !isResuming) this.report(command);
-    if (command.route === 'gateway') return this.callWithoutKeys(command, bytes, version);
-    const firstKey = command.keys.first;
-    if (firstKey > 0 && request.lengths[firstKey] > BOUNDS.maxKeyBytes) {
-      return this.error(`ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`);
-    }
-    const reply = this.environment.call(command, request, this.database, version);
-    if (rights?.permissions === undefined || command.listsKeys === undefined || reply === undefined) return reply;
-    return withoutHiddenKeys(reply, command.listsKeys, rights.permissions, rights.store);
+    return (traits & TRAITS.writes) !== 0 && !this.mayWrite ? this.error(NO_WRITES) : undefined;
   }
 
-  checkAccess(bytes: Uint8Array): ScriptAccess {
+  checkAccess(words: ScriptWords): ScriptAccess {
     const { request, rights } = this;
-    if (request.scan(bytes, 0, bytes.length) <= 0) return 'wrong-arity';
+    if (!this.load(words)) return 'wrong-arity';
     const command = this.parts.commands.lookup(request);
     if (command === undefined) return 'unknown-command';
     if (!arityMatches(command, request.count)) return 'wrong-arity';
@@ -273,7 +297,7 @@ export class ScriptRunner implements ScriptHost {
   }
 
   /** Of the gateway's commands, a script may call only those that neither wait nor depend on a connection. */
-  private callWithoutKeys(command: Command, bytes: Uint8Array, version: 2 | 3): Uint8Array | undefined {
+  private callWithoutKeys(command: Command, version: 2 | 3): Uint8Array | undefined {
     switch (command.name) {
       case 'ping':
         if (this.request.count > 2) return this.error(wrongArityText(command));
@@ -286,25 +310,26 @@ export class ScriptRunner implements ScriptHost {
         return this.select();
       case 'publish':
       case 'spublish':
-        return this.publish(command.name === 'publish' ? 'channels' : 'shardChannels', bytes);
+        return this.publish(command.name === 'publish' ? 'channels' : 'shardChannels');
       default:
-        if (isAnsweredByGateway(command)) return this.askGateway(command, bytes, version);
+        if (isAnsweredByGateway(command)) return this.askGateway(command, version);
         return this.error(command.group === 'stream' && hasKeys(command) ? NO_FEEDS : NOT_ALLOWED);
     }
   }
 
-  private askGateway(command: GatewayCommand, bytes: Uint8Array, version: 2 | 3): Uint8Array | undefined {
+  private askGateway(command: GatewayCommand, version: 2 | 3): Uint8Array | undefined {
     const answer = this.parts.gateway?.answer;
+    const bytes = encodeRequest(this.encoded, this.request);
     return this.environment.askGateway(bytes, version, answer && (() => answer(command, this.request, version)));
   }
 
   /** The message is sent after the commit, so the reply counts the subscribers at the time of the call. */
-  private publish(kind: 'channels' | 'shardChannels', bytes: Uint8Array): Uint8Array {
+  private publish(kind: 'channels' | 'shardChannels'): Uint8Array {
     const { reply, request, environment } = this;
     if (!this.mayWrite) return this.error(NO_WRITES);
     if (request.lengths[1] > BOUNDS.maxChannelBytes)
       return this.error(`ERR channel exceeds ${BOUNDS.maxChannelBytes} bytes`);
-    environment.afterCommit(bytes);
+    environment.afterCommit(encodeRequest(this.encoded, request));
     const channel = request.buffer.subarray(request.offsets[1], request.offsets[1] + request.lengths[1]);
     reply.reset();
     reply.integer(this.parts.receivers?.(kind, channel, environment) ?? 0);

@@ -8,6 +8,7 @@ import type {
   ScriptResult,
   ScriptResumption,
   Scripts,
+  ScriptWords,
 } from '#libs/foundation/ports';
 
 export interface ScriptCall {
@@ -16,7 +17,7 @@ export interface ScriptCall {
   readonly functionName?: string | undefined;
   readonly version?: 2 | 3;
   readonly seed?: number;
-  /** Returns the reply to a command, or undefined to abandon the run. By default, every reply is OK. */
+  /** Returns the reply to a command in RESP, or undefined to abandon the run. By default, every reply is OK. */
   readonly answer?: (command: string, version: 2 | 3) => string | undefined;
   readonly host?: Partial<ScriptHost>;
   readonly maxSteps?: number;
@@ -24,6 +25,11 @@ export interface ScriptCall {
 }
 
 const textOf = (bytes: Uint8Array): string => latin1Text(bytes, 0, bytes.length);
+
+function respOf({ buffer, count, offsets, lengths }: ScriptWords): string {
+  const bulk = (i: number): string => `$${lengths[i]}\r\n${latin1Text(buffer, offsets[i], lengths[i])}\r\n`;
+  return `*${count}\r\n${Array.from({ length: count }, (_, i) => bulk(i)).join('')}`;
+}
 
 export function scriptCode(text: string): ScriptCode {
   const source = latin1Bytes(text);
@@ -44,8 +50,8 @@ export function scriptResult(scripts: Scripts, code: string | ScriptCode, call: 
   const words = { buffer: latin1Bytes(all.join('')), count: all.length, offsets, lengths };
   const host: ScriptHost = {
     call: (command, replyVersion) => {
-      const reply = answer(textOf(command), replyVersion);
-      return reply === undefined ? undefined : latin1Bytes(reply);
+      const reply = answer(respOf(command), replyVersion);
+      return reply === undefined ? undefined : { buffer: latin1Bytes(`:1${reply}`), offset: 2, length: reply.length };
     },
     checkAccess: () => 'allowed',
     log: () => undefined,

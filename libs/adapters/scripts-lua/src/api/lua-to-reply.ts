@@ -43,11 +43,17 @@ export class LuaToReply {
     const length = type === TYPE.string ? stack.stringLength(state, -1) : 0;
     stack.machine.chargeValue(length);
     if (type === TYPE.string) this.output.bulk(stack.bytes, stack.stringStart(state, -1), length);
-    else if (type === TYPE.number) this.output.line(':', integerText(stack.number(state, -1)));
+    else if (type === TYPE.number) this.writeInteger(stack.number(state, -1));
     else if (type === TYPE.boolean) this.writeBoolean(stack.boolean(state, -1));
     else if (type === TYPE.table) this.writeTable(level);
     else this.writeNull();
     stack.pop(state);
+  }
+
+  private writeInteger(value: number): void {
+    const whole = Math.trunc(value);
+    if (Number.isSafeInteger(whole)) this.output.header(':', whole);
+    else this.output.line(':', String(toInt64(whole)));
   }
 
   private writeNull(): void {
@@ -65,6 +71,7 @@ export class LuaToReply {
     const { stack, state, names, output } = this;
     if (level >= MAX_REPLY_LEVELS) throw new Interruption('reply-depth');
     stack.reserve(state, SLOTS_PER_LEVEL);
+    if (!stack.hasHashPart(state)) return this.writeArray(level);
     if (stack.pushFieldOfType(state, names.err, TYPE.string)) output.line('-', trimLineBreaks(stack.text(state, -1)));
     else if (stack.pushFieldOfType(state, names.ok, TYPE.string)) output.line('+', stack.text(state, -1));
     else if (stack.pushFieldOfType(state, names.double, TYPE.number)) this.writeDouble();
@@ -146,20 +153,15 @@ export class LuaToReply {
     const { stack, state } = this;
     let count = 0;
     for (; ; count++) {
-      stack.api.rawgeti(state, -1, count + 1);
+      stack.pushElement(state, count + 1);
       const type = stack.type(state, -1);
       stack.pop(state);
       if (type === TYPE.nil) break;
     }
     this.output.header('*', count);
     for (let index = 1; index <= count; index++) {
-      stack.api.rawgeti(state, -1, index);
+      stack.pushElement(state, index);
       this.writeValue(level + 1);
     }
   }
-}
-
-function integerText(value: number): string {
-  const whole = Math.trunc(value);
-  return String(Number.isSafeInteger(whole) ? whole : toInt64(whole));
 }

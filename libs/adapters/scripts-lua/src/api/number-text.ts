@@ -13,6 +13,32 @@ export function numberText(value: number): string {
   return value < 0 ? `-${shortest(-value)}` : shortest(value);
 }
 
+/** The length of the longest safe integer, with its sign. */
+export const MAX_INTEGER_BYTES = 17;
+const MINUS = 0x2d;
+const ZERO = 0x30;
+/** Longer numbers are written in two parts, so that the digits come from 32-bit divisions. */
+const PART = 1e9;
+const PART_DIGITS = 9;
+
+/** Writes a safe integer in decimal, and returns the offset after it. */
+export function writeInteger(buffer: Uint8Array, offset: number, value: number): number {
+  let at = offset;
+  if (value < 0) buffer[at++] = MINUS;
+  const magnitude = Math.abs(value);
+  if (magnitude < PART) return writeDigits(buffer, at, magnitude | 0, 1);
+  const low = magnitude % PART;
+  return writeDigits(buffer, writeDigits(buffer, at, ((magnitude - low) / PART) | 0, 1), low | 0, PART_DIGITS);
+}
+
+function writeDigits(buffer: Uint8Array, offset: number, value: number, minDigits: number): number {
+  let digits = 1;
+  for (let bound = 10; bound <= value; bound *= 10) digits++;
+  const end = offset + Math.max(digits, minDigits);
+  for (let at = end - 1, rest = value; at >= offset; at--, rest = (rest / 10) | 0) buffer[at] = ZERO + (rest % 10);
+  return end;
+}
+
 function shortest(magnitude: number): string {
   const scientific = magnitude.toExponential();
   const [mantissa, exponentText] = scientific.split('e');

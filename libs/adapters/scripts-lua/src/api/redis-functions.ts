@@ -2,15 +2,14 @@
 
 import { hash } from 'node:crypto';
 import { assertNever, ByteWriter } from '#libs/foundation/kernel';
-import type { ScriptHost } from '#libs/foundation/ports';
+import type { ScriptHost, ScriptReply, ScriptWords } from '#libs/foundation/ports';
 import { HostFailure, Interruption } from '../interruption.js';
 import { STEP_COSTS } from '../step-costs.js';
 import { type LuaStack, TYPE } from '../wasm/lua-stack.js';
+import { CommandWords } from './command-words.js';
 import type { ErrorTables } from './error-tables.js';
 import type { Names } from './names.js';
-import { numberText } from './number-text.js';
 import { ReplyToLua } from './reply-to-lua.js';
-import { RespOutput } from './resp-output.js';
 
 export const LOG_LEVELS = ['debug', 'verbose', 'notice', 'warning'] as const;
 export const REPLICATION_FLAGS = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 } as const;
@@ -26,7 +25,7 @@ export const NO_HOST: ScriptHost = { call: () => undefined, checkAccess: () => '
 export interface OpenCall {
   /** The Lua thread that has made the call. */
   readonly state: number;
-  readonly command: Uint8Array;
+  readonly command: ScriptWords;
   readonly version: 2 | 3;
   readonly raisesErrors: boolean;
 }
@@ -37,7 +36,7 @@ export class RedisFunctions {
   openCall: OpenCall | undefined = undefined;
   /** The RESP version of the replies that the script receives. */
   version: 2 | 3 = 2;
-  private readonly command: RespOutput;
+  private readonly command: CommandWords;
   private readonly replies: ReplyToLua;
 
   constructor(
@@ -45,7 +44,7 @@ export class RedisFunctions {
     private readonly names: Names,
     private readonly errors: ErrorTables,
   ) {
-    this.command = new RespOutput(stack.machine.memoryBytes);
+    this.command = new CommandWords(stack.machine);
     this.replies = new ReplyToLua(stack, names, errors);
   }
 
@@ -54,21 +53,21 @@ export class RedisFunctions {
     this.host = NO_HOST;
     this.openCall = undefined;
     this.version = 2;
-    this.command.reset();
+    this.command.trim();
   }
 
   /** `redis.call` if `raisesErrors`, otherwise `redis.pcall`. */
   call(state: number, raisesErrors: boolean): number {
-    const fault = this.encodeCommand(state);
-    if (fault === undefined) return this.execute(state, this.command.written(), raisesErrors);
+    const fault = this.takeCommand(state);
+    if (fault === undefined) return this.execute(state, this.command, raisesErrors);
     this.errors.push(state, `ERR ${fault}`);
     return raisesErrors ? this.stack.api.error(state) : 1;
   }
 
-  /** The part of {@link call} that follows the encoding of its arguments. */
-  execute(state: number, command: Uint8Array, raisesErrors: boolean): number {
+  /** The part of {@link call} that follows the copying of its arguments. */
+  execute(state: number, command: ScriptWords, raisesErrors: boolean): number {
     const { version } = this;
-    let reply: Uint8Array | undefined;
+    let reply: ScriptReply | undefined;
     try {
       reply = this.host.call(command, version);
     } catch (error) {
@@ -85,9 +84,9 @@ export class RedisFunctions {
   readonly poll = (): boolean => guarded(() => this.host.mayContinue?.() !== false);
 
   aclCheckCommand(state: number): number {
-    const fault = this.encodeCommand(state);
+    const fault = this.takeCommand(state);
     if (fault !== undefined) return this.errors.raise(state, fault);
-    const access = guarded(() => this.host.checkAccess(this.command.written()));
+    const access = guarded(() => this.host.checkAccess(this.command));
     switch (access) {
       case 'unknown-command':
         return this.errors.raise(state, 'Invalid command passed to redis.acl_check_cmd()');
@@ -169,21 +168,23 @@ export class RedisFunctions {
     return this.stack.size(state) === 1 && this.stack.type(state, 1) === TYPE.string;
   }
 
-  /** Encodes and pops the arguments of the current call. Returns an error message if they are not a command. */
-  private encodeCommand(state: number): string | undefined {
+  /** Copies and pops the arguments of the current call. Returns an error message if they are not a command. */
+  private takeCommand(state: number): string | undefined {
     const { stack, command } = this;
     const count = stack.size(state);
     if (count === 0) return 'Please specify at least one argument for this redis lib call';
-    command.length = 0;
-    command.header('*', count);
+    command.begin(count);
     for (let index = 1; index <= count; index++) {
       const type = stack.type(state, index);
       if (type === TYPE.string) {
-        command.bulk(stack.bytes, stack.stringStart(state, index), stack.stringLength(state, index));
+        command.addString(stack.stringStart(state, index), stack.stringLength(state, index));
       } else if (type === TYPE.number) {
         const value = stack.number(state, index);
-        if (!Number.isSafeInteger(value)) stack.machine.charge(STEP_COSTS.fraction);
-        command.bulkText(numberText(value));
+        if (Number.isSafeInteger(value)) command.addInteger(value);
+        else {
+          stack.machine.charge(STEP_COSTS.fraction);
+          command.addFraction(value);
+        }
       } else {
         this.chargeCommand(count);
         return 'Lua redis lib command arguments must be strings or integers';
@@ -195,7 +196,7 @@ export class RedisFunctions {
   }
 
   private chargeCommand(argumentCount: number): void {
-    const byteSteps = this.command.length / STEP_COSTS.bytesPerStep;
+    const byteSteps = this.command.bytes / STEP_COSTS.bytesPerStep;
     this.stack.machine.charge(STEP_COSTS.command + argumentCount * STEP_COSTS.argument + byteSteps);
   }
 }

@@ -1,6 +1,7 @@
 // Converts the RESP reply of a command to a Lua value, by the rules of Redis.
 
 import { latin1Text } from '#libs/foundation/kernel';
+import type { ScriptReply } from '#libs/foundation/ports';
 import { STEP_COSTS } from '../step-costs.js';
 import type { LuaStack } from '../wasm/lua-stack.js';
 import type { ErrorTables } from './error-tables.js';
@@ -14,11 +15,28 @@ const EXACT_DIGITS = 15;
 /** The stack slots that one level of a reply needs. */
 const SLOTS_PER_LEVEL = 8;
 const FORMAT_BYTES = 3;
+/** The first bytes of the RESP types. */
+const TYPES = {
+  bulk: 0x24,
+  integer: 0x3a,
+  array: 0x2a,
+  status: 0x2b,
+  error: MINUS,
+  null: 0x5f,
+  boolean: 0x23,
+  double: 0x2c,
+  bigNumber: 0x28,
+  verbatim: 0x3d,
+  map: 0x25,
+  set: 0x7e,
+  attributes: 0x7c,
+} as const;
 const NO_BYTES = new Uint8Array(0);
 
 export class ReplyToLua {
   private reply: Uint8Array = NO_BYTES;
   private at = 0;
+  private end = 0;
 
   constructor(
     private readonly stack: LuaStack,
@@ -27,47 +45,48 @@ export class ReplyToLua {
   ) {}
 
   /** Pushes the value of `reply`. Returns whether it is an error. */
-  push(state: number, reply: Uint8Array): boolean {
-    this.reply = reply;
-    this.at = 0;
+  push(state: number, { buffer, offset, length }: ScriptReply): boolean {
+    this.reply = buffer;
+    this.at = offset;
+    this.end = offset + length;
     this.pushValue(state);
     this.reply = NO_BYTES;
-    return reply[0] === MINUS;
+    return buffer[offset] === MINUS;
   }
 
   private pushValue(state: number): void {
     const { stack, names, reply } = this;
-    const type = String.fromCharCode(reply[this.at]);
+    const type = reply[this.at];
     const start = this.at + 1;
     let end = start;
-    while (end < reply.length && reply[end] !== CR) end++;
+    while (end < this.end && reply[end] !== CR) end++;
     this.at = end + 2;
     switch (type) {
-      case '$':
+      case TYPES.bulk:
         return this.pushBulk(state, this.integer(start, end));
-      case ':':
+      case TYPES.integer:
         return stack.pushNumber(state, this.integer(start, end));
-      case '*':
+      case TYPES.array:
         return this.pushArray(state, this.integer(start, end));
-      case '+':
+      case TYPES.status:
         return this.pushTextRecord(state, names.ok, start, end);
-      case '-':
+      case TYPES.error:
         return this.pushError(state, latin1Text(reply, start, end - start));
-      case '_':
+      case TYPES.null:
         return stack.pushNil(state);
-      case '#':
+      case TYPES.boolean:
         return stack.pushBoolean(state, String.fromCharCode(reply[start]) === 't');
-      case ',':
+      case TYPES.double:
         return this.pushDouble(state, latin1Text(reply, start, end - start));
-      case '(':
+      case TYPES.bigNumber:
         return this.pushTextRecord(state, names.big_number, start, end);
-      case '=':
+      case TYPES.verbatim:
         return this.pushVerbatim(state, this.integer(start, end));
-      case '%':
+      case TYPES.map:
         return this.pushEntries(state, names.map, this.integer(start, end));
-      case '~':
+      case TYPES.set:
         return this.pushEntries(state, names.set, this.integer(start, end));
-      case '|':
+      case TYPES.attributes:
         // Scripts do not see attributes.
         this.pushEntries(state, names.map, this.integer(start, end));
         stack.pop(state);
@@ -100,7 +119,7 @@ export class ReplyToLua {
     stack.api.createtable(state, count, 0);
     for (let index = 1; index <= count; index++) {
       this.pushValue(state);
-      stack.api.rawseti(state, -2, index);
+      stack.setElement(state, index);
     }
   }
 

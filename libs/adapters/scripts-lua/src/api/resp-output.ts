@@ -1,16 +1,17 @@
-// Writes the RESP bytes of the commands that a script calls and of its reply.
+// Writes the RESP bytes of a script's reply.
 
 import { ByteWriter, copyBytes } from '#libs/foundation/kernel';
 import { Interruption } from '../interruption.js';
+import { MAX_INTEGER_BYTES, writeInteger } from './number-text.js';
 
 const CR = 0x0d;
 const LF = 0x0a;
 const SPACE = 0x20;
-const ZERO = 0x30;
+const FIRST_BYTES = 4_096;
 
 export class RespOutput extends ByteWriter {
   constructor(maxBytes: number) {
-    super();
+    super(FIRST_BYTES);
     this.beforeGrowth = (length) => {
       if (length > maxBytes) throw new Interruption('memory');
     };
@@ -22,14 +23,11 @@ export class RespOutput extends ByteWriter {
     this.restOfLine(text);
   }
 
-  header(type: string, count: number): void {
-    if (count > 99) return this.line(type, String(count));
-    this.reserve(5);
-    let at = this.length;
-    this.buffer[at++] = type.charCodeAt(0);
-    if (count > 9) this.buffer[at++] = ZERO + Math.floor(count / 10);
-    this.buffer[at++] = ZERO + (count % 10);
-    this.endLine(at);
+  /** Writes a type and a line with a safe integer. */
+  header(type: string, value: number): void {
+    this.reserve(MAX_INTEGER_BYTES + 3);
+    this.buffer[this.length] = type.charCodeAt(0);
+    this.endLine(writeInteger(this.buffer, this.length + 1, value));
   }
 
   bulk(source: Uint8Array, offset: number, length: number): void {

@@ -112,6 +112,8 @@ export const API_FUNCTIONS: Readonly<Record<keyof LuaApi, number>> = {
 export const WITH_OS_LIBRARY = 2;
 
 export const ADDRESS = {
+  /** `dummynode`, the hash part of all tables that have none. */
+  noNodes: 9_072,
   /** The variables of the C code, including the state of malloc. Only constants precede them. */
   variablesStart: 27_648,
   variablesEnd: 31_264,
@@ -132,6 +134,7 @@ export const STATE = {
   callInfoSize: 48,
   cCalls: 52,
   hookMask: 56,
+  globals: 72,
   errorJump: 112,
   errorHandler: 116,
 } as const;
@@ -143,6 +146,10 @@ export const GLOBAL_STATE = { gcThreshold: 64, totalBytes: 68 } as const;
 export const VALUE = { type: 8, bytes: 16 } as const;
 /** Fields of `TString`. */
 export const STRING = { length: 12, data: 16 } as const;
+/** Fields of `Table`. Without a hash part, `nodes` is {@link ADDRESS.noNodes}. */
+export const TABLE = { marks: 5, isReadOnly: 8, elements: 20, nodes: 24, elementCount: 36 } as const;
+/** The mark of an object that the collector has traversed. Storing a reference in it needs Lua's write barrier. */
+export const BLACK = 4;
 /** Fields of `CClosure`. */
 export const C_CLOSURE = { isC: 6, function: 16 } as const;
 /** Fields of `lua_Debug`. */

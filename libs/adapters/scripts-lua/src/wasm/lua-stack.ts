@@ -1,10 +1,21 @@
 // Typed access to the Lua stack. Simple values are read and written in memory, which is faster than a call of the C
 // API. Indexes are those of the C API: positive from the bottom of the current call, negative from the top.
 
-import { copyBytes, latin1Text } from '#libs/foundation/kernel';
+import { copyWords, latin1Text } from '#libs/foundation/kernel';
 import { Interruption } from '../interruption.js';
 import { STEP_COSTS } from '../step-costs.js';
-import { C_CLOSURE, DEBUG_RECORD, GLOBAL_STATE, type LuaApi, STATE, STRING, VALUE } from './lua-binary.js';
+import {
+  ADDRESS,
+  BLACK,
+  C_CLOSURE,
+  DEBUG_RECORD,
+  GLOBAL_STATE,
+  type LuaApi,
+  STATE,
+  STRING,
+  TABLE,
+  VALUE,
+} from './lua-binary.js';
 import type { HostFunction, LuaMachine } from './lua-machine.js';
 
 export const TYPE = { nil: 0, boolean: 1, lightUserdata: 2, number: 3, string: 4, table: 5, function: 6 } as const;
@@ -28,12 +39,14 @@ export class LuaStack {
   readonly bytes: Uint8Array;
   private readonly integers: Int32Array;
   private readonly doubles: Float64Array;
+  private readonly view: DataView;
 
   constructor(readonly machine: LuaMachine) {
     this.api = machine.api;
     this.bytes = machine.bytes;
     this.integers = machine.integers;
     this.doubles = machine.doubles;
+    this.view = new DataView(machine.bytes.buffer);
   }
 
   size(state: number): number {
@@ -115,7 +128,7 @@ export class LuaStack {
 
   pushBytes(state: number, source: Uint8Array, offset: number, length: number): void {
     const address = this.machine.borrow(length);
-    copyBytes(source, offset, this.bytes, address, length);
+    copyWords(source, offset, this.bytes, this.view, address, length);
     this.api.pushlstring(state, address, length);
     this.machine.release(address);
   }
@@ -160,6 +173,33 @@ export class LuaStack {
     return false;
   }
 
+  /** Whether the table on top of the stack may have fields besides the elements of its array part. */
+  hasHashPart(state: number): boolean {
+    return this.integers[(this.integers[this.slot(state, -1) >> 2] + TABLE.nodes) >> 2] !== ADDRESS.noNodes;
+  }
+
+  /** Pushes an element of the table on top of the stack. The first has the index 1. */
+  pushElement(state: number, index: number): void {
+    const element = this.elementOf(this.integers[this.slot(state, -1) >> 2], index);
+    if (element !== 0) this.copyValue(element, this.push(state, TYPE.nil));
+    else if (this.hasHashPart(state)) this.api.rawgeti(state, -1, index);
+    else this.pushNil(state);
+  }
+
+  /** Pops a value into an element of the writable table below it. */
+  setElement(state: number, index: number): void {
+    const table = this.integers[this.slot(state, -2) >> 2];
+    const element = this.elementOf(table, index);
+    if (element === 0 || (this.bytes[table + TABLE.marks] & BLACK) !== 0) return this.api.rawseti(state, -2, index);
+    this.copyValue(this.slot(state, -1), element);
+    this.pop(state);
+  }
+
+  setGlobalsReadOnly(isReadOnly: boolean): void {
+    const globals = this.integers[(this.machine.state + STATE.globals) >> 2];
+    this.integers[(globals + TABLE.isReadOnly) >> 2] = isReadOnly ? 1 : 0;
+  }
+
   /** Pushes a table with the field `name`, and the name again. After the caller pushes the value, `rawset(-3)` sets it. */
   beginRecord(state: number, name: number): void {
     this.api.createtable(state, 0, 1);
@@ -201,6 +241,20 @@ export class LuaStack {
     const global = this.integers[(state + STATE.global) >> 2];
     const used = this.integers[(global + GLOBAL_STATE.totalBytes) >> 2];
     this.integers[(global + GLOBAL_STATE.gcThreshold) >> 2] = used + Math.max(used >> 1, MIN_GARBAGE_BYTES);
+  }
+
+  /** Returns the address of an element, or 0 if it is not in the table's array part. */
+  private elementOf(table: number, index: number): number {
+    const { integers } = this;
+    if (index > integers[(table + TABLE.elementCount) >> 2]) return 0;
+    return integers[(table + TABLE.elements) >> 2] + (index - 1) * VALUE.bytes;
+  }
+
+  private copyValue(from: number, to: number): void {
+    const { integers } = this;
+    integers[to >> 2] = integers[from >> 2];
+    integers[(to >> 2) + 1] = integers[(from >> 2) + 1];
+    integers[(to + VALUE.type) >> 2] = integers[(from + VALUE.type) >> 2];
   }
 
   private slot(state: number, index: number): number {

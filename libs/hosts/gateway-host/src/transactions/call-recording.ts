@@ -6,8 +6,9 @@
  */
 import type { Request, StorageCommand } from '#libs/commands';
 import { ByteWriter, equalBytes, latin1Text } from '#libs/foundation/kernel';
-import type { PausedScript, ScriptEnvironment } from '#libs/hosts/script-host';
-import type { RequestScanner } from '#libs/protocol/resp';
+import type { ScriptReply } from '#libs/foundation/ports';
+import { encodeRequest, type PausedScript, type ScriptEnvironment, wholeReply } from '#libs/hosts/script-host';
+import { ReplyWriter } from '#libs/protocol/resp';
 import type { CommandItem } from '#libs/protocol/wire';
 import type { AnsweredCall, Call, ReplyGuesser } from './reply-guesser.js';
 
@@ -18,6 +19,8 @@ const MAX_GUESSED_POLLS = 32;
 /** An estimate of the memory of a recorded call, apart from its bytes. */
 const CALL_BYTES = 256;
 const SHAPE_RADIX = 2 ** 16;
+/** Encodes the current call. */
+const ENCODED = new ReplyWriter();
 
 /** A point from which a script can run. */
 export interface Position {
@@ -112,21 +115,29 @@ export class CallRecording implements ScriptEnvironment {
     this.forgetBefore({ ...START, calls: this.calls });
   }
 
-  call(command: StorageCommand, request: RequestScanner, database: number, version: 2 | 3): Uint8Array | undefined {
-    const isResp3 = version === 3;
+  call(command: StorageCommand, request: Request, database: number, version: 2 | 3): ScriptReply | undefined {
+    return wholeReply(this.answer(command, request, database, version === 3));
+  }
+
+  private answer(
+    command: StorageCommand,
+    request: Request,
+    database: number,
+    isResp3: boolean,
+  ): Uint8Array | undefined {
+    const encoded = encodeRequest(ENCODED, request);
     const index = this.calls - this.forgotten;
     const isRecorded = index < this.recorded.length;
     const known = isRecorded ? this.recorded[index] : this.batch.at(this.confirmed);
-    if (known !== undefined && isSameCall(known.item, request, database, isResp3)) {
+    if (known !== undefined && isSameCall(known.item, encoded, database, isResp3)) {
       if (!isRecorded) this.record(this.batch[this.confirmed++], true);
       this.calls++;
       this.previousId = command.id;
       return known.reply;
     }
     if (isRecorded) return undefined;
-    const { buffer, commandOffset, commandLength, count } = request;
-    const bytes = new Uint8Array(buffer.subarray(commandOffset, commandOffset + commandLength));
-    const item: CommandItem = { kind: 'command', database, isResp3, command: bytes };
+    const { count } = request;
+    const item: CommandItem = { kind: 'command', database, isResp3, command: encoded.slice() };
     const call = { item, shape: (this.previousId * SHAPE_RADIX + command.id) * SHAPE_RADIX + (count % SHAPE_RADIX) };
     if (this.isAhead) return this.parts.isBatchable(command, request, item) ? this.guess(call, command) : undefined;
     this.newCalls.push(call);
@@ -165,8 +176,7 @@ export class CallRecording implements ScriptEnvironment {
   }
 }
 
-function isSameCall(item: CommandItem, request: RequestScanner, database: number, isResp3: boolean): boolean {
-  const { buffer, commandOffset, commandLength } = request;
-  const isAlike = item.database === database && item.isResp3 === isResp3 && item.command.length === commandLength;
-  return isAlike && equalBytes(item.command, 0, buffer, commandOffset, commandLength);
+function isSameCall(item: CommandItem, encoded: Uint8Array, database: number, isResp3: boolean): boolean {
+  const isAlike = item.database === database && item.isResp3 === isResp3 && item.command.length === encoded.length;
+  return isAlike && equalBytes(item.command, 0, encoded, 0, encoded.length);
 }

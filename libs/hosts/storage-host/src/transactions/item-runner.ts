@@ -16,7 +16,7 @@ import {
   type StorageCommand,
 } from '#libs/commands';
 import { assertNever, ByteWriter, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
-import type { Clock } from '#libs/foundation/ports';
+import type { Clock, ScriptReply } from '#libs/foundation/ports';
 import {
   allowsOom,
   declaredKeys,
@@ -181,12 +181,7 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   /** Runs a command of the current script. */
-  call(
-    command: StorageCommand,
-    request: RequestScanner,
-    database: number,
-    version: RespVersion,
-  ): Uint8Array | undefined {
+  call(command: StorageCommand, request: Request, database: number, version: RespVersion): ScriptReply | undefined {
     const { reply } = this.parts;
     const { scriptReplyAt } = this;
     reply.truncate(scriptReplyAt);
@@ -196,7 +191,8 @@ export class ItemRunner implements ScriptEnvironment {
       this.interruption =
         this.checkTime() ?? this.runCommand(command, request, database, undefined) ?? this.checkSize();
     }
-    return this.interruption === undefined ? reply.buffer.subarray(scriptReplyAt, reply.length) : undefined;
+    if (this.interruption !== undefined) return undefined;
+    return { buffer: reply.buffer, offset: scriptReplyAt, length: reply.length - scriptReplyAt };
   }
 
   /** Without a gateway in this process, the client's gateway has to run the script. */
