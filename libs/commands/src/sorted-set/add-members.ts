@@ -19,7 +19,7 @@ export type ScoreReader = (request: Request, index: number) => number | undefine
 export const precedingScore: ScoreReader = (request, index) =>
   parseDouble(request.buffer, request.offsets[index - 1], request.lengths[index - 1]);
 
-/** Adds the members in every `step`-th argument from `first` on. Their scores must be valid. */
+/** Adds the members in every `step`-th argument from `first` on. If a score is invalid, it adds none. */
 export function addMembers(
   context: StorageContext,
   options: number,
@@ -30,13 +30,19 @@ export function addMembers(
   const { keyspace, reply, request } = context;
   const { buffer, offsets, lengths, count } = request;
   const set = keyspace.writeCollection(1, ZSET_TYPE);
-  if (set === undefined) return fail(context, 'WRONG_TYPE');
+  if (set === undefined) {
+    for (let i = first; i < count; i += step)
+      if (scoreOf(request, i) === undefined) return fail(context, 'NOT_A_FLOAT');
+    return fail(context, 'WRONG_TYPE');
+  }
   const isConditional = (options & (nx | xx | gt | lt)) !== 0;
   // A member can appear twice, and its second condition must see the first score.
   const pending = isConditional && first + step < count ? hashedWorkingSet(keyspace) : undefined;
   const mutation = keyspace.mutation(1, ZSET_TYPE);
   for (let i = first; i < count; i += step) {
-    const score = scoreOf(request, i)! + 0;
+    const parsed = scoreOf(request, i);
+    if (parsed === undefined) return fail(context, 'NOT_A_FLOAT');
+    const score = parsed + 0;
     if (isConditional) {
       const at = pending?.intern(buffer, offsets[i], lengths[i]) ?? 0;
       if (at < 0) return failWith(context, WORKING_SET_ERROR);

@@ -1,7 +1,7 @@
 import { errorText } from '#libs/foundation/kernel';
 import { argumentIs, type Request } from '../arguments/request.js';
 import { MEMBER } from '../collection/collection-docs.js';
-import { fail, failWith } from '../context/replies.js';
+import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY, oneOf, word } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -47,16 +47,15 @@ function execute(context: StorageContext): Outcome {
   const error = optionsError(options, request.count - first);
   if (error !== undefined) return failWith(context, error);
   if (options & ADD_OPTIONS.incr) return incrementMember(context, options, first + 1);
-  for (let i = first + 1; i < request.count; i += 2) {
-    if (precedingScore(request, i) === undefined) return fail(context, 'NOT_A_FLOAT');
-  }
   return addMembers(context, options, first + 1, 2, precedingScore);
 }
 
 const OPTION_WORDS = Object.entries(ADD_OPTIONS);
+const NINE = 0x39;
 
-/** Returns 0 if the argument is not an option. */
+/** Returns 0 if the argument is not an option. The first character of a score usually shows that. */
 function optionAt(request: Request, index: number): number {
+  if (request.buffer[request.offsets[index]] <= NINE) return 0;
   for (const option of OPTION_WORDS) if (argumentIs(request, index, option[0])) return option[1];
   return 0;
 }

@@ -17,7 +17,9 @@ export const COLLECTION_BOUNDS = {
   nodeStepBytes: 256,
   joinBelowBytes: 1024,
   joinedBytes: 3072,
-  /** Longer keys (including the hash or score prefix) and values are stored in blocks outside their node. */
+  /** In a tree with this many leaves, the first and the last leaf may have more space than they need. */
+  manyLeaves: 32,
+  /** Longer keys and values are stored in blocks outside their node. */
   inlineKeyBytes: 256,
   inlineValueBytes: 512,
   /**
@@ -32,5 +34,5 @@ export const COLLECTION_BOUNDS = {
 
 const { nodeBytes, nodeStepBytes, inlineKeyBytes, inlineValueBytes, repackBytes, packedBytes } = COLLECTION_BOUNDS;
 assert(nodeBytes % nodeStepBytes === 0, 'a node grows to its bound in whole steps');
-assert(4 * (inlineKeyBytes + inlineValueBytes + 16) < nodeBytes, 'a node must hold four of the longest cells');
+assert(4 * (inlineKeyBytes + inlineValueBytes + 32) < nodeBytes, 'a node must hold four of the longest cells');
 assert(2 * repackBytes <= packedBytes, 'what has been packed again must have room to grow');

@@ -10,8 +10,6 @@ import { CHANGE, type Change, type CollectionSlot, type CollectionValue } from '
 import type { CollectionTrees } from './collection-trees.js';
 import { countOf, hasPairs, isLargeHead, ROOT_BYTES } from './collection-value.js';
 import { ElementView } from './element-view.js';
-import { blockBytesOf } from './node-image.js';
-import { isInner, neededBytes, unitsOf } from './node-layout.js';
 import { PackedReader } from './packed-reader.js';
 import { begin, PackedWriter, writeElement } from './packed-writer.js';
 
@@ -165,15 +163,14 @@ export class CollectionForms {
     const { path, root, memory } = trees;
     // A packed hash is ordered by expiry, and its trees are not.
     if (root.type === VALUE_TYPE.HASH && root.scores !== 0) return false;
-    if (!trees.findRank(0) || path.depth !== 1 || isInner(path.bytes, path.at)) return false;
-    if (neededBytes(path.bytes, path.at, blockBytesOf(unitsOf(path.bytes, path.at))) > repackBytes) return false;
+    if (!trees.findRank(0) || path.depth !== 1 || path.leaf.neededBytes > repackBytes) return false;
     const { out } = writer;
     begin(out, root.type, root.count);
     do {
       trees.fillRanked(path, element);
       if (element.keyLength > inlineKeyBytes || element.valueLength > inlineValueBytes) return false;
       writeElement(out, root.type, element);
-      // The leaf's size is no bound: a key that is too long with its hash or score prefix is stored outside the leaf.
+      // The leaf's size is no bound: an element can take more bytes when it is packed.
       if (out.length > repackBytes) return false;
     } while (path.forward());
     const { tree, scores } = root;

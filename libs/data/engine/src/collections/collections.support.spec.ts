@@ -7,7 +7,8 @@ import type { CollectionSlot } from './collection-slot.js';
 import { isLargeHead, RootRecord } from './collection-value.js';
 import { Collections } from './collections.js';
 import { ElementView } from './element-view.js';
-import * as node from './node-layout.js';
+import * as layout from './node-layout.js';
+import { TreeNode } from './tree-node.js';
 
 /** Holds one value. It can be set to reject every store that the contract allows it to reject. */
 export class TestSlot implements CollectionSlot {
@@ -79,50 +80,78 @@ export class TestStore {
   }
 
   /** Returns the number of elements below a node, whose keys must all be in [`low`, `high`). */
-  private walk(address: number, low: Uint8Array | undefined, high: Uint8Array | undefined): number {
-    const bytes = this.arena.bytes[address >>> this.arena.unitShift];
-    const at = (address & this.arena.unitMask) * 64;
-    const sizeBytes = node.unitsOf(bytes, at) * 64;
-    const count = node.cellCount(bytes, at);
-    const isKeyed = (bytes[at] & node.SHAPE_BITS) !== node.SHAPE.LIST;
-    const inner = node.isInner(bytes, at);
-    const keys = isKeyed ? Array.from({ length: count }, (_, slot) => this.keyOf(bytes, at, slot)) : [];
-    const ordered = keys.slice(inner ? 1 : 0);
+  private walk(address: number, low: Position | undefined, high: Position | undefined): number {
+    const node = new TreeNode(this.arena).open(address);
+    const { count, isInner, sizeBytes } = node;
+    let leftmost = node;
+    while (leftmost.isInner) leftmost = new TreeNode(this.arena).open(leftmost.childOf(0));
+    const isKeyed = leftmost.shape !== layout.SHAPE.LIST;
+    const keys = isKeyed ? Array.from({ length: count }, (_, slot) => this.positionOf(node, slot)) : [];
+    const ordered = keys.slice(isInner ? 1 : 0);
     const isSorted = ordered.every((key, slot) => slot === 0 || compare(ordered[slot - 1], key) < 0);
     const isAbove = low === undefined || ordered.every((key) => compare(low, key) <= 0);
     const isBelow = high === undefined || ordered.every((key) => compare(key, high) < 0);
-    let used = node.HEADER_BYTES + node.SLOT_BYTES * count;
-    let elements = inner ? 0 : count;
+    let used = layout.HEADER_BYTES + node.slotBytes * count;
+    let elements = isInner ? 0 : count;
     let areCounted = true;
-    const cell = new node.Cell();
+    const ranges = holesOf(node);
     for (let slot = 0; slot < count; slot++) {
-      node.readCell(bytes, at, slot, cell);
-      used += cell.length;
-      if (!inner) continue;
+      node.read(slot);
+      used += node.cellLength;
+      ranges.push([node.cellAt, node.cellAt + node.cellLength]);
+      if (!isInner) continue;
       const from = slot === 0 ? low : keys[slot];
-      const below = this.walk(node.childOf(bytes, at, slot), from, slot + 1 < count ? keys[slot + 1] : high);
-      areCounted &&= node.belowOf(bytes, at, slot) === below;
+      const below = this.walk(node.childOf(slot), from, slot + 1 < count ? keys[slot + 1] : high);
+      areCounted &&= node.belowOf(slot) === below;
       elements += below;
     }
-    expect({ isSorted, isAbove, isBelow, areCounted, used }).toEqual({
+    const cellsAt = node.end - node.view.getUint16(node.at + layout.CELL_BYTES_AT, true);
+    const areDisjoint = [
+      [node.at, node.slotAt(count)],
+      [cellsAt, cellsAt],
+      ...ranges.sort((a, b) => a[0] - b[0]),
+      [node.end],
+    ].every(([start], index, all) => index === 0 || all[index - 1][1] <= start);
+    expect({ isSorted, isAbove, isBelow, areCounted, areDisjoint, used }).toEqual({
       isSorted: true,
       isAbove: true,
       isBelow: true,
       areCounted: true,
-      used: node.neededBytes(bytes, at, sizeBytes),
+      areDisjoint: true,
+      used: node.neededBytes,
     });
     expect(count > 0 && sizeBytes <= 4096).toBe(true);
     return elements;
   }
 
-  private keyOf(bytes: Uint8Array, at: number, slot: number): Uint8Array {
-    const cell = new node.Cell();
-    node.readCell(bytes, at, slot, cell);
-    if (!node.isKeyOutside(cell.keyLength)) return bytes.slice(cell.keyAt, cell.keyAt + cell.keyLength);
-    const block = new DataView(bytes.buffer).getUint32(cell.keyAt, true);
+  private positionOf(node: TreeNode, slot: number): Position {
+    const head = node.headOf(slot);
+    node.read(slot);
+    const { keyAt, keyLength } = node;
+    if (!layout.isKeyOutside(keyLength)) return { head, key: node.bytes.slice(keyAt, keyAt + keyLength) };
+    const block = node.blockAt(keyAt);
     const offset = (block & this.arena.unitMask) * 64;
-    return this.arena.bytes[block >>> this.arena.unitShift].slice(offset, offset + cell.keyLength);
+    return { head, key: this.arena.bytes[block >>> this.arena.unitShift].slice(offset, offset + keyLength) };
   }
+}
+
+/** What the elements of a tree are ordered by. */
+interface Position {
+  head: number;
+  key: Uint8Array;
+}
+
+/** Returns the start and end of each hole. */
+function holesOf({ view, at, end }: TreeNode): number[][] {
+  const holes: number[][] = [];
+  for (
+    let offset = view.getUint16(at + layout.FIRST_HOLE_AT, true);
+    offset > 0;
+    offset = view.getUint16(end - offset, true)
+  ) {
+    holes.push([end - offset, end - offset + view.getUint16(end - offset + 2, true)]);
+  }
+  return holes;
 }
 
 /** Creates an element outside the engine's memory, with padding around each part. */
@@ -150,8 +179,8 @@ export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-function compare(a: Uint8Array, b: Uint8Array): number {
-  return compareBytes(a, 0, a.length, b, 0, b.length);
+function compare(a: Position, b: Position): number {
+  return a.head === b.head ? compareBytes(a.key, 0, a.key.length, b.key, 0, b.key.length) : a.head - b.head;
 }
 
 /** Converts any number to a valid score for the type. A hash field's score is an expiry or 0. */

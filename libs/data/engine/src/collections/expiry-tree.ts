@@ -38,7 +38,7 @@ export class ExpiryTree {
   /** Returns the expiry of a field, or 0. `tree` is the root record's `scores`. */
   get(tree: number, field: Uint8Array, offset: number, length: number): number {
     if (tree === 0 || !this.toField(tree, field, offset, length)) return 0;
-    this.path.fill(this.cell, 0);
+    this.path.fill(this.cell);
     return readFieldExpiry(this.cell.valueBuffer, this.cell.valueOffset);
   }
 
@@ -54,7 +54,9 @@ export class ExpiryTree {
     const { path } = this;
     path.root = tree;
     assert(path.toRank(rank), 'an expiring field has this rank');
-    path.fill(view, TIME_PREFIX_BYTES);
+    path.fill(view);
+    view.keyOffset += TIME_PREFIX_BYTES;
+    view.keyLength -= TIME_PREFIX_BYTES;
     view.score = readFieldExpiry(view.keyBuffer, view.keyOffset - EXPIRY_BYTES);
   }
 
@@ -96,9 +98,14 @@ export class ExpiryTree {
 
   /** Puts the key that was looked up last where the path is. */
   private put(root: RootRecord, replace: boolean, valueLength: number): boolean {
-    const { path, key } = this;
-    if (!this.writer.put(path, SHAPE.FIELDS, replace, key.buffer, 0, key.length, this.time, 0, valueLength))
-      return false;
+    const { path, key, cell, writer } = this;
+    cell.keyBuffer = key.buffer;
+    cell.keyOffset = 0;
+    cell.keyLength = key.length;
+    cell.valueBuffer = this.time;
+    cell.valueOffset = 0;
+    cell.valueLength = valueLength;
+    if (!(replace ? writer.replace(path, cell) : writer.insert(path, SHAPE.PAIRS, cell))) return false;
     root.scores = path.root;
     return true;
   }

@@ -129,7 +129,7 @@ export class KeyedCollection implements DataType {
     let last = -1;
     do {
       trees.fill(scanned);
-      const hash = trees.hashAt(scanned);
+      const hash = trees.hashAtPath();
       if (visited >= Math.max(maxElements, 1) && hash !== last) return hash;
       last = hash;
       visited++;

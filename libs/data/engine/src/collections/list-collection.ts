@@ -37,13 +37,18 @@ export class ListCollection implements DataType {
     return false;
   }
 
-  /** Removes up to `count` values, starting at a position. A range at either end is removed by whole subtrees. */
+  /** Removes up to `count` values, starting at a position. In a tree, the work does not grow with `count`. */
   private removeRange(slot: CollectionSlot, index: number, count: number): Change {
     const total = this.count(slot);
     if (count === 0 || index >= total) return CHANGE.NONE;
     if (count === 1) return this.remove(slot, index);
     if (index === 0) return this.trim(slot, count, total);
     if (index + count >= total) return this.trim(slot, 0, index);
+    if (this.forms.open(slot)) {
+      this.forms.trees.removeRange(index, count);
+      this.forms.settle(slot);
+      return CHANGE.REMOVED;
+    }
     for (let left = count; left > 0; left--) if (this.remove(slot, index) === CHANGE.REFUSED) return CHANGE.REFUSED;
     return CHANGE.REMOVED;
   }
@@ -133,8 +138,8 @@ export class ListCollection implements DataType {
 
   private trimTree(slot: CollectionSlot, from: number, kept: number): Change {
     const { trees } = this.forms;
-    trees.trim('last', trees.root.count - from - kept);
-    trees.trim('first', from);
+    trees.removeRange(from + kept, trees.root.count - from - kept);
+    trees.removeRange(0, from);
     this.forms.settle(slot);
     return CHANGE.REMOVED;
   }

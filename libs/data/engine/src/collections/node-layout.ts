@@ -1,216 +1,106 @@
 /**
- * A node of a collection's B+tree (Comer, "The Ubiquitous B-Tree", ACM Computing Surveys 1979). The tree is counted, so
- * an element can also be found by rank. A node is a slotted page in a block of the arena:
+ * The layout of a node of a collection's B+tree (Comer, "The Ubiquitous B-Tree", ACM Computing Surveys 1979). The tree is
+ * counted, so an element can also be found by rank. A node is a slotted page in a block of the arena:
  *
- *     flags u8 | block bytes / 64 u8 | cells u16 | top u16 | dead u16 | offset u16 per cell... | free | cells
+ *     shape u8 | block bytes / 64 u8 | count u16 | cell bytes u16 | dead bytes u16 | first hole u16 | slots | gap | cells
  *
- * The offsets are in cell order. The cells themselves are unordered and fill the block from its end down to `top`,
- * including `dead` bytes of removed cells. Numbers are little-endian. A cell's format depends on the tree's shape:
+ * Elements are ordered by a number, the head, and then by the bytes of their key. The slots are in that order and hold
+ * the heads, so a search reads a cell only if the heads are equal. Numbers are little-endian.
  *
- *     leaf of a list        valueLength varint | value
- *     leaf of keys          keyLength varint | key
- *     leaf of fields        keyLength varint | valueLength varint | key | value
- *     leaf of members       keyLength varint | key | score f64
- *     inner                 child u32 | elements below u32 | [keyLength varint | key]      no key in a list
+ * | shape   | slot                                       | cell                                             |
+ * | ------- | ------------------------------------------ | ------------------------------------------------ |
+ * | LIST    | offset u16                                 | valueLength varint, value                        |
+ * | PAIRS   | offset u16                                 | keyLength varint, valueLength varint, key, value |
+ * | KEYS    | offset u16, hash i32                       | keyLength varint, key                            |
+ * | FIELDS  | offset u16, hash i32                       | keyLength varint, valueLength varint, key, value |
+ * | MEMBERS | offset u16, hash i32                       | keyLength varint, key, score f64                 |
+ * | SCORES  | offset u16, score f64                      | keyLength varint, key                            |
+ * | INNER   | offset u16, head f64, child u32, below u32 | keyLength varint, key                            |
  *
- * An inner cell's key is at most the smallest key in its subtree, and greater than every key in the previous cell's
- * subtree. The first cell's key is ignored. The key is the shortest such prefix, as in Bayer and Unterauer, "Prefix
- * B-Trees", ACM TODS 1977. A key or value above its inline limit has its own block, and the cell holds a 4-byte address
- * instead.
+ * The head is 0 in a shape without one. A key or value above its inline limit has its own block, and the cell holds a
+ * 4-byte address instead.
+ *
+ * Cells are unordered and fill the block from its end. Offsets count back from that end, so they stay the same in a
+ * block of another size. A removed cell leaves dead bytes. If it is long enough, it becomes a hole that a new cell can
+ * use: `next hole u16 | length u16`.
+ *
+ * An inner slot has the number of elements below its child, and a separator. The separator is at most the child's
+ * smallest element, and greater than every element of the previous child. Its key is the shortest such prefix (Bayer
+ * and Unterauer, "Prefix B-Trees", ACM TODS 1977), which is empty if the heads differ. The first separator is ignored.
  */
-import { copyBytes } from '#libs/foundation/kernel';
-import { readVarint, varintLength } from '../records/record.js';
-import { copyRecord } from '../records/stored-record.js';
+import { varintLength } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
-import { readU32, writeU32 } from './collection-value.js';
 import { SCORE_BYTES } from './score-bytes.js';
 
-export const SHAPE = { LIST: 0, KEYS: 1, FIELDS: 2, MEMBERS: 3 } as const;
-export const SHAPE_BITS = 3;
-export const INNER_FLAG = 4;
-export const COUNT_AT = 2;
-export const HEADER_BYTES = 8;
-export const SLOT_BYTES = 2;
-export const CHILD_BYTES = 8;
-const ADDRESS_BYTES = 4;
-const { inlineKeyBytes, inlineValueBytes } = COLLECTION_BOUNDS;
+/** The bits of a shape. */
+export const HAS_KEY = 1;
+export const HAS_VALUE = 2;
+export const HAS_SCORE = 4;
+const INTEGER_HEAD = 8;
+const FLOAT_HEAD = 16;
+const HAS_CHILD = 32;
 
-/**
- * The offsets of a cell's parts. For a part that is stored outside, `keyAt` or `valueAt` is the offset of its address.
- */
-export class Cell {
-  at = 0;
-  length = 0;
-  keyAt = 0;
-  keyLength = 0;
-  valueAt = 0;
-  valueLength = 0;
+export const SHAPE = {
+  LIST: HAS_VALUE,
+  PAIRS: HAS_KEY | HAS_VALUE,
+  KEYS: INTEGER_HEAD | HAS_KEY,
+  FIELDS: INTEGER_HEAD | HAS_KEY | HAS_VALUE,
+  MEMBERS: INTEGER_HEAD | HAS_KEY | HAS_SCORE,
+  SCORES: FLOAT_HEAD | HAS_KEY,
+  INNER: FLOAT_HEAD | HAS_KEY | HAS_CHILD,
+} as const;
+
+/** Offsets in the header. */
+export const COUNT_AT = 2;
+export const CELL_BYTES_AT = 4;
+export const DEAD_BYTES_AT = 6;
+export const FIRST_HOLE_AT = 8;
+export const HEADER_BYTES = 10;
+
+/** Offsets in a slot. */
+export const HEAD_AT = 2;
+export const CHILD_AT = 10;
+export const BELOW_AT = 14;
+
+export const PLAIN_SLOT_BYTES = 2;
+export const INTEGER_SLOT_BYTES = 6;
+const FLOAT_SLOT_BYTES = 10;
+export const INNER_SLOT_BYTES = 18;
+const ADDRESS_BYTES = 4;
+const { inlineKeyBytes, inlineValueBytes, nodeStepBytes } = COLLECTION_BOUNDS;
+
+/** Branches are faster here than a table: the processor reads a node's slots while it still waits for the header. */
+export function slotBytesOf(shape: number): number {
+  if (shape === SHAPE.INNER) return INNER_SLOT_BYTES;
+  if ((shape & INTEGER_HEAD) !== 0) return INTEGER_SLOT_BYTES;
+  return (shape & FLOAT_HEAD) === 0 ? PLAIN_SLOT_BYTES : FLOAT_SLOT_BYTES;
 }
 
 export function isKeyOutside(keyLength: number): boolean {
   return keyLength > inlineKeyBytes;
 }
 
-export function isValueOutside(flags: number, valueLength: number): boolean {
-  return valueLength > inlineValueBytes && (flags & SHAPE_BITS) !== SHAPE.MEMBERS;
+export function isValueOutside(valueLength: number): boolean {
+  return valueLength > inlineValueBytes;
 }
 
-/** Bytes of a key in its cell. */
+/** Returns the bytes that a key takes in its cell. */
 export function keyBytesIn(keyLength: number): number {
-  return isKeyOutside(keyLength) ? ADDRESS_BYTES : keyLength;
+  return keyLength > inlineKeyBytes ? ADDRESS_BYTES : keyLength;
 }
 
 export function valueBytesIn(valueLength: number): number {
   return valueLength > inlineValueBytes ? ADDRESS_BYTES : valueLength;
 }
 
-/** Makes an empty node of `sizeBytes` at `at`. */
-export function initNode(bytes: Uint8Array, at: number, sizeBytes: number, flags: number): void {
-  bytes[at] = flags;
-  bytes[at + 1] = sizeBytes / 64;
-  writeU16(bytes, at + COUNT_AT, 0);
-  writeU16(bytes, at + 4, sizeBytes);
-  writeU16(bytes, at + 6, 0);
+export function cellLengthOf(shape: number, keyLength: number, valueLength: number): number {
+  let length = (shape & HAS_SCORE) === 0 ? 0 : SCORE_BYTES;
+  if ((shape & HAS_KEY) !== 0) length += varintLength(keyLength) + keyBytesIn(keyLength);
+  if ((shape & HAS_VALUE) !== 0) length += varintLength(valueLength) + valueBytesIn(valueLength);
+  return length;
 }
 
-export function isInner(bytes: Uint8Array, at: number): boolean {
-  return (bytes[at] & INNER_FLAG) !== 0;
-}
-
-export function unitsOf(bytes: Uint8Array, at: number): number {
-  return bytes[at + 1];
-}
-
-export function cellCount(bytes: Uint8Array, at: number): number {
-  return readU16(bytes, at + COUNT_AT);
-}
-
-/** Free bytes between offsets and cells. */
-export function gapBytes(bytes: Uint8Array, at: number): number {
-  return readU16(bytes, at + 4) - HEADER_BYTES - SLOT_BYTES * cellCount(bytes, at);
-}
-
-export function deadBytes(bytes: Uint8Array, at: number): number {
-  return readU16(bytes, at + 6);
-}
-
-/** Bytes that the node needs, in a block of `sizeBytes`. */
-export function neededBytes(bytes: Uint8Array, at: number, sizeBytes: number): number {
-  return sizeBytes - gapBytes(bytes, at) - deadBytes(bytes, at);
-}
-
-/** Returns a cell's offset in `bytes`. */
-export function cellAt(bytes: Uint8Array, at: number, slot: number): number {
-  return at + readU16(bytes, at + HEADER_BYTES + SLOT_BYTES * slot);
-}
-
-export function readCell(bytes: Uint8Array, at: number, slot: number, cell: Cell): void {
-  const flags = bytes[at];
-  const shape = flags & SHAPE_BITS;
-  const start = cellAt(bytes, at, slot);
-  let from = (flags & INNER_FLAG) === 0 ? start : start + CHILD_BYTES;
-  let keyLength = 0;
-  let valueLength = 0;
-  if (shape !== SHAPE.LIST) {
-    keyLength = readVarint(bytes, from, bytes.length);
-    from += varintLength(keyLength);
-  }
-  if ((flags & INNER_FLAG) === 0) {
-    if (shape === SHAPE.MEMBERS) valueLength = SCORE_BYTES;
-    else if (shape !== SHAPE.KEYS) {
-      valueLength = readVarint(bytes, from, bytes.length);
-      from += varintLength(valueLength);
-    }
-  }
-  cell.at = start;
-  cell.keyAt = from;
-  cell.keyLength = keyLength;
-  cell.valueAt = from + keyBytesIn(keyLength);
-  cell.valueLength = valueLength;
-  cell.length = cell.valueAt + valueBytesIn(valueLength) - start;
-}
-
-/** Inserts a cell before the one at `slot`. The node must have enough contiguous free space. */
-export function insertCell(
-  bytes: Uint8Array,
-  at: number,
-  slot: number,
-  source: Uint8Array,
-  offset: number,
-  length: number,
-): void {
-  const count = cellCount(bytes, at);
-  const top = readU16(bytes, at + 4) - length;
-  copyRecord(source, offset, bytes, at + top, length);
-  const slotAt = at + HEADER_BYTES + SLOT_BYTES * slot;
-  if (slot < count) bytes.copyWithin(slotAt + SLOT_BYTES, slotAt, at + HEADER_BYTES + SLOT_BYTES * count);
-  writeU16(bytes, slotAt, top);
-  writeU16(bytes, at + COUNT_AT, count + 1);
-  writeU16(bytes, at + 4, top);
-}
-
-/** Copies a node without dead bytes from a block of `sourceBytes` into one of `blockBytes`, with its cells in one piece. */
-export function copyCompactNode(
-  source: Uint8Array,
-  sourceAt: number,
-  sourceBytes: number,
-  bytes: Uint8Array,
-  at: number,
-  blockBytes: number,
-): void {
-  const count = cellCount(source, sourceAt);
-  const top = readU16(source, sourceAt + 4);
-  const shift = blockBytes - sourceBytes;
-  initNode(bytes, at, blockBytes, source[sourceAt]);
-  writeU16(bytes, at + COUNT_AT, count);
-  writeU16(bytes, at + 4, top + shift);
-  for (let slotAt = HEADER_BYTES; slotAt < HEADER_BYTES + SLOT_BYTES * count; slotAt += SLOT_BYTES) {
-    writeU16(bytes, at + slotAt, readU16(source, sourceAt + slotAt) + shift);
-  }
-  copyBytes(source, sourceAt + top, bytes, at + top + shift, sourceBytes - top);
-}
-
-/** Removes a cell of `length` bytes. */
-export function removeCell(bytes: Uint8Array, at: number, slot: number, length: number): void {
-  const count = cellCount(bytes, at);
-  const slotAt = at + HEADER_BYTES + SLOT_BYTES * slot;
-  const offset = readU16(bytes, slotAt);
-  const top = readU16(bytes, at + 4);
-  bytes.copyWithin(slotAt, slotAt + SLOT_BYTES, at + HEADER_BYTES + SLOT_BYTES * count);
-  writeU16(bytes, at + COUNT_AT, count - 1);
-  if (offset === top) writeU16(bytes, at + 4, top + length);
-  else writeU16(bytes, at + 6, deadBytes(bytes, at) + length);
-}
-
-export function childOf(bytes: Uint8Array, at: number, slot: number): number {
-  return readU32(bytes, cellAt(bytes, at, slot));
-}
-
-/** Elements below an inner cell. */
-export function belowOf(bytes: Uint8Array, at: number, slot: number): number {
-  return readU32(bytes, cellAt(bytes, at, slot) + 4);
-}
-
-export function setChild(bytes: Uint8Array, at: number, slot: number, child: number, below: number): void {
-  const start = cellAt(bytes, at, slot);
-  writeU32(bytes, start, child);
-  writeU32(bytes, start + 4, below);
-}
-
-/** Elements in or below a node. */
-export function elementsOf(bytes: Uint8Array, at: number): number {
-  const count = cellCount(bytes, at);
-  if (!isInner(bytes, at)) return count;
-  let elements = 0;
-  for (let slot = 0; slot < count; slot++) elements += belowOf(bytes, at, slot);
-  return elements;
-}
-
-export function readU16(bytes: Uint8Array, at: number): number {
-  return bytes[at] | (bytes[at + 1] << 8);
-}
-
-export function writeU16(bytes: Uint8Array, at: number, value: number): void {
-  bytes[at] = value;
-  bytes[at + 1] = value >>> 8;
+/** Returns the block size for a node that needs `sizeBytes`. */
+export function blockBytesFor(sizeBytes: number): number {
+  return Math.ceil(sizeBytes / nodeStepBytes) * nodeStepBytes;
 }

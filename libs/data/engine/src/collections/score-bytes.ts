@@ -1,8 +1,4 @@
-/**
- * Byte encodings of sorted set scores. A stored score is 8 little-endian bytes. A score in a key is 8 bytes that sort
- * in numeric order: the sign bit is flipped, or all bits for a negative number, as in FoundationDB's tuple layer.
- * Negative zero becomes zero.
- */
+/** Byte encodings of scores. A sorted set's score is 8 little-endian bytes, and negative zero becomes zero. */
 import { readU32, writeU32 } from './collection-value.js';
 
 export const SCORE_BYTES = 8;
@@ -10,7 +6,6 @@ export const SCORE_BYTES = 8;
 const number = new Float64Array(1);
 /** The low and the high half of the number. */
 const halves = new Int32Array(number.buffer);
-const SIGN_BIT = 1 << 31;
 
 export function writeScore(target: Uint8Array, at: number, score: number): void {
   number[0] = score + 0;
@@ -21,22 +16,6 @@ export function writeScore(target: Uint8Array, at: number, score: number): void 
 export function readScore(source: Uint8Array, at: number): number {
   halves[0] = readU32(source, at);
   halves[1] = readU32(source, at + 4);
-  return number[0];
-}
-
-/** Writes a score that is not NaN. */
-export function writeScoreKey(target: DataView, at: number, score: number): void {
-  number[0] = score + 0;
-  const flip = halves[1] >> 31;
-  target.setInt32(at, halves[1] ^ (flip | SIGN_BIT));
-  target.setInt32(at + 4, halves[0] ^ flip);
-}
-
-export function readScoreKey(source: DataView, at: number): number {
-  const high = source.getInt32(at);
-  const flip = ~high >> 31;
-  halves[1] = high ^ (flip | SIGN_BIT);
-  halves[0] = source.getInt32(at + 4) ^ flip;
   return number[0];
 }
 

@@ -32,6 +32,11 @@ export class SortedSet extends KeyedCollection {
     const total = this.count(slot);
     if (count === 0 || rank >= total) return CHANGE.NONE;
     if (rank === 0 && count >= total) return forms.removeAll(slot);
+    if (forms.open(slot)) {
+      forms.trees.removeMembers(rank, Math.min(count, total - rank));
+      forms.settle(slot);
+      return CHANGE.REMOVED;
+    }
     for (let left = count; left > 0 && this.elementAt(slot, rank, member); left--) {
       removedKey.reset();
       removedKey.bytes(member.keyBuffer, member.keyOffset, member.keyLength);

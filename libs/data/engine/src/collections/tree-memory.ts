@@ -12,18 +12,9 @@ import { assert, copyBytes } from '#libs/foundation/kernel';
 import { type Arena, UNIT_BYTES } from '../memory/arena.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { readU32, writeU32 } from './collection-value.js';
-import {
-  Cell,
-  cellAt,
-  cellCount,
-  childOf,
-  isInner,
-  isKeyOutside,
-  isValueOutside,
-  readCell,
-  unitsOf,
-} from './node-layout.js';
+import { blockBytesFor, isKeyOutside, isValueOutside } from './node-layout.js';
 import { SharedBlocks } from './shared-blocks.js';
+import { TreeNode } from './tree-node.js';
 
 /** Two nodes and a separator per level, a new root, the element's own key and value. */
 const MAX_NOTED_BLOCKS = 3 * COLLECTION_BOUNDS.maxDepth + 4;
@@ -44,9 +35,10 @@ export class TreeMemory {
   private supersededBytes = 0;
   /** The first node of the list of dropped ones, or 0. */
   private dropped = 0;
-  private readonly cell = new Cell();
+  private readonly node: TreeNode;
 
-  constructor(private readonly arena: Arena) {
+  constructor(readonly arena: Arena) {
+    this.node = this.newNode();
     this.shared = new SharedBlocks(arena);
   }
 
@@ -63,19 +55,29 @@ export class TreeMemory {
     return this.arena.bytes[address >>> this.arena.unitShift];
   }
 
-  viewOf(address: number): DataView {
-    return this.arena.views[address >>> this.arena.unitShift];
-  }
-
   offsetOf(address: number): number {
     return (address & this.arena.unitMask) * UNIT_BYTES;
+  }
+
+  /** Returns an object that can open any node of the arena. */
+  newNode(): TreeNode {
+    return new TreeNode(this.arena);
+  }
+
+  /** Returns the memory that holds the key of the cell that the node has read. */
+  keyBufferOf(node: TreeNode): Uint8Array {
+    return isKeyOutside(node.keyLength) ? this.bytesOf(node.blockAt(node.keyAt)) : node.bytes;
+  }
+
+  keyOffsetOf(node: TreeNode): number {
+    return isKeyOutside(node.keyLength) ? this.offsetOf(node.blockAt(node.keyAt)) : node.keyAt;
   }
 
   /**
    * Allocates a block for the current change. Returns 0 if memory is insufficient even after freeing some dropped
    * nodes.
    */
-  take(sizeBytes: number): number {
+  private take(sizeBytes: number): number {
     const units = unitsFor(sizeBytes);
     let address = this.allocate(units);
     if (address === 0 && this.reclaim(COLLECTION_BOUNDS.reclaimedNodes) > 0) address = this.allocate(units);
@@ -87,6 +89,14 @@ export class TreeMemory {
     this.takenBytes += units * UNIT_BYTES;
     this.blockBytes += units * UNIT_BYTES;
     return address;
+  }
+
+  /** Allocates an empty node for the current change, and opens it with `node`. Returns false if memory is insufficient. */
+  takeNode(node: TreeNode, shape: number, neededBytes: number): boolean {
+    const sizeBytes = blockBytesFor(neededBytes);
+    const address = this.take(sizeBytes);
+    if (address !== 0) node.create(address, shape, sizeBytes);
+    return address !== 0;
   }
 
   /** Allocates a block with a copy of the range, or returns 0. */
@@ -125,29 +135,25 @@ export class TreeMemory {
    * Copies a node, which then shares its children and its long keys and values with the copy. The store's limit does
    * not apply, because a removal must not fail. Returns 0 if the operating system refuses the memory.
    */
-  copyNode(node: number): number {
-    const { cell, shared } = this;
-    const bytes = this.bytesOf(node);
-    const at = this.offsetOf(node);
-    const sizeBytes = unitsOf(bytes, at) * UNIT_BYTES;
-    const copy = this.arena.allocate(unitsOf(bytes, at), sizeBytes);
+  copyNode(address: number): number {
+    const { node, shared } = this;
+    const { sizeBytes } = node.open(address);
+    const copy = this.arena.allocate(unitsFor(sizeBytes), sizeBytes);
     if (copy === 0) return 0;
     this.blockBytes += sizeBytes;
-    copyBytes(bytes, at, this.bytesOf(copy), this.offsetOf(copy), sizeBytes);
-    for (let slot = cellCount(bytes, at) - 1; slot >= 0; slot--) {
-      readCell(bytes, at, slot, cell);
-      if (isInner(bytes, at)) shared.retain(readU32(bytes, cell.at));
-      if (isKeyOutside(cell.keyLength)) shared.retain(readU32(bytes, cell.keyAt));
-      if (isValueOutside(bytes[at], cell.valueLength)) shared.retain(readU32(bytes, cell.valueAt));
+    copyBytes(node.bytes, node.at, this.bytesOf(copy), this.offsetOf(copy), sizeBytes);
+    for (let slot = node.count - 1; slot >= 0; slot--) {
+      node.read(slot);
+      if (node.isInner) shared.retain(node.childOf(slot));
+      if (isKeyOutside(node.keyLength)) shared.retain(node.blockAt(node.keyAt));
+      if (isValueOutside(node.valueLength)) shared.retain(node.blockAt(node.valueAt));
     }
     return copy;
   }
 
   /** Returns a child that may be changed, after replacing it with a copy if it is shared. The parent must not be shared. */
-  ownChild(parent: number, slot: number): number {
-    const bytes = this.bytesOf(parent);
-    const at = this.offsetOf(parent);
-    const child = childOf(bytes, at, slot);
+  ownChild(parent: TreeNode, slot: number): number {
+    const child = parent.childOf(slot);
     if (!this.shared.has(child)) return child;
     const copy = this.copyNode(child);
     if (copy === 0) {
@@ -157,18 +163,19 @@ export class TreeMemory {
       return child;
     }
     this.shared.release(child);
-    writeU32(bytes, cellAt(bytes, at, slot), copy);
+    parent.setChild(slot, copy);
     return copy;
   }
 
   /** Moves a block out of a segment that is being vacated, and returns its address. A shared block waits for a later pass. */
-  relocate(address: number, units: number): number {
-    return this.arena.isLeaving(address) && !this.shared.has(address) ? this.arena.relocate(address, units) : address;
+  relocate(address: number, sizeBytes: number): number {
+    if (!this.arena.isLeaving(address) || this.shared.has(address)) return address;
+    return this.arena.relocate(address, unitsFor(sizeBytes));
   }
 
   /** Like {@link relocate}, for a key or value outside its node whose address is stored at `at`. */
   relocateOutside(bytes: Uint8Array, at: number, sizeBytes: number): void {
-    writeU32(bytes, at, this.relocate(readU32(bytes, at), unitsFor(sizeBytes)));
+    writeU32(bytes, at, this.relocate(readU32(bytes, at), sizeBytes));
   }
 
   /** Adds a tree (0 = none) to the list of trees to free. */
@@ -186,31 +193,22 @@ export class TreeMemory {
   reclaim(maxNodes: number): number {
     let nodes = 0;
     for (; nodes < maxNodes && this.dropped !== 0; nodes++) {
-      const address = this.dropped;
-      const bytes = this.bytesOf(address);
-      const at = this.offsetOf(address);
-      this.dropped = readU32(bytes, at + LINK_OFFSET);
-      this.releaseContents(bytes, at);
-      this.free(address, unitsOf(bytes, at));
+      const node = this.node.open(this.dropped);
+      this.dropped = readU32(node.bytes, node.at + LINK_OFFSET);
+      for (let slot = 0, { count } = node; slot < count; slot++) {
+        node.read(slot);
+        if (node.isInner) this.drop(node.childOf(slot));
+        this.releaseOutside(node);
+      }
+      this.release(node.address, node.sizeBytes);
     }
     return nodes;
   }
 
-  /** Frees the blocks of a cell that is being removed. */
-  releaseOutside(bytes: Uint8Array, flags: number, cell: Cell): void {
-    if (isKeyOutside(cell.keyLength)) this.release(readU32(bytes, cell.keyAt), cell.keyLength);
-    if (isValueOutside(flags, cell.valueLength)) this.release(readU32(bytes, cell.valueAt), cell.valueLength);
-  }
-
-  private releaseContents(bytes: Uint8Array, at: number): void {
-    const { cell } = this;
-    const inner = isInner(bytes, at);
-    const count = cellCount(bytes, at);
-    for (let slot = 0; slot < count; slot++) {
-      readCell(bytes, at, slot, cell);
-      if (inner) this.drop(readU32(bytes, cell.at));
-      this.releaseOutside(bytes, bytes[at], cell);
-    }
+  /** Frees the blocks of the long parts of the cell that the node has read. */
+  releaseOutside(node: TreeNode): void {
+    if (isKeyOutside(node.keyLength)) this.release(node.blockAt(node.keyAt), node.keyLength);
+    if (isValueOutside(node.valueLength)) this.release(node.blockAt(node.valueAt), node.valueLength);
   }
 
   private allocate(units: number): number {

@@ -1,83 +1,117 @@
 /** A position in a collection's tree: the nodes from the root to a leaf and a slot in each. One path serves many trees. */
 import { compareBytes } from '#libs/foundation/kernel';
+import { UNIT_BYTES } from '../memory/arena.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
-import { readU32 } from './collection-value.js';
 import type { ElementView } from './element-view.js';
 import {
-  Cell,
-  cellAt,
-  cellCount,
-  CHILD_BYTES,
-  childOf,
+  BELOW_AT,
   COUNT_AT,
+  HEAD_AT,
   HEADER_BYTES,
-  INNER_FLAG,
-  isInner,
+  INNER_SLOT_BYTES,
+  INTEGER_SLOT_BYTES,
   isKeyOutside,
   isValueOutside,
-  readCell,
+  PLAIN_SLOT_BYTES,
   SHAPE,
-  SLOT_BYTES,
 } from './node-layout.js';
-import { readScoreKey, SCORE_BYTES } from './score-bytes.js';
 import type { TreeMemory } from './tree-memory.js';
+import type { TreeNode } from './tree-node.js';
 
-const NO_BYTES = new Uint8Array(0);
 const UNKNOWN_TOTAL: number = -1;
-/** A key's head is its first 30 bits, padded with zeros. Keys with different heads are ordered as those are. */
-const HEAD_BYTES = 4;
-const HEAD_SHIFT = 2;
-const HEAD_LIMIT = 2 ** 30;
-/** After this many probes of a node, the search bisects, which bounds the cost of keys that are not evenly distributed. */
-const MAX_ESTIMATES = 4;
+/** As a key's length, it stands for a key that is greater than all others with the same head. */
+export const ABOVE_ALL_KEYS = -1;
+/** After this many steps from its estimate, a search bisects. That bounds the cost of unevenly distributed heads. */
+const MAX_STEPS = 16;
 
 export class TreePath {
   /** The tree's root, or 0 if it is empty. Changes to the tree store the new root here. */
   root = 0;
   /** Levels from the root (0) to the leaf (depth - 1); 0 in an empty tree. */
   depth = 0;
+  /** The head that {@link toKey} searches for, and that an element gets if it is put at the position. */
+  head = 0;
   readonly nodes = new Int32Array(COLLECTION_BOUNDS.maxDepth);
   readonly slots = new Int32Array(COLLECTION_BOUNDS.maxDepth);
-  /** The leaf's memory, and where the leaf begins in it. */
-  bytes: Uint8Array = NO_BYTES;
-  at = 0;
+  /** The last node of the path, and the slot in it. */
+  readonly leaf: TreeNode;
+  slot = 0;
 
-  private readonly cell = new Cell();
-  /** During a search, the heads of the nearest keys that were found below and above the key. */
-  private lowHead = 0;
-  private highHead = 0;
+  private readonly other: TreeNode;
+  private readonly views: readonly DataView[];
+  private readonly unitShift: number;
+  private readonly unitMask: number;
 
-  constructor(readonly memory: TreeMemory) {}
-
-  /** Moves to the element with this key, or to its insertion point. Returns whether it exists. */
-  toKey(key: Uint8Array, offset: number, length: number): boolean {
-    this.depth = 0;
-    if (this.root === 0) return false;
-    let head = 0;
-    for (let i = 0; i < HEAD_BYTES; i++) head = (head << 8) | (i < length ? key[offset + i] : 0);
-    head >>>= HEAD_SHIFT;
-    this.lowHead = -1;
-    this.highHead = HEAD_LIMIT;
-    this.enter(this.root);
-    for (;;) {
-      const found = this.search(head, key, offset, length);
-      if (!isInner(this.bytes, this.at)) {
-        this.slots[this.depth - 1] = found < 0 ? ~found : found;
-        return found >= 0;
-      }
-      this.turn(found < 0 ? ~found - 1 : found);
-    }
+  constructor(readonly memory: TreeMemory) {
+    this.leaf = memory.newNode();
+    this.other = memory.newNode();
+    ({ views: this.views, unitShift: this.unitShift, unitMask: this.unitMask } = memory.arena);
   }
 
-  /** Moves to the end of the tree. Returns whether the key belongs there, because it is greater than all others. */
-  toEnd(key: Uint8Array, offset: number, length: number): boolean {
+  /**
+   * Moves to the element with {@link head} and this key, or to its insertion point. Returns whether it exists.
+   *
+   * While no greater element is known, the search tries a node's last slot, and then likewise its first. The ends of a
+   * tree therefore cost one comparison per level. Otherwise it interpolates between the nearest heads seen so far
+   * (Perl, Itai and Avni, "Interpolation Search", CACM 1978), and steps through the neighbouring slots from there.
+   */
+  toKey(key: Uint8Array, offset: number, length: number): boolean {
+    const { leaf: node, nodes, slots, head } = this;
+    let address = this.root;
     this.depth = 0;
-    if (this.root === 0) return true;
-    this.enter(this.root);
-    while (isInner(this.bytes, this.at)) this.turn(cellCount(this.bytes, this.at) - 1);
-    const count = cellCount(this.bytes, this.at);
-    this.slots[this.depth - 1] = count;
-    return this.compareAt(count - 1, key, offset, length) < 0;
+    if (address === 0) return false;
+    let hasLow = false;
+    let hasHigh = false;
+    let lowHead = head;
+    let highHead = head;
+    let below = 0;
+    for (let level = 0; ; level++) {
+      const { view, at, slotBytes } = node.open(address);
+      const isInner = slotBytes === INNER_SLOT_BYTES;
+      nodes[level] = address;
+      let low = isInner ? 1 : 0;
+      // The parent knows a leaf's count, so the reads of the header and the slots can miss the cache together.
+      let high = isInner || level === 0 ? view.getUint16(at + COUNT_AT, true) : below;
+      let isFound = false;
+      for (let slot = 0, steps = 0; low < high;) {
+        if (!hasHigh) slot = high - 1;
+        else if (!hasLow) slot = low;
+        else if (steps++ === 0) {
+          const share = (head - lowHead) / (highHead - lowHead);
+          if (share > 0 && share < 1) slot = low + ((share * (high - low)) | 0);
+          else {
+            slot = (low + high) >> 1;
+            steps = MAX_STEPS;
+          }
+        } else if (steps > MAX_STEPS) slot = (low + high) >> 1;
+        const headAt = at + HEADER_BYTES + HEAD_AT + slotBytes * slot;
+        let other = head;
+        if (slotBytes === INTEGER_SLOT_BYTES) other = view.getInt32(headAt, true);
+        else if (slotBytes !== PLAIN_SLOT_BYTES) other = view.getFloat64(headAt, true);
+        const order = other < head ? -1 : other > head ? 1 : this.compareKey(slot, key, offset, length);
+        if (order > 0) {
+          high = slot--;
+          highHead = other;
+          hasHigh = true;
+        } else if (order < 0 || isInner) {
+          low = ++slot;
+          lowHead = other;
+          hasLow = true;
+        } else {
+          low = slot;
+          isFound = true;
+          break;
+        }
+      }
+      if (!isInner) {
+        this.depth = level + 1;
+        this.slot = low;
+        return isFound;
+      }
+      slots[level] = low - 1;
+      address = node.childOf(low - 1);
+      below = node.belowOf(low - 1) | 0;
+    }
   }
 
   /**
@@ -95,28 +129,40 @@ export class TreePath {
 
   /** Replaces the path's shared nodes with copies. Call before changing any of its nodes. */
   own(): void {
-    const { memory, nodes, slots, depth } = this;
-    if (!memory.hasShared || depth < 2) return;
-    for (let level = 1; level < depth; level++) nodes[level] = memory.ownChild(nodes[level - 1], slots[level - 1]);
-    this.bytes = memory.bytesOf(nodes[depth - 1]);
-    this.at = memory.offsetOf(nodes[depth - 1]);
+    if (this.memory.hasShared && this.depth > 1) this.copyShared();
+  }
+
+  /** Adds to the number of elements below each of the path's slots above a level. */
+  countAbove(level: number, growth: number): void {
+    const { nodes, slots, views, unitShift, unitMask } = this;
+    for (let above = 0; above < level; above++) {
+      const address = nodes[above];
+      const view = views[address >>> unitShift];
+      const at = (address & unitMask) * UNIT_BYTES + HEADER_BYTES + BELOW_AT + INNER_SLOT_BYTES * slots[above];
+      view.setInt32(at, view.getInt32(at, true) + growth, true);
+    }
+  }
+
+  /** Makes a node's parent, or the path's root, point to the block that takes the node's place. */
+  replaceNode(level: number, block: number): void {
+    if (level === 0) this.root = block;
+    else this.other.open(this.nodes[level - 1]).setChild(this.slots[level - 1], block);
   }
 
   /** The rank of the position. For `total`, see {@link toRank}. */
   rank(total = UNKNOWN_TOTAL): number {
     if (this.depth === 0) return 0;
-    let rank = this.slots[this.depth - 1];
+    let rank = this.slot;
     for (let level = 0, elements = total; level < this.depth - 1; level++) {
-      const view = this.memory.viewOf(this.nodes[level]);
-      const at = this.memory.offsetOf(this.nodes[level]);
-      const count = view.getUint16(at + COUNT_AT, true);
+      const node = this.other.open(this.nodes[level]);
+      const { count } = node;
       const slot = this.slots[level];
-      if (elements === UNKNOWN_TOTAL || 2 * slot < count) for (let i = 0; i < slot; i++) rank += belowAt(view, at, i);
+      if (elements === UNKNOWN_TOTAL || 2 * slot < count) for (let i = 0; i < slot; i++) rank += node.belowOf(i);
       else {
         rank += elements;
-        for (let i = slot; i < count; i++) rank -= belowAt(view, at, i);
+        for (let i = slot; i < count; i++) rank -= node.belowOf(i);
       }
-      elements = belowAt(view, at, slot);
+      elements = node.belowOf(slot);
     }
     return rank;
   }
@@ -125,54 +171,79 @@ export class TreePath {
    * If the position is past a leaf's last element, moves to the start of the next leaf. Returns false if there is none.
    */
   settle(): boolean {
-    if (this.depth === 0) return false;
-    if (this.slots[this.depth - 1] < cellCount(this.bytes, this.at)) return true;
-    return this.leave(1);
+    return this.depth > 0 && (this.slot < this.leaf.count || this.leave(1));
   }
 
   /** Moves to the next element. Returns false if there is none, which invalidates the position. */
   forward(): boolean {
-    this.slots[this.depth - 1]++;
-    return this.settle();
+    return ++this.slot < this.leaf.count || this.leave(1);
   }
 
   /** Like {@link forward}, but moves to the previous element. */
   backward(): boolean {
-    if (--this.slots[this.depth - 1] >= 0) return true;
-    return this.leave(-1);
+    return --this.slot >= 0 || this.leave(-1);
   }
 
-  /** Whether an element inserted here would be the tree's first or last one. */
-  isAtEdge(end: 'first' | 'last'): boolean {
-    for (let level = 0; level < this.depth; level++) {
-      const bytes = this.memory.bytesOf(this.nodes[level]);
-      const count = cellCount(bytes, this.memory.offsetOf(this.nodes[level]));
-      const last = level === this.depth - 1 ? count : count - 1;
-      if (this.slots[level] !== (end === 'first' ? 0 : last)) return false;
+  /** Whether an element inserted here would be the tree's first one. */
+  get isAtStart(): boolean {
+    if (this.slot > 0) return false;
+    for (let level = this.depth - 2; level >= 0; level--) if (this.slots[level] > 0) return false;
+    return true;
+  }
+
+  /** Whether an element inserted here would be the tree's last one. */
+  get isAtEnd(): boolean {
+    if (this.slot < this.leaf.count) return false;
+    for (let level = this.depth - 2; level >= 0; level--) {
+      if (this.slots[level] + 1 < this.countAt(level)) return false;
     }
     return true;
   }
 
-  /** Fills the view with the key and value at the position, omitting the key's first `keyPrefix` bytes. */
-  fill(view: ElementView, keyPrefix: number): void {
-    const { cell, bytes, at, memory } = this;
-    readCell(bytes, at, this.slots[this.depth - 1], cell);
-    const keyBlock = isKeyOutside(cell.keyLength) ? readU32(bytes, cell.keyAt) : 0;
-    view.keyBuffer = keyBlock === 0 ? bytes : memory.bytesOf(keyBlock);
-    view.keyOffset = (keyBlock === 0 ? cell.keyAt : memory.offsetOf(keyBlock)) + keyPrefix;
-    view.keyLength = cell.keyLength - keyPrefix;
-    const valueBlock = isValueOutside(bytes[at], cell.valueLength) ? readU32(bytes, cell.valueAt) : 0;
-    view.valueBuffer = valueBlock === 0 ? bytes : memory.bytesOf(valueBlock);
-    view.valueOffset = valueBlock === 0 ? cell.valueAt : memory.offsetOf(valueBlock);
-    view.valueLength = cell.valueLength;
+  /** Whether the tree is so large that unused space in its first and last leaf does not matter. */
+  get hasManyLeaves(): boolean {
+    return this.depth > 2 || (this.depth === 2 && this.countAt(0) >= COLLECTION_BOUNDS.manyLeaves);
   }
 
-  /** Like {@link fill}, in a tree whose keys begin with a score. */
-  fillScored(view: ElementView): void {
-    const { cell } = this;
-    this.fill(view, SCORE_BYTES);
-    const block = isKeyOutside(cell.keyLength) ? readU32(this.bytes, cell.keyAt) : this.nodes[this.depth - 1];
-    view.score = readScoreKey(this.memory.viewOf(block), view.keyOffset - SCORE_BYTES);
+  /** Fills the view with the element at the position. The score is 0 in a shape without one. */
+  fill(view: ElementView): void {
+    const { leaf, slot } = this;
+    leaf.read(slot);
+    const { bytes, shape, keyLength, valueLength } = leaf;
+    view.keyBuffer = bytes;
+    view.keyOffset = leaf.keyAt;
+    view.keyLength = keyLength;
+    view.valueBuffer = bytes;
+    view.valueOffset = leaf.valueAt;
+    view.valueLength = valueLength;
+    if (shape === SHAPE.SCORES) view.score = leaf.view.getFloat64(leaf.slotAt(slot) + HEAD_AT, true);
+    else view.score = shape === SHAPE.MEMBERS ? leaf.view.getFloat64(leaf.valueAt, true) : 0;
+    if (isKeyOutside(keyLength) || isValueOutside(valueLength)) this.fillOutside(view);
+  }
+
+  private fillOutside(view: ElementView): void {
+    const { leaf, memory } = this;
+    if (isKeyOutside(leaf.keyLength)) {
+      view.keyBuffer = memory.bytesOf(leaf.blockAt(leaf.keyAt));
+      view.keyOffset = memory.offsetOf(leaf.blockAt(leaf.keyAt));
+    }
+    if (isValueOutside(leaf.valueLength)) {
+      view.valueBuffer = memory.bytesOf(leaf.blockAt(leaf.valueAt));
+      view.valueOffset = memory.offsetOf(leaf.blockAt(leaf.valueAt));
+    }
+  }
+
+  private countAt(level: number): number {
+    const address = this.nodes[level];
+    return this.views[address >>> this.unitShift].getUint16((address & this.unitMask) * UNIT_BYTES + COUNT_AT, true);
+  }
+
+  private copyShared(): void {
+    const { memory, nodes, slots, depth, other } = this;
+    for (let level = 1; level < depth; level++) {
+      nodes[level] = memory.ownChild(other.open(nodes[level - 1]), slots[level - 1]);
+    }
+    this.leaf.open(nodes[depth - 1]);
   }
 
   /**
@@ -180,122 +251,60 @@ export class TreePath {
    * node is read from its nearer end.
    */
   private descend(rank: number, total: number, spare: number): boolean {
+    const { leaf: node, nodes, slots } = this;
     this.depth = 0;
     if (this.root === 0) return false;
-    this.enter(this.root);
     let rest = rank;
-    for (let elements = total; isInner(this.bytes, this.at);) {
-      const { at } = this;
-      const view = this.memory.viewOf(this.nodes[this.depth - 1]);
-      const last = cellCount(this.bytes, at) - 1;
+    let level = 0;
+    for (let address = this.root, elements = total; ; level++) {
+      nodes[level] = address;
+      if (!node.open(address).isInner) break;
+      const last = node.count - 1;
       let slot = 0;
       if (elements === UNKNOWN_TOTAL || 2 * rest < elements) {
-        for (; slot < last && belowAt(view, at, slot) < rest + spare; slot++) rest -= belowAt(view, at, slot);
+        elements = node.belowOf(0);
+        for (; slot < last && elements < rest + spare; elements = node.belowOf(++slot)) rest -= elements;
       } else {
-        rest -= elements - belowAt(view, at, last);
-        for (slot = last; slot > 0 && rest + spare <= 0;) rest += belowAt(view, at, --slot);
+        rest -= elements;
+        slot = last + 1;
+        do {
+          elements = node.belowOf(--slot);
+          rest += elements;
+        } while (slot > 0 && rest + spare <= 0);
       }
-      elements = belowAt(view, at, slot);
-      this.turn(slot);
+      slots[level] = slot;
+      address = node.childOf(slot);
     }
-    this.slots[this.depth - 1] = rest;
-    return rest < cellCount(this.bytes, this.at);
-  }
-
-  private enter(address: number): void {
-    this.bytes = this.memory.bytesOf(address);
-    this.at = this.memory.offsetOf(address);
-    this.nodes[this.depth++] = address;
-  }
-
-  private turn(slot: number): void {
-    this.slots[this.depth - 1] = slot;
-    this.enter(childOf(this.bytes, this.at, slot));
+    const { count } = node;
+    this.depth = level + 1;
+    this.slot = rest < count ? rest | 0 : count;
+    return rest < count;
   }
 
   /** Moves to the next leaf (step 1) or the previous one (-1). */
   private leave(step: number): boolean {
-    for (let level = this.depth - 2; level >= 0; level--) {
-      const slot = this.slots[level] + step;
-      const bytes = this.memory.bytesOf(this.nodes[level]);
-      const at = this.memory.offsetOf(this.nodes[level]);
-      if (slot < 0 || slot >= cellCount(bytes, at)) continue;
-      this.bytes = bytes;
-      this.at = at;
-      this.depth = level + 1;
-      this.turn(slot);
-      while (isInner(this.bytes, this.at)) this.turn(step > 0 ? 0 : cellCount(this.bytes, this.at) - 1);
-      this.slots[this.depth - 1] = step > 0 ? 0 : cellCount(this.bytes, this.at) - 1;
-      return true;
+    const { leaf: node, nodes, slots, depth } = this;
+    let level = depth - 2;
+    while (level >= 0 && slots[level] === (step > 0 ? this.countAt(level) - 1 : 0)) level--;
+    if (level < 0) return false;
+    let slot = slots[level] + step;
+    for (node.open(nodes[level]); level < depth - 1;) {
+      slots[level++] = slot;
+      nodes[level] = node.childOf(slot);
+      node.open(nodes[level]);
+      slot = step > 0 ? 0 : node.count - 1;
     }
-    return false;
+    this.slot = slot;
+    return true;
   }
 
-  /**
-   * Returns the key's slot in the current node or, if it is not there, the complement of the slot of the next greater key.
-   *
-   * Most comparisons are decided by the keys' heads. The first probes interpolate between the nearest heads seen so far
-   * (Perl, Itai and Avni, "Interpolation Search", CACM 1978). Heads that are hashes need about four probes in place of eight.
-   */
-  private search(head: number, key: Uint8Array, offset: number, length: number): number {
-    const { at } = this;
-    const view = this.memory.viewOf(this.nodes[this.depth - 1]);
-    const flags = view.getUint8(at);
-    const isLeaf = (flags & INNER_FLAG) === 0;
-    const keysAt = isLeaf ? at : at + CHILD_BYTES;
-    let { lowHead, highHead } = this;
-    let low = isLeaf ? 0 : 1;
-    let high = view.getUint16(at + COUNT_AT, true);
-    let found = -1;
-    for (let probes = 0; low < high; probes++) {
-      const isEstimated = probes < MAX_ESTIMATES && lowHead < head && head < highHead;
-      const slot =
-        low + (isEstimated ? (((head - lowHead) / (highHead - lowHead)) * (high - low)) | 0 : (high - low) >> 1);
-      let from = keysAt + view.getUint16(at + HEADER_BYTES + SLOT_BYTES * slot, true);
-      const keyLength = view.getUint8(from++);
-      let other = head;
-      if (keyLength > 0 && keyLength < 0x80) {
-        if (flags === SHAPE.FIELDS) while (view.getUint8(from++) >= 0x80);
-        // A short key is read with the bytes before it, because it may be at the end of the segment.
-        const missing = keyLength < HEAD_BYTES ? HEAD_BYTES - keyLength : 0;
-        other = (view.getInt32(from - missing) << (8 * missing)) >>> HEAD_SHIFT;
-      }
-      const order = other === head ? this.compareAt(slot, key, offset, length) : other - head;
-      if (order === 0) {
-        found = slot;
-        break;
-      }
-      if (order < 0) {
-        low = slot + 1;
-        lowHead = other;
-      } else {
-        high = slot;
-        highHead = other;
-      }
-    }
-    this.lowHead = lowHead;
-    this.highHead = highHead;
-    return found < 0 ? ~low : found;
+  /** Compares the key of a slot of the open node with another key. */
+  private compareKey(slot: number, key: Uint8Array, offset: number, length: number): number {
+    const { leaf: node, memory } = this;
+    if (length === ABOVE_ALL_KEYS) return -1;
+    node.read(slot);
+    if (!isKeyOutside(node.keyLength)) return compareBytes(node.bytes, node.keyAt, node.keyLength, key, offset, length);
+    const block = node.blockAt(node.keyAt);
+    return compareBytes(memory.bytesOf(block), memory.offsetOf(block), node.keyLength, key, offset, length);
   }
-
-  private compareAt(slot: number, key: Uint8Array, offset: number, length: number): number {
-    const { cell, bytes, at } = this;
-    const flags = bytes[at];
-    let from = cellAt(bytes, at, slot) + ((flags & INNER_FLAG) === 0 ? 0 : CHILD_BYTES);
-    const keyLength = bytes[from++];
-    if (keyLength < 0x80) {
-      if (flags === SHAPE.FIELDS) while (bytes[from++] >= 0x80);
-      return compareBytes(bytes, from, keyLength, key, offset, length);
-    }
-    readCell(bytes, at, slot, cell);
-    if (!isKeyOutside(cell.keyLength)) return compareBytes(bytes, cell.keyAt, cell.keyLength, key, offset, length);
-    const block = readU32(bytes, cell.keyAt);
-    const { memory } = this;
-    return compareBytes(memory.bytesOf(block), memory.offsetOf(block), cell.keyLength, key, offset, length);
-  }
-}
-
-/** Like `belowOf`, for loops over a node. */
-function belowAt(view: DataView, at: number, slot: number): number {
-  return view.getUint32(at + view.getUint16(at + HEADER_BYTES + SLOT_BYTES * slot, true) + 4, true);
 }

@@ -4,8 +4,9 @@
  */
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { readU32, TREES_AT, writeU32 } from './collection-value.js';
-import { Cell, cellCount, isInner, isKeyOutside, isValueOutside, readCell, unitsOf } from './node-layout.js';
+import { isKeyOutside, isValueOutside } from './node-layout.js';
 import type { TreeMemory } from './tree-memory.js';
+import type { TreeNode } from './tree-node.js';
 
 /** The most nodes that one call visits. */
 const MAX_NODES = 64;
@@ -16,7 +17,8 @@ export class TreeRelocator {
   private readonly slots = new Int32Array(COLLECTION_BOUNDS.maxDepth);
   private left = 0;
   private isPaused = false;
-  private readonly cell = new Cell();
+  /** One for each level that has been visited. */
+  private readonly nodes: TreeNode[] = [];
 
   constructor(private readonly memory: TreeMemory) {}
 
@@ -43,31 +45,21 @@ export class TreeRelocator {
   /** Moves a node and its subtree, and returns the node's new address. */
   private visit(address: number, level: number): number {
     const { memory, slots } = this;
-    const node = memory.relocate(address, unitsOf(memory.bytesOf(address), memory.offsetOf(address)));
-    const bytes = memory.bytesOf(node);
-    const at = memory.offsetOf(node);
-    const inner = isInner(bytes, at);
-    const count = cellCount(bytes, at);
+    const node = (this.nodes[level] ??= memory.newNode());
+    const { isInner, count } = node.open(memory.relocate(address, node.open(address).sizeBytes));
     this.left--;
     for (let slot = slots[level]; slot < count; slot++) {
-      const child = this.relocateOutside(bytes, at, slot);
-      if (!inner) continue;
-      writeU32(bytes, child, this.visit(readU32(bytes, child), level + 1));
+      node.read(slot);
+      if (isKeyOutside(node.keyLength)) memory.relocateOutside(node.bytes, node.keyAt, node.keyLength);
+      if (isValueOutside(node.valueLength)) memory.relocateOutside(node.bytes, node.valueAt, node.valueLength);
+      if (!isInner) continue;
+      node.setChild(slot, this.visit(node.childOf(slot), level + 1));
       if (!this.isPaused && (this.left > 0 || slot + 1 === count)) continue;
       slots[level] = this.isPaused ? slot : slot + 1;
       this.isPaused = true;
-      return node;
+      return node.address;
     }
     slots[level] = 0;
-    return node;
-  }
-
-  /** Moves a cell's external blocks, and returns the cell's offset. */
-  private relocateOutside(bytes: Uint8Array, at: number, slot: number): number {
-    const { cell, memory } = this;
-    readCell(bytes, at, slot, cell);
-    if (isKeyOutside(cell.keyLength)) memory.relocateOutside(bytes, cell.keyAt, cell.keyLength);
-    if (isValueOutside(bytes[at], cell.valueLength)) memory.relocateOutside(bytes, cell.valueAt, cell.valueLength);
-    return cell.at;
+    return node.address;
   }
 }

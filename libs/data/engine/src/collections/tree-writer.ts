@@ -1,305 +1,266 @@
 /**
- * Inserts elements into a collection's tree. A node with enough space is changed in place. A full node is rewritten
- * into a larger block or split, and its parent is updated, level by level. No old node is modified before all new ones
+ * Inserts elements into a collection's tree. A node with enough space is changed in place. A full node is copied
+ * to a larger block or split, and its parent is updated, level by level. No old node is modified before all new ones
  * are allocated, so a failed allocation leaves the tree unchanged.
  */
-import { registerView } from '#libs/foundation/kernel';
+import { copyWords } from '#libs/foundation/kernel';
 import { writeVarint } from '../records/record.js';
-import { copyRecord } from '../records/stored-record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
-import { readU32, writeU32 } from './collection-value.js';
 import { commonPrefix } from './common-prefix.js';
-import { blockBytesFor, blockBytesOf, NodeImage } from './node-image.js';
+import type { ElementView } from './element-view.js';
 import {
-  belowOf,
-  Cell,
-  childOf,
-  CHILD_BYTES,
-  deadBytes,
-  elementsOf,
-  gapBytes,
-  INNER_FLAG,
-  insertCell,
-  isInner,
+  blockBytesFor,
+  cellLengthOf,
+  HAS_KEY,
+  HAS_SCORE,
+  HAS_VALUE,
+  HEADER_BYTES,
+  INNER_SLOT_BYTES,
   isKeyOutside,
   isValueOutside,
   keyBytesIn,
-  readCell,
-  removeCell,
   SHAPE,
-  SHAPE_BITS,
-  SLOT_BYTES,
-  setChild,
-  unitsOf,
+  slotBytesOf,
 } from './node-layout.js';
 import type { TreeMemory } from './tree-memory.js';
+import { SCRATCH_BYTES, TreeNode } from './tree-node.js';
 import type { TreePath } from './tree-path.js';
 
-const { nodeBytes, maxDepth, inlineKeyBytes, inlineValueBytes } = COLLECTION_BOUNDS;
-const MAX_CELL_BYTES = inlineKeyBytes + inlineValueBytes + 16;
-/** An inner cell with an empty key. */
-const BLANK_CELL = new Uint8Array(CHILD_BYTES + 1);
+const { nodeBytes, maxDepth, inlineKeyBytes } = COLLECTION_BOUNDS;
+const SEPARATOR_BYTES = blockBytesFor(HEADER_BYTES + INNER_SLOT_BYTES + cellLengthOf(SHAPE.INNER, inlineKeyBytes, 0));
+
+/** A node with a change that is too large for one block. */
+const image = TreeNode.scratch();
+/** After a split, its only slot is the parent's slot for the right half. */
+const separator = TreeNode.scratch(SEPARATOR_BYTES);
 
 export class TreeWriter {
-  private readonly image = new NodeImage();
-  /** The cell to insert and, at inner levels, the current state of the child before it. */
-  private readonly cell = new Uint8Array(MAX_CELL_BYTES);
+  /** The cell of the element that is being put, and the blocks of its long parts or 0. */
   private cellLength = 0;
+  private keyBlock = 0;
+  private valueBlock = 0;
+  /** The left half of the last split. */
   private leftChild = 0;
   private leftBelow = 0;
-  /** The key's offset in the memory that {@link partOf} returned. */
-  private partOffset = 0;
-  private readonly old = new Cell();
-  private readonly other = new Cell();
+  private readonly parent: TreeNode;
+  private readonly left: TreeNode;
+  private readonly right: TreeNode;
 
   constructor(private readonly memory: TreeMemory) {
-    registerView(this.cell);
+    this.parent = memory.newNode();
+    this.left = memory.newNode();
+    this.right = memory.newNode();
   }
 
   /**
-   * Inserts an element of this shape at the path's position, or replaces the element there if `replace` is set. Returns
-   * false and changes nothing if memory is insufficient. Afterwards the path has the new root and no valid position.
+   * Inserts an element of this shape at the path's position, with the path's head. Returns false and changes nothing if
+   * memory is insufficient. Afterwards the path has the new root and no valid position.
    */
-  put(
-    path: TreePath,
-    shape: number,
-    replace: boolean,
-    key: Uint8Array,
-    keyOffset: number,
-    keyLength: number,
-    value: Uint8Array,
-    valueOffset: number,
-    valueLength: number,
-  ): boolean {
-    const { memory } = this;
+  insert(path: TreePath, shape: number, element: ElementView): boolean {
+    const keyLength = (shape & HAS_KEY) === 0 ? 0 : element.keyLength;
+    const valueLength = (shape & HAS_VALUE) === 0 ? 0 : element.valueLength;
+    const { leaf, depth } = path;
+    const cellLength = cellLengthOf(shape, keyLength, valueLength);
+    this.cellLength = cellLength;
     path.own();
-    if (replace) this.supersedeOutside(path);
+    const isInline = !isKeyOutside(keyLength) && !isValueOutside(valueLength);
+    if (!isInline || depth === 0 || leaf.neededBytes + leaf.slotBytes + cellLength > leaf.sizeBytes) {
+      return this.allocateAndPut(path, shape, element, false);
+    }
+    this.writeElement(leaf, path.slot, path, element);
+    path.countAbove(depth - 1, 1);
+    return true;
+  }
+
+  /** Like {@link insert}, but replaces the element at the position, which has the same key. */
+  replace(path: TreePath, element: ElementView): boolean {
+    const { leaf } = path;
+    const { valueLength } = element;
+    path.own();
+    leaf.read(path.slot);
+    if (leaf.shape === SHAPE.MEMBERS) leaf.view.setFloat64(leaf.valueAt, element.score + 0, true);
+    else if (leaf.valueLength === valueLength && !isValueOutside(valueLength)) {
+      copyWords(element.valueBuffer, element.valueOffset, leaf.bytes, leaf.view, leaf.valueAt, valueLength);
+    } else {
+      if (isKeyOutside(leaf.keyLength)) this.memory.supersede(leaf.blockAt(leaf.keyAt), leaf.keyLength);
+      if (isValueOutside(leaf.valueLength)) this.memory.supersede(leaf.blockAt(leaf.valueAt), leaf.valueLength);
+      this.cellLength = cellLengthOf(leaf.shape, element.keyLength, valueLength);
+      return this.allocateAndPut(path, leaf.shape, element, true);
+    }
+    return true;
+  }
+
+  private allocateAndPut(path: TreePath, shape: number, element: ElementView, isReplacing: boolean): boolean {
     const isPut =
-      this.encode(shape, key, keyOffset, keyLength, value, valueOffset, valueLength) &&
-      (path.depth === 0 ? this.plant(path, shape) : this.change(path, replace));
-    if (isPut) memory.commit();
-    else memory.rollback();
+      this.takeOutside(shape, element) &&
+      (path.depth === 0 ? this.plant(path, shape, element) : this.change(path, element, isReplacing));
+    if (isPut) this.memory.commit();
+    else this.memory.rollback();
     return isPut;
   }
 
-  /** Marks the external blocks of the replaced cell as superseded. */
-  private supersedeOutside(path: TreePath): void {
-    const { old, memory } = this;
-    const { bytes, at } = path;
-    readCell(bytes, at, path.slots[path.depth - 1], old);
-    if (isKeyOutside(old.keyLength)) memory.supersede(readU32(bytes, old.keyAt), old.keyLength);
-    if (isValueOutside(bytes[at], old.valueLength)) memory.supersede(readU32(bytes, old.valueAt), old.valueLength);
+  /** Copies a long key or value to a block of its own. */
+  private takeOutside(shape: number, element: ElementView): boolean {
+    const { memory } = this;
+    if ((shape & HAS_KEY) !== 0 && isKeyOutside(element.keyLength)) {
+      this.keyBlock = memory.takeCopy(element.keyBuffer, element.keyOffset, element.keyLength);
+      if (this.keyBlock === 0) return false;
+    }
+    if ((shape & HAS_VALUE) === 0 || !isValueOutside(element.valueLength)) return true;
+    this.valueBlock = memory.takeCopy(element.valueBuffer, element.valueOffset, element.valueLength);
+    return this.valueBlock !== 0;
   }
 
-  private encode(
-    shape: number,
-    key: Uint8Array,
-    keyOffset: number,
-    keyLength: number,
-    value: Uint8Array,
-    valueOffset: number,
-    valueLength: number,
-  ): boolean {
-    this.cellLength = 0;
-    if (shape !== SHAPE.LIST) this.cellLength = writeVarint(this.cell, 0, keyLength);
-    if (shape === SHAPE.LIST || shape === SHAPE.FIELDS) {
-      this.cellLength = writeVarint(this.cell, this.cellLength, valueLength);
+  private writeElement(node: TreeNode, slot: number, path: TreePath, element: ElementView): void {
+    const { bytes, view, shape } = node;
+    const { keyLength, valueLength } = element;
+    let at = node.insert(slot, this.cellLength);
+    node.setHead(slot, path.head);
+    if ((shape & HAS_KEY) !== 0) at = writeVarint(bytes, at, keyLength);
+    if ((shape & HAS_VALUE) !== 0) at = writeVarint(bytes, at, valueLength);
+    if ((shape & HAS_KEY) !== 0) {
+      if (isKeyOutside(keyLength)) view.setInt32(at, this.keyBlock, true);
+      else copyWords(element.keyBuffer, element.keyOffset, bytes, view, at, keyLength);
+      at += keyBytesIn(keyLength);
     }
-    if (shape !== SHAPE.LIST && !this.appendPart(key, keyOffset, keyLength, isKeyOutside(keyLength))) return false;
-    if (shape === SHAPE.KEYS) return true;
-    return this.appendPart(value, valueOffset, valueLength, isValueOutside(shape, valueLength));
-  }
-
-  /** Appends a key or value to the cell, or its address. */
-  private appendPart(source: Uint8Array, offset: number, length: number, isOutside: boolean): boolean {
-    if (isOutside) {
-      const block = this.memory.takeCopy(source, offset, length);
-      if (block === 0) return false;
-      writeU32(this.cell, this.cellLength, block);
-      this.cellLength += 4;
-      return true;
-    }
-    copyRecord(source, offset, this.cell, this.cellLength, length);
-    this.cellLength += length;
-    return true;
+    if ((shape & HAS_SCORE) !== 0) view.setFloat64(at, element.score + 0, true);
+    if ((shape & HAS_VALUE) === 0) return;
+    if (isValueOutside(valueLength)) view.setInt32(at, this.valueBlock, true);
+    else copyWords(element.valueBuffer, element.valueOffset, bytes, view, at, valueLength);
   }
 
   /** Creates the first leaf. */
-  private plant(path: TreePath, shape: number): boolean {
-    this.image.begin(shape);
-    insertCell(this.image.bytes, 0, 0, this.cell, 0, this.cellLength);
-    const leaf = this.writeImage(0, 1, false);
-    if (leaf !== 0) path.root = leaf;
-    return leaf !== 0;
-  }
-
-  private change(path: TreePath, replace: boolean): boolean {
-    const growth = replace ? 0 : 1;
-    for (let level = path.depth - 1; level >= 0; level--) {
-      const isReplacing = replace && level === path.depth - 1;
-      if (this.changeInPlace(path, level, isReplacing)) {
-        this.countAbove(path, level, growth);
-        return true;
-      }
-      const { image } = this;
-      const node = path.nodes[level];
-      const bytes = this.memory.bytesOf(node);
-      const at = this.memory.offsetOf(node);
-      image.load(bytes, at);
-      this.apply(image.bytes, 0, path.slots[level], isReplacing);
-      this.memory.supersede(node, blockBytesOf(unitsOf(bytes, at)));
-      if (image.sizeBytes <= nodeBytes) {
-        const grown = this.writeImage(0, image.count, false);
-        if (grown === 0) return false;
-        this.replaceNode(path, level, grown);
-        this.countAbove(path, level, growth);
-        return true;
-      }
-      if (!this.split(replace ? image.middle() : this.splitSlot(path, level))) return false;
-    }
-    return this.raise(path);
-  }
-
-  /** An insertion at an end of the tree is likely to be followed by more, so it leaves the old node full. */
-  private splitSlot(path: TreePath, level: number): number {
-    if (path.isAtEdge('last')) return this.image.count - 1;
-    return level === path.depth - 1 && path.isAtEdge('first') ? 1 : this.image.middle();
-  }
-
-  /** Applies the change within the node's block if it fits. */
-  private changeInPlace(path: TreePath, level: number, replace: boolean): boolean {
-    const bytes = this.memory.bytesOf(path.nodes[level]);
-    const at = this.memory.offsetOf(path.nodes[level]);
-    const slot = path.slots[level];
-    let needed = this.cellLength + SLOT_BYTES;
-    let capacity = gapBytes(bytes, at);
-    if (replace) {
-      readCell(bytes, at, slot, this.old);
-      if (this.old.length === this.cellLength) {
-        copyRecord(this.cell, 0, bytes, this.old.at, this.cellLength);
-        return true;
-      }
-      needed -= SLOT_BYTES;
-      capacity += this.old.length;
-    }
-    if (capacity + deadBytes(bytes, at) < needed) return false;
-    if (gapBytes(bytes, at) >= this.cellLength + SLOT_BYTES) {
-      this.apply(bytes, at, slot, replace);
-      return true;
-    }
-    this.image.load(bytes, at);
-    this.apply(this.image.bytes, 0, slot, replace);
-    this.image.write(0, this.image.count, false, bytes, at, blockBytesOf(unitsOf(bytes, at)));
+  private plant(path: TreePath, shape: number, element: ElementView): boolean {
+    const { left } = this;
+    if (!this.memory.takeNode(left, shape, HEADER_BYTES + slotBytesOf(shape) + this.cellLength)) return false;
+    this.writeElement(left, 0, path, element);
+    path.root = left.address;
     return true;
   }
 
-  /**
-   * Applies the change to a node with enough space. A leaf takes the cell at the slot, an inner node after the changed
-   * child.
-   */
-  private apply(bytes: Uint8Array, at: number, slot: number, replace: boolean): void {
-    if (isInner(bytes, at)) {
-      setChild(bytes, at, slot, this.leftChild, this.leftBelow);
-      insertCell(bytes, at, slot + 1, this.cell, 0, this.cellLength);
+  private change(path: TreePath, element: ElementView, isReplacing: boolean): boolean {
+    const { memory } = this;
+    let node = path.leaf;
+    let level = path.depth - 1;
+    let neededBytes = node.neededBytes + this.cellLength + (isReplacing ? -node.cellLength : node.slotBytes);
+    while (neededBytes > nodeBytes) {
+      if (!this.split(path, level, node, element, isReplacing)) return false;
+      if (--level < 0) return this.raise(path);
+      node = this.parent.open(path.nodes[level]);
+      neededBytes = node.neededBytes + separator.neededBytes - HEADER_BYTES;
+    }
+    if (neededBytes > node.sizeBytes) {
+      memory.supersede(node.address, node.sizeBytes);
+      if (!memory.takeNode(this.left, node.shape, neededBytes)) return false;
+      this.left.copy(node);
+      node = this.left;
+      path.replaceNode(level, node.address);
+    }
+    this.apply(path, level, node, element, isReplacing);
+    if (!isReplacing) path.countAbove(level, 1);
+    return true;
+  }
+
+  /** Changes a node with enough space. A leaf takes the element, and an inner node the halves of its split child. */
+  private apply(path: TreePath, level: number, node: TreeNode, element: ElementView, isReplacing: boolean): void {
+    if (node.isInner) {
+      const slot = path.slots[level];
+      node.setChild(slot, this.leftChild);
+      node.setBelow(slot, this.leftBelow);
+      node.insertCopy(slot + 1, separator, 0);
       return;
     }
-    if (replace) {
-      readCell(bytes, at, slot, this.other);
-      removeCell(bytes, at, slot, this.other.length);
-    }
-    insertCell(bytes, at, slot, this.cell, 0, this.cellLength);
+    if (isReplacing) node.remove(path.slot);
+    this.writeElement(node, path.slot, path, element);
   }
 
-  /** Writes the image as two nodes, and prepares the parent's cell for the second. */
-  private split(slot: number): boolean {
-    const { image, memory } = this;
-    const left = this.writeImage(0, slot, false);
-    if (left === 0) return false;
-    const right = this.writeImage(slot, image.count, true);
-    if (right === 0) return false;
-    this.leftChild = left;
-    this.leftBelow = elementsOf(memory.bytesOf(left), memory.offsetOf(left));
-    return this.encodeSeparator(slot, right);
+  /**
+   * Distributes the changed node over {@link left} and {@link right}, and prepares their separator. An insertion at an
+   * end of the tree is likely to be followed by more, so it leaves the old node full.
+   */
+  private split(path: TreePath, level: number, node: TreeNode, element: ElementView, isReplacing: boolean): boolean {
+    const { left, right, memory } = this;
+    const isAtEnd = !isReplacing && path.isAtEnd;
+    if (!node.isInner && (isAtEnd || (!isReplacing && path.isAtStart))) {
+      (isAtEnd ? left : right).open(node.address);
+      return this.addLeaf(path, isAtEnd ? right : left, element) && this.separateLeaves();
+    }
+    memory.supersede(node.address, node.sizeBytes);
+    image.create(0, node.shape, SCRATCH_BYTES).copy(node);
+    this.apply(path, level, image, element, isReplacing);
+    const { count, shape, slotBytes, isInner, neededBytes } = image;
+    let slot = 0;
+    let leftBytes = HEADER_BYTES;
+    while (slot < count - 1 && (isAtEnd || leftBytes < neededBytes >>> 1)) {
+      image.read(slot++);
+      leftBytes += slotBytes + image.cellLength;
+    }
+    if (!memory.takeNode(left, shape, leftBytes)) return false;
+    if (!memory.takeNode(right, shape, HEADER_BYTES + neededBytes - leftBytes)) return false;
+    left.append(image, 0, slot);
+    if (!isInner) {
+      right.append(image, slot, count);
+      return this.separateLeaves();
+    }
+    // The separator of the right half's first child moves up.
+    right.insertChild(0, image.childOf(slot), image.belowOf(slot));
+    right.append(image, slot + 1, count);
+    separator.create(0, SHAPE.INNER, SEPARATOR_BYTES).insertCopy(0, image, slot);
+    return this.noteHalves();
   }
 
-  private encodeSeparator(slot: number, right: number): boolean {
-    const { image, cell, other, memory } = this;
-    writeU32(cell, 0, right);
-    writeU32(cell, 4, elementsOf(memory.bytesOf(right), memory.offsetOf(right)));
-    this.cellLength = CHILD_BYTES;
-    if ((image.flags & SHAPE_BITS) === SHAPE.LIST) return true;
-    readCell(image.bytes, 0, slot, other);
-    if ((image.flags & INNER_FLAG) !== 0) {
-      const from = other.at + CHILD_BYTES;
-      const length = other.keyAt + keyBytesIn(other.keyLength) - from;
-      for (let i = 0; i < length; i++) cell[CHILD_BYTES + i] = image.bytes[from + i];
-      this.cellLength += length;
-      return true;
-    }
-    const key = this.partOf(other);
-    const keyOffset = this.partOffset;
-    readCell(image.bytes, 0, slot - 1, this.old);
-    const before = this.partOf(this.old);
-    const length = commonPrefix(before, this.partOffset, this.old.keyLength, key, keyOffset, other.keyLength) + 1;
-    this.cellLength = writeVarint(cell, CHILD_BYTES, length);
-    return this.appendPart(key, keyOffset, length, isKeyOutside(length));
+  /** Creates a leaf for an element at an end of the tree. In a large tree, it has space for those that will follow. */
+  private addLeaf(path: TreePath, leaf: TreeNode, element: ElementView): boolean {
+    const { shape, slotBytes } = path.leaf;
+    const elementBytes = slotBytes + this.cellLength;
+    const count = path.hasManyLeaves ? Math.floor((nodeBytes - HEADER_BYTES) / elementBytes) : 1;
+    const isTaken =
+      this.memory.takeNode(leaf, shape, HEADER_BYTES + count * elementBytes) ||
+      (count > 1 && this.memory.takeNode(leaf, shape, HEADER_BYTES + elementBytes));
+    if (isTaken) this.writeElement(leaf, 0, path, element);
+    return isTaken;
   }
 
-  /** The memory that holds the key of a cell of the image. */
-  private partOf(cell: Cell): Uint8Array {
-    if (!isKeyOutside(cell.keyLength)) {
-      this.partOffset = cell.keyAt;
-      return this.image.bytes;
+  private separateLeaves(): boolean {
+    const { left, right, memory } = this;
+    const head = right.headOf(0);
+    left.read(left.count - 1);
+    right.read(0);
+    const key = memory.keyBufferOf(right);
+    const keyOffset = memory.keyOffsetOf(right);
+    let length = 0;
+    if ((right.shape & HAS_KEY) !== 0 && left.headOf(left.count - 1) === head) {
+      const before = memory.keyBufferOf(left);
+      length = commonPrefix(before, memory.keyOffsetOf(left), left.keyLength, key, keyOffset, right.keyLength) + 1;
     }
-    const block = readU32(this.image.bytes, cell.keyAt);
-    this.partOffset = this.memory.offsetOf(block);
-    return this.memory.bytesOf(block);
+    const { bytes, view } = separator.create(0, SHAPE.INNER, SEPARATOR_BYTES);
+    const at = writeVarint(bytes, separator.insert(0, cellLengthOf(SHAPE.INNER, length, 0)), length);
+    separator.setHead(0, head);
+    if (isKeyOutside(length)) {
+      const block = memory.takeCopy(key, keyOffset, length);
+      if (block === 0) return false;
+      view.setInt32(at, block, true);
+    } else copyWords(key, keyOffset, bytes, view, at, length);
+    return this.noteHalves();
+  }
+
+  private noteHalves(): true {
+    const { left, right } = this;
+    this.leftChild = left.address;
+    this.leftBelow = left.elements;
+    separator.setChild(0, right.address);
+    separator.setBelow(0, right.elements);
+    return true;
   }
 
   /** Puts a new root above the two halves of the old one. */
   private raise(path: TreePath): boolean {
-    if (path.depth >= maxDepth) return false;
-    const { image, cell } = this;
-    const keyLength = (image.flags & SHAPE_BITS) === SHAPE.LIST ? 0 : 1;
-    image.begin(image.flags | INNER_FLAG);
-    insertCell(image.bytes, 0, 0, cell, 0, this.cellLength);
-    insertCell(image.bytes, 0, 0, BLANK_CELL, 0, CHILD_BYTES + keyLength);
-    setChild(image.bytes, 0, 0, this.leftChild, this.leftBelow);
-    const root = this.writeImage(0, 2, false);
-    if (root !== 0) path.root = root;
-    return root !== 0;
-  }
-
-  /** Writes these cells of the image to a new block and returns it, or 0. */
-  private writeImage(from: number, to: number, keyless: boolean): number {
-    const { image, memory } = this;
-    const sizeBytes = blockBytesFor(image.bytesOf(from, to, keyless));
-    const block = memory.take(sizeBytes);
-    if (block !== 0) image.write(from, to, keyless, memory.bytesOf(block), memory.offsetOf(block), sizeBytes);
-    return block;
-  }
-
-  /** Makes the node's parent (or the path) point to the block that takes its place. */
-  private replaceNode(path: TreePath, level: number, block: number): void {
-    if (level === 0) {
-      path.root = block;
-      return;
-    }
-    const parent = path.nodes[level - 1];
-    const bytes = this.memory.bytesOf(parent);
-    const at = this.memory.offsetOf(parent);
-    const slot = path.slots[level - 1];
-    setChild(bytes, at, slot, block, belowOf(bytes, at, slot));
-  }
-
-  /** Adds to the counts of the path's nodes above a level. */
-  private countAbove(path: TreePath, level: number, growth: number): void {
-    if (growth === 0) return;
-    for (let above = 0; above < level; above++) {
-      const bytes = this.memory.bytesOf(path.nodes[above]);
-      const at = this.memory.offsetOf(path.nodes[above]);
-      const slot = path.slots[above];
-      setChild(bytes, at, slot, childOf(bytes, at, slot), belowOf(bytes, at, slot) + growth);
-    }
+    const { parent: root } = this;
+    const neededBytes = separator.neededBytes + INNER_SLOT_BYTES + 1;
+    if (path.depth >= maxDepth || !this.memory.takeNode(root, SHAPE.INNER, neededBytes)) return false;
+    root.insertChild(0, this.leftChild, this.leftBelow);
+    root.insertCopy(1, separator, 0);
+    path.root = root.address;
+    return true;
   }
 }
