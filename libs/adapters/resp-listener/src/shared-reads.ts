@@ -1,4 +1,5 @@
 import net from 'node:net';
+import { registerView } from '#libs/foundation/kernel';
 
 /**
  * Reads all connections into one buffer. A socket that `net.Server` accepts allocates a new buffer for every read and
@@ -11,13 +12,20 @@ import net from 'node:net';
  */
 const READ_BUFFER_BYTES = 64 * 1024;
 const shared = new Uint8Array(READ_BUFFER_BYTES);
+const sharedView = new DataView(shared.buffer);
 
 /** Views of the buffer by length, for short reads. Creating a view costs more than scanning a short command. */
 const MAX_KEPT_VIEW_BYTES = 4096;
 const views = new Array<Uint8Array | undefined>(MAX_KEPT_VIEW_BYTES + 1).fill(undefined);
 
 function viewOf(length: number): Uint8Array {
-  return length > MAX_KEPT_VIEW_BYTES ? shared.subarray(0, length) : (views[length] ??= shared.subarray(0, length));
+  return length > MAX_KEPT_VIEW_BYTES ? shared.subarray(0, length) : (views[length] ??= keptView(length));
+}
+
+function keptView(length: number): Uint8Array {
+  const bytes = shared.subarray(0, length);
+  registerView(bytes, sharedView);
+  return bytes;
 }
 
 interface WithHandle {

@@ -64,16 +64,16 @@ export interface KeyPositions {
   /** Index of the `numkeys` argument, which its keys follow directly, or 0 if there is none. */
   readonly numkeysIndex: number;
   /** Distance between two of the keys that `numkeys` counts. Defaults to 1. */
-  readonly countedStep?: number;
+  readonly countedStep?: number | undefined;
   /**
    * Index at which the search for the word STREAMS starts. The first half of the arguments after that word are keys.
    * Undefined for a command without that word.
    */
-  readonly streamsFrom?: number;
+  readonly streamsFrom?: number | undefined;
   /** An option that may name one more key, as in SORT. That key has the last of the row's key specifications. */
-  readonly destination?: DestinationOption;
+  readonly destination?: DestinationOption | undefined;
   /** An option whose keys, the remaining arguments, take the place of the key at `first`, as in MIGRATE. */
-  readonly list?: KeyListOption;
+  readonly list?: KeyListOption | undefined;
   /** True if every request has exactly one key, at `first`. The gateway's fast path routes by that key. */
   readonly isSingleKey: boolean;
 }
@@ -261,12 +261,24 @@ export interface CommandRow {
   readonly deprecated?: { readonly since: string; readonly replacedBy: string };
 }
 
+/** It has every field, so that all positions, which start from it, share one shape in V8. */
+export const NO_KEYS: KeyPositions = {
+  first: 0,
+  last: 0,
+  step: 0,
+  numkeysIndex: 0,
+  isSingleKey: false,
+  countedStep: undefined,
+  streamsFrom: undefined,
+  destination: undefined,
+  list: undefined,
+};
+
 /** Keys at fixed positions, given as in COMMAND INFO. */
 export function keyRange(first: number, last: number, step: number): KeyPositions {
-  return { first, last, step, numkeysIndex: 0, isSingleKey: first > 0 && first === last };
+  return { ...NO_KEYS, first, last, step, isSingleKey: first > 0 && first === last };
 }
 
-export const NO_KEYS: KeyPositions = keyRange(0, 0, 0);
 export const ONE_KEY: KeyPositions = keyRange(1, 1, 1);
 export const TWO_KEYS: KeyPositions = keyRange(1, 2, 1);
 export const ALL_KEYS: KeyPositions = keyRange(1, -1, 1);
@@ -281,7 +293,7 @@ export const KEY_VALUE_PAIRS: KeyPositions = keyRange(1, -1, 2);
  * countedKeys(2, ONE_KEY); // ZUNIONSTORE destination numkeys key [key ...]
  */
 export function countedKeys(numkeysIndex: number, before: KeyPositions = NO_KEYS): KeyPositions {
-  return { first: before.first, last: before.last, step: before.step, numkeysIndex, isSingleKey: false };
+  return { ...before, numkeysIndex, isSingleKey: false };
 }
 
 /** Key-value pairs that follow a `numkeys` argument, as in MSETEX. */

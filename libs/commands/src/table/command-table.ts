@@ -1,4 +1,4 @@
-import { assert, equalsIgnoreCase } from '#libs/foundation/kernel';
+import { assert, latin1Bytes } from '#libs/foundation/kernel';
 import type { CommandRow } from './command-row.js';
 import type { Command, StorageCommand } from './command.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
@@ -23,6 +23,11 @@ export class CommandTable implements CommandDirectory {
   private readonly parents: Int32Array;
   /** For each row, the last word of its name: `setname` for `client|setname`. */
   private readonly words: readonly string[];
+  /** The same words as bytes, and where each begins. The last element is the end of the last word. */
+  private readonly wordBytes: Uint8Array;
+  private readonly wordStarts: Int32Array;
+  /** For each row, its command if argument 0 alone selects it. */
+  private readonly plainRows: readonly (Command | undefined)[];
   private readonly variants: readonly StorageCommand['gatewayVariant'][];
   private readonly rowOfId: Int32Array;
   private readonly slots: Int32Array;
@@ -35,6 +40,9 @@ export class CommandTable implements CommandDirectory {
     this.rowOfId = new Int32Array(this.maxId + 1).fill(-1);
     this.parents = new Int32Array(this.size).fill(-1);
     this.words = this.rows.map((row) => row.name.slice(row.name.indexOf('|') + 1));
+    this.wordBytes = latin1Bytes(this.words.join(''));
+    this.wordStarts = new Int32Array(this.size + 1);
+    this.words.forEach((word, at) => (this.wordStarts[at + 1] = this.wordStarts[at] + word.length));
     this.variants = this.rows.map((row) => (row.route === 'gateway' ? undefined : row.gatewayVariant));
     this.mask = tableSize(this.size) - 1;
     this.slots = new Int32Array(this.mask + 1).fill(-1);
@@ -42,6 +50,9 @@ export class CommandTable implements CommandDirectory {
     for (const row of this.topRows) this.insert(row, -1);
     for (const row of this.rows) if (row.name.includes('|')) this.insert(row, this.parentRow(row));
     this.subRows = this.rows.map((_, at) => this.rows.filter((_row, sub) => this.parents[sub] === at));
+    this.plainRows = this.rows.map((row, at) =>
+      this.subRows[at].length === 0 && this.variants[at] === undefined ? row : undefined,
+    );
   }
 
   /**
@@ -54,7 +65,11 @@ export class CommandTable implements CommandDirectory {
     const { buffer, offsets, lengths } = request;
     const hash = foldedHash(HASH_START, buffer, offsets[0], lengths[0]);
     const row = this.find(hash, -1, buffer, offsets[0], lengths[0]);
-    if (row < 0) return undefined;
+    return row < 0 ? undefined : (this.plainRows[row] ?? this.select(row, hash, request));
+  }
+
+  private select(row: number, hash: number, request: Request): Command | undefined {
+    const { buffer, offsets, lengths } = request;
     if (request.count === 1 || this.subRows[row].length === 0) return this.variantOf(row, request);
     const subHash = foldedHash(hash, buffer, offsets[1], lengths[1]);
     const subRow = this.find(subHash, row, buffer, offsets[1], lengths[1]);
@@ -112,7 +127,7 @@ export class CommandTable implements CommandDirectory {
     assert(this.rowOfId[row.id] < 0, `${row.name}: the id ${row.id} is taken`);
     this.rowOfId[row.id] = at;
     this.parents[at] = parent;
-    const bytes = Uint8Array.from(word, (char) => char.charCodeAt(0));
+    const bytes = latin1Bytes(word);
     const start = parent < 0 ? HASH_START : wordHash(HASH_START, this.words[parent]);
     const hash = foldedHash(start, bytes, 0, bytes.length);
     assert(this.find(hash, parent, bytes, 0, bytes.length) < 0, `${row.name}: the name is taken`);
@@ -124,9 +139,20 @@ export class CommandTable implements CommandDirectory {
   private find(hash: number, parent: number, buffer: Uint8Array, offset: number, length: number): number {
     for (let slot = hash & this.mask; this.slots[slot] >= 0; slot = (slot + 1) & this.mask) {
       const row = this.slots[slot];
-      if (this.parents[row] === parent && equalsIgnoreCase(buffer, offset, length, this.words[row])) return row;
+      if (this.parents[row] === parent && this.hasWord(row, buffer, offset, length)) return row;
     }
     return -1;
+  }
+
+  private hasWord(row: number, buffer: Uint8Array, offset: number, length: number): boolean {
+    const { wordBytes, wordStarts } = this;
+    const start = wordStarts[row];
+    if (wordStarts[row + 1] - start !== length) return false;
+    for (let i = 0; i < length; i++) {
+      const byte = buffer[offset + i];
+      if (((byte - UPPER_A) >>> 0 < LETTERS ? byte | CASE_BIT : byte) !== wordBytes[start + i]) return false;
+    }
+    return true;
   }
 }
 
@@ -137,6 +163,9 @@ function tableSize(rows: number): number {
   return size;
 }
 
+const UPPER_A = 0x41;
+const LETTERS = 26;
+const CASE_BIT = 0x20;
 const HASH_START = 0x811c9dc5 | 0;
 
 /**
@@ -144,11 +173,11 @@ const HASH_START = 0x811c9dc5 | 0;
  */
 function foldedHash(start: number, buffer: Uint8Array, offset: number, length: number): number {
   let hash = start | 0;
-  for (let i = offset | 0; i < offset + length; i++) hash = Math.imul(hash ^ (buffer[i] | 0x20), 0x01000193);
+  for (let i = offset | 0; i < offset + length; i++) hash = Math.imul(hash ^ (buffer[i] | CASE_BIT), 0x01000193);
   return hash ^ (hash >>> 15);
 }
 
 function wordHash(start: number, word: string): number {
-  const bytes = Uint8Array.from(word, (char) => char.charCodeAt(0));
+  const bytes = latin1Bytes(word);
   return foldedHash(start, bytes, 0, bytes.length);
 }

@@ -51,11 +51,13 @@ export class Housekeeping {
     return this.trees.reclaim(NODES_PER_PAGE) > 0 || this.cleaner.step(MIN_GAIN_BYTES);
   }
 
-  /** Call after a change that stored data. */
-  afterChange(): void {
+  /** Call after a change that stored data. Returns whether records may have moved. */
+  afterChange(): boolean {
     const { log } = this;
-    this.adopter.step();
-    if ((log.idleBytes - IDLE_SLACK_BYTES) * IDLE_SHARE > log.usedBytes) this.cleaner.step(EAGER_GAIN_BYTES);
+    const hasStalePages = this.adopter.hasWork;
+    if (hasStalePages) this.adopter.step();
+    const isWasteful = (log.idleBytes - IDLE_SLACK_BYTES) * IDLE_SHARE > log.usedBytes;
+    return (isWasteful && this.cleaner.step(EAGER_GAIN_BYTES)) || hasStalePages;
   }
 
   beforeEvictions(): void {

@@ -65,6 +65,7 @@ export class StoreEngine {
   private readonly prefetcher: Prefetcher;
   private expectedKey = 0;
   private expectedEnd = 0;
+  private prefetchedRevision = 0;
   private readonly incoming = new EntryHeader();
   private readonly walk: ShardWalk;
   private readonly scratch = new ByteWriter();
@@ -137,6 +138,7 @@ export class StoreEngine {
   /** Loads the memory that `find` and `applySet` will read for these keys into the CPU cache. Changes nothing. */
   prefetch(batch: PrefetchBatch, keyBuffer: Uint8Array): void {
     this.prefetcher.prefetch(batch, keyBuffer);
+    this.prefetchedRevision = this.revision;
   }
 
   /**
@@ -148,15 +150,14 @@ export class StoreEngine {
     this.expectedEnd = to;
   }
 
-  /** Returns the key's slot, with the log at its record, if it is where the prefetch has found it. Otherwise returns -1. */
+  /** Returns the key's address, with the log at its record, if that is the one that the prefetch has found. Otherwise returns -1. */
   private findExpected(partition: number, database: number, key: Uint8Array, offset: number, length: number): number {
     const { expectedKey, prefetcher } = this;
-    if (expectedKey >= this.expectedEnd) return -1;
+    if (expectedKey >= this.expectedEnd || this.revision !== this.prefetchedRevision) return -1;
     this.expectedKey = expectedKey + 1;
-    const slot = prefetcher.slots[expectedKey];
-    if (slot < 0) return -1;
-    const hash = prefetcher.hashes[expectedKey];
-    return this.finder.findAt(partition * SHARD_WORDS, hash, slot, database, key, offset, length) ? slot : -1;
+    if (prefetcher.shards[expectedKey] !== partition * SHARD_WORDS) return -1;
+    const isFound = this.finder.hasKey(prefetcher.refs[expectedKey], database, key, offset, length);
+    return isFound ? prefetcher.addresses[expectedKey] : -1;
   }
 
   /** Fills a reusable view with the locations of the entry's parts. */
@@ -498,19 +499,21 @@ export class StoreEngine {
     keepsTrees: boolean,
   ): boolean {
     const { entries, partitions, incoming: header, housekeeping } = this;
-    this.revise();
     this.activePolicy.observeTime(nowMs);
     const shard = partition * SHARD_WORDS;
-    const slot = this.findExpected(partition, header.database, body, header.keyOffset, header.keyLength);
-    if (slot < 0 || !entries.overwriteString(shard, slot, version, body, bodyOffset, header)) {
+    const address = this.findExpected(partition, header.database, body, header.keyOffset, header.keyLength);
+    if (address < 0 || !entries.overwriteString(shard, address, version, body, bodyOffset, header)) {
       const hash = this.hasher.hash(header.database, body, header.keyOffset, header.keyLength);
+      const { placements } = entries;
       for (
         let refusals = 0;
         !partitions.set(partition, hash, version, body, bodyOffset, header, keepsTrees);
         refusals++
       ) {
+        this.revise();
         if (!housekeeping.freeMemory(refusals)) return false;
       }
+      if (entries.placements !== placements) this.revise();
     }
     this.afterStore(partition, body, header);
     return true;
@@ -518,8 +521,7 @@ export class StoreEngine {
 
   private afterStore(partition: number, body: Uint8Array, header: EntryHeader): void {
     if (header.type === VALUE_TYPE.HASH) this.noteFieldExpiry(partition, body, header);
-    this.revise();
-    this.housekeeping.afterChange();
+    if (this.housekeeping.afterChange()) this.revise();
   }
 
   private revise(): void {

@@ -53,6 +53,8 @@ export class StoredEntries {
   outsideBytes = 0;
   /** Whether the next stored body may keep its own memory if it is large; see {@link Arena.takeOver}. */
   mayKeepBody = false;
+  /** Changes with each write that is not an overwrite in place, and so may move records. */
+  placements = 0;
   /** Per shard and database. */
   databaseCounts: Uint32Array;
 
@@ -104,18 +106,18 @@ export class StoredEntries {
   }
 
   /**
-   * Overwrites the string at `slot`, where the log is positioned, with one of the same length. Returns false and
+   * Overwrites the string at `address`, where the log is positioned, with one of the same length. Returns false and
    * changes nothing in any other case.
    */
   overwriteString(
     shard: number,
-    slot: number,
+    address: number,
     version: number,
     body: Uint8Array,
     bodyOffset: number,
     header: EntryHeader,
   ): boolean {
-    return header.type === VALUE_TYPE.STRING && this.overwriteSame(shard, slot, version, body, bodyOffset, header);
+    return header.type === VALUE_TYPE.STRING && this.overwriteSame(shard, address, version, body, bodyOffset, header);
   }
 
   private put(
@@ -127,7 +129,9 @@ export class StoredEntries {
     bodyOffset: number,
     header: EntryHeader,
   ): boolean {
-    if (slot >= 0 && this.overwriteSame(shard, slot, version, body, bodyOffset, header)) return true;
+    if (slot >= 0 && this.overwriteSame(shard, this.index.addressAt(slot), version, body, bodyOffset, header))
+      return true;
+    this.placements = (this.placements + 1) | 0;
     if (header.expiresAtMs !== 0 && !this.heap.reserve()) return this.refuse(shard);
     const address =
       slot < 0
@@ -231,7 +235,7 @@ export class StoredEntries {
   /** The common case: overwrites an entry with the same key and value lengths, and an expiry if the new one has one. */
   private overwriteSame(
     shard: number,
-    slot: number,
+    address: number,
     version: number,
     body: Uint8Array,
     bodyOffset: number,
@@ -246,8 +250,8 @@ export class StoredEntries {
     const lengthsEnd = header.keyOffset - bodyOffset - expiryBytes(buffer[at]);
     for (let i = 1; i < lengthsEnd; i++) if (buffer[at + i] !== body[bodyOffset + i]) return false;
     this.write(buffer, at, version, body, bodyOffset, header.bodyLength, buffer[at] & POLICY_BITS);
-    this.hit(shard, this.index.addressAt(slot));
-    if (hasExpiry) this.heap.add(shard, this.index.addressAt(slot) >>> PAGE_SHIFT, header.expiresAtMs);
+    this.hit(shard, address);
+    if (hasExpiry) this.heap.add(shard, address >>> PAGE_SHIFT, header.expiresAtMs);
     return true;
   }
 

@@ -6,6 +6,9 @@ import { NO_SLOT, type SlotPrefixes } from './slot-prefixes.js';
 
 export const SLOT_COUNT = 16384;
 
+const OPEN_BRACE = 0x7b;
+const CLOSE_BRACE = 0x7d;
+
 /** Four tables of 256 entries. The n-th continues a byte's remainder over n zero bytes. */
 const CRC16_TABLES = buildTables();
 
@@ -21,31 +24,54 @@ function buildTables(): Uint16Array {
   return tables;
 }
 
-/** Takes four bytes per step, because each step must wait for the table lookups of the one before. */
+/** A bit above the checksum. */
+const HAS_BRACE = 0x10000;
+
 export function crc16(buffer: Uint8Array, offset: number, length: number): number {
+  return markedCrc16(buffer, offset, length) & ~HAS_BRACE;
+}
+
+/**
+ * Also sets {@link HAS_BRACE} if the range has a `{`, which saves most keys a second pass. Takes four bytes per step, because
+ * each step must wait for the table lookups of the one before.
+ */
+function markedCrc16(buffer: Uint8Array, offset: number, length: number): number {
   const tables = CRC16_TABLES;
   const end = (offset + length) | 0;
   let crc = 0;
+  let mark = 0;
   let i = offset | 0;
   for (; i + 4 <= end; i += 4) {
-    crc =
-      tables[768 + ((crc >>> 8) ^ buffer[i])] ^
-      tables[512 + ((crc & 0xff) ^ buffer[i + 1])] ^
-      tables[256 + buffer[i + 2]] ^
-      tables[buffer[i + 3]];
+    const a = buffer[i];
+    const b = buffer[i + 1];
+    const c = buffer[i + 2];
+    const d = buffer[i + 3];
+    if (a === OPEN_BRACE || b === OPEN_BRACE || c === OPEN_BRACE || d === OPEN_BRACE) mark = HAS_BRACE;
+    crc = tables[768 + ((crc >>> 8) ^ a)] ^ tables[512 + ((crc & 0xff) ^ b)] ^ tables[256 + c] ^ tables[d];
   }
-  for (; i < end; i++) crc = ((crc << 8) & 0xffff) ^ tables[(crc >>> 8) ^ buffer[i]];
-  return crc;
+  for (; i < end; i++) {
+    const byte = buffer[i];
+    if (byte === OPEN_BRACE) mark = HAS_BRACE;
+    crc = ((crc << 8) & 0xffff) ^ tables[(crc >>> 8) ^ byte];
+  }
+  return crc | mark;
 }
-
-const OPEN_BRACE = 0x7b;
-const CLOSE_BRACE = 0x7d;
 
 /**
  * Returns the slot of a key, 0..16383. A hash tag is the non-empty text between the first `{` and the next `}`.
  * `prefixes` are matched against the text that would be hashed: the hash tag if there is one, otherwise the key.
  */
 export function slotOfKey(buffer: Uint8Array, offset: number, length: number, prefixes?: SlotPrefixes): number {
+  const crc = prefixes === undefined && buffer[offset] !== OPEN_BRACE ? markedCrc16(buffer, offset, length) : HAS_BRACE;
+  return crc < HAS_BRACE ? crc & (SLOT_COUNT - 1) : slotOfTagOrKey(buffer, offset, length, prefixes);
+}
+
+function slotOfTagOrKey(
+  buffer: Uint8Array,
+  offset: number,
+  length: number,
+  prefixes: SlotPrefixes | undefined,
+): number {
   const end = offset + length;
   const open = indexOfByte(buffer, OPEN_BRACE, offset, end);
   const close = open === end ? end : indexOfByte(buffer, CLOSE_BRACE, open + 1, end);

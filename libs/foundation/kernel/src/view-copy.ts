@@ -9,7 +9,7 @@ const MAX_BYTES = 256;
 
 const views = new WeakMap<Uint8Array, DataView>();
 
-/** Makes a long-lived buffer eligible for {@link copyByViews}. `view` must cover the same bytes. */
+/** Makes a long-lived buffer eligible for {@link copyByViews}. `view` must begin at its first byte, and cover all of it. */
 export function registerView(
   bytes: Uint8Array,
   view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength),

@@ -14,4 +14,10 @@ export { parseInt64, parseInteger } from './parse-integer.js';
 export { MAX_REPLY_DEPTH, replyLength } from './reply-length.js';
 export { ReplyReader } from './reply-reader.js';
 export { REPLIES, ReplyWriter, type RespVersion } from './reply-writer.js';
-export { DEFAULT_SCANNER_LIMITS, RequestScanner, type ScannerLimits, type ScanProgress } from './request-scanner.js';
+export {
+  DEFAULT_SCANNER_LIMITS,
+  type FoundArguments,
+  RequestScanner,
+  type ScannerLimits,
+  type ScanProgress,
+} from './request-scanner.js';

@@ -45,6 +45,12 @@ export interface ScanProgress {
   readonly resumeSearched: number;
 }
 
+/** The locations of the arguments of several commands. */
+export interface FoundArguments {
+  readonly offsets: Int32Array;
+  readonly lengths: Int32Array;
+}
+
 /** The results for a line that yields no length. */
 const INCOMPLETE = -2;
 const FAILED = -1;
@@ -141,7 +147,7 @@ export class RequestScanner implements ScanProgress {
   }
 
   /** Takes a command that has been scanned before: its arguments are those from `first` up to `end` in `found`. */
-  load(buffer: Uint8Array, found: Pick<RequestScanner, 'offsets' | 'lengths'>, first: number, end: number): void {
+  load(buffer: Uint8Array, found: FoundArguments, first: number, end: number): void {
     const count = end - first;
     if (count > this.offsets.length) this.ensureCapacity(count, count, 0);
     const { offsets, lengths } = this;

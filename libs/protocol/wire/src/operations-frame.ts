@@ -200,6 +200,13 @@ export class OperationsReader {
     this.commandLength = other.commandLength;
   }
 
+  /** As {@link copyFrom}, but can also read the records that follow. */
+  continueFrom(other: OperationsReader): void {
+    this.copyFrom(other);
+    this.remaining = other.remaining;
+    this.next = other.next;
+  }
+
   /** Moves to the next record; false after the last. */
   advance(): boolean {
     if (this.remaining === 0) {

@@ -112,6 +112,11 @@ export class ScannedCalls {
     return this.fields[index * FIELDS + COMMAND_OFFSET];
   }
 
+  /** Whether the call belongs to the run at which the reader stands, and is not the frame's first. */
+  isWithin(index: number, { recordOffset, recordLength }: OperationsReader): boolean {
+    return index > 0 && index < this.count && this.commandOffsetOf(index) < recordOffset + recordLength;
+  }
+
   /** Returns where the call's arguments end in {@link offsets}. They begin at the end of the previous call's. */
   argumentsEndOf(index: number): number {
     return index < 0 ? 0 : this.fields[index * FIELDS + ARGUMENTS_END];

@@ -35,10 +35,13 @@ export class PageAdopter {
     private readonly state: ShardState,
   ) {}
 
+  get hasWork(): boolean {
+    return this.pages.stalePages + this.pages.loosePages > 0;
+  }
+
   /** Adopts one page. Returns false if none is left or memory is insufficient. */
   step(): boolean {
-    const { pages } = this;
-    for (let left = this.state.words.length; left > 0 && pages.stalePages + pages.loosePages > 0; left -= SHARD_WORDS) {
+    for (let left = this.state.words.length; left > 0 && this.hasWork; left -= SHARD_WORDS) {
       this.shard += SHARD_WORDS;
       if (this.shard >= this.state.words.length) this.shard = 0;
       for (let queue = 0; queue < QUEUES; queue++) {

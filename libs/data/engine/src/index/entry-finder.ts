@@ -5,6 +5,7 @@ import type { EntryView } from '../records/entry-view.js';
 import {
   DATABASE_BITS,
   DATABASE_FLAG,
+  EXPIRY_FLAG,
   expiryBytes,
   parseEntryBody,
   readExpiry,
@@ -45,19 +46,10 @@ export class EntryFinder {
     return -1;
   }
 
-  /** As {@link find}, but tries only one slot. The hash and the slot may be anything, because the key is compared. */
-  findAt(
-    shard: number,
-    hash: number,
-    slot: number,
-    database: number,
-    keyBuffer: Uint8Array,
-    keyOffset: number,
-    keyLength: number,
-  ): boolean {
-    const { index, log } = this;
-    if (!index.seekAt(shard, hash, slot)) return false;
-    log.locate(shard, index.addressAt(slot));
+  /** Whether the record of a reference has this key. It leaves the log positioned at the record. */
+  hasKey(ref: number, database: number, keyBuffer: Uint8Array, keyOffset: number, keyLength: number): boolean {
+    const { log } = this;
+    log.open(ref);
     return this.matches(log.bytes, log.at, database, keyBuffer, keyOffset, keyLength);
   }
 
@@ -110,6 +102,7 @@ export class EntryFinder {
   expiresAtMs(ref: number): number {
     const { log, locator } = this;
     log.open(ref);
+    if ((log.bytes[log.at] & EXPIRY_FLAG) === 0) return 0;
     locator.open(log.bytes, log.at);
     const { buffer, bodyOffset } = locator;
     return readExpiry(buffer, expiryOffset(buffer, bodyOffset), buffer[bodyOffset]);

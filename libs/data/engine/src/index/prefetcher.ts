@@ -6,7 +6,7 @@
  * "group prefetching" (Chen, Ailamaki, Gibbons, Mowry: "Improving hash join performance through prefetching", ICDE
  * 2004) with plain loads, because JavaScript has no prefetch instruction.
  *
- * The store does not change. Each key's hash and slot are kept as a guess, so its lookup can skip the search.
+ * The store does not change. The first record with each key's tag is kept as a guess, so that the key's lookup can skip the search.
  */
 import type { Arena } from '../memory/arena.js';
 import type { KeyHasher } from './key-hash.js';
@@ -23,9 +23,11 @@ export class Prefetcher {
   /** A combination of the loaded values. It is observable, so the compiler cannot eliminate the loads. */
   trace = 0;
 
-  readonly hashes = new Int32Array(PREFETCH_KEYS);
-  /** By key of the last batch: the first slot with its tag, or -1 if there is none. */
-  readonly slots = new Int32Array(PREFETCH_KEYS);
+  /** By key of the last batch: its shard, or -1 if no record has its tag, and the address and reference of that record. */
+  readonly shards = new Int32Array(PREFETCH_KEYS);
+  readonly addresses = new Int32Array(PREFETCH_KEYS);
+  readonly refs = new Float64Array(PREFETCH_KEYS);
+  private readonly hashes = new Int32Array(PREFETCH_KEYS);
   private readonly places = new PrefetchPlaces();
 
   constructor(
@@ -39,6 +41,7 @@ export class Prefetcher {
     const { hasher, hashes } = this;
     const { count, databases, keyOffsets, keyLengths } = batch;
     for (let i = 0; i < count; i++) hashes[i] = hasher.hash(databases[i], keyBuffer, keyOffsets[i], keyLengths[i]);
+    this.shards.fill(-1, count);
     this.loadSlots(batch);
     this.loadRecords(batch);
   }
@@ -55,17 +58,19 @@ export class Prefetcher {
   }
 
   private loadRecords({ count, partitions }: PrefetchBatch): void {
-    const { index, log, hashes, slots, places } = this;
+    const { index, log, hashes, shards, addresses, refs, places } = this;
     const { bytes } = this.arena;
     places.clear();
     for (let i = 0; i < count; i++) {
       const shard = partitions[i] * SHARD_WORDS;
-      slots[i] = -1;
+      shards[i] = -1;
       if (!index.seek(shard, hashes[i])) continue;
       const word = index.words[index.base + index.slot];
       if (index.slot < index.count && (word & index.tagMask) === index.target) {
-        slots[i] = index.slot;
-        log.placeOf(shard, word & ~index.tagMask, places);
+        const address = word & ~index.tagMask;
+        shards[i] = shard;
+        addresses[i] = address;
+        refs[i] = log.placeOf(shard, address, places);
       }
     }
     const { segments, positions } = places;

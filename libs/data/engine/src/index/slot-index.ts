@@ -101,15 +101,6 @@ export class SlotIndex extends IndexPages {
     return true;
   }
 
-  /** Like {@link seek}, for a slot that an earlier one has found. Returns false if that slot has another tag by now. */
-  seekAt(shard: number, hash: number, slot: number): boolean {
-    if (!this.enter(shard, hash)) return false;
-    this.load();
-    this.slot = slot;
-    this.target = (hash << this.depth) & this.tagMask;
-    return slot < this.count && (this.words[this.base + slot] & this.tagMask) === this.target;
-  }
-
   /** Records the location of the first word that {@link seek} reads. */
   placeOf(shard: number, hash: number, into: PrefetchPlaces): void {
     if (!this.enter(shard, hash)) return;

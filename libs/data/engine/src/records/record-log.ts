@@ -98,11 +98,12 @@ export class RecordLog {
     this.ref = page * UNIT_BYTES + (address & OFFSET_MASK);
   }
 
-  /** Records the location of a record for prefetching. */
-  placeOf(shard: number, address: number, into: PrefetchPlaces): void {
+  /** Records the location of a record for prefetching, and returns its reference. */
+  placeOf(shard: number, address: number, into: PrefetchPlaces): number {
     const { arena } = this;
     const page = this.tableOf(shard)[this.entryOf(shard, address >>> PAGE_SHIFT)];
     into.add(page >>> arena.unitShift, (page & arena.unitMask) * UNIT_BYTES + (address & OFFSET_MASK));
+    return page * UNIT_BYTES + (address & OFFSET_MASK);
   }
 
   /** Points `bytes` and `at` to a reference. */

@@ -1,6 +1,6 @@
 import type { CommandDirectory } from '#libs/commands';
 import { DEFAULT_STORE_ID, DEFAULT_STORE_NAME, type RoutingTable, type TableStore } from '#libs/control/cluster';
-import { BufferPool, BOUNDS, registerInput } from '#libs/foundation/kernel';
+import { BufferPool, BOUNDS, registeredView, registerInput } from '#libs/foundation/kernel';
 import type { ClientSocket, Clock, Logger } from '#libs/foundation/ports';
 import { feed, type RequestScanner } from '#libs/protocol/resp';
 import type { ClientRegistry } from './command-context.js';
@@ -173,7 +173,7 @@ export class ClientConnections implements ClientRegistry {
     scanner.authenticated = session.authenticated;
     this.runner.beginInput(session);
     if (chunk.length >= MIN_REGISTERED_BYTES)
-      registerInput(chunk, new DataView(chunk.buffer, chunk.byteOffset, chunk.length));
+      registerInput(chunk, registeredView(chunk) ?? new DataView(chunk.buffer, chunk.byteOffset, chunk.length));
     if (feed(session.input, scanner, chunk, this.onCommand) === 'error') this.breakOff(session);
     this.current = undefined;
   }

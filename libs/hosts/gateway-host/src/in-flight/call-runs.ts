@@ -21,6 +21,12 @@ import { type InFlightOperations, NO_CALL, OPERATION_STATES } from './in-flight-
 import type { InFlightFrame, NodeLink } from './node-link.js';
 import type { PartitionRoutes } from './partition-routes.js';
 
+/**
+ * A frame is sent early if its replies are expected to be this long. The node then answers before the next client is read,
+ * and the replies reach their sockets while they are in the processor's cache.
+ */
+const EXPECTED_REPLY_BYTES = BOUNDS.flushFrameBytes;
+
 export interface RunRoutes {
   readonly operations: InFlightOperations;
   readonly fields: OperationFields<ClientFlow>;
@@ -86,7 +92,9 @@ export class CallRuns {
     if (!isContinued) {
       calls.setOperationId(first, operations.ids[slot]);
       router.placed(slot, link, recordOffset);
-    } else if (writer.length >= BOUNDS.flushFrameBytes) router.flushLink(link);
+    } else if (writer.length >= BOUNDS.flushFrameBytes || calls.count * link.meanReplyBytes >= EXPECTED_REPLY_BYTES) {
+      router.flushLink(link);
+    }
     return true;
   }
 

@@ -73,6 +73,8 @@ export class NodeLink {
   /** True if the node is in this process, and takes runs. */
   isLocal = false;
   readonly spareCalls: ScannedCalls[] = [];
+  /** The mean length of a reply in the last run that was answered. */
+  meanReplyBytes = 0;
   /** True while the node is reported as busy, and therefore does not read. */
   isNodeBusy = false;
   /**

@@ -521,6 +521,7 @@ export class OperationRouter {
       countedBytes += countedReplyBytes(calls.replyLengthOf(i));
       if (buffer[at] === MINUS) hasErrors = true;
     }
+    frame.link.meanReplyBytes = (replyLength / (end - first)) | 0;
     const isUsual = !hasErrors && routes.heldCount === 0 && sink.head === operations.positions[slot];
     if (!isUsual || !completions.takesRun(frame, operations.startedMs[slot])) {
       this.completeEach(this.runs.dissolve(slot), calls, nowMs);

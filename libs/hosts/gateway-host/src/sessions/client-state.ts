@@ -42,7 +42,7 @@ export class ClientState {
   /** The consistency level, encoded as operation flags. */
   levelFlags = 0;
   /** Undefined while the client has no subscriptions. */
-  subscriptions: SessionSubscriptions | undefined;
+  subscriptions: SessionSubscriptions | undefined = undefined;
   /** Undefined outside MULTI. */
   transaction: SessionTransaction | undefined = undefined;
   /** Undefined while the client watches no keys. */
@@ -50,9 +50,9 @@ export class ClientState {
   /** Undefined unless the client has enabled CLIENT TRACKING. */
   tracking: SessionTracking | undefined = undefined;
   /** The partitions that the client has written to, for WAIT. Undefined until its first write. */
-  written: WrittenPartitions | undefined;
+  written: WrittenPartitions | undefined = undefined;
   /** Undefined until the client reads from a store that allows replica reads. */
-  reads: SessionReads | undefined;
+  reads: SessionReads | undefined = undefined;
   /**
    * Disables replica reads. Set when the session cannot track the client's writes, because they use another session or
    * get no reply.
@@ -61,7 +61,7 @@ export class ClientState {
   lastCommandAtMs: number;
   lastCommandName = '';
   totalCommands = 0;
-  private level: ConsistencyLevel | undefined;
+  private level: ConsistencyLevel | undefined = undefined;
 
   constructor(
     readonly connectedAtMs: number,

@@ -34,7 +34,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   readonly flow: ClientFlow = new ClientFlow(this);
   readonly pacing = new InputPacing();
   readonly output: ClientOutput;
-  wait: ClientWait | undefined;
+  wait: ClientWait | undefined = undefined;
   /** The total bytes read from the socket. */
   receivedBytes = 0;
   isClosed = false;
@@ -44,7 +44,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   private headPosition = 0;
   private readonly early: EarlyReplies;
   /** Undefined until the client suppresses a reply with CLIENT REPLY. */
-  private unwanted: UnwantedReplies | undefined;
+  private unwanted: UnwantedReplies | undefined = undefined;
   private closeAt = -1;
   /** The position that the next pub/sub message must follow, or -1 if there is none. */
   private messagesAfter = -1;

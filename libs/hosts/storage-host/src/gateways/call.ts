@@ -1,6 +1,6 @@
 /** One operation of a gateway, decoded and scanned once. Every later step of the request path reads it from here. */
 import { arityMatches, type CommandTable, type StorageCommand } from '#libs/commands';
-import { RequestScanner } from '#libs/protocol/resp';
+import { type FoundArguments, RequestScanner } from '#libs/protocol/resp';
 import { OperationsReader, type ScannedCalls } from '#libs/protocol/wire';
 import type { StorageOptions } from '../context/options.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -58,17 +58,30 @@ export class Call extends OperationsReader {
     this.scan();
   }
 
+  /** As {@link take}, for a well-formed command whose arguments are those from `first` up to `end` in `found`. */
+  takeScanned(
+    record: OperationsReader,
+    store: StoreShards | undefined,
+    found: FoundArguments,
+    first: number,
+    end: number,
+  ): void {
+    this.copyFrom(record);
+    this.store = store;
+    this.run = undefined;
+    this.load(found, first, end);
+  }
+
   /** Takes one call of the run at which a frame's reader stands. The gateway has scanned and checked its command. */
   takeFromRun(record: OperationsReader, store: StoreShards | undefined, run: ScannedCalls, index: number): void {
-    this.copyFrom(record);
+    if (this.run !== run || this.recordOffset !== record.recordOffset) {
+      this.copyFrom(record);
+      this.store = store;
+      this.run = run;
+    }
     run.read(index, this);
-    this.request.load(this.buffer, run, run.argumentsEndOf(index - 1), run.argumentsEndOf(index));
-    this.command = this.sources.commands.byId(this.commandId) as StorageCommand;
-    this.store = store;
-    this.scannedBytes = this.commandLength;
-    this.prefetchedFrom = this.prefetchedTo = 0;
-    this.run = run;
     this.index = index;
+    this.load(run, run.argumentsEndOf(index - 1), run.argumentsEndOf(index));
   }
 
   /** True if the call's reply belongs in the record of the previous call. */
@@ -83,6 +96,14 @@ export class Call extends OperationsReader {
     run.cut(this.firstIndex, index);
     run.cut(index, index + 1);
     this.openRecord(run.recordOf(index, this.buffer, this.recordOffset), 0);
+  }
+
+  private load(found: FoundArguments, first: number, end: number): void {
+    this.request.load(this.buffer, found, first, end);
+    if (this.command?.id !== this.commandId)
+      this.command = this.sources.commands.byId(this.commandId) as StorageCommand;
+    this.scannedBytes = this.commandLength;
+    this.prefetchedFrom = this.prefetchedTo = 0;
   }
 
   private scan(): void {

@@ -49,6 +49,7 @@ export interface StorageKeyspaceParts {
 /**
  * The keyspace that commands use on a storage node. It delegates to {@link KeyLookup}, {@link KeyExpiry},
  * {@link KeyScanner}, {@link KeyWriter} and {@link KeyCollections}. One instance serves all operations: call {@link bind} before each.
+ * The methods that most commands call are closures, so that V8 compiles their parts as constants.
  */
 export class StorageKeyspace implements Keyspace {
   readonly scope: OperationScope;
@@ -102,17 +103,17 @@ export class StorageKeyspace implements Keyspace {
     return this.admission.awaitsMemory;
   }
 
-  lookup(keyIndex: number): EntryRef {
+  readonly lookup = (keyIndex: number): EntryRef => {
     return this.keys.forRead(keyIndex);
-  }
+  };
 
   peek(keyIndex: number): EntryRef {
     return this.keys.peek(keyIndex);
   }
 
-  lookupForWrite(keyIndex: number): EntryRef {
+  readonly lookupForWrite = (keyIndex: number): EntryRef => {
     return this.keys.forWrite(keyIndex);
-  }
+  };
 
   lookupInDatabase(keyIndex: number, database: number): EntryRef {
     return this.keys.findLive(this.scope.partitionOf(keyIndex), keyIndex, database);
@@ -122,11 +123,11 @@ export class StorageKeyspace implements Keyspace {
     return this.scope.withOtherKey(key, read);
   }
 
-  view(ref: EntryRef): EntryView {
+  readonly view = (ref: EntryRef): EntryView => {
     const { store, entry } = this.scope;
     store.read(ref, entry);
     return entry;
-  }
+  };
 
   share(ref: EntryRef): boolean {
     const { store } = this.scope;
@@ -185,30 +186,30 @@ export class StorageKeyspace implements Keyspace {
     this.scanner.forEach(visit);
   }
 
-  readCollection(keyIndex: number, type: CollectionType): Collection | undefined {
+  readonly readCollection = (keyIndex: number, type: CollectionType): Collection | undefined => {
     return this.collections.open(keyIndex, this.keys.forRead(keyIndex), type);
-  }
+  };
 
-  writeCollection(keyIndex: number, type: CollectionType): Collection | undefined {
+  readonly writeCollection = (keyIndex: number, type: CollectionType): Collection | undefined => {
     return this.collections.openForWrite(keyIndex, this.keys.forWrite(keyIndex), type);
-  }
+  };
 
   viewCollection(keyIndex: number, ref: EntryRef, type: CollectionType): Collection | undefined {
     return this.collections.open(keyIndex, ref, type);
   }
 
-  mutation(keyIndex: number, type: CollectionType): Mutation {
+  readonly mutation = (keyIndex: number, type: CollectionType): Mutation => {
     return this.collections.begin(keyIndex, type, false, KEEP_TTL);
-  }
+  };
 
   replacement(keyIndex: number, type: CollectionType, expiresAtMs = NO_EXPIRY): Mutation {
     return this.collections.begin(keyIndex, type, true, expiresAtMs);
   }
 
-  mutate(first: Mutation, second?: Mutation): boolean {
+  readonly mutate = (first: Mutation, second?: Mutation): boolean => {
     (first as KeyMutation).next = second as KeyMutation | undefined;
     return this.collections.mutate(first as KeyMutation);
-  }
+  };
 
   mutateAll(mutations: readonly Mutation[]): boolean {
     const linked = mutations as readonly KeyMutation[];
@@ -229,9 +230,15 @@ export class StorageKeyspace implements Keyspace {
     return this.admission.admitPairs(first, end, setsExpiry);
   }
 
-  setString(keyIndex: number, value: Uint8Array, offset: number, length: number, expiresAtMs: number): boolean {
+  readonly setString = (
+    keyIndex: number,
+    value: Uint8Array,
+    offset: number,
+    length: number,
+    expiresAtMs: number,
+  ): boolean => {
     return this.writer.setString(keyIndex, value, offset, length, expiresAtMs);
-  }
+  };
 
   setRange(keyIndex: number, ref: EntryRef, start: number, bytes: Uint8Array): boolean {
     return this.ranges.write(keyIndex, ref, start, bytes);

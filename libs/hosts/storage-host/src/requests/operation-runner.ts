@@ -73,8 +73,11 @@ export class OperationRunner {
     this.gate = gate;
   }
 
-  /** Runs the operations of an opened frame as one turn. Throws DecodeError, after replying to those that ran. */
-  runFrame(link: GatewayLink, frame: OperationsReader, receivedAtMs = link.lastSeenMs): void {
+  /**
+   * Runs the operations of an opened frame as one turn. Throws DecodeError, after replying to those that ran. It is a
+   * closure, so that V8 compiles the parts of the request path as constants.
+   */
+  readonly runFrame = (link: GatewayLink, frame: OperationsReader, receivedAtMs = link.lastSeenMs): void => {
     const { clock, shardClock, admission, calls, held, reply } = this.parts;
     const nowMs = shardClock.nowMs();
     const beginMs = clock.monotonicMs();
@@ -104,7 +107,7 @@ export class OperationRunner {
       }
       this.endTurn(beginMs, nowMs);
     }
-  }
+  };
 
   /** Runs dequeued operations as one turn, with one frame per reply. Those that still have to wait are queued again. */
   resume(operations: readonly WaitingOperation[]): void {

@@ -1,0 +1,162 @@
+/**
+ * Reads the next calls of a frame before they run, and has the engine load the entries of their keys together (see the
+ * engine's prefetcher.ts). The calls that are read together form a window. Prefetching changes no result.
+ */
+import { arityMatches, type CommandRow, KeyIndexes } from '#libs/commands';
+import { PREFETCH_KEYS, PrefetchBatch } from '#libs/data/engine';
+import { DecodeError } from '#libs/foundation/kernel';
+import type { RequestScanner } from '#libs/protocol/resp';
+import { OperationsReader, RUN_COMMAND_ID, type ScannedCalls } from '#libs/protocol/wire';
+import { type Call, type CallSources, createScanner } from '../gateways/call.js';
+import type { StoreShards } from '../stores/store-shards.js';
+
+/** Fewer keys are too few to load together. */
+const MIN_PREFETCHED_KEYS = 8;
+/** A longer key may be hashed twice, which costs more than prefetching gains. */
+const MAX_PREFETCHED_KEY_BYTES = 128;
+/** The arguments that a window keeps. A command whose arguments do not fit is scanned again when it runs. */
+const MAX_ARGUMENTS = 1_024;
+/** A longer record ends the window, because it would be scanned twice. */
+const MAX_RECORD_BYTES = 64 * 1024;
+
+export class LookAhead {
+  /** The arguments of the window's records. */
+  readonly offsets = new Int32Array(MAX_ARGUMENTS);
+  readonly lengths = new Int32Array(MAX_ARGUMENTS);
+  /** By call of the window: where its arguments end, and where its keys end in the batch. */
+  private readonly argumentEnds = new Int32Array(PREFETCH_KEYS);
+  private readonly keyEnds = new Int32Array(PREFETCH_KEYS);
+  private readonly maxCalls: number;
+  private count = 0;
+  private taken = 0;
+  private frameCalls = 0;
+  private readonly reader = new OperationsReader();
+  private readonly scanner: RequestScanner;
+  private readonly keys = new KeyIndexes();
+  private readonly batch = new PrefetchBatch();
+
+  constructor(private readonly sources: CallSources) {
+    this.maxCalls = Math.min(sources.options.lookAheadOperations, PREFETCH_KEYS);
+    this.scanner = createScanner(sources.options);
+  }
+
+  /** Starts a frame that has this many calls. */
+  begin(frameCalls: number): void {
+    this.frameCalls = frameCalls;
+    this.count = this.taken = 0;
+  }
+
+  /** Gives the call the record at which `frame` stands, if that has been scanned. Returns false otherwise. */
+  takeScanned(call: Call, frame: OperationsReader, store: StoreShards | undefined): boolean {
+    const { taken, argumentEnds } = this;
+    if (taken === this.count || argumentEnds[taken] === argumentEnds[taken - 1]) return false;
+    call.takeScanned(frame, store, this, argumentEnds[taken - 1], argumentEnds[taken]);
+    return true;
+  }
+
+  /** Call this once for each call, when it has been taken. `nextIndex` is that of the next call in `runs`. */
+  prefetchFor(call: Call, frame: OperationsReader, runs: ScannedCalls | undefined, nextIndex: number): void {
+    const { taken, keyEnds } = this;
+    if (taken < this.count) {
+      call.prefetchedFrom = keyEnds[taken - 1];
+      call.prefetchedTo = keyEnds[taken];
+      this.taken = taken + 1;
+    } else if (this.isWorthPrefetching(call)) this.readWindow(call, frame, runs, nextIndex);
+  }
+
+  private isWorthPrefetching({ store, routeCount }: Call): boolean {
+    if (this.frameCalls + routeCount < MIN_PREFETCHED_KEYS || this.maxCalls === 0) return false;
+    return store !== undefined && store.engine.usedBytes >= this.sources.options.lookAheadStoreBytes;
+  }
+
+  /** Reads a window that begins with `call`. It has only calls of the same store. */
+  private readWindow(call: Call, frame: OperationsReader, runs: ScannedCalls | undefined, nextIndex: number): void {
+    const { reader, batch, maxCalls, argumentEnds, keyEnds } = this;
+    const store = call.store as StoreShards;
+    batch.clear();
+    if (call.command !== undefined && call.scannedBytes > 0 && call.request.buffer === call.buffer)
+      this.addKeys(store, call, call.command, call.request);
+    call.prefetchedTo = keyEnds[0] = batch.count;
+    reader.continueFrom(frame);
+    let count = 1;
+    for (let index = nextIndex; count < maxCalls && batch.count < maxCalls; keyEnds[count++] = batch.count) {
+      if ((runs === undefined || !runs.isWithin(index, reader)) && !this.advance(call.storeId)) break;
+      argumentEnds[count] = argumentEnds[count - 1];
+      if (runs !== undefined && reader.commandId === RUN_COMMAND_ID) this.readFromRun(store, runs, index++);
+      else if (reader.recordLength > MAX_RECORD_BYTES) break;
+      else argumentEnds[count] += this.readRecord(store, argumentEnds[count]);
+    }
+    this.count = count;
+    this.taken = 1;
+    if (batch.count > 0) store.engine.prefetch(batch, frame.buffer);
+  }
+
+  /** A malformed record ends the window. It is reported when its turn comes. */
+  private advance(storeId: number): boolean {
+    try {
+      return this.reader.advance() && this.reader.storeId === storeId;
+    } catch (error) {
+      if (error instanceof DecodeError) return false;
+      throw error;
+    }
+  }
+
+  private readFromRun(store: StoreShards, runs: ScannedCalls, index: number): void {
+    const { reader, scanner } = this;
+    const command = this.sources.commands.byId(runs.commandIdOf(index)) as CommandRow;
+    const first = runs.argumentsEndOf(index - 1);
+    const { keys } = command;
+    reader.partition = runs.partitionOf(index);
+    if (keys.isSingleKey) {
+      this.addKey(
+        store,
+        reader.partition,
+        reader.database,
+        runs.offsets[first + keys.first],
+        runs.lengths[first + keys.first],
+      );
+    } else {
+      scanner.load(reader.buffer, runs, first, runs.argumentsEndOf(index));
+      this.addKeys(store, reader, command, scanner);
+    }
+  }
+
+  /** Keeps the arguments at `at` if the record holds exactly one valid command, and returns how many it has kept. */
+  private readRecord(store: StoreShards, at: number): number {
+    const { reader, scanner, offsets, lengths } = this;
+    const { buffer, commandOffset, commandLength } = reader;
+    const command = this.sources.commands.byId(reader.commandId);
+    if (command === undefined || command.route === 'gateway') return 0;
+    const bytes = scanner.scan(buffer, commandOffset, commandOffset + commandLength);
+    const { count } = scanner;
+    if (bytes <= 0 || scanner.buffer !== buffer || !arityMatches(command, count)) return 0;
+    this.addKeys(store, reader, command, scanner);
+    if (bytes !== commandLength || at + count > MAX_ARGUMENTS) return 0;
+    for (let i = 0; i < count; i++) {
+      offsets[at + i] = scanner.offsets[i];
+      lengths[at + i] = scanner.lengths[i];
+    }
+    return count;
+  }
+
+  /** A record's routes are in the order of its keys. If each key has its own, no key needs to be hashed. */
+  private addKeys(store: StoreShards, record: OperationsReader, command: CommandRow, request: RequestScanner): void {
+    const { buffer, offsets, lengths } = request;
+    const { routeCount, database } = record;
+    const keyCount = this.keys.find(command, request);
+    const count = Math.min(keyCount, PREFETCH_KEYS - this.batch.count);
+    for (let i = 0; i < count; i++) {
+      const key = this.keys.at(i);
+      let { partition } = record;
+      if (i > 0 && routeCount === keyCount - 1) partition = record.routePartition(i - 1);
+      else if (i > 0 && routeCount > 0) partition = store.partitionOf(buffer, offsets[key], lengths[key]);
+      if (!this.addKey(store, partition, database, offsets[key], lengths[key])) return;
+    }
+  }
+
+  private addKey(store: StoreShards, partition: number, database: number, offset: number, length: number): boolean {
+    if (length > MAX_PREFETCHED_KEY_BYTES || partition >= store.engine.partitionCount) return false;
+    this.batch.add(partition, database, offset, length);
+    return true;
+  }
+}
