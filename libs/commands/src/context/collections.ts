@@ -2,6 +2,7 @@
  * How commands read and change collections. A command opens a {@link Collection}, decides, describes the outcome in a
  * {@link Mutation} and passes that to `keyspace.mutate()`. The keyspace reuses all of these objects.
  */
+import type { ByteRanges } from '#libs/protocol/resp';
 
 /** The codes of the collection types. */
 export const HASH_TYPE = 1;
@@ -57,6 +58,11 @@ export interface Collection {
   next(): Element | undefined;
   /** Moves the cursor backward. */
   previous(): Element | undefined;
+  /**
+   * Locates all members of a packed set, or each field and then its value in a packed hash. The next call overwrites the
+   * result. Returns undefined for a large collection.
+   */
+  packedStrings(): ByteRanges | undefined;
   /** Returns the rank of a sorted set's member, or -1. */
   rankOf(member: Uint8Array, offset: number, length: number): number;
   /** Counts a sorted set's elements whose score is below this one or, if `inclusive`, equal to it. */

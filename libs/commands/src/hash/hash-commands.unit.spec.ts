@@ -32,6 +32,19 @@ describe('hash commands', () => {
     expect(bench.events).toEqual(['set h', 'set h', 'set h', 'deleted h', 'set h', 'set h']);
   });
 
+  it('lists packed fields and values of every length, with and without an expiry', () => {
+    const bench = new StorageBench();
+    const lengths = [0, 1, 4, 9, 10, 63, 64, 99, 100, 127, 128, 300];
+    const fields = lengths.map((length) => 'f'.repeat(length));
+    const values = lengths.map((length) => 'v'.repeat(length)).toReversed();
+    const all = fields.flatMap((field, i) => [field, values[i]]);
+    bench.runWords(['HSET', 'h', ...all]);
+    bench.runWords(['HEXPIRE', 'h', '100', 'FIELDS', '1', '']);
+    const replies = ['HGETALL', 'HKEYS', 'HVALS'].map((name) => decoded(bench.run(`${name} h`)));
+    expect(replies).toEqual([all, fields, values]);
+    expect(bench.events).toEqual(['set h', 'set h']);
+  });
+
   it('applies no field of a command that runs out of memory, and still removes fields', () => {
     const bench = new StorageBench();
     bench.runWords(['HSET', 'h', ...pairs(200)]);

@@ -11,6 +11,11 @@ export function replyAll(context: StorageContext, parts: 'fields' | 'values' | '
   if (hash === undefined) return fail(context, 'WRONG_TYPE');
   if (parts === 'both') reply.mapHeader(hash.count);
   else reply.arrayHeader(hash.count);
+  const strings = hash.packedStrings();
+  if (strings !== undefined) {
+    reply.bulks(strings, parts === 'values' ? 1 : 0, parts === 'both' ? 1 : 2);
+    return 'done';
+  }
   for (let field = hash.at(0); field !== undefined; field = hash.next()) {
     if (parts !== 'values') replyField(reply, field);
     if (parts !== 'fields') replyValue(reply, field);

@@ -31,6 +31,8 @@ function execute(context: StorageContext): Outcome {
   const set = keyspace.readCollection(1, SET_TYPE);
   if (set === undefined) return fail(context, 'WRONG_TYPE');
   reply.setHeader(set.count);
-  for (let member = set.at(0); member !== undefined; member = set.next()) replyKey(reply, member);
+  const members = set.packedStrings();
+  if (members !== undefined) reply.bulks(members, 0, 1);
+  else for (let member = set.at(0); member !== undefined; member = set.next()) replyKey(reply, member);
   return 'done';
 }

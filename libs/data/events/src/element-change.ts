@@ -61,8 +61,12 @@ export function writeElementChangeHead(
     out.u16(baseLength);
     out.bytes(base, baseOffset, baseLength);
   } else {
-    out.u8(FORM.follows);
-    out.u53(follows);
+    out.reserve(FOLLOWS_BYTES);
+    const { view, length: at } = out;
+    view.setUint8(at, FORM.follows);
+    view.setUint32(at + 1, follows >>> 0, true);
+    view.setUint32(at + 5, (follows / 2 ** 32) >>> 0, true);
+    out.length = at + FOLLOWS_BYTES;
   }
 }
 

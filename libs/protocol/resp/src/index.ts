@@ -13,7 +13,7 @@ export { parseDouble } from './parse-double.js';
 export { parseInt64, parseInteger } from './parse-integer.js';
 export { MAX_REPLY_DEPTH, replyLength } from './reply-length.js';
 export { ReplyReader } from './reply-reader.js';
-export { REPLIES, ReplyWriter, type RespVersion } from './reply-writer.js';
+export { type ByteRanges, REPLIES, ReplyWriter, type RespVersion } from './reply-writer.js';
 export {
   DEFAULT_SCANNER_LIMITS,
   type FoundArguments,

@@ -30,6 +30,13 @@ const LINE_END = CR | (LF << 8);
 
 export type RespVersion = 2 | 3;
 
+/** Strings in one buffer, in ascending order. `bounds` holds the start and the end of each. */
+export interface ByteRanges {
+  readonly buffer: Uint8Array;
+  readonly count: number;
+  readonly bounds: Int32Array;
+}
+
 /** Pre-encoded replies that commands send most. */
 export const REPLIES = {
   ok: latin1Bytes('+OK\r\n'),
@@ -85,7 +92,8 @@ export class ReplyWriter extends ByteWriter {
   bulk(buffer: Uint8Array, offset = 0, length: number = buffer.length - offset): void {
     this.reserve(length + HEADER_BYTES);
     if (length < SHORT_BULK_BYTES && (buffer === this.source || this.adoptSource(buffer))) {
-      return this.shortBulk(this.sourceView!, offset, length);
+      this.length = writeShortBulk(this.view, this.length, this.sourceView!, offset, length);
+      return;
     }
     this.header(DOLLAR, length);
     const target = this.buffer;
@@ -94,6 +102,26 @@ export class ReplyWriter extends ByteWriter {
     at += length;
     target[at++] = CR;
     target[at++] = LF;
+    this.length = at;
+  }
+
+  /** Writes every `step`th of these strings, starting with the one at index `first`. */
+  bulks({ buffer, count, bounds }: ByteRanges, first: number, step: number): void {
+    if (first >= count) return;
+    this.reserve(bounds[2 * count - 1] - bounds[0] + count * HEADER_BYTES);
+    const source = buffer === this.source || this.adoptSource(buffer) ? this.sourceView : undefined;
+    const { view } = this;
+    let at = this.length;
+    for (let i = 2 * first; i < 2 * count; i += 2 * step) {
+      const offset = bounds[i];
+      const length = bounds[i + 1] - offset;
+      if (length < SHORT_BULK_BYTES && source !== undefined) at = writeShortBulk(view, at, source, offset, length);
+      else {
+        this.length = at;
+        this.bulk(buffer, offset, length);
+        at = this.length;
+      }
+    }
     this.length = at;
   }
 
@@ -223,30 +251,6 @@ export class ReplyWriter extends ByteWriter {
     return true;
   }
 
-  /** Writes whole words. The last word ends at the end of the string, so it may repeat some bytes. */
-  private shortBulk(source: DataView, offset: number, length: number): void {
-    const { view } = this;
-    let at = this.length;
-    if (length < 10) {
-      view.setInt32(at, DOLLAR | ((ZERO + length) << 8) | (LINE_END << 16), true);
-      at += 4;
-    } else {
-      const tens = (length / 10) | 0;
-      view.setInt32(at, DOLLAR | ((ZERO + tens) << 8) | ((ZERO + length - 10 * tens) << 16) | (CR << 24), true);
-      view.setUint8(at + 4, LF);
-      at += 5;
-    }
-    if (length >= 8) {
-      for (let i = 0; i < length - 8; i += 8) view.setBigInt64(at + i, source.getBigInt64(offset + i, true), true);
-      view.setBigInt64(at + length - 8, source.getBigInt64(offset + length - 8, true), true);
-    } else if (length >= 4) {
-      view.setInt32(at, source.getInt32(offset, true), true);
-      view.setInt32(at + length - 4, source.getInt32(offset + length - 4, true), true);
-    } else for (let i = 0; i < length; i++) view.setUint8(at + i, source.getUint8(offset + i));
-    view.setUint16(at + length, LINE_END, true);
-    this.length = at + length + 2;
-  }
-
   private prefixed(type: number, count: number): void {
     this.reserve(HEADER_BYTES);
     this.header(type, count);
@@ -272,6 +276,29 @@ export class ReplyWriter extends ByteWriter {
     buffer[at + count + 1] = LF;
     this.length = at + count + 2;
   }
+}
+
+/** Writes a bulk string at `start` in whole words, and returns its end. The last word ends at the end of the string, so it may repeat some bytes. */
+function writeShortBulk(view: DataView, start: number, source: DataView, offset: number, length: number): number {
+  let at = start;
+  if (length < 10) {
+    view.setInt32(at, DOLLAR | ((ZERO + length) << 8) | (LINE_END << 16), true);
+    at += 4;
+  } else {
+    const tens = (length / 10) | 0;
+    view.setInt32(at, DOLLAR | ((ZERO + tens) << 8) | ((ZERO + length - 10 * tens) << 16) | (CR << 24), true);
+    view.setUint8(at + 4, LF);
+    at += 5;
+  }
+  if (length >= 8) {
+    for (let i = 0; i < length - 8; i += 8) view.setBigInt64(at + i, source.getBigInt64(offset + i, true), true);
+    view.setBigInt64(at + length - 8, source.getBigInt64(offset + length - 8, true), true);
+  } else if (length >= 4) {
+    view.setInt32(at, source.getInt32(offset, true), true);
+    view.setInt32(at + length - 4, source.getInt32(offset + length - 4, true), true);
+  } else for (let i = 0; i < length; i++) view.setUint8(at + i, source.getUint8(offset + i));
+  view.setUint16(at + length, LINE_END, true);
+  return at + length + 2;
 }
 
 function digitCount(value: number): number {

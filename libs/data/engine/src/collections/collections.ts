@@ -32,6 +32,7 @@ import { KeyedCollection } from './keyed-collection.js';
 import { ListCollection } from './list-collection.js';
 import { OpenCollection } from './open-collection.js';
 import { OrderedMap } from './ordered-map.js';
+import { PackedStrings } from './packed-reader.js';
 import { SortedSet } from './sorted-set.js';
 import { TreeMemory } from './tree-memory.js';
 import { TreeRelocator } from './tree-relocator.js';
@@ -58,6 +59,7 @@ export class Collections {
   private readonly units: UnitWriter;
   private readonly rebuilder: CollectionRebuilder;
   private readonly root = new RootRecord();
+  private readonly strings = new PackedStrings();
   private readonly opened: OpenCollection[] = [];
 
   /** `hashSeed` has 32 bits and must be the same on all nodes of a cluster, because scan cursors depend on it. */
@@ -148,6 +150,14 @@ export class Collections {
     this.forms.reader.forgetFound();
     collection.open(type, value);
     return collection;
+  }
+
+  /** Locates the strings of a packed hash or set. The next call overwrites the result. */
+  packedStrings({ buffer, valueOffset, valueLength }: CollectionValue): PackedStrings {
+    const { reader } = this.forms;
+    reader.open(buffer, valueOffset, valueLength);
+    reader.locateAll(this.strings);
+    return this.strings;
   }
 
   /** Whether a collection's value is the root record of trees, which is meaningful only within this process. */

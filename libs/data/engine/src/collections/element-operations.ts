@@ -38,12 +38,14 @@ export class OperationWriter {
   /** The number of operations that store an element, and their encoded length. */
   storeCount = 0;
   storeBytes = 0;
+  hasRemoval = false;
 
   clear(): void {
     if (this.out.buffer.length > RETAINED_BYTES) this.out = new ByteWriter(INITIAL_BYTES);
     this.out.length = 0;
     this.storeCount = 0;
     this.storeBytes = 0;
+    this.hasRemoval = false;
   }
 
   put(
@@ -75,6 +77,7 @@ export class OperationWriter {
 
   remove(key: Uint8Array, offset: number, length: number): void {
     const { out } = this;
+    this.hasRemoval = true;
     out.u8(OPERATION.REMOVE);
     writeNumber(out, length);
     out.bytes(key, offset, length);
@@ -82,6 +85,7 @@ export class OperationWriter {
 
   removeRange(rank: number, count: number): void {
     assert(rank >>> 0 === rank && count >>> 0 === count, 'a range must be within the collection');
+    this.hasRemoval = true;
     this.head(OPERATION.REMOVE_RANGE, rank, count);
   }
 

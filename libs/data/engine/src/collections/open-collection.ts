@@ -7,6 +7,7 @@ import { type CollectionType, countOf, HINT_AT, isLargeHead } from './collection
 import type { DataType } from './data-type.js';
 import type { Hash } from './hash.js';
 import type { OrderedMap } from './ordered-map.js';
+import type { PackedStrings } from './packed-reader.js';
 import type { SortedSet } from './sorted-set.js';
 import { ElementView } from './element-view.js';
 
@@ -19,6 +20,7 @@ interface CollectionTypes {
   readonly streams: OrderedMap;
   dataTypeOf(type: CollectionType): DataType;
   cursor(): CollectionCursor;
+  packedStrings(value: CollectionValue): PackedStrings;
 }
 
 /** Reads the entry's value in place. Looking up another key may remove that key's entry, but moves no other. */
@@ -64,6 +66,11 @@ export class OpenCollection implements CollectionValue {
 
   previous(): ElementView | undefined {
     return this.cursor.backward() ? this.cursor.element : undefined;
+  }
+
+  packedStrings(): PackedStrings | undefined {
+    assert(this.type === VALUE_TYPE.HASH || this.type === VALUE_TYPE.SET, 'only a hash or set consists of strings');
+    return this.isLarge || this.count === 0 ? undefined : this.collections.packedStrings(this);
   }
 
   rankOf(member: Uint8Array, offset: number, length: number): number {

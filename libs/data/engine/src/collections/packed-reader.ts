@@ -19,6 +19,7 @@
  */
 import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { readVarint, VALUE_TYPE, varintLength } from '../records/record.js';
+import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { hasPairs, typeOfHead } from './collection-value.js';
 import type { ElementView } from './element-view.js';
 import { EXPIRY_BYTES, readFieldExpiry, readScore, SCORE_BYTES } from './score-bytes.js';
@@ -26,6 +27,13 @@ import { EXPIRY_BYTES, readFieldExpiry, readScore, SCORE_BYTES } from './score-b
 const NO_BYTES = new Uint8Array(0);
 /** A packed list's element has at most 4096 bytes, so its backward length takes at most two bytes. */
 const MAX_LENGTH_SHIFT = 7;
+
+/** The keys of a packed hash or set, each followed by its value in a hash. `bounds` holds the start and the end of each. */
+export class PackedStrings {
+  buffer: Uint8Array = NO_BYTES;
+  count = 0;
+  readonly bounds = new Int32Array(4 * COLLECTION_BOUNDS.packedElements);
+}
 
 export class PackedReader {
   buffer: Uint8Array = NO_BYTES;
@@ -130,6 +138,37 @@ export class PackedReader {
 
   forgetFound(): void {
     this.foundEnd = 0;
+  }
+
+  /** The reader must be before the first element of a hash or set. */
+  locateAll(strings: PackedStrings): void {
+    const { buffer, count, end } = this;
+    const { bounds } = strings;
+    const isHash = this.type === VALUE_TYPE.HASH;
+    if (count > COLLECTION_BOUNDS.packedElements) throw new DecodeError('packed collection has too many elements');
+    let length = 0;
+    for (let left = count, at = this.bodyOffset; left > 0; left--) {
+      let keyAt = at + 2;
+      let valueAt = 0;
+      if (isHash && keyAt <= end && isPlainField(buffer[at], buffer[at + 1])) {
+        valueAt = keyAt + buffer[at];
+        at = valueAt + (buffer[at + 1] >>> 1);
+        if (at > end) throw new DecodeError('element reaches beyond its collection');
+      } else {
+        this.at = at;
+        this.parse();
+        keyAt = this.keyOffset;
+        valueAt = keyAt + this.keyLength;
+        at = this.next;
+      }
+      bounds[length++] = keyAt;
+      bounds[length++] = valueAt;
+      if (!isHash) continue;
+      bounds[length++] = valueAt;
+      bounds[length++] = at;
+    }
+    strings.buffer = buffer;
+    strings.count = length >>> 1;
   }
 
   fill(view: ElementView): void {
@@ -263,4 +302,9 @@ export class PackedReader {
     if (whole > end - this.bodyOffset) throw new DecodeError('broken list');
     return whole;
   }
+}
+
+/** Whether the first two bytes of a hash field are its whole head: both lengths are short, and it has no expiry. */
+function isPlainField(first: number, second: number): boolean {
+  return ((first & 0x80) | (second & 0x81)) === 0;
 }

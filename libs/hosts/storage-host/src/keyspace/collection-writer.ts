@@ -102,7 +102,7 @@ export class CollectionWriter {
     const isInPlace = this.follows !== REPLACES_KEY;
 
     const { buffer: operations, length } = mutation.operations.out;
-    const mayRepack = !mutation.staysLarge && !engine.isFull(this.partition);
+    const mayRepack = mutation.operations.hasRemoval && !mutation.staysLarge && !engine.isFull(this.partition);
     // The entry may be changed before it is stored only if that cannot fail, so its expiry and form must be settled.
     if (isContinued && !ttlRules.needCreation && (isInPlace || !mutation.staysLarge))
       editor.beginInPlace(old, mayRepack);

@@ -48,6 +48,10 @@ export class UnexpiredFields implements Collection {
     });
   }
 
+  packedStrings(): undefined {
+    return undefined;
+  }
+
   rankOf(member: Uint8Array, offset: number, length: number): number {
     return this.hash.rankOf(member, offset, length);
   }
