@@ -2,6 +2,7 @@
  * How commands read and change collections. A command opens a {@link Collection}, decides, describes the outcome in a
  * {@link Mutation} and passes that to `keyspace.mutate()`. The keyspace reuses all of these objects.
  */
+import type { ByteWriter } from '#libs/foundation/kernel';
 import type { ByteRanges } from '#libs/protocol/resp';
 
 /** The codes of the collection types. */
@@ -99,6 +100,8 @@ export interface Mutation {
     valueLength: number,
     expiresAtMs?: number,
   ): void;
+  /** Like {@link put}, for an element that is built in parts. The caller must append its key and value to the result at once. */
+  beginPut(keyLength: number, valueLength: number): ByteWriter;
   /** Adds a member to a set, or to a sorted set with its score. */
   putMember(member: Uint8Array, offset: number, length: number, score?: number): void;
   /** Adds a copy of an element of the same type. A list appends it. */

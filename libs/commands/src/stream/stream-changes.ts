@@ -5,7 +5,7 @@
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Request } from '../arguments/request.js';
 import type { CollectionAccess, Mutation } from '../context/collections.js';
-import { plus } from './int64.js';
+import { type Int64, plus } from './int64.js';
 import { compareIds, type StreamId } from './stream-id.js';
 import {
   agingKey,
@@ -16,6 +16,8 @@ import {
   type Group,
   GROUPS,
   HEADER,
+  idBytes,
+  integerBytes,
   integerText,
   type Message,
   messageKey,
@@ -33,14 +35,10 @@ import {
 } from './stream-layout.js';
 import type { RankRange } from './stream.js';
 
-/** The buffer for values is released when an entry has grown it beyond this. */
-const RETAINED_BYTES = 64 * 1024;
-
-/** A buffer of this size is registered for fast copies. */
-const INITIAL_BYTES = 4096;
+const NO_COUNTERS: readonly Int64[] = [];
 
 const key = new ByteWriter();
-let value = new ByteWriter(INITIAL_BYTES);
+const value = new ByteWriter();
 
 export class StreamChanges {
   constructor(
@@ -61,42 +59,40 @@ export class StreamChanges {
   }
 
   setHeader({ lastId, maxDeletedId, entriesAdded, idempotence }: StreamHeader): void {
-    value.reset();
-    writeId(value, lastId);
-    writeId(value, maxDeletedId);
-    writeInteger(value, entriesAdded);
-    if (idempotence !== undefined) {
-      writeInteger(value, idempotence.durationSeconds);
-      writeInteger(value, idempotence.maxMessages);
-      writeInteger(value, idempotence.added);
-      writeInteger(value, idempotence.duplicates);
-    }
-    this.put(HEADER);
+    const counters =
+      idempotence === undefined
+        ? NO_COUNTERS
+        : [idempotence.durationSeconds, idempotence.maxMessages, idempotence.added, idempotence.duplicates];
+    let length = idBytes(lastId) + idBytes(maxDeletedId) + integerBytes(entriesAdded);
+    for (let i = 0; i < counters.length; i++) length += integerBytes(counters[i]);
+    const out = this.mutation.beginPut(HEADER.length, length);
+    writeText(out, HEADER);
+    writeId(out, lastId);
+    writeId(out, maxDeletedId);
+    writeInteger(out, entriesAdded);
+    for (let i = 0; i < counters.length; i++) writeInteger(out, counters[i]);
   }
 
   /** Adds an entry whose fields and values are the request's arguments from `first` on. */
   addEntry(id: StreamId, { buffer, offsets, lengths, count }: Request, first: number): void {
-    value.reset();
-    writeInteger(value, count - first);
+    let stringBytes = 0;
+    for (let index = first; index < count; index++) stringBytes += integerBytes(lengths[index]) + lengths[index];
+    const out = this.beginEntry(id, count - first, stringBytes);
     for (let index = first; index < count; index++) {
-      writeInteger(value, lengths[index]);
-      value.bytes(buffer, offsets[index], lengths[index]);
+      writeInteger(out, lengths[index]);
+      out.bytes(buffer, offsets[index], lengths[index]);
     }
-    this.put(ENTRIES, id);
-    if (value.length > RETAINED_BYTES) value = new ByteWriter(INITIAL_BYTES);
   }
 
   /** Adds an entry with `count` fields and values, which `stringAt` returns by index. */
   addEntryOf(id: StreamId, count: number, stringAt: (index: number) => Uint8Array): void {
-    value.reset();
-    writeInteger(value, count);
-    for (let index = 0; index < count; index++) {
-      const bytes = stringAt(index);
-      writeInteger(value, bytes.length);
-      value.bytes(bytes);
+    const strings = Array.from({ length: count }, (_, index) => stringAt(index));
+    const stringBytes = strings.reduce((sum, { length }) => sum + integerBytes(length) + length, 0);
+    const out = this.beginEntry(id, count, stringBytes);
+    for (const bytes of strings) {
+      writeInteger(out, bytes.length);
+      out.bytes(bytes);
     }
-    this.put(ENTRIES, id);
-    if (value.length > RETAINED_BYTES) value = new ByteWriter(INITIAL_BYTES);
   }
 
   /** Removes existing entries, and records the greatest id in the header. A full store accepts that. */
@@ -195,6 +191,15 @@ export class StreamChanges {
     mutation.silence();
     for (let i = 0; i < notifications.length; i++) mutation.notify(notifications[i]);
     return this.keyspace.mutate(mutation);
+  }
+
+  /** The caller must append `count` strings with their lengths, which take `stringBytes` together. */
+  private beginEntry(id: StreamId, count: number, stringBytes: number): ByteWriter {
+    const out = this.mutation.beginPut(ENTRIES.length + idBytes(id), integerBytes(count) + stringBytes);
+    writeText(out, ENTRIES);
+    writeId(out, id);
+    writeInteger(out, count);
+    return out;
   }
 
   private unindexDelivery({ name, isIndexed }: Group, { id, deliveredAtMs, releaseNumber }: Pending): void {

@@ -30,7 +30,7 @@
  * Lengths and counts are not stored: they are differences of ranks. Names are Latin-1 text, one character per byte.
  */
 import { ByteWriter, latin1Text } from '#libs/foundation/kernel';
-import { type Int64, narrowed } from './int64.js';
+import type { Int64 } from './int64.js';
 import type { StreamId } from './stream-id.js';
 
 /** The longest name of a group or consumer. Every pending entry repeats both names. */
@@ -154,6 +154,8 @@ export function agingKey({ producer, id, name }: Message): string {
 }
 
 const MAX_INTEGER_BYTES = 9;
+/** A safe integer has this many bits above its low 32. */
+const SAFE_HIGH_BITS = 21;
 const digits = new ByteWriter();
 
 /** Returns an integer as a part of a key. */
@@ -192,19 +194,28 @@ export function writeId(out: ByteWriter, { ms, sequence }: StreamId): void {
   writeInteger(out, sequence);
 }
 
+export function idBytes({ ms, sequence }: StreamId): number {
+  return integerBytes(ms) + integerBytes(sequence);
+}
+
+/** The length of what {@link writeInteger} appends. */
+export function integerBytes(value: Int64): number {
+  if (typeof value !== 'number') return value < 2n ** 48n ? integerBytes(Number(value)) : value < 2n ** 56n ? 8 : 9;
+  if (value < 2 ** 32) return value < 0 ? 1 : 5 - (Math.clz32(value) >>> 3);
+  return 9 - (Math.clz32(value / 2 ** 32) >>> 3);
+}
+
 export function writeInteger(out: ByteWriter, value: Int64): void {
-  const isNumber = typeof value === 'number';
-  if (value <= 0) return out.u8(0);
-  const high = isNumber ? (value / 2 ** 32) | 0 : Number(value >> 32n);
-  const low = isNumber ? value | 0 : Number(value & 0xffffffffn);
-  const top = high === 0 ? low : high;
-  const zeroBytes = Math.clz32(top) >>> 3;
-  const length = (high === 0 ? 4 : 8) - zeroBytes;
+  const length = integerBytes(value) - 1;
   out.reserve(MAX_INTEGER_BYTES);
   const { view, length: at } = out;
   view.setUint8(at, length);
-  view.setInt32(at + 1, top << (8 * zeroBytes));
-  if (high !== 0) view.setInt32(at + length - 3, low);
+  if (typeof value !== 'number') view.setBigUint64(at + 1, value << BigInt(64 - 8 * length));
+  else if (length <= 4) view.setInt32(at + 1, value << (32 - 8 * length));
+  else {
+    view.setInt32(at + 1, (value / 2 ** 32) << (64 - 8 * length));
+    view.setInt32(at + length - 3, value | 0);
+  }
   out.length = at + 1 + length;
 }
 
@@ -226,15 +237,15 @@ export class PartReader {
   }
 
   integer(): Int64 {
-    const { buffer } = this;
-    const start = this.at + 1;
-    this.at = start + buffer[this.at];
-    let value = 0;
-    for (let i = start; i < this.at; i++) value = value * 256 + buffer[i];
-    if (Number.isSafeInteger(value)) return value;
-    let wide = 0n;
-    for (let i = start; i < this.at; i++) wide = (wide << 8n) | BigInt(buffer[i]);
-    return narrowed(wide);
+    const { buffer, at } = this;
+    const length = buffer[at];
+    if (length < 4) return this.size();
+    const end = at + 1 + length;
+    this.at = end;
+    let high = 0;
+    for (let i = at + 1; i < end - 4; i++) high = (high << 8) | buffer[i];
+    const low = ((buffer[end - 4] << 24) | (buffer[end - 3] << 16) | (buffer[end - 2] << 8) | buffer[end - 1]) >>> 0;
+    return high >>> SAFE_HIGH_BITS === 0 ? high * 2 ** 32 + low : (BigInt(high >>> 0) << 32n) | BigInt(low);
   }
 
   /** Reads an integer that is a length or a count, and so is below 2^31. */

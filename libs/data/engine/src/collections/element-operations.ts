@@ -57,22 +57,30 @@ export class OperationWriter {
     valueLength: number,
     score: number,
   ): void {
+    const out = this.beginPut(keyLength, valueLength, score);
+    const { buffer, view, length: at } = out;
+    copyWords(key, keyOffset, buffer, view, at, keyLength);
+    if (valueLength > 0) copyWords(value, valueOffset, buffer, view, at + keyLength, valueLength);
+    out.length = at + keyLength + valueLength;
+  }
+
+  /** Begins a put. The caller must append the key and the value to the result, which has space for them. */
+  beginPut(keyLength: number, valueLength: number, score: number): ByteWriter {
     assert(!Number.isNaN(score), 'a score must be a number');
     const { out } = this;
     const start = out.length;
     out.reserve(MAX_HEAD_BYTES + keyLength + valueLength);
-    const { buffer, view } = out;
+    const { buffer } = out;
     let at = start + 1;
     buffer[start] = score === 0 ? OPERATION.PUT : PUT_WITH_SCORE;
     if (score !== 0) {
       writeScore(buffer, at, score);
       at += SCORE_BYTES;
     }
-    at = writeVarint(buffer, writeVarint(buffer, at, keyLength), valueLength);
-    copyWords(key, keyOffset, buffer, view, at, keyLength);
-    if (valueLength > 0) copyWords(value, valueOffset, buffer, view, at + keyLength, valueLength);
-    out.length = at + keyLength + valueLength;
+    out.length = writeVarint(buffer, writeVarint(buffer, at, keyLength), valueLength);
     this.countStore(start);
+    this.storeBytes += keyLength + valueLength;
+    return out;
   }
 
   remove(key: Uint8Array, offset: number, length: number): void {

@@ -1,7 +1,7 @@
 /** The operations that a command applies to one collection, and their results. */
 import { type Element, KEEP_TTL, type Mutation } from '#libs/commands';
 import { type CollectionType, isExtendedType, OperationWriter, VALUE_TYPE } from '#libs/data/engine';
-import { assert, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
+import { assert, type ByteWriter, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 
 const NO_BYTES = new Uint8Array(0);
 const EXPIRY_CELL_BYTES = 12;
@@ -80,6 +80,10 @@ export class KeyMutation implements Mutation {
     this.operations.put(key, keyOffset, keyLength, value, valueOffset, valueLength, score);
     // An expiry adds two cells that repeat the field.
     if (score !== 0) this.operations.storeBytes += 2 * (keyLength + EXPIRY_CELL_BYTES);
+  }
+
+  beginPut(keyLength: number, valueLength: number): ByteWriter {
+    return this.operations.beginPut(keyLength, valueLength, 0);
   }
 
   putMember(member: Uint8Array, offset: number, length: number, score = 0): void {
