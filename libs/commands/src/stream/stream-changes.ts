@@ -27,10 +27,12 @@ import {
   RELEASED_MARK,
   releasedSection,
   sentKey,
+  sizeBytes,
   type StreamHeader,
   writeId,
   writeInteger,
   writeKey,
+  writeSize,
   writeText,
 } from './stream-layout.js';
 import type { RankRange } from './stream.js';
@@ -76,10 +78,10 @@ export class StreamChanges {
   /** Adds an entry whose fields and values are the request's arguments from `first` on. */
   addEntry(id: StreamId, { buffer, offsets, lengths, count }: Request, first: number): void {
     let stringBytes = 0;
-    for (let index = first; index < count; index++) stringBytes += integerBytes(lengths[index]) + lengths[index];
+    for (let index = first; index < count; index++) stringBytes += sizeBytes(lengths[index]) + lengths[index];
     const out = this.beginEntry(id, count - first, stringBytes);
     for (let index = first; index < count; index++) {
-      writeInteger(out, lengths[index]);
+      writeSize(out, lengths[index]);
       out.bytes(buffer, offsets[index], lengths[index]);
     }
   }
@@ -87,10 +89,10 @@ export class StreamChanges {
   /** Adds an entry with `count` fields and values, which `stringAt` returns by index. */
   addEntryOf(id: StreamId, count: number, stringAt: (index: number) => Uint8Array): void {
     const strings = Array.from({ length: count }, (_, index) => stringAt(index));
-    const stringBytes = strings.reduce((sum, { length }) => sum + integerBytes(length) + length, 0);
+    const stringBytes = strings.reduce((sum, { length }) => sum + sizeBytes(length) + length, 0);
     const out = this.beginEntry(id, count, stringBytes);
     for (const bytes of strings) {
-      writeInteger(out, bytes.length);
+      writeSize(out, bytes.length);
       out.bytes(bytes);
     }
   }
@@ -195,10 +197,10 @@ export class StreamChanges {
 
   /** The caller must append `count` strings with their lengths, which take `stringBytes` together. */
   private beginEntry(id: StreamId, count: number, stringBytes: number): ByteWriter {
-    const out = this.mutation.beginPut(ENTRIES.length + idBytes(id), integerBytes(count) + stringBytes);
+    const out = this.mutation.beginPut(ENTRIES.length + idBytes(id), sizeBytes(count) + stringBytes);
     writeText(out, ENTRIES);
     writeId(out, id);
-    writeInteger(out, count);
+    writeSize(out, count);
     return out;
   }
 

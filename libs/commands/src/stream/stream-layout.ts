@@ -194,6 +194,21 @@ export function writeId(out: ByteWriter, { ms, sequence }: StreamId): void {
   writeInteger(out, sequence);
 }
 
+/** Like {@link integerBytes}, for a length or a count. */
+export function sizeBytes(size: number): number {
+  return 5 - (Math.clz32(size) >>> 3);
+}
+
+/** Like {@link writeInteger}, for a length or a count. */
+export function writeSize(out: ByteWriter, size: number): void {
+  const length = sizeBytes(size) - 1;
+  out.reserve(MAX_INTEGER_BYTES);
+  const { view, length: at } = out;
+  view.setUint8(at, length);
+  view.setInt32(at + 1, size << (32 - 8 * length));
+  out.length = at + 1 + length;
+}
+
 export function idBytes({ ms, sequence }: StreamId): number {
   return integerBytes(ms) + integerBytes(sequence);
 }
@@ -201,17 +216,17 @@ export function idBytes({ ms, sequence }: StreamId): number {
 /** The length of what {@link writeInteger} appends. */
 export function integerBytes(value: Int64): number {
   if (typeof value !== 'number') return value < 2n ** 48n ? integerBytes(Number(value)) : value < 2n ** 56n ? 8 : 9;
-  if (value < 2 ** 32) return value < 0 ? 1 : 5 - (Math.clz32(value) >>> 3);
+  if (value < 2 ** 32) return value < 0 ? 1 : sizeBytes(value | 0);
   return 9 - (Math.clz32(value / 2 ** 32) >>> 3);
 }
 
 export function writeInteger(out: ByteWriter, value: Int64): void {
+  if (typeof value === 'number' && value < 2 ** 32) return writeSize(out, value < 0 ? 0 : value | 0);
   const length = integerBytes(value) - 1;
   out.reserve(MAX_INTEGER_BYTES);
   const { view, length: at } = out;
   view.setUint8(at, length);
   if (typeof value !== 'number') view.setBigUint64(at + 1, value << BigInt(64 - 8 * length));
-  else if (length <= 4) view.setInt32(at + 1, value << (32 - 8 * length));
   else {
     view.setInt32(at + 1, (value / 2 ** 32) << (64 - 8 * length));
     view.setInt32(at + length - 3, value | 0);

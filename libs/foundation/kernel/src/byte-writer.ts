@@ -19,6 +19,8 @@ export class ByteWriter {
   buffer: Uint8Array;
   view: DataView;
   length = 0;
+  /** The buffer's length, which is faster to read from here. */
+  capacity = 0;
   /** A large zero-copy piece that is sent from its own memory. It belongs at offset {@link zeroCopyAt} of the output. */
   zeroCopyPiece = NO_BYTES;
   zeroCopyAt = 0;
@@ -32,11 +34,12 @@ export class ByteWriter {
   constructor(capacityBytes = MIN_CAPACITY_BYTES) {
     this.buffer = new Uint8Array(Math.max(capacityBytes, MIN_CAPACITY_BYTES));
     this.view = viewOf(this.buffer);
+    this.capacity = this.buffer.length;
   }
 
   reset(): void {
     this.truncate(0);
-    if (this.buffer.length > MAX_KEPT_BYTES) this.replaceBuffer(MIN_CAPACITY_BYTES);
+    if (this.capacity > MAX_KEPT_BYTES) this.replaceBuffer(MIN_CAPACITY_BYTES);
   }
 
   /** Discards the bytes from `length` on, and all zero-copy pieces. */
@@ -49,8 +52,10 @@ export class ByteWriter {
 
   /** Ensures capacity for `extra` bytes after `length`. This may replace `buffer`, so read that field afterwards. */
   reserve(extra: number): void {
-    if (this.length + extra <= this.buffer.length) return;
-    const needed = this.length + extra;
+    if (this.length + extra > this.capacity) this.grow(this.length + extra);
+  }
+
+  private grow(needed: number): void {
     this.beforeGrowth?.(needed);
     const capacity = Math.max(this.buffer.length * 2, Math.ceil(needed * SPARE_FACTOR));
     // Spare capacity alone must not make the buffer too large to keep, or it would be grown again after every reset.
@@ -125,6 +130,7 @@ export class ByteWriter {
     this.buffer = memory;
     this.view = new DataView(memory.buffer, memory.byteOffset, memory.byteLength);
     this.length = length;
+    this.capacity = memory.length;
   }
 
   /** Exchanges the buffer and the written bytes with those of another writer. Neither may have a zero-copy piece in use. */
@@ -132,9 +138,11 @@ export class ByteWriter {
     const { buffer, view, length } = this;
     this.buffer = other.buffer;
     this.view = other.view;
+    this.capacity = other.capacity;
     this.truncate(other.length);
     other.buffer = buffer;
     other.view = view;
+    other.capacity = buffer.length;
     other.truncate(length);
   }
 
@@ -143,6 +151,7 @@ export class ByteWriter {
     replacement.set(this.buffer.subarray(0, this.length));
     this.buffer = replacement;
     this.view = viewOf(replacement);
+    this.capacity = replacement.length;
   }
 }
 

@@ -33,6 +33,16 @@ export function registeredView(bytes: Uint8Array): DataView | undefined {
   return views.get(bytes);
 }
 
+/** The registered source of the last copy. Consecutive copies often have the same one. */
+const recent: typeof input = { bytes: undefined, view: undefined };
+
+function lookUp(source: Uint8Array): DataView | undefined {
+  const view = views.get(source);
+  if (view === undefined) return undefined;
+  recent.bytes = source;
+  return (recent.view = view);
+}
+
 /** Returns false, and copies nothing, if the length is unsuitable, a view is missing or the ranges could overlap. */
 export function copyByViews(
   source: Uint8Array,
@@ -42,7 +52,7 @@ export function copyByViews(
   length: number,
 ): boolean {
   if (length < MIN_BYTES || length > MAX_BYTES || target === undefined) return false;
-  const from = source === input.bytes ? input.view : views.get(source);
+  const from = source === input.bytes ? input.view : source === recent.bytes ? recent.view : lookUp(source);
   if (from === undefined || from === target) return false;
   // The last step ends at the end of the range, so it may repeat some bytes.
   const last = length - MIN_BYTES;

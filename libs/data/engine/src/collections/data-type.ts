@@ -11,8 +11,6 @@ import type { ElementView } from './element-view.js';
 export interface DataType {
   /** The operations that {@link apply} accepts. */
   readonly operations: readonly OperationCode[];
-  /** How many times a large collection stores each element, for estimates of memory. */
-  readonly treeCount: number;
   /** Whether an element may have this score, which is not NaN. */
   isValidScore(score: number): boolean;
   /** Applies the reader's current operation. The operation's bytes must be outside the store's memory. */

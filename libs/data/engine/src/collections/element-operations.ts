@@ -41,7 +41,7 @@ export class OperationWriter {
   hasRemoval = false;
 
   clear(): void {
-    if (this.out.buffer.length > RETAINED_BYTES) this.out = new ByteWriter(INITIAL_BYTES);
+    if (this.out.capacity > RETAINED_BYTES) this.out = new ByteWriter(INITIAL_BYTES);
     this.out.length = 0;
     this.storeCount = 0;
     this.storeBytes = 0;

@@ -11,7 +11,6 @@ import { ElementView } from './element-view.js';
 
 export class KeyedCollection implements DataType {
   readonly operations: readonly OperationCode[] = [OPERATION.PUT, OPERATION.REMOVE];
-  readonly treeCount: number = 1;
   private readonly scanned = new ElementView();
 
   constructor(

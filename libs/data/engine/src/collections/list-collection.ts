@@ -10,7 +10,6 @@ import type { ElementView } from './element-view.js';
 
 export class ListCollection implements DataType {
   readonly operations = [OPERATION.PUT, OPERATION.REMOVE_RANGE, OPERATION.INSERT, OPERATION.REPLACE];
-  readonly treeCount = 1;
 
   constructor(private readonly forms: CollectionForms) {}
 

@@ -9,7 +9,6 @@ import { KeyedCollection } from './keyed-collection.js';
 
 export class SortedSet extends KeyedCollection {
   override readonly operations: readonly OperationCode[] = [OPERATION.PUT, OPERATION.REMOVE, OPERATION.REMOVE_RANGE];
-  override readonly treeCount = 2;
   private readonly member = new ElementView();
   private readonly removedKey = new ByteWriter();
 

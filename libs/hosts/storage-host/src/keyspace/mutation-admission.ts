@@ -78,10 +78,9 @@ export class MutationAdmission {
 
   private bytesOf(mutation: KeyMutation, elementCount: number): number {
     if (!mutation.mayGrow || mutation.operations.storeCount === 0) return 0;
-    const { store, request } = this.scope;
+    const { request } = this.scope;
     const { storeCount, storeBytes } = mutation.operations;
-    const dataType = store.engine.collections.dataTypeOf(mutation.type);
-    return request.lengths[mutation.keyIndex] + editMemoryBytes(dataType, storeCount, storeBytes, elementCount);
+    return request.lengths[mutation.keyIndex] + editMemoryBytes(mutation.type, storeCount, storeBytes, elementCount);
   }
 
   /** Returns the number of elements on which the mutation builds. */

@@ -1,5 +1,5 @@
 /** Estimates the memory that element operations need, so that it can be freed before the first of them is applied. */
-import type { DataType } from '#libs/data/engine';
+import { VALUE_TYPE } from '#libs/data/engine';
 
 /** A cell's lengths, slot and hash or score prefix, less what its operation already counts. */
 const ELEMENT_OVERHEAD_BYTES = 16;
@@ -13,8 +13,9 @@ const ELEMENTS_PER_NODE = 8;
 export const GRAIN_BYTES = 12 * 1024;
 
 /** `count` operations of `bytes` in total store an element each, in a collection that has `elementCount` elements. */
-export function editMemoryBytes({ treeCount }: DataType, count: number, bytes: number, elementCount: number): number {
+export function editMemoryBytes(type: number, count: number, bytes: number, elementCount: number): number {
   const growingNodes = Math.min(count, Math.ceil(elementCount / ELEMENTS_PER_NODE));
   const treeBytes = SLACK_FACTOR * (bytes + count * ELEMENT_OVERHEAD_BYTES) + growingNodes * NODE_GROWTH_BYTES;
-  return treeCount * treeBytes + GRAIN_BYTES;
+  // A sorted set stores each element in two trees.
+  return (type === VALUE_TYPE.ZSET ? 2 : 1) * treeBytes + GRAIN_BYTES;
 }

@@ -50,7 +50,7 @@ export class ElementApplier {
       change.follows === REPLACES_KEY
         ? 0
         : engine.collections.countOf(entry.buffer, entry.valueOffset, entry.valueLength);
-    const bytes = editMemoryBytes(dataType, editor.storeCount, editor.storeBytes, elementCount);
+    const bytes = editMemoryBytes(type, editor.storeCount, editor.storeBytes, elementCount);
     if (editor.storeCount > 0 && !store.hasCapacityFor(bytes)) {
       if (!this.pressured.freeMemoryForDecided(store, bytes, nowMs)) return 'no-memory';
       // Freeing memory can move the entry, or evict it.
