@@ -53,12 +53,12 @@ export class LuaScripts implements Scripts {
       if (typeof compiled === 'string') return this.failed('raised', compiled);
       const interpreter = this.started();
       const error = typeof interpreter === 'string' ? interpreter : interpreter.run(compiled, run, host, resumption);
-      if (error === undefined) return { outcome: 'returned', reply: this.output.written() };
+      if (error === undefined) return { outcome: 'returned', reply: this.output };
       return this.failed('raised', error);
     } catch (exception) {
       const reason = this.recover(exception);
       if (reason !== 'abandoned') return this.failed('stopped', this.limitError(reason));
-      return { outcome: 'abandoned', reply: this.output.written(), pause: this.interpreter?.pause };
+      return { outcome: 'abandoned', reply: this.output, pause: this.interpreter?.pause };
     } finally {
       this.isBusy = false;
     }
@@ -113,7 +113,7 @@ export class LuaScripts implements Scripts {
   private failed(outcome: ScriptOutcome, error: string): ScriptResult {
     this.output.reset();
     this.output.line('-', trimLineBreaks(error));
-    return { outcome, reply: this.output.written() };
+    return { outcome, reply: this.output };
   }
 
   private limitError(reason: Exclude<InterruptionReason, 'abandoned'>): string {

@@ -20,7 +20,7 @@ function runWithPauses(source: string, keepsFrom: boolean, between = (_from): un
       answer,
       resumption: { from, keepsFrom, pauses: true },
     });
-    if (pause === undefined) return [outcome, Buffer.from(reply).toString('latin1'), commands];
+    if (pause === undefined) return [outcome, Buffer.from(reply.buffer).toString('latin1', 0, reply.length), commands];
     between((from = pause));
   }
 }

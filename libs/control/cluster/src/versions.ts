@@ -97,8 +97,11 @@ export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 /** The lowest level, and that of clusters formed by releases that did not negotiate one. */
 export const FIRST_FEATURE_LEVEL = 1;
 
+const LATEST_FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
+
 export function isUsed(feature: Feature, level: number): boolean {
-  return level >= FEATURES[feature];
+  // The lookup by name is slow for callers on the request path, and most clusters are at the latest level.
+  return level >= LATEST_FEATURE_LEVEL || level >= FEATURES[feature];
 }
 
 /** Capability: the member replies to pings, and pings other members on request. */

@@ -57,4 +57,4 @@ export {
   TRACE_ID_BYTES,
 } from './shared-constants.js';
 export { PrefixSet } from './prefix-set.js';
-export { copyByViews, registeredView, registerInput, registerView } from './view-copy.js';
+export { equalViews, copyByViews, registeredView, registerInput, registerView, viewFor } from './view-copy.js';

@@ -43,6 +43,20 @@ function lookUp(source: Uint8Array): DataView | undefined {
   return (recent.view = view);
 }
 
+/** Returns a view that begins at the buffer's first byte. It creates one only if the buffer has not been registered. */
+export function viewFor(bytes: Uint8Array): DataView {
+  const view = bytes === input.bytes ? input.view : views.get(bytes);
+  return view ?? new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/** Compares two ranges four bytes at a time. */
+export function equalViews(a: DataView, aOffset: number, b: DataView, bOffset: number, length: number): boolean {
+  let i = 0;
+  for (; i + 4 <= length; i += 4) if (a.getInt32(aOffset + i, true) !== b.getInt32(bOffset + i, true)) return false;
+  for (; i < length; i++) if (a.getUint8(aOffset + i) !== b.getUint8(bOffset + i)) return false;
+  return true;
+}
+
 /** Returns false, and copies nothing, if the length is unsuitable, a view is missing or the ranges could overlap. */
 export function copyByViews(
   source: Uint8Array,

@@ -93,7 +93,7 @@ export type ScriptOutcome = 'returned' | 'raised' | 'stopped' | 'abandoned';
 export interface ScriptResult {
   readonly outcome: ScriptOutcome;
   /** Finished RESP bytes, valid until the next call of the runtime. */
-  readonly reply: Uint8Array;
+  readonly reply: ScriptReply;
   /** Set on request, if the run was abandoned at a call from which it can continue. */
   readonly pause?: ScriptPause | undefined;
 }

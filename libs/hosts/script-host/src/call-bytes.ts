@@ -11,6 +11,10 @@ export function encodeRequest(out: ReplyWriter, { buffer, count, offsets, length
   return out.written();
 }
 
-export function wholeReply(buffer: Uint8Array | undefined): ScriptReply | undefined {
-  return buffer && { buffer, offset: 0, length: buffer.length };
+export function wholeReply(buffer: Uint8Array): ScriptReply {
+  return { buffer, offset: 0, length: buffer.length };
+}
+
+export function replyBytes({ buffer, offset, length }: ScriptReply): Uint8Array {
+  return buffer.subarray(offset, offset + length);
 }

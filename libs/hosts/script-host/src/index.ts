@@ -1,6 +1,6 @@
 // Runs a script or function for a storage node or a gateway: the encoding of a call, and the checks of each command in it.
 
-export { encodeRequest, wholeReply } from './call-bytes.js';
+export { encodeRequest, replyBytes, wholeReply } from './call-bytes.js';
 export { type CallReport, readCallReport } from './call-reports.js';
 export { readDenial } from './denials.js';
 export { GatewayAnswers } from './gateway-answers.js';
@@ -16,6 +16,7 @@ export {
   requestCallReports,
   requestWords,
   type ScriptCall,
+  ScriptCallDecoder,
   ScriptCallEncoder,
   sourceAmong,
   withSources,

@@ -1,5 +1,5 @@
 /**
- * The encoding of `ScriptItem.call`. Numbers are little-endian.
+ * The encoding of the call in a `ScriptItem`. Numbers are little-endian.
  *
  * | offset | field |
  * |---|---|
@@ -17,11 +17,15 @@ import type { Permissions, Request, ScriptCallCommand } from '#libs/commands';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import {
   concatBytes,
-  copyBytes,
+  copyWords,
   DecodeError,
+  equalViews,
+  flatLatin1Text,
   latin1Text,
+  registerView,
   SCRIPT_FLAGS,
   type ScriptFlag,
+  viewFor,
 } from '#libs/foundation/kernel';
 import type { ScriptCode, ScriptKind } from '#libs/foundation/ports';
 import type { ReceivedItem, ScriptItem, TransactionItem } from '#libs/protocol/wire';
@@ -57,6 +61,7 @@ const NO_BYTES = new Uint8Array(0);
 /** Short calls share a buffer, because allocating one for each costs more than encoding it. */
 const SLAB_BYTES = 64 * 1024;
 const MAX_SHARED_BYTES = SLAB_BYTES / 4;
+const MAX_SPARE_SLABS = 8;
 /** The number of SHA1 strings that a decoder reuses. A power of two. */
 const SHA_SLOTS = 256;
 const INITIAL_WORDS = 64;
@@ -83,140 +88,199 @@ export interface ScriptCall {
   readonly permissions: Permissions | undefined;
   /** Leaves the source out, also from the request of EVAL. */
   readonly omitsSource: boolean;
+  readonly database: number;
+  readonly isResp3: boolean;
 }
 
 export function flagBits(flags: readonly ScriptFlag[]): number {
   return flags.reduce((bits, flag) => bits | (1 << SCRIPT_FLAGS.indexOf(flag)), 0);
 }
 
+/** The memory of one or more calls. */
+class Slab {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  used = 0;
+  /** The calls that have not been released. */
+  calls = 0;
+
+  constructor(length: number) {
+    this.bytes = new Uint8Array(length);
+    this.view = new DataView(this.bytes.buffer);
+    registerView(this.bytes, this.view);
+  }
+}
+
 export class ScriptCallEncoder {
-  private slab = NO_BYTES;
-  private used = 0;
+  private slab = new Slab(0);
+  private readonly slabs = new WeakMap<Uint8Array, Slab>();
+  private readonly spares: Slab[] = [];
+  /** The SHA1 of the last call, as text and as bytes. */
+  private sha = '';
+  private readonly shaView = new DataView(new ArrayBuffer(SHA_CHARS));
 
   /** The caller may keep the result. */
-  encode({ command, request, keyCount, code, seed, store, permissions, omitsSource }: ScriptCall): Uint8Array {
+  encode(call: ScriptCall): ScriptItem {
+    const { command, request, code, store, permissions, omitsSource, database, isResp3 } = call;
     const isInRequest = command.callsBy === 'source';
     const omittedWord = isInRequest && omitsSource ? SOURCE_WORD : NO_WORD;
     const source = isInRequest || omitsSource ? NO_BYTES : code.source;
     const rights = permissions === undefined ? NO_BYTES : encodeRights(permissions, store);
     const wordsAt = HEADER_BYTES + source.length + rights.length;
-    const call = this.allocate(wordsAt + wordsBytes(request, omittedWord));
-    call[AT.callFlags] =
+    const length = wordsAt + wordsBytes(request, omittedWord);
+    const slab = this.slabFor(length);
+    const { bytes: buffer, view, used: offset } = slab;
+    slab.used += length;
+    slab.calls++;
+    const flags =
       (command.isReadOnly ? CALL_FLAGS.readOnly : 0) |
       (command.callsBy === 'function' ? CALL_FLAGS.isFunction : 0) |
       (isInRequest ? CALL_FLAGS.sourceInRequest : 0) |
       (omitsSource ? CALL_FLAGS.omitsSource : 0) |
       (store === DEFAULT_STORE_NAME ? 0 : CALL_FLAGS.namedStore);
-    call[AT.codeFlags] = code.flagBits;
-    writeU32(call, AT.seed, seed);
-    writeU32(call, AT.keyCount, keyCount);
-    writeU32(call, AT.sourceBytes, source.length);
-    writeU32(call, AT.rightsBytes, rights.length);
-    writeU32(call, AT.wordCount, request.count);
-    for (let i = 0; i < SHA_CHARS; i++) call[AT.sha + i] = code.sha.charCodeAt(i);
-    if (source.length > 0) call.set(source, HEADER_BYTES);
-    if (rights.length > 0) call.set(rights, HEADER_BYTES + source.length);
-    writeWords(call, wordsAt, request, omittedWord);
-    return call;
+    view.setUint8(offset + AT.callFlags, flags);
+    view.setUint8(offset + AT.codeFlags, code.flagBits);
+    view.setUint32(offset + AT.seed, call.seed, true);
+    view.setUint32(offset + AT.keyCount, call.keyCount, true);
+    view.setUint32(offset + AT.sourceBytes, source.length, true);
+    view.setUint32(offset + AT.rightsBytes, rights.length, true);
+    view.setUint32(offset + AT.wordCount, request.count, true);
+    this.writeSha(view, offset + AT.sha, code.sha);
+    if (source.length > 0) buffer.set(source, offset + HEADER_BYTES);
+    if (rights.length > 0) buffer.set(rights, offset + HEADER_BYTES + source.length);
+    writeWords(slab, offset + wordsAt, request, omittedWord);
+    return { kind: 'script', database, isResp3, buffer, offset, length, source: omitsSource ? code.source : undefined };
   }
 
-  private allocate(length: number): Uint8Array {
-    if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
-    if (this.used + length > this.slab.length) {
-      this.slab = new Uint8Array(SLAB_BYTES);
-      this.used = 0;
-    }
-    this.used += length;
-    return this.slab.subarray(this.used - length, this.used);
+  /** Lets later calls reuse the memory of an item, which nothing may read afterwards. Without this, the memory is collected as garbage. */
+  release({ buffer }: ScriptItem): void {
+    const slab = buffer === this.slab.bytes ? this.slab : this.slabs.get(buffer);
+    if (slab === undefined || --slab.calls > 0) return;
+    slab.used = 0;
+    if (slab !== this.slab && this.spares.length < MAX_SPARE_SLABS) this.spares.push(slab);
+  }
+
+  private slabFor(length: number): Slab {
+    if (length > MAX_SHARED_BYTES) return new Slab(length);
+    if (this.slab.used + length <= this.slab.bytes.length) return this.slab;
+    this.slab = this.spares.pop() ?? new Slab(SLAB_BYTES);
+    this.slabs.set(this.slab.bytes, this.slab);
+    return this.slab;
+  }
+
+  private writeSha(view: DataView, at: number, sha: string): void {
+    const { shaView } = this;
+    if (sha !== this.sha) for (let i = 0; i < SHA_CHARS; i++) shaView.setUint8(i, sha.charCodeAt(i));
+    this.sha = sha;
+    for (let i = 0; i < SHA_CHARS; i += 4) view.setInt32(at + i, shaView.getInt32(i, true), true);
   }
 }
 
 /** A view of one call at a time. It is also the call's code, whose source is sliced only if the runtime needs it. */
 export class ScriptCallDecoder implements ScriptCode {
-  /** The client's request, in the bytes of the call. */
+  /** The client's request, in the buffer of the call. */
   readonly request: { -readonly [Field in keyof Request]: Request[Field] } = {
     buffer: NO_BYTES,
     count: 0,
     offsets: new Int32Array(INITIAL_WORDS),
     lengths: new Int32Array(INITIAL_WORDS),
   };
-  private call: Uint8Array = NO_BYTES;
+  keyCount = 0;
+  private flags = 0;
+  private sourceBytes = 0;
+  private rightsBytes = 0;
+  private offset = 0;
+  private view = viewFor(NO_BYTES);
+  /** Recent SHA1s, as text and as bytes. */
   private readonly shas: string[] = Array.from({ length: SHA_SLOTS }, () => '');
+  private readonly shaBytes = new Uint8Array(SHA_SLOTS * SHA_CHARS);
+  private readonly shaView = viewFor(this.shaBytes);
 
   /** `findSource` is asked for a source that a call leaves out. It may throw. */
   constructor(private readonly findSource?: (sha: string) => Uint8Array) {}
 
   /** Throws DecodeError. */
-  open(call: Uint8Array): void {
+  open({ buffer, offset, length }: ScriptItem): void {
     const { request } = this;
-    const count = readU32(call, AT.wordCount);
-    if (count * LENGTH_BYTES > call.length || count < FIRST_KEY + readU32(call, AT.keyCount)) {
-      throw new DecodeError(MALFORMED);
+    if (length < HEADER_BYTES) throw new DecodeError(MALFORMED);
+    if (buffer !== request.buffer) {
+      request.buffer = buffer;
+      this.view = viewFor(buffer);
     }
+    const { view } = this;
+    const count = view.getUint32(offset + AT.wordCount, true);
+    const keyCount = view.getUint32(offset + AT.keyCount, true);
+    const sourceBytes = view.getUint32(offset + AT.sourceBytes, true);
+    const rightsBytes = view.getUint32(offset + AT.rightsBytes, true);
+    if (count * LENGTH_BYTES > length || count < FIRST_KEY + keyCount) throw new DecodeError(MALFORMED);
     if (count > request.offsets.length) {
       request.offsets = new Int32Array(count);
       request.lengths = new Int32Array(count);
     }
-    let at = HEADER_BYTES + readU32(call, AT.sourceBytes) + readU32(call, AT.rightsBytes);
+    const { offsets, lengths } = request;
+    const end = offset + length;
+    let at = offset + HEADER_BYTES + sourceBytes + rightsBytes;
     for (let i = 0; i < count; i++) {
-      const length = readU32(call, at);
-      request.offsets[i] = at + LENGTH_BYTES;
-      request.lengths[i] = length;
-      at += LENGTH_BYTES + length;
+      if (at + LENGTH_BYTES > end) throw new DecodeError(MALFORMED);
+      const wordBytes = view.getUint32(at, true);
+      offsets[i] = at + LENGTH_BYTES;
+      lengths[i] = wordBytes;
+      at += LENGTH_BYTES + wordBytes;
     }
-    if (at !== call.length) throw new DecodeError(MALFORMED);
-    this.call = request.buffer = call;
+    if (at !== end) throw new DecodeError(MALFORMED);
     request.count = count;
+    this.offset = offset;
+    this.flags = view.getUint8(offset + AT.callFlags);
+    this.keyCount = keyCount;
+    this.sourceBytes = sourceBytes;
+    this.rightsBytes = rightsBytes;
   }
 
   get seed(): number {
-    return readU32(this.call, AT.seed);
-  }
-
-  get keyCount(): number {
-    return readU32(this.call, AT.keyCount);
+    return this.view.getUint32(this.offset + AT.seed, true);
   }
 
   get usesNamedStore(): boolean {
-    return (this.call[AT.callFlags] & CALL_FLAGS.namedStore) !== 0;
+    return (this.flags & CALL_FLAGS.namedStore) !== 0;
   }
 
   get reportsCalls(): boolean {
-    return (this.call[AT.callFlags] & CALL_FLAGS.reportsCalls) !== 0;
+    return (this.flags & CALL_FLAGS.reportsCalls) !== 0;
   }
 
   get functionName(): string | undefined {
-    if ((this.call[AT.callFlags] & CALL_FLAGS.isFunction) === 0) return undefined;
+    if ((this.flags & CALL_FLAGS.isFunction) === 0) return undefined;
     return latin1Text(this.request.buffer, this.request.offsets[1], this.request.lengths[1]);
   }
 
   /** Returns the same string as for the previous call of this code, so that the runtime need not hash it again. */
   get sha(): string {
-    const { call } = this;
-    const slot = (Math.imul(readU32(call, AT.sha), 0x9e3779b1) >>> 16) & (SHA_SLOTS - 1);
-    const known = this.shas[slot];
-    let same = 0;
-    while (same < known.length && known.charCodeAt(same) === call[AT.sha + same]) same++;
-    if (same < SHA_CHARS) this.shas[slot] = latin1Text(call, AT.sha, SHA_CHARS);
-    return this.shas[slot];
+    const { view, shaView, shas } = this;
+    const at = this.offset + AT.sha;
+    const slot = (Math.imul(view.getInt32(at, true), 0x9e3779b1) >>> 16) & (SHA_SLOTS - 1);
+    if (!equalViews(view, at, shaView, slot * SHA_CHARS, SHA_CHARS)) {
+      copyWords(this.request.buffer, at, this.shaBytes, shaView, slot * SHA_CHARS, SHA_CHARS);
+      shas[slot] = flatLatin1Text(this.request.buffer, at, SHA_CHARS);
+    }
+    return shas[slot];
   }
 
   /** Throws DecodeError. */
   get source(): Uint8Array {
-    if ((this.call[AT.callFlags] & CALL_FLAGS.omitsSource) !== 0) {
+    if ((this.flags & CALL_FLAGS.omitsSource) !== 0) {
       if (this.findSource === undefined) throw new DecodeError('a script call has no source');
       return this.findSource(this.sha);
     }
-    if ((this.call[AT.callFlags] & CALL_FLAGS.sourceInRequest) !== 0) return this.word(SOURCE_WORD);
-    return this.call.subarray(HEADER_BYTES, HEADER_BYTES + readU32(this.call, AT.sourceBytes));
+    if ((this.flags & CALL_FLAGS.sourceInRequest) !== 0) return this.word(SOURCE_WORD);
+    const at = this.offset + HEADER_BYTES;
+    return this.request.buffer.subarray(at, at + this.sourceBytes);
   }
 
   /** Undefined for a user without restrictions. */
   get rights(): Uint8Array | undefined {
-    const length = readU32(this.call, AT.rightsBytes);
-    if (length === 0) return undefined;
-    const at = HEADER_BYTES + readU32(this.call, AT.sourceBytes);
-    return this.call.subarray(at, at + length);
+    if (this.rightsBytes === 0) return undefined;
+    const at = this.offset + HEADER_BYTES + this.sourceBytes;
+    return this.request.buffer.subarray(at, at + this.rightsBytes);
   }
 
   word(index: number): Uint8Array {
@@ -229,14 +293,14 @@ const READER = new ScriptCallDecoder();
 
 /** Returns the keys that the request names. They are views of the item. */
 export function declaredKeys(item: ScriptItem): Uint8Array[] {
-  READER.open(item.call);
+  READER.open(item);
   return Array.from({ length: READER.keyCount }, (_, i) => READER.word(FIRST_KEY + i));
 }
 
 /** Returns all words of the client's request. They are views of the item. */
 export function requestWords(item: ScriptItem): Uint8Array[] {
-  const source = (item.call[AT.callFlags] & CALL_FLAGS.sourceInRequest) === 0 ? undefined : item.source;
-  READER.open(item.call);
+  const source = hasFlag(item, CALL_FLAGS.sourceInRequest) ? item.source : undefined;
+  READER.open(item);
   return Array.from({ length: READER.request.count }, (_, i) => (i === SOURCE_WORD && source) || READER.word(i));
 }
 
@@ -245,42 +309,47 @@ export function withSources(items: readonly TransactionItem[]): TransactionItem[
   const included = new Set<Uint8Array>();
   return items.map((item) => {
     if (item.kind !== 'script' || item.source === undefined || included.has(item.source)) return item;
-    const { call, source } = item;
+    const { source } = item;
+    const call = item.buffer.subarray(item.offset, item.offset + item.length);
     included.add(source);
-    const whole = concatBytes([call.subarray(0, HEADER_BYTES), source, call.subarray(HEADER_BYTES)]);
-    whole[AT.callFlags] &= ~(CALL_FLAGS.omitsSource | CALL_FLAGS.sourceInRequest);
-    writeU32(whole, AT.sourceBytes, source.length);
-    return { ...item, call: whole };
+    const buffer = concatBytes([call.subarray(0, HEADER_BYTES), source, call.subarray(HEADER_BYTES)]);
+    buffer[AT.callFlags] &= ~(CALL_FLAGS.omitsSource | CALL_FLAGS.sourceInRequest);
+    viewFor(buffer).setUint32(AT.sourceBytes, source.length, true);
+    return { ...item, buffer, offset: 0, length: buffer.length };
   });
 }
 
 /** Returns the source with this SHA1, if one of the items has it. Throws DecodeError. */
 export function sourceAmong(items: readonly ReceivedItem[], sha: string): Uint8Array | undefined {
   for (const item of items) {
-    if (item.kind !== 'script' || (item.call[AT.callFlags] & CALL_FLAGS.omitsSource) !== 0) continue;
-    READER.open(item.call);
+    if (item.kind !== 'script' || hasFlag(item, CALL_FLAGS.omitsSource)) continue;
+    READER.open(item);
     if (READER.sha === sha) return READER.source;
   }
   return undefined;
 }
 
 /** Makes the script report its commands. See `call-reports.ts`. Nodes of release 0.2.0 ignore this. */
-export function requestCallReports({ call }: ScriptItem): void {
-  call[AT.callFlags] |= CALL_FLAGS.reportsCalls;
+export function requestCallReports({ buffer, offset }: ScriptItem): void {
+  buffer[offset + AT.callFlags] |= CALL_FLAGS.reportsCalls;
 }
 
-export function kindOf({ call }: ScriptItem): ScriptKind {
-  return (call[AT.callFlags] & CALL_FLAGS.isFunction) === 0 ? 'script' : 'function';
+export function kindOf(item: ScriptItem): ScriptKind {
+  return hasFlag(item, CALL_FLAGS.isFunction) ? 'function' : 'script';
 }
 
 /** False for the read-only commands, and for code with the flag `no-writes`. */
-export function mayWrite({ call }: ScriptItem): boolean {
-  return (call[AT.callFlags] & CALL_FLAGS.readOnly) === 0 && (call[AT.codeFlags] & NO_WRITES) === 0;
+export function mayWrite(item: ScriptItem): boolean {
+  return !hasFlag(item, CALL_FLAGS.readOnly) && (item.buffer[item.offset + AT.codeFlags] & NO_WRITES) === 0;
 }
 
 /** Whether the code has the flag `allow-oom`, or `no-writes`, which implies it. */
-export function allowsOom({ call }: ScriptItem): boolean {
-  return (call[AT.codeFlags] & (ALLOW_OOM | NO_WRITES)) !== 0;
+export function allowsOom({ buffer, offset }: ScriptItem): boolean {
+  return (buffer[offset + AT.codeFlags] & (ALLOW_OOM | NO_WRITES)) !== 0;
+}
+
+function hasFlag({ buffer, offset }: ScriptItem, flag: number): boolean {
+  return (buffer[offset + AT.callFlags] & flag) !== 0;
 }
 
 function wordsBytes({ count, lengths }: Request, omitted: number): number {
@@ -291,23 +360,15 @@ function wordsBytes({ count, lengths }: Request, omitted: number): number {
 
 /** The word with the index `omitted` is written as an empty one. */
 function writeWords(
-  call: Uint8Array,
+  { bytes, view }: Slab,
   from: number,
   { buffer, count, offsets, lengths }: Request,
   omitted: number,
 ): void {
   for (let i = 0, at = from; i < count; i++) {
     const length = i === omitted ? 0 : lengths[i];
-    writeU32(call, at, length);
-    copyBytes(buffer, offsets[i], call, at + LENGTH_BYTES, length);
+    view.setUint32(at, length, true);
+    copyWords(buffer, offsets[i], bytes, view, at + LENGTH_BYTES, length);
     at += LENGTH_BYTES + length;
   }
-}
-
-function writeU32(bytes: Uint8Array, at: number, value: number): void {
-  for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (8 * i);
-}
-
-function readU32(bytes: Uint8Array, at: number): number {
-  return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0;
 }

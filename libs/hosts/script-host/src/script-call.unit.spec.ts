@@ -27,7 +27,7 @@ function itemOf(
   } = {},
 ) {
   const bytes = latin1Bytes(source);
-  const call = ENCODER.encode({
+  return ENCODER.encode({
     command: TABLE.byName(words[0]) as ScriptCallCommand,
     request: requestOfWords(words.map(latin1Bytes)),
     keyCount: Number(words[2]),
@@ -36,8 +36,9 @@ function itemOf(
     store: 'sessions',
     permissions,
     omitsSource,
+    database: 0,
+    isResp3: false,
   });
-  return { kind: 'script', database: 0, isResp3: false, call, source: omitsSource ? bytes : undefined } as const;
 }
 
 describe('a script call', () => {
@@ -55,7 +56,7 @@ describe('a script call', () => {
     const decoder = new ScriptCallDecoder();
     const text = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1');
     items.forEach((item, i) => {
-      decoder.open(item.call);
+      decoder.open(item);
       const { sha, source, seed, functionName, rights } = decoder;
       const expected = [sha1Hex(source), sourceOf(i), 0xfedcba98, i % 3 === 2 ? 'Name' : undefined, undefined];
       expect([sha, text(source), seed, functionName, rights]).toEqual(expected);
@@ -81,22 +82,31 @@ describe('a script call', () => {
       const item = itemOf(words, { source, omitsSource: true });
       const sha = sha1Hex(latin1Bytes(source));
       const items = withSources([item, item]);
-      expect([item, ...items].map(({ call }) => call.length > 2000)).toEqual([false, true, false]);
+      expect([item, ...items].map(({ length }) => length > 2000)).toEqual([false, true, false]);
       expect([sourceAmong([item], sha), sourceAmong(items, sha)]).toEqual([undefined, latin1Bytes(source)]);
       expect(requestWords(item)).toEqual(words.map(latin1Bytes));
       expect(declaredKeys(items[0])).toEqual([latin1Bytes('key')]);
     },
   );
 
+  it('shares its memory with later calls only once all calls in it have been released', () => {
+    const encode = (i: number) => itemOf(['evalsha', 'sha', '1', `key${i}`.padEnd(900)]);
+    const items = Array.from({ length: 500 }, (_, i) => encode(i));
+    for (const item of items) if (item !== items[300]) ENCODER.release(item);
+    const buffers = new Set(Array.from({ length: 1_000 }, (_, i) => encode(-i).buffer));
+    expect([buffers.has(items[200].buffer), buffers.has(items[300].buffer)]).toEqual([true, false]);
+    expect(declaredKeys(items[300])).toEqual([latin1Bytes('key300'.padEnd(900))]);
+  });
+
   it('is refused if it is truncated or too long', () => {
-    const { call } = itemOf(['evalsha', 'sha', '1', 'key']);
-    const damaged = [...Array.from(call, (_, length) => call.subarray(0, length)), Uint8Array.of(...call, 0)];
-    for (const bytes of damaged) expect(() => new ScriptCallDecoder().open(bytes)).toThrow(DecodeError);
+    const item = itemOf(['evalsha', 'sha', '1', 'key']);
+    const damaged = [...Array(item.length).keys(), item.length + 1];
+    for (const length of damaged) expect(() => new ScriptCallDecoder().open({ ...item, length })).toThrow(DecodeError);
   });
 
   it('carries the rights of a restricted user, and never reads damaged ones as unrestricted', () => {
     const decoder = new ScriptCallDecoder();
-    decoder.open(itemOf(['eval', 'x', '0'], { permissions: Permissions.of(NO_RIGHTS, TABLE) }).call);
+    decoder.open(itemOf(['eval', 'x', '0'], { permissions: Permissions.of(NO_RIGHTS, TABLE) }));
     const rights = new RightsDecoder(TABLE);
     const { store, permissions } = rights.decode(decoder.rights!);
     expect([store, permissions?.rules]).toEqual(['sessions', NO_RIGHTS]);

@@ -37,7 +37,7 @@ import { DEFAULT_SCANNER_LIMITS, parseInt64, REPLIES, ReplyWriter, RequestScanne
 import type { ScriptItem } from '#libs/protocol/wire';
 import { encodeCallReport, reportOfCall } from './call-reports.js';
 import { type CallerRights, RightsDecoder } from './caller-rights.js';
-import { encodeRequest, wholeReply } from './call-bytes.js';
+import { encodeRequest, replyBytes, wholeReply } from './call-bytes.js';
 import { encodeDenial } from './denials.js';
 import { type GatewayAnswers, isAnsweredByGateway } from './gateway-answers.js';
 import { FIRST_KEY, kindOf, mayWrite, ScriptCallDecoder } from './script-call.js';
@@ -168,8 +168,8 @@ export class ScriptRunner implements ScriptHost {
   /** The reply is valid until the next run. Throws DecodeError if the item is malformed. */
   run(item: ScriptItem, environment: ScriptEnvironment, resumption?: RunnerResumption): RunnerResult {
     const { decoder } = this;
-    if (this.parts.scripts === undefined) return { outcome: 'raised', reply: this.error(NO_RUNTIME) };
-    decoder.open(item.call);
+    if (this.parts.scripts === undefined) return { outcome: 'raised', reply: wholeReply(this.error(NO_RUNTIME)) };
+    decoder.open(item);
     const { rights, functionName, request, keyCount, seed } = decoder;
     this.environment = environment;
     this.ownSource = item.source;
@@ -200,7 +200,7 @@ export class ScriptRunner implements ScriptHost {
     } catch (error) {
       if (error !== NO_SOURCE) throw error;
       this.reply.reset();
-      return { outcome: 'abandoned', reply: this.reply.written() };
+      return { outcome: 'abandoned', reply: wholeReply(this.reply.written()) };
     } finally {
       this.parts.work?.endScript();
     }
@@ -213,7 +213,7 @@ export class ScriptRunner implements ScriptHost {
   }
 
   private resultOf(result: ScriptResult): RunnerResult {
-    if (this.isKilled) return { outcome: 'stopped', reply: this.error(KILLED), isKilled: true };
+    if (this.isKilled) return { outcome: 'stopped', reply: wholeReply(this.error(KILLED)), isKilled: true };
     const { pause } = result;
     const { database, logLines, denials, unreportedCalls } = this;
     if (pause !== undefined) return { ...result, paused: { pause, database, logLines, denials, unreportedCalls } };
@@ -239,15 +239,17 @@ export class ScriptRunner implements ScriptHost {
     const refusal = this.refusalOf(command);
     if (refusal !== undefined) return wholeReply(refusal);
     if (this.decoder.reportsCalls && !isResuming) this.report(command);
-    if (command.route === 'gateway') return wholeReply(this.callWithoutKeys(command, version));
+    if (command.route === 'gateway') {
+      const answer = this.callWithoutKeys(command, version);
+      return answer && wholeReply(answer);
+    }
     const firstKey = command.keys.first;
     if (firstKey > 0 && request.lengths[firstKey] > BOUNDS.maxKeyBytes) {
       return wholeReply(this.error(`ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`));
     }
     const reply = this.environment.call(command, request, this.database, version);
     if (rights?.permissions === undefined || command.listsKeys === undefined || reply === undefined) return reply;
-    const listed = reply.buffer.subarray(reply.offset, reply.offset + reply.length);
-    return wholeReply(withoutHiddenKeys(listed, command.listsKeys, rights.permissions, rights.store));
+    return wholeReply(withoutHiddenKeys(replyBytes(reply), command.listsKeys, rights.permissions, rights.store));
   }
 
   /** Returns false if the command exceeds the limits on a client's request. */

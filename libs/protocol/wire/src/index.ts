@@ -132,6 +132,7 @@ export {
   type ExportItem,
   markTicket,
   ExecuteWriter,
+  readFirstItem,
   readTransactionRequest,
   type ReceivedCommand,
   type ReceivedItem,

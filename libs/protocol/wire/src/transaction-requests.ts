@@ -50,7 +50,10 @@ export interface ScriptItem {
   readonly kind: 'script';
   readonly database: number;
   readonly isResp3: boolean;
-  readonly call: Uint8Array;
+  /** The range that holds the call. */
+  readonly buffer: Uint8Array;
+  readonly offset: number;
+  readonly length: number;
   /** The source, if the call leaves it out. It stays at the gateway. */
   readonly source?: Uint8Array | undefined;
 }
@@ -161,6 +164,7 @@ const REQUEST_KINDS = [
 ] as const satisfies readonly TransactionRequest['kind'][];
 const ITEM_KINDS = ['command', 'script', 'export', 'watch'] as const satisfies readonly TransactionItem['kind'][];
 const COMMAND_CODE = ITEM_KINDS.indexOf('command');
+const SCRIPT_CODE = ITEM_KINDS.indexOf('script');
 /** The kind, database and flags of an item, and the length of its first byte string. */
 const ITEM_HEADER_BYTES = 7;
 const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2 } as const;
@@ -281,6 +285,13 @@ export function readTransactionRequest(
   return request;
 }
 
+/** Returns the first item if the bytes of an operation are an `execute` request that has one. Throws DecodeError. */
+export function readFirstItem(buffer: Uint8Array, offset: number, length: number): ReceivedItem | undefined {
+  if (length < FIRST_ITEM_AT + ITEM_HEADER_BYTES || REQUEST_KINDS[buffer[offset + SPANS_ALL_AT - 1]] !== 'execute')
+    return undefined;
+  return readItem(new ByteReader(buffer, offset + FIRST_ITEM_AT, length - FIRST_ITEM_AT));
+}
+
 function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
   const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[reader.u8()];
   switch (kind) {
@@ -354,7 +365,11 @@ function writeItems(out: ByteWriter, items: readonly TransactionItem[]): void {
 }
 
 function writeItem(out: ByteWriter, item: TransactionItem): void {
-  const bytes = item.kind === 'command' ? item.command : item.kind === 'script' ? item.call : item.key;
+  if (item.kind === 'script') {
+    writeItemHeader(out, SCRIPT_CODE, item.database, flagsOf(item), item.length);
+    return out.bytes(item.buffer, item.offset, item.length);
+  }
+  const bytes = item.kind === 'command' ? item.command : item.key;
   writeItemHeader(out, ITEM_KINDS.indexOf(item.kind), item.database, flagsOf(item), bytes.length);
   out.bytes(bytes, 0, bytes.length);
   if (item.kind === 'command' && item.imports !== undefined) writeStrings(out, item.imports);
@@ -393,11 +408,11 @@ function readItem(reader: ByteReader): ReceivedItem {
   const database = reader.u8();
   const flags = reader.u8();
   const isResp3 = (flags & ITEM_FLAGS.resp3) !== 0;
+  const { buffer } = reader;
+  const length = reader.u32();
+  const offset = reader.skip(length);
   switch (kind) {
     case 'command': {
-      const { buffer } = reader;
-      const length = reader.u32();
-      const offset = reader.skip(length);
       const imports = (flags & ITEM_FLAGS.imports) === 0 ? undefined : readStrings(reader);
       const isSilent = (flags & ITEM_FLAGS.silent) !== 0;
       const allowsOom = (flags & ITEM_FLAGS.allowsOom) !== 0;
@@ -406,11 +421,11 @@ function readItem(reader: ByteReader): ReceivedItem {
       return { kind, database, isResp3, buffer, offset, length, isSilent, allowsOom, repliesOom, isInScript, imports };
     }
     case 'script':
-      return { kind, database, isResp3, call: readString(reader) };
+      return { kind, database, isResp3, buffer, offset, length, source: undefined };
     case 'export':
-      return { kind, database, key: readString(reader) };
+      return { kind, database, key: buffer.subarray(offset, offset + length) };
     case 'watch':
-      return { kind, database, key: readString(reader), token: readText(reader) };
+      return { kind, database, key: buffer.subarray(offset, offset + length), token: readText(reader) };
     default:
       kind satisfies undefined;
       throw new DecodeError('transaction item of an unknown kind');

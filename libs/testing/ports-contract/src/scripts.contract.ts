@@ -38,7 +38,7 @@ export function scriptCode(text: string): ScriptCode {
 
 export function runScript(scripts: Scripts, code: string | ScriptCode, call: ScriptCall = {}): [ScriptOutcome, string] {
   const { outcome, reply } = scriptResult(scripts, code, call);
-  return [outcome, textOf(reply)];
+  return [outcome, latin1Text(reply.buffer, reply.offset, reply.length)];
 }
 
 export function scriptResult(scripts: Scripts, code: string | ScriptCode, call: ScriptCall): ScriptResult {

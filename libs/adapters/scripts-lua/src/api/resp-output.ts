@@ -1,6 +1,7 @@
 // Writes the RESP bytes of a script's reply.
 
 import { ByteWriter, copyBytes } from '#libs/foundation/kernel';
+import type { ScriptReply } from '#libs/foundation/ports';
 import { Interruption } from '../interruption.js';
 import { MAX_INTEGER_BYTES, writeInteger } from './number-text.js';
 
@@ -9,7 +10,9 @@ const LF = 0x0a;
 const SPACE = 0x20;
 const FIRST_BYTES = 4_096;
 
-export class RespOutput extends ByteWriter {
+export class RespOutput extends ByteWriter implements ScriptReply {
+  readonly offset = 0;
+
   constructor(maxBytes: number) {
     super(FIRST_BYTES);
     this.beforeGrowth = (length) => {

@@ -225,7 +225,7 @@ export class CommandRunner {
 
   private submitScript(submitted: SubmittedRequest, found: ScriptLookup): void {
     if (typeof found === 'string') this.fail(submitted, found);
-    else this.parts.submitter.submitRequest(submitted, found);
+    else this.parts.submitter.submitRequest(submitted, found, this.parts.scriptCalls);
   }
 
   /** Runs the command inside TRACEPARENT or EXPLAIN. */

@@ -149,7 +149,7 @@ export class QueuedTransaction implements Submission {
   }
 
   /** The client's next transaction can then reuse the queue while it is in the processor's cache. */
-  onSent(): void {
+  release(): void {
     const { session, queue, count, commands } = this;
     const { diagnostics, transactions } = this.parts;
     if (!this.hasQueue) return;
@@ -218,8 +218,8 @@ export class QueuedTransaction implements Submission {
 
   private counted(found: ScriptLookup): ScriptLookup {
     if (typeof found === 'string') return found;
-    const { call, source } = found;
-    this.scriptBytes += call.length;
+    const { length, source } = found;
+    this.scriptBytes += length;
     if (source === undefined || this.omittedSources?.has(source) === true) return found;
     (this.omittedSources ??= new Set()).add(source);
     this.scriptBytes += source.length;

@@ -3,7 +3,7 @@
  * from EVAL each keep half of the bounds, so that endless distinct EVAL bodies do not evict loaded scripts. Within each
  * class, a script that was used since the last eviction pass gets a second chance.
  */
-import { equalBytes, latin1Text } from '#libs/foundation/kernel';
+import { equalViews, latin1Bytes, latin1Text, viewFor } from '#libs/foundation/kernel';
 import type { CallableCode } from '#libs/hosts/script-host';
 import type { ScriptOptions } from '../context/options.js';
 
@@ -22,6 +22,8 @@ export interface CachedScript extends CallableCode {
 
 interface Entry extends CachedScript {
   isUsed: boolean;
+  readonly sourceView: DataView;
+  readonly shaView: DataView;
 }
 
 /** One class of scripts, oldest first. */
@@ -90,7 +92,7 @@ export class ScriptCache {
   findSha(buffer: Uint8Array, offset: number): CachedScript | undefined {
     const slot = shaSlot(buffer[offset], buffer[offset + 1], buffer[offset + 2]);
     const recent = this.bySha[slot];
-    if (recent !== undefined && spells(buffer, offset, recent.sha)) return used(recent);
+    if (recent !== undefined && equalViews(viewFor(buffer), offset, recent.shaView, 0, SHA_CHARS)) return used(recent);
     const entry = this.entry(latin1Text(buffer, offset, SHA_CHARS).toLowerCase());
     if (entry !== undefined) this.bySha[slot] = entry;
     return used(entry);
@@ -99,7 +101,8 @@ export class ScriptCache {
   /** Finds a script that was recently added with this source. After undefined, the script may still be cached. */
   findRecentSource(buffer: Uint8Array, offset: number, length: number): CachedScript | undefined {
     const recent = this.bySource[sourceSlot(buffer, offset, length)];
-    const isSame = recent?.source.length === length && equalBytes(buffer, offset, recent.source, 0, length);
+    const isSame =
+      recent?.source.length === length && equalViews(viewFor(buffer), offset, recent.sourceView, 0, length);
     return isSame ? used(recent) : undefined;
   }
 
@@ -107,7 +110,15 @@ export class ScriptCache {
   add(script: CachedScript, isLoaded: boolean): void {
     const { sha, source, flagBits, declaresWrites } = script;
     if (!this.admits(source.length)) return;
-    const entry = this.entry(sha) ?? { sha, source, flagBits, declaresWrites, isUsed: false };
+    const entry = this.entry(sha) ?? {
+      sha,
+      source,
+      flagBits,
+      declaresWrites,
+      isUsed: false,
+      sourceView: viewFor(source),
+      shaView: viewFor(latin1Bytes(sha)),
+    };
     this.bySource[sourceSlot(source, 0, source.length)] = entry;
     if (this.isLoaded(sha)) return;
     this.evaluated.delete(entry);
@@ -161,11 +172,6 @@ function used(entry: Entry | undefined): Entry | undefined {
 
 function forget(recent: (Entry | undefined)[], slot: number, entry: Entry): void {
   if (recent[slot] === entry) recent[slot] = undefined;
-}
-
-function spells(buffer: Uint8Array, offset: number, sha: string): boolean {
-  for (let i = 0; i < SHA_CHARS; i++) if (buffer[offset + i] !== sha.charCodeAt(i)) return false;
-  return true;
 }
 
 /** The result does not depend on the case of the three hex digits. */

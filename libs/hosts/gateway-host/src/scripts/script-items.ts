@@ -11,6 +11,7 @@ import {
 import { assert, errorText, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
 import { FIRST_KEY, flagBits, ScriptCallEncoder } from '#libs/hosts/script-host';
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
+import type { ScriptItem } from '#libs/protocol/wire';
 import type { GatewayPorts } from '../context/gateway-ports.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ScriptCalls, ScriptContext, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';
@@ -54,6 +55,10 @@ export class ScriptItems implements ScriptCalls {
     }
     if (command.callsBy === 'sha' && request.lengths[1] !== SHA_CHARS) return NO_SCRIPT;
     return keyCountError(call) ?? (command.callsBy === 'sha' ? this.bySha(call) : this.bySource(call));
+  }
+
+  release(item: ScriptItem): void {
+    this.encoder.release(item);
   }
 
   /** A script that is loaded inside MULTI can be called later in the same transaction. */
@@ -131,23 +136,20 @@ export class ScriptItems implements ScriptCalls {
     const { store, permissions } = session;
     const keyCount = parseInteger(request.buffer, request.offsets[2], request.lengths[2]) ?? 0;
     const omitsSource = !isNew && this.mayOmitSources();
-    const call = this.encoder.encode({
+    const { database, isResp3 } = context;
+    const seed = this.ports.rng.nextU32();
+    return this.encoder.encode({
       command,
       request,
       keyCount,
       code,
-      seed: this.ports.rng.nextU32(),
+      seed,
       store,
       permissions,
       omitsSource,
+      database,
+      isResp3,
     });
-    return {
-      kind: 'script',
-      database: context.database,
-      isResp3: context.isResp3,
-      call,
-      source: omitsSource ? code.source : undefined,
-    };
   }
 }
 

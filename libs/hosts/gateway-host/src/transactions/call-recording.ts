@@ -116,7 +116,8 @@ export class CallRecording implements ScriptEnvironment {
   }
 
   call(command: StorageCommand, request: Request, database: number, version: 2 | 3): ScriptReply | undefined {
-    return wholeReply(this.answer(command, request, database, version === 3));
+    const reply = this.answer(command, request, database, version === 3);
+    return reply && wholeReply(reply);
   }
 
   private answer(

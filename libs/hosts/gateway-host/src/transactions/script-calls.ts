@@ -19,6 +19,8 @@ export interface ScriptCalls {
     request: Request,
     context: ScriptContext,
   ): ScriptLookup | ScriptFetch;
+  /** Frees the memory of an item, which nothing may read afterwards. Calling this is optional. */
+  release(item: ScriptItem): void;
   /** Announces a queued command such as SCRIPT LOAD. It runs after the commit, but later calls may depend on it. */
   beforeExec(session: GatewaySession, command: CommandRow, request: Request): void;
 }

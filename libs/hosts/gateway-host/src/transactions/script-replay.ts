@@ -6,7 +6,7 @@
 import { errorReply, type Step, type Steps } from '#libs/commands';
 import { errorText } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
-import { RunDeadline, type RunLimits, type RunnerResult, type ScriptRunner } from '#libs/hosts/script-host';
+import { replyBytes, RunDeadline, type RunLimits, type RunnerResult, type ScriptRunner } from '#libs/hosts/script-host';
 import type { ScriptItem } from '#libs/protocol/wire';
 import type { LuaBudget } from '../context/lua-budget.js';
 import { CallRecording, type Position, START } from './call-recording.js';
@@ -129,11 +129,11 @@ export class ScriptReplay {
     const { outcome, reply, paused } = this.runFromLatest(script, false);
     script.exactMs += this.spentMs - spentMs;
     if (script.hasBatch) this.endBatch(script);
-    if (outcome === 'stopped') return { isStopped: true, reply: new Uint8Array(reply), afterCommit: NO_BYTES };
+    if (outcome === 'stopped') return { isStopped: true, reply: replyBytes(reply).slice(), afterCommit: NO_BYTES };
     if (this.isInterrupted) return stopped(errorText('TRANSACTION_TOO_SLOW'));
     if (recording.hasDiverged) return stopped(DIVERGED);
     if (recording.published.length > this.parts.maxBytes) return stopped(errorText('TRANSACTION_TOO_LARGE'));
-    if (outcome !== 'abandoned') return this.finish(script, reply);
+    if (outcome !== 'abandoned') return this.finish(script, replyBytes(reply));
     script.latest = paused === undefined ? script.kept : recording.positionOf(paused);
     script.keepsPauses ||= paused === undefined;
     return this.isOutOfTime ? stopped(errorText('TRANSACTION_TOO_SLOW')) : undefined;

@@ -29,8 +29,8 @@ export interface Submission {
   readonly items: readonly TransactionItem[];
   /** Starts only once the client's earlier commands have been answered. */
   readonly isAlone: boolean;
-  /** Called once the request is on its way, if it cannot turn out to need other partitions. The items may then be dropped. */
-  onSent?(): void;
+  /** Called at most once, when the items are no longer needed. That can be as soon as the request has been sent. */
+  release(): void;
   /** Called once. The range has the replies of the items if they were committed, or else an error. It is valid during the call only. */
   onEnd(outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number): void;
 }

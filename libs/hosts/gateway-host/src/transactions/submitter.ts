@@ -41,6 +41,7 @@ import type { CrossPartition } from './cross-partition.js';
 import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
 import { outcomeOf } from './outcomes.js';
 import { type ReplyTicket, ReplyTickets, UNKNOWN_OUTCOME } from './reply-tickets.js';
+import type { ScriptCalls } from './script-calls.js';
 import { ScriptPipelines, type SessionHolds } from './script-pipelines.js';
 import type { Submission, TransactionOrigin } from './submission.js';
 import { decodeTransactionReply, errorReply } from './transaction-sender.js';
@@ -72,6 +73,8 @@ export interface SubmittedRequest extends TransactionOrigin {
   readonly sink: ReplySink;
 }
 
+type ScriptOwner = Pick<ScriptCalls, 'release'>;
+
 /** A script call, or a command whose keys are in several partitions. */
 class SingleItem implements Submission {
   readonly encoded = undefined;
@@ -82,7 +85,13 @@ class SingleItem implements Submission {
     readonly origin: SubmittedRequest,
     readonly footprint: Footprint,
     readonly items: readonly TransactionItem[],
+    private readonly owner: ScriptOwner | undefined,
   ) {}
+
+  release(): void {
+    const item = this.items[0];
+    if (item.kind === 'script') this.owner?.release(item);
+  }
 
   onEnd(_outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number): void {
     this.origin.sink.onReply(this.origin.position, buffer, offset, length);
@@ -158,7 +167,7 @@ export class Submitter {
   }
 
   /** Runs one command as a transaction, and passes its RESP reply to the sink. `item` replaces a copy of the request. */
-  submitRequest(submitted: SubmittedRequest, item?: TransactionItem): void {
+  submitRequest(submitted: SubmittedRequest, item?: TransactionItem, owner?: ScriptOwner): void {
     const { session, command, request } = submitted;
     const { routing } = this.parts.router;
     const { refusal } = this;
@@ -169,7 +178,7 @@ export class Submitter {
     const footprint = new Footprint(routing, session.storeId);
     if (!footprint.addRequest(command, request)) return replyError(submitted, KEY_TOO_LONG);
     const kind = item?.kind === 'script' ? 'script' : 'command';
-    this.submit(new SingleItem(kind, submitted, footprint, [item ?? commandItem(session, request)]));
+    this.submit(new SingleItem(kind, submitted, footprint, [item ?? commandItem(session, request)], owner));
   }
 
   /** Call this only without a {@link refusal}, and before any later command of the client has been executed. */
@@ -193,7 +202,7 @@ export class Submitter {
     // The router has its own copy for retries.
     run.isFinal = submission.encoded !== undefined && !footprint.isOpen;
     this.sendExecute(run);
-    if (run.isFinal) submission.onSent?.();
+    if (run.isFinal) submission.release();
   }
 
   private mayFollowScripts({ origin, footprint: { partition } }: Submission): boolean {
@@ -395,6 +404,7 @@ export class Submitter {
       outcome === 'committed' ? submission.kind !== 'multi' && buffer[offset] === MINUS : outcome !== 'watch_failed';
     this.record(run, outcome, isError ? errorWord(buffer, offset, length) : undefined, nowMs);
     submission.onEnd(outcome, buffer, offset, length);
+    if (!run.isAcross && !run.isFinal) submission.release();
     run.endTask?.();
     if (run.pipelinedAt > 0) this.pipelines.remove(submission.origin.session);
     if (run.isHolding) this.parts.connections.release(submission.origin.session);

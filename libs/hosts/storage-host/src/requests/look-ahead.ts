@@ -2,11 +2,12 @@
  * Reads the next calls of a frame before they run, and has the engine load the entries of their keys together (see the
  * engine's prefetcher.ts). The calls that are read together form a window. Prefetching changes no result.
  */
-import { arityMatches, type CommandRow, KeyIndexes } from '#libs/commands';
+import { arityMatches, type CommandRow, hcTx, KeyIndexes } from '#libs/commands';
 import { PREFETCH_KEYS, PrefetchBatch } from '#libs/data/engine';
 import { DecodeError } from '#libs/foundation/kernel';
+import { FIRST_KEY, ScriptCallDecoder } from '#libs/hosts/script-host';
 import type { RequestScanner } from '#libs/protocol/resp';
-import { OperationsReader, RUN_COMMAND_ID, type ScannedCalls } from '#libs/protocol/wire';
+import { OperationsReader, readFirstItem, RUN_COMMAND_ID, type ScannedCalls } from '#libs/protocol/wire';
 import { type Call, type CallSources, createScanner } from '../gateways/call.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -32,6 +33,7 @@ export class LookAhead {
   private frameCalls = 0;
   private readonly reader = new OperationsReader();
   private readonly scanner: RequestScanner;
+  private readonly scriptCall = new ScriptCallDecoder();
   private readonly keys = new KeyIndexes();
   private readonly batch = new PrefetchBatch();
 
@@ -74,7 +76,8 @@ export class LookAhead {
     const { reader, batch, maxCalls, argumentEnds, keyEnds } = this;
     const store = call.store as StoreShards;
     batch.clear();
-    if (call.command !== undefined && call.scannedBytes > 0 && call.request.buffer === call.buffer)
+    if (call.command === hcTx) this.addFirstKey(store, call);
+    else if (call.command !== undefined && call.scannedBytes > 0 && call.request.buffer === call.buffer)
       this.addKeys(store, call, call.command, call.request);
     call.prefetchedTo = keyEnds[0] = batch.count;
     reader.continueFrom(frame);
@@ -125,6 +128,7 @@ export class LookAhead {
   private readRecord(store: StoreShards, at: number): number {
     const { reader, scanner, offsets, lengths } = this;
     const { buffer, commandOffset, commandLength } = reader;
+    if (reader.commandId === hcTx.id) return this.addFirstKey(store, reader);
     const command = this.sources.commands.byId(reader.commandId);
     if (command === undefined || command.route === 'gateway') return 0;
     const bytes = scanner.scan(buffer, commandOffset, commandOffset + commandLength);
@@ -137,6 +141,27 @@ export class LookAhead {
       lengths[at + i] = scanner.lengths[i];
     }
     return count;
+  }
+
+  /** The record of a transaction names the partition of its first key. That is usually a command's first argument. */
+  private addFirstKey(store: StoreShards, { buffer, commandOffset, commandLength, partition }: OperationsReader): 0 {
+    const { scanner, scriptCall } = this;
+    try {
+      const item = readFirstItem(buffer, commandOffset, commandLength);
+      if (item?.kind === 'script') {
+        scriptCall.open(item);
+        const { offsets, lengths } = scriptCall.request;
+        if (scriptCall.keyCount > 0)
+          this.addKey(store, partition, item.database, offsets[FIRST_KEY], lengths[FIRST_KEY]);
+      } else if (item?.kind === 'command' && item.length <= MAX_RECORD_BYTES) {
+        const isScanned = scanner.scan(buffer, item.offset, item.offset + item.length) > 0 && scanner.buffer === buffer;
+        if (isScanned && scanner.count > 1)
+          this.addKey(store, partition, item.database, scanner.offsets[1], scanner.lengths[1]);
+      }
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+    }
+    return 0;
   }
 
   /** A record's routes are in the order of its keys. If each key has its own, no key needs to be hashed. */

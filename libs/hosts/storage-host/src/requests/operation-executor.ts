@@ -401,6 +401,7 @@ export class OperationExecutor implements StorageContext {
     // Only an operation of a flow can be deferred.
     if (runsCommands && this.pacer.mustPause(startedMs) && call.flowId !== 0) return 'deferred';
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, partition);
+    store.engine.expectPrefetched(call.prefetchedFrom, call.prefetchedTo);
     const site = { store, partition, nowMs: this.nowMs, startedMs, handlers: this, gatewayId: budget.gatewayId };
     const tracker = call.tracker();
     try {

@@ -16,7 +16,7 @@ import {
   type StoreEngine,
 } from '#libs/data/engine';
 import { bodyWithRange } from '#libs/data/events';
-import { assert, BOUNDS, ByteWriter, equalBytes, latin1Text } from '#libs/foundation/kernel';
+import { assert, BOUNDS, ByteWriter, equalBytes } from '#libs/foundation/kernel';
 import type { FilteredEngine } from './filtered-engine.js';
 
 /** A longer entry is saved only before its first change. */
@@ -38,6 +38,9 @@ class Image {
   /** The location in the journal's buffer of the body of an `entry`, and otherwise of the key. */
   offset = 0;
   length = 0;
+  /** The location of the key in the journal's buffer. */
+  keyOffset = 0;
+  keyLength = 0;
   /** For a large collection, the view that replaces the root record at the end of the saved body. */
   frozen: FrozenCollection | undefined = undefined;
   /** A large body or a range of a string, which is not in the journal's buffer. */
@@ -55,11 +58,8 @@ export class UndoJournal {
   private readonly saved = new ByteWriter(SHORT_ENTRY_BYTES);
   private readonly images: Image[] = [];
   private count = 0;
-  /** The location in the buffer of the last image's key. The length is -1 unless that image is a plain copy of the key's state. */
-  private lastKeyOffset = 0;
-  private lastKeyLength = -1;
-  /** The keys whose long entry or large collection has been saved. */
-  private readonly longKeys = new Set<string>();
+  /** The images of long entries and large collections, by the hash of the key. After a collision, a key is saved again. */
+  private readonly longImages = new Map<number, Image>();
   private readonly entry = new EntryView();
   private readonly header = new EntryHeader();
 
@@ -78,23 +78,29 @@ export class UndoJournal {
     keyLength: number,
     found?: EntryRef,
   ): void {
-    if (!this.isRecording || this.isLastSaved(partition, database, key, keyOffset, keyLength)) return;
-    const { entry, saved } = this;
+    if (!this.isRecording) return;
+    const { entry, saved, count } = this;
+    if (count > 0 && this.restores(this.images[count - 1], partition, database, key, keyOffset, keyLength)) return;
     const ref = found ?? engine.find(partition, database, key, keyOffset, keyLength);
     if (ref === ABSENT) {
-      this.add('absent', partition, database, keyLength);
-      this.noteKey(saved.length, keyLength);
+      this.noteKey(this.add('absent', partition, database, keyLength), saved.length, keyLength);
       return saved.bytes(key, keyOffset, keyLength);
     }
     engine.read(ref, entry);
     const { buffer, bodyOffset, bodyLength } = entry;
     const isRoot = isCollectionRoot(buffer, entry);
-    if ((isRoot || bodyLength > SHORT_ENTRY_BYTES) && !this.isFirstSave()) return;
+    const isLong = isRoot || bodyLength > SHORT_ENTRY_BYTES;
+    const hash = isLong ? hashOf(engine, entry) : 0;
+    const earlier = isLong ? this.longImages.get(hash) : undefined;
+    if (earlier !== undefined && this.restores(earlier, partition, database, key, keyOffset, keyLength)) return;
     const image = this.addEntry(engine, ref, this.add('entry', partition, database, bodyLength));
+    if (isLong) this.longImages.set(hash, image);
     if (bodyLength >= BOUNDS.largeBytes && engine.share(ref)) {
       image.bytes = buffer.subarray(bodyOffset, bodyOffset + bodyLength);
+      this.noteKey(image, saved.length, keyLength);
+      saved.bytes(key, keyOffset, keyLength);
     } else {
-      if (!isRoot) this.noteKey(saved.length + entry.keyOffset - bodyOffset, keyLength);
+      this.noteKey(image, saved.length + entry.keyOffset - bodyOffset, keyLength);
       saved.bytes(buffer, bodyOffset, bodyLength);
     }
     if (!isRoot) return;
@@ -109,8 +115,9 @@ export class UndoJournal {
     if (!this.isRecording) return;
     const { entry, saved } = this;
     engine.read(ref, entry);
-    if (this.longKeys.has(this.keyName())) return;
     const { database, buffer, keyOffset, keyLength, valueOffset } = entry;
+    const earlier = this.longImages.get(hashOf(engine, entry));
+    if (earlier !== undefined && this.restores(earlier, partition, database, buffer, keyOffset, keyLength)) return;
     const image = this.addEntry(engine, ref, this.add('range', partition, database, keyLength));
     saved.bytes(buffer, keyOffset, keyLength);
     image.start = start;
@@ -138,33 +145,26 @@ export class UndoJournal {
     }
     if (count > KEPT_IMAGES) images.length = KEPT_IMAGES;
     this.count = 0;
-    this.lastKeyLength = -1;
-    if (this.longKeys.size > 0) this.longKeys.clear();
+    if (this.longImages.size > 0) this.longImages.clear();
     this.saved.reset();
   }
 
-  private isFirstSave(): boolean {
-    const { longKeys } = this;
-    const { size } = longKeys;
-    return longKeys.add(this.keyName()).size > size;
+  /** Whether the image restores this key, so that it also undoes a later change. */
+  private restores(
+    image: Image,
+    partition: number,
+    database: number,
+    key: Uint8Array,
+    offset: number,
+    length: number,
+  ): boolean {
+    const isAlike = image.keyLength === length && image.partition === partition && image.database === database;
+    return isAlike && image.kind !== 'range' && equalBytes(key, offset, this.saved.buffer, image.keyOffset, length);
   }
 
-  private keyName(): string {
-    const { database, buffer, keyOffset, keyLength } = this.entry;
-    return `${database}/${latin1Text(buffer, keyOffset, keyLength)}`;
-  }
-
-  /** Whether the last image restores this key, so that it also undoes another change. */
-  private isLastSaved(partition: number, database: number, key: Uint8Array, offset: number, length: number): boolean {
-    if (length !== this.lastKeyLength) return false;
-    const last = this.images[this.count - 1];
-    if (last.partition !== partition || last.database !== database) return false;
-    return equalBytes(key, offset, this.saved.buffer, this.lastKeyOffset, length);
-  }
-
-  private noteKey(offset: number, length: number): void {
-    this.lastKeyOffset = offset;
-    this.lastKeyLength = length;
+  private noteKey(image: Image, offset: number, length: number): void {
+    image.keyOffset = offset;
+    image.keyLength = length;
   }
 
   /** The image's bytes must be the next ones in the buffer. */
@@ -177,7 +177,6 @@ export class UndoJournal {
     image.database = database;
     image.offset = this.saved.length;
     image.length = length;
-    this.lastKeyLength = -1;
     return image;
   }
 
@@ -231,4 +230,9 @@ export class UndoJournal {
     assert(entries.set(partition, version, body, 0, body.length, nowMs), 'a saved string fits in its partition');
     return key;
   }
+}
+
+/** Returns 30 bits, which V8 stores without allocating. */
+function hashOf(engine: StoreEngine, { database, buffer, keyOffset, keyLength }: EntryView): number {
+  return engine.hashOf(database, buffer, keyOffset, keyLength) >>> 2;
 }

@@ -262,10 +262,10 @@ export class ItemRunner implements ScriptEnvironment {
     this.script = undefined;
     reply.truncate(this.scriptReplyAt);
     if (result.outcome === 'abandoned') return this.interruption;
+    const { buffer, offset, length } = result.reply;
     // The text is between the minus sign and CRLF.
-    if (result.outcome === 'stopped')
-      return { kind: 'error', text: latin1Text(result.reply, 1, result.reply.length - 3) };
-    reply.bytes(result.reply);
+    if (result.outcome === 'stopped') return { kind: 'error', text: latin1Text(buffer, offset + 1, length - 3) };
+    reply.bytes(buffer, offset, length);
     return undefined;
   }
 
