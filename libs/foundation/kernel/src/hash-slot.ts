@@ -62,7 +62,9 @@ function markedCrc16(buffer: Uint8Array, offset: number, length: number): number
  * `prefixes` are matched against the text that would be hashed: the hash tag if there is one, otherwise the key.
  */
 export function slotOfKey(buffer: Uint8Array, offset: number, length: number, prefixes?: SlotPrefixes): number {
-  const crc = prefixes === undefined && buffer[offset] !== OPEN_BRACE ? markedCrc16(buffer, offset, length) : HAS_BRACE;
+  const first = length > 0 ? buffer[offset] : OPEN_BRACE;
+  const crc =
+    first !== OPEN_BRACE && prefixes?.mayMatch(first) !== true ? markedCrc16(buffer, offset, length) : HAS_BRACE;
   return crc < HAS_BRACE ? crc & (SLOT_COUNT - 1) : slotOfTagOrKey(buffer, offset, length, prefixes);
 }
 

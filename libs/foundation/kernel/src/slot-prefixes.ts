@@ -20,6 +20,11 @@ export class SlotPrefixes {
     }
   }
 
+  /** False if no text that begins with this byte can match. */
+  mayMatch(firstByte: number): boolean {
+    return this.firstBytes[firstByte] !== 0;
+  }
+
   slotOf(buffer: Uint8Array, offset: number, length: number): number {
     return length > 0 && this.firstBytes[buffer[offset]] === 0 ? NO_SLOT : this.match(buffer, offset, length);
   }

@@ -55,13 +55,17 @@ class Image {
 export class UndoJournal {
   /** False for a transaction that is never undone. The journal then saves nothing. */
   isRecording = true;
-  private readonly saved = new ByteWriter(SHORT_ENTRY_BYTES);
+  private readonly saved: ByteWriter;
   private readonly images: Image[] = [];
   private count = 0;
   /** The images of long entries and large collections, by the hash of the key. After a collision, a key is saved again. */
   private readonly longImages = new Map<number, Image>();
   private readonly entry = new EntryView();
   private readonly header = new EntryHeader();
+
+  constructor(capacityBytes?: number) {
+    this.saved = new ByteWriter(capacityBytes);
+  }
 
   /** The length of the copied entries. */
   get bytes(): number {

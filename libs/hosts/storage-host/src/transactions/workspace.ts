@@ -12,6 +12,7 @@ import type { ChangeMark, HeldNotification, UndoneChanges } from '../stores/draf
 import type { StoreShards } from '../stores/store-shards.js';
 import { UndoJournal } from '../stores/undo-journal.js';
 
+const JOURNAL_BYTES = 8 * 1024;
 const NO_NOTIFICATIONS: readonly HeldNotification[] = [];
 
 export interface WorkspaceParts {
@@ -20,7 +21,7 @@ export interface WorkspaceParts {
 }
 
 export class Workspace {
-  private readonly journal = new UndoJournal();
+  private readonly journal = new UndoJournal(JOURNAL_BYTES);
   private readonly reader = new EventReader();
   private store: StoreShards | undefined;
   private nowMs = 0;
