@@ -31,6 +31,8 @@ const UNAUTHENTICATED_BULK_BYTES = 16384;
 const MAX_LENGTH_DIGITS = 9;
 /** `$0`, CRLF, CRLF: no argument is shorter. */
 const MIN_ARGUMENT_BYTES = 6;
+/** The first line of a command whose count has two digits. */
+const COUNT_LINE_BYTES = 5;
 const INITIAL_ARGUMENTS = 64;
 
 /** Where the scan of an incomplete command stopped, relative to the command's first byte. */
@@ -121,11 +123,17 @@ export class RequestScanner implements ScanProgress {
    * `neededBytes`), or -1 on a protocol error (see `errorText`).
    */
   scan(buffer: Uint8Array, offset: number, end: number): number {
-    if (offset + 4 <= end && buffer[offset] === STAR && buffer[offset + 2] === CR) {
-      const count = buffer[offset + 1] - ZERO;
-      if (count > 0 && count <= 9) return this.scanArguments(buffer, offset, offset + 4, 0, count, end);
+    if (offset + COUNT_LINE_BYTES > end || buffer[offset] !== STAR) return this.scanOther(buffer, offset, end);
+    let count = buffer[offset + 1] - ZERO;
+    let at = offset + 2;
+    const digit = buffer[at] - ZERO;
+    const isPlain = count > 0 && count <= 9;
+    if (digit >>> 0 <= 9 && this.isAuthenticated) {
+      count = count * 10 + digit;
+      at++;
     }
-    return this.scanOther(buffer, offset, end);
+    if (!isPlain || buffer[at] !== CR || count > this.limits.maxArguments) return this.scanOther(buffer, offset, end);
+    return this.scanArguments(buffer, offset, at + 2, 0, count, end);
   }
 
   /**
@@ -225,7 +233,7 @@ export class RequestScanner implements ScanProgress {
     return at - offset;
   }
 
-  /** The slow path: inline commands, counts of several digits, and empty or malformed commands. */
+  /** The slow path: inline commands, counts of more than two digits, and empty or malformed commands. */
   private scanOther(buffer: Uint8Array, offset: number, end: number): number {
     if (offset >= end) {
       this.stopAt(offset, offset, 0, 0, 1, 0);

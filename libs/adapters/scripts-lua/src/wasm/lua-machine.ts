@@ -13,7 +13,7 @@
 import { Interruption, type InterruptionReason } from '../interruption.js';
 import { STEP_COSTS } from '../step-costs.js';
 import { ADDRESS, type LuaApi, MAX_C_CALLS, MAX_LUA_CALLS, STATE, WITH_OS_LIBRARY } from './lua-binary.js';
-import { INITIAL_PAGES, luaModule, STEP_HOOK_SLOT, tableFunction, THROW_HOOK_SLOT } from './lua-module.js';
+import { luaModule, STEP_HOOK_SLOT, tableFunction, THROW_HOOK_SLOT } from './lua-module.js';
 import type { StepExports } from './metering.js';
 import { StepMeter } from './step-meter.js';
 import { PAGE_BYTES, WASM, type WasmImports, type WasmMemory, type WasmTable } from './web-assembly.js';
@@ -74,7 +74,6 @@ export class LuaMachine {
     // A copy has fast properties, unlike the exports object.
     this.api = { ...new WASM.Instance(luaModule(), this.imports()).exports } as unknown as LuaExports;
     const { api } = this;
-    api.memory.grow(Math.ceil((HEAP_START + memoryBytes) / PAGE_BYTES) - INITIAL_PAGES);
     this.bytes = new Uint8Array(api.memory.buffer);
     this.integers = new Int32Array(api.memory.buffer);
     this.doubles = new Float64Array(api.memory.buffer);
@@ -176,6 +175,8 @@ export class LuaMachine {
     return {
       wasi_snapshot_preview1: { ...unused(UNUSED_IMPORTS.wasi) },
       env: {
+        // Growing a memory would detach its buffer, after which V8 checks every typed array of the process on each access.
+        memory: new WASM.Memory({ initial: Math.ceil((HEAP_START + this.memoryBytes) / PAGE_BYTES) }),
         ...unused(UNUSED_IMPORTS.env),
         host_redis_props: (result: number) => void this.integers.fill(0, result >> 2, (result >> 2) + 2),
         emscripten_resize_heap: interrupt('memory'),

@@ -1,5 +1,5 @@
 // Loads the Lua binary from its package and patches it in memory: it gains a step counter, exports of Lua's C API, a
-// hook on errors, the integer casts of x86-64, and a memory and a function table that can grow.
+// hook on errors, the integer casts of x86-64, an imported memory, and a function table that can grow.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -33,10 +33,11 @@ import { WASM, type WasmModule } from './web-assembly.js';
 export const THROW_HOOK_SLOT = TABLE_SLOTS;
 /** The slot of the function that is called, with two unused arguments, when the step counter becomes negative. */
 export const STEP_HOOK_SLOT = TABLE_SLOTS + 1;
-export const INITIAL_PAGES = 1;
 
 const FUNCTION_REFERENCE = 0x70;
+const MEMORY_KIND = 2;
 const NO_MAXIMUM = 0;
+const MIN_PAGES = 1;
 
 let compiled: WasmModule | undefined;
 const wrappers = new Map<string, WasmModule>();
@@ -83,7 +84,10 @@ function readBinary(): Uint8Array {
 function patch(binary: Uint8Array): Uint8Array {
   const sections = readSections(binary);
   sections.set(SECTION.table, Uint8Array.of(1, FUNCTION_REFERENCE, NO_MAXIMUM, ...leb(TABLE_SLOTS)));
-  sections.set(SECTION.memory, Uint8Array.of(1, NO_MAXIMUM, INITIAL_PAGES));
+  sections.delete(SECTION.memory);
+  appendEntries(sections, SECTION.import, [
+    [...wasmName('env'), ...wasmName('memory'), MEMORY_KIND, NO_MAXIMUM, MIN_PAGES],
+  ]);
   const exports = Object.entries(API_FUNCTIONS).map(([name, at]) => [...wasmName(name), FUNCTION_KIND, ...leb(at)]);
   appendEntries(sections, SECTION.export, exports);
   addIntegerCasts(sections);

@@ -5,7 +5,6 @@ export type WasmImports = Record<string, Record<string, unknown>>;
 
 export interface WasmMemory {
   readonly buffer: ArrayBuffer;
-  grow(pages: number): number;
 }
 
 export interface WasmTable {
@@ -17,6 +16,7 @@ export interface WasmTable {
 interface WasmGlobal {
   readonly Module: new (bytes: Uint8Array) => WasmModule;
   readonly Instance: new (module: WasmModule, imports: WasmImports) => { readonly exports: Record<string, unknown> };
+  readonly Memory: new (size: { readonly initial: number }) => WasmMemory;
   readonly RuntimeError: new () => Error;
 }
 

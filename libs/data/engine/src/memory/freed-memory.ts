@@ -1,7 +1,9 @@
 /**
- * Returns the memory of empty segments to the process. An idle process collects no garbage, and garbage collection
- * ignores limits, so the memory is released explicitly. That happens in steps between operations, because the operation
- * that freed it may still be reading it.
+ * Returns the memory of empty segments to the process. Garbage collection ignores limits, so much memory is released
+ * explicitly. That happens in steps between operations, because the operation that freed it may still be reading it.
+ *
+ * A little memory is left to garbage collection, which the service starts within seconds. An explicit release detaches a
+ * buffer, and from then on V8 checks every typed array of the process on each access, which costs 7 % of the CPU time.
  *
  * The memory is held weakly. If no steps are run, as during log replay, garbage collection still frees it.
  */
@@ -12,26 +14,44 @@ const STEP_BYTES = 4 * 1024 * 1024;
 const LEAST_STEP_BYTES = STEP_BYTES / 64;
 /** Further buffers are left to garbage collection. */
 const MAX_BUFFERS = 65_536;
+/** The most that is left to garbage collection, in bytes and as a share of the store's limit. */
+const MAX_LEFT_BYTES = 64 * 1024 * 1024;
+const MAX_LEFT_SHARE = 1 / 16;
 
 export class FreedMemory {
-  private readonly buffers: WeakRef<ArrayBuffer>[] = [];
+  private buffers: WeakRef<ArrayBuffer>[] = [];
+  /** The length of the buffers, including those that have been collected since they were last counted. */
+  private bytes = 0;
+  private isReleasing = false;
 
   /** The buffer must not be read after the current operation. */
   add(buffer: ArrayBufferLike): void {
-    if (buffer instanceof ArrayBuffer && this.buffers.length < MAX_BUFFERS) this.buffers.push(new WeakRef(buffer));
+    if (!(buffer instanceof ArrayBuffer) || this.buffers.length === MAX_BUFFERS) return;
+    this.buffers.push(new WeakRef(buffer));
+    this.bytes += buffer.byteLength;
   }
 
   /** Releases some of the memory and returns whether more remains. Call only between operations. */
-  step(): boolean {
+  step(limitBytes: number): boolean {
+    this.isReleasing ||= this.exceeds(Math.min(MAX_LEFT_BYTES, limitBytes * MAX_LEFT_SHARE));
+    if (!this.isReleasing) return false;
     const { buffers } = this;
-    for (let left = STEP_BYTES; left > 0;) {
-      const last = buffers.pop();
-      if (last === undefined) return false;
-      const buffer = last.deref();
+    for (let left = STEP_BYTES; left > 0 && buffers.length > 0;) {
+      const buffer = buffers.pop()?.deref();
       left -= Math.max(buffer?.byteLength ?? 0, LEAST_STEP_BYTES);
       // Transferring to an empty buffer frees the memory at once. Without `transfer` (Node 20), garbage collection frees it later.
       buffer?.transfer?.(0);
     }
-    return buffers.length > 0;
+    if (buffers.length > 0) return true;
+    this.bytes = 0;
+    this.isReleasing = false;
+    return false;
+  }
+
+  private exceeds(maxBytes: number): boolean {
+    if (this.bytes <= maxBytes) return false;
+    this.buffers = this.buffers.filter((buffer) => buffer.deref() !== undefined);
+    this.bytes = this.buffers.reduce((sum, buffer) => sum + (buffer.deref()?.byteLength ?? 0), 0);
+    return this.bytes > maxBytes;
   }
 }
