@@ -80,6 +80,8 @@ export class EventBatch {
   recordsCollections = true;
   /** The number of events that changed entries. */
   count = 0;
+  /** Changes with each reset, which makes earlier offsets invalid. */
+  number = 0;
   private recordAt = 0;
   /** The end of the last complete record. Bytes that a failed command left after it are overwritten. */
   private wholeBytes = 0;
@@ -91,6 +93,7 @@ export class EventBatch {
 
   reset(): void {
     this.writer.reset();
+    this.number = (this.number + 1) & 0xfffffff;
     this.count = 0;
     this.wholeBytes = 0;
   }

@@ -291,6 +291,11 @@ export class OperationExecutor implements StorageContext {
     runReply.calls = undefined;
   }
 
+  /** Releases what consecutive transactions share. Call this at the end of a turn. */
+  endSeries(): void {
+    this.transactions.workspace.endSeries();
+  }
+
   /** Writes an error in a record of its own, unless the call must be deferred. */
   private onThrown(call: Call, error: unknown): Execution {
     if (error instanceof ReplyMustWait) {
@@ -331,6 +336,7 @@ export class OperationExecutor implements StorageContext {
     }
     const hasMore = call.scannedBytes !== call.commandLength;
     if (hasMore && command === hcTx) return this.executeTransaction(call, store, budget);
+    if (this.transactions.workspace.isCarrying && command.flags.includes('write')) this.endSeries();
     const attempt = hasMore ? attemptOf(call) : undefined;
     const interruption = this.transactions.admission.isClear(store) ? undefined : this.admit(call, command, store);
     if (interruption !== undefined) return this.interrupt(interruption);

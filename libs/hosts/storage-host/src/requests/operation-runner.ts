@@ -239,6 +239,7 @@ export class OperationRunner {
 
   private endTurn(beginMs: number, nowMs: number): void {
     const { clock, nodeStores } = this.parts;
+    this.parts.executor.endSeries();
     nodeStores.endFrame(clock.monotonicMs() - beginMs, nowMs);
     this.parts.endTurn();
   }

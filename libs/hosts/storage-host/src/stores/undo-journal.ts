@@ -4,6 +4,10 @@
  *
  * A short entry is copied before each change, unless the previous change was to the same key. A large collection is frozen and a large value is pinned, once per
  * transaction, so the cost does not depend on their size. Undoing restores the images from the last to the first.
+ *
+ * Freezing and then changing a collection copies a path of its tree, which costs more than most commands. A frozen view
+ * is therefore *carried* from a committed transaction to the following ones of the turn. Undoing one of those restores
+ * the view, and repeats the key's records up to that transaction.
  */
 import {
   ABSENT,
@@ -27,12 +31,29 @@ interface JournaledStore {
   readonly entries: FilteredEngine;
 }
 
-/** The journal reuses this many images. */
+/** The records of one key between two offsets of the turn's batch. */
+export interface KeyRecords {
+  readonly partition: number;
+  readonly database: number;
+  readonly key: Uint8Array;
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface TurnRecords {
+  /** The end of the records so far. */
+  readonly length: number;
+  /** Whether the records since the first carried view can be applied again key by key. */
+  areRepeatable(): boolean;
+  repeat(records: KeyRecords, nowMs: number): void;
+}
+
+/** The journal reuses this many images, and carries no more. */
 const KEPT_IMAGES = 256;
 
 /** The state of a key before a change. */
 class Image {
-  kind: 'absent' | 'entry' | 'range' = 'absent';
+  kind: 'absent' | 'entry' | 'range' | 'carried' = 'absent';
   partition = 0;
   database = 0;
   /** The location in the journal's buffer of the body of an `entry`, and otherwise of the key. */
@@ -43,6 +64,12 @@ class Image {
   keyLength = 0;
   /** For a large collection, the view that replaces the root record at the end of the saved body. */
   frozen: FrozenCollection | undefined = undefined;
+  /** For `carried`, the image of an earlier transaction that has the view. */
+  earlier: Image | undefined = undefined;
+  /** For a large collection, the length of the turn's records when the image was made. */
+  recordsAt = 0;
+  /** For a long entry or a large collection, the last transaction that has saved it. */
+  transaction = 0;
   /** A large body or a range of a string, which is not in the journal's buffer. */
   bytes: Uint8Array | undefined = undefined;
   /** The index of the saved range in its string. */
@@ -58,18 +85,33 @@ export class UndoJournal {
   private readonly saved: ByteWriter;
   private readonly images: Image[] = [];
   private count = 0;
+  /** The images, and their bytes, that committed transactions have left. */
+  private carriedCount = 0;
+  private carriedBytes = 0;
+  /** Counts the commits since the journal was empty. */
+  private transaction = 0;
+  /** Whether a long entry has been saved that is no large collection. */
+  private hasLongEntry = false;
   /** The images of long entries and large collections, by the hash of the key. After a collision, a key is saved again. */
   private readonly longImages = new Map<number, Image>();
   private readonly entry = new EntryView();
   private readonly header = new EntryHeader();
 
-  constructor(capacityBytes?: number) {
+  /** Without `records`, no views are carried. */
+  constructor(
+    capacityBytes?: number,
+    private readonly records?: TurnRecords,
+  ) {
     this.saved = new ByteWriter(capacityBytes);
   }
 
   /** The length of the copied entries. */
   get bytes(): number {
-    return this.saved.length;
+    return this.saved.length - this.carriedBytes;
+  }
+
+  get isCarrying(): boolean {
+    return this.carriedCount > 0;
   }
 
   /** Call this before the key's entry is stored, changed or removed. It moves no entry. `found` saves the lookup. */
@@ -84,7 +126,11 @@ export class UndoJournal {
   ): void {
     if (!this.isRecording) return;
     const { entry, saved, count } = this;
-    if (count > 0 && this.restores(this.images[count - 1], partition, database, key, keyOffset, keyLength)) return;
+    if (
+      count > this.carriedCount &&
+      this.restores(this.images[count - 1], partition, database, key, keyOffset, keyLength)
+    )
+      return;
     const ref = found ?? engine.find(partition, database, key, keyOffset, keyLength);
     if (ref === ABSENT) {
       this.noteKey(this.add('absent', partition, database, keyLength), saved.length, keyLength);
@@ -96,9 +142,16 @@ export class UndoJournal {
     const isLong = isRoot || bodyLength > SHORT_ENTRY_BYTES;
     const hash = isLong ? hashOf(engine, entry) : 0;
     const earlier = isLong ? this.longImages.get(hash) : undefined;
-    if (earlier !== undefined && this.restores(earlier, partition, database, key, keyOffset, keyLength)) return;
+    if (earlier !== undefined && this.restores(earlier, partition, database, key, keyOffset, keyLength)) {
+      if (earlier.transaction === this.transaction || this.carry(engine, ref, earlier)) return;
+    }
     const image = this.addEntry(engine, ref, this.add('entry', partition, database, bodyLength));
-    if (isLong) this.longImages.set(hash, image);
+    if (isLong) {
+      image.transaction = this.transaction;
+      image.recordsAt = this.records?.length ?? 0;
+      this.hasLongEntry ||= !isRoot;
+      this.longImages.set(hash, image);
+    }
     if (bodyLength >= BOUNDS.largeBytes && engine.share(ref)) {
       image.bytes = buffer.subarray(bodyOffset, bodyOffset + bodyLength);
       this.noteKey(image, saved.length, keyLength);
@@ -111,6 +164,7 @@ export class UndoJournal {
     image.frozen = engine.collections.freeze(entry);
     if (image.frozen !== undefined) return;
     this.count--;
+    this.longImages.delete(hash);
     throw new RangeError('no memory to save a collection before a transaction changes it');
   }
 
@@ -121,7 +175,8 @@ export class UndoJournal {
     engine.read(ref, entry);
     const { database, buffer, keyOffset, keyLength, valueOffset } = entry;
     const earlier = this.longImages.get(hashOf(engine, entry));
-    if (earlier !== undefined && this.restores(earlier, partition, database, buffer, keyOffset, keyLength)) return;
+    const isCurrent = earlier?.transaction === this.transaction;
+    if (isCurrent && this.restores(earlier, partition, database, buffer, keyOffset, keyLength)) return;
     const image = this.addEntry(engine, ref, this.add('range', partition, database, keyLength));
     saved.bytes(buffer, keyOffset, keyLength);
     image.start = start;
@@ -132,25 +187,51 @@ export class UndoJournal {
   undo(store: JournaledStore, nowMs: number): void {
     const { images } = this;
     try {
-      for (let i = this.count - 1; i >= 0; i--) this.restore(store, images[i], nowMs);
+      for (let i = this.count - 1; i >= this.carriedCount; i--) this.restore(store, images[i], nowMs);
     } finally {
       this.clear();
     }
   }
 
-  /** Keeps the changes. */
+  /** Keeps the changes, and carries the frozen views until {@link clear} or {@link undo}. */
+  commit(): void {
+    const { images } = this;
+    let count = this.longImages.size === 0 ? 0 : this.count;
+    while (count > 0 && images[count - 1].frozen === undefined) count--;
+    if (count === 0 || count > KEPT_IMAGES || this.hasLongEntry) return this.clear();
+    for (let i = this.carriedCount; i < this.count; i++) images[i].bytes = images[i].earlier = undefined;
+    const { offset, length } = images[count - 1];
+    this.count = this.carriedCount = count;
+    this.saved.length = this.carriedBytes = offset + length;
+    this.transaction++;
+  }
+
+  /** Keeps the changes, and releases all views. */
   clear(): void {
     const { images, count } = this;
     if (count === 0) return;
     for (let i = 0; i < count; i++) {
       const image = images[i];
       image.frozen?.release();
-      image.frozen = image.bytes = undefined;
+      image.frozen = image.bytes = image.earlier = undefined;
     }
     if (count > KEPT_IMAGES) images.length = KEPT_IMAGES;
-    this.count = 0;
+    this.count = this.carriedCount = this.carriedBytes = this.transaction = 0;
+    this.hasLongEntry = false;
     if (this.longImages.size > 0) this.longImages.clear();
     this.saved.reset();
+  }
+
+  /** Lets the current transaction use the view of an earlier one. Returns false if that is not possible. */
+  private carry(engine: StoreEngine, ref: EntryRef, earlier: Image): boolean {
+    const { records } = this;
+    if (earlier.frozen?.isReleased !== false || records?.areRepeatable() !== true) return false;
+    const image = this.addEntry(engine, ref, this.add('carried', earlier.partition, earlier.database, 0));
+    this.noteKey(image, earlier.keyOffset, earlier.keyLength);
+    image.earlier = earlier;
+    image.recordsAt = records.length;
+    earlier.transaction = this.transaction;
+    return true;
   }
 
   /** Whether the image restores this key, so that it also undoes a later change. */
@@ -200,12 +281,21 @@ export class UndoJournal {
       if (ref !== ABSENT) entries.remove(partition, ref, database, bytes, 0, length);
       return;
     }
-    const key =
-      kind === 'entry' ? this.restoreEntry(store, image, bytes, nowMs) : this.restoreRange(store, image, bytes, nowMs);
+    let key: Uint8Array;
+    if (kind === 'carried') key = this.restoreCarried(store, image, nowMs);
+    else if (kind === 'entry') key = this.restoreEntry(store, image, bytes, nowMs);
+    else key = this.restoreRange(store, image, bytes, nowMs);
     if (createdAtMs === 0 && modifiedAtMs === 0) return;
     const ref = engine.find(partition, database, key, 0, key.length);
     if (createdAtMs !== 0) engine.times.setCreated(partition, ref, createdAtMs);
     if (modifiedAtMs !== 0) engine.times.setModified(partition, ref, modifiedAtMs);
+  }
+
+  private restoreCarried(store: JournaledStore, { earlier, recordsAt: to }: Image, nowMs: number): Uint8Array {
+    const { partition, database, offset, length, recordsAt: from } = earlier as Image;
+    const key = this.restoreEntry(store, earlier as Image, this.saved.buffer.subarray(offset, offset + length), nowMs);
+    this.records?.repeat({ partition, database, key, from, to }, nowMs);
+    return key;
   }
 
   /** Returns the entry's key. */

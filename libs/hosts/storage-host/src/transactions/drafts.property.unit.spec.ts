@@ -5,7 +5,7 @@ import { explorationSize } from '../../../../../test/support/long-run.js';
 import { ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import { oneNode } from '../storage-bench.support.spec.js';
 import { storeOf } from '../types/collections.support.spec.js';
-import { ask, execute, item, run, stateOf } from './transaction-requests.support.spec.js';
+import { ask, execute, item, operation, run, stateOf, textOf } from './transaction-requests.support.spec.js';
 
 const FAR = '4000000000000';
 const key = fc.constantFrom('a', 'b', 'c');
@@ -91,5 +91,46 @@ it('undoes and repeats any changes exactly, on the primary and its replicas', ()
       expect(store.engine.collections).toMatchObject({ frozenCount: 0, usedBytes: 0 });
     }),
     { numRuns: explorationSize({ short: 25, long: 400 }) },
+  );
+});
+
+it('undoes a transaction exactly after others in the same turn have changed its large collections', () => {
+  const member = small.map((n) => members(n, 1)[0]);
+  const onLarge = fc.oneof(
+    member.map((value) => ['rpush', 'a', value]),
+    small.map((count) => ['lpop', 'a', `${count}`]),
+    fc.tuple(small, member).map(([score, value]) => ['zadd', 'b', `${score}`, value]),
+    member.map((value) => ['zrem', 'b', value]),
+    fc.tuple(small, member).map(([n, value]) => ['xadd', 'c', 'maxlen', `${40 + n}`, '9-*', 'f', value]),
+  );
+  const step = fc.record({
+    words: fc.array(fc.oneof({ weight: 5, arbitrary: onLarge }, command), { minLength: 1, maxLength: 4 }),
+    kind: fc.constantFrom('committed', 'committed', 'committed', 'undone', 'plain'),
+  });
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 2, maxLength: 12 }), (steps) => {
+      const [real, model] = [oneNode({}, 1), oneNode({}, 1)];
+      for (const { gateway } of [real, model]) {
+        const values = members(0, 120);
+        gateway.call(['rpush', 'a', ...values], ['zadd', 'b', ...values.flatMap((value) => ['1', value])]);
+        gateway.call(...values.map((value) => ['xadd', 'c', '9-*', 'f', value]));
+      }
+      const operations = steps.map(({ words, kind }) => {
+        const items = [...words, ...(kind === 'undone' ? [['dbsize']] : [])].map((each) => item(...each));
+        return kind === 'plain' ? words[0] : operation(0, execute(...items));
+      });
+      const shown = (reply: string, i: number) => (steps[i].kind === 'plain' ? reply : textOf(reply));
+      const expected = operations.map((each, i) =>
+        steps[i].kind === 'undone' ? 'spans' : shown(model.gateway.call(each)[0], i),
+      );
+      expect(real.gateway.call(...operations).map(shown)).toEqual(expected);
+      const store = storeOf(real.host);
+      expect(stateOf(store, true)).toEqual(stateOf(storeOf(model.host), true));
+      expect([real.host.statistics.internalErrors, store.engine.collections.frozenCount]).toEqual([0, 0]);
+      real.gateway.call({ command: ['flushall'], partition: 0 });
+      while (store.engine.hasReleased) store.engine.reclaim(100);
+      expect(store.engine.collections.usedBytes).toBe(0);
+    }),
+    { numRuns: explorationSize({ short: 12, long: 400 }) },
   );
 });

@@ -44,6 +44,7 @@ export interface NodeTransactionsParts {
 export class NodeTransactions {
   readonly watches: WatchedKeys;
   readonly admission: CallAdmission;
+  readonly workspace: Workspace;
   private readonly replies: TransactionReplies;
   private readonly steps: TransactionSteps;
   private readonly protocol: CommitProtocol;
@@ -53,6 +54,7 @@ export class NodeTransactions {
     const { ports, options, commands, events, stores } = parts;
     const { clock, logger } = ports;
     const workspace = new Workspace(parts);
+    this.workspace = workspace;
     const drafts = new DraftApplier(events, stores.pressured);
     this.replies = new TransactionReplies(parts);
     const shared = { ...parts, clock, logger, workspace, drafts, replies: this.replies };

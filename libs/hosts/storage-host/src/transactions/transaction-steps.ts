@@ -149,6 +149,7 @@ export class TransactionSteps {
     let bytes = 0;
     for (let i = 0; i < items.length; i++) bytes += estimatedBytes(items[i]);
     const hasCapacity = store.hasCapacityFor(bytes);
+    if (!hasCapacity) this.parts.workspace.endSeries();
     const hasMemory =
       hasCapacity ||
       !(items.some(({ kind }) => kind === 'script') || this.parts.items.needsMemory(items)) ||
@@ -201,7 +202,7 @@ export class TransactionSteps {
     if (refusal !== undefined) return refusal;
     const at = beginTransactionReply(reply);
     const { zeroCopyBytes } = reply;
-    workspace.begin(run.store, run.nowMs, !isBulk);
+    workspace.begin(run.store, run.nowMs, !isBulk, true);
     try {
       const interruption = runner.runAll(run, items);
       if (interruption !== undefined) return interruption;

@@ -99,6 +99,17 @@ describe('execute', () => {
     expect(stateOf(storeOf(host), true)).toEqual(before);
   });
 
+  it('freezes a large collection once for consecutive transactions, and still undoes only the last', () => {
+    const { gateway, host } = oneNode({}, 1);
+    gateway.call(['rpush', 'a', ...Array.from({ length: 500 }, (_, i) => `${i}`.padEnd(100, '.'))]);
+    const freeze = mock.method(storeOf(host).engine.collections, 'freeze');
+    const push = (value: string, ...more: TransactionItem[]) =>
+      operation(0, execute(item('rpush', 'a', value), ...more));
+    const replies = gateway.call(push('x'), push('y'), push('z', item('dbsize')));
+    expect([...replies.map(textOf), freeze.mock.callCount()]).toEqual([':501\r\n', ':502\r\n', 'spans', 1]);
+    expect(gateway.call(['lrange', 'a', '500', '-1'])).toEqual([`*2\r\n${bulk('x')}${bulk('y')}`]);
+  });
+
   it('changes nothing if it runs too long', () => {
     const { gateway, time } = oneNode(limits({ maxRunMs: 500 }), 1);
     const monotonicMs = time.monotonicMs.bind(time);

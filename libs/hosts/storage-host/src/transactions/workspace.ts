@@ -11,6 +11,7 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { ChangeMark, HeldNotification, UndoneChanges } from '../stores/draft-changes.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { UndoJournal } from '../stores/undo-journal.js';
+import { RepeatedChanges } from './repeated-changes.js';
 
 const JOURNAL_BYTES = 8 * 1024;
 const NO_NOTIFICATIONS: readonly HeldNotification[] = [];
@@ -21,9 +22,11 @@ export interface WorkspaceParts {
 }
 
 export class Workspace {
-  private readonly journal = new UndoJournal(JOURNAL_BYTES);
+  private readonly journal: UndoJournal;
+  private readonly series: RepeatedChanges;
   private readonly reader = new EventReader();
   private store: StoreShards | undefined;
+  private isSerial = false;
   private nowMs = 0;
   private limitBytes = 0;
   private eventsAt = 0;
@@ -34,7 +37,10 @@ export class Workspace {
   /** Records of changes that the journal does not cover. They stay in the batch when the rest is undone. */
   private permanent: Uint8Array[] = [];
 
-  constructor(private readonly parts: WorkspaceParts) {}
+  constructor(private readonly parts: WorkspaceParts) {
+    this.series = new RepeatedChanges(parts.events, parts.stores.pressured);
+    this.journal = new UndoJournal(JOURNAL_BYTES, this.series);
+  }
 
   get isOpen(): boolean {
     return this.store !== undefined;
@@ -59,9 +65,25 @@ export class Workspace {
     return this.journal.bytes;
   }
 
-  begin(store: StoreShards, nowMs: number, isReversible: boolean): void {
+  /** Whether views of large collections are kept for further transactions. */
+  get isCarrying(): boolean {
+    return this.journal.isCarrying;
+  }
+
+  /** Releases those views. Call this at the end of the turn, and before memory may be needed. */
+  endSeries(): void {
+    this.journal.clear();
+    this.series.end();
+  }
+
+  /** With `isSerial`, every change has a record, so the transaction may share views with its neighbours. */
+  begin(store: StoreShards, nowMs: number, isReversible: boolean, isSerial = false): void {
     assert(this.store === undefined, 'transactions do not nest');
     const { events, stores } = this.parts;
+    const { journal, series } = this;
+    this.isSerial = isSerial && isReversible && store.tier === undefined;
+    if (journal.isCarrying && !(this.isSerial && series.continuesWith(store))) journal.clear();
+    if (!journal.isCarrying) series.begin(store);
     stores.keyspaceEvents?.hold();
     this.store = store;
     this.nowMs = nowMs;
@@ -93,7 +115,8 @@ export class Workspace {
   keep(earlier = NO_NOTIFICATIONS): void {
     const { events, stores } = this.parts;
     joinRecords(events, this.eventsAt);
-    this.journal.clear();
+    if (this.isSerial) this.journal.commit();
+    else this.journal.clear();
     const held = stores.keyspaceEvents?.takeHeld() ?? NO_NOTIFICATIONS;
     stores.keyspaceEvents?.publish(earlier);
     stores.keyspaceEvents?.publish(held);
