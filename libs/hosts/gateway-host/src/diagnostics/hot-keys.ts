@@ -78,18 +78,23 @@ export class HotKeys {
     const count = hasNoKeys || session.isObserver ? 0 : this.findKeys(command, request);
     this.addKeys(session, count, this.distance, (nth) => argumentBytes(request, this.keys[nth]));
     this.commands += this.distance;
-    if (++this.samples % SAMPLES_PER_STEP === 0) this.distance *= 2;
+    this.countSample();
     this.restartCountdown();
   }
 
   /** A script is sampled with all its commands. Returns their weight, or 0 if this script is no sample. */
   drawScript(): number {
-    return this.draw(this.distance) === 0 ? this.distance : 0;
+    const { distance } = this;
+    if (this.draw(distance) !== 0) return 0;
+    this.countSample();
+    return distance;
   }
 
   sampleFromScript(storeId: number, { database, keys }: CallReport, weight: number): void {
     this.addKeys({ storeId, database }, keys.length, weight, (nth) => keys[nth]);
     this.commands += weight;
+    // The commands of scripts that were drawn before the distance grew must not make it grow again.
+    if (weight === this.distance) this.countSample();
   }
 
   tick(nowMs: number): void {
@@ -111,6 +116,10 @@ export class HotKeys {
 
   reset(): void {
     this.queries.reset([], () => undefined);
+  }
+
+  private countSample(): void {
+    if (++this.samples % SAMPLES_PER_STEP === 0) this.distance *= 2;
   }
 
   private addKeys(

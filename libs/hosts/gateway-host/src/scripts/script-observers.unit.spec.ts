@@ -1,5 +1,7 @@
 /** What a script sees of the server, and what MONITOR and HOTKEYS see of a script. */
+import { mock } from 'node:test';
 import { ALL_COMMANDS } from '#libs/commands';
+import { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import { parsed } from '../diagnostics.support.spec.js';
 import { bulk, clientOf, deployment, MODES } from './script-rig.support.spec.js';
 
@@ -94,7 +96,11 @@ describe.each(MODES)('a script (%s)', (mode) => {
       '1',
       'k',
     ]);
+    const reported = mock.method(GatewayDiagnostics.prototype, 'observeScriptCall');
     client.call(...calls);
+    reported.mock.restore();
+    // A burst after idle time is thinned out within its first second.
+    expect(reported.mock.callCount()).toBeLessThan(1500);
     cluster.advance(1000);
     const [flat] = parsed(client.call('HOTKEYS'));
     expect(Math.abs(flat[flat.indexOf('requests') + 1] - 2000)).toBeLessThan(300);
