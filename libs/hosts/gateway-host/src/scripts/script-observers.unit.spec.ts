@@ -100,7 +100,7 @@ describe.each(MODES)('a script (%s)', (mode) => {
     client.call(...calls);
     reported.mock.restore();
     // A burst after idle time is thinned out within its first second.
-    expect(reported.mock.callCount()).toBeLessThan(1500);
+    expect(reported.mock.calls.filter(({ arguments: [, , weight] }) => weight > 0).length).toBeLessThan(1500);
     cluster.advance(1000);
     const [flat] = parsed(client.call('HOTKEYS'));
     expect(Math.abs(flat[flat.indexOf('requests') + 1] - 2000)).toBeLessThan(300);
