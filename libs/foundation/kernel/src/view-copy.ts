@@ -30,7 +30,7 @@ export function registerInput(bytes: Uint8Array, view: DataView): void {
 
 /** Returns undefined unless the buffer has been registered. */
 export function registeredView(bytes: Uint8Array): DataView | undefined {
-  return views.get(bytes);
+  return bytes === input.bytes ? input.view : views.get(bytes);
 }
 
 /** The registered source of the last copy. Consecutive copies often have the same one. */

@@ -7,6 +7,11 @@ export function formatScore(value: number): string {
   if (!Number.isFinite(value)) return value > 0 ? 'inf' : '-inf';
   if (Number.isInteger(value) && Math.abs(value) <= MAX_PLAIN_INTEGER) return BigInt(value).toString();
   const magnitude = Math.abs(value);
+  if (magnitude >= 0.001 && magnitude < 2 ** 53) {
+    // JavaScript prints the same text for the usual fractions.
+    const text = String(value);
+    if (magnitude < 10_000 || text.length - text.indexOf('.') <= 7) return text;
+  }
   const scientific = magnitude.toExponential();
   const [mantissa, exponentText] = scientific.split('e');
   const digits = mantissa.replace('.', '');

@@ -202,12 +202,13 @@ export class ReplyWriter extends ByteWriter {
 
   /** Writes a score of a sorted set. An integer, the usual case, is written without creating a string. */
   score(value: number): void {
-    if (value >>> 0 !== value) return this.double(formatScore(value));
+    if (value >>> 0 !== value || value >= BILLION) return this.longScore(value);
     this.reserve(2 * HEADER_BYTES);
     if (this.version === 3) return this.header(COMMA, value);
     const digits = digitCount(value);
-    this.header(DOLLAR, digits);
-    this.digits(this.length, value, digits);
+    const { view, length: at } = this;
+    view.setInt32(at, DOLLAR | ((ZERO + digits) << 8) | (LINE_END << 16), true);
+    this.digits(at + 4, value, digits);
   }
 
   boolean(value: boolean): void {
@@ -243,6 +244,19 @@ export class ReplyWriter extends ByteWriter {
     this.length = at;
   }
 
+  /** Times in milliseconds are common scores, so they too are written without creating a string. */
+  private longScore(value: number): void {
+    if (value < BILLION || !Number.isSafeInteger(value)) return this.double(formatScore(value));
+    const high = Math.floor(value / BILLION);
+    const highDigits = digitCount(high);
+    this.reserve(3 * HEADER_BYTES);
+    if (this.version === 3) this.buffer[this.length++] = COMMA;
+    else this.header(DOLLAR, highDigits + BILLION_DIGITS);
+    const at = this.length;
+    this.digits(at, high, highDigits);
+    this.digits(at + highDigits, value - high * BILLION, BILLION_DIGITS);
+  }
+
   private adoptSource(buffer: Uint8Array): boolean {
     const view = registeredView(buffer);
     if (view === undefined) return false;
@@ -264,16 +278,18 @@ export class ReplyWriter extends ByteWriter {
 
   /** Writes a decimal of `count` digits and CRLF at `at`, and ends the output there. */
   private digits(at: number, value: number, count: number): void {
-    const { buffer } = this;
+    const { view } = this;
     let rest = value >>> 0;
-    for (let i = at + count - 1; i > at; i--) {
-      const next = (rest / 10) >>> 0;
-      buffer[i] = ZERO + (rest - next * 10);
+    let end = at + count;
+    view.setUint16(end, LINE_END, true);
+    for (; end > at + 1; end -= 2) {
+      const next = (rest / 100) >>> 0;
+      const pair = rest - next * 100;
+      const tens = (pair * 103) >> 10;
+      view.setUint16(end - 2, (ZERO + tens) | ((ZERO + pair - 10 * tens) << 8), true);
       rest = next;
     }
-    buffer[at] = ZERO + rest;
-    buffer[at + count] = CR;
-    buffer[at + count + 1] = LF;
+    if (end > at) view.setUint8(at, ZERO + rest);
     this.length = at + count + 2;
   }
 }

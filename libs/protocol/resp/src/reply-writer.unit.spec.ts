@@ -34,15 +34,39 @@ describe('ReplyWriter', () => {
     }
   });
 
-  it.each([0, -0, 9, 10, 999, 1000, 2 ** 31, 2 ** 32 - 1, 2 ** 32, -1, 0.5, Infinity])(
-    'writes the score %p',
-    (score) => {
-      const text = formatScore(score);
-      const reply = new ReplyWriter();
-      reply.score(score);
-      reply.version = 3;
-      reply.score(score);
-      expect(textOf(reply)).toBe(`$${text.length}\r\n${text}\r\n,${text}\r\n`);
-    },
-  );
+  it.each([
+    [0.001, '0.001'],
+    [0.00012345, '1.2345e-4'],
+    [-9999.1234567, '-9999.1234567'],
+    [10_000.123456, '10000.123456'],
+    [10_000.1234567, '1.00001234567e+4'],
+  ])('formats the fraction %p as %s', (score, text) => expect(formatScore(score)).toBe(text));
+
+  it.each([
+    0,
+    -0,
+    9,
+    10,
+    999,
+    1000,
+    2 ** 31,
+    2 ** 32 - 1,
+    2 ** 32,
+    -1,
+    0.5,
+    Infinity,
+    999_999_999,
+    1e9,
+    1_700_000_000_007,
+    2 ** 53 - 1,
+    2 ** 53,
+    1e9 + 0.5,
+  ])('writes the score %p', (score) => {
+    const text = formatScore(score);
+    const reply = new ReplyWriter();
+    reply.score(score);
+    reply.version = 3;
+    reply.score(score);
+    expect(textOf(reply)).toBe(`$${text.length}\r\n${text}\r\n,${text}\r\n`);
+  });
 });

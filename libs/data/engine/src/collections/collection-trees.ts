@@ -25,8 +25,6 @@ import { ABOVE_ALL_KEYS, TreePath } from './tree-path.js';
 import { TreeRemover } from './tree-remover.js';
 import { TreeWriter } from './tree-writer.js';
 
-/** A head is a signed number, which V8 does not box. Flipping this bit gives it the order of the unsigned hash. */
-const SIGN_BIT = 1 << 31;
 const NO_BYTES = new Uint8Array(0);
 
 export class CollectionTrees {
@@ -90,7 +88,7 @@ export class CollectionTrees {
   find(key: Uint8Array, offset: number, length: number): boolean {
     const { root, path } = this;
     path.root = root.tree;
-    path.head = root.type === VALUE_TYPE.STREAM ? 0 : this.hasher.hash(0, key, offset, length) ^ SIGN_BIT;
+    path.head = root.type === VALUE_TYPE.STREAM ? 0 : this.hasher.hash(0, key, offset, length) >>> 0;
     return path.toKey(key, offset, length);
   }
 
@@ -98,14 +96,14 @@ export class CollectionTrees {
   findHash(hash: number): boolean {
     const { path } = this;
     path.root = this.root.tree;
-    path.head = hash ^ SIGN_BIT;
+    path.head = hash;
     path.toKey(NO_BYTES, 0, 0);
     return path.settle();
   }
 
   /** Returns the hash of the key at the path's position, below 2^32. */
   hashAtPath(): number {
-    return (this.path.leaf.headOf(this.path.slot) ^ SIGN_BIT) >>> 0;
+    return this.path.leaf.headOf(this.path.slot);
   }
 
   /** Moves to an element by rank: by score in a sorted set, by position in a list, and by hash otherwise. */
@@ -147,8 +145,7 @@ export class CollectionTrees {
     const { root, path, remover } = this;
     if (!this.find(key, offset, length)) return false;
     if (root.type === VALUE_TYPE.ZSET) {
-      path.fill(this.view);
-      this.removeScore(this.view);
+      this.removeScore(key, offset, length);
     } else if (root.scores !== 0) {
       this.expiries.finish(root, key, offset, length, this.expiryOf(key, offset, length), 0);
     }
@@ -233,12 +230,12 @@ export class CollectionTrees {
   }
 
   private putMember(element: ElementView): Change {
-    const { path, view: old } = this;
-    if (!this.find(element.keyBuffer, element.keyOffset, element.keyLength)) return this.addMember(element);
-    path.fill(old);
-    if (old.score === element.score) return CHANGE.NONE;
+    const { keyBuffer, keyOffset, keyLength } = element;
+    if (!this.find(keyBuffer, keyOffset, keyLength)) return this.addMember(element);
+    const { path } = this;
+    if (path.leaf.score === element.score) return CHANGE.NONE;
     if (!this.addScore(element)) return CHANGE.REFUSED;
-    this.removeScore(old);
+    this.removeScore(keyBuffer, keyOffset, keyLength);
     assert(this.writer.replace(path, element), 'a score takes the place of a score');
     return CHANGE.REPLACED;
   }
@@ -257,23 +254,21 @@ export class CollectionTrees {
   private addScore(element: ElementView): boolean {
     const { root, scorePath } = this;
     assert(!Number.isNaN(element.score), 'a score must be a number');
-    this.findScore(element);
+    scorePath.root = root.scores;
+    scorePath.head = element.score + 0;
+    scorePath.toKey(element.keyBuffer, element.keyOffset, element.keyLength);
     if (!this.writer.insert(scorePath, SHAPE.SCORES, element)) return false;
     root.scores = scorePath.root;
     return true;
   }
 
-  private removeScore(element: ElementView): void {
+  /** Removes the member that {@link find} has found from the tree of scores. */
+  private removeScore(member: Uint8Array, offset: number, length: number): void {
     const { root, scorePath } = this;
-    assert(this.findScore(element), 'a member is in both trees');
+    scorePath.root = root.scores;
+    scorePath.head = this.path.leaf.score;
+    assert(scorePath.toKey(member, offset, length), 'a member is in both trees');
     this.remover.remove(scorePath);
     root.scores = scorePath.root;
-  }
-
-  private findScore({ score, keyBuffer, keyOffset, keyLength }: ElementView): boolean {
-    const { scorePath } = this;
-    scorePath.root = this.root.scores;
-    scorePath.head = score + 0;
-    return scorePath.toKey(keyBuffer, keyOffset, keyLength);
   }
 }

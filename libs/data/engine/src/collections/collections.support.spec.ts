@@ -1,5 +1,5 @@
 // Shared helpers for the collection specs: a slot without an engine, a store's memory, and a check of whole trees.
-import { latin1Bytes, latin1Text, compareBytes } from '#libs/foundation/kernel';
+import { latin1Bytes, latin1Text, compareBytes, registerView } from '#libs/foundation/kernel';
 import { Arena, MIN_SEGMENT_BYTES } from '../memory/arena.js';
 import { MemoryBudget } from '../memory/memory-budget.js';
 import { VALUE_TYPE, type ValueType } from '../records/record.js';
@@ -158,6 +158,8 @@ function holesOf({ view, at, end }: TreeNode): number[][] {
 export function elementOf(key: string, value = '', score = 0): ElementView {
   const element = new ElementView();
   element.keyBuffer = latin1Bytes(`..${key}.`);
+  // Trees compare and copy a key by words only if its buffer is registered.
+  if (key.length % 2 === 0) registerView(element.keyBuffer);
   element.keyOffset = 2;
   element.keyLength = key.length;
   element.valueBuffer = latin1Bytes(`.${value}..`);

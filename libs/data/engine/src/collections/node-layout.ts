@@ -11,9 +11,9 @@
  * | ------- | ------------------------------------------ | ------------------------------------------------ |
  * | LIST    | offset u16                                 | valueLength varint, value                        |
  * | PAIRS   | offset u16                                 | keyLength varint, valueLength varint, key, value |
- * | KEYS    | offset u16, hash i32                       | keyLength varint, key                            |
- * | FIELDS  | offset u16, hash i32                       | keyLength varint, valueLength varint, key, value |
- * | MEMBERS | offset u16, hash i32                       | keyLength varint, key, score f64                 |
+ * | KEYS    | offset u16, hash u32                       | keyLength varint, key                            |
+ * | FIELDS  | offset u16, hash u32                       | keyLength varint, valueLength varint, key, value |
+ * | MEMBERS | offset u16, hash u32                       | keyLength varint, key, score f64                 |
  * | SCORES  | offset u16, score f64                      | keyLength varint, key                            |
  * | INNER   | offset u16, head f64, child u32, below u32 | keyLength varint, key                            |
  *

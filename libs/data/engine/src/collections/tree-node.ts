@@ -24,6 +24,7 @@ import {
   valueBytesIn,
 } from './node-layout.js';
 import { SCORE_BYTES } from './score-bytes.js';
+import { copyShort } from './word-access.js';
 
 /** A scratch node holds two whole nodes, or one node and the longest cell. */
 export const SCRATCH_BYTES = 2 * COLLECTION_BOUNDS.nodeBytes;
@@ -31,7 +32,7 @@ const HOLE_HEADER_BYTES = 4;
 /** An insertion looks at no more holes than this. */
 const MAX_HOLES_TRIED = 4;
 /** Above this, the platform moves bytes faster than a loop. */
-const LOOP_MOVE_BYTES = 256;
+const LOOP_MOVE_BYTES = 128;
 
 /** The part of the arena that turns addresses into memory. */
 interface Segments {
@@ -139,12 +140,12 @@ export class TreeNode {
   headOf(slot: number): number {
     if (this.slotBytes === PLAIN_SLOT_BYTES) return 0;
     const at = this.slotAt(slot) + HEAD_AT;
-    return this.slotBytes === INTEGER_SLOT_BYTES ? this.view.getInt32(at, true) : this.view.getFloat64(at, true);
+    return this.slotBytes === INTEGER_SLOT_BYTES ? this.view.getUint32(at, true) : this.view.getFloat64(at, true);
   }
 
   setHead(slot: number, head: number): void {
     const at = this.slotAt(slot) + HEAD_AT;
-    if (this.slotBytes === INTEGER_SLOT_BYTES) this.view.setInt32(at, head, true);
+    if (this.slotBytes === INTEGER_SLOT_BYTES) this.view.setUint32(at, head, true);
     else if (this.slotBytes !== PLAIN_SLOT_BYTES) this.view.setFloat64(at, head, true);
   }
 
@@ -163,6 +164,11 @@ export class TreeNode {
 
   setBelow(slot: number, below: number): void {
     this.view.setUint32(this.at + HEADER_BYTES + BELOW_AT + INNER_SLOT_BYTES * slot, below, true);
+  }
+
+  /** The score in the cell of the last {@link read}, in a node of members. */
+  get score(): number {
+    return this.view.getFloat64(this.valueAt, true);
   }
 
   /** Returns the address that a cell holds in place of a long key or value. */
@@ -319,14 +325,3 @@ export class TreeNode {
 }
 
 const compacted = TreeNode.scratch();
-
-/** Copies between ranges that do not overlap. The last step may repeat some bytes. */
-function copyShort(source: DataView, from: number, target: DataView, to: number, length: number): void {
-  if (length < 8) {
-    for (let i = 0; i < length; i++) target.setUint8(to + i, source.getUint8(from + i));
-    return;
-  }
-  const last = length - 8;
-  for (let i = 0; i < last; i += 8) target.setBigInt64(to + i, source.getBigInt64(from + i, true), true);
-  target.setBigInt64(to + last, source.getBigInt64(from + last, true), true);
-}

@@ -5,6 +5,7 @@ import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import type { ElementView } from './element-view.js';
 import {
   BELOW_AT,
+  CHILD_AT,
   COUNT_AT,
   HEAD_AT,
   HEADER_BYTES,
@@ -17,12 +18,15 @@ import {
 } from './node-layout.js';
 import type { TreeMemory } from './tree-memory.js';
 import type { TreeNode } from './tree-node.js';
+import { WordAccess } from './word-access.js';
 
 const UNKNOWN_TOTAL: number = -1;
 /** As a key's length, it stands for a key that is greater than all others with the same head. */
 export const ABOVE_ALL_KEYS = -1;
 /** After this many steps from its estimate, a search bisects. That bounds the cost of unevenly distributed heads. */
 const MAX_STEPS = 16;
+/** Among equal heads, a search tries this many slots in order before it bisects. */
+const FIRST_PROBES = 2;
 
 export class TreePath {
   /** The tree's root, or 0 if it is empty. Changes to the tree store the new root here. */
@@ -37,6 +41,11 @@ export class TreePath {
   readonly leaf: TreeNode;
   slot = 0;
 
+  /** During a search, the heads at about the first and the last slot of the node, and whether that node is the last of its level. */
+  private lowHead = 0;
+  private highHead = 0;
+  private isRightmost = false;
+  private readonly words = new WordAccess();
   private readonly other: TreeNode;
   private readonly views: readonly DataView[];
   private readonly unitShift: number;
@@ -49,69 +58,58 @@ export class TreePath {
   }
 
   /**
-   * Moves to the element with {@link head} and this key, or to its insertion point. Returns whether it exists.
-   *
-   * While no greater element is known, the search tries a node's last slot, and then likewise its first. The ends of a
-   * tree therefore cost one comparison per level. Otherwise it interpolates between the nearest heads seen so far
-   * (Perl, Itai and Avni, "Interpolation Search", CACM 1978), and steps through the neighbouring slots from there.
+   * Moves to the element with {@link head} and this key, or to its insertion point. Returns whether it exists, in which
+   * case the leaf has read its cell.
    */
   toKey(key: Uint8Array, offset: number, length: number): boolean {
-    const { leaf: node, nodes, slots, head } = this;
+    const { leaf, nodes, slots, views, unitShift, unitMask } = this;
     let address = this.root;
     this.depth = 0;
     if (address === 0) return false;
-    let hasLow = false;
-    let hasHigh = false;
-    let lowHead = head;
-    let highHead = head;
+    this.isRightmost = true;
+    let isBounded = false;
     let below = 0;
-    for (let level = 0; ; level++) {
-      const { view, at, slotBytes } = node.open(address);
-      const isInner = slotBytes === INNER_SLOT_BYTES;
+    let level = 0;
+    for (; ; level++) {
+      const view = views[address >>> unitShift];
+      const at = (address & unitMask) * UNIT_BYTES;
       nodes[level] = address;
-      let low = isInner ? 1 : 0;
-      // The parent knows a leaf's count, so the reads of the header and the slots can miss the cache together.
-      let high = isInner || level === 0 ? view.getUint16(at + COUNT_AT, true) : below;
-      let isFound = false;
-      for (let slot = 0, steps = 0; low < high;) {
-        if (!hasHigh) slot = high - 1;
-        else if (!hasLow) slot = low;
-        else if (steps++ === 0) {
-          const share = (head - lowHead) / (highHead - lowHead);
-          if (share > 0 && share < 1) slot = low + ((share * (high - low)) | 0);
-          else {
-            slot = (low + high) >> 1;
-            steps = MAX_STEPS;
-          }
-        } else if (steps > MAX_STEPS) slot = (low + high) >> 1;
-        const headAt = at + HEADER_BYTES + HEAD_AT + slotBytes * slot;
-        let other = head;
-        if (slotBytes === INTEGER_SLOT_BYTES) other = view.getInt32(headAt, true);
-        else if (slotBytes !== PLAIN_SLOT_BYTES) other = view.getFloat64(headAt, true);
-        const order = other < head ? -1 : other > head ? 1 : this.compareKey(slot, key, offset, length);
-        if (order > 0) {
-          high = slot--;
-          highHead = other;
-          hasHigh = true;
-        } else if (order < 0 || isInner) {
-          low = ++slot;
-          lowHead = other;
-          hasLow = true;
-        } else {
-          low = slot;
-          isFound = true;
-          break;
-        }
+      const header = view.getInt32(at, true);
+      if ((header & 0xff) !== SHAPE.INNER) break;
+      const count = header >>> 16;
+      const headsAt = at + HEADER_BYTES + HEAD_AT;
+      const isFirst: boolean =
+        count === 1 || (!isBounded && view.getFloat64(headsAt + INNER_SLOT_BYTES, true) >= this.head);
+      let slot: number = isFirst ? 1 : this.findHead(view, headsAt, INNER_SLOT_BYTES, 1, count, isBounded);
+      if (slot < count && view.getFloat64(headsAt + INNER_SLOT_BYTES * slot, true) === this.head) {
+        leaf.open(address);
+        const found = this.findKey(slot, count, key, offset, length);
+        slot = found < 0 ? ~found : found + 1;
       }
-      if (!isInner) {
-        this.depth = level + 1;
-        this.slot = low;
-        return isFound;
+      const slotAt = at + HEADER_BYTES + INNER_SLOT_BYTES * --slot;
+      slots[level] = slot;
+      isBounded = slot > 0 && slot + 1 < count;
+      if (isBounded) {
+        this.lowHead = view.getFloat64(slotAt + HEAD_AT, true);
+        this.highHead = view.getFloat64(slotAt + HEAD_AT + INNER_SLOT_BYTES, true);
       }
-      slots[level] = low - 1;
-      address = node.childOf(low - 1);
-      below = node.belowOf(low - 1) | 0;
+      if (slot + 1 < count) this.isRightmost = false;
+      address = view.getInt32(slotAt + CHILD_AT, true);
+      below = view.getInt32(slotAt + BELOW_AT, true);
     }
+    const { view, at, slotBytes } = leaf.open(address);
+    // The parent knows a leaf's count, so the reads of the header and the slots can miss the cache together.
+    const count = level === 0 ? leaf.count : below;
+    this.depth = level + 1;
+    let slot = 0;
+    if (slotBytes !== PLAIN_SLOT_BYTES) {
+      slot = this.findHead(view, at + HEADER_BYTES + HEAD_AT, slotBytes, 0, count, isBounded);
+      this.slot = slot;
+      if (slot === count || leaf.headOf(slot) !== this.head) return false;
+    }
+    const found = this.findKey(slot, count, key, offset, length);
+    this.slot = found < 0 ? ~found : found;
+    return found >= 0;
   }
 
   /**
@@ -208,6 +206,7 @@ export class TreePath {
   /** Fills the view with the element at the position. The score is 0 in a shape without one. */
   fill(view: ElementView): void {
     const { leaf, slot } = this;
+    if (leaf.shape === SHAPE.SCORES && this.fillShortMember(view)) return;
     leaf.read(slot);
     const { bytes, shape, keyLength, valueLength } = leaf;
     view.keyBuffer = bytes;
@@ -217,8 +216,23 @@ export class TreePath {
     view.valueOffset = leaf.valueAt;
     view.valueLength = valueLength;
     if (shape === SHAPE.SCORES) view.score = leaf.view.getFloat64(leaf.slotAt(slot) + HEAD_AT, true);
-    else view.score = shape === SHAPE.MEMBERS ? leaf.view.getFloat64(leaf.valueAt, true) : 0;
+    else view.score = shape === SHAPE.MEMBERS ? leaf.score : 0;
     if (isKeyOutside(keyLength) || isValueOutside(valueLength)) this.fillOutside(view);
+  }
+
+  /** The common case of a sorted set's range. Returns false if the member's length takes more than one byte. */
+  private fillShortMember(element: ElementView): boolean {
+    const { bytes, view, at, end, slotBytes } = this.leaf;
+    const slotAt = at + HEADER_BYTES + slotBytes * this.slot;
+    const cellAt = end - view.getUint16(slotAt, true);
+    const keyLength = view.getUint8(cellAt);
+    if (element.keyBuffer !== bytes) element.keyBuffer = bytes;
+    element.keyOffset = cellAt + 1;
+    element.keyLength = keyLength;
+    element.valueOffset = 0;
+    element.valueLength = 0;
+    element.score = view.getFloat64(slotAt + HEAD_AT, true);
+    return keyLength < 0x80;
   }
 
   private fillOutside(view: ElementView): void {
@@ -298,13 +312,70 @@ export class TreePath {
     return true;
   }
 
-  /** Compares the key of a slot of the open node with another key. */
-  private compareKey(slot: number, key: Uint8Array, offset: number, length: number): number {
-    const { leaf: node, memory } = this;
-    if (length === ABOVE_ALL_KEYS) return -1;
-    node.read(slot);
-    if (!isKeyOutside(node.keyLength)) return compareBytes(node.bytes, node.keyAt, node.keyLength, key, offset, length);
-    const block = node.blockAt(node.keyAt);
-    return compareBytes(memory.bytesOf(block), memory.offsetOf(block), node.keyLength, key, offset, length);
+  /**
+   * Returns the first slot from `from` up to `to` whose head is at least {@link head}, or `to`. It estimates the slot
+   * by interpolation (Perl, Itai and Avni, "Interpolation Search", CACM 1978), and steps through the neighbours from
+   * there. Without `isBounded`, it interpolates between the node's own heads, so the ends of a tree are found at once.
+   */
+  private findHead(
+    view: DataView,
+    headsAt: number,
+    stride: number,
+    from: number,
+    to: number,
+    isBounded: boolean,
+  ): number {
+    const { head } = this;
+    const lowHead = isBounded ? this.lowHead : headAt(view, headsAt, stride, from);
+    const highHead = isBounded ? this.highHead : headAt(view, headsAt, stride, to - 1);
+    const share = (head - lowHead) / (highHead - lowHead);
+    let slot = share > 0 ? (share < 1 ? from + ((share * (to - from)) | 0) : to - 1) : from;
+    let low = from;
+    let high = to;
+    if (headAt(view, headsAt, stride, slot) < head) {
+      low = Math.min(slot + MAX_STEPS, to);
+      while (++slot < low) if (headAt(view, headsAt, stride, slot) >= head) return slot;
+    } else {
+      high = Math.max(slot - MAX_STEPS, from);
+      while (--slot >= high) if (headAt(view, headsAt, stride, slot) < head) return slot + 1;
+    }
+    while (low < high) {
+      slot = (low + high) >> 1;
+      if (headAt(view, headsAt, stride, slot) < head) low = slot + 1;
+      else high = slot;
+    }
+    return low;
   }
+
+  /**
+   * Returns the key's slot in the open node or, if it is not there, the complement of the slot of the next greater
+   * element. The slot `from` is the first with {@link head}. Few slots usually have the same head, so the search tries
+   * the first ones before it bisects. Before that, it tries the end of the tree, where streams grow.
+   */
+  private findKey(from: number, to: number, key: Uint8Array, offset: number, length: number): number {
+    const { leaf: node, memory, head } = this;
+    let low = from;
+    let high = to;
+    for (let probes = this.isRightmost ? -1 : 0; low < high; probes++) {
+      const slot = probes < 0 ? high - 1 : probes < FIRST_PROBES ? low : (low + high) >> 1;
+      let order = 1;
+      if (node.headOf(slot) === head) {
+        node.read(slot);
+        const { keyAt, keyLength } = node;
+        if (length === ABOVE_ALL_KEYS) order = -1;
+        else if (isKeyOutside(keyLength)) {
+          order = compareBytes(memory.keyBufferOf(node), memory.keyOffsetOf(node), keyLength, key, offset, length);
+        } else order = this.words.compare(node.bytes, node.view, keyAt, keyLength, key, offset, length);
+      }
+      if (order === 0) return slot;
+      if (order < 0) low = slot + 1;
+      else high = slot;
+    }
+    return ~low;
+  }
+}
+
+function headAt(view: DataView, headsAt: number, stride: number, slot: number): number {
+  const at = headsAt + stride * slot;
+  return stride === INTEGER_SLOT_BYTES ? view.getUint32(at, true) : view.getFloat64(at, true);
 }

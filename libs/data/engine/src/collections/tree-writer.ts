@@ -25,6 +25,7 @@ import {
 import type { TreeMemory } from './tree-memory.js';
 import { SCRATCH_BYTES, TreeNode } from './tree-node.js';
 import type { TreePath } from './tree-path.js';
+import { WordAccess } from './word-access.js';
 
 const { nodeBytes, maxDepth, inlineKeyBytes } = COLLECTION_BOUNDS;
 const SEPARATOR_BYTES = blockBytesFor(HEADER_BYTES + INNER_SLOT_BYTES + cellLengthOf(SHAPE.INNER, inlineKeyBytes, 0));
@@ -42,6 +43,7 @@ export class TreeWriter {
   /** The left half of the last split. */
   private leftChild = 0;
   private leftBelow = 0;
+  private readonly words = new WordAccess();
   private readonly parent: TreeNode;
   private readonly left: TreeNode;
   private readonly right: TreeNode;
@@ -80,7 +82,7 @@ export class TreeWriter {
     leaf.read(path.slot);
     if (leaf.shape === SHAPE.MEMBERS) leaf.view.setFloat64(leaf.valueAt, element.score + 0, true);
     else if (leaf.valueLength === valueLength && !isValueOutside(valueLength)) {
-      copyWords(element.valueBuffer, element.valueOffset, leaf.bytes, leaf.view, leaf.valueAt, valueLength);
+      this.words.copy(element.valueBuffer, element.valueOffset, leaf.bytes, leaf.view, leaf.valueAt, valueLength);
     } else {
       if (isKeyOutside(leaf.keyLength)) this.memory.supersede(leaf.blockAt(leaf.keyAt), leaf.keyLength);
       if (isValueOutside(leaf.valueLength)) this.memory.supersede(leaf.blockAt(leaf.valueAt), leaf.valueLength);
@@ -120,13 +122,13 @@ export class TreeWriter {
     if ((shape & HAS_VALUE) !== 0) at = writeVarint(bytes, at, valueLength);
     if ((shape & HAS_KEY) !== 0) {
       if (isKeyOutside(keyLength)) view.setInt32(at, this.keyBlock, true);
-      else copyWords(element.keyBuffer, element.keyOffset, bytes, view, at, keyLength);
+      else this.words.copy(element.keyBuffer, element.keyOffset, bytes, view, at, keyLength);
       at += keyBytesIn(keyLength);
     }
     if ((shape & HAS_SCORE) !== 0) view.setFloat64(at, element.score + 0, true);
     if ((shape & HAS_VALUE) === 0) return;
     if (isValueOutside(valueLength)) view.setInt32(at, this.valueBlock, true);
-    else copyWords(element.valueBuffer, element.valueOffset, bytes, view, at, valueLength);
+    else this.words.copy(element.valueBuffer, element.valueOffset, bytes, view, at, valueLength);
   }
 
   /** Creates the first leaf. */
