@@ -4,12 +4,15 @@ import type { CompiledCode } from './lua-interpreter.js';
 export class CompiledCache {
   private readonly entries = new Map<string, CompiledCode>();
   private newest: CompiledCode | undefined = undefined;
+  /** The very string with which the newest code was last asked for, because comparing two copies is slow. */
+  private newestSha = '';
   private usedBytes = 0;
 
   constructor(private readonly maxBytes: number) {}
 
   get(sha: string): CompiledCode | undefined {
-    const code = this.entries.get(sha);
+    const code = sha === this.newestSha ? this.newest : this.entries.get(sha);
+    if (code !== undefined) this.newestSha = sha;
     if (code === undefined || code === this.newest) return code;
     this.entries.delete(sha);
     this.entries.set(sha, code);
@@ -25,6 +28,7 @@ export class CompiledCache {
     }
     this.entries.set(sha, code);
     this.newest = code;
+    this.newestSha = sha;
   }
 
   private remove(sha: string): void {

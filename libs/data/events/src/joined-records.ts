@@ -6,6 +6,7 @@
  * Where records are replicated, joined records are adjacent. Only a standalone server has transactions that alternate between
  * partitions; each partition's records are then joined separately.
  */
+import { SLOT_COUNT } from '#libs/foundation/kernel';
 import { EVENT_KINDS, FIRST_UNIT } from './event-kinds.js';
 import { type EventBatch, EventReader, type EventRecord } from './event-record.js';
 import { hasFlag, RECORD_FLAGS, setFlag } from './record-flags.js';
@@ -19,18 +20,20 @@ interface Chain {
 
 const NONE = -1;
 const READER = new EventReader();
-const FIRST_CHAIN: Chain = { group: NONE, previousAt: NONE, lastChangeAt: NONE };
+/** The chains of the current transaction come first. */
+const CHAINS: Chain[] = [];
+/** By partition, the index of its first chain. A value that points to no chain of that partition is left from earlier. */
+const CHAIN_INDEXES = new Int32Array(SLOT_COUNT);
 
-/** The kinds that a change feed reports, apart from the first unit of a collection. */
-const CHANGE_KINDS: ReadonlySet<number> = new Set([
-  EVENT_KINDS.entrySet,
-  EVENT_KINDS.entryRemoved,
-  EVENT_KINDS.entryExpirySet,
-  EVENT_KINDS.shardCleared,
-  EVENT_KINDS.elementsChanged,
-  EVENT_KINDS.collectionRelinked,
-  EVENT_KINDS.entryRangeSet,
-]);
+/** One bit for each kind that a change feed reports, apart from the first unit of a collection. */
+const CHANGE_KINDS =
+  (1 << EVENT_KINDS.entrySet) |
+  (1 << EVENT_KINDS.entryRemoved) |
+  (1 << EVENT_KINDS.entryExpirySet) |
+  (1 << EVENT_KINDS.shardCleared) |
+  (1 << EVENT_KINDS.elementsChanged) |
+  (1 << EVENT_KINDS.collectionRelinked) |
+  (1 << EVENT_KINDS.entryRangeSet);
 
 /**
  * Flags the records from offset `from` to the end of the batch as one transaction. A single record is flagged too, because it may
@@ -39,27 +42,30 @@ const CHANGE_KINDS: ReadonlySet<number> = new Set([
 export function joinRecords({ writer, length, joinsRecords }: EventBatch, from: number): void {
   if (!joinsRecords || length <= from) return;
   const { buffer } = writer;
-  let chain = FIRST_CHAIN;
-  /** Only a transaction with records of several groups needs this. */
-  let chains: Map<number, Chain> | undefined;
-  chain.group = chain.previousAt = chain.lastChangeAt = NONE;
+  let count = 0;
   READER.open(buffer, from, length - from);
   while (READER.advance()) {
-    const { recordOffset } = READER;
+    const { recordOffset, partition } = READER;
     const group = groupKeyOf(READER);
-    if (chain.group === NONE) chain.group = group;
-    else if (chain.group !== group) {
-      chains ??= new Map([[chain.group, chain]]);
-      chain = chains.get(group) ?? { group, previousAt: NONE, lastChangeAt: NONE };
-      chains.set(group, chain);
-    }
+    let index = CHAIN_INDEXES[partition];
+    if (index >= count || CHAINS[index].group >>> 8 !== partition) index = count;
+    while (index < count && CHAINS[index].group !== group) index++;
+    if (index === count) beginChain(count++, partition, group);
+    const chain = CHAINS[index];
     if (chain.previousAt !== NONE) setFlag(buffer, chain.previousAt, RECORD_FLAGS.joinedToNext);
     setFlag(buffer, recordOffset, RECORD_FLAGS.transaction);
     chain.previousAt = recordOffset;
     if (isChange(READER)) chain.lastChangeAt = recordOffset;
   }
-  if (chains === undefined) flagLastChange(buffer, chain);
-  else for (const each of chains.values()) flagLastChange(buffer, each);
+  for (let i = 0; i < count; i++) flagLastChange(buffer, CHAINS[i]);
+}
+
+function beginChain(index: number, partition: number, group: number): void {
+  const first = CHAIN_INDEXES[partition];
+  if (first >= index || CHAINS[first].group >>> 8 !== partition) CHAIN_INDEXES[partition] = index;
+  const chain = (CHAINS[index] ??= { group, previousAt: NONE, lastChangeAt: NONE });
+  chain.group = group;
+  chain.previousAt = chain.lastChangeAt = NONE;
 }
 
 function flagLastChange(buffer: Uint8Array, { lastChangeAt }: Chain): void {
@@ -82,7 +88,7 @@ export function isLastChange(record: EventRecord): boolean {
 }
 
 function isChange({ kind, detail }: EventRecord): boolean {
-  return kind === EVENT_KINDS.collectionUnit ? detail === FIRST_UNIT : CHANGE_KINDS.has(kind);
+  return kind === EVENT_KINDS.collectionUnit ? detail === FIRST_UNIT : kind < 32 && (CHANGE_KINDS & (1 << kind)) !== 0;
 }
 
 function groupKeyOf({ partition, group }: EventRecord): number {

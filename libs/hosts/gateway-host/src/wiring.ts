@@ -514,6 +514,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
   const { clock, logger } = base.ports;
   const { router, planner, nearFilters, connections, pubsub, diagnostics } = dataPath;
   const context = new CommandContext({
+    clock: base.ports.clock,
     reply,
     table,
     cluster: admin.view,

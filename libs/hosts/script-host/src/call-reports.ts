@@ -7,13 +7,12 @@ import {
   argumentIs,
   argumentText,
   type Command,
-  keyIndexes,
+  KeyIndexes,
   MONITOR_LIMITS,
   type Request,
   shownWords,
 } from '#libs/commands';
-import { latin1Bytes } from '#libs/foundation/kernel';
-import { encodeCommand } from '#libs/protocol/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 
 const FIRST_REPORTED_KEY = 3;
 
@@ -24,25 +23,41 @@ export interface CallReport {
   readonly words: readonly string[];
 }
 
-export function reportOfCall(command: Command, request: Request, database: number): CallReport {
-  const indexes = new Int32Array(request.count);
-  const count = command.route === 'gateway' ? 0 : keyIndexes(command, request, indexes);
-  const keys = Array.from(indexes.subarray(0, count), (index) => argumentBytes(request, index));
-  return { database, keys, words: shownWords(request, MONITOR_LIMITS) };
+const KEYS = new KeyIndexes();
+
+/** The result is valid until the writer is used again. */
+export function writeCallReport(out: ReplyWriter, database: number, command: Command, request: Request): Uint8Array {
+  const keyCount = command.route === 'gateway' ? 0 : KEYS.find(command, request);
+  const words = shownWords(request, MONITOR_LIMITS);
+  writeHead(out, database, keyCount, words.length);
+  for (let i = 0; i < keyCount; i++) out.bulk(request.buffer, request.offsets[KEYS.at(i)], request.lengths[KEYS.at(i)]);
+  for (const word of words) out.bulkText(word);
+  return out.written();
 }
 
-export function encodeCallReport({ database, keys, words }: CallReport): Uint8Array {
-  return encodeCommand(['CALLED', String(database), String(keys.length), ...keys, ...words.map(latin1Bytes)]);
+/** As {@link writeCallReport}, for the commands that had no space for a report. */
+export function writeDroppedReport(out: ReplyWriter, database: number, count: number): Uint8Array {
+  writeHead(out, database, 0, 2);
+  out.bulkText('(dropped)');
+  out.bulkText(String(count));
+  return out.written();
 }
 
-/** Returns undefined if the command is not a report. The keys are views of the command. */
-export function readCallReport(command: Request): CallReport | undefined {
+function writeHead(out: ReplyWriter, database: number, keyCount: number, wordCount: number): void {
+  out.reset();
+  out.arrayHeader(FIRST_REPORTED_KEY + keyCount + wordCount);
+  out.bulkText('CALLED');
+  out.bulkText(String(database));
+  out.bulkText(String(keyCount));
+}
+
+/** Returns undefined if the command is not a report. Only a monitor needs the words. */
+export function readCallReport(command: Request, withWords: boolean): CallReport | undefined {
   if (command.count <= FIRST_REPORTED_KEY || !argumentIs(command, 0, 'called')) return undefined;
-  const indexes = Array.from({ length: command.count - FIRST_REPORTED_KEY }, (_, i) => FIRST_REPORTED_KEY + i);
-  const keyCount = Number(argumentText(command, 2));
-  return {
-    database: Number(argumentText(command, 1)),
-    keys: indexes.slice(0, keyCount).map((index) => argumentBytes(command, index)),
-    words: indexes.slice(keyCount).map((index) => argumentText(command, index)),
-  };
+  const firstWord = Math.min(FIRST_REPORTED_KEY + Number(argumentText(command, 2)), command.count);
+  const keys: Uint8Array[] = [];
+  const words: string[] = [];
+  for (let i = FIRST_REPORTED_KEY; i < firstWord; i++) keys.push(argumentBytes(command, i));
+  if (withWords) for (let i = firstWord; i < command.count; i++) words.push(argumentText(command, i));
+  return { database: Number(argumentText(command, 1)), keys, words };
 }

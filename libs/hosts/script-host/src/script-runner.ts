@@ -35,7 +35,7 @@ import type {
 } from '#libs/foundation/ports';
 import { DEFAULT_SCANNER_LIMITS, parseInt64, REPLIES, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import type { ScriptItem } from '#libs/protocol/wire';
-import { encodeCallReport, reportOfCall } from './call-reports.js';
+import { writeCallReport, writeDroppedReport } from './call-reports.js';
 import { type CallerRights, RightsDecoder } from './caller-rights.js';
 import { encodeRequest, replyBytes, wholeReply } from './call-bytes.js';
 import { encodeDenial } from './denials.js';
@@ -217,10 +217,7 @@ export class ScriptRunner implements ScriptHost {
     const { pause } = result;
     const { database, logLines, denials, unreportedCalls } = this;
     if (pause !== undefined) return { ...result, paused: { pause, database, logLines, denials, unreportedCalls } };
-    if (unreportedCalls > 0) {
-      const words = ['(dropped)', String(unreportedCalls)];
-      this.environment.afterCommit(encodeCallReport({ database, keys: [], words }));
-    }
+    if (unreportedCalls > 0) this.environment.afterCommit(writeDroppedReport(this.encoded, database, unreportedCalls));
     return result;
   }
 
@@ -293,7 +290,7 @@ export class ScriptRunner implements ScriptHost {
   private report(command: Command): void {
     const { environment, request, database } = this;
     const bytesLeft = MAX_REPORT_BYTES - environment.afterCommitBytes;
-    const report = bytesLeft > 0 ? encodeCallReport(reportOfCall(command, request, database)) : undefined;
+    const report = bytesLeft > 0 ? writeCallReport(this.encoded, database, command, request) : undefined;
     if (report !== undefined && report.length <= bytesLeft) environment.afterCommit(report);
     else this.unreportedCalls++;
   }

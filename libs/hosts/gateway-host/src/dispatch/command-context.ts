@@ -43,7 +43,7 @@ import {
 } from '#libs/control/cluster';
 import type { RepairAsked } from '#libs/durability/replication';
 import { BOUNDS } from '#libs/foundation/kernel';
-import type { Rng } from '#libs/foundation/ports';
+import type { Clock, Rng } from '#libs/foundation/ports';
 import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
 import type { GatewayFeeds } from '../change-feed/gateway-feeds.js';
 import type { Monitors } from '../diagnostics/monitors.js';
@@ -119,14 +119,16 @@ export interface CommandContextParts {
   readonly tracking: GatewayTracking;
   readonly transactions: ClientTransactions;
   readonly rng: Rng;
+  readonly clock: Clock;
 }
 
 /** The context of commands that the gateway answers itself; one object serves all, see {@link bind}. */
 export class CommandContext implements GatewayContext {
   request!: Request;
   session!: ClientSession;
-  nowMs = 0;
-  nowMicros = 0;
+  /** The time of the current command, or -1 until the command asks for it. */
+  private wallMs = -1;
+  private readonly clock: Clock;
   readonly reply: ReplyWriter;
   readonly table: CommandTable;
   readonly cluster: ClusterView;
@@ -152,6 +154,7 @@ export class CommandContext implements GatewayContext {
   };
 
   constructor(parts: CommandContextParts) {
+    this.clock = parts.clock;
     this.reply = parts.reply;
     this.table = parts.table;
     this.cluster = parts.cluster;
@@ -204,12 +207,21 @@ export class CommandContext implements GatewayContext {
     return denial;
   }
 
-  bind(session: GatewaySession, request: Request, wallMs: number): void {
+  get nowMs(): number {
+    if (this.wallMs < 0) this.wallMs = this.clock.wallMs();
+    return Math.floor(this.wallMs);
+  }
+
+  get nowMicros(): number {
+    const { nowMs } = this;
+    return Math.floor((this.wallMs - nowMs) * 1000);
+  }
+
+  bind(session: GatewaySession, request: Request): void {
     this.target = session;
     this.session = session;
     this.request = request;
-    this.nowMs = Math.floor(wallMs);
-    this.nowMicros = Math.floor((wallMs - this.nowMs) * 1000);
+    this.wallMs = -1;
     this.deferred = undefined;
     this.channels.bind(session, request);
     this.reply.reset();

@@ -43,7 +43,7 @@ export class LocalCommands {
     const { session, command, request } = call;
     const { slow } = diagnostics;
     const timed = slow.isTimed(command) ? slow.capture(command, session, request, clock.monotonicMs()) : undefined;
-    context.bind(session, request, clock.wallMs());
+    context.bind(session, request);
     context.channels.isQueued = call.isQueued;
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));

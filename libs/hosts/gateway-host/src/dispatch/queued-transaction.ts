@@ -153,9 +153,12 @@ export class QueuedTransaction implements Submission {
     const { session, queue, count, commands } = this;
     const { diagnostics, transactions } = this.parts;
     if (!this.hasQueue) return;
-    for (let i = 0; i < count; i++)
+    const copy = new Array<Command>(count);
+    for (let i = 0; i < count; i++) {
+      copy[i] = commands[i];
       if (diagnostics.wantsRequest()) diagnostics.show(session, commands[i], queue.scanAt(i));
-    this.commands = commands.slice(0, count);
+    }
+    this.commands = copy;
     this.hasQueue = false;
     transactions.recycle(queue);
   }

@@ -19,6 +19,8 @@ export interface ReplyOutput {
 /** A client keeps a buffer and a ring of these sizes once it has needed them. Larger ones are released when empty. */
 const KEPT_BYTES = 1_024;
 const KEPT_POSITIONS = 64;
+/** Replies are moved together only up to this length, because the output treats a long range as one long reply. */
+const MAX_JOINED_BYTES = 256;
 const NO_BYTES = new Uint8Array(0);
 const NO_RANGES = new Int32Array(0);
 
@@ -62,18 +64,31 @@ export class EarlyReplies {
     this.bytes += reply.length;
   }
 
-  /** Moves the reply at the client's head position to the output. Returns false if it has not arrived. */
-  moveTo(output: ReplyOutput, position: number): boolean {
+  /**
+   * Moves the reply at the client's head position to the output, with those that follow it both in order and in the buffer.
+   * Returns their number, which is 0 if the first has not arrived.
+   */
+  moveTo(output: ReplyOutput, position: number): number {
     const { ranges } = this;
-    const at = (position << 1) & (ranges.length - 1);
-    if (ranges.length === 0 || ranges[at] === 0) return this.moveOtherTo(output, position);
-    const length = ranges[at] - 1 - ranges[at + 1];
-    ranges[at] = 0;
-    this.count--;
-    this.bytes -= length;
-    output.append(this.buffer, ranges[at + 1], length);
+    const mask = ranges.length - 1;
+    let at = (position << 1) & mask;
+    if (ranges.length === 0 || ranges[at] === 0) return this.moveOtherTo(output, position) ? 1 : 0;
+    const start = ranges[at + 1];
+    let end = start;
+    let count = 0;
+    for (
+      ;
+      ranges[at] !== 0 && ranges[at + 1] === end && (count === 0 || ranges[at] - start <= MAX_JOINED_BYTES);
+      at = (at + 2) & mask, count++
+    ) {
+      end = ranges[at] - 1;
+      ranges[at] = 0;
+    }
+    this.count -= count;
+    this.bytes -= end - start;
+    output.append(this.buffer, start, end - start);
     if (this.count === (this.others?.size ?? 0)) this.rewind();
-    return true;
+    return count;
   }
 
   /** Drops the replies, and executes the late commands. */

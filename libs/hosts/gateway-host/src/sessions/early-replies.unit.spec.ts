@@ -13,10 +13,7 @@ it('returns replies in the order of their positions, whatever their sizes and th
   fc.assert(
     fc.property(replies, fc.constantFrom(0, 2 ** 31 - 5, 2 ** 32 - 70), (all, first) => {
       const written = [];
-      const output = {
-        append: (buffer, offset, length) =>
-          written.push([length, length && buffer[offset] + buffer[offset + length - 1]]),
-      };
+      const output = { append: (buffer, offset, length) => written.push(buffer.slice(offset, offset + length)) };
       let head = first;
       for (const index of [...all.keys()].toSorted((a, b) => all[a].arrival - all[b].arrival)) {
         const { length, isLate } = all[index];
@@ -25,9 +22,10 @@ it('returns replies in the order of their positions, whatever their sizes and th
         if (isLate === 0) early.addOther(position, { length: 7, execute: () => bytes.subarray(1) });
         else early.add(head, position, bytes, 1, length);
         if (isLate !== 0) bytes.fill(255);
-        while (early.moveTo(output, head)) head = (head + 1) >>> 0;
+        for (let moved; (moved = early.moveTo(output, head)) > 0;) head = (head + moved) >>> 0;
       }
-      expect(written).toEqual(all.map(({ length }, index) => [length, length && 2 * (index % 100)]));
+      const expected = Buffer.concat(all.map(({ length }, index) => Buffer.alloc(length, index % 100)));
+      expect([Buffer.concat(written).equals(expected), head]).toEqual([true, (first + all.length) >>> 0]);
       expect([early.count, early.bytes]).toEqual([0, 0]);
     }),
     { numRuns: 40 },

@@ -199,8 +199,9 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
     if (this.isClosed) return;
     this.output.append(buffer, offset, length);
     this.headPosition = (this.headPosition + count) >>> 0;
-    while (this.early.count > 0 && this.early.moveTo(this.output, this.headPosition)) {
-      this.headPosition = (this.headPosition + 1) >>> 0;
+    for (let moved = 1; moved > 0 && this.early.count > 0;) {
+      moved = this.early.moveTo(this.output, this.headPosition);
+      this.headPosition = (this.headPosition + moved) >>> 0;
     }
     if (!this.isDirty) this.events.onOutput(this);
   }

@@ -416,7 +416,7 @@ export class Submitter {
     const { session } = submission.origin;
     const scanner = new RequestScanner();
     for (let at = 0, taken = 0; (taken = scanner.scan(commands, at, commands.length)) > 0; at += taken) {
-      const call = readCallReport(scanner);
+      const call = readCallReport(scanner, diagnostics.monitors.isActive);
       if (call !== undefined) {
         diagnostics.observeScriptCall(submission.footprint.storeId, call, sampleWeight);
         continue;

@@ -85,6 +85,8 @@ export class ItemRunner implements ScriptEnvironment {
   private script: ScriptItem | undefined;
   private interruption: Interruption | undefined;
   private scriptReplyAt = 0;
+  /** Before a script's first command, its polls check the time often enough. */
+  private hasCalled = false;
 
   constructor(private readonly parts: ItemRunnerParts) {
     this.deadline = new RunDeadline(parts.clock);
@@ -189,7 +191,10 @@ export class ItemRunner implements ScriptEnvironment {
     else {
       reply.version = version;
       this.interruption =
-        this.checkTime() ?? this.runCommand(command, request, database, undefined) ?? this.checkSize();
+        (this.hasCalled ? this.checkTime() : undefined) ??
+        this.runCommand(command, request, database, undefined) ??
+        this.checkSize();
+      this.hasCalled = true;
     }
     if (this.interruption !== undefined) return undefined;
     return { buffer: reply.buffer, offset: scriptReplyAt, length: reply.length - scriptReplyAt };
@@ -256,6 +261,7 @@ export class ItemRunner implements ScriptEnvironment {
     const { reply, scripts } = this.parts;
     if (this.run.step !== undefined) throw new DecodeError('a script cannot run on a draft');
     this.script = item;
+    this.hasCalled = false;
     this.interruption = undefined;
     this.scriptReplyAt = reply.length;
     const result = scripts.run(item, this);
