@@ -152,7 +152,8 @@ export class QueuedTransaction implements Submission {
   release(): void {
     const { session, queue, count, commands } = this;
     const { diagnostics, transactions } = this.parts;
-    if (!this.hasQueue) return;
+    // Gateway commands and monitors read the queue in later turns.
+    if (!this.hasQueue || this.isAlone) return;
     const copy = new Array<Command>(count);
     for (let i = 0; i < count; i++) {
       copy[i] = commands[i];

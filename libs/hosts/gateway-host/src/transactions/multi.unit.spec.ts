@@ -84,6 +84,15 @@ describe('MULTI', () => {
     expect(listener.socket.take()).toBe('*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n');
   });
 
+  it('keeps its queue for gateway commands that run while other clients queue theirs', () => {
+    const { client, other, farKey, intercept } = rig();
+    intercept(farKey, 'drop');
+    // INFO waits for the node that does not answer.
+    expect(client.call('multi; set a 1; info keyspace; echo mine; exec')).toBe(OK + QUEUED.repeat(3));
+    other.call('multi; set a 2; info keyspace; echo ours');
+    expect(client.wait(10_000)).toMatch(/^\*3\r\n\+OK\r\n.*\$4\r\nmine\r\n$/s);
+  });
+
   it('passes on any reply of a script', () => {
     const { client } = rig();
     client.call('hello 3');
