@@ -1,17 +1,33 @@
-import type { NatsConnection } from '@nats-io/transport-node';
-
 /**
- * The only use of the client library's internals. Its public API reports neither the unwritten bytes nor, immediately,
- * whether it is connected, and it cannot restart the count of unanswered pings. Counting bytes up to the server's ping replies would use only the public API, but would
- * mistake a backlog of *incoming* messages, behind which the reply waits, for an outgoing one. The shape is checked at
- * each connect, so an upgrade that changes it fails there and in the tests, not under load.
+ * The only use of the client library's internals. The shape is checked at each connect, so an upgrade that changes it
+ * fails there and in the tests, not under load.
+ *
+ * The public API reports neither the unwritten bytes nor, immediately, whether the client is connected, and it cannot
+ * restart the count of unanswered pings. It also allocates and copies every message in both directions, so a
+ * {@link ServerSocket} moves the bytes once the library has completed its handshake.
  */
+import type { Socket } from 'node:net';
+import type { NatsConnection } from '@nats-io/transport-node';
+import { ServerSocket } from './server-socket.js';
+
 export interface ClientInternals {
   readonly connected: boolean;
   /** Encoded and not yet handed to the socket. */
-  readonly outbound: { size(): number };
+  readonly outbound: { readonly buffers: readonly Uint8Array[]; size(): number; reset(): void };
   readonly heartbeats: { start(): void };
-  readonly transport: { readonly socket?: { readonly writableLength: number } | undefined };
+  /** The library creates a transport and a parser for each connection attempt. */
+  readonly transport: { socket?: Socket | undefined; readonly isClosed: boolean; setupHandlers(): void };
+  readonly parser: { parse(bytes: Uint8Array): void };
+  /** Writes `outbound` to the transport. The library also calls it at the end of each handshake. */
+  flushPending(): void;
+  /** Passes a parsed message to its subscription. All bytes are views of what the parser was given. */
+  processMsg(line: MessageLine, data: Uint8Array): void;
+}
+
+interface MessageLine {
+  readonly sid: number;
+  subject: Uint8Array;
+  reply: Uint8Array | undefined;
 }
 
 export function clientInternals(connection: NatsConnection): ClientInternals {
@@ -19,8 +35,15 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
   if (
     typeof internals?.connected !== 'boolean' ||
     typeof internals.outbound?.size !== 'function' ||
+    typeof internals.outbound.reset !== 'function' ||
+    !Array.isArray(internals.outbound.buffers) ||
     typeof internals.heartbeats?.start !== 'function' ||
-    typeof internals.transport?.socket?.writableLength !== 'number'
+    typeof internals.transport?.socket?.writableLength !== 'number' ||
+    typeof internals.transport.isClosed !== 'boolean' ||
+    typeof internals.transport.setupHandlers !== 'function' ||
+    typeof internals.parser?.parse !== 'function' ||
+    typeof internals.flushPending !== 'function' ||
+    typeof internals.processMsg !== 'function'
   ) {
     throw new Error('this version of @nats-io/transport-node is not supported: its internals have changed');
   }
@@ -30,4 +53,37 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
 /** Returns the published bytes that the operating system has not accepted yet. */
 export function pendingBytes(internals: ClientInternals): number {
   return internals.outbound.size() + (internals.transport.socket?.writableLength ?? 0);
+}
+
+/**
+ * Makes the connection use a {@link ServerSocket}, now and after each reconnect. Call it before the first subscription.
+ * A message is copied out of the read buffer unless `isTransient` returns true for the id of its subscription.
+ */
+export function takeOverSockets(connection: NatsConnection, isTransient: (subscriptionId: number) => boolean): void {
+  const internals = clientInternals(connection);
+  const processMsg = internals.processMsg.bind(internals);
+  internals.processMsg = (line, data) => {
+    if (isTransient(line.sid)) return processMsg(line, data);
+    line.subject = Buffer.from(line.subject);
+    line.reply &&= Buffer.from(line.reply);
+    processMsg(line, Buffer.from(data));
+  };
+  let current: ServerSocket | undefined;
+  internals.flushPending = () => {
+    const { connected, transport, outbound, parser } = internals;
+    if (!connected || transport.isClosed || transport.socket === undefined) return;
+    if (current?.socket !== transport.socket) current = replaceSocket(transport, parser);
+    if (outbound.size() > 0) current.write(outbound.buffers, outbound.size());
+    outbound.reset();
+  };
+  internals.flushPending();
+}
+
+function replaceSocket(transport: ClientInternals['transport'], parser: ClientInternals['parser']): ServerSocket {
+  const replacement = new ServerSocket(transport.socket as Socket, (bytes) => parser.parse(bytes));
+  if (replacement.socket === transport.socket) return replacement;
+  transport.socket = replacement.socket;
+  // The library still handles the errors and the end of the socket.
+  transport.setupHandlers();
+  return replacement;
 }

@@ -4,7 +4,8 @@
  * permissions were too narrow for a minute.
  */
 import { errors, type Msg, type NatsConnection, type Subscription } from '@nats-io/transport-node';
-import type { BusSubscription } from '#libs/foundation/ports';
+import type { BusSubscription, SubscribeOptions } from '#libs/foundation/ports';
+import { takeOverSockets } from './client-internals.js';
 import { OverlapFilter } from './overlap-filter.js';
 
 interface SubscriptionParts {
@@ -16,6 +17,8 @@ interface SubscriptionParts {
 
 export class LastingSubscriptions {
   private readonly wanted = new Set<LastingSubscription>();
+  /** Those of the wanted subscriptions that keep nothing of a message. */
+  private readonly transient = new Set<LastingSubscription>();
   private lastId = 0;
   /** The connection that is being replaced, until it is drained. */
   private previous: NatsConnection | undefined;
@@ -25,14 +28,19 @@ export class LastingSubscriptions {
   constructor(
     private connection: NatsConnection,
     private readonly refusedWaitMs: number,
-  ) {}
+  ) {
+    takeOverSockets(connection, (id) => this.isTransient(id));
+  }
 
-  add(subject: string, queue: string | undefined, onMessage: (received: Msg) => void): BusSubscription {
+  add(subject: string, options: SubscribeOptions | undefined, onMessage: (received: Msg) => void): BusSubscription {
     const id = ++this.lastId;
     const subscription: LastingSubscription = new LastingSubscription({
       subject,
-      queue,
-      onEnd: () => this.wanted.delete(subscription),
+      queue: options?.queue,
+      onEnd: () => {
+        this.wanted.delete(subscription);
+        this.transient.delete(subscription);
+      },
       onMessage: (connection, received) => {
         if (this.filter === undefined) onMessage(received);
         else this.merge(id, connection, received, { subscription, onMessage });
@@ -41,11 +49,13 @@ export class LastingSubscriptions {
     if (this.previous !== undefined && isOpen(this.previous)) subscription.openOn(this.previous);
     subscription.openOn(this.connection);
     this.wanted.add(subscription);
+    if (options?.isTransient === true) this.transient.add(subscription);
     return subscription;
   }
 
   /** Repeats all subscriptions on `next`. The current connection keeps delivering until {@link endOverlap}. */
   beginOverlap(next: NatsConnection): void {
+    takeOverSockets(next, (id) => this.isTransient(id));
     this.previous = this.connection;
     this.connection = next;
     this.filter = new OverlapFilter();
@@ -78,6 +88,13 @@ export class LastingSubscriptions {
     this.wanted.clear();
   }
 
+  /** `id` is the client library's. While two connections overlap, the filter may keep any message. */
+  private isTransient(id: number): boolean {
+    if (this.filter !== undefined) return false;
+    for (const subscription of this.transient) if (subscription.id === id) return true;
+    return false;
+  }
+
   private merge(
     id: number,
     connection: NatsConnection,
@@ -102,6 +119,11 @@ class LastingSubscription implements BusSubscription {
 
   get subject(): string {
     return this.parts.subject;
+  }
+
+  /** The id on the current connection. */
+  get id(): number | undefined {
+    return this.current?.getID();
   }
 
   openOn(connection: NatsConnection): void {

@@ -177,6 +177,45 @@ describe('nats bus: a server outage', () => {
     expect(bus.pendingBytes).toBe(0);
   });
 
+  it('queues flow-controlled messages beyond that bound, and still takes others', async () => {
+    const server = await start();
+    const { bus } = await open(server, { maxPendingBytes: 1_000_000, pingIntervalMs: 60_000 });
+    const marks: number[] = [];
+    const note = ({ payload }: BusMessage) =>
+      marks.push(Buffer.alloc(200_001, payload[0]).equals(payload) ? payload[0] : -1);
+    bus.subscribe('burst', note, { isTransient: true });
+    await server.freeze();
+    const payload = new Uint8Array(200_001);
+    for (let mark = 0; mark < 100; mark++) {
+      expect(bus.publish('burst', payload.fill(mark), { isFlowControlled: true })).toBe(true);
+      await Promise.resolve();
+      expect(bus.isDrained).toBe(true);
+    }
+    expect(bus.pendingBytes).toBeGreaterThan(1_000_000);
+    expect(bus.publish('burst', payload.fill(100))).toBe(true);
+    expect(bus.publish('burst', new Uint8Array(1_000_000))).toBe(false);
+    server.thaw();
+    await bus.flush();
+    expect(marks).toEqual(Array.from({ length: 101 }, (_, mark) => mark));
+  });
+
+  it('reuses memory only for the messages of transient subscriptions, also after a reconnect', async () => {
+    const server = await start();
+    const { bus, changes } = await open(server);
+    const kept: BusMessage[] = [];
+    const memory = new Set<ArrayBufferLike>();
+    bus.subscribe('long.*', (message) => kept.push(message));
+    bus.subscribe('long.*', ({ payload }) => memory.add(payload.buffer), { isTransient: true });
+    await server.restart();
+    await until(() => changes.includes('connected'), 'the reconnect');
+    for (let mark = 0; mark < 10; mark++) bus.publish(`long.${mark}`, new Uint8Array(300_000).fill(mark));
+    await bus.flush();
+    expect(memory.size).toBe(1);
+    const isIntact = ({ subject, payload }: BusMessage, mark: number) =>
+      subject === `long.${mark}` && Buffer.alloc(300_000, mark).equals(payload);
+    expect(kept.map(isIntact)).toEqual(new Array(10).fill(true));
+  });
+
   it('stays connected while the replies to its pings wait behind a backlog of messages', async () => {
     const MESSAGES = 6_000;
     const server = await start();
@@ -504,6 +543,10 @@ describe('nats bus: TLS', () => {
     bus.publish('secret', Uint8Array.of(1, 2, 3));
     await bus.flush();
     expect([...received[0].payload]).toEqual([1, 2, 3]);
+    const long = Uint8Array.from({ length: 700_000 }, (_, index) => index % 251);
+    for (let count = 0; count < 3; count++) bus.publish('secret', long);
+    await bus.flush();
+    expect(received.map(({ payload }) => Buffer.from(long).equals(payload))).toEqual([false, true, true, true]);
 
     const short = { servers: [server.url], connectTimeoutMs: 300, reconnectWaitMs: 20 };
     const stranger = await failureOf({ ...short, tls: {} });

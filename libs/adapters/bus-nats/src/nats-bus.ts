@@ -123,7 +123,9 @@ export class NatsBus implements Bus {
   }
 
   publish(subject: string, payload: Uint8Array, options?: PublishOptions): boolean {
-    return this.outbox.send(subject, payload, options?.replyTo, options?.headers) === undefined;
+    return (
+      this.outbox.send(subject, payload, options?.replyTo, options?.headers, options?.isFlowControlled) === undefined
+    );
   }
 
   /** Throws on a malformed subject, and after close. */
@@ -132,7 +134,7 @@ export class NatsBus implements Bus {
     if (this.closing !== undefined || this.currentStatus === 'closed') throw new Error('the bus is closed');
     const exactSubject = WILDCARD.test(subject) ? undefined : subject;
     const joiner = new FragmentJoiner(this.maxSplitBytes);
-    return this.subscriptions.add(subject, options?.queue, (received) => {
+    return this.subscriptions.add(subject, options, (received) => {
       const message = this.admit(received, exactSubject, joiner);
       if (message === undefined) return;
       try {

@@ -5,8 +5,8 @@ const NO_RESPONDERS = 503;
 
 /**
  * A received message. The subject and reply subject are decoded on demand, so a host that dispatches by subscription
- * pays for neither. The payload is a view of the chunk that the socket read. It stays valid after the handler, but
- * keeps the whole chunk (up to 64 KiB) alive.
+ * pays for neither. The message of a transient subscription is a view of the connection's read buffer, and is valid
+ * only during the handler call. Other messages stay valid.
  */
 export class NatsMessage implements BusMessage {
   readonly payload: Uint8Array;
@@ -41,7 +41,7 @@ export function encodeHeaders(headers: BusHeaders): MsgHdrs {
   return encoded;
 }
 
-/** The socket returns Buffers, whose `slice` does not copy. Hosts rely on the behaviour of Uint8Array. */
+/** A copied payload is a Buffer, whose `slice` does not copy. Hosts rely on the behaviour of Uint8Array. */
 function plainBytes(bytes: Uint8Array): Uint8Array {
   return bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

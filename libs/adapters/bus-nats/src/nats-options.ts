@@ -100,7 +100,7 @@ export interface NatsOptions {
   readonly maxPingsOut?: number;
   /** How long `close` may wait for messages in flight. */
   readonly closeTimeoutMs?: number;
-  /** Maximum bytes waiting to be written to the server. Above this, `publish` returns false. */
+  /** Maximum bytes waiting to be written to the server, without flow-controlled messages. Above this, `publish` returns false. */
   readonly maxPendingBytes?: number;
   /** Maximum pending requests. Further requests are rejected. */
   readonly maxPendingRequests?: number;

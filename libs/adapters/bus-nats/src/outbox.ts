@@ -8,6 +8,7 @@ import {
   type NatsConnection,
   type PublishOptions as ClientPublishOptions,
 } from '@nats-io/transport-node';
+import { BOUNDS } from '#libs/foundation/kernel';
 import type { BusErrorReason, BusHeaders, BusTraffic } from '#libs/foundation/ports';
 import { clientInternals, pendingBytes, type ClientInternals } from './client-internals.js';
 import { fragmentsOf } from './fragments.js';
@@ -40,6 +41,8 @@ export class Outbox {
   /** Undefined while messages are sent directly. */
   private held: HeldMessage[] | undefined;
   private heldBytes = 0;
+  /** At most this many of the pending bytes are flow-controlled. They do not count towards `maxPendingBytes`. */
+  private flowControlledBytes = 0;
   /** One object for all publishes: the client library reads it before it returns and does not retain it. */
   private readonly publishOptions: ClientPublishOptions = { reply: '' };
 
@@ -55,7 +58,7 @@ export class Outbox {
     return this.internals.connected;
   }
 
-  /** The client library copies pending payloads into one buffer before it writes them to the socket. */
+  /** A flush copies whatever the operating system does not take at once, so the socket never refers to a payload. */
   get isDrained(): boolean {
     return this.heldBytes === 0 && this.internals.outbound.size() === 0;
   }
@@ -70,9 +73,13 @@ export class Outbox {
     payload: Uint8Array,
     replyTo: string | undefined,
     headers: BusHeaders | undefined,
+    isFlowControlled = false,
   ): BusErrorReason | undefined {
     const { traffic } = this.parts;
-    const reason = this.refusalOf(subject, payload, headers) ?? this.accept(subject, payload, replyTo, headers);
+    const reason =
+      this.refusalOf(subject, payload, headers) ??
+      this.reserve(payload.length, isFlowControlled) ??
+      this.accept(subject, payload, replyTo, headers);
     if (reason !== undefined) {
       traffic.dropped++;
       return reason;
@@ -110,7 +117,7 @@ export class Outbox {
   }
 
   private refusalOf(subject: string, payload: Uint8Array, headers: BusHeaders | undefined): BusErrorReason | undefined {
-    const { maxSplitBytes, maxPendingBytes } = this.parts;
+    const { maxSplitBytes } = this.parts;
     if (!this.internals.connected) {
       const refusal = this.parts.refusalWhileDisconnected();
       if (refusal !== undefined) return refusal;
@@ -119,7 +126,18 @@ export class Outbox {
     if (payload.length > this.maxPayloadBytes && (headers !== undefined || payload.length > maxSplitBytes)) {
       return this.tooLarge(subject, payload);
     }
-    return this.pendingBytes + payload.length > maxPendingBytes ? 'disconnected' : undefined;
+    return undefined;
+  }
+
+  /** Counts a message against the bound of its kind. Returns the reason if it does not fit. */
+  private reserve(bytes: number, isFlowControlled: boolean): BusErrorReason | undefined {
+    const pending = this.pendingBytes;
+    this.flowControlledBytes = Math.min(this.flowControlledBytes, pending);
+    const fits = isFlowControlled
+      ? pending + bytes <= BOUNDS.maxLinkQueueBytes
+      : pending - this.flowControlledBytes + bytes <= this.parts.maxPendingBytes;
+    if (fits && isFlowControlled) this.flowControlledBytes += bytes;
+    return fits ? undefined : 'disconnected';
   }
 
   private accept(

@@ -42,7 +42,7 @@ export const BOUNDS = {
   partAckMs: 1_000,
   /** The same timeout for a large message, which blocks no other message and may take a busy member longer. */
   largePartAckMs: 5_000,
-  /** Maximum bytes queued behind a message that is being sent in parts. Further frames are rejected. */
+  /** Maximum bytes queued behind a message that is being sent in parts, or in a NATS connection. Further frames are rejected. */
   maxLinkQueueBytes: 256 * MIB,
   /** Unacknowledged bytes per storage node, averaged over the nodes, at which the gateway stops sending to a node. */
   linkCreditBytes: 16 * MIB,

@@ -19,11 +19,18 @@ export interface PublishOptions {
   /** The subject that receives replies, or the "no responders" notice if there is no subscriber. */
   readonly replyTo?: string;
   readonly headers?: BusHeaders;
+  /**
+   * True if the sender bounds its bytes in flight. The message then waits in the bus even if the ordinary send buffer is
+   * full, up to `BOUNDS.maxLinkQueueBytes`.
+   */
+  readonly isFlowControlled?: boolean;
 }
 
 export interface SubscribeOptions {
   /** Members of one queue group share the messages. */
   readonly queue?: string;
+  /** True if the handler keeps neither the message nor a view of its payload. An adapter can then avoid a copy. */
+  readonly isTransient?: boolean;
 }
 
 export interface BusSubscription {

@@ -168,8 +168,10 @@ export class GatewayHost {
     const { ports, options, subjects, router, member, blocked, guard } = this.parts;
     const { data, control, timers, clock } = ports;
     this.subscriptions.push(
-      data.subscribe(subjects.allReplies(options.nodeId), (message) =>
-        this.declared(this.onReplies, message, undefined),
+      data.subscribe(
+        subjects.allReplies(options.nodeId),
+        (message) => this.declared(this.onReplies, message, undefined),
+        { isTransient: true },
       ),
       data.subscribe(subjects.hints(options.nodeId), ({ payload }) => guard(() => blocked.onHints(payload))),
       data.subscribe(subjects.invalidations(options.nodeId), ({ payload }) =>

@@ -181,7 +181,9 @@ export class StorageHost {
     const syncs = new SyncRequests({ bus: data, log: this.persistence?.log, clusterId });
     this.subscriptions.push(
       data.subscribe(subjects.syncLog(options.nodeId), (message) => syncs.onRequest(message)),
-      data.subscribe(subjects.operations(options.nodeId), (message) => intake.onOperations(message)),
+      data.subscribe(subjects.operations(options.nodeId), (message) => intake.onOperations(message), {
+        isTransient: true,
+      }),
       data.subscribe(subjects.cancellations(options.nodeId), ({ payload }) => intake.onCancellations(payload)),
       data.subscribe(subjects.tracking(options.nodeId), ({ payload }) =>
         intake.guard(() => intake.tracking.onRenewal(payload)),

@@ -285,7 +285,7 @@ export class NodeLink {
 
   /** The last token of the reply subject identifies the frame in a "no responders" notice. */
   private transmit(message: Uint8Array, sequence: number): boolean {
-    return this.bus.publish(this.subject, message, { replyTo: this.replyPrefix + sequence });
+    return this.bus.publish(this.subject, message, { replyTo: this.replyPrefix + sequence, isFlowControlled: true });
   }
 }
 

@@ -60,7 +60,7 @@ export class GatewayLinks {
   private open(name: string): GatewayLink {
     if (this.links.size >= MAX_LINKS) this.forgetOldest();
     const subject = `${name}.r`;
-    const options = { replyTo: this.operationsSubject };
+    const options = { replyTo: this.operationsSubject, isFlowControlled: true };
     const link = new GatewayLink(subject, this.rng.nextU32(), this.maxFrameBytes, (message, frame) =>
       this.frames.publish(subject, message, frame, options),
     );

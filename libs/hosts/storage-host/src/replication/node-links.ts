@@ -42,9 +42,13 @@ export class NodeLinks {
   subscribe(run: (action: () => void) => void): readonly BusSubscription[] {
     const { bus, subjects, nodeId } = this.parts;
     const to = (subject: string, receive: (peer: string, payload: Uint8Array) => void): BusSubscription =>
-      bus.subscribe(subject, ({ subject: from, payload, noResponders }: BusMessage) => {
-        if (!noResponders) run(() => receive(from.slice(from.lastIndexOf('.') + 1), payload));
-      });
+      bus.subscribe(
+        subject,
+        ({ subject: from, payload, noResponders }: BusMessage) => {
+          if (!noResponders) run(() => receive(from.slice(from.lastIndexOf('.') + 1), payload));
+        },
+        { isTransient: true },
+      );
     return [
       to(subjects.replicate(nodeId, '*'), (peer, payload) => this.onRecords(peer, payload)),
       to(subjects.replicated(nodeId, '*'), (peer, payload) => this.onAnswer(peer, payload)),
