@@ -7,12 +7,13 @@ const SINCE_NODE = 24;
 
 /**
  * A request passes through about a hundred short functions. V8's default budgets, in bytes of bytecode, inline few of
- * them. These let it compile the path in a few pieces, which saves a fifth of the CPU time per command.
+ * them. These let it compile the path in a few pieces, which saves a seventh of the CPU time per command. Twice these
+ * budgets save no more, and the compiler needs half as much time again.
  */
 const INLINING_FLAGS = [
-  '--max-inlined-bytecode-size=1500',
-  '--max-inlined-bytecode-size-cumulative=8000',
-  '--max-inlined-bytecode-size-absolute=30000',
+  '--max-inlined-bytecode-size=1000',
+  '--max-inlined-bytecode-size-cumulative=4000',
+  '--max-inlined-bytecode-size-absolute=16000',
 ];
 
 /**
