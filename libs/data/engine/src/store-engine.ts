@@ -66,6 +66,9 @@ export class StoreEngine {
   private expectedKey = 0;
   private expectedEnd = 0;
   private prefetchedRevision = 0;
+  /** The entry that the last search has found. The partition is -1 once the reference may be invalid. */
+  private lastPartition = -1;
+  private lastRef = ABSENT;
   private readonly incoming = new EntryHeader();
   private readonly walk: ShardWalk;
   private readonly scratch = new ByteWriter();
@@ -95,8 +98,14 @@ export class StoreEngine {
   /** Returns the key's entry, even if it has expired, or {@link ABSENT}. */
   find(partition: number, database: number, keyBuffer: Uint8Array, keyOffset: number, keyLength: number): EntryRef {
     if (this.findExpected(partition, database, keyBuffer, keyOffset, keyLength) >= 0) return this.log.ref;
+    const isRepeated =
+      partition === this.lastPartition && this.finder.hasKey(this.lastRef, database, keyBuffer, keyOffset, keyLength);
+    if (isRepeated) return this.lastRef;
     const hash = this.hasher.hash(database, keyBuffer, keyOffset, keyLength);
-    return this.findHashed(partition, hash, database, keyBuffer, keyOffset, keyLength);
+    const ref = this.findHashed(partition, hash, database, keyBuffer, keyOffset, keyLength);
+    this.lastPartition = ref === ABSENT ? -1 : partition;
+    this.lastRef = ref;
+    return ref;
   }
 
   /**
@@ -284,6 +293,7 @@ export class StoreEngine {
     this.housekeeping.beforeEvictions();
     const victims = activePolicy.evict(maxEntries, visit);
     this.housekeeping.afterEvictions(victims);
+    this.revise();
     return victims;
   }
 
@@ -401,6 +411,7 @@ export class StoreEngine {
     const expired = this.collector.collect(Math.floor(nowMs), maxEntries, visit);
     const idle = this.activePolicy.collectIdle(maxEntries - expired, visit);
     this.housekeeping.afterEvictions(expired + idle);
+    this.revise();
     return expired + idle;
   }
 
@@ -526,6 +537,7 @@ export class StoreEngine {
 
   private revise(): void {
     this.revision = (this.revision + 1) | 0;
+    this.lastPartition = -1;
   }
 
   private noteFieldExpiry(partition: number, body: Uint8Array, { valueOffset, valueLength }: EntryHeader): void {

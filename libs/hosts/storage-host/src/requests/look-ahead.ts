@@ -4,7 +4,7 @@
  */
 import { arityMatches, type CommandRow, hcTx, KeyIndexes } from '#libs/commands';
 import { PREFETCH_KEYS, PrefetchBatch } from '#libs/data/engine';
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { FIRST_KEY, ScriptCallDecoder } from '#libs/hosts/script-host';
 import type { RequestScanner } from '#libs/protocol/resp';
 import { OperationsReader, readFirstItem, RUN_COMMAND_ID, type ScannedCalls } from '#libs/protocol/wire';
@@ -111,13 +111,9 @@ export class LookAhead {
     const { keys } = command;
     reader.partition = runs.partitionOf(index);
     if (keys.isSingleKey) {
-      this.addKey(
-        store,
-        reader.partition,
-        reader.database,
-        runs.offsets[first + keys.first],
-        runs.lengths[first + keys.first],
-      );
+      const offset = runs.offsets[first + keys.first];
+      const length = runs.lengths[first + keys.first];
+      if (!this.repeatsKey(offset, length)) this.addKey(store, reader.partition, reader.database, offset, length);
     } else {
       scanner.load(reader.buffer, runs, first, runs.argumentsEndOf(index));
       this.addKeys(store, reader, command, scanner);
@@ -177,6 +173,14 @@ export class LookAhead {
       else if (i > 0 && routeCount > 0) partition = store.partitionOf(buffer, offsets[key], lengths[key]);
       if (!this.addKey(store, partition, database, offsets[key], lengths[key])) return;
     }
+  }
+
+  /** Whether the reader's key is the batch's last. The engine finds a repeated key without a search. */
+  private repeatsKey(offset: number, length: number): boolean {
+    const { buffer, partition } = this.reader;
+    const { count, partitions, keyOffsets, keyLengths } = this.batch;
+    if (count === 0 || partitions[count - 1] !== partition || keyLengths[count - 1] !== length) return false;
+    return equalBytes(buffer, keyOffsets[count - 1], buffer, offset, length);
   }
 
   private addKey(store: StoreShards, partition: number, database: number, offset: number, length: number): boolean {
