@@ -333,8 +333,9 @@ export class ClientConnections implements ClientRegistry {
   private readonly onCommand = (): boolean => {
     const session = this.current as GatewaySession;
     if (this.pause.isActive && this.pause.hold(session, this.parts.scanner)) return false;
-    if (session.flow.isOrdered && this.runner.holdBehindScripts(session)) return false;
     const { nowMs, wallMs } = this.parts.turn;
+    if (this.runner.extender.extend(session, nowMs)) return true;
+    if (session.flow.isOrdered && this.runner.holdBehindScripts(session)) return false;
     this.runner.run(session, nowMs, wallMs);
     session.pacing.isAlone = this.parts.scanner.commandLength >= BOUNDS.largeBytes;
     if (session.isClosed || session.pacing.isStalled || (this.closing.length > 0 && this.closing.includes(session)))

@@ -42,6 +42,7 @@ import type { ClientTransactions } from '../transactions/client-transactions.js'
 import { KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { TurnTasks } from './turn-tasks.js';
 import type { RequestTracer } from './request-tracer.js';
+import { RunExtender } from './run-extender.js';
 import type { ScriptCalls, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';
 import type { SessionHolds } from '../transactions/script-pipelines.js';
 import type { SubmittedRequest, Submitter } from '../transactions/submitter.js';
@@ -86,9 +87,11 @@ export class CommandRunner {
   private readonly writes: Uint8Array;
   /** By command id, 1 for those that replicas can answer. */
   private readonly replicaReads: Uint8Array;
+  readonly extender: RunExtender;
 
   constructor(private readonly parts: CommandRunnerParts) {
     const { table } = parts;
+    this.extender = new RunExtender(parts);
     this.writes = new Uint8Array(table.maxId + 1);
     this.replicaReads = new Uint8Array(table.maxId + 1);
     for (const { id, flags, needsPrimary } of table.all()) {
@@ -99,6 +102,7 @@ export class CommandRunner {
 
   /** Call this before each chunk of a session's input is executed. */
   beginInput(session: GatewaySession): void {
+    this.extender.close();
     this.parts.tracer.beginInput(session);
   }
 
@@ -116,11 +120,11 @@ export class CommandRunner {
   run(session: GatewaySession, turnMs: number, wallMs: number, isWrapped = false): void {
     const { scanner, table, statistics, port, router } = this.parts;
     const command = table.lookup(scanner);
-    session.totalCommands++;
+    this.extender.close();
+    session.countCommand(command?.name ?? session.lastCommandName);
     session.tracking?.beginCommand(command, session.transaction !== undefined);
     session.lastCommandAtMs = wallMs;
     if (command === undefined) return this.refuseUnknown(session);
-    if (session.lastCommandName !== command.name) session.lastCommandName = command.name;
     statistics.requests[command.id]++;
     const refusal = this.refusalOf(session, command, wallMs);
     if (refusal !== undefined) return this.refuse(session, refusal, command);
@@ -387,8 +391,9 @@ export class CommandRunner {
       const mayAskReplica = router.reads.isActive && this.replicaReads[command.id] === 1;
       if (router.fields.length >= BOUNDS.largeBytes) this.sendLarge(session, sink, position, partition);
       else if (mayAskReplica && router.reads.send(session, sink, position, partition, turnMs)) return;
-      else if (sink !== session || !router.runs.send(session, position, partition, turnMs, scanner))
-        router.send(sink, position, partition, turnMs);
+      else if (sink === session && router.runs.send(session, position, partition, turnMs, scanner))
+        this.extender.open(session);
+      else router.send(sink, position, partition, turnMs);
       return;
     }
     if (command.listsKeys !== undefined) sink = withVisibleKeys(sink, session, command.listsKeys);

@@ -54,6 +54,8 @@ export class RequestTracer {
   caller: CallerContext | undefined;
   private readonly log: RequestLog;
   private lastNumber = 0;
+  /** Set if the sampler has already chosen the running command. */
+  private isChosen = false;
 
   constructor(private readonly parts: RequestTracerParts) {
     this.log = new RequestLog(parts.ports);
@@ -65,10 +67,21 @@ export class RequestTracer {
     this.log.readLevels();
   }
 
+  /** Whether the client's commands are neither logged nor followed, unless the sampler chooses them. */
+  get followsOnlySamples(): boolean {
+    return this.caller === undefined && !this.log.isOn;
+  }
+
+  /** Asks the sampler ahead of {@link follow}, which must come next if the answer is true. */
+  samplesNext(turnMs: number): boolean {
+    return (this.isChosen = this.isSampled(turnMs));
+  }
+
   /** Returns the sink for the command in the scanner. If the request is followed, sets its context in `router.fields`. */
   follow(sink: ReplySink, session: GatewaySession, command: Command, turnMs: number): ReplySink {
     const { caller } = this;
-    const isSampled = this.isSampled(turnMs);
+    const isSampled = this.isChosen || this.isSampled(turnMs);
+    this.isChosen = false;
     const needsContext = isSampled || caller?.correlationId !== undefined || caller?.isExplained === true;
     if (!needsContext && !this.log.isOn) return sink;
     return this.followed(sink, { session, command, isSampled, needsContext }, turnMs);

@@ -27,6 +27,8 @@ import type { PartitionRoutes } from './partition-routes.js';
  */
 const EXPECTED_REPLY_BYTES = BOUNDS.flushFrameBytes;
 
+type RunCommand = ScannedCommand & { readonly buffer: Uint8Array };
+
 export interface RunRoutes {
   readonly operations: InFlightOperations;
   readonly fields: OperationFields<ClientFlow>;
@@ -39,9 +41,12 @@ export interface RunRoutes {
 }
 
 export class CallRuns {
-  /** The latest run: its slot and frame, and what its next call must match. */
+  /** The latest run: its slot, frame, record and first call, and what its next call must match. */
   private slot = 0;
   private frame: InFlightFrame | undefined = undefined;
+  private recordOffset = 0;
+  private first = 0;
+  private nodeIndex = 0;
   private nextPosition = 0;
   private ordinal = 0;
   private scope = 0;
@@ -53,71 +58,85 @@ export class CallRuns {
   ) {}
 
   /** Sends the operation in the router's fields as a call of a run. Returns false if it needs a record of its own. */
-  send(sink: RunSink, position: number, partition: number, startedMs: number, command: ScannedCommand): boolean {
+  send(sink: RunSink, position: number, partition: number, startedMs: number, command: RunCommand): boolean {
     const { router } = this;
     const { operations, fields, routes } = router;
     const link = router.linkFor(partition);
     if (link?.isLocal !== true || routes.isHeld(partition) || command.count > MAX_RUN_ARGUMENTS) return false;
     if ((fields.flags & OPERATION_FLAGS.tracked) !== 0 || fields.length >= BOUNDS.largeBytes) return false;
     const { writer, current } = link;
-    const calls = (current.calls ??= link.spareCalls.pop() ?? new ScannedCalls(this.onCut));
     const scope = (fields.storeId << 16) | (fields.database << 8) | fields.flags;
-    const ordinal = operations.nextOrdinal();
     const isContinued =
       current === this.frame &&
       writer.length === this.endOffset &&
-      ordinal === this.ordinal + 1 &&
+      operations.lastOrdinal === this.ordinal &&
       position === this.nextPosition &&
       scope === this.scope &&
       operations.sinks[this.slot] === sink;
-    if (isContinued) operations.count++;
-    else
-      this.begin(
-        link,
-        operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow),
-      );
-    const { slot } = this;
-    const recordOffset = operations.recordOffsets[slot];
-    const first = operations.firstCalls[slot];
-    const epoch = (router.routing as RoutingTable).epochOf[partition];
-    calls.add(first, command, writer.length, fields.commandId, partition, epoch, routes.generation[partition]);
-    writer.bytes(fields.buffer, fields.offset, fields.length);
-    writer.view.setUint32(recordOffset, writer.length - recordOffset, true);
-    routes.outstanding[partition]++;
-    this.statistics.localCalls++;
-    this.nextPosition = (position + 1) >>> 0;
-    this.ordinal = ordinal;
-    this.scope = scope;
-    this.endOffset = writer.length;
-    if (!isContinued) {
-      calls.setOperationId(first, operations.ids[slot]);
-      router.placed(slot, link, recordOffset);
-    } else if (writer.length >= BOUNDS.flushFrameBytes || calls.count * link.meanReplyBytes >= EXPECTED_REPLY_BYTES) {
-      router.flushLink(link);
+    if (isContinued) {
+      this.extend(fields.commandId, partition, command);
+      return true;
     }
+    this.ordinal = operations.nextOrdinal();
+    this.nextPosition = (position + 1) >>> 0;
+    this.scope = scope;
+    this.nodeIndex = (router.routing as RoutingTable).servingOf[partition];
+    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, this.ordinal, fields.flow);
+    const calls = this.begin(link, slot);
+    this.append(fields.commandId, partition, command);
+    calls.setOperationId(this.first, operations.ids[slot]);
+    router.placed(slot, link, this.recordOffset);
     return true;
   }
 
+  /** Whether the latest run can take the next command of its client. Nothing else may have been sent since its last call. */
+  mayExtend(partition: number, { count, commandLength }: RunCommand): boolean {
+    const { frame, router } = this;
+    if (frame === undefined || frame.link.current !== frame || router.routes.isHeld(partition)) return false;
+    const isSameNode = (router.routing as RoutingTable).servingOf[partition] === this.nodeIndex;
+    return isSameNode && count <= MAX_RUN_ARGUMENTS && commandLength < BOUNDS.largeBytes;
+  }
+
+  /** Adds the client's next command to the latest run. */
+  extend(commandId: number, partition: number, command: RunCommand): void {
+    const { router } = this;
+    const { link, calls } = this.frame as InFlightFrame;
+    router.operations.count++;
+    this.ordinal = router.operations.nextOrdinal();
+    this.nextPosition = (this.nextPosition + 1) >>> 0;
+    this.append(commandId, partition, command);
+    const expectedBytes = (calls as ScannedCalls).count * link.meanReplyBytes;
+    if (this.endOffset >= BOUNDS.flushFrameBytes || expectedBytes >= EXPECTED_REPLY_BYTES) router.flushLink(link);
+  }
+
+  private append(commandId: number, partition: number, command: RunCommand): void {
+    const { routes, routing } = this.router;
+    const { link, calls } = this.frame as InFlightFrame;
+    const { writer } = link;
+    const epoch = (routing as RoutingTable).epochOf[partition];
+    const generation = routes.generation[partition];
+    (calls as ScannedCalls).add(this.first, command, writer.length, commandId, partition, epoch, generation);
+    writer.bytes(command.buffer, command.commandOffset, command.commandLength);
+    writer.view.setUint32(this.recordOffset, writer.length - this.recordOffset, true);
+    routes.outstanding[partition]++;
+    this.statistics.localCalls++;
+    this.endOffset = writer.length;
+  }
+
   /** Writes a run's header. */
-  private begin({ writer, current }: NodeLink, slot: number): void {
+  private begin({ writer, current, spareCalls }: NodeLink, slot: number): ScannedCalls {
     const { operations, fields, options } = this.router;
     const { commandId, length } = fields;
     fields.commandId = RUN_COMMAND_ID;
     fields.length = 0;
-    operations.recordOffsets[slot] = appendOperation(
-      writer,
-      fields,
-      operations.ids[slot],
-      0,
-      0,
-      0,
-      options.requestTimeoutMs,
-    );
+    this.recordOffset = appendOperation(writer, fields, operations.ids[slot], 0, 0, 0, options.requestTimeoutMs);
     fields.commandId = commandId;
     fields.length = length;
-    operations.firstCalls[slot] = (current.calls as ScannedCalls).count;
+    const calls = (current.calls ??= spareCalls.pop() ?? new ScannedCalls(this.onCut));
+    this.first = operations.firstCalls[slot] = calls.count;
     this.slot = slot;
     this.frame = current;
+    return calls;
   }
 
   /**

@@ -24,6 +24,7 @@ const MAX_INSERTION_HINTS = 1_024;
 export class InFlightOperations {
   /** Each call of a run counts, so that a slot is free for it if it leaves the run. */
   count = 0;
+  lastOrdinal = 0;
   readonly state: Uint8Array;
   readonly ids: Uint32Array;
   readonly positions: Uint32Array;
@@ -59,7 +60,6 @@ export class InFlightOperations {
   private tail = NONE;
   private freeHead = 0;
   private freeTail: number;
-  private lastOrdinal = 0;
 
   constructor(readonly capacity: number) {
     assert(capacity > 0 && capacity <= SLOT_MASK + 1, `in-flight operations must lie between 1 and ${SLOT_MASK + 1}`);

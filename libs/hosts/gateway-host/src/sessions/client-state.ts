@@ -93,6 +93,11 @@ export class ClientState {
     return (this.transaction?.heldBytes ?? 0) + (this.watches?.heldBytes ?? 0);
   }
 
+  countCommand(name: string): void {
+    this.totalCommands++;
+    if (this.lastCommandName !== name) this.lastCommandName = name;
+  }
+
   /** Whether the client wants the next command's reply. This ends CLIENT REPLY SKIP. */
   takeWantsReply(): boolean {
     if (this.replyMode === 'on') return true;
