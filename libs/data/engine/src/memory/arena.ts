@@ -319,7 +319,8 @@ export class Arena {
 
   private dropSegment(segment: number, bytes: number): void {
     const words = this.words[segment];
-    if (words !== NO_WORDS) this.freed.add(words.buffer);
+    // A segment for a single block has no touched units, and is resident as a whole.
+    if (words !== NO_WORDS) this.freed.add(words.buffer, this.segments[segment].touchedUnits * UNIT_BYTES || bytes);
     this.segments[segment] = this.segments[0];
     this.bytes[segment] = NO_BYTES;
     this.words[segment] = NO_WORDS;

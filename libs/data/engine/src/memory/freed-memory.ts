@@ -18,17 +18,22 @@ const MAX_BUFFERS = 65_536;
 const MAX_LEFT_BYTES = 64 * 1024 * 1024;
 const MAX_LEFT_SHARE = 1 / 16;
 
+interface FreedBuffer {
+  readonly memory: WeakRef<ArrayBuffer>;
+  readonly residentBytes: number;
+}
+
 export class FreedMemory {
-  private buffers: WeakRef<ArrayBuffer>[] = [];
-  /** The length of the buffers, including those that have been collected since they were last counted. */
+  private buffers: FreedBuffer[] = [];
+  /** The resident bytes of the buffers, including those that have been collected since they were last counted. */
   private bytes = 0;
   private isReleasing = false;
 
   /** The buffer must not be read after the current operation. */
-  add(buffer: ArrayBufferLike): void {
+  add(buffer: ArrayBufferLike, residentBytes = buffer.byteLength): void {
     if (!(buffer instanceof ArrayBuffer) || this.buffers.length === MAX_BUFFERS) return;
-    this.buffers.push(new WeakRef(buffer));
-    this.bytes += buffer.byteLength;
+    this.buffers.push({ memory: new WeakRef(buffer), residentBytes });
+    this.bytes += residentBytes;
   }
 
   /** Releases some of the memory and returns whether more remains. Call only between operations. */
@@ -37,7 +42,7 @@ export class FreedMemory {
     if (!this.isReleasing) return false;
     const { buffers } = this;
     for (let left = STEP_BYTES; left > 0 && buffers.length > 0;) {
-      const buffer = buffers.pop()?.deref();
+      const buffer = buffers.pop()?.memory.deref();
       left -= Math.max(buffer?.byteLength ?? 0, LEAST_STEP_BYTES);
       // Transferring to an empty buffer frees the memory at once. Without `transfer` (Node 20), garbage collection frees it later.
       buffer?.transfer?.(0);
@@ -50,8 +55,8 @@ export class FreedMemory {
 
   private exceeds(maxBytes: number): boolean {
     if (this.bytes <= maxBytes) return false;
-    this.buffers = this.buffers.filter((buffer) => buffer.deref() !== undefined);
-    this.bytes = this.buffers.reduce((sum, buffer) => sum + (buffer.deref()?.byteLength ?? 0), 0);
+    this.buffers = this.buffers.filter(({ memory }) => memory.deref() !== undefined);
+    this.bytes = this.buffers.reduce((sum, { residentBytes }) => sum + residentBytes, 0);
     return this.bytes > maxBytes;
   }
 }
