@@ -29,6 +29,9 @@ const IDLE_BYTES = 4096;
 /** The scanned calls of this many frames are kept for reuse. */
 const MAX_SPARE_CALLS = 16;
 
+/** A receipt for fewer bytes waits for the end of the turn, and shares a system call with the turn's operations. */
+const EARLY_RECEIPT_BYTES = BOUNDS.linkReplyBytes / 8;
+
 /** The frame number in the reply subject of a message that is not a frame of operations. */
 const NO_FRAME = 0;
 
@@ -135,9 +138,15 @@ export class NodeLink {
     this.delayMs += (ms - this.delayMs) * DELAY_SHARE;
   }
 
-  /** Returns budget to the node for replies that have arrived. */
-  acknowledge(countedBytes: number): void {
+  /** Counts replies that have arrived. Returns true if {@link sendReceipt} must be called at the end of the turn. */
+  acknowledge(countedBytes: number): boolean {
     this.unreportedBytes += countedBytes;
+    if (this.unreportedBytes >= EARLY_RECEIPT_BYTES) this.sendReceipt();
+    return this.unreportedBytes >= BOUNDS.receiptBytes;
+  }
+
+  /** Returns budget to the node, if enough replies have arrived. */
+  sendReceipt(): void {
     if (this.unreportedBytes < BOUNDS.receiptBytes) return;
     if (this.transmit(encodeReceipt(this.unreportedBytes), NO_FRAME)) this.unreportedBytes = 0;
   }

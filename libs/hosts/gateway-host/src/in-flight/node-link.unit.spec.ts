@@ -1,7 +1,20 @@
-import { FrameSlab } from '#libs/protocol/wire';
+import { decodeReceipt, FrameSlab } from '#libs/protocol/wire';
 import { NodeLink } from './node-link.js';
 
 describe('NodeLink', () => {
+  it('sends one receipt for the replies of a turn, unless they amount to 2 MiB', () => {
+    const KIB = 1024;
+    const receipts = [];
+    const bus = { publish: (_subject, bytes) => receipts.push(decodeReceipt(bytes) / KIB) > 0 };
+    const link = new NodeLink('s1', 1, bus, 'ops', '', new FrameSlab(), 65_536, {}, { linkCreditBytes: 1_000 });
+    expect([200, 200, 200].map((kib) => link.acknowledge(kib * KIB))).toEqual([false, true, true]);
+    expect(receipts).toEqual([]);
+    link.sendReceipt();
+    expect(link.acknowledge(2_048 * KIB)).toBe(false);
+    link.sendReceipt();
+    expect(receipts).toEqual([600, 2_048]);
+  });
+
   it('sends every frame that has waited for a busy node in order, although the bus takes only some at a time', () => {
     const sent = [];
     let room = Infinity;

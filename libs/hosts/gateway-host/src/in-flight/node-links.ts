@@ -115,7 +115,7 @@ export class NodeLinks {
     return { link, token: subject.slice(dot + 1) };
   }
 
-  /** Marks the link as having operations to send. Returns true for the first such link of a turn. */
+  /** Marks the link as having operations or a receipt to send. Returns true for the first such link of a turn. */
   markDirty(link: NodeLink): boolean {
     if (link.isDirty) return false;
     link.isDirty = true;
@@ -123,7 +123,7 @@ export class NodeLinks {
     return true;
   }
 
-  /** Removes and returns the links that have operations to send. */
+  /** Removes and returns the links that have operations or a receipt to send. */
   takeDirty(): readonly NodeLink[] {
     const taken = this.dirty.splice(0);
     for (const link of taken) link.isDirty = false;

@@ -215,7 +215,10 @@ export class OperationRouter {
 
   /** Sends every frame that this turn has filled. */
   flush(): void {
-    for (const link of this.links.takeDirty()) if (link.pending > 0) this.flushLink(link);
+    for (const link of this.links.takeDirty()) {
+      link.sendReceipt();
+      if (link.pending > 0) this.flushLink(link);
+    }
   }
 
   onMessage(message: BusMessage): void {
@@ -488,7 +491,8 @@ export class OperationRouter {
       this.overdueReplyAtMs = nowMs;
       this.statistics.overdueFrames++;
     }
-    if (countedBytes > 0 && this.deferred.isEnabled) link.acknowledge(countedBytes);
+    const isReceiptDue = countedBytes > 0 && this.deferred.isEnabled && link.acknowledge(countedBytes);
+    if (isReceiptDue && this.links.markDirty(link)) this.events.onDirty();
   }
 
   /** Ends an operation with a reply from the current frame. */
