@@ -39,5 +39,5 @@ export class CompiledCache {
 }
 
 function sizeOf({ image }: CompiledCode): number {
-  return image.variables.length + image.heap.length;
+  return image.bytes;
 }

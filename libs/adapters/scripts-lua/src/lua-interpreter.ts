@@ -13,8 +13,9 @@ import type { RespOutput } from './api/resp-output.js';
 import { HANDLER_INDEX, Sandbox } from './api/sandbox.js';
 import { DEFAULT_MAX_STEPS, type LuaOptions } from './lua-options.js';
 import { type PausedRun, PausedRuns } from './paused-runs.js';
-import { LuaMachine, type MemoryImage } from './wasm/lua-machine.js';
+import { LuaMachine } from './wasm/lua-machine.js';
 import { GLOBALS, LuaStack, REGISTRY } from './wasm/lua-stack.js';
+import type { MemoryImage } from './wasm/memory-image.js';
 
 /** The registry key of an EVAL script's function. */
 const SCRIPT_KEY = 1;

@@ -189,3 +189,19 @@ it('compiles a script again only after the cache has evicted it, least recently 
   }
   expect(compiled).toEqual([1, 2, 3, 2]);
 });
+
+describe('images', () => {
+  it.each([0, 100, 3000])('do not depend on what other runs leave in free memory (%i constants)', (count) => {
+    // Compiling the constants leaves free chunks in the heap, which the loop then allocates.
+    const constants = Array.from({ length: count }, (_, i) => `"c${i}"`).join();
+    const script = `local t = {${constants}}
+      for i = 1, 300 do t[#t + 1] = string.rep("x", i * 7) end
+      collectgarbage()
+      return #table.concat(t)`;
+    const expected = ['returned', `:${constants.replaceAll(/[",]/g, '').length + (7 * 300 * 301) / 2}\r\n`];
+    for (const byte of [255, 0, 3]) {
+      expect(run(script)).toEqual(expected);
+      expect(run(`local t = {} for i = 1, 900 do t[i] = string.rep("\\${byte}", i) end`)[0]).toBe('returned');
+    }
+  });
+});

@@ -8,8 +8,9 @@ import { copyOfWords } from './api/command-words.js';
 import type { OpenCall, RedisFunctions } from './api/redis-functions.js';
 import { HANDLER_INDEX } from './api/sandbox.js';
 import { Continuation } from './wasm/continuation.js';
-import type { LuaMachine, MemoryImage } from './wasm/lua-machine.js';
+import type { LuaMachine } from './wasm/lua-machine.js';
 import { GLOBALS, type LuaStack } from './wasm/lua-stack.js';
+import type { MemoryImage } from './wasm/memory-image.js';
 
 export interface PausedRun extends ScriptPause {
   readonly call: OpenCall;

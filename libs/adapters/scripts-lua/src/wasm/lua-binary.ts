@@ -121,7 +121,12 @@ export const ADDRESS = {
   heapEnd: 28_456,
   /** The variable in which `init` leaves the main `lua_State`. */
   mainState: 28_472,
+  /** The variable in which malloc keeps the address of the free chunk at the end of the heap. */
+  topChunk: 30_784,
 } as const;
+
+/** A chunk of dlmalloc. Its head is its size and flags. The header of a free chunk includes its links. */
+export const CHUNK = { head: 4, flagBits: 7, inUse: 2, freeHeaderBytes: 32 } as const;
 
 /** Fields of `lua_State`. */
 export const STATE = {

@@ -14,6 +14,7 @@ import { Interruption, type InterruptionReason } from '../interruption.js';
 import { STEP_COSTS } from '../step-costs.js';
 import { ADDRESS, type LuaApi, MAX_C_CALLS, MAX_LUA_CALLS, STATE, WITH_OS_LIBRARY } from './lua-binary.js';
 import { luaModule, STEP_HOOK_SLOT, tableFunction, THROW_HOOK_SLOT } from './lua-module.js';
+import { MemoryImage } from './memory-image.js';
 import type { StepExports } from './metering.js';
 import { StepMeter } from './step-meter.js';
 import { PAGE_BYTES, WASM, type WasmImports, type WasmMemory, type WasmTable } from './web-assembly.js';
@@ -49,12 +50,6 @@ interface LuaExports extends LuaApi, StepExports {
   setThrew(threw: number, value: number): void;
   emscripten_stack_get_current(): number;
   _emscripten_stack_restore(address: number): void;
-}
-
-/** A copy of the interpreter's state. It is valid in every machine that was set up in the same way. */
-export interface MemoryImage {
-  readonly variables: Uint8Array;
-  readonly heap: Uint8Array;
 }
 
 /** A Lua function written in JavaScript. It takes its arguments from the stack and returns the number of results. */
@@ -120,16 +115,12 @@ export class LuaMachine {
   }
 
   capture(): MemoryImage {
-    return {
-      variables: this.bytes.slice(ADDRESS.variablesStart, ADDRESS.variablesEnd),
-      heap: this.bytes.slice(HEAP_START, this.integers[ADDRESS.heapEnd >> 2]),
-    };
+    return new MemoryImage(this.bytes, HEAP_START);
   }
 
   /** Returns to the state of `image`. */
   restore(image: MemoryImage): void {
-    this.bytes.set(image.variables, ADDRESS.variablesStart);
-    this.bytes.set(image.heap, HEAP_START);
+    image.restore(this.bytes);
     this.resetStack();
   }
 
