@@ -13,7 +13,7 @@ import {
   type HyperCacheConfig,
 } from '#libs/server/config';
 import { createLogger, type PinoLogger } from '#libs/adapters/logger-pino';
-import { collectGarbage, tuneRuntime } from '#libs/adapters/runtime-node';
+import { collectGarbage, deprioritizeBackgroundThreads, tuneRuntime } from '#libs/adapters/runtime-node';
 import { IntendedEnd } from './lifecycle/intended-end.js';
 import { writeReadyFile } from './lifecycle/ready-report.js';
 import { startService, type RunningService, type ServiceDefinition } from './start-service.js';
@@ -45,6 +45,7 @@ const SAME_SIGNAL_MS = 1_000;
 
 export async function runService(options: RunOptions, host: ServiceProcess = process): Promise<void> {
   tuneRuntime();
+  deprioritizeBackgroundThreads();
   const config = readConfig(options, host);
   if (config === undefined) return;
   let nodeId: string;
