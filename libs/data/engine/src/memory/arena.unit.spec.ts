@@ -94,7 +94,7 @@ describe('Arena', () => {
     arena.free(third, 31);
     const gone = segments.filter((bytes) => bytes.length > 0 && !arena.bytes.includes(bytes));
     expect(gone.map(({ length }) => length)).toEqual([MIN_SEGMENT_BYTES, 40_000]);
-    while (arena.freed.step(0));
+    while (arena.freed.step({ limitBytes: 0, reservedBytes: 0 }));
     expect(gone.map(({ length }) => length)).toEqual([0, 0]);
     expect(arena.allocate(31)).not.toBe(0);
   });
@@ -108,7 +108,7 @@ describe('Arena', () => {
     expect(arena.share(shared, 625)).toBe(true);
     arena.free(shared, 625);
     arena.free(kept, 10);
-    while (arena.freed.step(0));
+    while (arena.freed.step({ limitBytes: 0, reservedBytes: 0 }));
     expect([memory.length, taken.length]).toEqual([40_000, 640]);
   });
 

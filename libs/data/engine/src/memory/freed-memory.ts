@@ -2,11 +2,12 @@
  * Returns the memory of empty segments to the process. Garbage collection ignores limits, so much memory is released
  * explicitly. That happens in steps between operations, because the operation that freed it may still be reading it.
  *
- * A little memory is left to garbage collection, which the service starts within seconds. An explicit release detaches a
+ * Memory that fits the limit is left to garbage collection, which the service starts within seconds. An explicit release detaches a
  * buffer, and from then on V8 checks every typed array of the process on each access, which costs 7 % of the CPU time.
  *
  * The memory is held weakly. If no steps are run, as during log replay, garbage collection still frees it.
  */
+import type { MemoryBudget } from './memory-budget.js';
 
 /** Bytes released per step, which takes a fraction of a millisecond. A larger buffer gets a step to itself. */
 const STEP_BYTES = 4 * 1024 * 1024;
@@ -14,9 +15,11 @@ const STEP_BYTES = 4 * 1024 * 1024;
 const LEAST_STEP_BYTES = STEP_BYTES / 64;
 /** Further buffers are left to garbage collection. */
 const MAX_BUFFERS = 65_536;
-/** The most that is left to garbage collection, in bytes and as a share of the store's limit. */
-const MAX_LEFT_BYTES = 64 * 1024 * 1024;
-const MAX_LEFT_SHARE = 1 / 16;
+/** The most that is left to garbage collection. */
+const MAX_LEFT_BYTES = 256 * 1024 * 1024;
+/** With what is left, a store may exceed its limit by this share, and by this many bytes at most. */
+const MAX_EXCESS_SHARE = 1 / 16;
+const MAX_EXCESS_BYTES = 64 * 1024 * 1024;
 
 interface FreedBuffer {
   readonly memory: WeakRef<ArrayBuffer>;
@@ -37,8 +40,9 @@ export class FreedMemory {
   }
 
   /** Releases some of the memory and returns whether more remains. Call only between operations. */
-  step(limitBytes: number): boolean {
-    this.isReleasing ||= this.exceeds(Math.min(MAX_LEFT_BYTES, limitBytes * MAX_LEFT_SHARE));
+  step({ limitBytes, reservedBytes }: Pick<MemoryBudget, 'limitBytes' | 'reservedBytes'>): boolean {
+    const excessBytes = Math.min(MAX_EXCESS_BYTES, limitBytes * MAX_EXCESS_SHARE);
+    this.isReleasing ||= this.exceeds(Math.min(MAX_LEFT_BYTES, Math.max(excessBytes, limitBytes - reservedBytes)));
     if (!this.isReleasing) return false;
     const { buffers } = this;
     for (let left = STEP_BYTES; left > 0 && buffers.length > 0;) {

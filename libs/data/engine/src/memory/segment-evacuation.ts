@@ -77,7 +77,7 @@ export class SegmentEvacuation {
   /** Performs one step and returns whether more work remains. */
   step(): boolean {
     const continues = this.evacuate();
-    return this.arena.freed.step(this.arena.budget.limitBytes) || continues;
+    return this.arena.freed.step(this.arena.budget) || continues;
   }
 
   private evacuate(): boolean {
