@@ -1,4 +1,5 @@
 import { MEMBERS } from '../collection/collection-docs.js';
+import { findArgument } from '../collection/collection-arguments.js';
 import { SET_TYPE } from '../context/collections.js';
 import { fail } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -28,7 +29,13 @@ export const sadd = defineStorageCommand({
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply } = context;
   const { buffer, offsets, lengths, count } = context.request;
-  if (keyspace.writeCollection(1, SET_TYPE) === undefined) return fail(context, 'WRONG_TYPE');
+  const set = keyspace.writeCollection(1, SET_TYPE);
+  if (set === undefined) return fail(context, 'WRONG_TYPE');
+  // Clients often add a member again. That needs no mutation, and no free memory.
+  if (count === 3 && findArgument(set, context.request, 2) !== undefined) {
+    reply.integer(0);
+    return 'done';
+  }
   const mutation = keyspace.mutation(1, SET_TYPE);
   for (let i = 2; i < count; i++) mutation.putMember(buffer, offsets[i], lengths[i]);
   if (keyspace.mutate(mutation)) reply.integer(mutation.added);

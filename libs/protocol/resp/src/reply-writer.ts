@@ -23,8 +23,8 @@ const HEADER_BYTES = 16;
 const BILLION = 1e9;
 const BILLION_DIGITS = 9;
 const MAX_UINT32 = 0xffffffff;
-/** The length of a shorter bulk string has at most two digits. */
-const SHORT_BULK_BYTES = 100;
+/** A shorter bulk string is copied faster by a loop than by the platform. Its length has at most three digits. */
+const SHORT_BULK_BYTES = 256;
 /** CR and LF as a little-endian number. */
 const LINE_END = CR | (LF << 8);
 
@@ -300,11 +300,18 @@ function writeShortBulk(view: DataView, start: number, source: DataView, offset:
   if (length < 10) {
     view.setInt32(at, DOLLAR | ((ZERO + length) << 8) | (LINE_END << 16), true);
     at += 4;
-  } else {
+  } else if (length < 100) {
     const tens = (length / 10) | 0;
     view.setInt32(at, DOLLAR | ((ZERO + tens) << 8) | ((ZERO + length - 10 * tens) << 16) | (CR << 24), true);
     view.setUint8(at + 4, LF);
     at += 5;
+  } else {
+    const tens = (length / 10) | 0;
+    const hundreds = (tens / 10) | 0;
+    const digits = hundreds | ((tens - 10 * hundreds) << 8) | ((length - 10 * tens) << 16);
+    view.setInt32(at, DOLLAR | ((digits + ZERO * 0x010101) << 8), true);
+    view.setUint16(at + 4, LINE_END, true);
+    at += 6;
   }
   if (length >= 8) {
     for (let i = 0; i < length - 8; i += 8) view.setBigInt64(at + i, source.getBigInt64(offset + i, true), true);

@@ -7,11 +7,11 @@ const textOf = (reply: ReplyWriter) => latin1Text(reply.buffer, 0, reply.length)
 describe('ReplyWriter', () => {
   it('writes bulk strings of every short length from both ends of registered and other buffers', () => {
     const registered = [new ByteWriter(4096).buffer, new ByteWriter(4096).buffer];
-    const sources = [...registered, new Uint8Array(200)];
+    const sources = [...registered, new Uint8Array(400)];
     for (const [nth, source] of sources.entries()) source.set(source.map((_, i) => i * 7 + nth));
     const reply = new ReplyWriter();
     let expected = '';
-    for (let length = 0; length <= 110; length++) {
+    for (let length = 0; length <= 270; length++) {
       for (const source of sources) {
         for (const offset of [0, source.length - length]) {
           reply.bulk(source, offset, length);

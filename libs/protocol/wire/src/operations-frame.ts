@@ -440,14 +440,18 @@ function appendTracker(writer: ByteWriter, { subscription, client, registersRead
   writer.u8((registersReads ? REGISTERS_READS : 0) | (isNoLoop ? NO_LOOP : 0));
 }
 
+/** The caller must have reserved their bytes. */
 function appendRoutes(writer: ByteWriter, routes: readonly PartitionRoute[], count: number): void {
-  writer.u16(count);
-  for (let i = 0; i < count; i++) {
+  const { view } = writer;
+  view.setUint16(writer.length, count, true);
+  let at = writer.length + 2;
+  for (let i = 0; i < count; i++, at += PARTITION_ROUTE_BYTES) {
     const { partition, epoch, generation } = routes[i];
-    writer.u16(partition);
-    writer.u32(epoch);
-    writer.u32(generation);
+    view.setUint16(at, partition, true);
+    view.setUint32(at + 2, epoch, true);
+    view.setUint32(at + 6, generation, true);
   }
+  writer.length = at;
 }
 
 /** Appends a copy of a record with a new id and route, and returns its offset. */

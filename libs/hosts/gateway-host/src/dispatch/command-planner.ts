@@ -117,9 +117,11 @@ export class CommandPlanner {
   /** Whether one node serves all the collected partitions, and none is held. */
   private isOneRoute({ servingOf }: RoutingTable): boolean {
     const { list, count } = this.distinct;
-    for (let i = 0; i < count; i++) {
-      if (servingOf[list[i]] !== servingOf[list[0]] || this.router.mustWait(list[i])) return false;
-    }
+    const { router } = this;
+    const node = servingOf[list[0]];
+    const mayWait = router.routes.heldCount > 0 || router.linkFor(list[0]) === undefined;
+    for (let i = 0; i < count; i++)
+      if (servingOf[list[i]] !== node || (mayWait && router.mustWait(list[i]))) return false;
     return true;
   }
 

@@ -39,6 +39,8 @@ export class OperationScope {
   foundIndex = 0;
   /** The view through which commands read entries. Every read overwrites it. */
   readonly entry = new EntryView();
+  /** If {@link partitions} has one element for each key, in their order: the arguments per key. Otherwise 0. */
+  private keyStep = 0;
   /** The key argument that was hashed last, or 0, and its partition. A command asks for it several times per key. */
   private hashedIndex = 0;
   private hashedPartition = 0;
@@ -56,6 +58,15 @@ export class OperationScope {
     this.partitionCount = 1;
     this.foundIndex = 0;
     this.hashedIndex = 0;
+    this.keyStep = 0;
+  }
+
+  /**
+   * Call this if all arguments are keys, each followed by `step - 1` values, and the partitions have been added in the order
+   * of their first keys. If no two keys share a partition, none needs to be hashed.
+   */
+  orderByKeys(step: number): void {
+    if (this.partitionCount * step === this.request.count - 1) this.keyStep = step;
   }
 
   /** Clears the state that {@link bind} keeps between the commands of a transaction. */
@@ -108,7 +119,10 @@ export class OperationScope {
   partitionOf(keyIndex: number): number {
     if (this.partition >= 0) return this.partition;
     // Index 0 can stand for any key.
-    return keyIndex === this.hashedIndex && keyIndex > 0 ? this.hashedPartition : this.hash(keyIndex);
+    if (keyIndex === 0) return this.hash(keyIndex);
+    const { keyStep } = this;
+    if (keyStep > 0) return this.partitions[keyStep === 1 ? keyIndex - 1 : ((keyIndex - 1) / keyStep) | 0];
+    return keyIndex === this.hashedIndex ? this.hashedPartition : this.hash(keyIndex);
   }
 
   private hash(keyIndex: number): number {

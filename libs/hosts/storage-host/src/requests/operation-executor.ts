@@ -343,7 +343,7 @@ export class OperationExecutor implements StorageContext {
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, call.partition);
     this.request = request;
     keyspace.bind(store, request, database, call.partition, this.nowMs);
-    for (let i = 0; i < call.routeCount; i++) keyspace.addPartition(call.routePartition(i));
+    if (call.routeCount > 0) this.addPartitions(call, command);
     if (budget.mayDefer(call) && !budget.allows(call, this.estimator.estimate(command, this))) return 'deferred';
     store.engine.expectPrefetched(call.prefetchedFrom, call.prefetchedTo);
     const { length: eventsAt, count: changesBefore } = events;
@@ -364,6 +364,12 @@ export class OperationExecutor implements StorageContext {
       this.reply.error(`${errorText('UNKNOWN_STORE')}: it was dropped (its id was ${storeId}); SELECT another one`);
     } else throw new DecodeError('operation does not hold exactly one command');
     return 'done';
+  }
+
+  private addPartitions(call: Call, { route, keys }: StorageCommand): void {
+    const { scope } = this.keyspace;
+    for (let i = 0; i < call.routeCount; i++) scope.addPartition(call.routePartition(i));
+    if (route === 'split') scope.orderByKeys(keys.step);
   }
 
   private admit(
