@@ -55,6 +55,20 @@ describe('a standalone server', () => {
     expect(pipelined).toBe(writes.map((write) => client.call(write)).join(''));
   });
 
+  it('accepts only the members that a set has already in a full store', () => {
+    const stores = [storeFromPreset('general', { name: 'default', memoryLimitBytes: 2 ** 21, policy: 'noeviction' })];
+    const { client } = standalone({ stores });
+    client.call('sadd s a', ...manyKeys(3000).map((key) => ['set', key, 'v'.repeat(900)]));
+    expect(client.call('sadd s a', ['sadd', 's', 'b'.repeat(9000)], 'scard s')).toMatch(/^:0\r\n-OOM.*:1\r\n$/s);
+  });
+
+  it('stops adding commands to a run at the limit of a pipeline', () => {
+    const { client, storage } = standalone({ gateway: { maxPipelinedCommands: 10 } });
+    const expected = Array.from({ length: 100 }, (_, i) => `:${i + 1}\r\n`).join('');
+    expect(client.call(...Array(100).fill('incr n'))).toBe(expected);
+    expect(storage.statistics.framesIn).toBeGreaterThanOrEqual(10);
+  });
+
   it('sends an invalidation no later than the reply to the write', () => {
     const { cluster, client } = standalone({ isKept: false });
     const reader = cluster.client();
