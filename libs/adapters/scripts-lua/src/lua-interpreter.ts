@@ -67,7 +67,8 @@ export class LuaInterpreter {
     this.sandbox.install({ base: this.base, redis: this.redis, registry: this.registry }, options.redisVersion);
     this.paused = new PausedRuns(this.stack, this.base, this.redis);
     this.machine.steps.poll = this.redis.poll;
-    this.emptyImage = this.capture();
+    this.stack.collectGarbage();
+    this.emptyImage = this.machine.capture();
   }
 
   /** Returns the compiled script or an error text. */
@@ -166,7 +167,7 @@ export class LuaInterpreter {
 
   private capture(): MemoryImage {
     this.stack.collectGarbage();
-    return this.machine.capture();
+    return this.machine.captureCode();
   }
 
   /** Sets KEYS and ARGV for a script. Returns the number of its arguments. */
