@@ -71,7 +71,7 @@ export class CollectionWriter {
     const isOpen = this.openIndex === keyIndex && lookup.isFound(keyIndex) && !this.admission.hasChanged;
     this.openIndex = 0;
     const ref = lookup.findAgain(this.partition, keyIndex);
-    scope.beforeChange(this.partition, scope.database, keyIndex);
+    scope.beforeChange(this.partition, scope.database, keyIndex, lookup.known(keyIndex));
     listener?.beforeMutation(scope);
     const eventsAt = batch.length;
     const { limitBytes } = engine;
