@@ -64,8 +64,10 @@ export { type CoordinatorsState, coordinatorsState, isGoneUnnoticed } from './cl
 export { consistency, levelArgument, unknownLevelText } from './connection/consistency.js';
 export type { ClientTransaction, TransactionControl } from './context/client-transaction.js';
 export { exec } from './transaction/exec.js';
+export { multi } from './transaction/multi.js';
 export {
   applyQueued,
+  isQueueableStorage,
   isQueued,
   ONE_LEVEL,
   ONE_STORE,

@@ -4,13 +4,14 @@ import type { Command, StorageCommand } from './command.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
 import type { Request } from '../arguments/request.js';
 import { hcTx } from '../transaction/hc-tx.js';
+import { ShortNames } from './short-names.js';
 
 /**
  * Finds commands by name and by id.
  *
  * A lookup by name allocates nothing: it hashes the case-folded bytes of the request, probes an open-addressing table
  * and compares the bytes. A subcommand's hash continues from its container's hash and its slot records the container,
- * so `client|id` as a single argument matches nothing.
+ * so `client|id` as a single argument matches nothing. Most names are found earlier, in {@link ShortNames}.
  */
 export class CommandTable implements CommandDirectory {
   /** Number of rows, subcommands included. */
@@ -32,6 +33,7 @@ export class CommandTable implements CommandDirectory {
   private readonly rowOfId: Int32Array;
   private readonly slots: Int32Array;
   private readonly mask: number;
+  private readonly shortNames: ShortNames;
 
   constructor(commands: readonly Command[]) {
     this.rows = commands.toSorted((a, b) => a.id - b.id);
@@ -53,6 +55,7 @@ export class CommandTable implements CommandDirectory {
     this.plainRows = this.rows.map((row, at) =>
       this.subRows[at].length === 0 && this.variants[at] === undefined ? row : undefined,
     );
+    this.shortNames = new ShortNames(this.plainRows.filter((row) => row !== undefined));
   }
 
   /**
@@ -62,6 +65,10 @@ export class CommandTable implements CommandDirectory {
    */
   lookup(request: Request): Command | undefined {
     if (request.count === 0) return undefined;
+    return this.shortNames.find(request.buffer, request.offsets[0], request.lengths[0]) ?? this.lookupAny(request);
+  }
+
+  private lookupAny(request: Request): Command | undefined {
     const { buffer, offsets, lengths } = request;
     const hash = foldedHash(HASH_START, buffer, offsets[0], lengths[0]);
     const row = this.find(hash, -1, buffer, offsets[0], lengths[0]);

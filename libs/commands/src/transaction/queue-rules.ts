@@ -32,12 +32,16 @@ export function isQueued({ name, route }: CommandRow, request: Request): boolean
   return route !== 'gateway' || !(RUN_AT_ONCE.has(name) || (name === 'consistency' && request.count > 2));
 }
 
+/** True for a storage command that may be queued. The internal ones for statistics and checkpoints do not run in one step. */
+export function isQueueableStorage({ name, route, flags, group }: CommandRow): boolean {
+  return route !== 'gateway' && !flags.includes('no_multi') && group !== 'store' && name !== 'hc.restore';
+}
+
 /** Returns the error for a command that may not be queued. */
 export function queueRefusal(command: CommandRow, request: Request, session: ClientSession): string | undefined {
   const { name, route, flags, group } = command;
+  if (route !== 'gateway') return isQueueableStorage(command) ? undefined : NOT_ALLOWED;
   if (flags.includes('no_multi')) return NOT_ALLOWED;
-  // The internal commands for statistics and checkpoints do not run in one step.
-  if (route !== 'gateway') return group === 'store' || name === 'hc.restore' ? NOT_ALLOWED : undefined;
   if (group === 'stream' && hasKeys(command)) return 'ERR a change feed cannot be used inside a transaction';
   switch (name) {
     case 'client|reply':

@@ -42,13 +42,23 @@ const COMMANDS = [
   'client reply on',
   'watch a#',
   'multi',
+  'multi now',
+  'discard',
   'exec',
   'eval return(redis.call("get",KEYS[1])) 1 a#',
 ];
 
+const command = fc.constantFrom(...COMMANDS);
+const queued = fc.oneof(
+  { arbitrary: fc.constantFrom(...COMMANDS.slice(0, 5), 'incr a#', 'incr b#', 'rpush l# x y'), weight: 5 },
+  command,
+);
+const transaction = fc.array(queued, { maxLength: 4 }).map((commands) => ['multi', ...commands, 'exec']);
+const single = command.map((line) => [line]);
+
 const step = fc.record({
   client: fc.nat(2),
-  commands: fc.array(fc.constantFrom(...COMMANDS), { maxLength: 12 }),
+  commands: fc.array(fc.oneof(single, single, transaction), { maxLength: 10 }).map((groups) => groups.flat()),
   isInline: fc.boolean(),
   cut: fc.nat(200),
   endsTurn: fc.boolean(),
@@ -67,8 +77,11 @@ function run(steps, isBatched) {
     const requests = lines.map((line) =>
       isInline && /^[\w ]{1,99}$/.test(line) ? Buffer.from(`${line}\r\n`) : encodeCommand(line.split(' ')),
     );
-    const bytes = Buffer.concat(requests);
-    for (const chunk of isBatched ? [bytes.subarray(0, cut), bytes.subarray(cut)] : requests) {
+    // A reused buffer is never a Buffer, whose `slice` does not copy.
+    const bytes = new Uint8Array(Buffer.concat(requests));
+    for (const chunk of isBatched
+      ? [bytes.subarray(0, cut), bytes.subarray(cut)]
+      : requests.map((each) => new Uint8Array(each))) {
       gateway.sockets.onData(clients[client].session, chunk);
       // A listener reuses its buffer.
       chunk.fill(0);
@@ -83,7 +96,14 @@ function run(steps, isBatched) {
     socket.take().replace(/v{100,}|w{100,}|[^ -~]{100,}/g, (all) => `<${all.length}>`),
   );
   const codes = errorReplies.all();
-  return { localCalls, seen: { replies, requests, errors, codes, hits, misses, events, operations } };
+  const transactions = ['multi', 'script'].map((kind) =>
+    gateway.statistics.transactions.count(kind, 'local', 'committed'),
+  );
+  const counts = clients.map(({ session }) => session.totalCommands);
+  return {
+    localCalls,
+    seen: { replies, requests, errors, codes, transactions, counts, hits, misses, events, operations },
+  };
 }
 
 it('gives the same results in batches as one by one', () => {

@@ -163,10 +163,12 @@ const REQUEST_KINDS = [
   'unwatch',
 ] as const satisfies readonly TransactionRequest['kind'][];
 const ITEM_KINDS = ['command', 'script', 'export', 'watch'] as const satisfies readonly TransactionItem['kind'][];
+const EXECUTE_CODE = REQUEST_KINDS.indexOf('execute');
 const COMMAND_CODE = ITEM_KINDS.indexOf('command');
 const SCRIPT_CODE = ITEM_KINDS.indexOf('script');
 /** The kind, database and flags of an item, and the length of its first byte string. */
 const ITEM_HEADER_BYTES = 7;
+const TICKET_BYTES = 21;
 const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2 } as const;
 const ITEM_FLAGS = { resp3: 1, silent: 2, imports: 4, allowsOom: 8, repliesOom: 16, inScript: 32 } as const;
 
@@ -285,11 +287,108 @@ export function readTransactionRequest(
   return request;
 }
 
-/** Returns the first item if the bytes of an operation are an `execute` request that has one. Throws DecodeError. */
-export function readFirstItem(buffer: Uint8Array, offset: number, length: number): ReceivedItem | undefined {
-  if (length < FIRST_ITEM_AT + ITEM_HEADER_BYTES || REQUEST_KINDS[buffer[offset + SPANS_ALL_AT - 1]] !== 'execute')
-    return undefined;
-  return readItem(new ByteReader(buffer, offset + FIRST_ITEM_AT, length - FIRST_ITEM_AT));
+type Reused<T> = { -readonly [Field in keyof T]: T[Field] };
+
+/** A longer `execute` is not read into reused objects. */
+const MAX_REUSED_ITEMS = 32;
+const NO_BYTES: Uint8Array = new Uint8Array(0);
+
+/**
+ * Reads the usual `execute` without allocating: one of a few scripts and commands without options. A result is valid until
+ * the next call.
+ */
+export class ExecuteReader {
+  private readonly request: Reused<ExecuteRequest<ReceivedItem>> = {
+    kind: 'execute',
+    spansAll: false,
+    items: [],
+    ticket: undefined,
+  };
+  /** By index of the item. */
+  private readonly commands: Reused<ReceivedCommand>[] = [];
+  private readonly scripts: Reused<ScriptItem>[] = [];
+  /** By number of items. */
+  private readonly lists: ReceivedItem[][] = Array.from({ length: MAX_REUSED_ITEMS + 1 }, () => []);
+  private usedItems = 0;
+
+  /** As {@link readTransactionRequest}. `view` is that of `buffer`. */
+  read(buffer: Uint8Array, view: DataView, offset: number, length: number): TransactionRequest<ReceivedItem> {
+    return this.readUsual(buffer, view, offset, offset + length) ?? readTransactionRequest(buffer, offset, length);
+  }
+
+  /** Returns the first item if the bytes of an operation are an `execute` request that begins with a usual one. */
+  firstItem(buffer: Uint8Array, view: DataView, offset: number, length: number): ReceivedItem | undefined {
+    if (length < FIRST_ITEM_AT || buffer[offset + SPANS_ALL_AT - 1] !== EXECUTE_CODE) return undefined;
+    return this.itemAt(0, buffer, view, offset + FIRST_ITEM_AT, offset + length);
+  }
+
+  /** Lets go of the buffers that have been read. */
+  clear(): void {
+    for (let i = 0; i < this.usedItems; i++) this.commands[i].buffer = this.scripts[i].buffer = NO_BYTES;
+    this.usedItems = 0;
+  }
+
+  private readUsual(
+    buffer: Uint8Array,
+    view: DataView,
+    offset: number,
+    end: number,
+  ): ExecuteRequest<ReceivedItem> | undefined {
+    const start = offset - TRANSACTION_COMMAND.length;
+    let at = start + FIRST_ITEM_AT;
+    if (at > end || buffer[offset] !== EXECUTE_CODE) return undefined;
+    const count = view.getUint32(start + ITEM_COUNT_AT, true);
+    if (count > MAX_REUSED_ITEMS) return undefined;
+    const items = this.lists[count];
+    for (let i = 0; i < count; i++) {
+      const item = this.itemAt(i, buffer, view, at, end);
+      if (item === undefined) return undefined;
+      if (i === items.length || items[i] !== item) items[i] = item;
+      at = item.offset + item.length;
+    }
+    if (at !== end && end - at !== TICKET_BYTES) return undefined;
+    const { request } = this;
+    request.spansAll = buffer[start + SPANS_ALL_AT] === 1;
+    request.items = items;
+    request.ticket = at === end ? undefined : readTicket(new ByteReader(buffer, at, TICKET_BYTES));
+    return request;
+  }
+
+  private itemAt(
+    index: number,
+    buffer: Uint8Array,
+    view: DataView,
+    at: number,
+    end: number,
+  ): ReceivedCommand | ScriptItem | undefined {
+    const offset = at + ITEM_HEADER_BYTES;
+    if (offset > end) return undefined;
+    const header = view.getInt32(at, true);
+    const length = view.getInt32(at + 3, true);
+    const code = header & 0xff;
+    const flags = (header >> 16) & 0xff;
+    if (code !== COMMAND_CODE && code !== SCRIPT_CODE) return undefined;
+    if (flags > ITEM_FLAGS.resp3 || length < 0 || length > end - offset) return undefined;
+    if (index === this.usedItems) this.useNext();
+    const item = code === COMMAND_CODE ? this.commands[index] : this.scripts[index];
+    item.database = (header >> 8) & 0xff;
+    item.isResp3 = flags !== 0;
+    if (item.buffer !== buffer) item.buffer = buffer;
+    item.offset = offset;
+    item.length = length;
+    return item;
+  }
+
+  /** The items come from {@link readItem}, so that they have the same shapes as all others. */
+  private useNext(): void {
+    if (this.usedItems++ < this.commands.length) return;
+    this.commands.push(emptyItem(COMMAND_CODE) as ReceivedCommand);
+    this.scripts.push(emptyItem(SCRIPT_CODE) as ScriptItem);
+  }
+}
+
+function emptyItem(code: number): ReceivedItem {
+  return readItem(new ByteReader(Uint8Array.of(code, 0, 0, 0, 0, 0, 0)));
 }
 
 function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {

@@ -174,7 +174,9 @@ export class ClientConnections implements ClientRegistry {
     this.runner.beginInput(session);
     if (chunk.length >= MIN_REGISTERED_BYTES)
       registerInput(chunk, registeredView(chunk) ?? new DataView(chunk.buffer, chunk.byteOffset, chunk.length));
-    if (feed(session.input, scanner, chunk, this.onCommand) === 'error') this.breakOff(session);
+    const result = feed(session.input, scanner, chunk, this.onCommand);
+    this.runner.pipelined.settle();
+    if (result === 'error') this.breakOff(session);
     this.current = undefined;
   }
 
@@ -337,6 +339,7 @@ export class ClientConnections implements ClientRegistry {
     if (this.runner.extender.extend(session, nowMs)) return true;
     if (session.flow.isOrdered && this.runner.holdBehindScripts(session)) return false;
     this.runner.run(session, nowMs, wallMs);
+    if (this.runner.pipelined.owed > 0) return true;
     session.pacing.isAlone = this.parts.scanner.commandLength >= BOUNDS.largeBytes;
     if (session.isClosed || session.pacing.isStalled || (this.closing.length > 0 && this.closing.includes(session)))
       return false;

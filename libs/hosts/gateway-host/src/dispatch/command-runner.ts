@@ -36,6 +36,7 @@ import type { ReplySink } from '../sessions/reply-sink.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import { isTracingWrapper, notExplainableText, unwrap } from './command-wrappers.js';
 import type { AwaitReply, LocalCommands } from './local-commands.js';
+import { PipelinedTransactions } from './pipelined-transactions.js';
 import { execAbortText, QueuedTransaction } from './queued-transaction.js';
 import type { SessionTransaction } from '../sessions/session-transaction.js';
 import type { ClientTransactions } from '../transactions/client-transactions.js';
@@ -88,10 +89,12 @@ export class CommandRunner {
   /** By command id, 1 for those that replicas can answer. */
   private readonly replicaReads: Uint8Array;
   readonly extender: RunExtender;
+  readonly pipelined: PipelinedTransactions;
 
   constructor(private readonly parts: CommandRunnerParts) {
     const { table } = parts;
     this.extender = new RunExtender(parts);
+    this.pipelined = new PipelinedTransactions(parts);
     this.writes = new Uint8Array(table.maxId + 1);
     this.replicaReads = new Uint8Array(table.maxId + 1);
     for (const { id, flags, needsPrimary } of table.all()) {
@@ -103,6 +106,7 @@ export class CommandRunner {
   /** Call this before each chunk of a session's input is executed. */
   beginInput(session: GatewaySession): void {
     this.extender.close();
+    this.pipelined.settle();
     this.parts.tracer.beginInput(session);
   }
 
@@ -118,9 +122,21 @@ export class CommandRunner {
 
   /** `turnMs` is the monotonic time of the turn: when the operation started; `wallMs` its wall-clock time. A wrapped command is never redirected. */
   run(session: GatewaySession, turnMs: number, wallMs: number, isWrapped = false): void {
-    const { scanner, table, statistics, port, router } = this.parts;
+    const { scanner, table } = this.parts;
     const command = table.lookup(scanner);
     this.extender.close();
+    if (isWrapped || !this.pipelined.take(session, command, turnMs, wallMs))
+      this.admit(session, command, turnMs, wallMs, isWrapped);
+  }
+
+  private admit(
+    session: GatewaySession,
+    command: Command | undefined,
+    turnMs: number,
+    wallMs: number,
+    isWrapped: boolean,
+  ): void {
+    const { scanner, statistics, port, router } = this.parts;
     session.countCommand(command?.name ?? session.lastCommandName);
     session.tracking?.beginCommand(command, session.transaction !== undefined);
     session.lastCommandAtMs = wallMs;

@@ -40,7 +40,7 @@ import type { TurnTasks } from './turn-tasks.js';
 const MINUS = 0x2d;
 /** After the gateway has built this many reply bytes for a transaction, the next command waits for the next turn. */
 const TURN_REPLY_BYTES = 256 * 1024;
-const REPLY_TOO_LARGE = 'ERR the transaction was executed, but its reply exceeds the output limit';
+export const REPLY_TOO_LARGE = 'ERR the transaction was executed, but its reply exceeds the output limit';
 const TOO_MUCH_CODE = execAbortText('its script calls and their source exceed transactions.max_bytes');
 const RULES_CHANGED =
   'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +
@@ -52,7 +52,7 @@ const DENIED_ACTIONS: Record<Denial['reason'], string> = {
   store: 'access the store',
 };
 
-const EXEC_REQUEST = requestOfWords([latin1Bytes('EXEC')]);
+export const EXEC_REQUEST = requestOfWords([latin1Bytes('EXEC')]);
 
 /** Joins the replies of a transaction that needs only one step for that. */
 const JOINED = new ReplyWriter(0);
@@ -154,21 +154,15 @@ export class QueuedTransaction implements Submission {
     const { diagnostics, transactions } = this.parts;
     // Gateway commands and monitors read the queue in later turns.
     if (!this.hasQueue || this.isAlone) return;
-    const copy = new Array<Command>(count);
-    for (let i = 0; i < count; i++) {
-      copy[i] = commands[i];
+    for (let i = 0; i < count; i++)
       if (diagnostics.wantsRequest()) diagnostics.show(session, commands[i], queue.scanAt(i));
-    }
-    this.commands = copy;
+    this.commands = queue.keptCommands();
     this.hasQueue = false;
     transactions.recycle(queue);
   }
 
   get items(): readonly TransactionItem[] {
-    const { queue } = this;
-    return (this.knownItems ??= Array.from({ length: queue.count }, (_, i) =>
-      commandItem(queue.bytesAt(i), this.context),
-    ));
+    return (this.knownItems ??= this.queue.items(this.database, this.isResp3));
   }
 
   private get context(): QueuedContext {

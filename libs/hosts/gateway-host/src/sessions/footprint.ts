@@ -29,7 +29,7 @@ export class Footprint {
   /** Adds a storage command or a script call. Returns false if one of its keys is too long. */
   addRequest(command: CommandRow, request: Request): boolean {
     const isScript = command.route === 'gateway';
-    if (isScript ? !command.flags.includes('readonly') : command.flags.includes('write')) this.mayWrite = true;
+    this.mayWrite ||= isScript ? !command.flags.includes('readonly') : command.flags.includes('write');
     if (isScript || holdsFor(command.readsOtherKeys, request)) this.isOpen = true;
     if (command.route === 'all' || command.route === 'cursor') this.spans = true;
     const { buffer, offsets, lengths } = request;

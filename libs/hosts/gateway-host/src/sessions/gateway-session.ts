@@ -37,6 +37,8 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   wait: ClientWait | undefined = undefined;
   /** The total bytes read from the socket. */
   receivedBytes = 0;
+  /** The replies to MULTI and queued commands that are known, and will be written with the reply to their EXEC. */
+  owedReplies = 0;
   isClosed = false;
   isDirty = false;
 
@@ -135,7 +137,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
 
   /** The number of commands whose replies have not arrived, including suppressed replies. */
   get awaitedReplies(): number {
-    return this.unanswered - this.early.count + (this.unwanted?.awaited ?? 0);
+    return this.unanswered - this.early.count - this.owedReplies + (this.unwanted?.awaited ?? 0);
   }
 
   get awaitsOneReply(): boolean {
@@ -153,6 +155,13 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   takePosition(): number {
     const position = this.nextPosition;
     this.nextPosition = (position + 1) >>> 0;
+    return position;
+  }
+
+  /** Assigns consecutive positions, and returns the first. */
+  takePositions(count: number): number {
+    const position = this.nextPosition;
+    this.nextPosition = (position + count) >>> 0;
     return position;
   }
 

@@ -2,7 +2,7 @@
 import { arityMatches, type ClientTransaction, type Command, type Permissions } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { RequestScanner } from '#libs/protocol/resp';
-import { ExecuteWriter, type WatchItem } from '#libs/protocol/wire';
+import { type CommandItem, ExecuteWriter, type WatchItem } from '#libs/protocol/wire';
 import { Footprint } from './footprint.js';
 
 /** An estimate of the memory of a queued command or a watched key, apart from its bytes. */
@@ -39,6 +39,7 @@ export class SessionTransaction implements ClientTransaction {
   /** Undefined once a command has been queued that EXEC must look at again. */
   private footprint: Footprint | undefined = undefined;
   private permissions: Permissions | undefined = undefined;
+  private kept: readonly Command[] = [];
 
   /** Starts an empty queue. */
   begin({ storeId, levelFlags, permissions }: QueueOwner, routing: RoutingTable | undefined): void {
@@ -73,6 +74,14 @@ export class SessionTransaction implements ClientTransaction {
     return footprint?.routing === routing && permissions === this.permissions && this.count > 0 ? footprint : undefined;
   }
 
+  /** Returns a list of the commands that outlives the queue. Consecutive transactions with the same commands share one. */
+  keptCommands(): readonly Command[] {
+    const { commands, count, kept } = this;
+    let same = 0;
+    if (kept.length === count) while (same < count && kept[same] === commands[same]) same++;
+    return same === count && kept.length === count ? kept : (this.kept = commands.slice(0, count));
+  }
+
   /** Makes EXEC fail, and frees the queue. */
   abort(): void {
     if (this.count > 0) this.request = new ExecuteWriter(0);
@@ -86,6 +95,16 @@ export class SessionTransaction implements ClientTransaction {
   bytesAt(index: number): Uint8Array {
     const at = this.ranges[2 * index];
     return this.request.out.buffer.subarray(at, at + this.ranges[2 * index + 1]);
+  }
+
+  /** Returns a queue of storage commands as items, which are views. */
+  items(database: number, isResp3: boolean): CommandItem[] {
+    return Array.from({ length: this.count }, (_, i) => ({
+      kind: 'command',
+      database,
+      isResp3,
+      command: this.bytesAt(i),
+    }));
   }
 
   /** Scans a queued request. The result is valid until the next call on any queue. */

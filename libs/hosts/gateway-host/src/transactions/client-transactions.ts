@@ -60,9 +60,15 @@ export class ClientTransactions {
   /** Queues a copy of the request, or returns the reason why it is refused. */
   queue(session: GatewaySession, command: Command, request: RequestScanner): string | undefined {
     const transaction = session.transaction as SessionTransaction;
-    const { commandLength } = request;
     const refusal = queueRefusal(command, request, session) ?? contextRefusal(session, transaction, command);
     if (refusal !== undefined || transaction.isAborted) return refusal;
+    return this.add(session, command, request);
+  }
+
+  /** As {@link queue}, for a command that the rules of transactions allow. It checks only the limits. */
+  add(session: GatewaySession, command: Command, request: RequestScanner): string | undefined {
+    const transaction = session.transaction as SessionTransaction;
+    const { commandLength } = request;
     const { maxQueuedCommands, maxBytes } = this.router.options.transactions;
     if (transaction.count >= maxQueuedCommands) return TOO_MANY_COMMANDS;
     if (transaction.commandBytes + commandLength > maxBytes) return errorText('TRANSACTION_TOO_LARGE');

@@ -166,6 +166,11 @@ export class Submitter {
     return isUsed('transactions', routing.table.featureLevel) ? undefined : NEEDS_UPGRADE;
   }
 
+  /** Whether a transaction can run now, and one `execute` is certain to be enough for it. */
+  needsOneStep({ isOpen, spans }: Footprint): boolean {
+    return !isOpen && (!spans || this.isStandalone) && this.refusal === undefined;
+  }
+
   /** Runs one command as a transaction, and passes its RESP reply to the sink. `item` replaces a copy of the request. */
   submitRequest(submitted: SubmittedRequest, item?: TransactionItem, owner?: ScriptOwner): void {
     const { session, command, request } = submitted;

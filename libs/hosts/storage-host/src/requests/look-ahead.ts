@@ -7,7 +7,7 @@ import { PREFETCH_KEYS, PrefetchBatch } from '#libs/data/engine';
 import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { FIRST_KEY, ScriptCallDecoder } from '#libs/hosts/script-host';
 import type { RequestScanner } from '#libs/protocol/resp';
-import { OperationsReader, readFirstItem, RUN_COMMAND_ID, type ScannedCalls } from '#libs/protocol/wire';
+import { ExecuteReader, OperationsReader, RUN_COMMAND_ID, type ScannedCalls } from '#libs/protocol/wire';
 import { type Call, type CallSources, createScanner } from '../gateways/call.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -33,6 +33,7 @@ export class LookAhead {
   private frameCalls = 0;
   private readonly reader = new OperationsReader();
   private readonly scanner: RequestScanner;
+  private readonly executes = new ExecuteReader();
   private readonly scriptCall = new ScriptCallDecoder();
   private readonly keys = new KeyIndexes();
   private readonly batch = new PrefetchBatch();
@@ -140,10 +141,11 @@ export class LookAhead {
   }
 
   /** The record of a transaction names the partition of its first key. That is usually a command's first argument. */
-  private addFirstKey(store: StoreShards, { buffer, commandOffset, commandLength, partition }: OperationsReader): 0 {
+  private addFirstKey(store: StoreShards, record: OperationsReader): 0 {
+    const { buffer, view, commandOffset, commandLength, partition } = record;
     const { scanner, scriptCall } = this;
     try {
-      const item = readFirstItem(buffer, commandOffset, commandLength);
+      const item = this.executes.firstItem(buffer, view, commandOffset, commandLength);
       if (item?.kind === 'script') {
         scriptCall.open(item);
         const { offsets, lengths } = scriptCall.request;

@@ -23,12 +23,14 @@ import {
   beginReply,
   decodeAttempt,
   endReply,
+  ExecuteReader,
   OPERATION_FLAGS,
-  readTransactionRequest,
   REPLY_HEADER_BYTES,
   REPLY_STATUS,
+  type ReceivedItem,
   type ScannedCalls,
   type Tracker,
+  type TransactionRequest,
   type TransactionStatus,
   writeTransactionStatus,
 } from '#libs/protocol/wire';
@@ -51,12 +53,14 @@ import type { KeyTracking } from '../tracking/key-tracking.js';
 import type { Interruption } from '../transactions/interruption.js';
 import type { NodeTransactions } from '../transactions/node-transactions.js';
 import { TransactionPacer } from '../transactions/transaction-pacer.js';
+import { TransactionRun } from '../transactions/transaction-run.js';
 import { ReplyEstimator } from './reply-estimator.js';
 
 const MINUS = 0x2d;
 const SCRATCH_BYTES = 64 * 1024;
 /** Flow control assumes this length for the reply of a transaction, whose commands are not known in advance. */
 const TRANSACTION_REPLY_BYTES = 32 * 1024;
+const NO_OFFSET = -1;
 const NO_NAMES: readonly string[] = [];
 const NO_REQUEST = requestOfWords([]);
 
@@ -123,6 +127,10 @@ export class OperationExecutor implements StorageContext {
   private awaitedKeys = NO_NAMES;
   private awaited: AwaitedReplicas | undefined;
   private readonly pacer = new TransactionPacer();
+  private readonly executes = new ExecuteReader();
+  private readonly site = new TransactionRun(this);
+  /** The end of the last transaction's record. A transaction that begins there shares the reading of the clock. */
+  private transactionEnd = NO_OFFSET;
   private readonly clock: Clock;
   private readonly estimator = new ReplyEstimator();
   /** The running call, and the offset of its reply. */
@@ -289,11 +297,14 @@ export class OperationExecutor implements StorageContext {
     const { runReply } = this;
     runReply.calls?.cut(runReply.first, runReply.end);
     runReply.calls = undefined;
+    this.transactionEnd = NO_OFFSET;
   }
 
   /** Releases what consecutive transactions share. Call this at the end of a turn. */
   endSeries(): void {
     this.transactions.workspace.endSeries();
+    this.executes.clear();
+    this.transactionEnd = NO_OFFSET;
   }
 
   /** Writes an error in a record of its own, unless the call must be deferred. */
@@ -405,30 +416,47 @@ export class OperationExecutor implements StorageContext {
 
   /** Executes the transaction request that follows the call's command. */
   private executeTransaction(call: Call, store: StoreShards, budget: ReplyBudget): Execution {
-    const { buffer, commandOffset, commandLength, scannedBytes, partition } = call;
-    const request = readTransactionRequest(buffer, commandOffset + scannedBytes, commandLength - scannedBytes);
+    const { buffer, view, commandOffset, commandLength, scannedBytes, partition } = call;
+    const request = this.executes.read(buffer, view, commandOffset + scannedBytes, commandLength - scannedBytes);
     const runsCommands = request.kind === 'execute' || request.kind === 'run';
     if (runsCommands && budget.mayDefer(call) && !budget.allows(call, TRANSACTION_REPLY_BYTES)) return 'deferred';
-    const startedMs = this.clock.monotonicMs();
+    const { pacer } = this;
+    const startedMs = call.recordOffset === this.transactionEnd ? pacer.settledAtMs : this.clock.monotonicMs();
     // Only an operation of a flow can be deferred.
-    if (runsCommands && this.pacer.mustPause(startedMs) && call.flowId !== 0) return 'deferred';
+    if (runsCommands && pacer.mustPause(startedMs) && call.flowId !== 0) return 'deferred';
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, partition);
     store.engine.expectPrefetched(call.prefetchedFrom, call.prefetchedTo);
-    const site = { store, partition, nowMs: this.nowMs, startedMs, handlers: this, gatewayId: budget.gatewayId };
+    const { site } = this;
+    site.store = store;
+    site.ownership = this.keyspace.scope.ownership;
+    site.partition = partition;
+    site.nowMs = this.nowMs;
+    site.startedMs = startedMs;
+    site.gatewayId = budget.gatewayId;
     const tracker = call.tracker();
     try {
       const interruption =
         tracker === undefined
           ? this.transactions.handle(site, request)
-          : this.tracking.attribute(tracker, () => this.transactions.handle(site, request), !runsCommands);
+          : this.handleTracked(tracker, request, !runsCommands);
       if (interruption === undefined) return 'done';
       if (interruption.kind === 'status' && runsAgain(call, interruption.status))
         budget.fence(call, this.clock.monotonicMs());
       return this.interrupt(interruption);
     } finally {
       this.isInScript = false;
-      if (runsCommands) this.pacer.onEnd(this.clock.monotonicMs());
+      if (runsCommands) pacer.onEnd(this.clock.monotonicMs());
+      this.transactionEnd = runsCommands ? call.recordOffset + call.recordLength : NO_OFFSET;
     }
+  }
+
+  /** Separate, so that only the transactions of tracking clients allocate the closure. */
+  private handleTracked(
+    tracker: Tracker,
+    request: TransactionRequest<ReceivedItem>,
+    runsNothing: boolean,
+  ): Interruption | undefined {
+    return this.tracking.attribute(tracker, () => this.transactions.handle(this.site, request), runsNothing);
   }
 
   /** Runs one command of the current operation's transaction, to which the keyspace has been bound. */

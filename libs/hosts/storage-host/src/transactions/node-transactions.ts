@@ -18,7 +18,8 @@ import { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError } from './interruption.js';
 import { ItemRunner } from './item-runner.js';
 import { CallAdmission, type CallAdmissionParts } from './call-admission.js';
-import { type TransactionCall, TransactionSteps } from './transaction-steps.js';
+import { TransactionSteps } from './transaction-steps.js';
+import type { TransactionRun } from './transaction-run.js';
 import { TransactionReplies } from './transaction-replies.js';
 import { WatchedKeys } from './watched-keys.js';
 import { Workspace } from './workspace.js';
@@ -77,7 +78,7 @@ export class NodeTransactions {
   }
 
   /** Writes the request's reply, or returns why it has changed nothing. Throws DecodeError. */
-  handle(call: TransactionCall, request: TransactionRequest<ReceivedItem>): Interruption | undefined {
+  handle(call: TransactionRun, request: TransactionRequest<ReceivedItem>): Interruption | undefined {
     const { reply } = this.parts;
     const ticket = request.kind === 'execute' || request.kind === 'commit' ? request.ticket : undefined;
     const recalled = ticket === undefined || this.replies.recall(call, ticket);
@@ -112,7 +113,7 @@ export class NodeTransactions {
     this.abandoned.tick(this.parts.keyspace.scope.ownership, nowMs, extensionMs);
   }
 
-  private dispatch(call: TransactionCall, request: TransactionRequest<ReceivedItem>): Interruption | undefined {
+  private dispatch(call: TransactionRun, request: TransactionRequest<ReceivedItem>): Interruption | undefined {
     const { steps, protocol } = this;
     switch (request.kind) {
       case 'execute':

@@ -12,8 +12,9 @@ const REPAYMENT_FACTOR = 4;
 const MAX_CHARGE_MS = 500;
 
 export class TransactionPacer {
+  /** The time of the last call. */
+  settledAtMs = 0;
   private debtMs = 0;
-  private settledAtMs = 0;
   private isPausing = false;
 
   /** Whether a transaction should be deferred. Call it with the monotonic time before each one. */

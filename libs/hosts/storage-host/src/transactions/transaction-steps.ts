@@ -23,9 +23,10 @@ import type { Draft } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError, withStatus } from './interruption.js';
-import type { CommandHandlers, ItemRun, ItemRunner } from './item-runner.js';
+import type { ItemRun, ItemRunner } from './item-runner.js';
 import type { CallAdmission, TransactionSite } from './call-admission.js';
 import type { TransactionReplies } from './transaction-replies.js';
+import type { TransactionRun } from './transaction-run.js';
 import type { WatchedKey, WatchedKeys } from './watched-keys.js';
 import type { Workspace } from './workspace.js';
 
@@ -33,18 +34,6 @@ import type { Workspace } from './workspace.js';
 const HELD_FACTOR = 4;
 /** The memory that is freed for a script, whose changes are not known in advance. */
 const SCRIPT_BYTES = 1024;
-
-/** One transaction request, as the operation that carries it describes it. */
-export interface TransactionCall {
-  readonly store: StoreShards;
-  readonly partition: number;
-  readonly nowMs: number;
-  /** The monotonic time at which the node began the request. */
-  readonly startedMs: number;
-  readonly handlers: CommandHandlers;
-  /** The gateway that has sent the request. */
-  readonly gatewayId: string;
-}
 
 export interface TransactionStepsParts {
   readonly keyspace: StorageKeyspace;
@@ -64,7 +53,7 @@ export class TransactionSteps {
   constructor(private readonly parts: TransactionStepsParts) {}
 
   /** Like the other requests, it either writes the reply or returns why it has changed nothing. */
-  execute(call: TransactionCall, { spansAll, items, ticket }: ExecuteRequest<ReceivedItem>): Interruption | undefined {
+  execute(call: TransactionRun, { spansAll, items, ticket }: ExecuteRequest<ReceivedItem>): Interruption | undefined {
     const run = this.prepareRun(call, items, spansAll, undefined);
     const interruption =
       this.parts.items.preload(run, items) ??
@@ -80,7 +69,7 @@ export class TransactionSteps {
     };
   }
 
-  run(call: TransactionCall, step: RunRequest<ReceivedItem>): Interruption | undefined {
+  run(call: TransactionRun, step: RunRequest<ReceivedItem>): Interruption | undefined {
     const { admission, options } = this.parts;
     const { store } = call;
     const draft = this.draftOf(call, step.id);
@@ -88,7 +77,8 @@ export class TransactionSteps {
     if (step.step === 0 ? isKnown : draft?.steps !== step.step) return withStatus('lost');
     if (draft === undefined && store.transactions.bytes > HELD_FACTOR * options.maxBytes) return withError('NODE_BUSY');
     if (step.keptCommands !== undefined && draft?.changes.rewind(step.keptCommands) !== true) return withStatus('lost');
-    const run = this.prepareRun({ ...call, nowMs: draft?.nowMs ?? call.nowMs }, step.items, false, step);
+    if (draft !== undefined) call.nowMs = draft.nowMs;
+    const run = this.prepareRun(call, step.items, false, step);
     admission.locked.clear();
     try {
       return (
@@ -103,21 +93,16 @@ export class TransactionSteps {
   }
 
   /** Returns the transaction's draft, unless it is from an earlier epoch. */
-  draftOf({ store, partition }: TransactionCall, id: string): Draft | undefined {
+  draftOf({ store, partition }: TransactionRun, id: string): Draft | undefined {
     const holder = store.transactions.holder(partition, id);
     return holder?.stage === 'draft' && holder.epoch === this.epochOf(partition) ? holder : undefined;
   }
 
-  watch(call: TransactionCall, database: number, keys: readonly Uint8Array[]): Interruption | undefined {
-    const { keyspace, watches, reply, clock } = this.parts;
+  watch(site: TransactionRun, database: number, keys: readonly Uint8Array[]): Interruption | undefined {
+    const { watches, reply, clock } = this.parts;
     // Only a standalone gateway sends keys of several partitions together.
-    const site: TransactionSite = {
-      ...call,
-      kind: 'transaction',
-      ownership: keyspace.scope.ownership,
-      spansAll: true,
-      step: undefined,
-    };
+    site.spansAll = true;
+    site.step = undefined;
     for (const key of keys) {
       const interruption = this.parts.admission.admitKey(site, database, key);
       if (interruption !== undefined) return interruption;
@@ -140,35 +125,26 @@ export class TransactionSteps {
 
   /** Frees memory for the items, because nothing is evicted while they run. */
   private prepareRun(
-    { store, partition, nowMs, startedMs, handlers, gatewayId }: TransactionCall,
+    run: TransactionRun,
     items: readonly ReceivedItem[],
     spansAll: boolean,
     step: RunRequest<ReceivedItem> | undefined,
   ): ItemRun {
-    const { stores, keyspace, clock } = this.parts;
+    const { stores, clock } = this.parts;
+    const { store } = run;
     let bytes = 0;
     for (let i = 0; i < items.length; i++) bytes += estimatedBytes(items[i]);
     const hasCapacity = store.hasCapacityFor(bytes);
     if (!hasCapacity) this.parts.workspace.endSeries();
     const hasMemory =
       hasCapacity ||
-      !(items.some(({ kind }) => kind === 'script') || this.parts.items.needsMemory(items)) ||
-      stores.pressured.freeMemoryForAll(store, bytes, 0, nowMs, false) === 'made';
-    const { ownership } = keyspace.scope;
-    const isOutOfMemory = !hasMemory;
-    return {
-      kind: 'transaction',
-      store,
-      ownership,
-      partition,
-      nowMs,
-      startedMs: hasCapacity ? startedMs : clock.monotonicMs(),
-      spansAll,
-      step,
-      handlers,
-      gatewayId,
-      isOutOfMemory,
-    };
+      !(items.some(isScript) || this.parts.items.needsMemory(items)) ||
+      stores.pressured.freeMemoryForAll(store, bytes, 0, run.nowMs, false) === 'made';
+    if (!hasCapacity) run.startedMs = clock.monotonicMs();
+    run.spansAll = spansAll;
+    run.step = step;
+    run.isOutOfMemory = !hasMemory;
+    return run;
   }
 
   private checkMemory(run: ItemRun, items: readonly ReceivedItem[]): Interruption | undefined {
@@ -308,6 +284,10 @@ function estimatedBytes(item: ReceivedItem): number {
   if (item.kind === 'script') return SCRIPT_BYTES;
   if (item.kind !== 'command') return 0;
   return item.imports?.reduce((bytes, { length }) => bytes + length, item.length) ?? item.length;
+}
+
+function isScript({ kind }: ReceivedItem): boolean {
+  return kind === 'script';
 }
 
 function hasImports({ items }: RunRequest<ReceivedItem>): boolean {

@@ -1,0 +1,21 @@
+import type { ReceivedItem, RunRequest } from '#libs/protocol/wire';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import type { CommandHandlers, ItemRun } from './item-runner.js';
+
+/** The transaction request that the node is executing. Requests do not nest, so one object stands for each in turn. */
+export class TransactionRun implements ItemRun {
+  readonly kind = 'transaction';
+  store!: StoreShards;
+  ownership!: PartitionOwnership;
+  partition = 0;
+  nowMs = 0;
+  startedMs = 0;
+  gatewayId = '';
+  /** These three are set before the request's items run. */
+  spansAll = false;
+  step: RunRequest<ReceivedItem> | undefined = undefined;
+  isOutOfMemory = false;
+
+  constructor(readonly handlers: CommandHandlers) {}
+}
