@@ -73,7 +73,7 @@ export interface SlowRequestsParts {
 export class SlowRequests implements SlowOperations {
   /** The slow-request hook. It is called before the request enters the slow log. */
   onSlow: (request: SlowRequest) => void = () => undefined;
-  /** By command id, 1 for those whose duration counts. */
+  /** By command id, 1 for those whose duration counts, or 2 if they are also `fast`. */
   private readonly timed: Uint8Array;
   /** The requests recorded in the current second, by node id. */
   private readonly recorded = new Map<string, number>();
@@ -82,7 +82,7 @@ export class SlowRequests implements SlowOperations {
   constructor(private readonly parts: SlowRequestsParts) {
     this.timed = new Uint8Array(parts.commands.maxId + 1);
     for (const { id, name, flags } of parts.commands.all()) {
-      this.timed[id] = UNTIMED.has(name) || flags.includes('blocking') ? 0 : 1;
+      this.timed[id] = UNTIMED.has(name) || flags.includes('blocking') ? 0 : flags.includes('fast') ? 2 : 1;
     }
   }
 
@@ -92,7 +92,8 @@ export class SlowRequests implements SlowOperations {
 
   /** Whether to time a gateway command. A `fast` command is not worth the clock reads, unless everything is logged. */
   isTimed(command: CommandRow): boolean {
-    return this.timed[command.id] === 1 && (this.logThresholdMs === 0 || !command.flags.includes('fast'));
+    const timed = this.timed[command.id];
+    return timed === 1 || (timed === 2 && this.logThresholdMs === 0);
   }
 
   capture(command: CommandRow, session: GatewaySession, request: Request, startedMs: number): LocalCommand {

@@ -1,6 +1,6 @@
 /** An EXEC whose queue is sent as it is, and whose replies go to the client unchanged. `QueuedTransaction` runs all others. */
 import { type Command, exec } from '#libs/commands';
-import { assert, latin1Bytes } from '#libs/foundation/kernel';
+import { assert, latin1Bytes, registerView } from '#libs/foundation/kernel';
 import { ReplyWriter, replyLength } from '#libs/protocol/resp';
 import type { ExecuteWriter, TransactionItem } from '#libs/protocol/wire';
 import type { TransactionOutcome } from '../context/transaction-statistics.js';
@@ -16,6 +16,7 @@ export const MAX_ACKNOWLEDGEMENTS = 256;
 const OK = '+OK\r\n';
 const QUEUED = '+QUEUED\r\n';
 const ACKNOWLEDGEMENTS = latin1Bytes(OK + QUEUED.repeat(MAX_ACKNOWLEDGEMENTS - 1));
+registerView(ACKNOWLEDGEMENTS);
 const TOO_LARGE = latin1Bytes(`-${REPLY_TOO_LARGE}\r\n`);
 const JOINED = new ReplyWriter(4_096);
 
