@@ -67,8 +67,7 @@ export class LuaInterpreter {
     this.sandbox.install({ base: this.base, redis: this.redis, registry: this.registry }, options.redisVersion);
     this.paused = new PausedRuns(this.stack, this.base, this.redis);
     this.machine.steps.poll = this.redis.poll;
-    this.stack.collectGarbage();
-    this.emptyImage = this.machine.capture();
+    this.emptyImage = this.capture();
   }
 
   /** Returns the compiled script or an error text. */
@@ -167,7 +166,7 @@ export class LuaInterpreter {
 
   private capture(): MemoryImage {
     this.stack.collectGarbage();
-    return this.machine.captureCode();
+    return this.machine.capture();
   }
 
   /** Sets KEYS and ARGV for a script. Returns the number of its arguments. */

@@ -28,7 +28,6 @@ export const OP = {
   globalGet: 0x23,
   globalSet: 0x24,
   firstLoad: 0x28,
-  i32Store: 0x36,
   lastStore: 0x3e,
   i32Const: 0x41,
   i64Const: 0x42,

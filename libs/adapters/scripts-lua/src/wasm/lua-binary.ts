@@ -10,12 +10,6 @@ export const TABLE_SLOTS = 157;
 export const TWO_ARGUMENTS_TYPE = 1;
 /** `luaD_throw(state, status)`, through which every Lua error passes. */
 export const THROW_FUNCTION = 144;
-/**
- * The functions that write to objects which are otherwise constant: the collector's `singlestep` and
- * `reallymarkobject`, `luaS_resize`, and `luaT_gettm`, which notes in a metatable that it lacks a metamethod. They are
- * patched to set {@link ADDRESS.hasChangedConstants} first.
- */
-export const CONSTANT_WRITERS = [163, 166, 216, 228];
 /** `lua_type`. */
 export const TYPE_FUNCTION = 62;
 
@@ -73,8 +67,6 @@ export interface LuaApi {
   protect(state: number, slot: number, data: number, resultOffset: number, handlerOffset: number): number;
   /** `luaD_poscall`. Returns 0 if the caller takes all results. */
   finishCall(state: number, firstResult: number): number;
-  /** `luaS_resize`. The number of buckets must be a power of two. */
-  resizeStrings(state: number, buckets: number): void;
   /** `luaV_execute`. Runs until that many Lua functions have returned. */
   execute(state: number, functions: number): void;
 }
@@ -105,7 +97,6 @@ export const API_FUNCTIONS: Readonly<Record<keyof LuaApi, number>> = {
   getinfo: 138,
   finishCall: 151,
   protect: 154,
-  resizeStrings: 216,
   execute: 238,
   argerror: 241,
   where: 244,
@@ -126,21 +117,16 @@ export const ADDRESS = {
   /** The variables of the C code, including the state of malloc. Only constants precede them. */
   variablesStart: 27_648,
   variablesEnd: 31_264,
-  /** The buffers of `stdin` and `stdout` among the variables. No script can reach a function that uses them. */
-  fileBuffersStart: 28_696,
-  fileBuffersEnd: 30_760,
   /** The variable in which `sbrk` keeps the end of the heap. */
   heapEnd: 28_456,
   /** The variable in which `init` leaves the main `lua_State`. */
   mainState: 28_472,
   /** The variable in which malloc keeps the address of the free chunk at the end of the heap. */
   topChunk: 30_784,
-  /** A word after the variables, which the binary itself does not use. */
-  hasChangedConstants: 32_768,
 } as const;
 
 /** A chunk of dlmalloc. Its head is its size and flags. The header of a free chunk includes its links. */
-export const CHUNK = { head: 4, flagBits: 7, inUse: 2, headerBytes: 8, freeHeaderBytes: 32 } as const;
+export const CHUNK = { head: 4, flagBits: 7, inUse: 2, freeHeaderBytes: 32 } as const;
 
 /** Fields of `lua_State`. */
 export const STATE = {
@@ -160,45 +146,17 @@ export const STATE = {
 /** `CallInfo`, the record of an active function. */
 export const CALL_INFO = { function: 4, top: 8, bytes: 24 } as const;
 /** Fields of `global_State`. */
-export const GLOBAL_STATE = {
-  strings: 0,
-  stringCount: 4,
-  stringBuckets: 8,
-  objects: 28,
-  gcThreshold: 64,
-  totalBytes: 68,
-  registry: 96,
-} as const;
+export const GLOBAL_STATE = { gcThreshold: 64, totalBytes: 68 } as const;
 /** `TValue`, a slot of the Lua stack. */
 export const VALUE = { type: 8, bytes: 16 } as const;
-/** The header of every collectable object, and the values of its `type`. */
-export const OBJECT = {
-  next: 0,
-  type: 4,
-  types: { string: 4, table: 5, closure: 6, userdata: 7, prototype: 9 },
-} as const;
-/** The fields of `Proto` that point to its constants, code, inner functions, lines, locals and upvalue names. */
-export const PROTOTYPE = { arrays: [8, 12, 16, 20, 24, 28] } as const;
-/** The two character tables at the start of cjson's settings, the only kind of userdata that a script can create. */
-export const JSON_TABLES = { start: 24, end: 1_304 } as const;
-/** `Node`, an entry of a table's hash part. It begins with its value. */
-export const NODE = { bytes: 32 } as const;
 /** Fields of `TString`. */
 export const STRING = { length: 12, data: 16 } as const;
 /** Fields of `Table`. Without a hash part, `nodes` is {@link ADDRESS.noNodes}. */
-export const TABLE = {
-  marks: 5,
-  absentMetamethods: 6,
-  isReadOnly: 8,
-  nodeCountLog2: 12,
-  elements: 20,
-  nodes: 24,
-  elementCount: 36,
-} as const;
+export const TABLE = { marks: 5, isReadOnly: 8, elements: 20, nodes: 24, elementCount: 36 } as const;
 /** The mark of an object that the collector has traversed. Storing a reference in it needs Lua's write barrier. */
 export const BLACK = 4;
 /** Fields of `CClosure`. */
-export const C_CLOSURE = { isC: 6, upvalueCount: 7, function: 16 } as const;
+export const C_CLOSURE = { isC: 6, function: 16 } as const;
 /** Fields of `lua_Debug`. */
 export const DEBUG_RECORD = { what: 12, source: 16, currentLine: 20, bytes: 100 } as const;
 

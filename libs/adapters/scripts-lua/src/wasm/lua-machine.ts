@@ -12,10 +12,9 @@
 
 import { Interruption, type InterruptionReason } from '../interruption.js';
 import { STEP_COSTS } from '../step-costs.js';
-import { forEachChunk } from './heap-chunks.js';
-import { ADDRESS, CHUNK, type LuaApi, MAX_C_CALLS, MAX_LUA_CALLS, STATE, WITH_OS_LIBRARY } from './lua-binary.js';
+import { ADDRESS, type LuaApi, MAX_C_CALLS, MAX_LUA_CALLS, STATE, WITH_OS_LIBRARY } from './lua-binary.js';
 import { luaModule, STEP_HOOK_SLOT, tableFunction, THROW_HOOK_SLOT } from './lua-module.js';
-import { MemoryImage, MIN_GAP_BYTES } from './memory-image.js';
+import { MemoryImage } from './memory-image.js';
 import type { StepExports } from './metering.js';
 import { StepMeter } from './step-meter.js';
 import { PAGE_BYTES, WASM, type WasmImports, type WasmMemory, type WasmTable } from './web-assembly.js';
@@ -61,12 +60,10 @@ export class LuaMachine {
   readonly bytes: Uint8Array;
   readonly integers: Int32Array;
   readonly doubles: Float64Array;
-  readonly heapStart = HEAP_START;
   /** The main Lua thread. */
   readonly state: number;
   readonly steps: StepMeter;
   private readonly protectedFunctions: ((state: number, data: number) => void)[] = [];
-  private restoredImage: MemoryImage | undefined = undefined;
 
   constructor(readonly memoryBytes: number) {
     // A copy has fast properties, unlike the exports object.
@@ -118,30 +115,12 @@ export class LuaMachine {
   }
 
   capture(): MemoryImage {
-    return new MemoryImage(this);
-  }
-
-  /** As {@link capture}, for an image that many runs start from. A full collection must just have ended. */
-  captureCode(): MemoryImage {
-    // Small free chunks between the constants would be writable, so they are allocated for good.
-    const gaps: number[] = [];
-    forEachChunk(this.integers, HEAP_START, (start, end, isFree) => {
-      if (isFree && end - start < MIN_GAP_BYTES) gaps.push(end - start);
-    });
-    const fillers = gaps.map((length) => this.api.alloc(length - CHUNK.headerBytes));
-    return new MemoryImage(this, fillers);
+    return new MemoryImage(this.bytes, HEAP_START);
   }
 
   /** Returns to the state of `image`. */
   restore(image: MemoryImage): void {
-    const { integers } = this;
-    if (image === this.restoredImage && integers[ADDRESS.hasChangedConstants >> 2] === 0) {
-      image.restoreWritable(this);
-    } else {
-      image.restore(this);
-      integers[ADDRESS.hasChangedConstants >> 2] = 0;
-      this.restoredImage = image;
-    }
+    image.restore(this.bytes);
     this.resetStack();
   }
 

@@ -1,6 +1,5 @@
 // Loads the Lua binary from its package and patches it in memory: it gains a step counter, exports of Lua's C API, a
-// hook on errors, a flag for changed constants, the integer casts of x86-64, an imported memory, and a function table
-// that can grow.
+// hook on errors, the integer casts of x86-64, an imported memory, and a function table that can grow.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -20,10 +19,8 @@ import {
 } from './binary-format.js';
 import { addIntegerCasts } from './integer-casts.js';
 import {
-  ADDRESS,
   API_FUNCTIONS,
   BINARY_SHA256,
-  CONSTANT_WRITERS,
   IMPORTED_FUNCTIONS,
   TABLE_SLOTS,
   THROW_FUNCTION,
@@ -95,14 +92,10 @@ function patch(binary: Uint8Array): Uint8Array {
   appendEntries(sections, SECTION.export, exports);
   addIntegerCasts(sections);
   const callHook = (slot: number): number[] => [OP.i32Const, ...leb(slot), OP.callIndirect, TWO_ARGUMENTS_TYPE, 0];
-  const setFlag = [OP.i32Const, ...leb(ADDRESS.hasChangedConstants), OP.i32Const, 1, OP.i32Store, 0, 0];
   addMetering(sections, {
     importedFunctions: IMPORTED_FUNCTIONS,
     onExhausted: [OP.i32Const, 0, OP.i32Const, 0, ...callHook(STEP_HOOK_SLOT)],
-    prologues: new Map([
-      [THROW_FUNCTION, [OP.localGet, 0, OP.localGet, 1, ...callHook(THROW_HOOK_SLOT)]],
-      ...CONSTANT_WRITERS.map((index) => [index, setFlag] as const),
-    ]),
+    prologues: new Map([[THROW_FUNCTION, [OP.localGet, 0, OP.localGet, 1, ...callHook(THROW_HOOK_SLOT)]]]),
   });
   return writeSections(sections);
 }

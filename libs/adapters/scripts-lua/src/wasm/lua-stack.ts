@@ -25,8 +25,6 @@ export const GLOBALS = -10_002;
 const FULL_COLLECTION = 2;
 /** A run that allocates less than this never collects garbage. */
 const MIN_GARBAGE_BYTES = 512 << 10;
-/** A run can create this many strings before the string table must grow. */
-const SPARE_STRINGS = 128;
 /** Longer text, such as an error message, is truncated. */
 const MAX_TEXT_BYTES = 1 << 20;
 
@@ -236,15 +234,11 @@ export class LuaStack {
     return { isLua: textAt(DEBUG_RECORD.what) !== 'C', source, line };
   }
 
-  /** Collects all garbage and postpones the next collection and the next growth of the string table. */
+  /** Collects all garbage and postpones the next collection. */
   collectGarbage(): void {
     const { state } = this.machine;
     this.api.gc(state, FULL_COLLECTION, 0);
     const global = this.integers[(state + STATE.global) >> 2];
-    const buckets = this.integers[(global + GLOBAL_STATE.stringBuckets) >> 2];
-    if (this.integers[(global + GLOBAL_STATE.stringCount) >> 2] + SPARE_STRINGS > buckets) {
-      this.api.resizeStrings(state, 2 * buckets);
-    }
     const used = this.integers[(global + GLOBAL_STATE.totalBytes) >> 2];
     this.integers[(global + GLOBAL_STATE.gcThreshold) >> 2] = used + Math.max(used >> 1, MIN_GARBAGE_BYTES);
   }

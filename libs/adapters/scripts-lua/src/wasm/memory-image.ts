@@ -1,101 +1,42 @@
 // Copies of the interpreter's state. Every run begins by restoring one, so an image leaves out the large free chunks of
 // the heap. Their contents are undefined, as are those of the memory after the heap.
 
-import { ConstantMemory, UNIT_BYTES } from './constant-memory.js';
-import { forEachChunk } from './heap-chunks.js';
 import { ADDRESS, CHUNK } from './lua-binary.js';
 
-/** Starting a copy takes as long as copying this many bytes. */
-export const MIN_GAP_BYTES = 1024;
-/** Writing a single word takes as long as copying this many bytes. */
-const WORD_COST_BYTES = 64;
-const NO_WORDS = new Int32Array(0);
-
-export interface Memory {
-  readonly bytes: Uint8Array;
-  readonly integers: Int32Array;
-  readonly heapStart: number;
-}
-
-interface Part {
-  readonly address: number;
-  readonly contents: Uint8Array;
-}
-
-interface Contents {
-  readonly parts: readonly Part[];
-  /** Pairs of a word's index and its value. */
-  readonly words: Int32Array;
-}
+/** Copying a smaller gap takes less time than starting another copy. */
+const MIN_GAP_BYTES = 1024;
 
 /** An image is valid in every machine that was set up in the same way. */
 export class MemoryImage {
   readonly bytes: number;
-  private readonly all: Contents;
-  /** What a run can write. It is found at the first use, because many scripts run only once. */
-  private writable: Contents | undefined;
+  private readonly parts: { readonly address: number; readonly contents: Uint8Array }[] = [];
 
-  /** No allocation may be in progress. With `fillers`, the image has constants: see {@link ConstantMemory}. */
-  constructor(
-    { bytes, integers, heapStart }: Memory,
-    private readonly fillers?: readonly number[],
-  ) {
-    const parts: Part[] = [];
-    const add = (address: number, end: number): unknown => parts.push({ address, contents: bytes.slice(address, end) });
-    add(ADDRESS.variablesStart, ADDRESS.fileBuffersStart);
-    add(ADDRESS.fileBuffersEnd, ADDRESS.variablesEnd);
-    let partStart = heapStart;
-    forEachChunk(integers, heapStart, (start, end, isFree) => {
-      if (!isFree || end - start < MIN_GAP_BYTES) return;
-      add(partStart, start + CHUNK.freeHeaderBytes);
-      partStart = end;
-    });
-    add(partStart, integers[ADDRESS.topChunk >> 2] + CHUNK.freeHeaderBytes);
-    this.all = { parts, words: NO_WORDS };
-    this.writable = fillers === undefined ? this.all : undefined;
-    this.bytes = parts.reduce((sum, { contents }) => sum + contents.length, 0);
-  }
-
-  restore(memory: Memory): void {
-    write(this.all, memory);
-  }
-
-  /** As {@link restore}, for a memory that still has the constants of this image. */
-  restoreWritable(memory: Memory): void {
-    if (this.writable !== undefined) return write(this.writable, memory);
-    this.restore(memory);
-    const writable = this.findWritable(memory);
-    this.writable = costOf(writable) < costOf(this.all) ? writable : this.all;
-  }
-
-  /** The memory must have the contents of this image. */
-  private findWritable({ bytes, integers, heapStart }: Memory): Contents {
-    const constants = new ConstantMemory(bytes, integers, heapStart, this.fillers ?? []);
-    const parts: Part[] = [];
-    const words: number[] = [];
-    for (const { address, contents } of this.all.parts) {
-      const partEnd = address + contents.length;
-      for (let start = address; start < partEnd; start += UNIT_BYTES) {
-        let end = start;
-        while (end < partEnd && !constants.has(end)) end += UNIT_BYTES;
-        if (((end - start) >> 2) * WORD_COST_BYTES > MIN_GAP_BYTES) {
-          parts.push({ address: start, contents: contents.subarray(start - address, end - address) });
-        } else for (let index = start >> 2; index < end >> 2; index++) words.push(index, integers[index]);
+  /** No allocation may be in progress in the memory. */
+  constructor(memory: Uint8Array, heapStart: number) {
+    const integers = new Int32Array(memory.buffer);
+    const top = integers[ADDRESS.topChunk >> 2];
+    this.add(memory, ADDRESS.variablesStart, ADDRESS.variablesEnd);
+    let start = heapStart;
+    for (let chunk = heapStart; chunk < top;) {
+      const head = integers[(chunk + CHUNK.head) >> 2];
+      const end = chunk + (head & ~CHUNK.flagBits);
+      if (end <= chunk || end > top) break;
+      if ((head & CHUNK.inUse) === 0 && end - chunk >= MIN_GAP_BYTES) {
+        this.add(memory, start, chunk + CHUNK.freeHeaderBytes);
         start = end;
       }
+      chunk = end;
     }
-    return { parts, words: Int32Array.from(words) };
+    this.add(memory, start, top + CHUNK.freeHeaderBytes);
+    this.bytes = this.parts.reduce((bytes, { contents }) => bytes + contents.length, 0);
   }
-}
 
-function write({ parts, words }: Contents, { bytes, integers }: Memory): void {
-  for (let i = 0; i < parts.length; i++) bytes.set(parts[i].contents, parts[i].address);
-  for (let i = 0; i < words.length; i += 2) integers[words[i]] = words[i + 1];
-}
+  restore(memory: Uint8Array): void {
+    const { parts } = this;
+    for (let i = 0; i < parts.length; i++) memory.set(parts[i].contents, parts[i].address);
+  }
 
-function costOf({ parts, words }: Contents): number {
-  return parts.reduce(
-    (sum, { contents }) => sum + MIN_GAP_BYTES + contents.length,
-    (words.length / 2) * WORD_COST_BYTES,
-  );
+  private add(memory: Uint8Array, start: number, end: number): void {
+    this.parts.push({ address: start, contents: memory.slice(start, end) });
+  }
 }
