@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
+import { bindConstants } from './bind-constants.mjs';
 import { writeAssets } from './bundle-assets.mjs';
 import { inRoot } from './paths.mjs';
 import { restoreConstants } from './restore-constants.mjs';
@@ -106,9 +107,14 @@ async function bundleGroup(bundler, entryPoints, chunkPrefix) {
     plugins: [requiredHttp, absentPackages],
     logLevel: 'silent',
   });
+  const scripts = outputFiles.filter(({ path }) => path.endsWith('.js'));
+  const chunks = bindConstants(
+    new Map(scripts.map(({ path, text }) => [path, restoreConstants(text, ownSource)])),
+    isOwn,
+  );
   for (const { path, text } of outputFiles) {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, path.endsWith('.js') ? asLatin1(withoutArrowNames(restoreConstants(text, ownSource))) : text);
+    writeFileSync(path, chunks.has(path) ? asLatin1(withoutArrowNames(chunks.get(path))) : text);
   }
   return Object.keys(metafile.inputs).filter((path) => existsSync(inRoot(path)));
 }
@@ -123,6 +129,10 @@ function withoutArrowNames(text) {
   return text.replace(/^var __name = \(target, value\) => /m, '$&target.prototype === void 0 ? target : ');
 }
 
+function isOwn(path) {
+  return path.startsWith('dist/libs/');
+}
+
 function ownSource(path) {
-  return path.startsWith('dist/libs/') ? readFileSync(inRoot(path), 'utf8') : undefined;
+  return isOwn(path) ? readFileSync(inRoot(path), 'utf8') : undefined;
 }

@@ -2,7 +2,7 @@
 // where it would otherwise compile the value into the code. This turns the project's own back into constants.
 
 /** The comment that the bundler writes before the code of each module. */
-const MODULE_HEADER = /^\/\/ (\S+\.[cm]?js)$/;
+export const MODULE_HEADER = /^\/\/ (\S+\.[cm]?js)$/;
 const BUNDLED_VARIABLE = /^var ([\w$]+) = /;
 /**
  * A declaration may follow its comment on the same line. An assignment counts as a declaration without a kind, because the
