@@ -167,10 +167,13 @@ describe('hypercache start', () => {
       expect(JSON.parse(readText('package.json')).scripts.start).toContain(
         `${tunables}} exec node ${NODE_FLAGS.join(' ')} `,
       );
+      for (const file of ['package.json', 'Dockerfile'])
+        expect(readText(file)).toContain(NODE_TUNABLES.GLIBCXX_TUNABLES);
       const { child, servicePid, closed, output } = await start();
       if (process.platform === 'linux') {
         const read = (file: string) => readFileSync(`/proc/${servicePid}/${file}`, 'utf8').split('\0');
         expect(read('cmdline')).toEqual(expect.arrayContaining([...NODE_FLAGS]));
+        expect(read('environ')).toContain(`GLIBCXX_TUNABLES=${NODE_TUNABLES.GLIBCXX_TUNABLES}`);
         // Some versions of glibc split the value in place.
         expect(read('environ').join(':')).toContain(`GLIBC_TUNABLES=${tunables}`);
       }

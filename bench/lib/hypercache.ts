@@ -1,9 +1,8 @@
 /** Starts HyperCache's processes as users do: the apps one by one, or a cluster with its script. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { NATS_ENVIRONMENT, NODE_FLAGS } from '#libs/server/launcher';
+import { NATS_ENVIRONMENT, NODE_FLAGS, NODE_TUNABLES } from '#libs/server/launcher';
 import { BenchProcess, plainEnvironment } from './child-process.js';
-import { HUGE_PAGES } from './huge-pages.js';
 import { accepts, freePort, LOOPBACK } from './ports.js';
 import { findProgram } from './programs.js';
 import type { Resources } from './resources.js';
@@ -70,7 +69,7 @@ export function spawnService(
       command: process.execPath,
       args: [...NODE_FLAGS, inRoot('dist', 'apps', role, 'src', 'main.js'), ...own, ...listen, ...flags],
       logFile: join(folder, `${id}.log`),
-      env: { ...HUGE_PAGES, ...plainEnvironment(), HC_READY_FILE: join(folder, `${id}.json`) },
+      env: { ...NODE_TUNABLES, ...plainEnvironment(), HC_READY_FILE: join(folder, `${id}.json`) },
       guarded: true,
     },
     resources,

@@ -1,8 +1,8 @@
 /** Runs a measurement in a separate Node process: a program in dist that sends one message and exits. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
+import { NODE_TUNABLES } from '#libs/server/launcher';
 import { stopAtExit } from './child-process.js';
-import { HUGE_PAGES } from './huge-pages.js';
 
 /**
  * Starts the program with manual garbage collection and with huge pages, like a service. Resolves to its message, or
@@ -15,7 +15,7 @@ export async function resultOf<T>(
 ): Promise<T> {
   const child = fork(program, args.map(String), {
     execArgv: ['--expose-gc', ...nodeFlags],
-    env: { ...HUGE_PAGES, ...process.env },
+    env: { ...NODE_TUNABLES, ...process.env },
   });
   stopAtExit(child);
   const ended = once(child, 'exit');

@@ -14,7 +14,8 @@ export function serviceArguments(role: ServiceRole | 'standalone', flags: readon
 
 /** The environment of a service. Tunables that the user has set are kept. */
 export function serviceEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return { ...env, GLIBC_TUNABLES: env['GLIBC_TUNABLES'] || NODE_TUNABLES.GLIBC_TUNABLES };
+  const tunables = Object.entries(NODE_TUNABLES).map(([name, value]) => [name, env[name] || value] as const);
+  return { ...env, ...Object.fromEntries(tunables) };
 }
 
 /** Sends a signal that asks a child to stop. Windows would kill the child at once, so there the IPC channel is closed instead. */
