@@ -2,19 +2,23 @@ import { setFlagsFromString } from 'node:v8';
 import { useNativeChecksum } from './native-checksum.js';
 import { useNativeCopy } from './native-copy.js';
 
-/** The first Node release whose V8 knows the flag for external memory. */
+/** The first Node release whose V8 knows the flags for loops and external memory. */
 const SINCE_NODE = 24;
 
 /**
  * A request passes through about a hundred short functions. V8's default budgets, in bytes of bytecode, inline few of
- * them. These let it compile the path in a few pieces, which saves a seventh of the CPU time per command. Twice these
- * budgets save no more, and the compiler needs half as much time again.
+ * them. These let it compile the path in a few pieces, which saves a sixth of the CPU time per command. V8 counts calls
+ * only until it optimizes a function, so a branch that the first workload rarely took must be inlined too.
  */
 const INLINING_FLAGS = [
   '--max-inlined-bytecode-size=1000',
-  '--max-inlined-bytecode-size-cumulative=4000',
-  '--max-inlined-bytecode-size-absolute=16000',
+  '--max-inlined-bytecode-size-cumulative=8000',
+  '--max-inlined-bytecode-size-absolute=30000',
+  '--min-inlining-frequency=0.001',
 ];
+
+/** Most loops on the request path take a few steps, so copies of their bodies only fill the instruction cache. */
+const LOOP_FLAGS = ['--no-turbo-loop-peeling', '--no-turboshaft-loop-unrolling'];
 
 /**
  * Installs the native copy and checksum, and tunes V8. Call once at startup, before serving.
@@ -27,5 +31,7 @@ export function tuneRuntime(): void {
   useNativeChecksum();
   for (const flag of INLINING_FLAGS) setFlagsFromString(flag);
   const [major] = process.versions.node.split('.');
-  if (Number(major) >= SINCE_NODE) setFlagsFromString('--external-memory-accounted-in-global-limit');
+  if (Number(major) < SINCE_NODE) return;
+  for (const flag of LOOP_FLAGS) setFlagsFromString(flag);
+  setFlagsFromString('--external-memory-accounted-in-global-limit');
 }
