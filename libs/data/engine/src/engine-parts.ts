@@ -118,7 +118,7 @@ export class EngineParts {
     );
     const { entries, times } = this;
     this.partitions = new PartitionEntries({ state, pages, log, finder, entries, times, activePolicy });
-    this.expiry = new EntryExpiry(log, index, heap, locator, finder, activePolicy);
+    this.expiry = new EntryExpiry(log, heap, locator, activePolicy);
     this.cleaner = new PageCleaner(arena, log, pages, heap, locator, activePolicy, state);
     this.mover = mover;
     const adopter = new PageAdopter(arena, log, pages, mover, locator, activePolicy, state);

@@ -69,6 +69,8 @@ export class StoreEngine {
   /** The entry that the last search has found. The partition is -1 once the reference may be invalid. */
   private lastPartition = -1;
   private lastRef = ABSENT;
+  /** Its address in the partition's main shard, or -1 if that is not known. */
+  private lastAddress = -1;
   private readonly incoming = new EntryHeader();
   private readonly walk: ShardWalk;
   private readonly scratch = new ByteWriter();
@@ -97,13 +99,17 @@ export class StoreEngine {
 
   /** Returns the key's entry, even if it has expired, or {@link ABSENT}. */
   find(partition: number, database: number, keyBuffer: Uint8Array, keyOffset: number, keyLength: number): EntryRef {
-    if (this.findExpected(partition, database, keyBuffer, keyOffset, keyLength) >= 0) return this.log.ref;
-    const isRepeated =
-      partition === this.lastPartition && this.finder.hasKey(this.lastRef, database, keyBuffer, keyOffset, keyLength);
-    if (isRepeated) return this.lastRef;
-    const hash = this.hasher.hash(database, keyBuffer, keyOffset, keyLength);
-    const ref = this.findHashed(partition, hash, database, keyBuffer, keyOffset, keyLength);
+    const address = this.findExpected(partition, database, keyBuffer, keyOffset, keyLength);
+    let { ref } = this.log;
+    if (address < 0) {
+      const isRepeated =
+        partition === this.lastPartition && this.finder.hasKey(this.lastRef, database, keyBuffer, keyOffset, keyLength);
+      if (isRepeated) return this.lastRef;
+      const hash = this.hasher.hash(database, keyBuffer, keyOffset, keyLength);
+      ref = this.findHashed(partition, hash, database, keyBuffer, keyOffset, keyLength);
+    }
     this.lastPartition = ref === ABSENT ? -1 : partition;
+    this.lastAddress = address;
     this.lastRef = ref;
     return ref;
   }
@@ -365,7 +371,10 @@ export class StoreEngine {
     assert(expiresAtMs >= 0 && expiresAtMs <= MAX_EXPIRES_AT_MS, 'expiry out of range');
     const { scratch } = this;
     const { expiry } = this.parts;
-    if (expiry.change(this.finder.shardOf(partition, ref), ref, version, expiresAtMs)) return true;
+    const isLast = partition === this.lastPartition && ref === this.lastRef && this.lastAddress >= 0;
+    const shard = this.finder.shardOf(partition, ref);
+    const address = isLast ? this.lastAddress : this.finder.addressOf(shard, ref);
+    if (expiry.change(shard, address, ref, version, expiresAtMs)) return true;
     scratch.reset();
     expiry.encode(ref, expiresAtMs, scratch);
     parseEntryBody(scratch.buffer, 0, scratch.length, this.incoming);

@@ -155,9 +155,7 @@ export class StoredEntries {
    */
   overwriteRange(shard: number, ref: number, version: number, start: number, range: Uint8Array): boolean {
     const { log, locator } = this;
-    const slot = this.finder.slotOf(shard, ref);
-    assert(slot >= 0, 'only an existing entry can be overwritten');
-    const address = this.index.addressAt(slot);
+    const address = this.finder.addressOf(shard, ref);
     log.locate(shard, address);
     if (!isOutside(log.bytes[log.at]) || locator.isShared(log.bytes, log.at)) return false;
     const { keyLength, valueOffset, valueLength, bodyLength } = locator.parse(log.bytes, log.at);

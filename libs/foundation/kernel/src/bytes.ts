@@ -137,8 +137,14 @@ export function hexText(bytes: Uint8Array): string {
 /** The inverse of {@link hexText}. The caller must pass only hex digits. */
 export function hexBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length >>> 1);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = Number.parseInt(text.slice(2 * i, 2 * i + 2), 16);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = (hexDigitAt(text, 2 * i) << 4) | hexDigitAt(text, 2 * i + 1);
   return bytes;
+}
+
+/** In both cases, the code of a letter has bit 6 set, and its low four bits count from 1. */
+function hexDigitAt(text: string, index: number): number {
+  const code = text.charCodeAt(index);
+  return (code & 15) + 9 * (code >> 6);
 }
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {

@@ -3,11 +3,13 @@
  * `{hash tag}`, modulo 16384. Source: the Redis Cluster specification, "Key distribution model".
  */
 import { NO_SLOT, type SlotPrefixes } from './slot-prefixes.js';
+import { inputView } from './view-copy.js';
 
 export const SLOT_COUNT = 16384;
 
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
+const FOUR_BRACES = OPEN_BRACE * 0x01010101;
 
 /** Four tables of 256 entries. The n-th continues a byte's remainder over n zero bytes. */
 const CRC16_TABLES = buildTables();
@@ -41,13 +43,21 @@ function markedCrc16(buffer: Uint8Array, offset: number, length: number): number
   let crc = 0;
   let mark = 0;
   let i = offset | 0;
+  const view = inputView(buffer);
   for (; i + 4 <= end; i += 4) {
-    const a = buffer[i];
-    const b = buffer[i + 1];
-    const c = buffer[i + 2];
-    const d = buffer[i + 3];
-    if (a === OPEN_BRACE || b === OPEN_BRACE || c === OPEN_BRACE || d === OPEN_BRACE) mark = HAS_BRACE;
-    crc = tables[768 + ((crc >>> 8) ^ a)] ^ tables[512 + ((crc & 0xff) ^ b)] ^ tables[256 + c] ^ tables[d];
+    const word =
+      view !== undefined
+        ? view.getInt32(i)
+        : (buffer[i] << 24) | (buffer[i + 1] << 16) | (buffer[i + 2] << 8) | buffer[i + 3];
+    // A brace becomes a zero byte, which is the only byte whose top bit a decrement sets.
+    const others = word ^ FOUR_BRACES;
+    if (((others - 0x01010101) & ~others & 0x80808080) !== 0) mark = HAS_BRACE;
+    const mixed = word ^ (crc << 16);
+    crc =
+      tables[768 + (mixed >>> 24)] ^
+      tables[512 + ((mixed >>> 16) & 0xff)] ^
+      tables[256 + ((word >>> 8) & 0xff)] ^
+      tables[word & 0xff];
   }
   for (; i < end; i++) {
     const byte = buffer[i];

@@ -29,6 +29,7 @@ export { allocateMessage, hasHeadroom } from './message-memory.js';
 export { crc16, partitionShift, SLOT_COUNT, slotOfKey } from './hash-slot.js';
 export { SlotPrefixes } from './slot-prefixes.js';
 export { FormerIncarnations } from './former-incarnations.js';
+export { emptyList } from './empty-list.js';
 export { formatDouble } from './format-double.js';
 export { RateWindow } from './rate-window.js';
 export {
@@ -57,4 +58,12 @@ export {
   TRACE_ID_BYTES,
 } from './shared-constants.js';
 export { PrefixSet } from './prefix-set.js';
-export { equalViews, copyByViews, registeredView, registerInput, registerView, viewFor } from './view-copy.js';
+export {
+  equalViews,
+  copyByViews,
+  inputView,
+  registeredView,
+  registerInput,
+  registerView,
+  viewFor,
+} from './view-copy.js';

@@ -3,7 +3,8 @@
  * half as long as a call of the platform's copy function, and optimized code allocates nothing for the 64-bit values.
  */
 
-const MIN_BYTES = 16;
+const MIN_BYTES = 8;
+const STEP_BYTES = 16;
 /** Above this, the platform's copy function is faster. */
 const MAX_BYTES = 256;
 
@@ -26,6 +27,11 @@ export function registerInput(bytes: Uint8Array, view: DataView): void {
   if (bytes.length > MAX_INPUT_BYTES) return;
   input.bytes = bytes;
   input.view = view;
+}
+
+/** Returns undefined unless the buffer is the message that is being handled. It costs one comparison. */
+export function inputView(bytes: Uint8Array): DataView | undefined {
+  return bytes === input.bytes ? input.view : undefined;
 }
 
 /** Returns undefined unless the buffer has been registered. */
@@ -51,10 +57,13 @@ export function viewFor(bytes: Uint8Array): DataView {
 
 /** Compares two ranges four bytes at a time. */
 export function equalViews(a: DataView, aOffset: number, b: DataView, bOffset: number, length: number): boolean {
-  let i = 0;
-  for (; i + 4 <= length; i += 4) if (a.getInt32(aOffset + i, true) !== b.getInt32(bOffset + i, true)) return false;
-  for (; i < length; i++) if (a.getUint8(aOffset + i) !== b.getUint8(bOffset + i)) return false;
-  return true;
+  const last = length - 4;
+  if (last < 0) {
+    for (let i = 0; i < length; i++) if (a.getUint8(aOffset + i) !== b.getUint8(bOffset + i)) return false;
+    return true;
+  }
+  for (let i = 0; i < last; i += 4) if (a.getInt32(aOffset + i, true) !== b.getInt32(bOffset + i, true)) return false;
+  return a.getInt32(aOffset + last, true) === b.getInt32(bOffset + last, true);
 }
 
 /** Returns false, and copies nothing, if the length is unsuitable, a view is missing or the ranges could overlap. */
@@ -69,12 +78,12 @@ export function copyByViews(
   const from = source === input.bytes ? input.view : source === recent.bytes ? recent.view : lookUp(source);
   if (from === undefined || from === target) return false;
   // The last step ends at the end of the range, so it may repeat some bytes.
-  const last = length - MIN_BYTES;
-  for (let i = 0; i < last; i += MIN_BYTES) {
+  const last = Math.max(length - STEP_BYTES, 0);
+  for (let i = 0; i < last; i += STEP_BYTES) {
     target.setBigInt64(targetOffset + i, from.getBigInt64(sourceOffset + i, true), true);
     target.setBigInt64(targetOffset + i + 8, from.getBigInt64(sourceOffset + i + 8, true), true);
   }
   target.setBigInt64(targetOffset + last, from.getBigInt64(sourceOffset + last, true), true);
-  target.setBigInt64(targetOffset + last + 8, from.getBigInt64(sourceOffset + last + 8, true), true);
+  target.setBigInt64(targetOffset + length - 8, from.getBigInt64(sourceOffset + length - 8, true), true);
   return true;
 }

@@ -11,7 +11,7 @@ describe('copyByViews', () => {
         const [target, expected] = [new Uint8Array(400), new Uint8Array(400)];
         const isCopied = copyByViews(source, from, new DataView(target.buffer), to, length);
         if (isCopied) expected.set(source.subarray(from, from + length), to);
-        expect(isCopied).toBe(length >= 16 && length <= 256);
+        expect(isCopied).toBe(length >= 8 && length <= 256);
         expect(target).toEqual(expected);
       }),
     );

@@ -1,30 +1,23 @@
 /** Changes an entry's expiry: in place if its encoding keeps its form, otherwise by encoding a new body to store. */
-import { assert, BOUNDS, type ByteWriter } from '#libs/foundation/kernel';
-import type { EntryFinder } from '../index/entry-finder.js';
+import { BOUNDS, type ByteWriter } from '#libs/foundation/kernel';
 import type { EntryLocator } from '../index/entry-locator.js';
 import type { ExpiryHeap } from './expiry-heap.js';
 import { encodeEntryBody, expiryFlags, expiryFlagsOf, type ValueType, writeExpiry } from '../records/record.js';
 import type { ActivePolicy } from '../eviction/active-policy.js';
 import { PAGE_SHIFT, type RecordLog } from '../records/record-log.js';
-import type { SlotIndex } from '../index/slot-index.js';
 import { expiryOffset, writeVersion } from '../records/stored-record.js';
 
 export class EntryExpiry {
   constructor(
     private readonly log: RecordLog,
-    private readonly index: SlotIndex,
     private readonly heap: ExpiryHeap,
     private readonly locator: EntryLocator,
-    private readonly finder: EntryFinder,
     private readonly activePolicy: ActivePolicy,
   ) {}
 
   /** Changes the version and expiry in place. Returns false if that would change the entry's form. */
-  change(shard: number, ref: number, version: number, expiresAtMs: number): boolean {
-    const { log, locator, index, heap } = this;
-    const slot = this.finder.slotOf(shard, ref);
-    assert(slot >= 0, 'expiry of an entry that is not there');
-    const address = index.addressAt(slot);
+  change(shard: number, address: number, ref: number, version: number, expiresAtMs: number): boolean {
+    const { log, locator, heap } = this;
     log.open(ref);
     const header = locator.parse(log.bytes, log.at);
     const { buffer, bodyOffset } = locator;

@@ -1,5 +1,5 @@
 /** Finds entries by key or by reference, and reads them. */
-import { equalBytes } from '#libs/foundation/kernel';
+import { assert, equalBytes, equalViews, inputView } from '#libs/foundation/kernel';
 import type { EntryLocator } from './entry-locator.js';
 import type { EntryView } from '../records/entry-view.js';
 import {
@@ -41,7 +41,7 @@ export class EntryFinder {
       const word = words[base + slot];
       if ((word & tagMask) !== target) return -1;
       log.locate(shard, word & ~tagMask);
-      if (this.matches(log.bytes, log.at, database, keyBuffer, keyOffset, keyLength)) return slot;
+      if (this.matches(database, keyBuffer, keyOffset, keyLength)) return slot;
     }
     return -1;
   }
@@ -50,7 +50,7 @@ export class EntryFinder {
   hasKey(ref: number, database: number, keyBuffer: Uint8Array, keyOffset: number, keyLength: number): boolean {
     const { log } = this;
     log.open(ref);
-    return this.matches(log.bytes, log.at, database, keyBuffer, keyOffset, keyLength);
+    return this.matches(database, keyBuffer, keyOffset, keyLength);
   }
 
   /** The slot of the record that a reference names, or -1. */
@@ -63,6 +63,13 @@ export class EntryFinder {
       if (log.refOf(shard, words[base + slot] & ~tagMask) === ref) return slot;
     }
     return -1;
+  }
+
+  /** Returns the address of an existing entry in its shard. */
+  addressOf(shard: number, ref: number): number {
+    const slot = this.slotOf(shard, ref);
+    assert(slot >= 0, 'the entry is not in the index');
+    return this.index.addressAt(slot);
   }
 
   /** The overflow shard for a hash, in a partition that has an overflow group. */
@@ -108,20 +115,16 @@ export class EntryFinder {
     return readExpiry(buffer, expiryOffset(buffer, bodyOffset), buffer[bodyOffset]);
   }
 
-  private matches(
-    bytes: Uint8Array,
-    at: number,
-    database: number,
-    keyBuffer: Uint8Array,
-    keyOffset: number,
-    keyLength: number,
-  ): boolean {
-    const flags = bytes[at];
-    if (isOutside(flags)) {
-      this.locator.open(bytes, at);
-      const { buffer, bodyOffset } = this.locator;
-      return this.matches(buffer, bodyOffset, database, keyBuffer, keyOffset, keyLength);
+  /** Whether the record at the log's position has this key. */
+  private matches(database: number, keyBuffer: Uint8Array, keyOffset: number, keyLength: number): boolean {
+    const { log, locator } = this;
+    let { bytes, at } = log;
+    if (isOutside(bytes[at])) {
+      locator.open(bytes, at);
+      bytes = locator.buffer;
+      at = locator.bodyOffset;
     }
+    const flags = bytes[at];
     let offset = at + 1;
     let storedKeyLength = bytes[offset++];
     if (storedKeyLength >= 0x80) {
@@ -133,6 +136,9 @@ export class EntryFinder {
     const storedDatabase = (flags & DATABASE_FLAG) === 0 ? 0 : bytes[offset++] & DATABASE_BITS;
     if (storedDatabase !== database) return false;
     offset += expiryBytes(flags);
+    const keyView = inputView(keyBuffer);
+    if (keyView !== undefined && bytes === log.bytes)
+      return equalViews(log.view, offset, keyView, keyOffset, keyLength);
     return equalBytes(bytes, offset, keyBuffer, keyOffset, keyLength);
   }
 }

@@ -1,4 +1,4 @@
-import { assert, CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
+import { assert, CURSOR_PREFIX_SPAN, inputView } from '#libs/foundation/kernel';
 
 /**
  * The seeded hash of (database, key): two 32-bit lanes that are mixed into each other at the end, in Int32 arithmetic
@@ -41,9 +41,13 @@ export class KeyHasher {
     let b = secretA ^ secretB;
     const end = offset + length;
     const blocksEnd = end - 3;
+    const view = inputView(buffer);
     let at = offset | 0;
     for (; at < blocksEnd; at += 4) {
-      const block = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
+      const block =
+        view !== undefined
+          ? view.getInt32(at, true)
+          : buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
       a = roundA(a, block ^ secretA);
       b = roundB(b, (block + secretB) | 0);
     }

@@ -8,34 +8,34 @@
  *
  * The store does not change. The first record with each key's tag is kept as a guess, so that the key's lookup can skip the search.
  */
-import type { Arena } from '../memory/arena.js';
+import { type Arena, UNIT_BYTES } from '../memory/arena.js';
 import type { KeyHasher } from './key-hash.js';
 import { PREFETCH_KEYS, type PrefetchBatch } from './prefetch-batch.js';
-import { PrefetchPlaces } from './prefetch-places.js';
+import { LINE_BYTES, PrefetchPlaces } from './prefetch-places.js';
 import type { RecordLog } from '../records/record-log.js';
 import { SHARD_WORDS } from '../records/shard-state.js';
+import { isOutside, readAddress, storedLength } from '../records/stored-record.js';
 import type { SlotIndex } from './slot-index.js';
 
-/** Three bytes are loaded at this distance, which covers a record of up to 127 bytes wherever it starts. */
-const LINE_BYTES = 63;
+/** The bytes of a record that one location loads. */
+const LOADED_BYTES = 3 * LINE_BYTES;
 
 export class Prefetcher {
-  /** A combination of the loaded values. It is observable, so the compiler cannot eliminate the loads. */
-  trace = 0;
-
   /** By key of the last batch: its shard, or -1 if no record has its tag, and the address and reference of that record. */
   readonly shards = new Int32Array(PREFETCH_KEYS);
   readonly addresses = new Int32Array(PREFETCH_KEYS);
   readonly refs = new Float64Array(PREFETCH_KEYS);
   private readonly hashes = new Int32Array(PREFETCH_KEYS);
-  private readonly places = new PrefetchPlaces();
+  private readonly places: PrefetchPlaces;
 
   constructor(
-    private readonly arena: Arena,
+    arena: Arena,
     private readonly hasher: KeyHasher,
     private readonly index: SlotIndex,
     private readonly log: RecordLog,
-  ) {}
+  ) {
+    this.places = new PrefetchPlaces(arena);
+  }
 
   prefetch(batch: PrefetchBatch, keyBuffer: Uint8Array): void {
     const { hasher, hashes } = this;
@@ -44,43 +44,45 @@ export class Prefetcher {
     this.shards.fill(-1, count);
     this.loadSlots(batch);
     this.loadRecords(batch);
+    this.loadLongRecords(batch);
   }
 
   private loadSlots({ count, partitions }: PrefetchBatch): void {
     const { index, hashes, places } = this;
-    const { words } = this.arena;
-    places.clear();
     for (let i = 0; i < count; i++) index.placeOf(partitions[i] * SHARD_WORDS, hashes[i], places);
-    const { segments, positions } = places;
-    let trace = 0;
-    for (let i = 0; i < places.count; i++) trace ^= words[segments[i]][positions[i]];
-    this.trace = trace;
+    places.load(LINE_BYTES / 2);
   }
 
   private loadRecords({ count, partitions }: PrefetchBatch): void {
     const { index, log, hashes, shards, addresses, refs, places } = this;
-    const { bytes } = this.arena;
-    places.clear();
     for (let i = 0; i < count; i++) {
       const shard = partitions[i] * SHARD_WORDS;
       shards[i] = -1;
-      if (!index.seek(shard, hashes[i])) continue;
+      if (!index.seek(shard, hashes[i]) || index.slot === index.count) continue;
       const word = index.words[index.base + index.slot];
-      if (index.slot < index.count && (word & index.tagMask) === index.target) {
-        const address = word & ~index.tagMask;
-        shards[i] = shard;
-        addresses[i] = address;
-        refs[i] = log.placeOf(shard, address, places);
+      if ((word & index.tagMask) !== index.target) continue;
+      shards[i] = shard;
+      addresses[i] = word & ~index.tagMask;
+    }
+    // The search mispredicts branches, so the reads of the page tables overlap only in a loop of their own.
+    for (let i = 0; i < count; i++) if (shards[i] >= 0) refs[i] = log.placeOf(shards[i], addresses[i], places);
+    places.load(LINE_BYTES);
+  }
+
+  /** Loads the rest of each long record in the log, and the start of each that has its own block. */
+  private loadLongRecords({ count }: PrefetchBatch): void {
+    const { log, shards, refs, places } = this;
+    for (let i = 0; i < count; i++) {
+      if (shards[i] < 0) continue;
+      log.open(refs[i]);
+      const { bytes, at } = log;
+      if (isOutside(bytes[at])) places.add(readAddress(bytes, at), 0);
+      // In a short record, each of the two lengths takes one byte.
+      else if ((bytes[at + 1] | bytes[at + 2]) >= 0x80) {
+        const end = (at % UNIT_BYTES) + storedLength(bytes, at);
+        for (let from = LOADED_BYTES; from < end; from += LOADED_BYTES) places.add((refs[i] / UNIT_BYTES) | 0, from);
       }
     }
-    const { segments, positions } = places;
-    let trace = 0;
-    for (let i = 0; i < places.count; i++) {
-      const segment = bytes[segments[i]];
-      const at = positions[i];
-      const last = segment.length - 1;
-      trace ^= segment[at] ^ segment[Math.min(at + LINE_BYTES, last)] ^ segment[Math.min(at + 2 * LINE_BYTES, last)];
-    }
-    this.trace ^= trace;
+    places.load(LINE_BYTES);
   }
 }

@@ -53,7 +53,10 @@ function prefetch(engine: StoreEngine, wanted: readonly Key[]): void {
 
 describe('prefetching', () => {
   it('changes nothing, whether or not the keys exist', () => {
-    const entry = fc.record({ key: keys, valueBytes: fc.oneof(fc.nat(50), fc.integer({ min: 1_100, max: 3_000 })) });
+    const entry = fc.record({
+      key: keys,
+      valueBytes: fc.oneof(fc.nat(50), fc.nat(1_100), fc.integer({ min: 1_100, max: 3_000 })),
+    });
     const segmentBytes = fc.constantFrom(4096, 65_536, MIB);
     fc.assert(
       fc.property(
@@ -113,6 +116,26 @@ describe('prefetching', () => {
       }),
       { numRuns: 40 },
     );
+  });
+
+  it('expires the right entries after a lookup that the prefetch has answered', () => {
+    const engine = new StoreEngine({ partitionCount: PARTITIONS, hashSeed: 3, limitBytes: 64 * MIB });
+    const all = Array.from({ length: 3_000 }, (_, i) => ({ partition: 0, database: 0, text: `key${i}` }));
+    const refOf = ({ text }: Key) => engine.find(0, 0, utf8Bytes(text), 0, text.length);
+    const soonMs = 1_700_000_000_000;
+    for (const key of all) {
+      store(engine, key, 100);
+      engine.applyExpiry(0, refOf(key), 2, soonMs + 3_600_000);
+    }
+    const chosen = all.filter((_, i) => i % 300 === 0);
+    const lastRef = refOf(all[2_999]);
+    prefetch(engine, chosen);
+    engine.expectPrefetched(0, chosen.length);
+    for (const key of chosen) engine.applyExpiry(0, refOf(key), 3, soonMs);
+    engine.applyExpiry(0, lastRef, 3, soonMs);
+    for (let i = 0; i < 100; i++)
+      engine.collectExpired(soonMs + 60_000, 64, (partition, ref) => engine.applyRemove(partition, ref));
+    expect(all.filter((key) => find(engine, key) < 0)).toEqual([...chosen, all[2_999]]);
   });
 
   it('follows the index and the log while they grow and shrink', () => {

@@ -20,7 +20,7 @@
  */
 import { type Arena, UNIT_BYTES, UNIT_WORDS } from '../memory/arena.js';
 import { IndexPages } from './index-pages.js';
-import type { PrefetchPlaces } from './prefetch-places.js';
+import { LINE_BYTES, type PrefetchPlaces } from './prefetch-places.js';
 import { addressBits } from '../records/record-log.js';
 import {
   ENTRIES,
@@ -101,12 +101,12 @@ export class SlotIndex extends IndexPages {
     return true;
   }
 
-  /** Records the location of the first word that {@link seek} reads. */
+  /** Records the location of the slots around the first one that {@link seek} reads. */
   placeOf(shard: number, hash: number, into: PrefetchPlaces): void {
     if (!this.enter(shard, hash)) return;
-    const { arena, table, entry } = this;
+    const { table, entry } = this;
     const slot = Math.imul((hash << this.depth) >>> 16, table[entry + 1] & COUNT_MASK) >>> 16;
-    into.add(table[entry] >>> arena.unitShift, (table[entry] & arena.unitMask) * UNIT_WORDS + slot);
+    into.add(table[entry], slot * Uint32Array.BYTES_PER_ELEMENT - LINE_BYTES / 2);
   }
 
   /** Reserves space for one more entry with the hash that was sought last. Returns false if memory is insufficient. */

@@ -100,9 +100,8 @@ export class RecordLog {
 
   /** Records the location of a record for prefetching, and returns its reference. */
   placeOf(shard: number, address: number, into: PrefetchPlaces): number {
-    const { arena } = this;
     const page = this.tableOf(shard)[this.entryOf(shard, address >>> PAGE_SHIFT)];
-    into.add(page >>> arena.unitShift, (page & arena.unitMask) * UNIT_BYTES + (address & OFFSET_MASK));
+    into.add(page, address & OFFSET_MASK);
     return page * UNIT_BYTES + (address & OFFSET_MASK);
   }
 
@@ -114,6 +113,11 @@ export class RecordLog {
     if (this.bytes !== bytes) this.bytes = bytes;
     this.at = ref & (arena.segmentBytes - 1);
     this.ref = ref;
+  }
+
+  /** The view of `bytes`, after {@link locate} or {@link open}. */
+  get view(): DataView {
+    return this.arena.views[(this.ref * this.segmentsPerByte) | 0];
   }
 
   /** Returns the store-wide reference of the record that {@link locate} would find. */
