@@ -11,7 +11,7 @@ import {
   type Tracer,
 } from '@opentelemetry/api';
 import type { BasicTracerProvider } from '@opentelemetry/sdk-trace-node';
-import { hexBytes, hexText } from '#libs/foundation/kernel';
+import { equalBytes, hexBytes, hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import type { Span, SpanAttributes, SpanKind, TraceContext, Traceparent } from '#libs/foundation/ports';
 import type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
 import { Sampler } from './sampler.js';
@@ -76,9 +76,20 @@ export class OtelTelemetry implements ManagedTelemetry {
   }
 }
 
+/** The last trace id that was converted to text. Consecutive spans usually have the same one. */
+const lastTrace = { id: new Uint8Array(TRACE_ID_BYTES), text: hexText(new Uint8Array(TRACE_ID_BYTES)) };
+
+function traceIdText(id: Uint8Array): string {
+  if (!equalBytes(id, 0, lastTrace.id, 0, TRACE_ID_BYTES)) {
+    lastTrace.id.set(id);
+    lastTrace.text = hexText(id);
+  }
+  return lastTrace.text;
+}
+
 function contextOf(parent: TraceContext): Context {
   return trace.setSpanContext(ROOT_CONTEXT, {
-    traceId: hexText(parent.traceId),
+    traceId: traceIdText(parent.traceId),
     spanId: hexText(parent.spanId),
     traceFlags: TraceFlags.SAMPLED,
     isRemote: true,
@@ -87,14 +98,17 @@ function contextOf(parent: TraceContext): Context {
 }
 
 class SpanOfOtel implements Span {
-  readonly context: TraceContext;
+  private ids: TraceContext | undefined = undefined;
 
   constructor(
     private readonly span: OtelSpan,
     private readonly originMs: number,
-  ) {
-    const { traceId, spanId, traceState } = span.spanContext();
-    this.context = { traceId: hexBytes(traceId), spanId: hexBytes(spanId), traceState: traceState?.serialize() };
+  ) {}
+
+  /** The ids are decoded on first use, because many spans have no children. */
+  get context(): TraceContext {
+    const { traceId, spanId, traceState } = this.span.spanContext();
+    return (this.ids ??= { traceId: hexBytes(traceId), spanId: hexBytes(spanId), traceState: traceState?.serialize() });
   }
 
   setAttribute(name: string, value: string | number | boolean): void {

@@ -15,6 +15,7 @@
 import {
   ByteReader,
   ByteWriter,
+  copyBytes,
   DecodeError,
   hexText,
   TRACE_ID_BYTES,
@@ -76,8 +77,9 @@ export function requestContextBytes(buffer: Uint8Array, offset: number): number 
 export function decodeRequestContext(buffer: Uint8Array, offset: number): RequestContext {
   const reader = new ByteReader(buffer, offset);
   const copy = (length: number): Uint8Array => {
-    const at = reader.skip(length);
-    return Uint8Array.from(buffer.subarray(at, at + length));
+    const bytes = new Uint8Array(length);
+    copyBytes(buffer, reader.skip(length), bytes, 0, length);
+    return bytes;
   };
   if (!isLongForm(buffer, offset)) {
     const [traceId, spanId] = [copy(TRACE_ID_BYTES), copy(SPAN_ID_BYTES)];
@@ -107,16 +109,17 @@ export function rewriteParentSpan(buffer: Uint8Array, offset: number, spanId: Ui
 }
 
 export function writeText(writer: ByteWriter, text: string): void {
-  const bytes = utf8Bytes(text).subarray(0, MAX_TEXT_BYTES);
-  writer.u16(bytes.length);
-  writer.bytes(bytes);
+  const bytes = utf8Bytes(text);
+  const length = Math.min(bytes.length, MAX_TEXT_BYTES);
+  writer.u16(length);
+  writer.bytes(bytes, 0, length);
 }
 
 export function readText(reader: ByteReader): string {
   const length = reader.u16();
   if (length > MAX_TEXT_BYTES) throw new DecodeError('text of a request context is too long');
   const at = reader.skip(length);
-  return utf8Text(reader.buffer.subarray(at, at + length));
+  return length === 0 ? '' : utf8Text(reader.buffer.subarray(at, at + length));
 }
 
 function isLongForm(buffer: Uint8Array, offset: number): boolean {

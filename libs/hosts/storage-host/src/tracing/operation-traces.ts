@@ -112,7 +112,11 @@ export class OperationTraces {
     if (trace === undefined) return;
     const error = errorOfReply(replies, replyAt);
     this.replicas?.follow(trace, this.nowMs);
-    this.followLog(trace, (nowMs) => trace.finish(nowMs, error));
+    this.followLog(trace, (nowMs) => {
+      trace.finish(nowMs, error);
+      // A trace that is kept until the next tick may survive a scavenge.
+      if (trace.isComplete) this.traces.delete(trace);
+    });
   }
 
   /** The operation has no reply yet: it is in a wait queue, or its reply waits for replicas. */
