@@ -18,6 +18,8 @@ const INITIAL_SLOTS = 64;
 
 /** A FIFO ring buffer of messages. It grows as needed, so the caller must enforce the bound. */
 export class MessageQueue {
+  /** Without a live message, a full garbage collection drops the class's shape, and V8 recompiles all code that uses the bus. */
+  readonly shapeHolder = new QueuedMessage('', new Uint8Array(0), undefined, undefined, false, undefined);
   private slots: (QueuedMessage | undefined)[] = new Array<QueuedMessage | undefined>(INITIAL_SLOTS).fill(undefined);
   private head = 0;
   private count = 0;

@@ -1,3 +1,4 @@
+import { emptyList } from '#libs/foundation/kernel';
 import { DiskError, type DiskCallback } from '#libs/foundation/ports';
 import { diskErrorOf } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
@@ -45,8 +46,8 @@ export class InlineWriter {
     this.answers = this.spareAnswers;
     this.errors = this.spareErrors;
     for (let i = 0; i < answers.length; i++) answers[i](errors[i]);
-    answers.length = 0;
-    errors.length = 0;
+    emptyList(answers);
+    emptyList(errors);
     this.spareAnswers = answers;
     this.spareErrors = errors;
   };

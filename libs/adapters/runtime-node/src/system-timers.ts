@@ -1,4 +1,4 @@
-import { assert } from '#libs/foundation/kernel';
+import { assert, emptyList } from '#libs/foundation/kernel';
 import type { TimerHandle, Timers } from '#libs/foundation/ports';
 
 /** The longest delay of setTimeout, which treats anything longer as 1 ms. */
@@ -49,7 +49,7 @@ export class SystemTimers implements Timers {
         if (this.pending.length === 0) setImmediate(this.runTurn);
         this.pending.unshift(...callbacks.slice(done));
       }
-      callbacks.length = 0;
+      emptyList(callbacks);
     }
   };
 }

@@ -304,7 +304,7 @@ export class ClientConnections implements ClientRegistry {
 
   /** Sends what this turn has collected for each client. */
   flush(): void {
-    for (const session of this.closing.splice(0)) session.closeAfterReplies();
+    if (this.closing.length > 0) for (const session of this.closing.splice(0)) session.closeAfterReplies();
     const { dirty } = this;
     if (dirty.length === 0) return;
     this.dirty = [];

@@ -25,7 +25,7 @@ import type { PartitionRoutes } from './partition-routes.js';
  * A frame is sent early if its replies are expected to be this long. The node then answers before the next client is read,
  * and the replies reach their sockets while they are in the processor's cache.
  */
-const EXPECTED_REPLY_BYTES = BOUNDS.flushFrameBytes;
+const EXPECTED_REPLY_BYTES = 4 * BOUNDS.flushFrameBytes;
 
 type RunCommand = ScannedCommand & { readonly buffer: Uint8Array };
 

@@ -26,8 +26,8 @@ const LEAST_DELAY_MS = 0.05;
 /** A floor for the load in bytes, so that the cost of an idle node still depends on its delay. */
 const IDLE_BYTES = 4096;
 
-/** The scanned calls of this many frames are kept for reuse. */
-const MAX_SPARE_CALLS = 16;
+/** The scanned calls of as many full frames as can be in flight are kept for reuse. */
+const MAX_SPARE_CALLS = BOUNDS.linkCreditBytes / BOUNDS.flushFrameBytes;
 
 /** A receipt for fewer bytes waits for the end of the turn, and shares a system call with the turn's operations. */
 const EARLY_RECEIPT_BYTES = BOUNDS.linkReplyBytes / 8;

@@ -30,6 +30,8 @@ export class NodeLinks {
   private readonly dirty: NodeLink[] = [];
   private readonly slab = new FrameSlab();
   private readonly repliesPrefix: string;
+  /** The last reply subject and its parts. All replies of a node have the same subject. */
+  private lastReply = { subject: '', name: '', token: '' };
 
   constructor(
     private readonly bus: Bus,
@@ -109,10 +111,12 @@ export class NodeLinks {
    * is the frame's number.
    */
   ofSubject(subject: string): { readonly link: NodeLink | undefined; readonly token: string } {
-    const dot = subject.indexOf('.', this.repliesPrefix.length);
-    const name = subject.slice(this.repliesPrefix.length, dot);
-    const link = this.byId.get(name) ?? this.large.get(name.slice(0, -LARGE_SUFFIX.length));
-    return { link, token: subject.slice(dot + 1) };
+    if (subject !== this.lastReply.subject) {
+      const dot = subject.indexOf('.', this.repliesPrefix.length);
+      this.lastReply = { subject, name: subject.slice(this.repliesPrefix.length, dot), token: subject.slice(dot + 1) };
+    }
+    const { name, token } = this.lastReply;
+    return { link: this.byId.get(name) ?? this.large.get(name.slice(0, -LARGE_SUFFIX.length)), token };
   }
 
   /** Marks the link as having operations or a receipt to send. Returns true for the first such link of a turn. */

@@ -2,7 +2,7 @@
  * Names the kept replies of this gateway's transactions. A connection's transactions in flight on one partition share a lane,
  * and each has a slot in it. Lanes and slots are reused, so the number of kept replies depends on concurrency, not on throughput.
  */
-import { BOUNDS, errorText } from '#libs/foundation/kernel';
+import { BOUNDS, emptyList, errorText } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
 import { markTicket, type Ticket, type TicketMode } from '#libs/protocol/wire';
@@ -66,7 +66,8 @@ export class ReplyTickets {
     const { byOwner, free } = this.partitions[partition] as PartitionLanes;
     const lane = byOwner.get(owner) as Lane;
     if (lane.freeSlots.push(slot) < lane.slotCount) return;
-    lane.freeSlots.length = lane.slotCount = 0;
+    emptyList(lane.freeSlots);
+    lane.slotCount = 0;
     byOwner.delete(owner);
     free.push(lane);
   }

@@ -12,7 +12,7 @@ const MAX_LINKS = 1024;
  */
 export class GatewayLinks {
   private readonly links = new Map<string, GatewayLink>();
-  private lastReplyTo = '';
+  private lastName = '';
   private lastLink: GatewayLink | undefined;
   /** Shared by all links. */
   readonly frames: ReplyFrames;
@@ -27,21 +27,14 @@ export class GatewayLinks {
   }
 
   of(replyTo: string, nowMs: number): GatewayLink {
-    const link = replyTo === this.lastReplyTo ? this.lastLink : undefined;
-    if (link !== undefined) {
-      link.lastSeenMs = nowMs;
-      return link;
-    }
-    return this.find(replyTo, nowMs);
-  }
-
-  private find(replyTo: string, nowMs: number): GatewayLink {
     const name = replyTo.slice(0, replyTo.lastIndexOf('.'));
-    const link = this.links.get(name) ?? this.open(name);
-    link.lastSeenMs = nowMs;
-    this.lastReplyTo = replyTo;
-    this.lastLink = link;
-    return link;
+    // Comparing a new string is faster than hashing it.
+    if (name !== this.lastName || this.lastLink === undefined) {
+      this.lastLink = this.links.get(name) ?? this.open(name);
+      this.lastName = name;
+    }
+    this.lastLink.lastSeenMs = nowMs;
+    return this.lastLink;
   }
 
   all(): Iterable<GatewayLink> {

@@ -1,4 +1,4 @@
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, emptyList } from '#libs/foundation/kernel';
 import type { Bus, PublishOptions } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { type Frame, FrameSlab, SplitFrame } from '#libs/protocol/wire';
@@ -67,7 +67,8 @@ export class ReplyFrames {
   }
 
   private forget(): void {
-    this.unread.length = this.marks.length = 0;
+    emptyList(this.unread);
+    emptyList(this.marks);
     this.unreadBytes = 0;
   }
 }

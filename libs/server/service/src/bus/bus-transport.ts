@@ -50,6 +50,11 @@ export class BusTransport extends Server implements CustomTransportStrategy {
     return this.bus as unknown as T;
   }
 
+  /** Patterns are plain names. Nest would try to parse one as JSON for each event, which throws an exception. */
+  protected override getRouteFromPattern(pattern: string): string {
+    return pattern;
+  }
+
   private subjectOf(pattern: string): string {
     const subject: unknown = Reflect.get(this.subjects, pattern);
     if (typeof subject !== 'string')
