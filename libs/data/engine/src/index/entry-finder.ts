@@ -68,7 +68,7 @@ export class EntryFinder {
   /** Returns the address of an existing entry in its shard. */
   addressOf(shard: number, ref: number): number {
     const slot = this.slotOf(shard, ref);
-    assert(slot >= 0, 'the entry is not in the index');
+    assert(slot >= 0, 'change of an entry that is not there');
     return this.index.addressAt(slot);
   }
 
