@@ -1,7 +1,7 @@
 import { BOUNDS, ByteWriter, copyBytes } from '#libs/foundation/kernel';
 
 const SLAB_BYTES = 1024 * 1024;
-/** The first slab is small, because many links are short-lived or carry little. It is dropped once it is full. */
+/** The first slab is small, because many links are short-lived or carry little. It is not reused. */
 const FIRST_SLAB_BYTES = 64 * 1024;
 /** Frames above this have a buffer of their own. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 4;
@@ -56,8 +56,6 @@ export class FrameSlab {
   /** Returns uninitialized memory for a frame, which the caller fills. */
   take(length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
-    // The start of an empty slab is more likely to be in the processor's cache than its unused part.
-    if (this.slab.live === 0) this.used = 0;
     if (this.used + length > this.slab.bytes.length) this.renew();
     const frame = this.slab.bytes.subarray(this.used, this.used + length);
     this.used += length;
@@ -84,7 +82,10 @@ export class FrameSlab {
 
   private renew(): void {
     this.used = 0;
-    if (this.slab.bytes.length === SLAB_BYTES) this.full.set(this.slab.bytes.buffer, this.slab);
+    if (this.slab.bytes.length === SLAB_BYTES) {
+      if (this.slab.live === 0) return;
+      this.full.set(this.slab.bytes.buffer, this.slab);
+    }
     this.slab = { bytes: this.free.pop() ?? new Uint8Array(SLAB_BYTES), live: 0 };
   }
 }
