@@ -7,14 +7,13 @@ const SINCE_NODE = 24;
 
 /**
  * A request passes through about a hundred short functions. V8's default budgets, in bytes of bytecode, inline few of
- * them. These let it compile the path in a few pieces, which saves a sixth of the CPU time per command. V8 counts calls
- * only until it optimizes a function, so a branch that the first workload rarely took must be inlined too.
+ * them. These let it compile the path in a few pieces, which saves a seventh of the CPU time per command. Twice these
+ * budgets save little more, and the compiler needs more time and memory.
  */
 const INLINING_FLAGS = [
   '--max-inlined-bytecode-size=1000',
-  '--max-inlined-bytecode-size-cumulative=8000',
-  '--max-inlined-bytecode-size-absolute=30000',
-  '--min-inlining-frequency=0.001',
+  '--max-inlined-bytecode-size-cumulative=4000',
+  '--max-inlined-bytecode-size-absolute=16000',
 ];
 
 /** Most loops on the request path take a few steps, so copies of their bodies only fill the instruction cache. */
