@@ -11,26 +11,84 @@ import type { RepeatableWrite } from '../sessions/reply-sink.js';
 /** The error of a repeated transaction that has failed. Its first execution may have taken effect. */
 export const UNKNOWN_OUTCOME = errorText('TIMEOUT');
 
-interface Lane {
-  readonly id: number;
-  readonly freeSlots: number[];
-  slotCount: number;
+/** A partition's first lanes are searched one by one, which is faster than adding their owners to a map and removing them. */
+const SEARCHED_LANES = 16;
+
+class Lane {
+  private readonly freeSlots: number[] = [];
+  private slotCount = 0;
+  private usedSlots = 0;
+
+  constructor(
+    readonly id: number,
+    readonly index: number,
+    private readonly lanes: PartitionLanes,
+  ) {}
+
+  takeSlot(): number {
+    return this.usedSlots++ === this.slotCount ? this.slotCount++ : (this.freeSlots.pop() as number);
+  }
+
+  releaseSlot(slot: number): void {
+    if (--this.usedSlots > 0) return void this.freeSlots.push(slot);
+    if (this.slotCount > 1) emptyList(this.freeSlots);
+    this.slotCount = 0;
+    this.lanes.release(this);
+  }
 }
 
-interface PartitionLanes {
-  readonly byOwner: Map<object, Lane>;
-  readonly free: Lane[];
+class PartitionLanes {
+  private readonly lanes: Lane[] = [];
+  /** By the index of the lane. */
+  private readonly owners: (object | undefined)[] = [];
+  /** The lanes in use beyond the searched ones. */
+  private readonly byOwner = new Map<object, Lane>();
+  private readonly free: Lane[] = [];
+
+  find(owner: object): Lane | undefined {
+    const { owners } = this;
+    const count = Math.min(owners.length, SEARCHED_LANES);
+    for (let i = 0; i < count; i++) if (owners[i] === owner) return this.lanes[i];
+    return owners.length > count ? this.byOwner.get(owner) : undefined;
+  }
+
+  takeFree(owner: object): Lane | undefined {
+    const lane = this.free.pop();
+    return lane && this.assign(lane, owner);
+  }
+
+  add(id: number, owner: object): Lane {
+    const lane = new Lane(id, this.lanes.length, this);
+    this.lanes.push(lane);
+    return this.assign(lane, owner);
+  }
+
+  release(lane: Lane): void {
+    if (lane.index >= SEARCHED_LANES) this.byOwner.delete(this.owners[lane.index] as object);
+    this.owners[lane.index] = undefined;
+    this.free.push(lane);
+  }
+
+  private assign(lane: Lane, owner: object): Lane {
+    this.owners[lane.index] = owner;
+    if (lane.index >= SEARCHED_LANES) this.byOwner.set(owner, lane);
+    return lane;
+  }
 }
 
 export class ReplyTicket implements Ticket, RepeatableWrite {
   mode: TicketMode = 'first';
 
   constructor(
-    readonly lane: number,
+    private readonly heldLane: Lane,
     readonly slot: number,
     readonly number: number,
     private readonly issuedAtMs: number,
   ) {}
+
+  get lane(): number {
+    return this.heldLane.id;
+  }
 
   get isRepeated(): boolean {
     return this.mode !== 'first';
@@ -44,6 +102,11 @@ export class ReplyTicket implements Ticket, RepeatableWrite {
     this.mode = mayRun && this.mode !== 'lookup' ? 'repeat' : 'lookup';
     markTicket(record, this.mode);
   }
+
+  /** Call this once, when the transaction has ended. */
+  release(): void {
+    this.heldLane.releaseSlot(this.slot);
+  }
 }
 
 export class ReplyTickets {
@@ -55,26 +118,14 @@ export class ReplyTickets {
 
   /** Returns undefined at the limit on lanes. The transaction is then not repeated. */
   take(owner: object, partition: number, nowMs: number): ReplyTicket | undefined {
-    const { byOwner, free } = (this.partitions[partition] ??= { byOwner: new Map<object, Lane>(), free: [] });
-    const lane = byOwner.get(owner) ?? free.pop() ?? this.newLane();
-    if (lane === undefined) return undefined;
-    byOwner.set(owner, lane);
-    return new ReplyTicket(lane.id, lane.freeSlots.pop() ?? lane.slotCount++, ++this.lastNumber, nowMs);
+    const lanes = (this.partitions[partition] ??= new PartitionLanes());
+    const lane = lanes.find(owner) ?? lanes.takeFree(owner) ?? this.addLane(lanes, owner);
+    return lane && new ReplyTicket(lane, lane.takeSlot(), ++this.lastNumber, nowMs);
   }
 
-  release(owner: object, partition: number, { slot }: ReplyTicket): void {
-    const { byOwner, free } = this.partitions[partition] as PartitionLanes;
-    const lane = byOwner.get(owner) as Lane;
-    if (lane.freeSlots.push(slot) < lane.slotCount) return;
-    emptyList(lane.freeSlots);
-    lane.slotCount = 0;
-    byOwner.delete(owner);
-    free.push(lane);
-  }
-
-  private newLane(): Lane | undefined {
+  private addLane(lanes: PartitionLanes, owner: object): Lane | undefined {
     if (this.laneCount >= BOUNDS.maxReplyLanes) return undefined;
     this.laneCount++;
-    return { id: drawIncarnation(this.rng), freeSlots: [], slotCount: 0 };
+    return lanes.add(drawIncarnation(this.rng), owner);
   }
 }

@@ -361,8 +361,7 @@ export class Submitter {
 
   private releaseTicket(run: Run): void {
     if (run.ticket === undefined) return;
-    const { origin, footprint } = run.submission;
-    this.tickets.release(origin.session, footprint.partition, run.ticket);
+    run.ticket.release();
     run.ticket = undefined;
   }
 
@@ -446,20 +445,25 @@ export class Submitter {
     error: string | undefined,
     nowMs: number,
   ): void {
-    const { kind, origin, footprint } = submission;
+    const { kind, origin } = submission;
     const { statistics } = this.parts;
     const { completions } = this.parts.router;
-    const { session, command, startedMs, trace } = origin;
+    const { command, startedMs } = origin;
     if (!isAcross) statistics.transactions.observe(kind, 'local', outcome, nowMs - startedMs);
     if (error !== undefined) completions.countError(command.id);
     if (origin.isCounted === true) return;
     statistics.observe(command.id, nowMs - startedMs, true);
     completions.begin(nowMs);
-    if (!completions.isSlow(startedMs)) return;
-    const { storeId } = footprint;
-    const words = wordsOf.bind(undefined, command.name, submission);
+    if (completions.isSlow(startedMs)) this.recordSlow(submission, error ?? '');
+  }
+
+  private recordSlow(submission: Submission, error: string): void {
+    const { completions } = this.parts.router;
+    const { session, command, startedMs, trace } = submission.origin;
+    const { storeId } = submission.footprint;
+    const words = (): readonly Uint8Array[] => wordsOf(command.name, submission);
     const steps = new CommandSteps(startedMs);
-    completions.endSlowly({ steps, commandId: command.id, storeId, words, trace, client: session, error: error ?? '' });
+    completions.endSlowly({ steps, commandId: command.id, storeId, words, trace, client: session, error });
   }
 }
 

@@ -88,7 +88,7 @@ export class TransactionSender {
     const ticket = router.pause.isOn ? tickets?.take(onReply, partition, router.clock.monotonicMs()) : undefined;
     if (ticket === undefined) return new DecodingSink(onReply, false);
     const onDecoded: OnTransactionReply = (reply) => {
-      tickets?.release(onReply, partition, ticket);
+      ticket.release();
       if (!ticket.isRepeated || outcomeOf(reply) !== 'aborted') return onReply(reply);
       const store = router.routing?.table.stores.find(({ id }) => id === storeId);
       const isCertain = participants.length === 0 || (store?.failover === 'safe' && store.replicas > 1);

@@ -133,8 +133,9 @@ export class ShardCopier {
     const replies = (position.replies ??= keptReplies.inPartition(position.partition));
     while (replies.length > 0) {
       if (this.isFull && this.records.count > 0) return true;
-      const kept = replies.pop()!;
-      if (keptReplies.find(kept) === kept) writeKeptReply(this.records, definition.id, 0, kept);
+      const listed = replies.pop()!;
+      const kept = keptReplies.find(listed);
+      if (kept?.number === listed.number) writeKeptReply(this.records, definition.id, 0, kept);
     }
     return false;
   }

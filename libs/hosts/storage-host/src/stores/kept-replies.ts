@@ -6,106 +6,184 @@
  * transaction whose reply was discarded is never taken for a new one.
  */
 import type { KeptReply } from '#libs/data/events';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 
 /** An estimate of the memory of a kept reply, apart from its bytes. */
 const OVERHEAD_BYTES = 384;
 /** Blocking commands use the slots below this one. */
 export const FIRST_TRANSACTION_SLOT = 1 << 24;
+/** A reply up to this length is copied when it is added. A longer one must not change afterwards. */
+export const MAX_COPIED_REPLY_BYTES = 64;
 export const DISCARDED_REPLY = new Uint8Array(0);
 
 type Place = Pick<KeptReply, 'partition' | 'incarnation' | 'slot'>;
 
-interface Sender {
-  readonly bySlot: Map<number, KeptReply>;
-  latestNumber: number;
+class Sender {
+  readonly bySlot = new Map<number, Entry>();
+  latestNumber = 0;
+  /** The entry that was added last. Most senders use one slot. */
+  last: Entry | undefined = undefined;
+
+  constructor(
+    readonly partition: number,
+    readonly incarnation: number,
+  ) {}
+
+  entryAt(slot: number): Entry | undefined {
+    return this.last?.slot === slot ? this.last : this.bySlot.get(slot);
+  }
+}
+
+/** A slot's reply. The next reply overwrites it, because a new object would live long enough to be promoted. */
+class Entry {
+  number = 0;
+  keptAtMs = 0;
+  reply: Uint8Array = DISCARDED_REPLY;
+  older: Entry | undefined = undefined;
+  newer: Entry | undefined = undefined;
+  isMarker = false;
+
+  constructor(
+    readonly sender: Sender,
+    readonly slot: number,
+  ) {}
+
+  overwrite({ number, keptAtMs, reply }: KeptReply): void {
+    this.number = number;
+    this.keptAtMs = keptAtMs;
+    if (reply.length > MAX_COPIED_REPLY_BYTES) this.reply = reply;
+    else if (reply.length === this.reply.length) copyBytes(reply, 0, this.reply, 0, reply.length);
+    else this.reply = new Uint8Array(reply);
+  }
+
+  toKeptReply(): KeptReply {
+    const { sender, slot, number, keptAtMs, reply } = this;
+    return { partition: sender.partition, incarnation: sender.incarnation, slot, number, keptAtMs, reply };
+  }
 }
 
 export class KeptReplies {
-  private readonly byPartition = new Map<number, Map<number, Sender>>();
-  private readonly oldestFirst = new Set<KeptReply>();
+  private readonly byPartition: (Map<number, Sender> | undefined)[] = [];
+  /** A transaction looks its sender up before it runs and again afterwards. */
+  private lastSender: Sender | undefined = undefined;
+  /** The ends of the list of all entries that are not markers. */
+  private oldest: Entry | undefined = undefined;
+  private newest: Entry | undefined = undefined;
   /** The transactions that have lost their replies. There is at most one per sender. */
-  private readonly markers = new Set<KeptReply>();
+  private readonly markers = new Set<Entry>();
+  private count = 0;
   private bytes = 0;
 
   get size(): number {
-    return this.oldestFirst.size;
+    return this.count;
   }
 
+  /** The reply's bytes are valid until the next {@link add}. */
   find({ partition, incarnation, slot }: Place): KeptReply | undefined {
-    return this.byPartition.get(partition)?.get(incarnation)?.bySlot.get(slot);
+    return this.findSender(partition, incarnation)?.entryAt(slot)?.toKeptReply();
   }
 
   /** Returns the highest number that the sender has had kept in the partition, or 0. */
   latestNumber(partition: number, incarnation: number): number {
-    return this.byPartition.get(partition)?.get(incarnation)?.latestNumber ?? 0;
+    return this.findSender(partition, incarnation)?.latestNumber ?? 0;
   }
 
+  /** The replies' bytes are valid until the next {@link add}. */
   inPartition(partition: number): KeptReply[] {
-    return [...(this.byPartition.get(partition)?.values() ?? [])].flatMap(({ bySlot }) => [...bySlot.values()]);
+    return this.entriesIn(partition).map((entry) => entry.toKeptReply());
   }
 
   /** Replaces the slot's reply, unless that belongs to a later attempt. */
   add(kept: KeptReply): void {
-    const sender = this.senderOf(kept);
-    const previous = sender.bySlot.get(kept.slot);
-    if (previous !== undefined && previous.number > kept.number) return;
-    if (previous !== undefined) this.uncount(previous);
-    sender.bySlot.set(kept.slot, kept);
-    sender.latestNumber = Math.max(sender.latestNumber, kept.number);
-    this.oldestFirst.add(kept);
-    this.bytes += kept.reply.length + OVERHEAD_BYTES;
-    if (this.bytes <= BOUNDS.maxKeptRepliesBytes) return;
-    for (const oldest of this.oldestFirst) {
-      if (this.bytes <= BOUNDS.maxKeptRepliesBytes) return;
-      this.discard(oldest);
-    }
+    const { partition, incarnation, slot, number } = kept;
+    const sender = this.findSender(partition, incarnation) ?? this.addSender(partition, incarnation);
+    let entry = sender.entryAt(slot);
+    if (entry === undefined) sender.bySlot.set(slot, (entry = new Entry(sender, slot)));
+    else if (entry.number > number) return;
+    else this.unlink(entry);
+    entry.overwrite(kept);
+    sender.last = entry;
+    sender.latestNumber = Math.max(sender.latestNumber, number);
+    this.append(entry);
+    while (this.bytes > BOUNDS.maxKeptRepliesBytes) this.discard(this.oldest as Entry);
   }
 
   expire(nowMs: number): void {
-    for (const replies of [this.oldestFirst, this.markers]) {
-      for (const oldest of replies) {
-        if (oldest.keptAtMs + BOUNDS.keptReplyMs > nowMs) break;
-        this.remove(oldest);
-      }
+    const untilMs = nowMs - BOUNDS.keptReplyMs;
+    while (this.oldest !== undefined && this.oldest.keptAtMs <= untilMs) this.remove(this.oldest);
+    for (const marker of this.markers) {
+      if (marker.keptAtMs > untilMs) break;
+      this.remove(marker);
     }
   }
 
   /** Discards the replies of a shard that a client has flushed. */
   flush(partition: number): void {
-    for (const kept of this.inPartition(partition)) this.discard(kept);
+    // Discarding an entry can remove an earlier marker of its sender.
+    for (const entry of this.entriesIn(partition)) if (entry.sender.bySlot.has(entry.slot)) this.discard(entry);
   }
 
   clear(partition: number): void {
-    for (const kept of this.inPartition(partition)) this.remove(kept);
+    for (const entry of this.entriesIn(partition)) this.remove(entry);
   }
 
-  private senderOf({ partition, incarnation }: Place): Sender {
-    let senders = this.byPartition.get(partition);
-    if (senders === undefined) this.byPartition.set(partition, (senders = new Map<number, Sender>()));
-    let sender = senders.get(incarnation);
-    if (sender === undefined) senders.set(incarnation, (sender = { bySlot: new Map(), latestNumber: 0 }));
+  private entriesIn(partition: number): Entry[] {
+    return [...(this.byPartition[partition]?.values() ?? [])].flatMap(({ bySlot }) => [...bySlot.values()]);
+  }
+
+  private findSender(partition: number, incarnation: number): Sender | undefined {
+    const { lastSender } = this;
+    if (lastSender?.partition === partition && lastSender.incarnation === incarnation) return lastSender;
+    return (this.lastSender = this.byPartition[partition]?.get(incarnation));
+  }
+
+  private addSender(partition: number, incarnation: number): Sender {
+    const sender = new Sender(partition, incarnation);
+    (this.byPartition[partition] ??= new Map()).set(incarnation, sender);
     return sender;
   }
 
-  /** A marker keeps its identity, because a snapshot in progress skips the replies that have been replaced. */
-  private discard(kept: KeptReply): void {
-    const isLatest = kept.number === this.latestNumber(kept.partition, kept.incarnation);
-    if (kept.slot < FIRST_TRANSACTION_SLOT || !isLatest) return this.remove(kept);
-    this.uncount(kept);
-    for (const other of this.senderOf(kept).bySlot.values()) if (this.markers.has(other)) this.remove(other);
-    this.markers.add(Object.assign(kept, { reply: DISCARDED_REPLY }));
+  private discard(entry: Entry): void {
+    const { sender } = entry;
+    if (entry.slot < FIRST_TRANSACTION_SLOT || entry.number !== sender.latestNumber) return this.remove(entry);
+    this.unlink(entry);
+    for (const other of sender.bySlot.values()) if (other.isMarker) this.remove(other);
+    entry.reply = DISCARDED_REPLY;
+    entry.isMarker = true;
+    this.markers.add(entry);
   }
 
-  private remove(kept: KeptReply): void {
-    const { bySlot } = this.senderOf(kept);
-    this.uncount(kept);
-    bySlot.delete(kept.slot);
-    if (bySlot.size === 0) this.byPartition.get(kept.partition)?.delete(kept.incarnation);
+  private remove(entry: Entry): void {
+    const { sender } = entry;
+    this.unlink(entry);
+    sender.bySlot.delete(entry.slot);
+    sender.last = this.lastSender = undefined;
+    if (sender.bySlot.size === 0) this.byPartition[sender.partition]?.delete(sender.incarnation);
   }
 
-  private uncount(kept: KeptReply): void {
-    if (this.oldestFirst.delete(kept)) this.bytes -= kept.reply.length + OVERHEAD_BYTES;
-    else this.markers.delete(kept);
+  private append(entry: Entry): void {
+    entry.older = this.newest;
+    if (this.newest === undefined) this.oldest = entry;
+    else this.newest.newer = entry;
+    this.newest = entry;
+    this.count++;
+    this.bytes += entry.reply.length + OVERHEAD_BYTES;
+  }
+
+  /** Takes the entry out of the list or the markers. */
+  private unlink(entry: Entry): void {
+    if (entry.isMarker) {
+      entry.isMarker = false;
+      this.markers.delete(entry);
+      return;
+    }
+    const { older, newer } = entry;
+    if (older === undefined) this.oldest = newer;
+    else older.newer = newer;
+    if (newer === undefined) this.newest = older;
+    else newer.older = older;
+    entry.older = entry.newer = undefined;
+    this.count--;
+    this.bytes -= entry.reply.length + OVERHEAD_BYTES;
   }
 }

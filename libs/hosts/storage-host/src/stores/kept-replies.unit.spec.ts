@@ -1,5 +1,6 @@
+import fc from 'fast-check';
 import { BOUNDS } from '#libs/foundation/kernel';
-import { KeptReplies } from './kept-replies.js';
+import { FIRST_TRANSACTION_SLOT, KeptReplies, MAX_COPIED_REPLY_BYTES } from './kept-replies.js';
 
 const kept = (fields = {}) => ({
   partition: 0,
@@ -16,6 +17,44 @@ describe('KeptReplies', () => {
     const replies = new KeptReplies();
     for (const number of [1, 3, 2]) replies.add(kept({ number }));
     expect(replies.inPartition(0)).toEqual([kept({ number: 3 })]);
+  });
+
+  it('matches a plain list through additions, flushes and expiry', () => {
+    const step = fc.record({
+      action: fc.constantFrom('add', 'add', 'add', 'add', 'flush', 'clear', 'expire'),
+      partition: fc.nat(1),
+      incarnation: fc.nat(1),
+      slot: fc.nat(2).map((slot) => FIRST_TRANSACTION_SLOT + slot),
+      length: fc.constantFrom(1, 2, MAX_COPIED_REPLY_BYTES + 1),
+    });
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 40 }), (steps) => {
+        const replies = new KeptReplies();
+        let model = [];
+        for (const [number, { action, length, ...place }] of steps.entries()) {
+          const { partition } = place;
+          if (action === 'add') {
+            const reply = new Uint8Array(length).fill(number);
+            const added = { ...place, number, keptAtMs: number, reply: reply.slice() };
+            replies.add({ ...added, reply });
+            if (length <= MAX_COPIED_REPLY_BYTES) reply.fill(255);
+            model = [...model.filter((each) => Object.keys(place).some((name) => each[name] !== place[name])), added];
+          } else if (action === 'expire') {
+            replies.expire(BOUNDS.keptReplyMs + number - 8);
+            model = model.filter(({ keptAtMs }) => keptAtMs > number - 8);
+          } else {
+            const latest = replies.latestNumber(partition, place.incarnation);
+            const hadReply = model.some((each) => each.number === latest);
+            replies[action](partition);
+            if (hadReply)
+              expect(replies.latestNumber(partition, place.incarnation)).toBe(action === 'flush' ? latest : 0);
+            model = model.filter((each) => each.partition !== partition);
+          }
+          expect(model.map((each) => replies.find(each))).toEqual(model);
+          expect(replies.size).toBe(model.length);
+        }
+      }),
+    );
   });
 
   it('discards replies by age and with their partition', () => {

@@ -1,11 +1,14 @@
 /** Keeps the replies of transactions that have changed a shard, so that a repeated one takes effect once. */
 import { type EventBatch, writeKeptReply } from '#libs/data/events';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { Ticket } from '#libs/protocol/wire';
 import type { Durability } from '../persistence/durability.js';
-import { DISCARDED_REPLY, FIRST_TRANSACTION_SLOT } from '../stores/kept-replies.js';
+import { DISCARDED_REPLY, FIRST_TRANSACTION_SLOT, MAX_COPIED_REPLY_BYTES } from '../stores/kept-replies.js';
 import type { StoreShards } from '../stores/store-shards.js';
+
+/** Scratch space for the replies that the store copies, by length. */
+const SHORT_REPLIES = Array.from({ length: MAX_COPIED_REPLY_BYTES + 1 }, (_, length) => new Uint8Array(length));
 
 interface Shard {
   readonly store: StoreShards;
@@ -40,11 +43,18 @@ export class TransactionReplies {
       slot: FIRST_TRANSACTION_SLOT + ticket.slot,
       number: ticket.number,
       keptAtMs: Math.floor(nowMs),
-      reply: fits ? reply.buffer.slice(at, reply.length) : DISCARDED_REPLY,
+      reply: fits ? bytesFrom(reply, at) : DISCARDED_REPLY,
     };
     store.keptReplies.add(kept);
     writeKeptReply(events, store.definition.id, store.nextSequence(partition), kept);
     // The record changes no entry.
     events.count--;
   }
+}
+
+function bytesFrom({ buffer, length }: ReplyWriter, at: number): Uint8Array {
+  if (length - at > MAX_COPIED_REPLY_BYTES) return buffer.slice(at, length);
+  const bytes = SHORT_REPLIES[length - at];
+  copyBytes(buffer, at, bytes, 0, bytes.length);
+  return bytes;
 }
