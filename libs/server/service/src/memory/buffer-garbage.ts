@@ -16,6 +16,9 @@ const WORTH_BYTES = 16 * 1024 * 1024;
  */
 const IDLE_SHARE = 0.1;
 const BUSY_CHECKS = 5;
+/** A forced collection stops a busy process for about 0.1 s, so fewer bytes than this are left to V8 for longer. */
+const URGENT_BYTES = 96 * 1024 * 1024;
+const PATIENT_CHECKS = 60;
 
 /** Replies that wait for slow clients become garbage by hundreds of megabytes per second, so they are checked often. */
 const SURGE_INTERVAL_MS = 50;
@@ -47,7 +50,8 @@ export class BufferGarbage {
     const isIdle = runtime.busyShare() <= IDLE_SHARE;
     this.keptBytes = Math.min(this.keptBytes, bytes);
     this.checks = bytes - this.keptBytes > WORTH_BYTES ? this.checks + 1 : 0;
-    if (this.checks === 0 || (!isIdle && this.checks < BUSY_CHECKS)) return;
+    const busyChecks = bytes - this.keptBytes < URGENT_BYTES ? PATIENT_CHECKS : BUSY_CHECKS;
+    if (this.checks < (isIdle ? 1 : busyChecks)) return;
     runtime.collect();
     this.keptBytes = runtime.looseBytes();
     this.checks = 0;

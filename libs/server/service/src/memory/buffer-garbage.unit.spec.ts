@@ -58,15 +58,19 @@ describe('garbage that holds buffers', () => {
     expect(after(100)).toBe(1);
   });
 
-  it('is collected in a busy process if V8 has not done so for several checks', () => {
+  it.each([
+    [100, 5],
+    [20, 60],
+  ])('of %i MiB is collected in a busy process if V8 has not done so for %i checks', (mib, checks) => {
     const { runtime, after } = setUp();
     runtime.busy = 0.9;
-    runtime.garbageBytes = 20 * MIB;
-    expect(after(4)).toBe(0);
+    runtime.garbageBytes = mib * MIB;
+    expect(after(checks - 1)).toBe(0);
     runtime.garbageBytes = 0;
     expect(after(1)).toBe(0);
-    runtime.garbageBytes = 20 * MIB;
-    expect(after(5)).toBe(1);
+    runtime.garbageBytes = mib * MIB;
+    expect(after(checks - 1)).toBe(0);
+    expect(after(1)).toBe(1);
   });
 
   it('is not collected if there is little, or if the buffers are in use', () => {
