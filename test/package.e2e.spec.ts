@@ -114,6 +114,7 @@ describe('the package', () => {
       'dist/apps/gateway/src/main.js',
       'dist/apps/standalone/src/main.js',
       'dist/apps/storage-node/src/main.js',
+      'dist/apps/trace-exporter/src/main.js',
       'dist/assets/favicon-32x32.png',
       'dist/assets/redis_lua.wasm',
       'dist/assets/swagger-ui-bundle.js',

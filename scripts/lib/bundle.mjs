@@ -17,6 +17,7 @@ const SHARED = 'shared';
 const CLI = join(DIST, 'apps', 'cli', 'src', 'main.js');
 /** Bundled on its own, so that its thread loads only the code that it uses. */
 const BUSY_REPORTER = join(DIST, 'apps', 'busy-reporter', 'src', 'main.js');
+const TRACE_EXPORTER = join(DIST, 'apps', 'trace-exporter', 'src', 'main.js');
 
 /**
  * Packages that stay files of their own: classic-level has a native part, of class-validator only what `libs/server/validation` names is loaded,
@@ -57,6 +58,19 @@ const requiredHttp = {
   },
 };
 
+/** Nest's console loggers create date formatters when they load. That maps 7 MB of locale data, although services never use them. */
+const lazyDateFormatters = {
+  name: 'lazy-date-formatters',
+  setup({ onLoad }) {
+    onLoad({ filter: /@nestjs[\\/]common[\\/]services[\\/](console-)?logger\.service\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(
+        /(?<=^const dateTimeFormatter = )new Intl\.DateTimeFormat\([^)]*\)/m,
+        '{ format: (time) => $&.format(time) }',
+      ),
+    }));
+  },
+};
+
 function loadBundler() {
   try {
     return require('esbuild');
@@ -74,9 +88,10 @@ export async function bundle(programs) {
   const bundler = loadBundler();
   if (bundler === undefined || entryPoints.length === 0) return;
   rmSync(join(DIST, SHARED), { recursive: true, force: true });
-  const apart = [CLI, BUSY_REPORTER].filter((program) => entryPoints.includes(program));
+  const apart = [CLI, BUSY_REPORTER, TRACE_EXPORTER].filter((program) => entryPoints.includes(program));
   const groups = [entryPoints.filter((program) => !apart.includes(program)), ...apart.map((program) => [program])];
-  const inputs = await Promise.all(groups.map((group) => bundleGroup(bundler, group, group[0] === CLI ? 'cli-' : '')));
+  const prefixes = { [CLI]: 'cli-', [TRACE_EXPORTER]: 'exporter-' };
+  const inputs = await Promise.all(groups.map((group) => bundleGroup(bundler, group, prefixes[group[0]] ?? '')));
   writeAssets(inputs.flat().map(packageOf).filter(Boolean));
 }
 
@@ -104,7 +119,7 @@ async function bundleGroup(bundler, entryPoints, chunkPrefix) {
     // The package's main file is CommonJS, from which the unused hash functions could not be removed.
     alias: { 'hash-wasm': 'hash-wasm/dist/index.esm.js' },
     banner: { js: BANNER },
-    plugins: [requiredHttp, absentPackages],
+    plugins: [requiredHttp, lazyDateFormatters, absentPackages],
     logLevel: 'silent',
   });
   const scripts = outputFiles.filter(({ path }) => path.endsWith('.js'));

@@ -7,6 +7,7 @@ await runService({
   role: 'gateway',
   connectBuses: natsBuses,
   busyReporter: new URL('../../busy-reporter/src/main.js', import.meta.url),
+  traceExporter: new URL('../../trace-exporter/src/main.js', import.meta.url),
   modules: [GatewayAppModule],
   hasBusControllers: false,
   api: makeApi,

@@ -7,6 +7,7 @@ import { StandaloneAppModule } from './standalone.module.js';
 await runService({
   role: 'standalone',
   connectBuses: inProcessBuses,
+  traceExporter: new URL('../../trace-exporter/src/main.js', import.meta.url),
   modules: [StandaloneAppModule],
   hasBusControllers: true,
   api: makeApi,

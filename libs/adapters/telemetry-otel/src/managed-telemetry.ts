@@ -25,7 +25,7 @@ export interface TelemetryOptions {
   /** How long a collector may take to accept a batch of spans. */
   readonly sendTimeoutMs?: number;
   /** Receives one warning per outage of a collector. */
-  readonly logger?: Logger;
+  readonly logger?: Pick<Logger, 'log'>;
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 

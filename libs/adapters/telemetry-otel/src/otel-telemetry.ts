@@ -1,45 +1,25 @@
 import { performance } from 'node:perf_hooks';
-import {
-  createTraceState,
-  ROOT_CONTEXT,
-  SpanKind as OtelKind,
-  SpanStatusCode,
-  trace,
-  TraceFlags,
-  type Context,
-  type Span as OtelSpan,
-  type Tracer,
-} from '@opentelemetry/api';
-import type { BasicTracerProvider } from '@opentelemetry/sdk-trace-node';
-import { equalBytes, hexBytes, hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import type { Span, SpanAttributes, SpanKind, TraceContext, Traceparent } from '#libs/foundation/ports';
 import type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
+import { RecordedSpan } from './recorded-span.js';
 import { Sampler } from './sampler.js';
-import { monotonicOriginMs, wholeMicroseconds } from './span-clock.js';
+import { appendSpan, createBatch, MAX_BATCH_SPANS, type SpanBatch, type SpanSink } from './span-batch.js';
+import { monotonicOriginMs } from './span-clock.js';
 
-const KINDS: Readonly<Record<SpanKind, OtelKind>> = {
-  server: OtelKind.SERVER,
-  client: OtelKind.CLIENT,
-  producer: OtelKind.PRODUCER,
-  consumer: OtelKind.CONSUMER,
-  internal: OtelKind.INTERNAL,
-};
+/** A batch that is not full is passed on after this time. */
+const MAX_BATCH_MS = 100;
 
-/**
- * The telemetry port over OpenTelemetry. The provider is not registered globally and samples everything, because {@link
- * shouldSample} has already decided where the operation began. A parent context exists only if that decision was to
- * trace.
- */
+/** The telemetry port. It samples operations and records their spans, and leaves all other work to the sink. */
 export class OtelTelemetry implements ManagedTelemetry {
   readonly enabled = true;
-  private readonly tracer: Tracer;
   private readonly sampler: Sampler;
+  private batch: SpanBatch | undefined;
+  private timer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly provider: BasicTracerProvider,
+    private readonly sink: SpanSink,
     options: TelemetryOptions,
   ) {
-    this.tracer = provider.getTracer('hypercache');
     this.sampler = new Sampler(options);
   }
 
@@ -58,65 +38,31 @@ export class OtelTelemetry implements ManagedTelemetry {
     attributes?: SpanAttributes,
     startMs = performance.now(),
   ): Span {
-    const originMs = monotonicOriginMs();
-    const options = {
-      kind: KINDS[kind],
-      startTime: wholeMicroseconds(originMs + startMs),
-      ...(attributes && { attributes }),
-    };
-    return new SpanOfOtel(this.tracer.startSpan(name, options, parent ? contextOf(parent) : ROOT_CONTEXT), originMs);
+    return new RecordedSpan(name, kind, parent, attributes, startMs, this.onEnd);
   }
 
-  async flush(): Promise<void> {
-    await this.provider.forceFlush().catch(() => undefined);
+  flush(): Promise<void> {
+    this.passBatch();
+    return this.sink.flush();
   }
 
-  async shutdown(): Promise<void> {
-    await this.provider.shutdown().catch(() => undefined);
-  }
-}
-
-/** The last trace id that was converted to text. Consecutive spans usually have the same one. */
-const lastTrace = { id: new Uint8Array(TRACE_ID_BYTES), text: hexText(new Uint8Array(TRACE_ID_BYTES)) };
-
-function traceIdText(id: Uint8Array): string {
-  if (!equalBytes(id, 0, lastTrace.id, 0, TRACE_ID_BYTES)) {
-    lastTrace.id.set(id);
-    lastTrace.text = hexText(id);
-  }
-  return lastTrace.text;
-}
-
-function contextOf(parent: TraceContext): Context {
-  return trace.setSpanContext(ROOT_CONTEXT, {
-    traceId: traceIdText(parent.traceId),
-    spanId: hexText(parent.spanId),
-    traceFlags: TraceFlags.SAMPLED,
-    isRemote: true,
-    ...(parent.traceState && { traceState: createTraceState(parent.traceState) }),
-  });
-}
-
-class SpanOfOtel implements Span {
-  private ids: TraceContext | undefined = undefined;
-
-  constructor(
-    private readonly span: OtelSpan,
-    private readonly originMs: number,
-  ) {}
-
-  /** The ids are decoded on first use, because many spans have no children. */
-  get context(): TraceContext {
-    const { traceId, spanId, traceState } = this.span.spanContext();
-    return (this.ids ??= { traceId: hexBytes(traceId), spanId: hexBytes(spanId), traceState: traceState?.serialize() });
+  shutdown(): Promise<void> {
+    this.passBatch();
+    return this.sink.shutdown();
   }
 
-  setAttribute(name: string, value: string | number | boolean): void {
-    this.span.setAttribute(name, value);
-  }
+  private readonly onEnd = (span: RecordedSpan): void => {
+    if (this.batch === undefined) {
+      this.batch = createBatch(monotonicOriginMs());
+      this.timer = setTimeout(this.passBatch, MAX_BATCH_MS).unref();
+    }
+    if (appendSpan(this.batch, span) === MAX_BATCH_SPANS) this.passBatch();
+  };
 
-  end(error?: string, endMs = performance.now()): void {
-    if (error !== undefined) this.span.setStatus({ code: SpanStatusCode.ERROR, message: error });
-    this.span.end(wholeMicroseconds(this.originMs + endMs));
-  }
+  private readonly passBatch = (): void => {
+    const { batch } = this;
+    clearTimeout(this.timer);
+    this.batch = undefined;
+    if (batch !== undefined) this.sink.add(batch);
+  };
 }

@@ -8,6 +8,7 @@ import {
   AlwaysOnSampler,
   BasicTracerProvider,
   BatchSpanProcessor,
+  type IdGenerator,
   type SpanExporter,
   type SpanProcessor,
 } from '@opentelemetry/sdk-trace-node';
@@ -21,9 +22,14 @@ const MAX_BATCH_SPANS = 512;
 const SEND_INTERVAL_MS = 1_000;
 const SEND_TIMEOUT_MS = 5_000;
 
-export function createProvider(targets: readonly ExportTarget[], options: TelemetryOptions): BasicTracerProvider {
+export function createProvider(
+  targets: readonly ExportTarget[],
+  options: TelemetryOptions,
+  idGenerator: IdGenerator,
+): BasicTracerProvider {
   return new BasicTracerProvider({
     resource: resourceOf(options),
+    idGenerator,
     sampler: new AlwaysOnSampler(),
     spanProcessors: targets.map((target) => createProcessor(target, options)),
   });

@@ -10,7 +10,7 @@ type ExportCallback = Parameters<SpanExporter['export']>[1];
 interface WatchOptions {
   readonly url: string;
   readonly timeoutMs: number;
-  readonly logger: Logger | undefined;
+  readonly logger: Pick<Logger, 'log'> | undefined;
 }
 
 /** Requests that the collector has not answered. Further batches are dropped. */

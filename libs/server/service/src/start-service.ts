@@ -53,6 +53,8 @@ export interface ServiceDefinition {
   readonly connectBuses: ConnectBuses;
   /** The program that reports this process as busy from a worker thread. Only gateways and storage nodes have one. */
   readonly busyReporter?: URL;
+  /** The program of the thread that exports spans. Without it, the main thread exports them. */
+  readonly traceExporter?: URL;
   /** The host modules. Each registers its components with health, lifecycle and metrics. */
   readonly modules: readonly Type<unknown>[];
   /** Whether there are controllers with bus patterns. */
@@ -96,7 +98,8 @@ export async function startService(
   const digests = isStorage ? await loadDigests() : undefined;
   const settings = new RuntimeConfig(config);
   const timers = new SystemTimers();
-  const telemetry = await createTelemetry({ ...telemetryOptions(config, definition.role, nodeId), logger });
+  const tracing = { ...telemetryOptions(config, definition.role, nodeId), logger };
+  const telemetry = await createTelemetry(tracing, definition.traceExporter);
   const clock = new SystemClock();
   const pauses = new Pauses(config.limits, definition.role === 'standalone');
   settings.onChange(({ limits }) => void (pauses.limits = limits));
