@@ -16,9 +16,6 @@ const WORTH_BYTES = 16 * 1024 * 1024;
  */
 const IDLE_SHARE = 0.1;
 const BUSY_CHECKS = 5;
-/** A forced collection stops a busy process for about 0.1 s, so fewer bytes than this are left to V8 for longer. */
-const URGENT_BYTES = 96 * 1024 * 1024;
-const PATIENT_CHECKS = 60;
 
 /** Replies that wait for slow clients become garbage by hundreds of megabytes per second, so they are checked often. */
 const SURGE_INTERVAL_MS = 50;
@@ -38,11 +35,14 @@ export interface BufferRuntime {
 
 export class BufferGarbage {
   /** The bytes that collections are known not to free. */
-  private keptBytes = 0;
+  private keptBytes: number;
   /** The number of consecutive checks that found enough to collect. */
   private checks = 0;
 
-  constructor(private readonly runtime: BufferRuntime) {}
+  /** The buffers of a service that has just started are in use. Finding that out would stop it for about 0.1 s. */
+  constructor(private readonly runtime: BufferRuntime) {
+    this.keptBytes = runtime.looseBytes();
+  }
 
   check(): void {
     const { runtime } = this;
@@ -50,8 +50,7 @@ export class BufferGarbage {
     const isIdle = runtime.busyShare() <= IDLE_SHARE;
     this.keptBytes = Math.min(this.keptBytes, bytes);
     this.checks = bytes - this.keptBytes > WORTH_BYTES ? this.checks + 1 : 0;
-    const busyChecks = bytes - this.keptBytes < URGENT_BYTES ? PATIENT_CHECKS : BUSY_CHECKS;
-    if (this.checks < (isIdle ? 1 : busyChecks)) return;
+    if (this.checks === 0 || (!isIdle && this.checks < BUSY_CHECKS)) return;
     runtime.collect();
     this.keptBytes = runtime.looseBytes();
     this.checks = 0;

@@ -27,8 +27,6 @@ describe('garbage that holds buffers', () => {
   const setUp = (): { runtime: FakeRuntime; after: (checks: number) => number } => {
     const runtime = new FakeRuntime();
     const garbage = new BufferGarbage(runtime);
-    garbage.check();
-    runtime.collections = 0;
     const after = (checks: number): number => {
       for (let i = 0; i < checks; i++) garbage.check();
       return runtime.collections;
@@ -50,6 +48,10 @@ describe('garbage that holds buffers', () => {
     expect([0, 200, 300].map(collectionsWith)).toEqual([2, 2, 3]);
   });
 
+  it('does not include the buffers with which the service has started', () => {
+    expect(setUp().after(10)).toBe(0);
+  });
+
   it('is collected once, at the next check of an idle process', () => {
     const { runtime, after } = setUp();
     runtime.garbageBytes = 20 * MIB;
@@ -58,19 +60,15 @@ describe('garbage that holds buffers', () => {
     expect(after(100)).toBe(1);
   });
 
-  it.each([
-    [100, 5],
-    [20, 60],
-  ])('of %i MiB is collected in a busy process if V8 has not done so for %i checks', (mib, checks) => {
+  it('is collected in a busy process if V8 has not done so for several checks', () => {
     const { runtime, after } = setUp();
     runtime.busy = 0.9;
-    runtime.garbageBytes = mib * MIB;
-    expect(after(checks - 1)).toBe(0);
+    runtime.garbageBytes = 20 * MIB;
+    expect(after(4)).toBe(0);
     runtime.garbageBytes = 0;
     expect(after(1)).toBe(0);
-    runtime.garbageBytes = mib * MIB;
-    expect(after(checks - 1)).toBe(0);
-    expect(after(1)).toBe(1);
+    runtime.garbageBytes = 20 * MIB;
+    expect(after(5)).toBe(1);
   });
 
   it('is not collected if there is little, or if the buffers are in use', () => {
