@@ -46,3 +46,11 @@ it('exports a sampled request as protobuf and to Zipkin, and not an unsampled on
   // A Zipkin receiver rejects the whole batch if a time is not a whole number of microseconds.
   expect(bodies['/zipkin']).not.toMatch(/"timestamp":\d+\./);
 });
+
+it('exports the pending spans when it stops', async () => {
+  const traceId = 'd'.repeat(32);
+  const headers = { traceparent: `00-${traceId}-${SPAN}-01` };
+  await rest(standalone.service.ports.httpPort, 'PUT', keyPath('last'), { body: 'v', headers });
+  await standalone.service.terminate();
+  expect(bodies['/zipkin']).toContain(traceId);
+});
