@@ -28,6 +28,34 @@ export function serverCases(target: AskTarget): void {
     }
   }
 
+  describe('within one pipeline', () => {
+    async function repliesTo(raw, commands, count = commands.length) {
+      raw.write(commands.map((command) => `${command}\r\n`).join(''));
+      const replies = [];
+      while (replies.length < count) replies.push(await raw.next());
+      return replies;
+    }
+
+    it('a change of a store does not overtake earlier commands', () =>
+      connected(async (raw) => {
+        const write = ['STORE CREATE ordered', 'SELECT ordered', 'SET a 1'];
+        const change = ['STORE ALTER ordered TTL 90000', 'TTL a', 'SELECT 0', 'STORE DROP ordered'];
+        expect(await repliesTo(raw, [...write, ...change])).toEqual(['OK', 'OK', 'OK', 'OK', -1, 'OK', 'OK']);
+      }));
+
+    it('CONFIG RESETSTAT keeps the counts of later commands only', () =>
+      connected(async (raw) => {
+        await repliesTo(raw, ['STRLEN a', 'CONFIG RESETSTAT', 'STRLEN a']);
+        expect((await infoOf(raw, 'commandstats')).cmdstat_strlen).toMatch(/^calls=1,/);
+      }));
+
+    it('a repeated CLIENT REPLY SKIP skips the next reply', () =>
+      connected(async (raw) => {
+        const commands = ['CLIENT REPLY SKIP', 'CLIENT REPLY SKIP', 'ECHO skipped', 'ECHO shown'];
+        expect(await repliesTo(raw, commands, 1)).toEqual(['shown']);
+      }));
+  });
+
   describe('over all primaries', () => {
     it('ioredis counts each key once', () =>
       atPrimaries(async (primaries, client) => {

@@ -436,9 +436,13 @@ export interface GatewayContext {
   repairs(begin: RepairAsked['begin'], answer: (reply: ReplyWriter, nodes: readonly RepairView[]) => void): void;
   /**
    * Runs another command in the store `default`. `answer` receives its RESP3 value, which may be an error. Defers the
-   * reply as {@link changeCluster} does.
+   * reply as {@link changeCluster} does. With `isOrdered`, it runs between the client's earlier and later commands.
    */
-  runCommand(words: readonly string[], answer: (reply: ReplyWriter, value: RespValue) => void): void;
+  runCommand(
+    words: readonly string[],
+    answer: (reply: ReplyWriter, value: RespValue) => void,
+    isOrdered?: boolean,
+  ): void;
   /**
    * Asks the storage nodes for their statistics, after the client's earlier commands. A node that does not reply soon
    * is reported from its last heartbeat. Defers the reply as {@link changeCluster} does.

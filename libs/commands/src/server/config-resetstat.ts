@@ -1,4 +1,4 @@
-import { RespError } from '#libs/protocol/resp';
+import { type ReplyWriter, RespError, type RespValue } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 
@@ -17,9 +17,10 @@ export const configResetstat = defineGatewayCommand({
 
 function run(context: GatewayContext): void {
   const { settings } = context;
-  context.runCommand(['HC.RESETSTAT'], (reply, value) => {
+  const answer = (reply: ReplyWriter, value: RespValue): void => {
     settings.resetStatistics();
     if (value instanceof RespError) return reply.error(value.message);
     reply.ok();
-  });
+  };
+  context.runCommand(['HC.RESETSTAT'], answer, true);
 }

@@ -61,6 +61,8 @@ export class ClientConnections implements ClientRegistry {
   private readonly stalled = new Set<GatewaySession>();
   /** The stalled clients that have used up their share of this turn. */
   private readonly yielded = new Set<GatewaySession>();
+  /** The commands that wait for their clients' earlier operations. A client has at most one. */
+  private readonly following = new Map<GatewaySession, () => void>();
   private readonly closing: GatewaySession[] = [];
   private readonly buffers = new BufferPool();
   private dirty: GatewaySession[] = [];
@@ -204,6 +206,23 @@ export class ClientConnections implements ClientRegistry {
     this.parts.turn.open();
   }
 
+  afterOperations(session: GatewaySession, run: () => void): void {
+    if (session.flow.isIdle) run();
+    else this.following.set(session, run);
+  }
+
+  private runFollowing(): void {
+    for (const [session, run] of this.following) {
+      if (!session.flow.isIdle) continue;
+      this.following.delete(session);
+      try {
+        run();
+      } catch (error) {
+        this.closeFailed(session, error);
+      }
+    }
+  }
+
   /** Called when the client's socket has sent everything. */
   onDrain(session: GatewaySession): void {
     this.parts.budget.update(session);
@@ -265,6 +284,7 @@ export class ClientConnections implements ClientRegistry {
   /** No listener is below this call to catch what a command throws, which must cost its connection and no more. */
   resumeStalled(): void {
     this.parts.resendDeferred();
+    if (this.following.size > 0) this.runFollowing();
     for (const session of this.stalled) {
       try {
         this.resume(session);

@@ -63,6 +63,9 @@ import type { OnSynced } from './log-waits.js';
 import type { OnReached } from './replica-waits.js';
 import { DEFAULT_USER, loginOf, type UserDirectory, WITHOUT_PASSWORD } from '../sessions/user-directory.js';
 
+/** The changes that could alter the results of a client's earlier commands. Others must not wait for an unavailable node. */
+const ORDERED_CHANGES: ReadonlySet<ClusterChange['type']> = new Set(['AlterStore', 'DropStore', 'ChangeSetting']);
+
 /** What the host lets gateway commands do to connections. */
 export interface ClientRegistry {
   sessions(): Iterable<GatewaySession>;
@@ -73,6 +76,8 @@ export interface ClientRegistry {
   /** Like {@link block} and {@link unblock}, but counted. */
   hold(session: GatewaySession): void;
   release(session: GatewaySession): void;
+  /** Calls back once storage nodes have answered the client's operations. Its later commands must be held back. */
+  afterOperations(session: GatewaySession, run: () => void): void;
   stores(): readonly TableStore[];
   readonly users: UserDirectory;
 }
@@ -275,11 +280,14 @@ export class CommandContext implements GatewayContext {
     this.deferred = (finish) => {
       registry.block(target);
       target.awaitsChange = true;
-      later.change(changes, (outcome) => {
-        target.awaitsChange = false;
-        finish((reply) => answer(reply, outcome));
-        registry.unblock(target);
-      });
+      const submit = (): void =>
+        later.change(changes, (outcome) => {
+          target.awaitsChange = false;
+          finish((reply) => answer(reply, outcome));
+          registry.unblock(target);
+        });
+      if (changes.some(({ type }) => ORDERED_CHANGES.has(type))) registry.afterOperations(target, submit);
+      else submit();
     };
   }
 
@@ -291,8 +299,14 @@ export class CommandContext implements GatewayContext {
     this.deferred = (finish) => this.later.repairs(begin, (nodes) => finish((reply) => answer(reply, nodes)));
   }
 
-  runCommand(words: readonly string[], answer: (reply: ReplyWriter, value: RespValue) => void): void {
-    this.deferred = (finish) => this.later.run(words, (value) => finish((reply) => answer(reply, value)));
+  runCommand(
+    words: readonly string[],
+    answer: (reply: ReplyWriter, value: RespValue) => void,
+    isOrdered = false,
+  ): void {
+    const { target, registry, later } = this;
+    if (isOrdered) this.waitFor((done) => registry.afterOperations(target, () => later.run(words, done)), answer);
+    else this.deferred = (finish) => later.run(words, (value) => finish((reply) => answer(reply, value)));
   }
 
   currentInfo(sections: readonly string[], answer: (reply: ReplyWriter, info: ServerInfo) => void): void {

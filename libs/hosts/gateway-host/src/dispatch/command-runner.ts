@@ -334,7 +334,8 @@ export class CommandRunner {
       if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
         session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
       }
-      if (modeBefore === 'skip' && session.replyMode === 'skip') session.replyMode = 'on';
+      const setsMode = command.name === 'client|reply' && reply.length === 0;
+      if (modeBefore === 'skip' && session.replyMode === 'skip' && !setsMode) session.replyMode = 'on';
     } finally {
       tracer.leaveLocal();
     }

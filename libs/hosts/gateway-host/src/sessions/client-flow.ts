@@ -72,6 +72,11 @@ export class ClientFlow implements OperationFlow {
     return this.returned.length > 0;
   }
 
+  /** Whether every operation has been answered. */
+  get isIdle(): boolean {
+    return this.inFlight === 0 && !this.isDeferring;
+  }
+
   get isEmpty(): boolean {
     return this.returned.length === 0 && this.waiting.length === 0;
   }
