@@ -32,6 +32,8 @@ export const IN_PROCESS_DEFAULTS = {
 const RUN_BYTES_SHIFT = 11;
 
 const NO_PAYLOAD = new Uint8Array(0);
+/** Schedules microtasks without the async resource that `queueMicrotask` creates for each. */
+const RESOLVED = Promise.resolve();
 
 /**
  * The in-process equivalent of nats-server: one queue shared by all clients of a process. Messages are delivered in
@@ -98,7 +100,10 @@ export class InProcessBroker {
     }
     const route = this.index.cachedRoute(subject);
     if (route === undefined && !isSubject(subject)) return false;
-    if (replyTo !== undefined && !isSubject(replyTo)) return false;
+    if (replyTo !== undefined && replyTo !== route?.lastReplyTo) {
+      if (!isSubject(replyTo)) return false;
+      if (route !== undefined) route.lastReplyTo = replyTo;
+    }
     this.enqueue(new QueuedMessage(subject, payload, replyTo, headers, false, route));
     return true;
   }
@@ -121,7 +126,7 @@ export class InProcessBroker {
     this.progress.published++;
     if (this.scheduled) return;
     this.scheduled = true;
-    queueMicrotask(this.deliver);
+    void RESOLVED.then(this.deliver);
   }
 
   private run(): void {

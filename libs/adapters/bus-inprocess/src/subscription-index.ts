@@ -24,6 +24,8 @@ export interface Route {
   readonly groups: readonly QueueGroup[];
   /** The index version at which the route was resolved. */
   readonly version: number;
+  /** The last reply subject that was found valid for a message on this route. */
+  lastReplyTo: string | undefined;
 }
 
 /** The most subjects whose routes are cached. Above it, the cache is cleared. */
@@ -96,7 +98,7 @@ export class SubscriptionIndex {
         if (matchesTokens(entry.tokens, tokens)) addTo(plain, groups, entry.subscriber);
       }
     }
-    return { plain, groups, version: this.currentVersion };
+    return { plain, groups, version: this.currentVersion, lastReplyTo: undefined };
   }
 
   private changed(): void {

@@ -3,11 +3,13 @@ import { DiskError, type DiskCallback } from '#libs/foundation/ports';
 import { diskErrorOf } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
 
+/** Schedules microtasks without the async resource that `queueMicrotask` creates for each. */
+const RESOLVED = Promise.resolve();
+
 /**
  * Appends with a synchronous write(2). Writing a few KiB to the page cache takes a few microseconds, while a round trip
- * through the thread pool takes about fifty. The callbacks of one turn run together in a microtask, so an append
- * allocates nothing after warm-up. The file ensures that no other operation is in progress that could block such a
- * write.
+ * through the thread pool takes about fifty. The callbacks of one turn run together in a microtask. The file
+ * ensures that no other operation is in progress that could block such a write.
  */
 export class InlineWriter {
   private answers: DiskCallback[] = [];
@@ -22,7 +24,7 @@ export class InlineWriter {
   ) {}
 
   write(bytes: Uint8Array, done: DiskCallback): void {
-    if (this.answers.length === 0) queueMicrotask(this.answerAll);
+    if (this.answers.length === 0) void RESOLVED.then(this.answerAll);
     this.errors.push(this.writeWhole(bytes));
     this.answers.push(done);
   }

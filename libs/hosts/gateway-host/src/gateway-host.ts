@@ -312,9 +312,13 @@ export class GatewayHost {
 
   private onReplies(message: BusMessage): void {
     const { guard, router, connections, turn } = this.parts;
-    guard(() => router.onMessage(message));
-    this.parts.tracking.release();
-    connections.flush();
+    connections.expectFlush();
+    try {
+      guard(() => router.onMessage(message));
+      this.parts.tracking.release();
+    } finally {
+      connections.flush();
+    }
     connections.resumeStalled();
     if (this.onIdle !== undefined) turn.open();
   }

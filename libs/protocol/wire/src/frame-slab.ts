@@ -1,11 +1,13 @@
-import { BOUNDS, ByteWriter, copyBytes } from '#libs/foundation/kernel';
+import { BOUNDS, ByteWriter, copyBytes, copyByViews, registeredView, registerView } from '#libs/foundation/kernel';
 
 const SLAB_BYTES = 1024 * 1024;
-/** The first slab is small, because many links are short-lived or carry little. It is not reused. */
+/** The first slab is small, because many links are short-lived or carry little. Once full, it is not reused. */
 const FIRST_SLAB_BYTES = 64 * 1024;
 /** Frames above this have a buffer of their own. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 4;
 const MAX_FREE_SLABS = 4;
+/** Up to this length, the typed array and DataView of a frame at the start of the slab are kept for the next such frame. */
+const MAX_KEPT_VIEW_BYTES = 512;
 /** A frame of this length keeps the buffer in which it was written. */
 const MIN_UNCOPIED_BYTES = 96 * 1024;
 /** The writer continues in a buffer of this size, which fits a frame that one long value has filled. */
@@ -26,6 +28,8 @@ interface Slab {
 export class FrameSlab {
   private slab: Slab = { bytes: new Uint8Array(FIRST_SLAB_BYTES), live: 0 };
   private used = 0;
+  /** By length. Undefined until the current slab has been rewound. */
+  private keptViews: (Uint8Array | undefined)[] | undefined = undefined;
   private readonly free: Uint8Array[] = [];
   /** Full slabs by their memory; weak, so that one whose frames are not given back can be collected. */
   private readonly full = new WeakMap<ArrayBufferLike, Slab>();
@@ -49,7 +53,7 @@ export class FrameSlab {
   copy(source: Uint8Array, length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return source.slice(0, length);
     const frame = this.take(length);
-    copyBytes(source, 0, frame, 0, length);
+    if (!copyByViews(source, 0, registeredView(frame), 0, length)) copyBytes(source, 0, frame, 0, length);
     return frame;
   }
 
@@ -57,7 +61,7 @@ export class FrameSlab {
   take(length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
     if (this.used + length > this.slab.bytes.length) this.renew();
-    const frame = this.slab.bytes.subarray(this.used, this.used + length);
+    const frame = this.keptView(length) ?? this.slab.bytes.subarray(this.used, this.used + length);
     this.used += length;
     this.slab.live++;
     return frame;
@@ -65,12 +69,27 @@ export class FrameSlab {
 
   /** Releases a frame that has no readers left, including the bus. */
   giveBack(frame: Uint8Array): void {
+    if (frame.length <= MAX_KEPT_VIEW_BYTES && frame === this.keptViews?.[frame.length]) return void this.slab.live--;
     const holder = frame.length < MIN_UNCOPIED_BYTES ? undefined : this.lent.get(frame.buffer);
     if (holder !== undefined) return this.keep(holder);
     const slab = frame.buffer === this.slab.bytes.buffer ? this.slab : this.full.get(frame.buffer);
     if (slab === undefined || --slab.live > 0 || slab === this.slab) return;
     this.full.delete(frame.buffer);
     if (this.free.length < MAX_FREE_SLABS) this.free.push(slab.bytes);
+  }
+
+  /** If all frames have been given back, continues at the start of the slab, which is still in the processor's cache. */
+  rewind(): void {
+    if (this.slab.live !== 0) return;
+    this.used = 0;
+    this.keptViews ??= new Array<Uint8Array | undefined>(MAX_KEPT_VIEW_BYTES + 1).fill(undefined);
+  }
+
+  private keptView(length: number): Uint8Array | undefined {
+    const { keptViews } = this;
+    if (keptViews === undefined || this.used > 0 || length > MAX_KEPT_VIEW_BYTES) return undefined;
+    if (keptViews[length] === undefined) registerView((keptViews[length] = this.slab.bytes.subarray(0, length)));
+    return keptViews[length];
   }
 
   private keep(holder: ByteWriter): void {
@@ -86,6 +105,7 @@ export class FrameSlab {
       if (this.slab.live === 0) return;
       this.full.set(this.slab.bytes.buffer, this.slab);
     }
+    this.keptViews = undefined;
     this.slab = { bytes: this.free.pop() ?? new Uint8Array(SLAB_BYTES), live: 0 };
   }
 }

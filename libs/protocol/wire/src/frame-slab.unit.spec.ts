@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { ByteWriter } from '#libs/foundation/kernel';
 import { FrameSlab } from './frame-slab.js';
 
@@ -66,6 +67,32 @@ describe('FrameSlab', () => {
     slab.giveBack(frames[0]);
     expect([4, 5].map((n) => take(n).buffer === frames[0].buffer)).toEqual([false, true]);
     expect([frames[1][0], frames[2][0]]).toEqual([2, 3]);
+  });
+
+  it('returns the same view after a rewind', () => {
+    const slab = new FrameSlab();
+    slab.rewind();
+    const first = slab.copy(frameOf(1, 60), 60);
+    slab.giveBack(first);
+    slab.rewind();
+    expect(slab.copy(frameOf(2, 60), 60)).toBe(first);
+    expect(first).toEqual(frameOf(2, 60));
+  });
+
+  it('never rewinds over a frame that is in use', () => {
+    const step = fc.tuple(fc.constantFrom(40, 512, 60 * KIB, 250 * KIB), fc.nat(2), fc.nat(3));
+    fc.assert(
+      fc.property(fc.array(step, { size: 'medium' }), (steps) => {
+        const slab = new FrameSlab();
+        const live = [];
+        for (const [fill, [length, from, count]] of steps.entries()) {
+          slab.rewind();
+          live.push({ fill, frame: slab.copy(frameOf(fill, length), length) });
+          expect(live.map(({ frame }) => [frame[0], frame.at(-1)])).toEqual(live.map((each) => [each.fill, each.fill]));
+          for (const { frame } of live.splice(from, count)) slab.giveBack(frame);
+        }
+      }),
+    );
   });
 
   it('ignores frames that it did not allocate', () => {

@@ -1,4 +1,12 @@
-import { allocateMessage, BOUNDS, ByteWriter, copyBytes, DecodeError, hasHeadroom } from '#libs/foundation/kernel';
+import {
+  allocateMessage,
+  BOUNDS,
+  ByteWriter,
+  copyBytes,
+  DecodeError,
+  hasHeadroom,
+  viewFor,
+} from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 import { requestContextBytes } from './request-context.js';
 
@@ -155,7 +163,7 @@ export class OperationsReader {
   open(frame: Uint8Array): void {
     if (frame.length < OPERATIONS_HEADER_BYTES) throw new DecodeError('operations frame is truncated');
     this.buffer = frame;
-    this.view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
+    this.view = viewFor(frame);
     this.incarnation = this.view.getUint32(INCARNATION_AT, true);
     this.sequence = this.view.getUint32(SEQUENCE_AT, true);
     this.tableVersion = this.view.getUint32(TABLE_VERSION_AT, true);

@@ -1,4 +1,4 @@
-import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { ByteWriter, DecodeError, viewFor } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
@@ -84,7 +84,7 @@ export class RepliesReader {
   open(frame: Uint8Array): void {
     if (frame.length < REPLIES_HEADER_BYTES) throw new DecodeError('replies frame is truncated');
     this.buffer = frame;
-    this.view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
+    this.view = viewFor(frame);
     this.incarnation = this.view.getUint32(FRAME_HEADER_BYTES, true);
     this.tableVersion = this.view.getUint32(FRAME_HEADER_BYTES + 4, true);
     this.remaining = this.view.getUint32(FRAME_HEADER_BYTES + 8, true);

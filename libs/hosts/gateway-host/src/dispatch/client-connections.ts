@@ -66,6 +66,7 @@ export class ClientConnections implements ClientRegistry {
   private readonly closing: GatewaySession[] = [];
   private readonly buffers = new BufferPool();
   private dirty: GatewaySession[] = [];
+  private isFlushExpected = false;
   private hasTable = false;
   private lastId: number;
   private current: GatewaySession | undefined;
@@ -322,8 +323,14 @@ export class ClientConnections implements ClientRegistry {
     this.disconnect(session);
   }
 
+  /** Announces a call of {@link flush}, so that the output until then needs no further turn of the event loop. */
+  expectFlush(): void {
+    this.isFlushExpected = true;
+  }
+
   /** Sends what this turn has collected for each client. */
   flush(): void {
+    this.isFlushExpected = false;
     if (this.closing.length > 0) for (const session of this.closing.splice(0)) session.closeAfterReplies();
     const { dirty } = this;
     if (dirty.length === 0) return;
@@ -428,7 +435,7 @@ export class ClientConnections implements ClientRegistry {
     if (session.isDirty) return;
     session.isDirty = true;
     this.dirty.push(session);
-    this.parts.turn.open();
+    if (!this.isFlushExpected) this.parts.turn.open();
   }
 
   /** Closes a connection whose command has thrown. */

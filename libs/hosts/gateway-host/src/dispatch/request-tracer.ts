@@ -63,7 +63,8 @@ export class RequestTracer {
 
   /** Call this before each chunk of a session's input is executed. */
   beginInput({ socket }: GatewaySession): void {
-    this.caller = socket instanceof InternalClient ? socket.options : undefined;
+    // `instanceof` would call into the runtime for every chunk.
+    this.caller = socket.constructor === InternalClient ? (socket as InternalClient).options : undefined;
     this.log.readLevels();
   }
 

@@ -15,6 +15,8 @@ import {
   type ScannedCalls,
 } from '#libs/protocol/wire';
 import type { NodeTraffic } from './node-traffic.js';
+import { NO_FRAME, ReplySubjects } from './reply-subjects.js';
+import { type ListedFrame, SentFrames } from './sent-frames.js';
 
 /**
  * The weight of a new sample in a link's average delay, and the factor by which the average decays in each idle sweep.
@@ -32,13 +34,9 @@ const MAX_SPARE_CALLS = BOUNDS.linkCreditBytes / BOUNDS.flushFrameBytes;
 /** A receipt for fewer bytes waits for the end of the turn, and shares a system call with the turn's operations. */
 const EARLY_RECEIPT_BYTES = BOUNDS.linkReplyBytes / 8;
 
-/** The frame number in the reply subject of a message that is not a frame of operations. */
-const NO_FRAME = 0;
-
 /** A frame that is being filled or has unanswered operations. Its bytes are kept for retries until all are answered. */
-export interface InFlightFrame {
+export interface InFlightFrame extends ListedFrame<InFlightFrame> {
   readonly link: NodeLink;
-  sequence: number;
   /** Undefined while the frame is still in the link's writer. */
   bytes: Uint8Array | undefined;
   /** The calls of the frame's runs, if it has any. */
@@ -85,7 +83,8 @@ export class NodeLink {
    * that table.
    */
   neededTable = 0;
-  readonly frames = new Map<number, InFlightFrame>();
+  readonly frames = new SentFrames<InFlightFrame>();
+  readonly replySubjects: ReplySubjects;
   /** The finished frames that wait for credit, in order, and their bytes. They count as in flight. */
   private readonly backlog = new Set<InFlightFrame>();
   private backlogBytes = 0;
@@ -102,7 +101,7 @@ export class NodeLink {
     private readonly bus: Bus,
     private readonly subject: string,
     /** The reply subject without its last token, which identifies the frame. */
-    private readonly replyPrefix: string,
+    replyPrefix: string,
     private readonly slab: FrameSlab,
     maxFrameBytes: number,
     /** Shared by all links to the node. */
@@ -110,6 +109,7 @@ export class NodeLink {
     /** The credit can change at run time. */
     private readonly limits: { readonly linkCreditBytes: number },
   ) {
+    this.replySubjects = new ReplySubjects(replyPrefix);
     this.sender = new PartSender(incarnation, maxFrameBytes, (message, frame) =>
       this.transmit(message, readU32(frame as Uint8Array, FRAME_HEADER_BYTES + 4)),
     );
@@ -124,7 +124,7 @@ export class NodeLink {
 
   /** How long the oldest unanswered frame has waited. Progress of a large message restarts the wait. */
   waitedMs(nowMs: number): number {
-    const oldest = this.frames.values().next().value;
+    const { oldest } = this.frames;
     return oldest === undefined ? 0 : nowMs - Math.max(oldest.sentAtMs, this.partAtMs);
   }
 
@@ -156,6 +156,7 @@ export class NodeLink {
    */
   flush(): InFlightFrame | undefined {
     const frame = this.finish(this.writer, this.pending);
+    if (this.bus.isDrained) this.slab.rewind();
     const bytes = this.slab.takeFrom(this.writer);
     this.pending = 0;
     beginOperationsFrame(this.writer);
@@ -195,7 +196,8 @@ export class NodeLink {
     frame.sentAtMs = this.traffic.begin();
     const mustWait = this.backlog.size > 0 || !this.hasCredit;
     this.inFlightBytes += bytes.length;
-    this.frames.set(frame.sequence, frame);
+    this.frames.add(frame);
+    if (this.isLocal) this.replySubjects.reuseFor(frame.sequence);
     if (!mustWait) return this.sender.send(bytes);
     this.backlog.add(frame);
     this.backlogBytes += bytes.length;
@@ -226,8 +228,10 @@ export class NodeLink {
   settle(frame: InFlightFrame): void {
     if (--frame.remaining > 0 || frame.bytes === undefined) return;
     this.inFlightBytes -= frame.bytes.length;
-    this.frames.delete(frame.sequence);
-    this.traffic.end(frame.sentAtMs, frame.isLost || frame.hadNoResponders);
+    this.frames.delete(frame);
+    const hasFailed = frame.isLost || frame.hadNoResponders;
+    this.replySubjects.release(frame.sequence, !hasFailed);
+    this.traffic.end(frame.sentAtMs, hasFailed);
     if (!frame.isLost) this.recycle(frame.bytes, frame.calls);
     if (this.backlog.size === 0) return;
     this.leaveBacklog(frame);
@@ -267,9 +271,7 @@ export class NodeLink {
   /** Drops the send queue after a lost connection. Returns the frames that were never sent completely. */
   abandonBacklog(): readonly InFlightFrame[] {
     const unsent = new Set(this.sender.reset());
-    return [...this.frames.values()].filter(
-      (frame) => this.backlog.has(frame) || unsent.has(frame.bytes as Uint8Array),
-    );
+    return this.frames.toArray().filter((frame) => this.backlog.has(frame) || unsent.has(frame.bytes as Uint8Array));
   }
 
   /** Call this periodically. Abandons a large message whose acknowledgements are overdue. */
@@ -283,6 +285,8 @@ export class NodeLink {
     return {
       link: this,
       sequence: 0,
+      older: undefined,
+      newer: undefined,
       bytes: undefined,
       calls: undefined,
       remaining: 0,
@@ -292,9 +296,8 @@ export class NodeLink {
     };
   }
 
-  /** The last token of the reply subject identifies the frame in a "no responders" notice. */
   private transmit(message: Uint8Array, sequence: number): boolean {
-    return this.bus.publish(this.subject, message, { replyTo: this.replyPrefix + sequence, isFlowControlled: true });
+    return this.bus.publish(this.subject, message, this.replySubjects.optionsFor(sequence));
   }
 }
 

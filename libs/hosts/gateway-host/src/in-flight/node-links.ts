@@ -8,6 +8,13 @@ import { NodeTraffic } from './node-traffic.js';
 /** A node id cannot contain this suffix. */
 const LARGE_SUFFIX = '~large';
 
+interface ParsedSubject {
+  readonly subject: string;
+  readonly link: NodeLink | undefined;
+  readonly token: string;
+}
+const NO_REPLY: ParsedSubject = { subject: '', link: undefined, token: '' };
+
 /** The meaning of an operation depends on the store definitions and the settings. */
 function hasSameStores({ table: before }: RoutingTable, { table }: RoutingTable): boolean {
   return JSON.stringify([before.stores, before.settings]) === JSON.stringify([table.stores, table.settings]);
@@ -31,7 +38,7 @@ export class NodeLinks {
   private readonly slab = new FrameSlab();
   private readonly repliesPrefix: string;
   /** The last reply subject and its parts. All replies of a node have the same subject. */
-  private lastReply = { subject: '', name: '', token: '' };
+  private lastReply = NO_REPLY;
 
   constructor(
     private readonly bus: Bus,
@@ -52,6 +59,7 @@ export class NodeLinks {
 
   onTable(routing: RoutingTable, before: RoutingTable | undefined): void {
     this.byIndex = routing.nodes.map((node) => (node.role === 'storage-node' ? this.linkTo(node.nodeId) : undefined));
+    this.lastReply = NO_REPLY;
     const local = this.shared?.node;
     routing.nodes.forEach(({ nodeId, incarnation }, index) => {
       const link = this.byIndex[index];
@@ -78,7 +86,7 @@ export class NodeLinks {
       const node = routing.nodes[routing.nodeIndexOf(nodeId)];
       const isLost = node !== undefined && (node.status === 'down' || node.incarnation !== incarnation);
       const links = isLost ? [this.byId.get(nodeId), this.large.get(nodeId)] : [];
-      return links.flatMap((link) => [...(link?.frames.values() ?? [])]);
+      return links.flatMap((link) => link?.frames.toArray() ?? []);
     });
   }
 
@@ -108,15 +116,16 @@ export class NodeLinks {
 
   /**
    * Returns the link that a reply subject names, and the subject's last token. In a "no responders" notice, that token
-   * is the frame's number.
+   * identifies the frame.
    */
-  ofSubject(subject: string): { readonly link: NodeLink | undefined; readonly token: string } {
-    if (subject !== this.lastReply.subject) {
+  ofSubject(subject: string): ParsedSubject {
+    if (subject !== this.lastReply.subject || this.lastReply.link === undefined) {
       const dot = subject.indexOf('.', this.repliesPrefix.length);
-      this.lastReply = { subject, name: subject.slice(this.repliesPrefix.length, dot), token: subject.slice(dot + 1) };
+      const name = subject.slice(this.repliesPrefix.length, dot);
+      const link = this.byId.get(name) ?? this.large.get(name.slice(0, -LARGE_SUFFIX.length));
+      this.lastReply = { subject, link, token: subject.slice(dot + 1) };
     }
-    const { name, token } = this.lastReply;
-    return { link: this.byId.get(name) ?? this.large.get(name.slice(0, -LARGE_SUFFIX.length)), token };
+    return this.lastReply;
   }
 
   /** Marks the link as having operations or a receipt to send. Returns true for the first such link of a turn. */
@@ -127,11 +136,16 @@ export class NodeLinks {
     return true;
   }
 
-  /** Removes and returns the links that have operations or a receipt to send. */
-  takeDirty(): readonly NodeLink[] {
-    const taken = this.dirty.splice(0);
-    for (const link of taken) link.isDirty = false;
-    return taken;
+  /** Removes and returns the first link that has operations or a receipt to send. */
+  takeDirty(): NodeLink | undefined {
+    // V8 compiles `pop` inline, but `shift` calls into the runtime.
+    const link = this.dirty.length > 1 ? this.dirty.shift() : this.dirty.pop();
+    if (link !== undefined) link.isDirty = false;
+    return link;
+  }
+
+  get dirtyCount(): number {
+    return this.dirty.length;
   }
 
   /** Sends a link's frame. Returns the frame if the bus refused it, in which case none of it was executed. */

@@ -136,7 +136,7 @@ export class ReplicaReads {
     const isOverdue = (slot: number): boolean => nowMs - operations.startedMs[slot] >= SILENT_MS;
     for (const link of links.all()) {
       if (link.frames.size === 0 || nowMs - link.lastReplyAtMs < SILENT_MS) continue;
-      for (const frame of [...link.frames.values()]) {
+      for (const frame of link.frames.toArray()) {
         for (const slot of records.slotsIn(frame)) {
           if (isOverdue(slot) && this.retryAtPrimary(slot)) link.noteDelay(SILENT_MS);
         }

@@ -56,7 +56,7 @@ export class LostMessages {
     if (incarnation !== link.incarnation || routing?.nodes[routing.nodeIndexOf(link.nodeId)]?.incarnation !== node)
       return;
     if (after === before) return this.doubt(link, nowMs);
-    for (const frame of [...link.frames.values()]) {
+    for (const frame of link.frames.toArray()) {
       const isMissed = ((frame.sequence - after) | 0) > 0 && ((before - frame.sequence) | 0) > 0;
       // If replies have overtaken this notice, the router has not recorded which operations they put out of order.
       if (!isMissed || frame.sequence < link.answered) continue;
@@ -77,7 +77,7 @@ export class LostMessages {
 
   private doubt(link: NodeLink, nowMs: number): void {
     if (link.frames.size === 0) return;
-    this.doubts.set(link, { frames: [...link.frames.values()], dueMs: nowMs + SETTLE_MS });
+    this.doubts.set(link, { frames: link.frames.toArray(), dueMs: nowMs + SETTLE_MS });
     this.probe(link);
   }
 

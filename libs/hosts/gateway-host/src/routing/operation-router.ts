@@ -215,7 +215,9 @@ export class OperationRouter {
 
   /** Sends every frame that this turn has filled. */
   flush(): void {
-    for (const link of this.links.takeDirty()) {
+    for (let left = this.links.dirtyCount; left > 0; left--) {
+      const link = this.links.takeDirty();
+      if (link === undefined) return;
       link.sendReceipt();
       if (link.pending > 0) this.flushLink(link);
     }
@@ -224,7 +226,7 @@ export class OperationRouter {
   onMessage(message: BusMessage): void {
     const { link, token } = this.links.ofSubject(message.subject);
     if (link === undefined) return;
-    if (message.noResponders) return this.onNoResponders(link, Number(token));
+    if (message.noResponders) return this.onNoResponders(link, link.replySubjects.sequenceOf(Number(token)));
     const type = readFrameType(message.payload);
     if (type === FRAME_TYPES.TIMINGS) return this.hops.onTimings(link, message.payload);
     if (type === FRAME_TYPES.MISSED) {

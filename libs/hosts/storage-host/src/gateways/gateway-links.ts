@@ -12,6 +12,7 @@ const MAX_LINKS = 1024;
  */
 export class GatewayLinks {
   private readonly links = new Map<string, GatewayLink>();
+  private lastSubject = '';
   private lastName = '';
   private lastLink: GatewayLink | undefined;
   /** Shared by all links. */
@@ -27,7 +28,8 @@ export class GatewayLinks {
   }
 
   of(replyTo: string, nowMs: number): GatewayLink {
-    const name = replyTo.slice(0, replyTo.lastIndexOf('.'));
+    const name = replyTo === this.lastSubject ? this.lastName : replyTo.slice(0, replyTo.lastIndexOf('.'));
+    this.lastSubject = replyTo;
     // Comparing a new string is faster than hashing it.
     if (name !== this.lastName || this.lastLink === undefined) {
       this.lastLink = this.links.get(name) ?? this.open(name);

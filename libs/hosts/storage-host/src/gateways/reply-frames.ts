@@ -35,6 +35,7 @@ export class ReplyFrames {
     }
     if (length > BOUNDS.largeBytes) return buffer.subarray(0, length);
     if (this.unreadBytes > 0) this.takeBack();
+    this.slab.rewind();
     return this.slab.takeFrom(writer);
   }
 

@@ -1,6 +1,7 @@
 import { DEFAULT_ENCODING_THRESHOLDS } from '#libs/commands';
 import { factorInEpoch, type TableStore } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
+import { emptyList } from '#libs/foundation/kernel';
 import type { Logger } from '#libs/foundation/ports';
 import { factorOf, groupOf, GroupPositions, partitionOf } from '#libs/durability/replication';
 import { EntryRemover } from '../stores/entry-remover.js';
@@ -198,7 +199,7 @@ export class NodeStores {
       memory.relieve(store, nowMs);
     }
     if (inFrame.length > 0 && this.logger.isEnabled('TRACE', 'STORAGE_ENGINE')) this.traceFilters(inFrame);
-    inFrame.length = 0;
+    emptyList(inFrame);
     memory.awaited.endTurn();
   }
 

@@ -18,6 +18,8 @@ export class TurnClock extends HybridClock {
 
   /** Returns the time of a turn that ends now. */
   nowMs(): number {
+    const nowMs = this.time.nowMs();
+    if (nowMs >= this.wallMs) return nowMs;
     this.time.resumeFrom(this.wallMs);
     return this.time.nowMs();
   }
