@@ -35,8 +35,13 @@ export class ReplyFrames {
     }
     if (length > BOUNDS.largeBytes) return buffer.subarray(0, length);
     if (this.unreadBytes > 0) this.takeBack();
-    this.slab.rewind();
     return this.slab.takeFrom(writer);
+  }
+
+  /** Continues in the memory that was used last. Call this only when a message arrives, so that no local gateway is reading a frame. */
+  rewind(): void {
+    if (this.unreadBytes > 0) this.takeBack();
+    this.slab.rewind();
   }
 
   /** Publishes `message`, which is the whole frame or a part of it. */

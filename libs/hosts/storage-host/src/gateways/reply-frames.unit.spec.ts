@@ -10,14 +10,14 @@ function makeFrames() {
   const bus = new ManualNetwork().bus();
   const frames = new ReplyFrames(bus);
   const writer = new ReplyWriter(FRAME_BYTES);
-  const send = (mark: number): Uint8Array => {
+  const send = (mark: number, length = FRAME_BYTES): Uint8Array => {
     writer.reset();
-    writer.raw(new Uint8Array(FRAME_BYTES).fill(mark));
+    writer.raw(new Uint8Array(length).fill(mark));
     const frame = bytesOf(frames.copy(writer));
     frames.publish('replies', frame, frame, {});
     return frame;
   };
-  return { bus, send };
+  return { bus, frames, send };
 }
 
 describe('ReplyFrames', () => {
@@ -26,6 +26,19 @@ describe('ReplyFrames', () => {
     bus.isDrained = true;
     const buffers = new Set(Array.from({ length: 100 }, (_, i) => send(i).buffer));
     expect(buffers.size).toBeLessThanOrEqual(2);
+  });
+
+  it('overwrites a short frame only after a rewind, and only once the bus has read it', () => {
+    const { bus, frames, send } = makeFrames();
+    const first = send(1, 20);
+    frames.rewind();
+    send(2, 20);
+    bus.isDrained = true;
+    send(3, 20);
+    expect(first[0]).toBe(1);
+    frames.rewind();
+    send(4, 20);
+    expect(first[0]).toBe(4);
   });
 
   it('does not reuse memory that the bus may still read', () => {

@@ -193,6 +193,7 @@ export class OperationIntake {
     if (message.replyTo === undefined || message.noResponders) return;
     const { ports, statistics } = this.parts;
     statistics.framesIn++;
+    this.links.frames.rewind();
     const link = this.links.of(message.replyTo, ports.clock.monotonicMs());
     this.malformed.guard(() => {
       const frame = reassembleFrame(link, message.payload, statistics);
