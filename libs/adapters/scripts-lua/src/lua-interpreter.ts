@@ -14,21 +14,23 @@ import { HANDLER_INDEX, Sandbox } from './api/sandbox.js';
 import { DEFAULT_MAX_STEPS, type LuaOptions } from './lua-options.js';
 import { type PausedRun, PausedRuns } from './paused-runs.js';
 import { LuaMachine } from './wasm/lua-machine.js';
-import { GLOBALS, LuaStack, REGISTRY } from './wasm/lua-stack.js';
+import { LuaStack, REGISTRY } from './wasm/lua-stack.js';
 import type { MemoryImage } from './wasm/memory-image.js';
 
 /** The registry key of an EVAL script's function. */
 const SCRIPT_KEY = 1;
-const NO_WORDS: ScriptWords = {
-  buffer: new Uint8Array(0),
-  count: 0,
-  offsets: new Int32Array(0),
-  lengths: new Int32Array(0),
-};
+
+/** The handles of the tables KEYS and ARGV, which are empty in an image. */
+interface WordTables {
+  readonly keys: number;
+  readonly args: number;
+}
 
 export interface CompiledCode {
   /** The state of the interpreter with the code loaded. */
   readonly image: MemoryImage;
+  /** Undefined for a library. */
+  readonly wordTables: WordTables | undefined;
   /** Undefined for an EVAL script. */
   readonly library: ScriptLibrary | undefined;
   /** The indexes of the library's functions by lower-case name. */
@@ -74,13 +76,13 @@ export class LuaInterpreter {
   compileScript(source: Uint8Array): CompiledCode | string {
     const shebang = parseScriptShebang(source);
     if (typeof shebang === 'string') return shebang;
-    this.restore(this.emptyImage, this.maxStepsOf());
+    this.beginCompiling();
     const fault = this.load(source.subarray(shebang.bodyOffset), this.names['@user_script']);
     if (fault !== undefined) return `ERR Error compiling script (new function): ${fault}`;
     this.stack.api.rawseti(this.machine.state, REGISTRY, SCRIPT_KEY);
-    // A run then only replaces KEYS and ARGV, and need not add them.
-    this.setGlobalWords(NO_WORDS, 0, 0);
-    return { image: this.capture(), library: undefined, functionIndexes: undefined };
+    const keys = this.stack.createGlobalTable(this.names.KEYS);
+    const args = this.stack.createGlobalTable(this.names.ARGV);
+    return { image: this.capture(), wordTables: { keys, args }, library: undefined, functionIndexes: undefined };
   }
 
   /** Returns the loaded library or an error text. */
@@ -88,7 +90,7 @@ export class LuaInterpreter {
     const shebang = parseLibraryShebang(source);
     if (typeof shebang === 'string') return shebang;
     const { state, api } = this.machine;
-    this.restore(this.emptyImage, this.maxStepsOf());
+    this.beginCompiling();
     this.sandbox.enterLibrary();
     const fault = this.load(source.subarray(shebang.bodyOffset), this.names['@user_function']);
     if (fault !== undefined) return `ERR Error compiling function: ${fault}`;
@@ -101,7 +103,12 @@ export class LuaInterpreter {
       api.settop(state, HANDLER_INDEX);
       this.sandbox.finishLibrary();
       const functionIndexes = new Map(functions.map(({ name }, index) => [name.toLowerCase(), index]));
-      return { image: this.capture(), library: { name: shebang.name, functions }, functionIndexes };
+      return {
+        image: this.capture(),
+        wordTables: undefined,
+        library: { name: shebang.name, functions },
+        functionIndexes,
+      };
     } finally {
       this.registry.close();
       this.redis.endRun();
@@ -134,20 +141,20 @@ export class LuaInterpreter {
   /** Returns the status of the script's protected call. */
   private start(code: CompiledCode, run: ScriptRun, functionIndex: number): number {
     const { state, api } = this.machine;
-    this.restore(code.image, this.maxStepsOf(run));
+    this.paused.vacate();
+    this.machine.steps.begin(this.maxStepsOf(run));
+    this.machine.restoreForRun(code.image);
     this.base.generator.seed(run.seed);
     api.rawgeti(state, REGISTRY, SCRIPT_KEY + functionIndex);
     const argumentCount =
-      code.library === undefined
-        ? this.setGlobalWords(run.words, run.firstKey, run.keyCount)
-        : this.pushWordArguments(run);
+      code.wordTables === undefined ? this.pushWordArguments(run) : this.fillGlobalWords(code.wordTables, run);
     return api.pcall(state, argumentCount, HANDLER_INDEX);
   }
 
-  private restore(image: MemoryImage, maxSteps: number): void {
+  private beginCompiling(): void {
     this.paused.vacate();
-    this.machine.steps.begin(maxSteps);
-    this.machine.restore(image);
+    this.machine.steps.begin(this.maxStepsOf());
+    this.machine.restore(this.emptyImage);
   }
 
   private maxStepsOf(run?: ScriptRun): number {
@@ -165,34 +172,37 @@ export class LuaInterpreter {
   }
 
   private capture(): MemoryImage {
-    this.stack.collectGarbage();
+    this.stack.prepareForRuns();
     return this.machine.capture();
   }
 
-  /** Sets KEYS and ARGV for a script. Returns the number of its arguments. */
-  private setGlobalWords(words: ScriptWords, firstKey: number, keyCount: number): number {
-    const { state, api } = this.machine;
-    this.stack.setGlobalsReadOnly(false);
-    this.stack.pushName(state, this.names.KEYS);
-    this.pushWords(words, firstKey, firstKey + keyCount);
-    api.rawset(state, GLOBALS);
-    this.stack.pushName(state, this.names.ARGV);
-    this.pushWords(words, firstKey + keyCount, words.count);
-    api.rawset(state, GLOBALS);
-    this.stack.setGlobalsReadOnly(true);
+  /** Fills KEYS and ARGV for a script. Returns the number of its arguments. */
+  private fillGlobalWords({ keys, args }: WordTables, { words, firstKey, keyCount }: ScriptRun): number {
+    this.fillTable(keys, words, firstKey, firstKey + keyCount);
+    this.fillTable(args, words, firstKey + keyCount, words.count);
     return 0;
+  }
+
+  private fillTable(table: number, words: ScriptWords, start: number, end: number): void {
+    if (start === end) return;
+    this.stack.pushEmptyTable(this.machine.state, table, end - start);
+    this.setWords(words, start, end);
+    this.stack.pop(this.machine.state);
   }
 
   /** Pushes the keys and the arguments for a function. Returns the number of its arguments. */
   private pushWordArguments({ words, firstKey, keyCount }: ScriptRun): number {
-    this.pushWords(words, firstKey, firstKey + keyCount);
-    this.pushWords(words, firstKey + keyCount, words.count);
+    const { state, api } = this.machine;
+    api.createtable(state, keyCount, 0);
+    this.setWords(words, firstKey, firstKey + keyCount);
+    api.createtable(state, words.count - firstKey - keyCount, 0);
+    this.setWords(words, firstKey + keyCount, words.count);
     return 2;
   }
 
-  private pushWords(words: ScriptWords, start: number, end: number): void {
-    const { state, api } = this.machine;
-    api.createtable(state, end - start, 0);
+  /** Sets the elements of the table on top of the stack. */
+  private setWords(words: ScriptWords, start: number, end: number): void {
+    const { state } = this.machine;
     for (let index = start; index < end; index++) {
       this.stack.pushBytes(state, words.buffer, words.offsets[index], words.lengths[index]);
       this.stack.setElement(state, index - start + 1);
