@@ -12,9 +12,9 @@ export const READ_PLACES = { primary: 0, replica: 1, returned: 2 } as const;
 export const NO_CALL = -1;
 
 const NONE = -1;
-/** The low bits of an operation id are its slot. The other bits count the slot's uses, so an id is not reused soon. */
-const SLOT_BITS = 18;
-const SLOT_MASK = (1 << SLOT_BITS) - 1;
+const MAX_CAPACITY = 1 << 18;
+/** A larger id would not be a small integer to V8, which would then recompile the request path for floating-point ids. */
+const MAX_ID = 0x7fff_ffff;
 const MAX_INSERTION_HINTS = 1_024;
 
 /**
@@ -56,13 +56,16 @@ export class InFlightOperations {
   private readonly previous: Int32Array;
   /** By time, the slot that was last inserted before the tail with that time. It may have been removed since. */
   private readonly insertionHints = new Map<number, number>();
+  /** The low bits of an operation id are its slot. The other bits count the slot's uses, so an id is not reused soon. */
+  private readonly slotMask: number;
   private head = NONE;
   private tail = NONE;
   private freeHead = 0;
   private freeTail: number;
 
   constructor(readonly capacity: number) {
-    assert(capacity > 0 && capacity <= SLOT_MASK + 1, `in-flight operations must lie between 1 and ${SLOT_MASK + 1}`);
+    assert(capacity > 0 && capacity <= MAX_CAPACITY, `in-flight operations must lie between 1 and ${MAX_CAPACITY}`);
+    this.slotMask = (1 << (32 - Math.clz32(capacity - 1))) - 1;
     this.state = new Uint8Array(capacity);
     this.ids = new Uint32Array(capacity);
     this.positions = new Uint32Array(capacity);
@@ -110,7 +113,7 @@ export class InFlightOperations {
     const slot = this.freeHead;
     assert(slot !== NONE, 'no room for another operation');
     this.freeHead = this.next[slot];
-    this.ids[slot] = (this.ids[slot] + SLOT_MASK + 1) >>> 0;
+    this.advanceId(slot);
     this.sinks[slot] = sink;
     this.flows[slot] = flow;
     if (flow !== undefined) flow.inFlight++;
@@ -130,7 +133,7 @@ export class InFlightOperations {
 
   /** Returns the slot of an operation id, or -1 if the operation has been answered or abandoned. */
   slotOf(id: number): number {
-    const slot = id & SLOT_MASK;
+    const slot = id & this.slotMask;
     return slot < this.capacity && this.ids[slot] === id && this.state[slot] !== OPERATION_STATES.free ? slot : NONE;
   }
 
@@ -164,7 +167,7 @@ export class InFlightOperations {
    */
   renew(slot: number): void {
     this.state[slot] = OPERATION_STATES.held;
-    this.ids[slot] = (this.ids[slot] + SLOT_MASK + 1) >>> 0;
+    this.advanceId(slot);
     this.frames[slot] = undefined;
     this.firstCalls[slot] = NO_CALL;
     this.renewed[slot] = 1;
@@ -192,6 +195,10 @@ export class InFlightOperations {
   /** Returns the slot of the operation that times out first, or -1. */
   oldest(): number {
     return this.head;
+  }
+
+  private advanceId(slot: number): void {
+    this.ids[slot] = (this.ids[slot] + this.slotMask + 1) & MAX_ID;
   }
 
   private clear(slot: number): void {

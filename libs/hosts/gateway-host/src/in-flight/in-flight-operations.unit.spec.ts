@@ -90,6 +90,16 @@ describe('InFlightOperations', () => {
     expect(operations.allocate(SINK, 0, 0, 0, 0, 1)).toBe(slots[0]);
   });
 
+  it.each([50_000, 2 ** 18])('keep ids below 2^31, and repeat one only after 8,192 uses: capacity %i', (capacity) => {
+    const operations = new InFlightOperations(capacity);
+    operations.allocate(SINK, 0, 0, 0, 0, 1);
+    const slot = operations.allocate(SINK, 0, 0, 0, 0, 2);
+    const ids = Array.from({ length: 40_000 }, () => (operations.renew(slot), operations.ids[slot]));
+    expect(ids.filter((id) => id >= 2 ** 31)).toEqual([]);
+    expect(new Set(ids.slice(-8_192)).size).toBe(8_192);
+    expect(operations.slotOf(ids.at(-1))).toBe(slot);
+  });
+
   it('stay ordered when operations are postponed, and keep the arrival order for equal times', () => {
     const step = fc.tuple(fc.constantFrom('allocate', 'allocate', 'postpone', 'release'), fc.nat(4), fc.nat(100));
     fc.assert(
