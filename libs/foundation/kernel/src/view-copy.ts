@@ -39,12 +39,16 @@ export function registeredView(bytes: Uint8Array): DataView | undefined {
   return bytes === input.bytes ? input.view : views.get(bytes);
 }
 
-/** The registered source of the last copy. Consecutive copies often have the same one. */
+/** The last two registered sources that were looked up. Consecutive copies often have the same one, or alternate. */
 const recent: typeof input = { bytes: undefined, view: undefined };
+const earlier: typeof input = { bytes: undefined, view: undefined };
 
 function lookUp(source: Uint8Array): DataView | undefined {
+  if (source === earlier.bytes) return earlier.view;
   const view = views.get(source);
   if (view === undefined) return undefined;
+  earlier.bytes = recent.bytes;
+  earlier.view = recent.view;
   recent.bytes = source;
   return (recent.view = view);
 }
@@ -55,15 +59,16 @@ export function viewFor(bytes: Uint8Array): DataView {
   return view ?? new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Compares two ranges four bytes at a time. */
+/** Compares two ranges, eight bytes at a time. */
 export function equalViews(a: DataView, aOffset: number, b: DataView, bOffset: number, length: number): boolean {
-  const last = length - 4;
+  const last = length - 8;
   if (last < 0) {
     for (let i = 0; i < length; i++) if (a.getUint8(aOffset + i) !== b.getUint8(bOffset + i)) return false;
     return true;
   }
-  for (let i = 0; i < last; i += 4) if (a.getInt32(aOffset + i, true) !== b.getInt32(bOffset + i, true)) return false;
-  return a.getInt32(aOffset + last, true) === b.getInt32(bOffset + last, true);
+  for (let i = 0; i < last; i += 8)
+    if (a.getBigInt64(aOffset + i, true) !== b.getBigInt64(bOffset + i, true)) return false;
+  return a.getBigInt64(aOffset + last, true) === b.getBigInt64(bOffset + last, true);
 }
 
 /** Returns false, and copies nothing, if the length is unsuitable, a view is missing or the ranges could overlap. */
