@@ -121,6 +121,22 @@ describe('SLOWLOG', () => {
     expect(hosts[0].statistics.timeouts).toBe(0);
   });
 
+  it('records a bounded number of transactions per second, and reports the latency of the others', () => {
+    const { cluster, one, two, keyOn } = twoGateways({ slowLogLength: 1000 });
+    const stall = (ms: number, count: number) => {
+      cluster.network.rule = ({ subject }) => (subject.endsWith('.s1') ? 'keep' : 'deliver');
+      one.call(...Array.from({ length: count }, () => ['multi', `incr ${keyOn('s1')}`, 'exec']).flat());
+      cluster.advance(ms);
+      cluster.network.rule = () => 'deliver';
+      cluster.network.release();
+    };
+    cluster.advance(1000 - (cluster.network.time.monotonicMs() % 1000));
+    stall(20, 300);
+    stall(400, 1);
+    expect(two.ask('slowlog len')).toBe(200);
+    expect(two.ask('latency latest')).toContainEqual(['command', expect.any(Number), 400, 400]);
+  });
+
   it('replies without a gateway that does not answer, but reports an incomplete reset', () => {
     const { cluster, one, two } = twoGateways({ slowLogMicros: 0 });
     one.call('get mine');

@@ -149,9 +149,14 @@ export class SlowRequests implements SlowOperations {
   }
 
   onSlowRun({ link: { nodeId }, sentAtMs }: InFlightFrame, startedMs: number, nowMs: number): boolean {
-    const isFull = Math.floor(nowMs / 1000) === this.second && this.recorded.get(nodeId) === MAX_RECORDS_PER_SECOND;
-    if (!isFull || this.logThresholdMs === 0) return false;
+    if (!this.isFull(nodeId, nowMs)) return false;
     this.parts.events.onNodeDelay(nodeId, nowMs - sentAtMs);
+    this.parts.events.onRequest(nowMs - startedMs);
+    return true;
+  }
+
+  onSlowTransaction(startedMs: number, nowMs: number): boolean {
+    if (!this.isFull('', nowMs)) return false;
     this.parts.events.onRequest(nowMs - startedMs);
     return true;
   }
@@ -178,6 +183,12 @@ export class SlowRequests implements SlowOperations {
   private get logThresholdMs(): number {
     const { slowLogMicros } = this.parts.options;
     return slowLogMicros < 0 ? Infinity : slowLogMicros / 1000;
+  }
+
+  /** Whether no further request of the node can be recorded in this second. */
+  private isFull(nodeId: string, nowMs: number): boolean {
+    const isCurrent = Math.floor(nowMs / 1000) === this.second;
+    return isCurrent && this.recorded.get(nodeId) === MAX_RECORDS_PER_SECOND && this.logThresholdMs !== 0;
   }
 
   /** Decides whether a request is recorded. */

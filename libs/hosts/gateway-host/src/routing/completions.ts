@@ -60,6 +60,11 @@ export class Completions {
     return !this.isSlow(startedMs) || this.slow.onSlowRun(frame, startedMs, this.nowMs);
   }
 
+  /** Whether a transaction can end without {@link endSlowly}. One that the slow log may record cannot. */
+  takesTransaction(startedMs: number): boolean {
+    return !this.isSlow(startedMs) || this.slow.onSlowTransaction(startedMs, this.nowMs);
+  }
+
   endSlowly(command: EndedCommand): void {
     this.slow.onSlowCommand(command, this.nowMs);
   }

@@ -37,6 +37,8 @@ export interface SlowOperations {
   /** Called while the operation still has its slot. `error` is the first word of an error reply, or empty. */
   onSlowOperation(router: RoutedOperations, slot: number, nowMs: number, error: string): void;
   onSlowCommand(command: EndedCommand, nowMs: number): void;
+  /** Takes a slow command that ran as one transaction. Returns false if it must be reported, because it may be recorded. */
+  onSlowTransaction(startedMs: number, nowMs: number): boolean;
   /** Takes all calls of a slow run together. Returns false if each must be reported, because it may be recorded. */
   onSlowRun(frame: InFlightFrame, startedMs: number, nowMs: number): boolean;
 }

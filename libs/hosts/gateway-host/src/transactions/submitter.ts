@@ -454,7 +454,7 @@ export class Submitter {
     if (origin.isCounted === true) return;
     statistics.observe(command.id, nowMs - startedMs, true);
     completions.begin(nowMs);
-    if (completions.isSlow(startedMs)) this.recordSlow(submission, error ?? '');
+    if (!completions.takesTransaction(startedMs)) this.recordSlow(submission, error ?? '');
   }
 
   private recordSlow(submission: Submission, error: string): void {
