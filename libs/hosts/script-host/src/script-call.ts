@@ -13,7 +13,7 @@
  * | 22 | SHA1 of the source, as 40 hex digits |
  * | 62 | The source, the rights (see `caller-rights.ts`), and each word of the request as a length u32 and its bytes |
  */
-import type { Permissions, Request, ScriptCallCommand } from '#libs/commands';
+import type { Request, ScriptCallCommand } from '#libs/commands';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import {
   concatBytes,
@@ -29,7 +29,7 @@ import {
 } from '#libs/foundation/kernel';
 import type { ScriptCode, ScriptKind } from '#libs/foundation/ports';
 import type { ReceivedItem, ScriptItem, TransactionItem } from '#libs/protocol/wire';
-import { encodeRights } from './caller-rights.js';
+import { type CallerRights, encodeRights } from './caller-rights.js';
 
 /** The index of the first key in a request of EVAL, EVALSHA or FCALL. */
 export const FIRST_KEY = 3;
@@ -82,12 +82,7 @@ export interface ScriptCall {
   readonly request: Request;
   /** The request's `numkeys`, which must be valid. */
   readonly keyCount: number;
-  readonly code: CallableCode;
-  readonly seed: number;
-  readonly store: string;
-  readonly permissions: Permissions | undefined;
-  /** Leaves the source out, also from the request of EVAL. */
-  readonly omitsSource: boolean;
+  readonly caller: CallerRights;
   readonly database: number;
   readonly isResp3: boolean;
 }
@@ -119,9 +114,10 @@ export class ScriptCallEncoder {
   private sha = '';
   private readonly shaView = new DataView(new ArrayBuffer(SHA_CHARS));
 
-  /** The caller may keep the result. */
-  encode(call: ScriptCall): ScriptItem {
-    const { command, request, code, store, permissions, omitsSource, database, isResp3 } = call;
+  /** The caller may keep the result. `omitsSource` leaves the source out, also from the request of EVAL. */
+  encode(call: ScriptCall, code: CallableCode, seed: number, omitsSource: boolean): ScriptItem {
+    const { command, request, database, isResp3 } = call;
+    const { store, permissions } = call.caller;
     const isInRequest = command.callsBy === 'source';
     const omittedWord = isInRequest && omitsSource ? SOURCE_WORD : NO_WORD;
     const source = isInRequest || omitsSource ? NO_BYTES : code.source;
@@ -140,7 +136,7 @@ export class ScriptCallEncoder {
       (store === DEFAULT_STORE_NAME ? 0 : CALL_FLAGS.namedStore);
     view.setUint8(offset + AT.callFlags, flags);
     view.setUint8(offset + AT.codeFlags, code.flagBits);
-    view.setUint32(offset + AT.seed, call.seed, true);
+    view.setUint32(offset + AT.seed, seed, true);
     view.setUint32(offset + AT.keyCount, call.keyCount, true);
     view.setUint32(offset + AT.sourceBytes, source.length, true);
     view.setUint32(offset + AT.rightsBytes, rights.length, true);
@@ -172,7 +168,7 @@ export class ScriptCallEncoder {
     const { shaView } = this;
     if (sha !== this.sha) for (let i = 0; i < SHA_CHARS; i++) shaView.setUint8(i, sha.charCodeAt(i));
     this.sha = sha;
-    for (let i = 0; i < SHA_CHARS; i += 4) view.setInt32(at + i, shaView.getInt32(i, true), true);
+    for (let i = 0; i < SHA_CHARS; i += 8) view.setBigInt64(at + i, shaView.getBigInt64(i, true), true);
   }
 }
 

@@ -27,18 +27,16 @@ function itemOf(
   } = {},
 ) {
   const bytes = latin1Bytes(source);
-  return ENCODER.encode({
+  const code = { sha: sha1Hex(bytes), source: bytes, flagBits: flagBits(flags) };
+  const call = {
     command: TABLE.byName(words[0]) as ScriptCallCommand,
     request: requestOfWords(words.map(latin1Bytes)),
     keyCount: Number(words[2]),
-    code: { sha: sha1Hex(bytes), source: bytes, flagBits: flagBits(flags) },
-    seed: 0xfedcba98,
-    store: 'sessions',
-    permissions,
-    omitsSource,
+    caller: { store: 'sessions', permissions },
     database: 0,
     isResp3: false,
-  });
+  };
+  return ENCODER.encode(call, code, 0xfedcba98, omitsSource);
 }
 
 describe('a script call', () => {

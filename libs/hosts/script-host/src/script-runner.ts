@@ -30,6 +30,7 @@ import type {
   ScriptReply,
   ScriptResult,
   ScriptResumption,
+  ScriptRun,
   Scripts,
   ScriptWords,
 } from '#libs/foundation/ports';
@@ -142,6 +143,8 @@ export class ScriptRunner implements ScriptHost {
   private readonly reply = new ReplyWriter();
   /** The bits of {@link TRAITS}, by command id. */
   private readonly traits: Uint8Array;
+  /** Runs do not nest, so one object stands for each in turn. */
+  private readonly current: { -readonly [Field in keyof ScriptRun]: ScriptRun[Field] };
   private environment!: ScriptEnvironment;
   private ownSource: Uint8Array | undefined;
   private rights: CallerRights | undefined;
@@ -157,6 +160,16 @@ export class ScriptRunner implements ScriptHost {
   constructor(private readonly parts: ScriptRunnerParts) {
     const { commands } = parts;
     this.decoder = new ScriptCallDecoder((sha) => this.findSource(sha));
+    this.current = {
+      code: this.decoder,
+      functionName: undefined,
+      words: this.decoder.request,
+      firstKey: FIRST_KEY,
+      keyCount: 0,
+      version: 2,
+      seed: 0,
+      maxSteps: undefined,
+    };
     this.rightsDecoder = new RightsDecoder(commands);
     this.traits = new Uint8Array(commands.maxId + 1);
     for (const { id, flags } of commands.all()) {
@@ -170,7 +183,7 @@ export class ScriptRunner implements ScriptHost {
     const { decoder } = this;
     if (this.parts.scripts === undefined) return { outcome: 'raised', reply: wholeReply(this.error(NO_RUNTIME)) };
     decoder.open(item);
-    const { rights, functionName, request, keyCount, seed } = decoder;
+    const { rights, functionName, keyCount, seed } = decoder;
     this.environment = environment;
     this.ownSource = item.source;
     this.rights = rights === undefined ? undefined : this.rightsDecoder.decode(rights);
@@ -181,18 +194,12 @@ export class ScriptRunner implements ScriptHost {
     this.denials = from?.denials ?? 0;
     this.unreportedCalls = from?.unreportedCalls ?? 0;
     this.isResuming = from !== undefined;
-    const version = item.isResp3 ? 3 : 2;
-    const { maxSteps } = environment;
-    const run = {
-      code: decoder,
-      functionName,
-      words: request,
-      firstKey: FIRST_KEY,
-      keyCount,
-      version,
-      seed,
-      maxSteps,
-    } as const;
+    const run = this.current;
+    run.functionName = functionName;
+    run.keyCount = keyCount;
+    run.version = item.isResp3 ? 3 : 2;
+    run.seed = seed;
+    run.maxSteps = environment.maxSteps;
     this.isKilled = false;
     this.parts.work?.beginScript(kindOf(item));
     try {

@@ -225,8 +225,7 @@ export class CommandRunner {
     if (refusal !== undefined) return this.refuse(session, refusal, command);
     diagnostics.observe(session, command, scanner);
     const submitted = this.beginUnit(session, command, turnMs);
-    const context = { database: session.database, isResp3: session.protocol === 3 };
-    const found = scriptCalls.toItem(session, command, scanner, context);
+    const found = scriptCalls.toItem(session, command, scanner, session);
     if (typeof found === 'function') this.fetchScript(submitted, found);
     else this.submitScript(submitted, found);
   }
@@ -444,7 +443,7 @@ export class CommandRunner {
     const { router, scanner } = this.parts;
     const { fields } = router;
     fields.commandId = command.id;
-    fields.flags = session.levelFlags | (session.protocol === 3 ? OPERATION_FLAGS.resp3 : 0);
+    fields.flags = session.levelFlags | (session.isResp3 ? OPERATION_FLAGS.resp3 : 0);
     fields.database = session.database;
     fields.storeId = session.storeId;
     fields.trace = undefined;

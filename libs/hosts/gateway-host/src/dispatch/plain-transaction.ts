@@ -78,7 +78,7 @@ export class PlainTransaction implements Submission, TransactionOrigin {
   }
 
   get items(): readonly TransactionItem[] {
-    return this.queue.items(this.session.database, this.session.protocol === 3);
+    return this.queue.items(this.session.database, this.session.isResp3);
   }
 
   /** The client's next transaction can then reuse the queue while it is in the processor's cache. */

@@ -128,7 +128,7 @@ export class QueuedTransaction implements Submission {
     this.permissions = origin.session.permissions;
     this.store = origin.session.store;
     this.database = origin.session.database;
-    this.isResp3 = origin.session.protocol === 3;
+    this.isResp3 = origin.session.isResp3;
     // Monitors show the commands only if they run, and before the client's later ones.
     this.isAlone = parts.diagnostics.monitors.isActive;
   }

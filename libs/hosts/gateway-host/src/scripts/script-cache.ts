@@ -63,6 +63,7 @@ export class ScriptCache {
   private evaluated = new Queue();
   private readonly bySha = Array.from<Entry | undefined>({ length: RECENT_SLOTS });
   private readonly bySource = Array.from<Entry | undefined>({ length: RECENT_SLOTS });
+  private lastFound: Entry | undefined = undefined;
 
   constructor(private readonly bounds: ScriptOptions) {}
 
@@ -100,10 +101,9 @@ export class ScriptCache {
 
   /** Finds a script that was recently added with this source. After undefined, the script may still be cached. */
   findRecentSource(buffer: Uint8Array, offset: number, length: number): CachedScript | undefined {
+    if (hasSource(this.lastFound, buffer, offset, length)) return used(this.lastFound);
     const recent = this.bySource[sourceSlot(buffer, offset, length)];
-    const isSame =
-      recent?.source.length === length && equalViews(viewFor(buffer), offset, recent.sourceView, 0, length);
-    return isSame ? used(recent) : undefined;
+    return hasSource(recent, buffer, offset, length) ? used((this.lastFound = recent)) : undefined;
   }
 
   /** Keeps `script.source` without copying it. Adding a cached script again can only make it a loaded one. */
@@ -136,6 +136,7 @@ export class ScriptCache {
     this.evaluated = new Queue();
     this.bySha.fill(undefined);
     this.bySource.fill(undefined);
+    this.lastFound = undefined;
   }
 
   private entry(sha: string): Entry | undefined {
@@ -152,6 +153,7 @@ export class ScriptCache {
     evaluated.delete(victim);
     forget(this.bySha, shaSlot(sha.charCodeAt(0), sha.charCodeAt(1), sha.charCodeAt(2)), victim);
     forget(this.bySource, sourceSlot(source, 0, source.length), victim);
+    if (this.lastFound === victim) this.lastFound = undefined;
     this.evictions++;
     return true;
   }
@@ -163,6 +165,10 @@ export class ScriptCache {
 
 function bytesOf(source: Uint8Array): number {
   return source.length + SCRIPT_OVERHEAD_BYTES;
+}
+
+function hasSource(entry: Entry | undefined, buffer: Uint8Array, offset: number, length: number): boolean {
+  return entry?.source.length === length && equalViews(viewFor(buffer), offset, entry.sourceView, 0, length);
 }
 
 function used(entry: Entry | undefined): Entry | undefined {

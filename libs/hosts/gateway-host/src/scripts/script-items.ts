@@ -9,7 +9,7 @@ import {
   type ScriptCallCommand,
 } from '#libs/commands';
 import { assert, errorText, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
-import { FIRST_KEY, flagBits, ScriptCallEncoder } from '#libs/hosts/script-host';
+import { FIRST_KEY, flagBits, type ScriptCall, ScriptCallEncoder } from '#libs/hosts/script-host';
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import type { ScriptItem } from '#libs/protocol/wire';
 import type { GatewayPorts } from '../context/gateway-ports.js';
@@ -21,13 +21,6 @@ import { type CachedScript, SHA_CHARS } from './script-cache.js';
 const NO_SCRIPT = 'NOSCRIPT No matching script. Please use EVAL.';
 const NO_FUNCTION = 'ERR Function not found';
 const DECLARES_WRITES = 'ERR Can not execute a script with write flag using *_ro command.';
-
-interface Call {
-  readonly session: GatewaySession;
-  readonly command: ScriptCallCommand;
-  readonly request: Request;
-  readonly context: ScriptContext;
-}
 
 export class ScriptItems implements ScriptCalls {
   /** The calls that wait for their code. */
@@ -48,13 +41,14 @@ export class ScriptItems implements ScriptCalls {
     context: ScriptContext,
   ): ScriptLookup | ScriptFetch {
     assert(isScriptCall(command), 'only a script call becomes a script item');
-    const call = { session, command, request, context };
-    if (command.callsBy === 'function') {
-      const code = this.scripts.findFunction(argumentText(request, 1));
-      return code === undefined ? NO_FUNCTION : (keyCountError(call) ?? this.itemOf(call, code));
-    }
+    const keyCount = keyCountOf(command, request);
+    const code = command.callsBy === 'function' ? this.scripts.findFunction(argumentText(request, 1)) : undefined;
+    if (command.callsBy === 'function' && code === undefined) return NO_FUNCTION;
     if (command.callsBy === 'sha' && request.lengths[1] !== SHA_CHARS) return NO_SCRIPT;
-    return keyCountError(call) ?? (command.callsBy === 'sha' ? this.bySha(call) : this.bySource(call));
+    if (typeof keyCount === 'string') return keyCount;
+    const call = { command, request, keyCount, caller: session, database: context.database, isResp3: context.isResp3 };
+    if (code !== undefined) return this.itemOf(call, code);
+    return command.callsBy === 'sha' ? this.bySha(call) : this.bySource(call);
   }
 
   release(item: ScriptItem): void {
@@ -84,7 +78,7 @@ export class ScriptItems implements ScriptCalls {
     return ((code?.flagBits ?? 0) & flagBits(['no-writes'])) === 0;
   }
 
-  private bySource(call: Call): ScriptLookup | ScriptFetch {
+  private bySource(call: ScriptCall): ScriptLookup | ScriptFetch {
     const { request } = call;
     const { scripts } = this;
     const recent = scripts.cache.findRecentSource(request.buffer, request.offsets[1], request.lengths[1]);
@@ -96,7 +90,7 @@ export class ScriptItems implements ScriptCalls {
   }
 
   /** While the gateway is busy, an earlier command of the same transaction may still be waiting to compile the script. */
-  private bySha(call: Call): ScriptLookup | ScriptFetch {
+  private bySha(call: ScriptCall): ScriptLookup | ScriptFetch {
     const { request } = call;
     const { scripts } = this;
     const { cache, exchange } = scripts;
@@ -112,10 +106,10 @@ export class ScriptItems implements ScriptCalls {
   }
 
   /** Copies the call, and looks for its code once the gateway has time to compile it. */
-  private later(call: Call, find: (found: (code: CachedScript | string) => void) => void): ScriptFetch {
+  private later(call: ScriptCall, find: (found: (code: CachedScript | string) => void) => void): ScriptFetch {
     const { request } = call;
     const words = requestOfWords(Array.from({ length: request.count }, (_, i) => argumentBytes(request, i)));
-    const copy = { ...call, request: words, context: { ...call.context } };
+    const copy = { ...call, request: words };
     return (done) => {
       const found = (code: CachedScript | string): void => {
         this.fetchCount--;
@@ -127,38 +121,23 @@ export class ScriptItems implements ScriptCalls {
   }
 
   /** A script that is new to this gateway is probably new to the node too, so the call carries its source. */
-  private lookupOf(call: Call, code: CachedScript | string): ScriptLookup {
+  private lookupOf(call: ScriptCall, code: CachedScript | string): ScriptLookup {
     return typeof code === 'string' ? code : this.itemOf(call, code, call.command.callsBy === 'source');
   }
 
-  private itemOf({ session, command, request, context }: Call, code: CachedScript, isNew = false): ScriptLookup {
-    if (command.isReadOnly && code.declaresWrites) return DECLARES_WRITES;
-    const { store, permissions } = session;
-    const keyCount = parseInteger(request.buffer, request.offsets[2], request.lengths[2]) ?? 0;
-    const omitsSource = !isNew && this.mayOmitSources();
-    const { database, isResp3 } = context;
-    const seed = this.ports.rng.nextU32();
-    return this.encoder.encode({
-      command,
-      request,
-      keyCount,
-      code,
-      seed,
-      store,
-      permissions,
-      omitsSource,
-      database,
-      isResp3,
-    });
+  private itemOf(call: ScriptCall, code: CachedScript, isNew = false): ScriptLookup {
+    if (call.command.isReadOnly && code.declaresWrites) return DECLARES_WRITES;
+    return this.encoder.encode(call, code, this.ports.rng.nextU32(), !isNew && this.mayOmitSources());
   }
 }
 
-function keyCountError({ command, request }: Call): string | undefined {
+/** Returns the request's `numkeys`, or the text of an error. */
+function keyCountOf(command: ScriptCallCommand, request: Request): number | string {
   const { buffer, offsets, lengths } = request;
   const count = parseInteger(buffer, offsets[2], lengths[2]) ?? parseInt64(buffer, offsets[2], lengths[2]);
   if (count === undefined) {
     return command.callsBy === 'function' ? 'ERR Bad number of keys provided' : errorText('NOT_AN_INTEGER');
   }
   if (count > request.count - FIRST_KEY) return "ERR Number of keys can't be greater than number of args";
-  return count < 0 ? "ERR Number of keys can't be negative" : undefined;
+  return count < 0 ? "ERR Number of keys can't be negative" : Number(count);
 }

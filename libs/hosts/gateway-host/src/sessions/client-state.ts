@@ -74,6 +74,10 @@ export class ClientState {
     this.lastCommandAtMs = connectedAtMs;
   }
 
+  get isResp3(): boolean {
+    return this.protocol === 3;
+  }
+
   get consistency(): ConsistencyLevel | undefined {
     return this.level;
   }

@@ -87,9 +87,14 @@ export class ItemRunner implements ScriptEnvironment {
   private scriptReplyAt = 0;
   /** Before a script's first command, its polls check the time often enough. */
   private hasCalled = false;
+  /** The reply to the script's last command. */
+  private readonly callReply: { -readonly [Field in keyof ScriptReply]: ScriptReply[Field] };
+  /** Whether the run's commands need no admission. Nothing that decides this changes while its items run. */
+  private isClear = false;
 
   constructor(private readonly parts: ItemRunnerParts) {
     this.deadline = new RunDeadline(parts.clock);
+    this.callReply = { buffer: parts.reply.buffer, offset: 0, length: 0 };
   }
 
   get nowMs(): number {
@@ -104,7 +109,7 @@ export class ItemRunner implements ScriptEnvironment {
   runAll(run: ItemRun, items: readonly ReceivedItem[], onReplied?: () => void): Interruption | undefined {
     const { options, workspace } = this.parts;
     const limits = runLimits(options, this.parts.featureLevel());
-    this.run = run;
+    this.begin(run);
     this.items = items;
     this.deadline.begin(limits.runMs, run.startedMs);
     this.maxSteps = limits.maxSteps;
@@ -148,7 +153,7 @@ export class ItemRunner implements ScriptEnvironment {
 
   /** Admits the keys of all commands in advance, for a transaction that cannot be undone. */
   admitAll(run: ItemRun, items: readonly ReceivedItem[]): Interruption | undefined {
-    this.run = run;
+    this.begin(run);
     for (const item of items) {
       if (item.kind !== 'command') continue;
       const interruption = this.admit(this.open(item), this.parts.scanner, item.database, false);
@@ -197,7 +202,11 @@ export class ItemRunner implements ScriptEnvironment {
       this.hasCalled = true;
     }
     if (this.interruption !== undefined) return undefined;
-    return { buffer: reply.buffer, offset: scriptReplyAt, length: reply.length - scriptReplyAt };
+    const { callReply } = this;
+    if (callReply.buffer !== reply.buffer) callReply.buffer = reply.buffer;
+    callReply.offset = scriptReplyAt;
+    callReply.length = reply.length - scriptReplyAt;
+    return callReply;
   }
 
   /** Without a gateway in this process, the client's gateway has to run the script. */
@@ -228,6 +237,11 @@ export class ItemRunner implements ScriptEnvironment {
   afterCommit(command: Uint8Array): void {
     const { commandsAfterCommit } = this;
     if (commandsAfterCommit.length <= this.parts.options.maxBytes) commandsAfterCommit.bytes(command);
+  }
+
+  private begin(run: ItemRun): void {
+    this.run = run;
+    this.isClear = run.step === undefined && this.parts.admission.isClear(run.store);
   }
 
   private runItem(item: ReceivedItem): Interruption | undefined {
@@ -337,7 +351,7 @@ export class ItemRunner implements ScriptEnvironment {
       if (i === 0) keyspace.bind(store, request, database, partition, run.nowMs);
       else if (partition !== keyspace.scope.partition) keyspace.addPartition(partition);
     }
-    if (run.step === undefined && admission.isClear(store)) return undefined;
+    if (this.isClear) return undefined;
     return admission.admit(run, command, request, database, hasImports ? run.partition : undefined);
   }
 
