@@ -14,23 +14,21 @@ import { HANDLER_INDEX, Sandbox } from './api/sandbox.js';
 import { DEFAULT_MAX_STEPS, type LuaOptions } from './lua-options.js';
 import { type PausedRun, PausedRuns } from './paused-runs.js';
 import { LuaMachine } from './wasm/lua-machine.js';
-import { LuaStack, REGISTRY } from './wasm/lua-stack.js';
+import { GLOBALS, LuaStack, REGISTRY } from './wasm/lua-stack.js';
 import type { MemoryImage } from './wasm/memory-image.js';
 
 /** The registry key of an EVAL script's function. */
 const SCRIPT_KEY = 1;
-
-/** The handles of the tables KEYS and ARGV, which are empty in an image. */
-interface WordTables {
-  readonly keys: number;
-  readonly args: number;
-}
+const NO_WORDS: ScriptWords = {
+  buffer: new Uint8Array(0),
+  count: 0,
+  offsets: new Int32Array(0),
+  lengths: new Int32Array(0),
+};
 
 export interface CompiledCode {
   /** The state of the interpreter with the code loaded. */
   readonly image: MemoryImage;
-  /** Undefined for a library. */
-  readonly wordTables: WordTables | undefined;
   /** Undefined for an EVAL script. */
   readonly library: ScriptLibrary | undefined;
   /** The indexes of the library's functions by lower-case name. */
@@ -76,13 +74,13 @@ export class LuaInterpreter {
   compileScript(source: Uint8Array): CompiledCode | string {
     const shebang = parseScriptShebang(source);
     if (typeof shebang === 'string') return shebang;
-    this.beginCompiling();
+    this.restore(this.emptyImage, this.maxStepsOf());
     const fault = this.load(source.subarray(shebang.bodyOffset), this.names['@user_script']);
     if (fault !== undefined) return `ERR Error compiling script (new function): ${fault}`;
     this.stack.api.rawseti(this.machine.state, REGISTRY, SCRIPT_KEY);
-    const keys = this.stack.createGlobalTable(this.names.KEYS);
-    const args = this.stack.createGlobalTable(this.names.ARGV);
-    return { image: this.capture(), wordTables: { keys, args }, library: undefined, functionIndexes: undefined };
+    // A run then only replaces KEYS and ARGV, and need not add them.
+    this.setGlobalWords(NO_WORDS, 0, 0);
+    return { image: this.capture(), library: undefined, functionIndexes: undefined };
   }
 
   /** Returns the loaded library or an error text. */
@@ -90,7 +88,7 @@ export class LuaInterpreter {
     const shebang = parseLibraryShebang(source);
     if (typeof shebang === 'string') return shebang;
     const { state, api } = this.machine;
-    this.beginCompiling();
+    this.restore(this.emptyImage, this.maxStepsOf());
     this.sandbox.enterLibrary();
     const fault = this.load(source.subarray(shebang.bodyOffset), this.names['@user_function']);
     if (fault !== undefined) return `ERR Error compiling function: ${fault}`;
@@ -103,12 +101,7 @@ export class LuaInterpreter {
       api.settop(state, HANDLER_INDEX);
       this.sandbox.finishLibrary();
       const functionIndexes = new Map(functions.map(({ name }, index) => [name.toLowerCase(), index]));
-      return {
-        image: this.capture(),
-        wordTables: undefined,
-        library: { name: shebang.name, functions },
-        functionIndexes,
-      };
+      return { image: this.capture(), library: { name: shebang.name, functions }, functionIndexes };
     } finally {
       this.registry.close();
       this.redis.endRun();
@@ -141,20 +134,20 @@ export class LuaInterpreter {
   /** Returns the status of the script's protected call. */
   private start(code: CompiledCode, run: ScriptRun, functionIndex: number): number {
     const { state, api } = this.machine;
-    this.paused.vacate();
-    this.machine.steps.begin(this.maxStepsOf(run));
-    this.machine.restoreForRun(code.image);
+    this.restore(code.image, this.maxStepsOf(run));
     this.base.generator.seed(run.seed);
     api.rawgeti(state, REGISTRY, SCRIPT_KEY + functionIndex);
     const argumentCount =
-      code.wordTables === undefined ? this.pushWordArguments(run) : this.fillGlobalWords(code.wordTables, run);
+      code.library === undefined
+        ? this.setGlobalWords(run.words, run.firstKey, run.keyCount)
+        : this.pushWordArguments(run);
     return api.pcall(state, argumentCount, HANDLER_INDEX);
   }
 
-  private beginCompiling(): void {
+  private restore(image: MemoryImage, maxSteps: number): void {
     this.paused.vacate();
-    this.machine.steps.begin(this.maxStepsOf());
-    this.machine.restore(this.emptyImage);
+    this.machine.steps.begin(maxSteps);
+    this.machine.restore(image);
   }
 
   private maxStepsOf(run?: ScriptRun): number {
@@ -172,37 +165,34 @@ export class LuaInterpreter {
   }
 
   private capture(): MemoryImage {
-    this.stack.prepareForRuns();
+    this.stack.collectGarbage();
     return this.machine.capture();
   }
 
-  /** Fills KEYS and ARGV for a script. Returns the number of its arguments. */
-  private fillGlobalWords({ keys, args }: WordTables, { words, firstKey, keyCount }: ScriptRun): number {
-    this.fillTable(keys, words, firstKey, firstKey + keyCount);
-    this.fillTable(args, words, firstKey + keyCount, words.count);
+  /** Sets KEYS and ARGV for a script. Returns the number of its arguments. */
+  private setGlobalWords(words: ScriptWords, firstKey: number, keyCount: number): number {
+    const { state, api } = this.machine;
+    this.stack.setGlobalsReadOnly(false);
+    this.stack.pushName(state, this.names.KEYS);
+    this.pushWords(words, firstKey, firstKey + keyCount);
+    api.rawset(state, GLOBALS);
+    this.stack.pushName(state, this.names.ARGV);
+    this.pushWords(words, firstKey + keyCount, words.count);
+    api.rawset(state, GLOBALS);
+    this.stack.setGlobalsReadOnly(true);
     return 0;
-  }
-
-  private fillTable(table: number, words: ScriptWords, start: number, end: number): void {
-    if (start === end) return;
-    this.stack.pushEmptyTable(this.machine.state, table, end - start);
-    this.setWords(words, start, end);
-    this.stack.pop(this.machine.state);
   }
 
   /** Pushes the keys and the arguments for a function. Returns the number of its arguments. */
   private pushWordArguments({ words, firstKey, keyCount }: ScriptRun): number {
-    const { state, api } = this.machine;
-    api.createtable(state, keyCount, 0);
-    this.setWords(words, firstKey, firstKey + keyCount);
-    api.createtable(state, words.count - firstKey - keyCount, 0);
-    this.setWords(words, firstKey + keyCount, words.count);
+    this.pushWords(words, firstKey, firstKey + keyCount);
+    this.pushWords(words, firstKey + keyCount, words.count);
     return 2;
   }
 
-  /** Sets the elements of the table on top of the stack. */
-  private setWords(words: ScriptWords, start: number, end: number): void {
-    const { state } = this.machine;
+  private pushWords(words: ScriptWords, start: number, end: number): void {
+    const { state, api } = this.machine;
+    api.createtable(state, end - start, 0);
     for (let index = start; index < end; index++) {
       this.stack.pushBytes(state, words.buffer, words.offsets[index], words.lengths[index]);
       this.stack.setElement(state, index - start + 1);

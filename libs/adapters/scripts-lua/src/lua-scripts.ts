@@ -26,7 +26,6 @@ export class LuaScripts implements Scripts {
   private readonly options: LuaOptions;
   private readonly cache: CompiledCache;
   private readonly output: RespOutput;
-  private readonly returned: ScriptResult;
   private interpreter: LuaInterpreter | undefined = undefined;
   private isBusy = false;
 
@@ -34,7 +33,6 @@ export class LuaScripts implements Scripts {
     this.options = { ...LUA_DEFAULTS, ...options };
     this.cache = new CompiledCache(this.options.compiledCacheBytes);
     this.output = new RespOutput(Math.max(this.options.maxMemoryBytes, MIN_REPLY_BYTES));
-    this.returned = { outcome: 'returned', reply: this.output };
   }
 
   check(code: ScriptCode): string | undefined {
@@ -55,7 +53,7 @@ export class LuaScripts implements Scripts {
       if (typeof compiled === 'string') return this.failed('raised', compiled);
       const interpreter = this.started();
       const error = typeof interpreter === 'string' ? interpreter : interpreter.run(compiled, run, host, resumption);
-      if (error === undefined) return this.returned;
+      if (error === undefined) return { outcome: 'returned', reply: this.output };
       return this.failed('raised', error);
     } catch (exception) {
       const reason = this.recover(exception);

@@ -172,6 +172,7 @@ export class RedisFunctions {
   private takeCommand(state: number): string | undefined {
     const { stack, command } = this;
     const count = stack.size(state);
+    if (count === 0) return 'Please specify at least one argument for this redis lib call';
     command.begin(count);
     for (let index = 1; index <= count; index++) {
       const type = stack.type(state, index);
@@ -191,7 +192,7 @@ export class RedisFunctions {
     }
     this.chargeCommand(count);
     stack.pop(state, count);
-    return count === 0 ? 'Please specify at least one argument for this redis lib call' : undefined;
+    return undefined;
   }
 
   private chargeCommand(argumentCount: number): void {

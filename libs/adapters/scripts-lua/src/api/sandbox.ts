@@ -17,12 +17,7 @@ const LIBRARY_GLOBALS = 'library globals';
 const SCRIPT_GLOBALS = 'script globals';
 
 /** The values of a table's fields. Undefined removes a field. */
-type Fields = Readonly<Record<string, HostFunction | SelfCharging | string | number | undefined>>;
-
-/** A function that charges steps on every path, so it needs no wrapper that does. */
-interface SelfCharging {
-  readonly run: HostFunction;
-}
+type Fields = Readonly<Record<string, HostFunction | string | number | undefined>>;
 
 export interface SandboxFunctions {
   readonly base: BaseFunctions;
@@ -135,8 +130,6 @@ export class Sandbox {
     const { stack, state } = this;
     for (const [key, value] of Object.entries(fields)) {
       if (typeof value === 'function') stack.pushFunction(state, value);
-      else if (typeof value === 'object')
-        stack.api.pushcclosure(state, stack.machine.addUnchargedFunction(value.run), 0);
       else if (typeof value === 'string') stack.pushText(state, value);
       else if (typeof value === 'number') stack.pushNumber(state, value);
       else stack.pushNil(state);
@@ -199,8 +192,8 @@ function commonFields(redis: RedisFunctions, redisVersion: string): Fields {
 
 function runFields(redis: RedisFunctions): Fields {
   return {
-    call: { run: (state) => redis.call(state, true) },
-    pcall: { run: (state) => redis.call(state, false) },
+    call: (state) => redis.call(state, true),
+    pcall: (state) => redis.call(state, false),
     acl_check_cmd: (state) => redis.aclCheckCommand(state),
     error_reply: (state) => redis.errorReply(state),
     status_reply: (state) => redis.statusReply(state),

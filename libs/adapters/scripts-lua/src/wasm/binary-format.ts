@@ -25,25 +25,18 @@ export const OP = {
   call: 0x10,
   callIndirect: 0x11,
   localGet: 0x20,
-  localSet: 0x21,
   globalGet: 0x23,
   globalSet: 0x24,
   firstLoad: 0x28,
-  i32Load: 0x28,
-  i64Load: 0x29,
-  i32Store: 0x36,
-  i64Store: 0x37,
   lastStore: 0x3e,
   i32Const: 0x41,
   i64Const: 0x42,
   f32Const: 0x43,
   f64Const: 0x44,
   i32LtS: 0x48,
-  i32Add: 0x6a,
   i32Sub: 0x6b,
   i32ShrU: 0x76,
   prefix: 0xfc,
-  vectorPrefix: 0xfd,
 } as const;
 
 export const I32 = 0x7f;
@@ -53,16 +46,8 @@ export const FUNCTION_TYPE = 0x60;
 /** Operations that follow `OP.prefix`. */
 export const MEMORY_COPY = 10;
 const MEMORY_FILL = 11;
-/** Operations that follow `OP.vectorPrefix`. */
-export const VECTOR_LOAD = 0;
-export const VECTOR_STORE = 11;
 export const NO_RESULT = 0x40;
 export const FUNCTION_KIND = 0;
-export const NO_MAXIMUM = 0;
-/** The exponents with which a load or store declares its alignment. */
-export const ALIGNMENT = { i32: 2, i64: 3, v128: 4 } as const;
-const MEMORY_KIND = 2;
-const MIN_PAGES = 1;
 
 const PREAMBLE = Uint8Array.of(0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0);
 
@@ -141,12 +126,6 @@ export function appendEntries(sections: Sections, id: number, entries: readonly 
   output.bytes(Uint8Array.from(entries.flat()));
   sections.set(id, output.written());
   return count;
-}
-
-/** Makes the module import its memory as `env.memory`. */
-export function importMemory(sections: Sections): void {
-  const entry = [...wasmName('env'), ...wasmName('memory'), MEMORY_KIND, NO_MAXIMUM, MIN_PAGES];
-  appendEntries(sections, SECTION.import, [entry]);
 }
 
 /** Replaces the body of each function with what `rewrite` writes. The index does not count imported functions. */

@@ -10,8 +10,6 @@ export const TABLE_SLOTS = 157;
 export const TWO_ARGUMENTS_TYPE = 1;
 /** `luaD_throw(state, status)`, through which every Lua error passes. */
 export const THROW_FUNCTION = 144;
-/** `singlestep`, through which all work of the collector passes, and `luaS_resize`. See `constant-objects.ts`. */
-export const RELINKING_FUNCTIONS = [163, 216] as const;
 /** `lua_type`. */
 export const TYPE_FUNCTION = 62;
 
@@ -71,10 +69,6 @@ export interface LuaApi {
   finishCall(state: number, firstResult: number): number;
   /** `luaV_execute`. Runs until that many Lua functions have returned. */
   execute(state: number, functions: number): void;
-  /** `luaS_resize`. The number of buckets must be a power of two. */
-  resizeStrings(state: number, buckets: number): void;
-  /** `resize` of `ltable.c`, which takes the address of a table. */
-  resizeTable(state: number, table: number, elements: number, fields: number): void;
 }
 
 export const API_FUNCTIONS: Readonly<Record<keyof LuaApi, number>> = {
@@ -103,8 +97,6 @@ export const API_FUNCTIONS: Readonly<Record<keyof LuaApi, number>> = {
   getinfo: 138,
   finishCall: 151,
   protect: 154,
-  resizeStrings: 216,
-  resizeTable: 218,
   execute: 238,
   argerror: 241,
   where: 244,
@@ -125,11 +117,6 @@ export const ADDRESS = {
   /** The variables of the C code, including the state of malloc. Only constants precede them. */
   variablesStart: 27_648,
   variablesEnd: 31_264,
-  /** The buffers of stdin and stdout, which are among the variables. Nothing uses them. */
-  fileBuffersStart: 28_688,
-  fileBuffersEnd: 30_760,
-  /** A word that the binary does not use. The patched module clears it before it changes a constant object. */
-  hasConstants: 31_264,
   /** The variable in which `sbrk` keeps the end of the heap. */
   heapEnd: 28_456,
   /** The variable in which `init` leaves the main `lua_State`. */
@@ -139,7 +126,7 @@ export const ADDRESS = {
 } as const;
 
 /** A chunk of dlmalloc. Its head is its size and flags. The header of a free chunk includes its links. */
-export const CHUNK = { head: 4, contents: 8, flagBits: 7, previousInUse: 1, inUse: 2, freeHeaderBytes: 32 } as const;
+export const CHUNK = { head: 4, flagBits: 7, inUse: 2, freeHeaderBytes: 32 } as const;
 
 /** Fields of `lua_State`. */
 export const STATE = {
@@ -152,26 +139,14 @@ export const STATE = {
   callInfoSize: 48,
   cCalls: 52,
   hookMask: 56,
+  globals: 72,
   errorJump: 112,
   errorHandler: 116,
 } as const;
 /** `CallInfo`, the record of an active function. */
 export const CALL_INFO = { function: 4, top: 8, bytes: 24 } as const;
 /** Fields of `global_State`. */
-export const GLOBAL_STATE = {
-  stringBuckets: 0,
-  stringCount: 4,
-  stringBucketCount: 8,
-  /** The list of all objects except strings. */
-  objects: 28,
-  gcThreshold: 64,
-  totalBytes: 68,
-  registry: 96,
-} as const;
-/** The header of every collected object. Its first field links the next object. */
-export const OBJECT = { type: 4 } as const;
-/** The fields of `Proto` that point to its constants, code, nested functions, lines, local names and upvalue names. */
-export const PROTOTYPE = { arrays: [8, 12, 16, 20, 24, 28] } as const;
+export const GLOBAL_STATE = { gcThreshold: 64, totalBytes: 68 } as const;
 /** `TValue`, a slot of the Lua stack. */
 export const VALUE = { type: 8, bytes: 16 } as const;
 /** Fields of `TString`. */
@@ -181,7 +156,7 @@ export const TABLE = { marks: 5, isReadOnly: 8, elements: 20, nodes: 24, element
 /** The mark of an object that the collector has traversed. Storing a reference in it needs Lua's write barrier. */
 export const BLACK = 4;
 /** Fields of `CClosure`. */
-export const C_CLOSURE = { isC: 6, upvalueCount: 7, function: 16 } as const;
+export const C_CLOSURE = { isC: 6, function: 16 } as const;
 /** Fields of `lua_Debug`. */
 export const DEBUG_RECORD = { what: 12, source: 16, currentLine: 20, bytes: 100 } as const;
 

@@ -4,8 +4,7 @@
 // |---|---|
 // | 0 | The constants and variables of the C code |
 // | SCRATCH_START | Bytes on their way into Lua |
-// | BACKUP_START | The memory of an image that its runs can change |
-// | The end of the backup | The C stack, which grows down from HEAP_START |
+// | The end of the scratch area | The C stack, which grows down from HEAP_START |
 // | HEAP_START | The heap, up to the memory limit |
 //
 // Between runs, the variables and the used part of the heap are the whole state. Restoring an image of them undoes
@@ -13,7 +12,6 @@
 
 import { Interruption, type InterruptionReason } from '../interruption.js';
 import { STEP_COSTS } from '../step-costs.js';
-import { ImageRestorer } from './image-restorer.js';
 import { ADDRESS, type LuaApi, MAX_C_CALLS, MAX_LUA_CALLS, STATE, WITH_OS_LIBRARY } from './lua-binary.js';
 import { luaModule, STEP_HOOK_SLOT, tableFunction, THROW_HOOK_SLOT } from './lua-module.js';
 import { MemoryImage } from './memory-image.js';
@@ -23,7 +21,6 @@ import { PAGE_BYTES, WASM, type WasmImports, type WasmMemory, type WasmTable } f
 
 const SCRATCH_START = PAGE_BYTES;
 const SCRATCH_BYTES = 256 << 10;
-const BACKUP_START = SCRATCH_START + SCRATCH_BYTES;
 /** JavaScript's own stack overflows long before a C stack of this size. Untouched pages cost no memory. */
 const HEAP_START = 16 << 20;
 const MAX_CHARGED_STEPS = 0x7fff_ffff;
@@ -66,7 +63,6 @@ export class LuaMachine {
   /** The main Lua thread. */
   readonly state: number;
   readonly steps: StepMeter;
-  private readonly restorer: ImageRestorer;
   private readonly protectedFunctions: ((state: number, data: number) => void)[] = [];
 
   constructor(readonly memoryBytes: number) {
@@ -77,7 +73,6 @@ export class LuaMachine {
     this.integers = new Int32Array(api.memory.buffer);
     this.doubles = new Float64Array(api.memory.buffer);
     this.steps = new StepMeter(api);
-    this.restorer = new ImageRestorer(api.memory, { backupStart: BACKUP_START, heapStart: HEAP_START });
     api.__indirect_function_table.grow(2);
     api.__indirect_function_table.set(
       STEP_HOOK_SLOT,
@@ -97,17 +92,13 @@ export class LuaMachine {
 
   /** Returns the function pointer for `lua_pushcclosure`. */
   addFunction(run: HostFunction): number {
-    return this.addUnchargedFunction((state) => {
-      this.charge(STEP_COSTS.hostFunction);
-      return run(state);
-    });
-  }
-
-  /** As {@link addFunction}, for a function that charges its own steps. Lua calls it directly. */
-  addUnchargedFunction(run: HostFunction): number {
     const table = this.api.__indirect_function_table;
     const slot = table.grow(1);
-    table.set(slot, tableFunction(run, 1, 1));
+    const charged: HostFunction = (state) => {
+      this.charge(STEP_COSTS.hostFunction);
+      return run(state);
+    };
+    table.set(slot, tableFunction(charged, 1, 1));
     return slot;
   }
 
@@ -129,13 +120,7 @@ export class LuaMachine {
 
   /** Returns to the state of `image`. */
   restore(image: MemoryImage): void {
-    this.restorer.restore(image);
-    this.resetStack();
-  }
-
-  /** As {@link restore}, but faster if the last run began from the same image. The caller must not change a read-only table. */
-  restoreForRun(image: MemoryImage): void {
-    this.restorer.restoreForRun(image);
+    image.restore(this.bytes);
     this.resetStack();
   }
 

@@ -1,19 +1,15 @@
 // Loads the Lua binary from its package and patches it in memory: it gains a step counter, exports of Lua's C API, a
-// hook on errors, a flag for changes to constant objects, the integer casts of x86-64, an imported memory, and a function
-// table that can grow.
+// hook on errors, the integer casts of x86-64, an imported memory, and a function table that can grow.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import {
-  ALIGNMENT,
   appendEntries,
   FUNCTION_KIND,
   I32,
-  importMemory,
   leb,
-  NO_MAXIMUM,
   OP,
   readSections,
   SECTION,
@@ -23,11 +19,9 @@ import {
 } from './binary-format.js';
 import { addIntegerCasts } from './integer-casts.js';
 import {
-  ADDRESS,
   API_FUNCTIONS,
   BINARY_SHA256,
   IMPORTED_FUNCTIONS,
-  RELINKING_FUNCTIONS,
   TABLE_SLOTS,
   THROW_FUNCTION,
   TWO_ARGUMENTS_TYPE,
@@ -41,6 +35,9 @@ export const THROW_HOOK_SLOT = TABLE_SLOTS;
 export const STEP_HOOK_SLOT = TABLE_SLOTS + 1;
 
 const FUNCTION_REFERENCE = 0x70;
+const MEMORY_KIND = 2;
+const NO_MAXIMUM = 0;
+const MIN_PAGES = 1;
 
 let compiled: WasmModule | undefined;
 const wrappers = new Map<string, WasmModule>();
@@ -88,19 +85,17 @@ function patch(binary: Uint8Array): Uint8Array {
   const sections = readSections(binary);
   sections.set(SECTION.table, Uint8Array.of(1, FUNCTION_REFERENCE, NO_MAXIMUM, ...leb(TABLE_SLOTS)));
   sections.delete(SECTION.memory);
-  importMemory(sections);
+  appendEntries(sections, SECTION.import, [
+    [...wasmName('env'), ...wasmName('memory'), MEMORY_KIND, NO_MAXIMUM, MIN_PAGES],
+  ]);
   const exports = Object.entries(API_FUNCTIONS).map(([name, at]) => [...wasmName(name), FUNCTION_KIND, ...leb(at)]);
   appendEntries(sections, SECTION.export, exports);
   addIntegerCasts(sections);
   const callHook = (slot: number): number[] => [OP.i32Const, ...leb(slot), OP.callIndirect, TWO_ARGUMENTS_TYPE, 0];
-  const clearFlag = [OP.i32Const, 0, OP.i32Const, 0, OP.i32Store, ALIGNMENT.i32, ...leb(ADDRESS.hasConstants)];
   addMetering(sections, {
     importedFunctions: IMPORTED_FUNCTIONS,
     onExhausted: [OP.i32Const, 0, OP.i32Const, 0, ...callHook(STEP_HOOK_SLOT)],
-    prologues: new Map([
-      [THROW_FUNCTION, [OP.localGet, 0, OP.localGet, 1, ...callHook(THROW_HOOK_SLOT)]],
-      ...RELINKING_FUNCTIONS.map((index) => [index, clearFlag] as const),
-    ]),
+    prologues: new Map([[THROW_FUNCTION, [OP.localGet, 0, OP.localGet, 1, ...callHook(THROW_HOOK_SLOT)]]]),
   });
   return writeSections(sections);
 }

@@ -25,8 +25,6 @@ export const GLOBALS = -10_002;
 const FULL_COLLECTION = 2;
 /** A run that allocates less than this never collects garbage. */
 const MIN_GARBAGE_BYTES = 512 << 10;
-/** A run that creates fewer strings than this never resizes the string table. */
-const MIN_NEW_STRINGS = 128;
 /** Longer text, such as an error message, is truncated. */
 const MAX_TEXT_BYTES = 1 << 20;
 
@@ -197,23 +195,9 @@ export class LuaStack {
     this.pop(state);
   }
 
-  /** Sets a global to an empty table, although the globals are read-only. Returns its handle for {@link pushEmptyTable}. */
-  createGlobalTable(name: number): number {
-    const { api } = this;
-    const { state } = this.machine;
-    api.enablereadonlytable(state, GLOBALS, 0);
-    this.pushName(state, name);
-    api.createtable(state, 0, 0);
-    const table = this.integers[this.slot(state, -1) >> 2];
-    api.rawset(state, GLOBALS);
-    api.enablereadonlytable(state, GLOBALS, 1);
-    return table;
-  }
-
-  /** Pushes a table that exists and is empty, and reserves that many elements in it. */
-  pushEmptyTable(state: number, table: number, elements: number): void {
-    this.integers[this.push(state, TYPE.table) >> 2] = table;
-    this.api.resizeTable(state, table, elements, 0);
+  setGlobalsReadOnly(isReadOnly: boolean): void {
+    const globals = this.integers[(this.machine.state + STATE.globals) >> 2];
+    this.integers[(globals + TABLE.isReadOnly) >> 2] = isReadOnly ? 1 : 0;
   }
 
   /** Pushes a table with the field `name`, and the name again. After the caller pushes the value, `rawset(-3)` sets it. */
@@ -250,14 +234,11 @@ export class LuaStack {
     return { isLua: textAt(DEBUG_RECORD.what) !== 'C', source, line };
   }
 
-  /** Collects all garbage, and postpones the next collection and the next resize of the string table. */
-  prepareForRuns(): void {
+  /** Collects all garbage and postpones the next collection. */
+  collectGarbage(): void {
     const { state } = this.machine;
     this.api.gc(state, FULL_COLLECTION, 0);
     const global = this.integers[(state + STATE.global) >> 2];
-    const buckets = this.integers[(global + GLOBAL_STATE.stringBucketCount) >> 2];
-    const strings = this.integers[(global + GLOBAL_STATE.stringCount) >> 2];
-    if (strings + MIN_NEW_STRINGS > buckets) this.api.resizeStrings(state, 2 * buckets);
     const used = this.integers[(global + GLOBAL_STATE.totalBytes) >> 2];
     this.integers[(global + GLOBAL_STATE.gcThreshold) >> 2] = used + Math.max(used >> 1, MIN_GARBAGE_BYTES);
   }

@@ -18,7 +18,6 @@ interface WasmGlobal {
   readonly Instance: new (module: WasmModule, imports: WasmImports) => { readonly exports: Record<string, unknown> };
   readonly Memory: new (size: { readonly initial: number }) => WasmMemory;
   readonly RuntimeError: new () => Error;
-  validate(bytes: Uint8Array): boolean;
 }
 
 export const WASM = (globalThis as unknown as { WebAssembly: WasmGlobal }).WebAssembly;

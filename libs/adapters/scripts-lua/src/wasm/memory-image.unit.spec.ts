@@ -1,4 +1,4 @@
-// Repeated runs restore only part of an image. The memory must still be that of the image, whatever the runs did.
+// Every run begins with the memory of its image, whatever earlier runs did.
 import fc from 'fast-check';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { scriptResult } from '#libs/testing/ports-contract';
@@ -41,15 +41,15 @@ const STATEFUL = `state.words = string.gmatch("a b c", "%a") state.thread = coro
 /** The clock counts steps, and an address shows the state of the allocator. */
 const EPILOGUE = 'return {count, #state, os.clock() * 1e9, tostring({})}';
 
-function compile(kind: 'script' | 'function', statements: readonly string[], prelude = PRELUDE) {
+function compile(kind: 'script' | 'function', statements: readonly string[]) {
   const body = `${statements.join(' do end ')} do end ${EPILOGUE}`;
   // A library cannot use the standard functions while it loads, so each run creates the iterators.
   const code =
     kind === 'script'
-      ? interpreter.compileScript(latin1Bytes(`${prelude} ${STATEFUL} ${body}`))
+      ? interpreter.compileScript(latin1Bytes(`${PRELUDE} ${STATEFUL} ${body}`))
       : interpreter.compileLibrary(
           latin1Bytes(
-            `#!lua name=l\n${prelude} redis.register_function("f", function(KEYS, ARGV) ${STATEFUL} ${body} end)`,
+            `#!lua name=l\n${PRELUDE} redis.register_function("f", function(KEYS, ARGV) ${STATEFUL} ${body} end)`,
           ),
         );
   if (typeof code === 'string') throw new Error(code);
@@ -76,13 +76,13 @@ function run(code, args = ['value']): string {
 
 function expectRestored(code): void {
   machine.steps.begin(MAX_STEPS);
-  machine.restoreForRun(code.image);
+  machine.restore(code.image);
   const contentsOf = ({ parts }) => parts.map((part) => [part.address, Buffer.from(part.contents).toString('base64')]);
   expect(contentsOf(machine.capture())).toEqual(contentsOf(code.image));
 }
 
-/** Damages a constant in the machine's memory, and returns whether restoring leaves it damaged. */
-function skipsConstants(code): boolean {
+/** Overwrites a string constant, as a memory error in Lua could. */
+function damageConstant(code): void {
   const memory = Buffer.from(machine.bytes.buffer);
   // Memory that the compiler has freed can hold further copies of the text.
   const addresses = code.image.parts.flatMap(({ address, contents }) =>
@@ -95,10 +95,6 @@ function skipsConstants(code): boolean {
   );
   expect(addresses).not.toEqual([]);
   for (const address of addresses) memory.write('M', address);
-  machine.restoreForRun(code.image);
-  const isSkipped = addresses.some((address) => memory.toString('latin1', address, address + 1) === 'M');
-  machine.restore(code.image);
-  return isSkipped;
 }
 
 describe.each(['script', 'function'] as const)('repeated runs of a %s', (kind) => {
@@ -109,25 +105,12 @@ describe.each(['script', 'function'] as const)('repeated runs of a %s', (kind) =
     expectRestored(code);
   });
 
-  describe('skip the constants', () => {
-    const marked = `${PRELUDE} state.marker = "${'-'.repeat(64)}middle${'-'.repeat(64)}"`;
-    const afterRuns = (runs: number, statement = '', prelude = marked) => {
-      const code = compile(kind, [statement], prelude);
-      for (let i = 0; i < runs; i++) run(code);
-      return skipsConstants(code);
-    };
-
-    it('from the third run on', () =>
-      expect([0, 1, 2, 3].map((runs) => afterRuns(runs))).toEqual([false, false, true, true]));
-
-    it.each(['collection', 'garbage', 'strings'])('except after %s', (name) => {
-      expect(afterRuns(3, STATEMENTS[name])).toBe(false);
-    });
-
-    if (kind === 'function') {
-      it('unless too much memory is mutable', () => {
-        expect(afterRuns(3, '', `${marked} for i = 1, 20000 do state[i] = i end`)).toBe(false);
-      });
+  it('do not see a constant that an earlier run has damaged', () => {
+    const constant = `${'-'.repeat(64)}middle${'-'.repeat(64)}`;
+    const code = compile(kind, [`do return "${constant}" end`]);
+    for (let i = 0; i < 5; i++) {
+      expect(run(code)).toContain(constant);
+      damageConstant(code);
     }
   });
 });
