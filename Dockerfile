@@ -11,7 +11,7 @@ RUN npm ci --omit=dev --omit=optional --ignore-scripts
 FROM base AS build
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
-COPY tsconfig.json tsconfig.build.json .swcrc ./
+COPY nest-cli.json tsconfig.json tsconfig.build.json .swcrc ./
 COPY scripts scripts
 COPY console console
 COPY libs libs

@@ -54,6 +54,12 @@ function write(path: string, content: string | object): void {
   writeFileSync(join(folder, path), typeof content === 'string' ? content : JSON.stringify(content));
 }
 
+function listApp(name: string): void {
+  write('nest-cli.json', {
+    projects: { [name]: { type: 'application', sourceRoot: `apps/${name}/src`, entryFile: 'main' } },
+  });
+}
+
 const exists = (path: string): boolean => existsSync(join(folder, path));
 
 /** Starts a script. For each new chunk, `onOutput` receives all output so far. */
@@ -86,6 +92,7 @@ beforeEach(() => {
   write('tsconfig.build.json', { extends: './tsconfig.json', include: ['apps', 'libs'] });
   write('libs/kernel/src/index.ts', "export const greeting = 'hello';\n");
   write('apps/standalone/src/main.ts', MAIN);
+  listApp('standalone');
 });
 
 afterEach(() => {
@@ -137,6 +144,13 @@ describe('build with SWC', () => {
       sources: string[];
     };
     expect(map.sources).toEqual(['../../../../libs/kernel/src/index.ts']);
+  });
+
+  it('takes its apps from nest-cli.json', async () => {
+    expect((await script(['build.mjs'])).code).toBe(0);
+    listApp('absent');
+    const stderr = expect.stringContaining('nest-cli.json names apps/absent/src/main.ts, which does not exist');
+    expect(await script(['build.mjs'])).toMatchObject({ code: 1, stderr });
   });
 
   it('fails with the location of a syntax error', async () => {

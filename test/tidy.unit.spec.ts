@@ -82,6 +82,14 @@ describe('libs', () => {
   });
 });
 
+describe('nest-cli.json', () => {
+  it('lists every app, because the build bundles only those', () => {
+    expect(Object.keys(JSON.parse(readText('nest-cli.json')).projects).toSorted()).toEqual(
+      folderNames('apps').toSorted(),
+    );
+  });
+});
+
 describe('package-lock.json', () => {
   it('declares no install script for Scarf, which is telemetry (npm run lock removes it)', () => {
     const { packages } = JSON.parse(readText('package-lock.json'));

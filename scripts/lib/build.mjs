@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { appEntries } from './apps.mjs';
 import { buildConsole, isConsoleBuilt } from './build-console.mjs';
 import { bundle } from './bundle.mjs';
 import { compileSources } from './compilers.mjs';
@@ -14,10 +15,9 @@ import { withProgress } from './progress.mjs';
 const DIST = inRoot('dist');
 const STAMP = join(DIST, '.build-stamp.json');
 const SOURCE_FOLDERS = ['apps', 'libs', 'bench', 'chaos'];
-const SETTINGS = ['tsconfig.json', 'tsconfig.build.json', '.swcrc', 'package.json'].filter((file) =>
+const SETTINGS = ['tsconfig.json', 'tsconfig.build.json', '.swcrc', 'package.json', 'nest-cli.json'].filter((file) =>
   existsSync(inRoot(file)),
 );
-const SERVICE = /^apps\/[^/]+\/src\/main\.ts$/;
 const isSource = (file) => file.endsWith('.ts') && !/\.(spec|contract|d)\.ts$/.test(file);
 
 function* filesBelow(folder) {
@@ -127,7 +127,7 @@ async function compile() {
   rmSync(STAMP, { force: true });
   try {
     await compileSources(files, outputOf, DIST);
-    await bundle(files.filter((file) => SERVICE.test(file)).map(outputOf));
+    await bundle(appEntries().map(outputOf));
   } catch (error) {
     throw new Error(`the build failed:\n${error.message}`, { cause: error });
   } finally {
