@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODE_FLAGS, NODE_TUNABLES } from '#libs/server/launcher';
+import { watchForCrashes } from './support/crashes.js';
 import { ensureBuilt, temporaryFolder } from './support/hypercache.js';
 import { RawConnection } from './support/raw-connection.js';
 import { readText, ROOT } from './support/source-tree.js';
@@ -36,6 +37,7 @@ async function start(...args: string[]) {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   launcher = child;
+  watchForCrashes(child);
   let output = '';
   child.stdout.on('data', (chunk) => (output += chunk));
   // The service shares the launcher's stdout, so 'close' waits for both processes.

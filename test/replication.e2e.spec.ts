@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { withRaw } from './client-cases/target.js';
 import { ensureBuilt, type HyperCacheCluster, startCluster } from './support/hypercache.js';
 import { LONG_DEADLINES, PATIENCE_MS, withSlowFailureDetector } from './support/patience.js';
+import { valuesOf } from './support/read-values.js';
 import type { ServiceProcess } from './support/service-process.js';
 import { eventually as eventuallyWithin } from './support/until.js';
 import { fileNeeds } from './support/prerequisites.js';
@@ -28,13 +29,10 @@ describe('a cluster with three replicas', () => {
   beforeEach(() => cluster.whenReady(), TIMEOUT_MS);
   afterAll(() => cluster?.stop());
 
-  const expectValues = (port: number, valueOf: (i: number) => string): Promise<void> =>
-    eventually('every key has its value', () =>
-      withRaw(port, async (raw) => {
-        for (let i = 0; i < KEYS; i++) raw.send('GET', `key${i}`);
-        for (let i = 0; i < KEYS; i++) expect(await raw.next()).toBe(valueOf(i));
-      }),
-    );
+  async function expectValues(port: number, valueOf: (i: number) => string): Promise<void> {
+    const keys = Array.from({ length: KEYS }, (_, i) => `key${i}`);
+    expect(await valuesOf(port, keys)).toEqual(keys.map((_, i) => valueOf(i)));
+  }
 
   /** Waits until both other nodes have caught up with the partitions that this node leads. */
   const whenInSync = (source: ServiceProcess): Promise<void> =>

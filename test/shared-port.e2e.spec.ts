@@ -6,6 +6,7 @@ import { Cluster } from 'ioredis';
 import { createCluster } from 'redis';
 import { serviceArguments } from '#libs/server/launcher';
 import { ClusterScript, runClusterScript, type ProcessRow } from './support/cluster-script.js';
+import { watchForCrashes } from './support/crashes.js';
 import { RawConnection } from './support/raw-connection.js';
 import { until } from './support/until.js';
 import { fileNeeds } from './support/prerequisites.js';
@@ -41,6 +42,7 @@ describe('two gateways on one port', () => {
     const child = spawn(process.execPath, serviceArguments('gateway', [...common, ...ports, ...flags]), {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     });
+    watchForCrashes(child);
     const gateway = { child, output: '', exitCode: once(child, 'close').then(([code]) => code) };
     for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => (gateway.output += chunk));
     return gateway;

@@ -24,21 +24,36 @@ describe('the tiers', () => {
 });
 
 describe('a failed file', () => {
-  const result = (path, failed) => ({ path, passed: 1, failed, skipped: 0, seconds: 1, message: '' });
+  const result = (path, failed) => ({
+    path,
+    passed: 1,
+    failed,
+    skipped: 0,
+    seconds: 1,
+    message: '',
+    isLate: failed > 0,
+  });
 
-  it('is repeated once if it is an end-to-end file, and is named as flaky if it then passes', async () => {
+  it('is repeated once if it is an end-to-end file that missed a deadline, and is named as flaky if it then passes', async () => {
     const repeated = [];
-    const first = ['flaky.e2e', 'broken.e2e', 'broken.int'].map((name) => result(`${name}.spec.ts`, 1));
+    const first = ['flaky.e2e', 'broken.e2e'].map((name) => result(`${name}.spec.ts`, 1));
     const results = await repeatFailedEndToEnd([...first, result('good.e2e.spec.ts', 0)], async (path) => {
       repeated.push(path);
       return result(path, path.startsWith('flaky') ? 0 : 2);
     });
     expect(repeated).toEqual(['flaky.e2e.spec.ts', 'broken.e2e.spec.ts']);
     expect(summaryLines(results).filter((line) => !line.startsWith('slowest'))).toEqual([
-      'flaky: flaky.e2e.spec.ts failed, and then passed alone',
+      'flaky: flaky.e2e.spec.ts missed a deadline, and then passed alone',
       'failed: broken.e2e.spec.ts (2)',
-      'failed: broken.int.spec.ts (1)',
     ]);
+  });
+
+  it.each([
+    ['is not an end-to-end file', result('a.int.spec.ts', 1)],
+    ['has another failure', { ...result('a.e2e.spec.ts', 1), isLate: false }],
+  ])('ends the run without any repeat if it %s', async (_, failed) => {
+    const first = [failed, result('late.e2e.spec.ts', 1)];
+    expect(await repeatFailedEndToEnd(first, async (path) => result(path, 0))).toEqual(first);
   });
 
   it('is not repeated if too many files have failed', async () => {

@@ -2,6 +2,7 @@
 // property tests assert hundreds of thousands of times. Common assertions are decided here first. Jest gets every assertion that
 // fails or that is not certain here, so it alone reports failures.
 import { CERTAINLY_FAILS, CERTAINLY_HOLDS } from './quick-matchers.mjs';
+import { unmetExpectations } from './test-faults.mjs';
 
 const jestExpect = globalThis.expect;
 
@@ -48,6 +49,7 @@ function ask(expectation, name, expected, matcher) {
     expectation[name](...expected);
   } catch (error) {
     Error.captureStackTrace(error, matcher);
+    unmetExpectations.add(error);
     throw error;
   }
 }

@@ -1,12 +1,15 @@
 // Jest's environment where spec files run in the worker process itself: code runs as fast there as in a service, and modules are
 // loaded once for all (test-runtime.mjs). Globals and environment variables that a spec file changes are as before for the next.
 // Globals that it adds stay, since packages keep registries there.
+import { reportFaults } from './test-faults.mjs';
 
 export default class WorkerEnvironment {
   global = globalThis;
   #globals = Object.getOwnPropertyDescriptors(globalThis);
   #variables = { ...process.env };
   #exit = process.exit;
+
+  handleTestEvent = reportFaults;
 
   async setup() {}
 

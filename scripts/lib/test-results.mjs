@@ -1,7 +1,8 @@
 // @ts-check
-// Reads Jest's results per spec file, repeats failed end-to-end files, and writes the summary.
+// Reads Jest's results per spec file, repeats end-to-end files that missed a deadline, and writes the summary.
 import { relative } from 'node:path';
 import { ROOT } from './paths.mjs';
+import { isDeadline } from './test-faults.mjs';
 import { isEndToEnd } from './test-tiers.mjs';
 
 /**
@@ -12,6 +13,7 @@ import { isEndToEnd } from './test-tiers.mjs';
  * @property {number} skipped
  * @property {number} seconds
  * @property {string} message Jest's description of the failures
+ * @property {boolean} [isLate] whether the file failed, and only on deadlines
  * @property {boolean} [isFlaky] whether the file failed, and then passed alone
  */
 /**
@@ -21,12 +23,14 @@ import { isEndToEnd } from './test-tiers.mjs';
  * @property {string} message
  * @property {number} startTime
  * @property {number} endTime
- * @property {{ status: string }[]} assertionResults
+ * @property {{ status: string, failureMessages: string[] }[]} assertionResults
  */
 
 /** More failed files than this are a real failure, and repeating them all would take too long. */
 export const MAX_REPEATED_FILES = 10;
 const SLOWEST_FILES = 5;
+/** Jest's heading for an error that belongs to no test. test-faults.mjs reports its evidence in this way. */
+const FAILURE_OUTSIDE_TESTS = 'Test suite failed to run';
 
 /**
  * @param {readonly string[]} paths the files that Jest was given; one that it does not report counts as failed
@@ -48,19 +52,31 @@ export function fileResults(paths, reported) {
       skipped: file.assertionResults.length - passed - failed,
       seconds: (file.endTime - file.startTime) / 1000,
       message: file.message,
+      isLate: failedOnlyOnDeadlines(file),
     };
   });
 }
 
 /**
- * Runs each failed end-to-end file once more. Its second result replaces the first.
+ * @param {JestFile} file
+ * @returns {boolean}
+ */
+function failedOnlyOnDeadlines({ assertionResults, message }) {
+  const failures = assertionResults.flatMap((test) => test.failureMessages);
+  return failures.length > 0 && failures.every(isDeadline) && !message.includes(FAILURE_OUTSIDE_TESTS);
+}
+
+/**
+ * Runs each end-to-end file that missed a deadline once more. Its second result replaces the first. After any other failure,
+ * nothing is repeated, because the run has failed.
  * @param {readonly FileResult[]} results
  * @param {(path: string) => Promise<FileResult>} runAlone
  * @returns {Promise<FileResult[]>}
  */
 export async function repeatFailedEndToEnd(results, runAlone) {
-  const failed = results.filter((result) => result.failed > 0 && isEndToEnd(result.path));
-  if (failed.length > MAX_REPEATED_FILES) return [...results];
+  const failed = results.filter((result) => result.failed > 0);
+  const areAllLate = failed.every(({ isLate, path }) => isLate && isEndToEnd(path));
+  if (!areAllLate || failed.length > MAX_REPEATED_FILES) return [...results];
   const final = [];
   for (const result of results) {
     const second = failed.includes(result) ? await runAlone(result.path) : undefined;
@@ -78,7 +94,9 @@ export function summaryLines(results) {
   return [
     ...slowest.map(({ path, seconds }) => `slowest: ${path} (${seconds.toFixed(0)} s)`),
     ...results.filter(({ skipped }) => skipped > 0).map(({ path, skipped }) => `skipped: ${path} (${skipped})`),
-    ...results.filter(({ isFlaky }) => isFlaky).map(({ path }) => `flaky: ${path} failed, and then passed alone`),
+    ...results
+      .filter(({ isFlaky }) => isFlaky)
+      .map(({ path }) => `flaky: ${path} missed a deadline, and then passed alone`),
     ...results.filter(({ failed }) => failed > 0).map(({ path, failed }) => `failed: ${path} (${failed})`),
   ];
 }

@@ -2,9 +2,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { watchForCrashes } from './crashes.js';
 import { ensureBuilt, temporaryFolder } from './hypercache.js';
 import { ROOT } from './source-tree.js';
-import { until } from './until.js';
+import { untilReady } from './until.js';
 
 export interface ProcessRow {
   readonly role: string;
@@ -74,11 +75,12 @@ export class ClusterScript {
     ensureBuilt();
     const child = spawnScript(['--data-dir', this.folder, ...args], {});
     this.child = child;
+    watchForCrashes(child);
     this.ended = new Promise((resolve) => child.once('close', resolve));
     const collect = (chunk: Buffer): void => void (this.output += chunk.toString());
     child.stdout?.on('data', collect);
     child.stderr?.on('data', collect);
-    await until('the script is ready', () => this.isOver || readyLine.test(this.output), START_LIMIT_MS);
+    await untilReady('the script is ready', () => this.isOver || readyLine.test(this.output), START_LIMIT_MS);
     if (this.isOver) throw new Error(`the script ended:\n${this.output}`);
   }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { startNatsServer, type NatsServer } from './nats-server.js';
 import { ServiceProcess, type Role } from './service-process.js';
 import { ROOT } from './source-tree.js';
-import { eventually } from './until.js';
+import { DeadlineError, eventually } from './until.js';
 
 type Environment = Readonly<Record<string, string>>;
 
@@ -121,7 +121,7 @@ export class HyperCacheCluster {
       async () => {
         const answers = await Promise.all(members.map((service) => service.admin('/readyz')));
         const unready = members.filter((_, index) => answers[index].status !== 200);
-        if (unready.length > 0) throw new Error(unready.map(({ id }) => id).join(', '));
+        if (unready.length > 0) throw new DeadlineError(unready.map(({ id }) => id).join(', '));
       },
       45_000,
     );

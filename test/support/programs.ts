@@ -1,6 +1,7 @@
 // Runs programs with a given environment only, so that the developer's settings and credentials cannot reach them.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { watchForCrashes } from './crashes.js';
 
 export interface Program {
   readonly output: () => string;
@@ -18,6 +19,7 @@ export function startProgram(command: readonly string[], cwd: string, env: Recor
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   alive.add(child);
+  watchForCrashes(child);
   let stdout = '';
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));

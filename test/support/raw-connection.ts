@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { decodeReply, encodeCommand, replyLength, RespError, type RespValue } from '#libs/protocol/resp';
+import { DeadlineError } from './until.js';
 
 /** An argument of a command. A string is encoded as Latin-1. */
 export type Word = string | Uint8Array;
@@ -115,7 +116,7 @@ export class RawConnection {
     if (this.hasEnded) throw new Error(`the connection ended: ${what}`);
     const leftMs = Math.max(0, deadline - performance.now());
     await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`no more bytes in time: ${what}`)), leftMs);
+      const timer = setTimeout(() => reject(new DeadlineError(`no more bytes in time: ${what}`)), leftMs);
       this.wake = () => {
         clearTimeout(timer);
         resolve();

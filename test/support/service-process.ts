@@ -4,8 +4,9 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODE_FLAGS } from '#libs/server/launcher';
+import { reportCrash, watchForCrashes } from './crashes.js';
 import { ROOT } from './source-tree.js';
-import { until } from './until.js';
+import { DeadlineError, untilReady } from './until.js';
 
 export type Role = 'standalone' | 'gateway' | 'storage-node' | 'coordinator';
 
@@ -34,6 +35,7 @@ export interface LogLine {
 const READY_LIMIT_MS = 60_000;
 const START_ATTEMPTS = 3;
 const PORT_TAKEN = /port \d+ is in use/;
+const ENDING_SIGNALS = ['SIGINT', 'SIGKILL', 'SIGTERM'];
 const MAX_OUTPUT_CHARS = 4_000_000;
 /** These variables of the test's own environment must not reach a service. */
 const FOREIGN_VARIABLES = /^(?:HC_|NATS_|OTEL_|NODE_OPTIONS$|NODE_V8_COVERAGE$)/;
@@ -118,6 +120,7 @@ export class ServiceProcess {
     });
     this.child = child;
     alive.add(child);
+    watchForCrashes(child);
     child.stdout.setEncoding('utf8').on('data', (text: string) => (this.stdout = bounded(this.stdout + text)));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (this.stderr = bounded(this.stderr + text)));
     this.exited = new Promise((resolve) => {
@@ -149,9 +152,9 @@ export class ServiceProcess {
 
   async whenReady(limitMs = READY_LIMIT_MS): Promise<void> {
     try {
-      await until('the ready file', () => !this.running || existsSync(this.readyFile), limitMs);
+      await untilReady('the ready file', () => !this.running || existsSync(this.readyFile), limitMs);
     } catch (error) {
-      throw new Error(`${this.id} was not ready: ${this.lastLines()}`, { cause: error });
+      throw new DeadlineError(`${this.id} was not ready: ${this.lastLines()}`, { cause: error });
     }
     if (!existsSync(this.readyFile)) throw new Error(`${this.id} ended before it was ready: ${this.lastLines()}`);
     this.readyPorts = JSON.parse(readFileSync(this.readyFile, 'utf8')) as Ports;
@@ -170,7 +173,7 @@ export class ServiceProcess {
   }
 
   signal(signal: NodeJS.Signals): void {
-    this.mayEnd = true;
+    this.mayEnd ||= this.running && ENDING_SIGNALS.includes(signal);
     this.child?.kill(signal);
   }
 
@@ -194,10 +197,9 @@ export class ServiceProcess {
     return { status: response.status, body: await response.text() };
   }
 
-  /** A test sees the death of a service only as a lost connection, so this prints the service's last output. */
   private reportUnlessAsked({ code, signal }: Exit): void {
     if (this.mayEnd || !existsSync(this.readyFile)) return;
-    process.stderr.write(`${this.id} ended by itself (${signal ?? code}): ${this.lastLines()}\n`);
+    reportCrash(`${this.id} ended by itself (${signal ?? code}): ${this.lastLines()}`);
   }
 
   private defaults(): Record<string, string> {

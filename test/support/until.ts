@@ -1,29 +1,60 @@
 // Helpers that wait for a condition instead of a fixed time.
+import { unmetExpectations } from '../../scripts/lib/test-faults.mjs';
 
 const POLL_MS = 10;
+const LIMIT_MS = 15_000;
 
-/** Polls until the condition is true or the time limit is reached. `what` names the condition in the failure. */
-export async function until(
-  what: string,
-  condition: () => boolean | Promise<boolean>,
-  limitMs = 15_000,
-): Promise<void> {
-  const deadline = performance.now() + limitMs;
-  while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`not within ${limitMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+type Condition = () => boolean | Promise<boolean>;
+
+/** A wait has ended that a slow machine alone can explain. Only this, or Jest's timeout, lets an end-to-end file run again. */
+export class DeadlineError extends Error {
+  static {
+    this.prototype.name = 'DeadlineError';
   }
 }
 
-/** Like {@link until}, for a check that throws instead of returning false. The last error is reported as the reason. */
-export async function eventually<T>(what: string, attempt: () => Promise<T>, limitMs = 15_000): Promise<T> {
+async function holdsWithin(condition: Condition, limitMs: number): Promise<boolean> {
   const deadline = performance.now() + limitMs;
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (performance.now() > deadline) throw new Error(`not within ${limitMs} ms: ${what}`, { cause: error });
-    }
+  while (!(await condition())) {
+    if (performance.now() > deadline) return false;
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
+  return true;
+}
+
+/** Polls until the condition is true. `what` names it. A result that never appears may be lost, so the failure is final. */
+export async function until(what: string, condition: Condition, limitMs = LIMIT_MS): Promise<void> {
+  const failure = new Error(`not within ${limitMs} ms: ${what}`);
+  unmetExpectations.add(failure);
+  if (!(await holdsWithin(condition, limitMs))) throw failure;
+  unmetExpectations.delete(failure);
+}
+
+/** Like {@link until}, for the start of a process or a cluster. Never use it to wait for data. */
+export async function untilReady(what: string, condition: Condition, limitMs = LIMIT_MS): Promise<void> {
+  if (!(await holdsWithin(condition, limitMs))) throw new DeadlineError(`not within ${limitMs} ms: ${what}`);
+}
+
+/** Like {@link until}, for a check that throws instead of returning false. The last error is reported as the reason. */
+export async function eventually<T>(what: string, attempt: () => Promise<T>, limitMs = LIMIT_MS): Promise<T> {
+  let result: T;
+  /** The last error, except that a deadline does not replace a wrong result. */
+  let cause: unknown;
+  const succeeds = async (): Promise<boolean> => {
+    try {
+      result = await attempt();
+      unmetExpectations.delete(cause);
+      return true;
+    } catch (error) {
+      if (error instanceof DeadlineError) {
+        cause ??= error;
+      } else {
+        unmetExpectations.delete(cause);
+        unmetExpectations.add((cause = error));
+      }
+      return false;
+    }
+  };
+  if (await holdsWithin(succeeds, limitMs)) return result!;
+  throw new (cause instanceof DeadlineError ? DeadlineError : Error)(`not within ${limitMs} ms: ${what}`, { cause });
 }
