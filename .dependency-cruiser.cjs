@@ -95,6 +95,7 @@ const BUNDLED_PACKAGES = `^node_modules/${anyOf([
   'cli-progress',
   'commander',
   'cors',
+  'glob',
   'hash-wasm',
   'helmet',
   'pino',

@@ -1,5 +1,4 @@
-// The npm package: packed from a copy of the checkout, installed in an empty project and run through its bin.
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+// The npm package: packed from a copy of the checkout, installed in an empty project and run, all on the oldest supported Node.
 import { once } from 'node:events';
 import {
   cpSync,
@@ -7,95 +6,68 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
-  rmSync,
   symlinkSync,
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import semver from 'semver';
 import { withRaw } from './client-cases/target.js';
-import { temporaryFolder } from './support/hypercache.js';
-import { ROOT } from './support/source-tree.js';
-import { eventually, until } from './support/until.js';
-import { fileNeeds } from './support/prerequisites.js';
+import { readCli } from './release/surface.js';
+import {
+  FREE_CLUSTER_PORTS,
+  FREE_PORTS,
+  INSTALL_LIMIT_MS,
+  InstalledPackage,
+  OLDEST_NODE,
+  RUN_LIMIT_MS,
+} from './support/installed-package.js';
+import { startNatsServer } from './support/nats-server.js';
+import { LONG_DEADLINES, withSlowFailureDetector } from './support/patience.js';
+import { describeWith, fileNeeds } from './support/prerequisites.js';
+import { keyPath, rest } from './support/rest-client.js';
+import { readText, ROOT } from './support/source-tree.js';
+import { eventually, until, untilReady } from './support/until.js';
 
-fileNeeds('nats-server');
+fileNeeds('nats-server', 'redis-cli');
 
-const INSTALL_LIMIT_MS = 5 * 60_000;
-const RUN_LIMIT_MS = 90_000;
-const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--admin-port', '0'];
-const INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund'];
-const OLDEST_NODE = '20.19.0';
+const OLDEST_VERSION = semver.minVersion(JSON.parse(readText('package.json')).engines.node).version;
 const NOT_COPIED = ['.git', '.cache', 'coverage', 'data', 'dist', 'node_modules'];
-const ENVIRONMENT = {
-  ...Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => !/^(HC_|NATS_URL$|NODE_V8_COVERAGE$)/.test(name)),
-  ),
-  PATH: dirname(process.execPath) + delimiter + process.env.PATH,
-};
 
-let folder: string;
+let installed: InstalledPackage;
 let project: string;
 let packedFiles: string[];
-let installed;
-const launchers: ChildProcess[] = [];
 
-async function npm(cwd: string, ...args: string[]): Promise<string> {
-  return (await promisify(execFile)('npm', args, { cwd, env: ENVIRONMENT })).stdout;
-}
+const hypercache = (...args: string[]) => installed.run(['hypercache', ...args]);
+const readJson = (path: string) => JSON.parse(readFileSync(join(project, path), 'utf8'));
 
 /** The copy has no dist, so packing must build it, and the checkout's own dist is left alone. */
 async function packCopy(): Promise<{ filename: string; files: { path: string }[] }> {
-  const copy = join(folder, 'checkout');
+  const copy = join(installed.folder, 'checkout');
   for (const name of readdirSync(ROOT).filter((entry) => !NOT_COPIED.includes(entry))) {
     cpSync(join(ROOT, name), join(copy, name), { recursive: true, filter: (path) => !path.endsWith('/node_modules') });
   }
   symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
-  return JSON.parse(await npm(copy, 'pack', '--json', '--pack-destination', folder))[0];
-}
-
-/** Runs the installed command until it prints the port to connect to. */
-async function launch(args: string[], command = join(project, 'node_modules/.bin/hypercache')) {
-  const child = spawn(command, args, { cwd: project, env: ENVIRONMENT });
-  launchers.push(child);
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
-  const closed = once(child, 'close');
-  const readyLine = /^Try: redis-cli -p (\d+) /m;
-  await until('the command is ready', () => readyLine.test(output) || child.exitCode !== null, RUN_LIMIT_MS);
-  expect(output).toMatch(readyLine);
-  const stop = () => {
-    child.kill('SIGTERM');
-    return closed;
-  };
-  return { respPort: Number(readyLine.exec(output)![1]), output: () => output, stop };
-}
-
-async function expectSetAndGet(respPort: number): Promise<void> {
-  await withRaw(respPort, async (raw) => {
-    await eventually('SET succeeds', async () => expect(await raw.run('SET', 'greeting', 'hello')).toBe('OK'));
-    expect(await raw.run('GET', 'greeting')).toBe('hello');
-  });
+  return JSON.parse(await installed.run(['npm', 'pack', '--json', '--pack-destination', installed.folder], copy))[0];
 }
 
 beforeAll(async () => {
-  folder = temporaryFolder();
+  installed = new InstalledPackage();
+  project = installed.project;
   const { filename, files } = await packCopy();
   packedFiles = files.map(({ path }) => path);
-  project = join(folder, 'project');
-  mkdirSync(project);
-  writeFileSync(join(project, 'package.json'), '{ "private": true }');
-  await npm(project, ...INSTALL, join(folder, filename));
-  installed = JSON.parse(readFileSync(join(project, 'package-lock.json'), 'utf8')).packages;
+  await installed.install(join(installed.folder, filename));
 }, INSTALL_LIMIT_MS);
 
-afterAll(async () => {
-  const running = launchers.filter((child) => child.exitCode === null && child.signalCode === null);
-  await Promise.all(running.map((child) => child.kill('SIGTERM') && once(child, 'close')));
-  rmSync(folder, { recursive: true, force: true });
-}, RUN_LIMIT_MS);
+afterAll(() => installed?.remove(), RUN_LIMIT_MS);
+
+describeWith([OLDEST_NODE], 'the Node of these tests', () => {
+  it('is of the oldest minor version that package.json accepts', async () => {
+    expect(semver.satisfies(await installed.run(['node', '--version']), `~${OLDEST_VERSION}`)).toBe(true);
+  });
+});
 
 describe('the package', () => {
   it('holds the bundled programs, and no specs, benchmarks, chaos runner or simulator', () => {
@@ -131,11 +103,12 @@ describe('the package', () => {
     expect(bundled.filter((path) => /dist\/(bench|chaos|libs\/testing)\/|\.spec\./.test(path))).toEqual([]);
   });
 
-  it(`installs only packages that accept Node ${OLDEST_NODE}, and runs no install script but that of LevelDB`, () => {
-    const paths = Object.keys(installed);
+  it(`installs only packages that accept Node ${OLDEST_VERSION}, and runs no install script but that of LevelDB`, () => {
+    const { packages } = readJson('package-lock.json');
+    const paths = Object.keys(packages);
     expect(paths).toContain('node_modules/hypercache');
-    expect(paths.filter((path) => !semver.satisfies(OLDEST_NODE, installed[path].engines?.node ?? '*'))).toEqual([]);
-    expect(paths.filter((path) => installed[path].hasInstallScript)).toEqual(['node_modules/classic-level']);
+    expect(paths.filter((path) => !semver.satisfies(OLDEST_VERSION, packages[path].engines?.node ?? '*'))).toEqual([]);
+    expect(paths.filter((path) => packages[path].hasInstallScript)).toEqual(['node_modules/classic-level']);
   });
 
   it(
@@ -156,10 +129,7 @@ describe('the package', () => {
         const { createCache } = await import('hypercache/cache');
         console.log(await createCache('memory').getOrSet('greeting', () => 'hello'));
       })();`;
-      const { stdout } = await promisify(execFile)(process.execPath, ['-e', script], {
-        cwd: project,
-        env: ENVIRONMENT,
-      }).finally(() => unlinkSync(nest));
+      const stdout = await installed.run(['node', '-e', script]).finally(() => unlinkSync(nest));
       expect(stdout).toBe('hello\n');
     },
     RUN_LIMIT_MS,
@@ -170,8 +140,8 @@ describe('the package', () => {
     async () => {
       mkdirSync(join(project, 'configs'));
       writeFileSync(join(project, 'configs/hypercache.yaml'), 'stores:\n  - {name: from-file}\n');
-      const server = await launch(['start', ...FREE_PORTS]);
-      await expectSetAndGet(server.respPort);
+      const server = await installed.launch(['hypercache', 'start', ...FREE_PORTS]);
+      await installed.expectSetAndGet(server.respPort);
       await withRaw(server.respPort, async (raw) => {
         expect(await raw.run('SELECT', 'from-file')).toBe('OK');
         // Tiered stores, scripts and the REST documentation load files that are outside the bundles.
@@ -195,7 +165,16 @@ describe('the package', () => {
   it(
     'stops gracefully when npx gets SIGTERM',
     async () => {
-      const server = await launch(['--no', 'hypercache', 'start', ...FREE_PORTS, '--log-level', 'INFO'], 'npx');
+      const server = await installed.launch([
+        'npx',
+        '--no',
+        'hypercache',
+        'start',
+        ...FREE_PORTS,
+        '--log-level',
+        'INFO',
+      ]);
+      await installed.expectSetAndGet(server.respPort);
       await server.stop();
       expect(server.output()).toContain('"message":"stopped"');
     },
@@ -203,18 +182,168 @@ describe('the package', () => {
   );
 
   it(
-    'runs a cluster',
+    'checks and starts with a redis.conf that includes a pattern',
     async () => {
-      const ports = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
-      const cluster = await launch(['cluster', '--storage', '1', '--data-dir', 'cluster', ...ports]);
-      await expectSetAndGet(cluster.respPort);
-      expect(await cluster.stop()).toEqual([0, null]);
-      const { state, processes } = JSON.parse(readFileSync(join(project, 'cluster/cluster.json'), 'utf8'));
-      expect(state).toBe('stopped');
-      expect(processes).toMatchObject(
-        ['nats', 'coordinator-1', 'storage-1', 'gateway-1'].map((id) => ({ id, pid: null })),
-      );
+      mkdirSync(join(project, 'conf.d'));
+      writeFileSync(join(project, 'conf.d/clients.conf'), 'maxclients 77\n');
+      writeFileSync(join(project, 'redis.conf'), 'include conf.d/*.conf\n');
+      await hypercache('config', 'check', 'redis.conf');
+      const server = await installed.launch(['hypercache', 'start', 'redis.conf', ...FREE_PORTS]);
+      expect(await installed.redisCli(server.respPort, 'CONFIG', 'GET', 'maxclients')).toBe('maxclients\n77');
+      expect(await server.stop()).toEqual([0, null]);
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it(
+    'runs the three services with their worker threads',
+    async () => {
+      const nats = await startNatsServer();
+      let spans = '';
+      const collector = createServer(async (request, response) => {
+        const body = await text(request);
+        spans += body;
+        response.end();
+      });
+      await once(collector.listen(0, '127.0.0.1'), 'listening');
+      const launch = (role: string) => {
+        const variables = {
+          ...LONG_DEADLINES,
+          NATS_URL: nats.url,
+          HC_NODE_ID: `${role}-1`,
+          HC_CLUSTER_COORDINATORS: 'coordinator-1',
+          HC_EXPECTED_STORAGE_NODES: '1',
+          HC_CLUSTER_DRAIN_TIMEOUT_MS: '0',
+          HC_READY_FILE: `${role}.json`,
+          OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `http://127.0.0.1:${collector.address().port}`,
+        };
+        return installed.launch(['hypercache', role, ...FREE_PORTS, '--data-dir', role], {
+          variables,
+          readyLine: /"listening"/,
+        });
+      };
+      try {
+        const services = await Promise.all(['gateway', 'storage-node', 'coordinator'].map(launch));
+        await untilReady('the gateway is ready', () => existsSync(join(project, 'gateway.json')), RUN_LIMIT_MS);
+        const { respPort, httpPort } = readJson('gateway.json');
+        await installed.expectSetAndGet(respPort);
+
+        const traceId = 'c'.repeat(32);
+        await rest(httpPort, 'PUT', keyPath('traced'), {
+          body: 'v',
+          headers: { traceparent: `00-${traceId}-${'b'.repeat(16)}-01` },
+        });
+        await until('the export thread has sent the trace', () => spans.includes(traceId));
+
+        // Only the reporter's thread can receive the request while the script runs.
+        const endless = installed.redisCli(respPort, 'EVAL', 'while true do end', '1', 'key');
+        await eventually('the script is killed', async () =>
+          expect(await installed.redisCli(respPort, 'SCRIPT', 'KILL')).toBe('OK'),
+        );
+        expect(await endless).toMatch(/killed/i);
+
+        for (const service of services) {
+          expect(service.output()).not.toMatch(/"level":"ERROR"|unrecognized flag|illegal value/);
+          expect(await service.stop()).toEqual([0, null]);
+        }
+      } finally {
+        collector.close().closeAllConnections();
+        await nats.stop();
+      }
     },
     RUN_LIMIT_MS,
   );
 });
+
+describe('the installed cluster', () => {
+  let cluster;
+  const state = () => readJson('cluster/cluster.json');
+  const redis = (...words: string[]) => installed.redisCli(cluster.respPort, ...words);
+  const admin = (line: string) => hypercache(...line.split(' '), '--gateways', `127.0.0.1:${cluster.respPort}`);
+
+  beforeAll(async () => {
+    const variables = { HC_REQUEST_TIMEOUT_MS: LONG_DEADLINES.HC_REQUEST_TIMEOUT_MS };
+    cluster = await installed.launch(['hypercache', 'cluster', '--data-dir', 'cluster', ...FREE_CLUSTER_PORTS], {
+      variables,
+    });
+  }, RUN_LIMIT_MS);
+
+  it('serves redis-cli', () => installed.expectSetAndGet(cluster.respPort));
+
+  it(
+    'is described by the admin commands',
+    async () => {
+      expect(await admin('sanity --clients 2 --increments 10 --max-lag-ms 10000')).toMatch(/pass/i);
+      expect(await admin('status')).toMatch(/storage/i);
+      await eventually('doctor finds nothing', () => admin('doctor'));
+      for (const line of ['top --count 1 --interval 0.2', 'nodes', 'events'])
+        expect(await admin(line)).toContain('storage-');
+      expect(await admin('stores')).toContain('default');
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it.each([
+    ['export dump.rdb', 'import dump.rdb'],
+    ['backup all.backup', 'restore all.backup'],
+  ])(
+    'keeps its data through %s and %s',
+    async (save, load) => {
+      await withSlowFailureDetector(cluster.respPort, () => admin(save));
+      expect(await redis('FLUSHALL')).toBe('OK');
+      await admin(`${load} --verify`);
+      expect(await redis('GET', 'greeting')).toBe('hello');
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it(
+    'works with the developer tools',
+    async () => {
+      const url = ['--url', `http://127.0.0.1:${state().processes.find(({ role }) => role === 'gateway').ports.http}`];
+      expect(await redis('CONFIG', 'SET', 'debug.performance_profiling', 'yes')).toBe('OK');
+      expect(await hypercache('frames', '>', '--count', '5', '--nats-servers', state().natsUrl)).toContain('subject=');
+      await hypercache('profile', 'cpu', '--seconds', '1', '--output', 'profile.json', ...url);
+      expect(readJson('profile.json').nodes[0].callFrame.functionName).toBe('(root)');
+      expect(JSON.parse(await hypercache('inspect', 'node', 'storage-1', ...url))).toHaveProperty('storage_node');
+      expect(await hypercache('inspect', 'log', 'cluster/storage-1')).toContain('key=greeting');
+      expect(await redis('SAVE')).toBe('OK');
+      expect(await hypercache('inspect', 'checkpoint', 'cluster/storage-1')).toContain('key=greeting');
+      expect(await hypercache('inspect', 'folder', 'cluster/storage-1')).toContain('status=ok');
+      expect(await hypercache('inspect', 'raft', 'cluster/coordinator-1')).toContain('storage-1');
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it(
+    'keeps its data through a failover and a drain',
+    async () => {
+      for (const line of ['failover --partition 0', 'drain storage-1 --no-wait', 'drain storage-1 --undo'])
+        await admin(line);
+      expect(await redis('GET', 'greeting')).toBe('hello');
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it(
+    'stops all its processes',
+    async () => {
+      expect(await cluster.stop()).toEqual([0, null]);
+      const ids = ['nats', 'coordinator-1', 'storage-1', 'storage-2', 'storage-3', 'gateway-1'];
+      expect(state()).toMatchObject({ state: 'stopped', processes: ids.map((id) => ({ id, pid: null })) });
+    },
+    RUN_LIMIT_MS,
+  );
+});
+
+it(
+  'has run every subcommand above',
+  async () => {
+    const commands = Object.keys(await readCli(join(project, 'node_modules/hypercache')));
+    const wasRun = (command: string) =>
+      installed.commandLines.some((line) => `hypercache ${line}`.startsWith(`${command} `));
+    expect(commands).toContain('hypercache config check');
+    expect(commands.filter((command) => !wasRun(command))).toEqual([]);
+  },
+  RUN_LIMIT_MS,
+);

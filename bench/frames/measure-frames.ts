@@ -21,6 +21,7 @@ import {
   VALUE_BYTES,
 } from '../engine/workload.js';
 import { median } from '../lib/statistics.js';
+import { threadCpuUs } from '../lib/thread-time.js';
 import { FRAME_PHASES, type FramePhase, type FrameRates, LOOK_AHEADS } from './measurement.js';
 import { OneNode } from './one-node.js';
 
@@ -45,10 +46,9 @@ class FrameSource {
     for (let from = 0; from < length; from += this.operationsPerFrame) {
       const to = Math.min(from + this.operationsPerFrame, length);
       const frame = this.frame(stream, from, to, command);
-      const before = process.threadCpuUsage();
+      const beforeUs = threadCpuUs();
       const answered = this.node.execute(frame);
-      const { user, system } = process.threadCpuUsage(before);
-      busyUs += user + system;
+      busyUs += threadCpuUs() - beforeUs;
       if (answered !== to - from) throw new Error(`${to - from} operations, ${answered} replies`);
     }
     return (1e6 * length) / busyUs;

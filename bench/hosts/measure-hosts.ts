@@ -14,6 +14,7 @@ import { encodeCommand } from '#libs/protocol/resp';
 import { loadConfig } from '#libs/server/config';
 import { CoordinatorModule, GatewayModule, inProcessBuses, startService, StorageModule } from '#libs/server/service';
 import { median } from '../lib/statistics.js';
+import { threadCpuUs } from '../lib/thread-time.js';
 import { type Workload, WORKLOADS } from '../lib/workloads.js';
 import { LocalClients } from './local-clients.js';
 import type { HostsPlan, WorkloadCost } from './measurement.js';
@@ -42,19 +43,14 @@ function turnsOf(pipelines: readonly Pipeline[]): Pipeline[][] {
   );
 }
 
-function threadUs(): number {
-  const { user, system } = process.threadCpuUsage();
-  return user + system;
-}
-
 /** Returns the nanoseconds per command of each round. */
 async function runRounds(turns: readonly Pipeline[][], rounds: number): Promise<number[]> {
   const costs: number[] = [];
   for (let next = 0; costs.length < rounds;) {
-    const beganUs = threadUs();
+    const beganUs = threadCpuUs();
     let commands = 0;
-    while (threadUs() - beganUs < ROUND_US) commands += await clients.send(turns[next++ % turns.length]);
-    costs.push((1_000 * (threadUs() - beganUs)) / commands);
+    while (threadCpuUs() - beganUs < ROUND_US) commands += await clients.send(turns[next++ % turns.length]);
+    costs.push((1_000 * (threadCpuUs() - beganUs)) / commands);
   }
   return costs;
 }

@@ -1,4 +1,5 @@
 /** The tables of the throughput part. */
+import { groupBy } from '../lib/group-by.js';
 import { median } from '../lib/statistics.js';
 import { formatCount, formatFixed, formatPercent, left, right } from '../lib/table.js';
 import type { Load } from './options.js';
@@ -36,7 +37,7 @@ function generatorRows(rows: readonly ThroughputRow[], versions: Versions): stri
     const text = `${formatFixed(p50Ms, 3)} / ${formatFixed(p99Ms, 3)}${cpu}`;
     return [{ title: `${labelOf(subject, versions)}: ${command}`, text }];
   });
-  return [...Map.groupBy(cells, ({ title }) => title)].map(([title, own]) => [title, ...own.map(({ text }) => text)]);
+  return groupBy(cells, ({ title }) => title).map(([title, own]) => [title, ...own.map(({ text }) => text)]);
 }
 
 function spreadText(rows: readonly ThroughputRow[]): string {

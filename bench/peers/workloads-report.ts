@@ -1,4 +1,5 @@
 /** The ratios and the tables of the workloads part. */
+import { groupBy } from '../lib/group-by.js';
 import { geometricMean } from '../lib/statistics.js';
 import { left, right } from '../lib/table.js';
 import type { TimedLoad } from '../lib/valkey-benchmark.js';
@@ -27,7 +28,7 @@ const rateOf = (rows: readonly WorkloadRow[], subject: SubjectName, workload: st
 
 export function scoresOf(rows: readonly WorkloadRow[]): Score[] {
   const own = rows.filter(({ subject }) => subject !== PEER);
-  return [...Map.groupBy(own, ({ subject }) => subject)].map(([subject, ofSubject]) => {
+  return groupBy(own, ({ subject }) => subject).map(([subject, ofSubject]) => {
     const ratios = ofSubject.map(({ workload, opsPerSecond }) => ({
       workload,
       ratio: opsPerSecond / rateOf(rows, PEER, workload),

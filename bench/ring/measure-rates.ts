@@ -6,6 +6,7 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import { HashRing, nodePositions } from '#libs/control/ring';
 import { median, percentile } from '../lib/statistics.js';
+import { threadCpuUs } from '../lib/thread-time.js';
 import { KEY_BYTES, keysOf, nodesOf, placed, routingOf } from './clusters.js';
 
 const NODES = 5;
@@ -136,10 +137,9 @@ function ringOf(count: number): HashRing {
 }
 
 function cpuMillisecondsOf(run: () => void): number {
-  const before = process.threadCpuUsage();
+  const beforeUs = threadCpuUs();
   run();
-  const { user, system } = process.threadCpuUsage(before);
-  return (user + system) / 1000;
+  return (threadCpuUs() - beforeUs) / 1000;
 }
 
 function millisecondsOf(run: () => void): number {

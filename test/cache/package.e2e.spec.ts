@@ -5,6 +5,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writ
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Standalone, startStandalone, temporaryFolder } from '../support/hypercache.js';
+import { OLDEST_NODE } from '../support/installed-package.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { type BackendServer, command, startRedis } from './backend-servers.js';
@@ -22,8 +23,8 @@ const INTEGRATIONS = {
   opentelemetry: 'traceCache',
   prometheus: 'registerMetrics',
 };
-/** The Node that runs npm, which may be older than the one that the test scripts install for themselves. */
-const NODE = process.env.npm_node_execpath ?? process.execPath;
+/** The Node that runs npm may also be older than the one that the test scripts install for themselves. */
+const NODE = OLDEST_NODE.isPresent ? OLDEST_NODE.path : (process.env.npm_node_execpath ?? process.execPath);
 const TSC = join(ROOT, 'node_modules/typescript/bin/tsc');
 
 let folder: string;

@@ -24,6 +24,7 @@ const VARIABLE_OF_PROGRAM: Record<string, string | undefined> = {
   'kube-controller-manager': 'KUBE_CONTROLLER_MANAGER',
   kvrocks: 'KVROCKS',
   'nats-server': 'NATS_SERVER',
+  'node-20': 'OLDEST_NODE',
   'redis-server-8': 'REDIS_8_SERVER',
   'valkey-server': 'VALKEY_SERVER',
 };

@@ -27,7 +27,9 @@ const LINE_FEED = 0x0a;
 
 /** `ready` resolves when the server has replied once, so that a run does not measure how it accepts connections. */
 function open({ port, protocol }: Endpoint, index: number, listener: ConnectionListener): Opening {
-  const { promise: ready, resolve, reject } = Promise.withResolvers<void>();
+  let resolve: () => void;
+  let reject: (error: Error) => void;
+  const ready = new Promise<void>((...settle) => ([resolve, reject] = settle));
   let isReady = false;
   const fail = (error: Error): void => (isReady ? listener.onFailure(error) : reject(error));
   const callback = (length: number): boolean => {

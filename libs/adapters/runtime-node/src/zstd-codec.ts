@@ -1,6 +1,21 @@
-import * as zlib from 'node:zlib';
+import * as nodeZlib from 'node:zlib';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { FrameCodec } from '#libs/foundation/ports';
+
+/** What Node 22.15 adds to the module. */
+interface Zstd {
+  readonly constants: { readonly ZSTD_c_compressionLevel: number; readonly ZSTD_d_windowLogMax: number };
+  zstdCompressSync(bytes: Uint8Array, options: ZstdOptions): Uint8Array;
+  zstdDecompressSync(bytes: Uint8Array, options: ZstdOptions): Uint8Array;
+}
+
+interface ZstdOptions {
+  readonly chunkSize: number;
+  readonly maxOutputLength?: number;
+  readonly params: Readonly<Record<number, number>>;
+}
+
+const zlib = nodeZlib as typeof nodeZlib & Zstd;
 
 /** The fastest of zstd's ordinary levels. Deflate takes two to five times as long and produces larger frames. */
 const COMPRESSION = { [zlib.constants.ZSTD_c_compressionLevel]: 1 };

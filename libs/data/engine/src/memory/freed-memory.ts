@@ -22,7 +22,7 @@ const MAX_EXCESS_SHARE = 1 / 16;
 const MAX_EXCESS_BYTES = 64 * 1024 * 1024;
 
 interface FreedBuffer {
-  readonly memory: WeakRef<ArrayBuffer>;
+  readonly memory: WeakRef<ArrayBuffer & { transfer?(length: number): ArrayBuffer }>;
   readonly residentBytes: number;
 }
 

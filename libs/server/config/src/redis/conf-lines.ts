@@ -1,6 +1,6 @@
 /** Splits a redis.conf into directives, and adds those of the files that `include` and `aclfile` name. */
-import { globSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
+import { globSync } from 'glob';
 import { readFileText } from '../sources/file-text.js';
 import { reasonOf } from '../sources/system-error.js';
 import { splitWords } from './words.js';
