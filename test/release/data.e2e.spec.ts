@@ -26,7 +26,9 @@ fileNeeds('nats-server');
 const LIMIT_MS = 180_000;
 const NEW_KEY = 'written-after-upgrade';
 
-const archives = ['standalone.tar.gz', 'cluster.tar.gz', 'cluster-level-1.tar.gz'].flatMap(fixturesNamed);
+const archives = ['standalone.tar.gz', 'cluster.tar.gz', 'cluster-level-1.tar.gz', 'cluster-raised.tar.gz'].flatMap(
+  fixturesNamed,
+);
 
 /** The expected replies after a new key is written to each database. Change feeds are left out, because they grow. */
 function withNewKey(expected: Expected): Expected {
@@ -86,6 +88,11 @@ describe('released data', () => {
         await deployment.kill();
         await deployment.start();
         await expectContents(gateway, withNewKey(expected));
+        if (expected.topology.isRaised) {
+          await storageNodes[0].kill();
+          const checks = withNewKey(expected).checks.filter(({ database }) => /^\d+$/.test(database));
+          await expectContents(gateway, { ...expected, stores: {}, permissions: [], checks });
+        }
       } finally {
         await deployment.stop();
       }

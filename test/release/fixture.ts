@@ -23,6 +23,8 @@ const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
 export interface Topology {
   readonly clustered: boolean;
   readonly environment: Record<string, string>;
+  /** The store `default` began with one replica, and was raised to two before the checkpoint and to three after it. */
+  readonly isRaised?: boolean;
 }
 
 /** Text is Latin-1, one character per byte. */
@@ -147,13 +149,14 @@ export async function deploy(release: string, folder: string, topology: Topology
   };
 }
 
+export function filesContain(node: ServiceProcess, kind: string, marker: string): boolean {
+  const folder = join(node.dataFolder, 'events', kind);
+  return readdirSync(folder).some((file) => readFileSync(join(folder, file)).includes(marker));
+}
+
 /** Fails unless the node has a checkpoint, and later changes that only its log holds. */
 export function expectCheckpointAndLog(node: ServiceProcess): void {
-  const contains = (kind: string, marker: string): boolean => {
-    const folder = join(node.dataFolder, 'events', kind);
-    return readdirSync(folder).some((file) => readFileSync(join(folder, file)).includes(marker));
-  };
-  expect(contains('checkpoint', BEFORE)).toBe(true);
-  expect(contains('checkpoint', AFTER)).toBe(false);
-  expect(contains('log', AFTER)).toBe(true);
+  expect(filesContain(node, 'checkpoint', BEFORE)).toBe(true);
+  expect(filesContain(node, 'checkpoint', AFTER)).toBe(false);
+  expect(filesContain(node, 'log', AFTER)).toBe(true);
 }

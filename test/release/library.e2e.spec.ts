@@ -18,7 +18,7 @@ describeWith(['redis-server', 'memcached'], 'released cache entries', () => {
       const server = await startBackend(backend, ROOT);
       try {
         await server.load(JSON.parse(readFileSync(join(FIXTURES, file), 'utf8'))[backend]);
-        await expectEntries(ROOT, server);
+        await expectEntries(ROOT, server, !file.startsWith('0.2.0/'));
       } finally {
         await server.stop();
       }

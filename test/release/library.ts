@@ -24,6 +24,7 @@ const ADDRESS = '<address>';
 const BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 const RICH_VALUE = new Map([['start', new Date(0)]]);
 const RICH_CODEC = { encode: serialize, decode: deserialize };
+const LOSSLESS_VALUE = { map: RICH_VALUE, set: new Set([1n]), missing: undefined, infinite: Infinity };
 const VALUES: [string, unknown][] = [
   ['text', 'line one\nline two'],
   ['null', null],
@@ -101,6 +102,7 @@ interface Caches {
   readonly json: Cache;
   readonly bytes: Cache;
   readonly rich: Cache;
+  readonly lossless: Cache;
   readonly keyv: Keyv;
 }
 
@@ -110,16 +112,17 @@ async function withCaches(checkout: string, url: string, body: (caches: Caches) 
   const [{ createCache }, { createKeyvStore }] = [await load('index.js'), await load('integrations/keyv.js')];
   const errors: unknown[] = [];
   const onError = (error: unknown): void => void (error === LOADER_FAILURE || errors.push(error));
-  const [json, bytes, rich] = [
+  const [json, bytes, rich, lossless] = [
     {},
     { namespace: 'bytes', codec: 'bytes' },
     { namespace: 'rich', codec: RICH_CODEC },
+    { namespace: 'lossless', codec: 'lossless' },
   ].map((options) => createCache(url, { ...options, timeout: 10_000, onError }));
   try {
-    await body({ json, bytes, rich, keyv: new Keyv({ store: createKeyvStore(json) }) });
+    await body({ json, bytes, rich, lossless, keyv: new Keyv({ store: createKeyvStore(json) }) });
     expect(errors).toEqual([]);
   } finally {
-    await Promise.all([json, bytes, rich].map((cache) => cache.close()));
+    await Promise.all([json, bytes, rich, lossless].map((cache) => cache.close()));
   }
 }
 
@@ -129,7 +132,7 @@ const failingLoader = (): Promise<never> => Promise.reject(LOADER_FAILURE);
 /** Returns the contents of the server, taken while a load with a lease is still running. */
 export async function writeEntries(checkout: string, server: LibraryServer): Promise<StoredEntries> {
   let entries: StoredEntries = {};
-  await withCaches(checkout, server.url, async ({ json, bytes, rich, keyv }) => {
+  await withCaches(checkout, server.url, async ({ json, bytes, rich, lossless, keyv }) => {
     await json.setMany(VALUES);
     await json.getOrSet('loaded', () => 'loaded');
     await json.set('fresh', 'fresh', NINETY_YEARS_MS);
@@ -145,6 +148,7 @@ export async function writeEntries(checkout: string, server: LibraryServer): Pro
     await json.namespace('cleared').clear();
     await bytes.set('key', BYTES);
     await rich.set('key', RICH_VALUE);
+    await lossless.set('key', LOSSLESS_VALUE);
     await keyv.set('key', { through: 'keyv' });
     const dumpAndFinish = async (): Promise<string> => {
       entries = await server.dump();
@@ -155,9 +159,12 @@ export async function writeEntries(checkout: string, server: LibraryServer): Pro
   return entries;
 }
 
-/** Reads the entries of {@link writeEntries}, and checks that their lifetimes, tags and namespaces still take effect. */
-export function expectEntries(checkout: string, server: LibraryServer): Promise<void> {
-  return withCaches(checkout, server.url, async ({ json, bytes, rich, keyv }) => {
+/**
+ * Reads the entries of {@link writeEntries}, and checks that their lifetimes, tags and namespaces still take effect.
+ * @param hasLossless false for the entries of release 0.2.0, which lacks that codec
+ */
+export function expectEntries(checkout: string, server: LibraryServer, hasLossless = true): Promise<void> {
+  return withCaches(checkout, server.url, async ({ json, bytes, rich, lossless, keyv }) => {
     const nested = json.namespace('outer').namespace('in:ner');
     expect(await json.getMany(VALUES.map(([key]) => key))).toEqual(VALUES.map(([, value]) => value));
     expect(await json.getMany(['loaded', 'fresh', 'tagged', 'tagged-with-ttl'])).toEqual([
@@ -172,6 +179,7 @@ export function expectEntries(checkout: string, server: LibraryServer): Promise<
     expect(await json.namespace('cleared').get('key')).toBeUndefined();
     expect(await bytes.get('key')).toEqual(BYTES);
     expect(await rich.get('key')).toEqual(RICH_VALUE);
+    if (hasLossless) expect(await lossless.get('key')).toStrictEqual(LOSSLESS_VALUE);
     expect(await keyv.get('key')).toEqual({ through: 'keyv' });
 
     const lifetime = { ttl: NINETY_YEARS_MS, staleWhileRevalidate: NINETY_YEARS_MS };

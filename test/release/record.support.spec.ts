@@ -16,6 +16,7 @@ import {
   type Deployment,
   expectCheckpointAndLog,
   EXPECTED_FILE,
+  filesContain,
   FIXTURES,
   hypercache,
   recordsOf,
@@ -24,6 +25,13 @@ import {
   type Topology,
 } from './fixture.js';
 import { recordLevel3Contents, writeLevel3AfterCheckpoint, writeLevel3BeforeCheckpoint } from './level-3-contents.js';
+import {
+  keptReplyIn,
+  raiseFactor,
+  recordLevel4Contents,
+  writeLevel4AfterCheckpoint,
+  writeLevel4BeforeCheckpoint,
+} from './level-4-contents.js';
 import { readLibrary } from './library-surface.js';
 import { BACKENDS, expectEntries, LIBRARY_FILE, startBackend, type StoredEntries, writeEntries } from './library.js';
 import { RELEASES } from './releases.js';
@@ -38,6 +46,7 @@ const TOPOLOGIES: Record<string, Topology> = {
   standalone: STANDALONE,
   cluster: { clustered: true, environment: { HC_REPLICATION_FACTOR: '3' } },
   'cluster-level-1': { clustered: true, environment: { HC_REPLICATION_FACTOR: '3', HC_FEATURE_LEVEL: '1' } },
+  'cluster-raised': { clustered: true, environment: { HC_REPLICATION_FACTOR: '1' }, isRaised: true },
 };
 
 if (!process.env['HC_RELEASE']) throw new Error('set HC_RELEASE to the path of a built release');
@@ -57,30 +66,35 @@ const isLevel1 = ({ environment }: Topology): boolean => environment['HC_FEATURE
 async function fill(deployment: Deployment, topology: Topology): Promise<Expected> {
   const { gateway } = deployment;
   const send = <T>(body: (raw: RawConnection) => Promise<T>): Promise<T> => withRaw(gateway.ports.respPort, body);
-  const hasLevel3 = !isLevel1(topology);
+  const hasAllLevels = !isLevel1(topology);
   // A standalone server runs every transaction in one step.
   const interrupt = async (name: string): Promise<Check[]> =>
-    hasLevel3 && topology.clustered ? interruptTransactions(deployment, name) : [];
+    hasAllLevels && topology.clustered && !topology.isRaised ? interruptTransactions(deployment, name) : [];
 
-  const logins = hasLevel3 ? await send(writeUsers) : [];
+  const logins = hasAllLevels ? await send(writeUsers) : [];
   await send(writeBeforeCheckpoint);
-  if (hasLevel3) await send(writeLevel3BeforeCheckpoint);
+  if (hasAllLevels) await send(writeLevel3BeforeCheckpoint);
+  if (hasAllLevels) await send(writeLevel4BeforeCheckpoint);
+  if (topology.isRaised) await send((raw) => raiseFactor(raw, 2));
   const outcomes = await interrupt('checkpoint');
   const checkpointAtMs = await send(takeCheckpoint);
+  if (topology.isRaised) await send((raw) => raiseFactor(raw, 3));
   await send(writeAfterCheckpoint);
-  if (hasLevel3) await send(writeLevel3AfterCheckpoint);
+  if (hasAllLevels) await send(writeLevel3AfterCheckpoint);
+  if (hasAllLevels) await send(writeLevel4AfterCheckpoint);
   outcomes.push(...(await interrupt('log')));
   await sleep(SETTLE_MS);
 
   const { stores, checks } = await recordContents(deployment, checkpointAtMs);
-  const level3 = hasLevel3 ? await recordLevel3Contents(deployment, checkpointAtMs) : undefined;
+  const level3 = hasAllLevels ? await recordLevel3Contents(deployment, checkpointAtMs) : undefined;
+  const level4 = hasAllLevels ? await recordLevel4Contents(gateway) : [];
   return {
     topology,
     featureLevel: topology.clustered ? await featureLevelOf(gateway) : null,
     logins,
     permissions: level3?.permissions ?? [],
     stores: { ...stores, ...level3?.stores },
-    checks: [...checks, ...(level3?.checks ?? []), ...outcomes],
+    checks: [...checks, ...(level3?.checks ?? []), ...level4, ...outcomes],
   };
 }
 
@@ -92,12 +106,16 @@ function pack(archive: string, folder: string, expected: Expected, files = ['.']
 }
 
 /** Fails unless the files hold large collections in both places, and in a cluster unfinished transactions. */
-function expectLevel3Records(records: Expected['records'], { clustered }: Topology): void {
-  const open = (count: number) => (clustered ? { undecided: count, committed: count } : { undecided: 0, committed: 0 });
+function expectRecords(records: Expected['records'], { clustered, isRaised }: Topology): void {
+  const open = (count: number) =>
+    clustered && !isRaised ? { undecided: count, committed: count } : { undecided: 0, committed: 0 };
   expect(records).toEqual({
     checkpoint: { kinds: expect.arrayContaining(['collectionUnit']), openTransactions: open(1) },
     // The log still has the records before the checkpoint.
-    log: { kinds: expect.arrayContaining(['elementsChanged', 'entryRangeSet']), openTransactions: open(2) },
+    log: {
+      kinds: expect.arrayContaining(['elementsChanged', 'entryRangeSet', 'collectionRelinked']),
+      openTransactions: open(2),
+    },
   });
 }
 
@@ -114,7 +132,10 @@ it.each(Object.entries(TOPOLOGIES))(
       await deployment.kill();
       deployment.storageNodes.forEach(expectCheckpointAndLog);
       const records = await Promise.all(deployment.storageNodes.map(recordsOf));
-      if (!isLevel1(topology)) for (const each of records) expectLevel3Records(each, topology);
+      if (!isLevel1(topology)) for (const each of records) expectRecords(each, topology);
+      for (const place of topology.clustered && !isLevel1(topology) ? ['checkpoint', 'log'] : []) {
+        expect(deployment.storageNodes.some((node) => filesContain(node, place, keptReplyIn(place)))).toBe(true);
+      }
       pack(archive, folder, { ...expected, records: records[0] });
     } finally {
       await deployment.stop();

@@ -17,11 +17,14 @@ export interface Release {
 export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: '6ca8ae6280fbad31f23eb56e7ce820df4be7c71c', featureLevel: 2 },
   { version: '0.2.0', commit: '414036be906ff007227c3b79410cbab74dc04e66', featureLevel: 3 },
+  { version: '0.3.0', commit: '017677f75b7b063220bc1a8e19781289ffb568d4', featureLevel: 4 },
 ];
 
 const BUILDS = join(ROOT, '.cache/releases');
-/** The development dependencies that compile and bundle the services. Without Vite, a build omits the web console. */
+/** The development dependencies that compile and bundle the services. */
 const BUILD_TOOLS = ['@swc/core', 'esbuild'];
+/** Later releases list the packages that they bundle as development dependencies, so their build needs those. */
+const BUILT_WITH_TOOLS_ALONE = ['0.1.0', '0.2.0'];
 const NPM_CI = ['ci', '--include=dev', '--include=optional', '--ignore-scripts', '--prefer-offline'];
 /** `scripts/build.mjs` would first install all development dependencies. */
 const RUN_BUILD = "await (await import('./scripts/lib/build.mjs')).build({ quiet: true })";
@@ -48,8 +51,10 @@ export async function buildRelease({ version, commit }: Release): Promise<string
     await run('git', ['archive', '--output', archive, commit], ROOT);
     await run('tar', ['-xf', archive]);
     rmSync(archive);
-    keepOnlyBuildTools(join(folder, 'package.json'));
+    if (BUILT_WITH_TOOLS_ALONE.includes(version)) keepOnlyBuildTools(join(folder, 'package.json'));
     await run('npm', [...NPM_CI, '--prefix', folder]);
+    // Without Vite's bundler, a build omits the web console.
+    rmSync(join(folder, 'node_modules/@rolldown'), { recursive: true, force: true });
     await run(process.execPath, ['--input-type=module', '--eval', RUN_BUILD]);
     if (!existsSync(target)) renameSync(folder, target);
   } finally {

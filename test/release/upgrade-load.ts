@@ -85,6 +85,23 @@ const COLLECTIONS: Record<string, DataType> = {
   },
 };
 
+const MODULE_TYPES: Record<string, DataType> = {
+  json: {
+    add: (key, numbers) => ['JSON.MERGE', key, '$', membersOf(numbers)],
+    read: (key) => ['JSON.GET', key],
+    reply: membersOf,
+  },
+  bloom: {
+    add: (key, numbers) => ['BF.MADD', key, ...numbers.map(nameOf)],
+    read: (key, numbers) => ['BF.MEXISTS', key, ...numbers.map(nameOf)],
+    reply: (numbers) => numbers.map(() => 1),
+  },
+};
+
+function membersOf(numbers: number[]): string {
+  return JSON.stringify(Object.fromEntries(numbers.map((number) => [nameOf(number), number])));
+}
+
 function elementWriter(key: string, level: number, type: DataType, initialElements: number): Writer {
   const written: number[] = [];
   return {
@@ -148,9 +165,14 @@ function functionWriter(): Writer {
 export class UpgradeLoad {
   private readonly writers: Writer[] = [
     elementWriter('string', FIRST_FEATURE_LEVEL, STRINGS, 1),
-    ...Object.entries(COLLECTIONS).flatMap(([name, type]) =>
+    ...Object.entries({ ...COLLECTIONS, ...MODULE_TYPES }).flatMap(([name, type]) =>
       Object.entries(INITIAL_ELEMENTS).map(([size, count]) =>
-        elementWriter(`${name}:${size}`, FEATURES.collections, type, count),
+        elementWriter(
+          `${name}:${size}`,
+          name in MODULE_TYPES ? FEATURES.moduleTypes : FEATURES.collections,
+          type,
+          count,
+        ),
       ),
     ),
     hyperLogLogWriter('hyperloglog'),

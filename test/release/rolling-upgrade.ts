@@ -1,14 +1,15 @@
-// A cluster of each release is upgraded to the current build node by node, while clients use it. The tests of a release run
+// A cluster of a release is upgraded to the current build node by node, while clients use it. The tests of a release run
 // in order on one cluster.
 import { FEATURE_LEVEL, FEATURES, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
-import { withRaw } from './client-cases/target.js';
-import { buildRelease, commitOf, type Release, RELEASES } from './release/releases.js';
-import { UpgradeLoad } from './release/upgrade-load.js';
-import { type HyperCacheCluster, startCluster } from './support/hypercache.js';
-import { describeWith } from './support/prerequisites.js';
-import type { ServiceProcess } from './support/service-process.js';
-import { ROOT } from './support/source-tree.js';
-import { eventually, until } from './support/until.js';
+import { withRaw } from '../client-cases/target.js';
+import { valuesOf } from '../support/read-values.js';
+import { buildRelease, commitOf, type Release, RELEASES } from './releases.js';
+import { UpgradeLoad } from './upgrade-load.js';
+import { type HyperCacheCluster, startCluster } from '../support/hypercache.js';
+import { describeWith } from '../support/prerequisites.js';
+import type { ServiceProcess } from '../support/service-process.js';
+import { ROOT } from '../support/source-tree.js';
+import { eventually, until } from '../support/until.js';
 
 const BUILD_LIMIT_MS = 600_000;
 const LIMIT_MS = 180_000;
@@ -27,12 +28,8 @@ const run = (...words: string[]): Promise<unknown> =>
 /** Reads every key through one gateway, and overwrites it through the other. */
 async function useAllKeys(next: string): Promise<void> {
   const [reader, writer] = cluster.gateways.map(({ ports }) => ports.respPort);
-  await eventually(`every key is "${value}"`, () =>
-    withRaw(reader, async (raw) => {
-      for (let i = 0; i < KEYS; i++) raw.send('GET', keyOf(i));
-      for (let i = 0; i < KEYS; i++) expect(await raw.next()).toBe(value);
-    }),
-  );
+  const keys = Array.from({ length: KEYS }, (_, i) => keyOf(i));
+  expect(await valuesOf(reader, keys)).toEqual(keys.map(() => value));
   await eventually('every key is written', () =>
     withRaw(writer, async (raw) => {
       for (let i = 0; i < KEYS; i++) raw.send('SET', keyOf(i), next);
@@ -101,7 +98,7 @@ const publishAcross = (channel: string): Promise<unknown> =>
 /** The first node of each role stays on the release until the last step. */
 const lastNodes = (): ServiceProcess[] => [cluster.coordinators[0], cluster.storageNodes[0], cluster.gateways[0]];
 
-function describeUpgrade(release: Release): void {
+function upgradeSteps(release: Release): void {
   /** The oldest release is held at the first level for a while, so that every level is covered. */
   const initialLevel = release === RELEASES[0] ? FIRST_FEATURE_LEVEL : release.featureLevel;
   let build: string;
@@ -140,7 +137,8 @@ function describeUpgrade(release: Release): void {
         for (const service of [gateways[1], ...coordinators.slice(1), ...storageNodes.slice(1)]) await upgrade(service);
       });
       await expectLevel(initialLevel);
-      expect(await publishAcross('mixed')).toBe(0);
+      // A cluster that began with the cluster scope counts the subscribers of both gateways.
+      expect(await publishAcross('mixed')).toBe(initialLevel < FEATURES.clusterScope ? 0 : 1);
       expect(await run('STORE', 'CREATE', 'tasks', 'TOGETHER', 'task:')).toMatch(
         initialLevel < FEATURES.together ? 'TOGETHER: needs feature level 3' : /^OK$/,
       );
@@ -265,8 +263,8 @@ function describeUpgrade(release: Release): void {
   }
 }
 
-for (const release of RELEASES) {
+export function describeUpgrade(release: Release): void {
   describeWith(['nats-server', commitOf(release)], `a rolling upgrade from ${release.version}`, () =>
-    describeUpgrade(release),
+    upgradeSteps(release),
   );
 }
