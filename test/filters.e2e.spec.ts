@@ -1,4 +1,5 @@
-// A store's filter in a real cluster: it is enabled while the store is full and in use, observed, and then disabled.
+// A store's filter in a real cluster, and the gateways' copies of it, which answer reads without a storage node.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { withRaw } from './client-cases/target.js';
 import { startCluster, type HyperCacheCluster } from './support/hypercache.js';
@@ -18,7 +19,7 @@ const LATER = 200;
 let cluster: HyperCacheCluster;
 
 beforeAll(async () => {
-  cluster = await startCluster({ gateways: 1, storageNodes: 2 });
+  cluster = await startCluster({ gateways: 2, storageNodes: 2 });
 }, 120_000);
 afterAll(() => cluster?.stop());
 
@@ -28,10 +29,14 @@ function fieldsOf(reply: unknown): Record<string, unknown> {
 }
 
 /** Sends inline commands in pipelines, and returns the number of replies of each kind. */
-async function pipeline(raw: RawConnection, commands: readonly string[]): Promise<Record<string, number>> {
+async function pipeline(
+  raw: RawConnection,
+  commands: readonly string[],
+  depth = BATCH,
+): Promise<Record<string, number>> {
   const counts: Record<string, number> = {};
-  for (let i = 0; i < commands.length; i += BATCH) {
-    const batch = commands.slice(i, i + BATCH);
+  for (let i = 0; i < commands.length; i += depth) {
+    const batch = commands.slice(i, i + depth);
     raw.write(latin1Bytes(batch.map((line) => `${line}\r\n`).join('')));
     for (const reply of await raw.replies(batch.length)) {
       const text = Buffer.from(reply).toString('latin1').trimEnd();
@@ -85,5 +90,71 @@ describe('the filter of a store', () => {
       );
       expect(await pipeline(raw, numbered('GET', 'k', BATCH))).toEqual({ '$1\r\nv': BATCH });
     });
+  }, 120_000);
+});
+
+describe('copies of a filter at gateways', () => {
+  const NEAR_KEYS = 5_000;
+  const NEAR_MISSES = 5_000;
+  const STALENESS_MS = 1_000;
+  const PARTITIONS = 256;
+
+  async function figuresOf(raw: RawConnection, command: string): Promise<Record<string, number>> {
+    const fields = Object.entries(fieldsOf(await raw.run(command, 'near')));
+    return Object.fromEntries(fields.map(([name, value]) => [name, Number(value)]));
+  }
+
+  it("answer for absent keys, never hide the gateway's own writes, and hide other writes only for a bounded time", async () => {
+    const [one, two] = cluster.gateways;
+    await withRaw(one.ports.respPort, (here) =>
+      withRaw(two.ports.respPort, async (there) => {
+        const create = [
+          'near',
+          'MAXMEMORY',
+          '64mb',
+          'FILTER',
+          '0.001',
+          'NEAR-FILTER-STALENESS-MS',
+          String(STALENESS_MS),
+        ];
+        expect(await here.run('STORE', 'CREATE', ...create)).toBe('OK');
+        await eventually('both gateways know the store', async () => {
+          expect([await here.run('SELECT', 'near'), await there.run('SELECT', 'near')]).toEqual(['OK', 'OK']);
+        });
+        expect(await pipeline(here, numbered('SET', 'k', NEAR_KEYS, ' v'), Infinity)).toEqual({ '+OK': NEAR_KEYS });
+        await eventually('all copies are there, and know the keys', async () => {
+          const { near_filter_copies, filter_items } = await figuresOf(there, 'HGET_FILTER');
+          expect([near_filter_copies, filter_items]).toEqual([PARTITIONS, NEAR_KEYS]);
+        });
+
+        expect(await here.run('CONFIG', 'RESETSTAT')).toBe('OK');
+        expect(await pipeline(there, numbered('GET', 'absent', NEAR_MISSES), Infinity)).toEqual({ '$-1': NEAR_MISSES });
+        expect(await pipeline(there, numbered('GET', 'k', NEAR_KEYS), Infinity)).toEqual({ '$1\r\nv': NEAR_KEYS });
+        const figures = await figuresOf(there, 'HSTATS');
+        expect(figures.near_filter_hits).toBeGreaterThan(0.97 * NEAR_MISSES);
+        expect(figures).toMatchObject({ hits: NEAR_KEYS, filter_near_staleness_ms: STALENESS_MS });
+        expect(figures.near_filter_hits + figures.misses).toBe(NEAR_MISSES);
+        const { body } = await two.admin('/metrics');
+        expect(body).toMatch(/hypercache_near_filter_hits_total\{[^}]*store="near"[^}]*\} [1-9]/);
+        const { body: storageMetrics } = await cluster.storageNodes[0].admin('/metrics');
+        expect(storageMetrics).toMatch(/hypercache_filter_lookups_total\{[^}]*store="near"[^}]*\} \d/);
+
+        for (let round = 0; round < 20; round++) {
+          const own = [`GET own${round}`, `SET own${round} v`, `GET own${round}`];
+          expect(await pipeline(there, own)).toEqual({ '$-1': 1, '+OK': 1, '$1\r\nv': 1 });
+          expect(await here.run('SET', `far${round}`, 'v')).toBe('OK');
+        }
+        // The staleness bound: a read that starts this long after a write sees it.
+        await sleep(STALENESS_MS);
+        for (let round = 0; round < 20; round++) expect(await there.run('EXISTS', `far${round}`)).toBe(1);
+
+        expect(await here.run('HSET_FILTER', 'near', 'near-staleness-ms', '0')).toBe('OK');
+        await eventually('the copies are gone', async () =>
+          expect(await figuresOf(there, 'HGET_FILTER')).toMatchObject({ near_filter_copies: 0, near_filter_bytes: 0 }),
+        );
+        expect(await here.run('SET', 'last', 'v')).toBe('OK');
+        expect(await there.run('EXISTS', 'last')).toBe(1);
+      }),
+    );
   }, 120_000);
 });

@@ -10,7 +10,7 @@ describe('the tiers', () => {
   const E2E = ['b.e2e', 'b.slow.sim', 'b.slow.int', 'b.slow.property.unit', 'b.load.unit'].map(
     (name) => `${name}.spec.ts`,
   );
-  const ALL = [...SHORT, ...E2E, 'c.long.sim.spec.ts'];
+  const ALL = [...SHORT, ...E2E, 'c.long.sim.spec.ts', 'bench/d.unit.spec.ts'];
   const select = (tier, paths = [], suites = SUITES) => selectSpecs(ALL, { tier, suites, paths });
 
   it('share no spec, and the long run has all specs', () => {

@@ -1,5 +1,5 @@
 // @ts-check
-// Assigns each spec file to a tier and a lane, by its name.
+// Assigns each spec file to a tier and a lane, by its path.
 
 /** @typedef {'short' | 'e2e' | 'long'} Tier */
 /** @typedef {{ tier: Tier, suites: readonly string[], paths: readonly string[] }} Selection */
@@ -28,7 +28,7 @@ export const isExploration = (path) => /\.(sim|(property|load|slow|long)\.unit)\
  * @returns {Tier}
  */
 export function tierOf(path) {
-  if (/\.long\.(\w+\.)+spec\.ts$/.test(path)) return 'long';
+  if (path.startsWith('bench/') || /\.long\.(\w+\.)+spec\.ts$/.test(path)) return 'long';
   if (/\.(slow|load)\.(\w+\.)+spec\.ts$/.test(path)) return 'e2e';
   return isEndToEnd(path) && !path.endsWith('.smoke.e2e.spec.ts') ? 'e2e' : 'short';
 }

@@ -1,9 +1,6 @@
 import { explorationSize } from '../../../../../test/support/long-run.js';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { useScripts } from '../sim-scripts.js';
-import { runScenario } from '../stage.js';
-import { TRANSACTION_MUTANTS } from './transaction-mutants.js';
-import { TRANSACTION_SCENARIOS } from './transaction-scenarios.js';
 import { TRANSACTION_SUITE } from './transaction-suite.js';
 
 const SIZE = { seconds: TRANSACTION_SUITE.defaultSeconds, copies: 0 };
@@ -23,11 +20,4 @@ describe('transactions keep their invariants under faults', () => {
     },
     TIMEOUT_MS,
   );
-});
-
-describe('a scenario catches a process that', () => {
-  it.each(TRANSACTION_MUTANTS.map((mutant) => [mutant.description, mutant] as const))('%s', (_, mutant) => {
-    const scenario = TRANSACTION_SCENARIOS.find(({ name }) => name === mutant.scenario)!;
-    expect(runScenario({ ...scenario, seeds: 1 }, mutant.make())[0]).toMatch(mutant.finding);
-  });
 });

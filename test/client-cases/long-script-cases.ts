@@ -3,13 +3,9 @@ import { mock } from 'node:test';
 import BeeQueue from 'bee-queue';
 import Bull from 'bull';
 import { Queue, Worker } from 'bullmq';
-import { untilReplicated, withRaw } from './client-cases/target.js';
-import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from './support/hypercache.js';
-import { fileNeeds } from './support/prerequisites.js';
-import { RawConnection } from './support/raw-connection.js';
-import { eventually, until } from './support/until.js';
-
-fileNeeds('nats-server');
+import { withRaw } from './target.js';
+import { RawConnection } from '../support/raw-connection.js';
+import { eventually, until } from '../support/until.js';
 
 const LIMIT_MS = 180_000;
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
@@ -26,7 +22,7 @@ async function slowly(port: number, ...words: string[]): Promise<string> {
   }
 }
 
-function cases(ports: () => number[]): void {
+export function longScriptCases(ports: () => number[]): void {
   const at = (gateway: number) => ({ host: '127.0.0.1', port: ports().at(gateway) });
   const opened = [];
   const errors = [];
@@ -123,31 +119,14 @@ function cases(ports: () => number[]): void {
   );
 }
 
-describe('a standalone server', () => {
-  let standalone: Standalone;
-  beforeAll(async () => {
-    standalone = await startStandalone();
-  }, 120_000);
-  afterAll(() => standalone?.stop());
-
-  cases(() => [standalone.service.ports.respPort]);
-});
-
-describe('a cluster with two gateways and three replicas', () => {
-  let cluster: HyperCacheCluster;
-  const ports = (): number[] => cluster.gateways.map((gateway) => gateway.ports.respPort);
+export function longScriptClusterCases(ports: () => number[]): void {
   const failures = async () =>
     JSON.stringify(await withRaw(ports()[0], (raw) => raw.run('CLUSTER', 'EVENTS', 'COUNT', '1000'))).match(
       /NodeDown/g,
     );
-  beforeAll(async () => {
-    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment: { HC_REPLICATION_FACTOR: '3' } });
-    await untilReplicated(ports()[0]);
-  }, 120_000);
   afterEach(async () => expect(await failures()).toBeNull());
-  afterAll(() => cluster?.stop());
 
-  cases(ports);
+  longScriptCases(ports);
 
   it(
     'keeps the locks of a script across partitions while it computes',
@@ -182,4 +161,4 @@ describe('a cluster with two gateways and three replicas', () => {
     },
     LIMIT_MS,
   );
-});
+}

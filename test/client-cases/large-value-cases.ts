@@ -2,16 +2,10 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { BOUNDS } from '#libs/foundation/kernel';
-import { withRaw } from './client-cases/target.js';
-import { type HyperCacheCluster, startCluster } from './support/hypercache.js';
-import { fileNeeds } from './support/prerequisites.js';
+import { withRaw } from './target.js';
+import type { HyperCacheCluster } from '../support/hypercache.js';
 
-fileNeeds('nats-server');
-
-describe('a value of 64 MiB in a cluster with three replicas', () => {
-  let cluster: HyperCacheCluster;
-  afterEach(() => cluster?.stop());
-
+export function largeValueCases(clusterOf: () => HyperCacheCluster): void {
   /** Compares a reply as it arrives, because comparing 64 MiB at once would block the other client. */
   const expectReply = async (socket: Socket, ...pieces: readonly Uint8Array[]): Promise<void> => {
     for (const piece of pieces) {
@@ -39,7 +33,7 @@ describe('a value of 64 MiB in a cluster with three replicas', () => {
     });
 
   it('is set and read while another client is served without a timeout, and no member is declared down', async () => {
-    cluster = await startCluster({ environment: { HC_CLUSTER_REPLICATION_FACTOR: '3' } });
+    const cluster = clusterOf();
     await cluster.whenReady();
     const port = cluster.gateways[0].ports.respPort;
     const value = Buffer.alloc(BOUNDS.maxValueBytes);
@@ -62,4 +56,4 @@ describe('a value of 64 MiB in a cluster with three replicas', () => {
     expect(await others).toBeGreaterThan(2);
     expect(cluster.coordinator.log().map(({ message }) => message)).not.toContain('a member is down');
   });
-});
+}

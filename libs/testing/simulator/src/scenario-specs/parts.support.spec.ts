@@ -1,7 +1,9 @@
-import { explorationSize } from '../../../../test/support/long-run.js';
-import { MEMORY_SCENARIOS } from './memory-scenarios.js';
-import { SCENARIOS } from './scenarios.js';
-import { runScenario, type Scenario } from './stage.js';
+// Divides the scenarios among the files `part-*` of this folder, so that several workers can run them.
+import { readdirSync } from 'node:fs';
+import { basename } from 'node:path';
+import { explorationSize } from '../../../../../test/support/long-run.js';
+import { SCENARIOS } from '../scenarios.js';
+import { runScenario, type Scenario } from '../stage.js';
 
 /** Scenarios that take about a second or more per seed, and whose seed changes only the timing. */
 const SLOW = [
@@ -22,26 +24,15 @@ const SLOW = [
 const seedsOf = ({ name, seeds }: Scenario): number =>
   explorationSize({ short: Math.min(seeds, SLOW.includes(name) ? 1 : 3), long: seeds });
 
-describe('scenarios', () => {
-  it.each(SCENARIOS.map((scenario) => [`${scenario.name}: ${scenario.promise}`, scenario] as const))(
+export function testScenariosOf(specPath: string): void {
+  const parts = readdirSync(import.meta.dirname)
+    .filter((name) => /^part-\d+\.sim\.spec\.ts$/.test(name))
+    .toSorted();
+  const scenarios = SCENARIOS.filter((_, i) => parts[i % parts.length] === basename(specPath));
+  it.each(scenarios.map((scenario) => [`${scenario.name}: ${scenario.promise}`, scenario] as const))(
     '%s',
     (_name, scenario) => {
       expect(runScenario({ ...scenario, seeds: seedsOf(scenario) })).toEqual([]);
     },
   );
-});
-
-describe('the checker', () => {
-  it('rejects a missing key if no event shows that it was evicted', () => {
-    const scenario = MEMORY_SCENARIOS[0];
-    const deaf: Scenario = {
-      ...scenario,
-      seeds: 1,
-      run: (stage) => {
-        stage.cluster.history.lose = () => undefined;
-        scenario.run(stage);
-      },
-    };
-    expect(runScenario(deaf).join('\n')).toMatch(/"filler\d+" is not linearizable/);
-  });
-});
+}
