@@ -1,6 +1,7 @@
 /** Splits a redis.conf into directives, and adds those of the files that `include` and `aclfile` name. */
 import { isAbsolute, join } from 'node:path';
-import { globSync } from 'glob';
+// The package's main file embeds its dependencies, whose licences the build would then miss.
+import { globSync } from 'glob/raw';
 import { readFileText } from '../sources/file-text.js';
 import { reasonOf } from '../sources/system-error.js';
 import { splitWords } from './words.js';
