@@ -147,17 +147,14 @@ describe('a nats-server that is stopped', () => {
 describe('a storage node that joins', () => {
   it('takes its share while a client works, with no request failing and no value lost', async () => {
     const expected = new Map<string, string>();
-    const failures: string[] = [];
     let joined = false;
     const work = async (client: number): Promise<void> => {
       const raw = await RawConnection.open(port(client % 2));
       for (let round = 0; !joined; round++) {
         const key = `join:${client}:${round % 700}`;
-        const reply = await raw.run('SET', key, `${round}`);
-        if (reply !== 'OK') failures.push(`SET ${key}: ${String(reply)}`);
+        expect(await raw.run('SET', key, `${round}`)).toBe('OK');
         expected.set(key, `${round}`);
-        const read = await raw.run('GET', key);
-        if (read !== `${round}`) failures.push(`GET ${key}: ${String(read)} and not ${round}`);
+        expect(await raw.run('GET', key)).toBe(`${round}`);
       }
       raw.close();
     };
@@ -170,7 +167,6 @@ describe('a storage node that joins', () => {
     }, 30_000); // oxfmt-ignore
     joined = true;
     await Promise.all(clients);
-    expect(failures).toEqual([]);
     expect(expected.size).toBeGreaterThan(100);
     await withRaw(port(1), async (raw) => {
       const keys = [...expected.keys()];

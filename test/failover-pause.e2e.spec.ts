@@ -85,12 +85,14 @@ it.each([
       load.isOver = true;
       await Promise.allSettled(loops);
       await Promise.all([worker.close(), queue.close()]).finally(() => warn.mock.restore());
+      // These hold even after a missed deadline.
+      expect(errors).toEqual([]);
+      expect(processed).toEqual([...new Set(processed)]);
+      expect(counts.toSorted()).toEqual(counts.map((_, i) => `:${i + 1}\r\n`).toSorted());
     }
-    expect(errors).toEqual([]);
     expect(processed.toSorted((a, b) => Number(a) - Number(b))).toEqual(
       Array.from({ length: load.added }, (_, i) => i + 1),
     );
-    expect(counts.toSorted()).toEqual(counts.map((_, i) => `:${i + 1}\r\n`).toSorted());
     expect(await run('GET', COUNTER)).toBe(String(counts.length));
   },
   2 * LIMIT_MS,

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { withRaw } from './client-cases/target.js';
 import { startCluster, type HyperCacheCluster } from './support/hypercache.js';
+import { LONG_DEADLINES } from './support/patience.js';
 import type { RawConnection } from './support/raw-connection.js';
 import { rest } from './support/rest-client.js';
 import { eventually } from './support/until.js';
@@ -19,7 +20,7 @@ const LATER = 200;
 let cluster: HyperCacheCluster;
 
 beforeAll(async () => {
-  cluster = await startCluster({ gateways: 2, storageNodes: 2 });
+  cluster = await startCluster({ gateways: 2, storageNodes: 2, environment: LONG_DEADLINES });
 }, 120_000);
 afterAll(() => cluster?.stop());
 

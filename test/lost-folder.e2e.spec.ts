@@ -2,6 +2,7 @@
 import { renameSync, rmSync } from 'node:fs';
 import { withRaw } from './client-cases/target.js';
 import { type HyperCacheCluster, startCluster } from './support/hypercache.js';
+import { valuesOf } from './support/read-values.js';
 import { eventually, until } from './support/until.js';
 import { fileNeeds } from './support/prerequisites.js';
 
@@ -50,7 +51,8 @@ describe('a storage node with an empty data folder', () => {
     rmSync(victim.dataFolder, { recursive: true });
     renameSync(kept, victim.dataFolder);
     await victim.start();
-    await eventually('all is back', async () => expect((await read()).found).toBe(KEYS));
+    const keys = Array.from({ length: KEYS }, (_, i) => `key${i}`);
+    expect(await valuesOf(cluster.gateways[0].ports.respPort, keys, 15_000)).toEqual(keys.map((_, i) => `value${i}`));
     await victim.kill();
     rmSync(victim.dataFolder, { recursive: true });
     victim.configure({ HC_PERSISTENCE_ACCEPT_LOSS: 'yes' });

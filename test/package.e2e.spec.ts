@@ -273,7 +273,7 @@ describe('the installed cluster', () => {
   it(
     'is described by the admin commands',
     async () => {
-      expect(await admin('sanity --clients 2 --increments 10 --max-lag-ms 10000')).toMatch(/pass/i);
+      expect(await admin('sanity --clients 2 --increments 10 --max-lag-ms 8000')).toMatch(/pass/i);
       expect(await admin('status')).toMatch(/storage/i);
       await eventually('doctor finds nothing', () => admin('doctor'));
       for (const line of ['top --count 1 --interval 0.2', 'nodes', 'events'])

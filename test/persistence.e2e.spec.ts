@@ -4,6 +4,7 @@ import { withRaw } from './client-cases/target.js';
 import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from './support/hypercache.js';
 import { explorationSize } from './support/long-run.js';
 import { encoded, RawConnection } from './support/raw-connection.js';
+import { valuesOf } from './support/read-values.js';
 import type { ServiceProcess } from './support/service-process.js';
 import { eventually } from './support/until.js';
 import { fileNeeds } from './support/prerequisites.js';
@@ -145,8 +146,8 @@ describe('a storage node of a cluster', () => {
       for (const i of keys) raw.send('SET', `0:${i}`, valueOf(0, i));
       for (let i = 0; i < keys.length; i++) expect(await raw.next()).toBe('OK');
     });
-    const expectAll = (): Promise<void> =>
-      eventually('every key has its value', () => expectRounds(port(), [keys.length]), 30_000);
+    const names = keys.map((i) => `0:${i}`);
+    const expectAll = async () => expect(await valuesOf(port(), names, 30_000)).toEqual(keys.map((i) => valueOf(0, i)));
     const again = async (services: readonly ServiceProcess[]): Promise<void> => {
       await Promise.all(services.map((service) => service.kill()));
       await Promise.all(services.map((service) => service.start()));

@@ -3,6 +3,7 @@ import { withRaw } from './client-cases/target.js';
 import { ensureBuilt, type HyperCacheCluster, startCluster } from './support/hypercache.js';
 import { LONG_DEADLINES, PATIENCE_MS } from './support/patience.js';
 import { fileNeeds } from './support/prerequisites.js';
+import { firstServed } from './support/read-values.js';
 import { rest } from './support/rest-client.js';
 import { eventually as eventuallyWithin } from './support/until.js';
 
@@ -107,8 +108,8 @@ describe('a cluster that began with one storage node', () => {
       expect(await run('STORE', 'ALTER', 'default', 'REPLICAS', '2')).toContain('can only be raised');
 
       await first.kill();
+      expect(await firstServed(() => run('MGET', ...keys), PATIENCE_MS)).toEqual(keys);
       await eventually('the other nodes have everything', async () => {
-        expect(await run('MGET', ...keys)).toEqual(keys);
         expect(await inStore('orders', 'HISTORY', 'order', 'COUNT', '100')).toHaveLength(20);
         expect(await run('SET', 'later', '1')).toBe('OK');
       });

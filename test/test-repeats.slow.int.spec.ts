@@ -19,9 +19,24 @@ const CRASH = `const service = await new ServiceProcess('gateway', 'crashing-' +
   await service.kill();`;
 const LOST = "expect(null).toBe('written')";
 const LATE = "await untilReady('a start', () => false, 1)";
+/** Expects a reply and a message from a server that sends only `bytes`. */
+const replyOf = (
+  bytes,
+) => `const server = createServer((socket) => socket.once('data', () => socket.write(${JSON.stringify(bytes)})));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const raw = await RawConnection.open(server.address().port);
+  raw.send('SUBSCRIBE', 'channel');
+  if (${bytes !== ''}) await once(raw.socket, 'data');
+  try { await raw.reply(20); await raw.reply(20); } finally { raw.close(); server.close(); }`;
 
 /** The body of a test, and its timeout. */
-const DEADLINES = { start: [LATE], timeout: ['await new Promise(() => undefined)', 20] };
+const DEADLINES = {
+  'run-limit': ["throw new Error('ERR the transaction ran longer than transactions.max_run_ms; nothing was changed')"],
+  'no-reply': [replyOf('')],
+  'timeout-reply': ["expect('-TIMEOUT no answer').toBe('OK')"],
+  start: [LATE],
+  timeout: ['await new Promise(() => undefined)', 20],
+};
 const FAULTS = {
   'lost-write': [LOST],
   'polled-assertion': [`await eventually('the value', async () => ${LOST}, 1)`],
@@ -32,6 +47,12 @@ const FAULTS = {
   ],
   'timeout-in-condition': ["await until('the value', () => new Promise(() => undefined))", 20],
   'deadline-in-finally': [`try { ${LOST} } finally { ${LATE} }`],
+  'deadline-after-promise': [
+    `try { await expect(Promise.resolve(null)).resolves.toBe('written') } finally { ${LATE} }`,
+  ],
+  'lost-message': [replyOf('+OK\r\n')],
+  'short-reply': [replyOf('*2\r\n:1\r\n')],
+  'loss-beside-timeout': ["expect(['-TIMEOUT no answer', null]).toEqual(['written', 'written'])"],
   'quoted-deadline': ["expect('DeadlineError: late').toBe('OK')"],
   'unnoticed-crash': [CRASH],
   'crash-and-deadline': [CRASH + LATE],
@@ -58,6 +79,9 @@ function runFailingOnce(specs) {
     writeFileSync(
       join(folder, `test/${name}.smoke.e2e.spec.ts`),
       `import { existsSync, writeFileSync } from 'node:fs';
+      import { once } from 'node:events';
+      import { createServer } from 'node:net';
+      import { RawConnection } from './support/raw-connection.js';
       import { ServiceProcess } from './support/service-process.js';
       import { eventually, until, untilReady } from './support/until.js';
       const hasRun = existsSync('${name}.ran');
@@ -89,7 +113,7 @@ it(
     const { testResults } = JSON.parse(readFileSync(join(folder, '.cache/jest-results.json'), 'utf8'));
     const paths = Object.keys(FAULTS).map((name) => `${name}.smoke.e2e.spec.ts`);
     const reported = testResults.map((file) => ({ ...file, name: join(ROOT, basename(file.name)) }));
-    const message = expect.stringMatching(/written|the value|"OK"|a server crashed/);
+    const message = expect.stringMatching(/written|the value|"OK"|no more bytes|a server crashed/);
     expect(fileResults(paths, reported)).toMatchObject(
       paths.map((path) => ({ path, failed: 1, isLate: false, message })),
     );

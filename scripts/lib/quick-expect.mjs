@@ -2,7 +2,7 @@
 // property tests assert hundreds of thousands of times. Common assertions are decided here first. Jest gets every assertion that
 // fails or that is not certain here, so it alone reports failures.
 import { CERTAINLY_FAILS, CERTAINLY_HOLDS } from './quick-matchers.mjs';
-import { unmetExpectations } from './test-faults.mjs';
+import { recordingFailures, unmetExpectations } from './test-faults.mjs';
 
 const jestExpect = globalThis.expect;
 
@@ -16,11 +16,11 @@ class Expectation {
   }
 
   get resolves() {
-    return jestExpect(this.actual).resolves;
+    return recordingFailures(jestExpect(this.actual).resolves);
   }
 
   get rejects() {
-    return jestExpect(this.actual).rejects;
+    return recordingFailures(jestExpect(this.actual).rejects);
   }
 }
 

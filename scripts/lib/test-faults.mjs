@@ -1,5 +1,6 @@
 // @ts-check
-// Evidence of faults that the error of a test may not show.
+// Evidence of faults that the error of a test may not show, and the errors that are only missed deadlines.
+import { stripVTControlCharacters } from 'node:util';
 
 /**
  * Servers that have crashed. Each fails its spec file, even if all tests pass.
@@ -15,12 +16,40 @@ export const crashes = [];
 export const unmetExpectations = new Set();
 
 /**
- * Whether a test or hook ran out of time, or a wait of the test support threw `DeadlineError`.
- * @param {string} failure an error as text
+ * @param {object} matchers `expect().resolves` or `expect().rejects`
+ * @returns {object} the same matchers, which add their failures to {@link unmetExpectations}
+ */
+export function recordingFailures(matchers) {
+  return new Proxy(matchers, {
+    get(target, name) {
+      const matcher = Reflect.get(target, name);
+      if (name === 'not') return recordingFailures(matcher);
+      return async (/** @type {unknown[]} */ ...expected) => {
+        try {
+          await matcher(...expected);
+        } catch (error) {
+          unmetExpectations.add(error);
+          throw error;
+        }
+      };
+    },
+  });
+}
+
+const DEADLINES = [
+  /^DeadlineError: /,
+  /^(Error: thrown: ")?Exceeded timeout of \d+ m?s for a (test|hook)/,
+  // The server's own deadlines. A comparison of several replies does not count, because another one may be wrong.
+  /^(Reply)?Error: (TIMEOUT |ERR .* ran longer than transactions\.max_run_ms; nothing was changed)/,
+  /^Error: expect\(received\)\.to(Be|Equal)\(.*\n\nExpected: .*\nReceived: "-TIMEOUT /,
+];
+
+/**
+ * @param {unknown} failure an error, or its text
  * @returns {boolean}
  */
 export const isDeadline = (failure) =>
-  /^(DeadlineError: |(Error: thrown: ")?Exceeded timeout of \d+ m?s for a (test|hook))/.test(failure);
+  DEADLINES.some((pattern) => pattern.test(stripVTControlCharacters(String(failure))));
 
 /**
  * Handles the events of Jest's test framework, and adds the evidence to its results.
@@ -30,7 +59,8 @@ export const isDeadline = (failure) =>
  */
 export function reportFaults({ name, error }, { unhandledErrors }) {
   const hasFailed = name === 'test_fn_failure' || name === 'hook_failure';
-  if (hasFailed && isDeadline(String(error))) unhandledErrors.push(...unmetExpectations);
+  if (hasFailed && isDeadline(error))
+    unhandledErrors.push(...[...unmetExpectations].filter((each) => !isDeadline(each)));
   if (name === 'test_done' || name === 'run_finish') unmetExpectations.clear();
   if (name === 'run_finish') unhandledErrors.push(...crashes.splice(0));
 }

@@ -28,7 +28,8 @@ export const isExploration = (path) => /\.(sim|(property|load|slow|long)\.unit)\
  * @returns {Tier}
  */
 export function tierOf(path) {
-  if (path.startsWith('bench/') || /\.long\.(\w+\.)+spec\.ts$/.test(path)) return 'long';
+  // The chaos runner uses bench/lib too.
+  if (/^bench\/(?!lib\/)/.test(path) || /\.long\.(\w+\.)+spec\.ts$/.test(path)) return 'long';
   if (/\.(slow|load)\.(\w+\.)+spec\.ts$/.test(path)) return 'e2e';
   return isEndToEnd(path) && !path.endsWith('.smoke.e2e.spec.ts') ? 'e2e' : 'short';
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { withRaw } from '../client-cases/target.js';
 import { startCluster, type HyperCacheCluster } from '../support/hypercache.js';
 import { runProgram } from '../support/programs.js';
+import { firstServed } from '../support/read-values.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
@@ -28,8 +29,7 @@ const inStore = (store: string, ...words: string[]) =>
     return raw.run(...words);
   });
 const run = (...words: string[]) => inStore('default', ...words);
-const expectKeys = () =>
-  eventually('all keys are read', async () => expect(await inStore('sessions', 'MGET', ...KEYS)).toEqual(KEYS));
+const expectKeys = async () => expect(await firstServed(() => inStore('sessions', 'MGET', ...KEYS))).toEqual(KEYS);
 const whenReplicated = () =>
   eventually(
     'all replicas are in sync',

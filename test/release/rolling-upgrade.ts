@@ -29,7 +29,7 @@ const run = (...words: string[]): Promise<unknown> =>
 async function useAllKeys(next: string): Promise<void> {
   const [reader, writer] = cluster.gateways.map(({ ports }) => ports.respPort);
   const keys = Array.from({ length: KEYS }, (_, i) => keyOf(i));
-  expect(await valuesOf(reader, keys)).toEqual(keys.map(() => value));
+  expect(await valuesOf(reader, keys, 15_000)).toEqual(keys.map(() => value));
   await eventually('every key is written', () =>
     withRaw(writer, async (raw) => {
       for (let i = 0; i < KEYS; i++) raw.send('SET', keyOf(i), next);
@@ -60,7 +60,7 @@ async function startAs(service: ServiceProcess, build: string, level: number): P
 }
 
 async function restartAs(service: ServiceProcess, build: string, level: number): Promise<void> {
-  await service.terminate();
+  expect(await service.terminate()).toEqual({ code: 0, signal: null });
   await startAs(service, build, level);
   await useAllKeys(`after the restart of ${service.id} at level ${level}`);
 }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { FEATURES, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
 import type { Printable } from '../support/raw-connection.js';
-import { eventually } from '../support/until.js';
+import { DeadlineError, eventually } from '../support/until.js';
 
 const PAUSE_MS = 25;
 const RETRY_LIMIT_MS = 60_000;
@@ -196,9 +196,13 @@ export class UpgradeLoad {
     const keepWriting = async (): Promise<void> => {
       while (!finished.signal.aborted) await sleep(PAUSE_MS * writers.length).then(writeAll);
     };
-    const results = await Promise.allSettled([body().finally(() => finished.abort()), keepWriting()]);
-    for (const result of results) if (result.status === 'rejected') throw result.reason;
-    for (const writer of writers) await writer.verify(this.send);
+    const [steps, writes] = await Promise.allSettled([body().finally(() => finished.abort()), keepWriting()]);
+    if (writes.status === 'rejected') throw writes.reason;
+    // A missed deadline of a step must not hide a lost write.
+    if (steps.status === 'fulfilled' || steps.reason instanceof DeadlineError) {
+      for (const writer of writers) await writer.verify(this.send);
+    }
+    if (steps.status === 'rejected') throw steps.reason;
   }
 
   /** Retries after a lost connection or a temporary error. Any other error fails the test. */

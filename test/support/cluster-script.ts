@@ -1,8 +1,8 @@
 // Runs scripts/cluster.mjs as a separate process in a temporary folder, and observes its output and its cluster.json.
 import { spawn, type ChildProcess } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { watchForCrashes } from './crashes.js';
+import { checkForCrash, watchForCrashes } from './crashes.js';
 import { ensureBuilt, temporaryFolder } from './hypercache.js';
 import { ROOT } from './source-tree.js';
 import { untilReady } from './until.js';
@@ -109,7 +109,8 @@ export class ClusterScript {
   /** Stops all remaining processes and removes the folder. */
   async remove(): Promise<void> {
     await this.stop('SIGKILL');
-    for (const { pid } of this.state().processes) {
+    for (const { pid, logFile } of this.state().processes) {
+      if (existsSync(logFile)) readFileSync(logFile, 'utf8').split('\n').forEach(checkForCrash);
       try {
         if (pid !== null) process.kill(pid, 'SIGKILL');
       } catch {

@@ -84,7 +84,7 @@ export class NatsFailover {
       await progress();
     } finally {
       load.isOver = true;
-      await Promise.all(loops);
+      await Promise.all(loops).finally(() => expect(result.wrongReplies).toEqual([]));
     }
     return { ...result, commands: counts.reduce((sum, count) => sum + count) };
   }

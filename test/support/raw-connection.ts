@@ -21,9 +21,12 @@ export class RawConnection {
   private length = 0;
   private wake: () => void = () => undefined;
   private hasEnded = false;
+  /** The bytes that had been sent when the last ones arrived. */
+  private sentBeforeReply = 0;
 
   private constructor(readonly socket: Socket) {
     socket.on('data', (chunk) => {
+      this.sentBeforeReply = socket.bytesWritten;
       this.append(chunk);
       this.wake();
     });
@@ -115,8 +118,10 @@ export class RawConnection {
   private async more(deadline: number, what: string): Promise<void> {
     if (this.hasEnded) throw new Error(`the connection ended: ${what}`);
     const leftMs = Math.max(0, deadline - performance.now());
+    // Silence after a request may be slowness. A missing message, or the missing rest of some replies, may be a loss.
+    const Failure = this.length === 0 && this.socket.bytesWritten > this.sentBeforeReply ? DeadlineError : Error;
     await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(() => reject(new DeadlineError(`no more bytes in time: ${what}`)), leftMs);
+      const timer = setTimeout(() => reject(new Failure(`no more bytes in time: ${what}`)), leftMs);
       this.wake = () => {
         clearTimeout(timer);
         resolve();

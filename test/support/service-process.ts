@@ -35,6 +35,8 @@ export interface LogLine {
 const READY_LIMIT_MS = 60_000;
 const START_ATTEMPTS = 3;
 const PORT_TAKEN = /port \d+ is in use/;
+/** Node ends its own report of an exception with its version. */
+const UNCAUGHT_EXCEPTION = /^Node\.js v\d+/m;
 const ENDING_SIGNALS = ['SIGINT', 'SIGKILL', 'SIGTERM'];
 const MAX_OUTPUT_CHARS = 4_000_000;
 /** These variables of the test's own environment must not reach a service. */
@@ -198,7 +200,7 @@ export class ServiceProcess {
   }
 
   private reportUnlessAsked({ code, signal }: Exit): void {
-    if (this.mayEnd || !existsSync(this.readyFile)) return;
+    if ((this.mayEnd || !existsSync(this.readyFile)) && !UNCAUGHT_EXCEPTION.test(this.stderr)) return;
     reportCrash(`${this.id} ended by itself (${signal ?? code}): ${this.lastLines()}`);
   }
 

@@ -6,7 +6,7 @@ const LIMIT_MS = 15_000;
 
 type Condition = () => boolean | Promise<boolean>;
 
-/** A wait has ended that a slow machine alone can explain. Only this, or Jest's timeout, lets an end-to-end file run again. */
+/** A wait has ended that a slow machine alone can explain. It lets an end-to-end file run again. */
 export class DeadlineError extends Error {
   static {
     this.prototype.name = 'DeadlineError';
