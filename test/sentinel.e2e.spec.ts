@@ -163,6 +163,14 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
       const ioredis = [{ protocol: 2 }, { protocol: 3, failoverDetector: true }].map((each) =>
         new Redis({ ...options, ...each }).on('error', ignore),
       );
+      // ioredis gives up if its detector receives +switch-master while it is asking a Sentinel for the master.
+      const [, detecting] = ioredis;
+      detecting.on('error', ({ message, stack }) => {
+        if (message !== 'Connection is closed.' || !stack.includes('SentinelConnector')) return;
+        detecting.once('end', () => isOver || detecting.connect().catch(ignore));
+      });
+      let isOver = false;
+      cleanups.push(() => (isOver = true));
       const nodeRedis = createSentinel({
         name,
         sentinelRootNodes: sentinels,
