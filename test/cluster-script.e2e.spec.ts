@@ -1,10 +1,13 @@
 // npm run cluster as users and tools see it: the ready line, cluster.json, the death of a process, and the shutdown.
 import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
+import { crashes } from '../scripts/lib/test-faults.mjs';
 import { ClusterScript, runClusterScript, type ProcessRow } from './support/cluster-script.js';
 import { rest } from './support/rest-client.js';
+import { areAllThreadsStopped } from './support/stopped-threads.js';
 import { eventually, until } from './support/until.js';
 import { fileNeeds } from './support/prerequisites.js';
 
@@ -183,6 +186,29 @@ describe('a cluster that restarts dead processes', () => {
     await cluster.stop('SIGKILL');
     await until('all services have ended', () => !services.some(({ pid }) => isAlive(pid as number)));
   }, 60_000);
+});
+
+describe('a process that crashes while the cluster stops', () => {
+  const cluster = new ClusterScript();
+  afterAll(() => cluster.remove());
+
+  it('is named, and fails the script', async () => {
+    await cluster.start([...FREE_PORTS, '--storage', '1']);
+    const pid = cluster.state().processes.find(({ role }) => role === 'gateway')?.pid as number;
+    process.kill(pid, 'SIGSTOP');
+    await until('the gateway is frozen', () => areAllThreadsStopped(pid));
+    const exitCode = cluster.stop('SIGTERM');
+    await until('its SIGTERM is pending', () =>
+      /^ShdPnd:\s+0*4000$/m.test(readFileSync(`/proc/${pid}/status`, 'utf8')),
+    );
+    // Unlike SIGABRT, this signal leaves no core file.
+    process.kill(pid, 'SIGALRM');
+    process.kill(pid, 'SIGCONT');
+    expect(await exitCode).toBe(1);
+    expect(crashes.splice(0).map(String)).toEqual([
+      expect.stringContaining('gateway-1 crashed while stopping (SIGALRM)'),
+    ]);
+  }, 90_000);
 });
 
 describe('a cluster that cannot start', () => {

@@ -203,15 +203,18 @@ export class LocalCluster {
     });
   }
 
-  /** Returns whether every process of the role exited in time. */
+  /** Returns whether every process of the role exited in time, and without a crash. */
   private async stopRole(role: ProcessRole): Promise<boolean> {
-    const group = this.processes.filter((one) => one.role === role);
+    const group = this.processes.filter((one) => one.role === role && one.isRunning);
     const limitMs = role === 'storage-node' ? STORAGE_STOP_LIMIT_MS : STOP_LIMIT_MS;
     const inTime = await Promise.all(group.map((one) => one.stop(limitMs)));
     const killed = group.filter((_, index) => !inTime[index]);
     for (const { id, logFile } of killed) {
       console.log(`${id} did not end within ${limitMs / 1000} s and was killed; log: ${logFile}`);
     }
-    return killed.length === 0;
+    const crashed = group.filter(({ crashSignal }) => crashSignal !== undefined);
+    for (const { id, crashSignal, logFile } of crashed)
+      console.log(`${id} crashed while stopping (${crashSignal}); log: ${logFile}`);
+    return killed.length === 0 && crashed.length === 0;
   }
 }

@@ -99,6 +99,12 @@ export class ClusterProcess {
     return `${this.id} ${what}${failureText(logFile, log, this.settings.clusterCommand)}`;
   }
 
+  /** The signal that ended the last run, unless it is one that stops a process on purpose. */
+  get crashSignal(): NodeJS.Signals | undefined {
+    const signal = this.child?.signalCode ?? undefined;
+    return signal === 'SIGTERM' || signal === 'SIGINT' || signal === 'SIGKILL' ? undefined : signal;
+  }
+
   start(): void {
     rmSync(this.settings.readyFile, { force: true });
     const { command, args, env, cwd, ipc } = this.settings.launch(this);
