@@ -25,7 +25,7 @@ import {
   RUN_LIMIT_MS,
 } from './support/installed-package.js';
 import { startNatsServer } from './support/nats-server.js';
-import { LONG_DEADLINES, withSlowFailureDetector } from './support/patience.js';
+import { LONG_DEADLINES, NO_SLOW_NODES, PATIENCE_MS, withSlowFailureDetector } from './support/patience.js';
 import { describeWith, fileNeeds } from './support/prerequisites.js';
 import { keyPath, rest } from './support/rest-client.js';
 import { readText, ROOT } from './support/source-tree.js';
@@ -262,7 +262,7 @@ describe('the installed cluster', () => {
   const admin = (line: string) => hypercache(...line.split(' '), '--gateways', `127.0.0.1:${cluster.respPort}`);
 
   beforeAll(async () => {
-    const variables = { HC_REQUEST_TIMEOUT_MS: LONG_DEADLINES.HC_REQUEST_TIMEOUT_MS };
+    const variables = { ...NO_SLOW_NODES, HC_REQUEST_TIMEOUT_MS: LONG_DEADLINES.HC_REQUEST_TIMEOUT_MS };
     cluster = await installed.launch(['hypercache', 'cluster', '--data-dir', 'cluster', ...FREE_CLUSTER_PORTS], {
       variables,
     });
@@ -274,9 +274,10 @@ describe('the installed cluster', () => {
     'is described by the admin commands',
     async () => {
       expect(await admin('sanity --clients 2 --increments 10 --max-lag-ms 8000')).toMatch(/pass/i);
-      expect(await admin('status')).toMatch(/storage/i);
-      await eventually('doctor finds nothing', () => admin('doctor'));
-      for (const line of ['top --count 1 --interval 0.2', 'nodes', 'events'])
+      const whenHealthy = (line: string) => eventually('the cluster is healthy', () => admin(line), PATIENCE_MS);
+      expect(await whenHealthy('status')).toMatch(/^Storage nodes +3 of 3 up$/m);
+      expect(await whenHealthy('doctor')).toContain('No problems found.');
+      for (const line of ['top --count 1 --interval 1', 'nodes', 'events'])
         expect(await admin(line)).toContain('storage-');
       expect(await admin('stores')).toContain('default');
     },

@@ -8,6 +8,7 @@ import { createSentinel } from 'redis';
 import { Program } from './programs/program.js';
 import { makeCertificate } from './support/certificates.js';
 import { startCluster, startStandalone, temporaryFolder } from './support/hypercache.js';
+import { NO_SLOW_NODES } from './support/patience.js';
 import { describeWith } from './support/prerequisites.js';
 import { RawConnection } from './support/raw-connection.js';
 import { freePort } from './support/real-redis.js';
@@ -56,6 +57,7 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
 
   beforeAll(async () => {
     const environment = {
+      ...NO_SLOW_NODES,
       HC_PARTITIONS: '16',
       HC_PASSWORD: password,
       HC_SENTINEL_MASTER_NAMES: name,

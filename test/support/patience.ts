@@ -11,6 +11,9 @@ export const LONG_DEADLINES = {
   HC_SHUTDOWN_TIMEOUT_MS: String(PATIENCE_MS),
 };
 
+/** `status` and `doctor` exit with 1 while a node is reported as slow. */
+export const NO_SLOW_NODES = { HC_DIAGNOSTICS_SLOW_NODE_MS: String(PATIENCE_MS) };
+
 const SLOW_DETECTOR = {
   'cluster.suspect_after_ms': '30000',
   'cluster.down_after_ms': '40000',
