@@ -95,7 +95,7 @@ describe('the developer tools on a running cluster', () => {
     frames.child.kill('SIGINT');
     const { code, stdout } = await frames.ended;
     expect(code).toBe(0);
-    expect(stdout).not.toMatch(new RegExp(`${VALUE}|malformed|[0-9a-f]{64}`));
+    expect(stdout.match(new RegExp(`^(?:.*\\n)?.*(?:${VALUE}|malformed|[0-9a-f]{64}).*`, 'gm'))).toBeNull();
   }, 90_000);
 
   it('reads the folders of running nodes', async () => {

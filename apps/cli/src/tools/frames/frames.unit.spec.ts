@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { zstdCodec } from '#libs/adapters/runtime-node';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
-import { encodeChangeRequest } from '#libs/control/cluster';
+import { encodeBusyReport, encodeChangeRequest, encodeKillRequest } from '#libs/control/cluster';
 import { encodeMessage } from '#libs/control/raft';
 import { EventBatch } from '#libs/data/events';
 import { encodeOwnership } from '#libs/durability/ownership';
@@ -225,4 +225,11 @@ describe('watching a bus', () => {
     frames.stop();
     expect(lines).toEqual(['skipped messages=3']);
   });
+});
+
+it.each([
+  ['node.~busy.ping', encodeBusyReport({ nodeId: 's1', incarnation: 7, busyMs: 300, work: 'script', commandId: 0 })],
+  ['node.~kill.ping', encodeKillRequest('script')],
+])('does not take the message on %s for a ping', (subject, payload) => {
+  expect(printed(payload, { subject })).toEqual([expect.stringMatching(/content=.*script/)]);
 });

@@ -1,12 +1,14 @@
 /** Turns a bus message into lines. A message without a decoder here prints as its subject, type and length. */
 import { zstdCodec } from '#libs/adapters/runtime-node';
 import {
+  decodeBusyReport,
   decodeChangeRequest,
   decodeClusterTable,
   decodeEpochReports,
   decodeEventNotice,
   decodeHeartbeat,
   decodeIdLost,
+  decodeKillRequest,
   decodeLeave,
   decodeLogReports,
   decodeMoveFinished,
@@ -131,6 +133,8 @@ const SUBJECT_DECODERS: readonly (readonly [RegExp, Decoder])[] = [
   [/^ctl\.leave$/, plain(decodeLeave)],
   [/^ctl\.move\.finished$/, plain(decodeMoveFinished)],
   [/^ev\./, plain(decodeEventNotice)],
+  [/^node\.~busy\.ping$/, plain(decodeBusyReport)],
+  [/^node\.~kill\.ping$/, plain((bytes) => ({ work: decodeKillRequest(bytes) }))],
   [/^node\..+\.ping$/, plain(decodePingRequest)],
   [/^node\..+\.probe$/, plain(decodeProbeRequest)],
   [/^node\..+\.refused$/, plain(decodeRefused)],
