@@ -1,5 +1,6 @@
 // A job queue and a counting script keep working while NATS restarts, and while a storage node is killed.
 import { mock } from 'node:test';
+import { inspect } from 'node:util';
 import { Queue, Worker } from 'bullmq';
 import { withRaw } from './client-cases/target.js';
 import { type HyperCacheCluster, startCluster } from './support/hypercache.js';
@@ -86,7 +87,7 @@ it.each([
       await Promise.allSettled(loops);
       await Promise.all([worker.close(), queue.close()]).finally(() => warn.mock.restore());
       // These hold even after a missed deadline.
-      expect(errors).toEqual([]);
+      expect(errors.map((error) => inspect(error))).toEqual([]);
       expect(processed).toEqual([...new Set(processed)]);
       expect(counts.toSorted()).toEqual(counts.map((_, i) => `:${i + 1}\r\n`).toSorted());
     }

@@ -102,6 +102,9 @@ export const BOUNDS = {
   /** Maximum size of one kept reply, and of all that a store keeps on one node. */
   maxKeptReplyBytes: 2 * MIB,
   maxKeptRepliesBytes: 64 * MIB,
+  /** The same two bounds for the replies of transactions that changed nothing. */
+  maxUnloggedReplyBytes: 64 * KIB,
+  maxUnloggedRepliesBytes: 8 * MIB,
   /** Maximum lanes in which one gateway has the replies of transactions kept, over all partitions. */
   maxReplyLanes: 64 * KIB,
   /** Maximum duration of WAIT, including a WAIT without a timeout. */

@@ -1,4 +1,5 @@
 // Scripts, transactions and reads while replies are lost and primaries fail.
+import { BOUNDS } from '#libs/foundation/kernel';
 import { bulk, coordinatorRig, execReply, multi } from './coordinator-rig.support.spec.js';
 
 function start() {
@@ -50,15 +51,53 @@ describe('a transaction with an unknown outcome', () => {
     expect([replies(), rig.valuesOf(key)]).toEqual([expect.stringMatching(/^-TIMEOUT/), [null]]);
   });
 
-  it('fails with TIMEOUT rather than see a later command of its connection', () => {
+  it.each([false, true])('that changed nothing keeps its reply behind a later change (failover: %s)', (failsOver) => {
+    const { rig, client, key, replies } = start();
+    const script = (...words: string[]) => [
+      'EVAL',
+      'return redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2))',
+      '1',
+      key,
+      ...words,
+    ];
+    expect(client.call(script('EXISTS'))).toBe(':1\r\n');
+    rig.cluster.network.rule = ({ subject }) => (subject.includes('.re.g1.') ? 'drop' : 'deliver');
+    client.post(script('SETNX', 'late'), script('DEL'));
+    rig.cluster.advance(100);
+    rig.cluster.network.release();
+    if (failsOver) rig.cutOff(rig.primaryOf(key));
+    expect([replies(), rig.valuesOf(key)]).toEqual([':0\r\n:1\r\n', [null]]);
+  });
+
+  it('that changed nothing does not return an older state than a repeated one before it', () => {
+    const { rig, client, key, replies } = start();
+    const read = (bytes: number) => [
+      'EVAL',
+      "return {redis.call('GET', KEYS[1]), ('x'):rep(ARGV[1])}",
+      '1',
+      key,
+      `${bytes}`,
+    ];
+    client.call(read(0));
+    rig.cluster.network.rule = ({ subject }) => (subject.includes('.re.g1.') ? 'drop' : 'deliver');
+    client.post(read(BOUNDS.maxUnloggedReplyBytes), read(0));
+    rig.cluster.advance(100);
+    rig.cluster.network.release();
+    expect(rig.cluster.client('g2').call(`SET ${key} new`)).toBe('+OK\r\n');
+    expect(replies().match(/new/g)).toHaveLength(2);
+  });
+
+  it.each([
+    [false, /^\*1\r\n:0\r\n:1\r\n$/],
+    [true, /^-TIMEOUT.*\r\n:1\r\n$/],
+  ])('does not see a later plain command of its connection (failover: %s)', (failsOver, expected) => {
     const { rig, client, key, replies } = start();
     rig.interceptOnce('re:execute', 'drop');
     client.post(...multi(`SETNX ${key} late`));
     rig.cluster.advance(100);
     client.post(`DEL ${key}`);
-    expect([execReply(replies()), rig.valuesOf(key)]).toEqual([
-      expect.stringMatching(/^-TIMEOUT.*\r\n:1\r\n$/),
-      [null],
-    ]);
+    rig.cluster.advance(100);
+    if (failsOver) rig.cutOff(rig.primaryOf(key));
+    expect([execReply(replies()), rig.valuesOf(key)]).toEqual([expect.stringMatching(expected), [null]]);
   });
 });

@@ -108,7 +108,10 @@ export class WaiterHints {
   tick(): boolean {
     const { registry, silent, unsettled } = this;
     const nowMs = this.parts.shardTimeMs();
-    for (const store of this.parts.stores.byId.values()) store.keptReplies.expire(nowMs);
+    for (const store of this.parts.stores.byId.values()) {
+      store.keptReplies.expire(nowMs);
+      store.unloggedReplies.expire(nowMs);
+    }
     for (const [incarnation, atMs] of silent) if (atMs + BOUNDS.waiterLeaseMs <= nowMs) silent.delete(incarnation);
     registry.expire(nowMs);
     for (const each of registry.hinted)

@@ -15,6 +15,7 @@ export const FIRST_TRANSACTION_SLOT = 1 << 24;
 /** A reply up to this length is copied when it is added. A longer one must not change afterwards. */
 export const MAX_COPIED_REPLY_BYTES = 64;
 export const DISCARDED_REPLY = new Uint8Array(0);
+const NO_REPLIES: readonly KeptReply[] = [];
 
 type Place = Pick<KeptReply, 'partition' | 'incarnation' | 'slot'>;
 
@@ -74,6 +75,8 @@ export class KeptReplies {
   private count = 0;
   private bytes = 0;
 
+  constructor(private readonly maxBytes: number = BOUNDS.maxKeptRepliesBytes) {}
+
   get size(): number {
     return this.count;
   }
@@ -105,7 +108,16 @@ export class KeptReplies {
     sender.last = entry;
     sender.latestNumber = Math.max(sender.latestNumber, number);
     this.append(entry);
-    while (this.bytes > BOUNDS.maxKeptRepliesBytes) this.discard(this.oldest as Entry);
+    while (this.bytes > this.maxBytes) this.discard(this.oldest as Entry);
+  }
+
+  /** Removes and returns the sender's replies whose numbers are above `afterNumber`. */
+  take(partition: number, incarnation: number, afterNumber: number): readonly KeptReply[] {
+    const sender = this.findSender(partition, incarnation);
+    if (sender === undefined) return NO_REPLIES;
+    const entries = [...sender.bySlot.values()].filter(({ number }) => number > afterNumber);
+    for (const entry of entries) this.remove(entry);
+    return entries.map((entry) => entry.toKeptReply());
   }
 
   expire(nowMs: number): void {

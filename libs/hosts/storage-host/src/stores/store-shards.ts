@@ -17,6 +17,7 @@ import { TieredEntries } from './tiered-entries.js';
 import type { ValueDisk } from '../tier/value-disk.js';
 import { TtlRules } from './ttl-rules.js';
 import type { UndoJournal } from './undo-journal.js';
+import { UnloggedReplies } from './unlogged-replies.js';
 import { UnwalkedPartitions } from './unwalked-partitions.js';
 
 /** The share that a store without eviction leaves free, because entries may be packed less densely after a restart. */
@@ -30,6 +31,7 @@ export class StoreShards {
   /** The store's disk tier. Undefined if the store uses memory only. */
   readonly tier: StoreTier | undefined;
   readonly keptReplies = new KeptReplies();
+  readonly unloggedReplies = new UnloggedReplies();
   readonly transactions = new ShardTransactions();
   readonly copies = new ShardCopies();
   /** The cuts of the backups in progress. */
@@ -193,6 +195,7 @@ export class StoreShards {
     for (const cut of this.cuts) cut.beforeClear(partition, database);
     this.entries.clear(partition, database);
     this.transactions.flush(partition, database);
+    this.unloggedReplies.clear(partition);
     if (database === ALL_DATABASES) this.keptReplies.flush(partition);
   }
 
@@ -202,6 +205,7 @@ export class StoreShards {
     this.entries.clear(partition);
     this.transactions.clear(partition);
     this.keptReplies.clear(partition);
+    this.unloggedReplies.clear(partition);
     this.leftOut.delete(partition);
   }
 

@@ -185,6 +185,7 @@ export class TransactionSteps {
       endTransactionReply(reply, at, workspace.recordBytes > 0);
       if (runner.afterCommitBytes > 0) reply.bytes(runner.commandsAfterCommit.buffer, 0, runner.afterCommitBytes);
       if (ticket !== undefined && workspace.recordBytes > 0) this.parts.replies.keep(run, ticket, at, zeroCopyBytes);
+      else if (ticket !== undefined) this.parts.replies.keepUnlogged(run, ticket, at, zeroCopyBytes);
       workspace.keep();
       return undefined;
     } finally {
