@@ -4,7 +4,8 @@ import { readFileSync, rmSync, statSync, existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import type { Redis } from 'ioredis';
-import { freePort, migrationServers, timed } from './support/migration-servers.js';
+import { freePort } from './support/free-port.js';
+import { migrationServers, timed } from './support/migration-servers.js';
 import { eventually, until } from './support/until.js';
 import { describeWith, fileNeeds, findProgram } from './support/prerequisites.js';
 

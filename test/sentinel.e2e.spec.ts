@@ -7,11 +7,11 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { Program } from './programs/program.js';
 import { makeCertificate } from './support/certificates.js';
+import { freePort } from './support/free-port.js';
 import { startCluster, startStandalone, temporaryFolder } from './support/hypercache.js';
 import { NO_SLOW_NODES } from './support/patience.js';
 import { describeWith } from './support/prerequisites.js';
 import { RawConnection } from './support/raw-connection.js';
-import { freePort } from './support/real-redis.js';
 import { ROOT } from './support/source-tree.js';
 import { eventually } from './support/until.js';
 

@@ -2,6 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
+import { freePort } from './support/free-port.js';
 import { ensureBuilt, temporaryFolder } from './support/hypercache.js';
 import { startNatsServer } from './support/nats-server.js';
 import { ServiceProcess, type Exit, type Role } from './support/service-process.js';
@@ -154,13 +155,3 @@ describe('without a nats-server', () => {
 
 const hasLoggedWaiting = (waiting: ServiceProcess): boolean =>
   waiting.log().some(({ message }) => message === 'NATS: unreachable');
-
-function freePort(): Promise<number> {
-  const server = createServer();
-  return new Promise((resolve) => {
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as AddressInfo;
-      server.close(() => resolve(port));
-    });
-  });
-}

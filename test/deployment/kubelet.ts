@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePort } from '../cache/backend-servers.js';
+import { freePort } from '../support/free-port.js';
 import { startProgram, type Program } from '../support/programs.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import type { ControlPlane } from './control-plane.js';

@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { freePort } from '../cache/backend-servers.js';
+import { freePort } from '../support/free-port.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { findNatsServer } from '../support/nats-server.js';
 import { startProgram, type Program } from '../support/programs.js';

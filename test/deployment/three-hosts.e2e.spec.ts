@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { Redis } from 'ioredis';
-import { freePort } from '../cache/backend-servers.js';
+import { freePort } from '../support/free-port.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { findNatsServer } from '../support/nats-server.js';
 import { runProgram, startProgram, type Program } from '../support/programs.js';
@@ -69,6 +69,11 @@ function withClient<T>(host: string, work: (client: Redis) => Promise<T>): Promi
   );
 }
 
+function addOutput(error: Error): never {
+  const output = [...running].map(([name, program]) => `\n--- ${name}\n${program.output().slice(-1_000)}`);
+  throw new Error(error.message + output.join(''), { cause: error });
+}
+
 async function whenHealthy(): Promise<void> {
   for (const host of HOSTS) {
     for (const port of [6380, 6381, 6382]) {
@@ -79,7 +84,7 @@ async function whenHealthy(): Promise<void> {
           expect([response.status, await response.text()]).toContain(200);
         },
         LIMIT_MS,
-      );
+      ).catch(addOutput);
     }
   }
   await withClient('host-a', async (client) => {

@@ -2,9 +2,9 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
+import { freePort } from './free-port.js';
 import { type HyperCacheCluster, startCluster, startStandalone, temporaryFolder } from './hypercache.js';
 import { ROOT } from './source-tree.js';
 
@@ -12,14 +12,6 @@ const TIME_LIMIT_MS = 600_000;
 const MAIN = join(ROOT, 'dist/apps/cli/src/main.js');
 
 export const timed = (title: string, test: () => Promise<void>): void => it(title, test, TIME_LIMIT_MS);
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
-}
 
 /** Call it once, at the top level of a spec file. */
 export function migrationServers() {

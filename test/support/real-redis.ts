@@ -3,12 +3,12 @@ import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer, connect } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { encodeCommand, replyLength } from '#libs/protocol/resp';
+import { freePort } from './free-port.js';
 import { describeWith, findProgram, type Prerequisite } from './prerequisites.js';
 
 function redisServer(program: string, version: string): Prerequisite {
@@ -113,13 +113,4 @@ export class RealRedis {
     await exited;
     rmSync(this.folder, { recursive: true, force: true });
   }
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
 }
