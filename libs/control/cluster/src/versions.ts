@@ -86,6 +86,10 @@ export const FEATURES = {
   clusterPorts: 4,
   /** Operations wait for a failover, and transactions are repeated: tickets in requests, and their replyKept records. */
   failoverPauses: 4,
+  /** Storage nodes save the whole cluster table, from which lost coordinators can be recovered. */
+  coordinatorRecovery: 5,
+  /** Stores with the option DURABLE. */
+  durableStores: 5,
 } as const;
 export type Feature = keyof typeof FEATURES;
 
