@@ -92,6 +92,9 @@ describe('JSON paths', () => {
     ['$.bikes[?(@.make =~ @.p)].id', '[2]'],
     ['$.bikes[?(@.make =~ "(")].id', '[]'],
     ['$.bikes[?(@.* == 3)].id', '[3]'],
+    ['$.bikes[-9].id', '[1]'],
+    ['$.bikes[-4,3,-2].id', '[1,2]'],
+    ['$.bikes[?(@.tags[-2] == "a")].id', '[1]'],
     ['bikes[1].price', '9.5'],
     ['.bikes[*].id', '1'],
     ['["limit"]', '10'],
@@ -102,6 +105,33 @@ describe('JSON paths', () => {
   ])('selects %s', (path, reply) => {
     run('JSON.SET k $', `{"bikes":${BIKES},"limit":10,"a-b:c":true,"$ref":"r"}`);
     expect(run('JSON.GET k', path)).toEqual(reply);
+  });
+
+  it.each([
+    ['@.v[*] == 1', [0, 1]],
+    ['@.v[*] != 1', [2, 3, 4]],
+    ['5 == @.v[*]', [0, 2]],
+    ['@..* > 6', [2]],
+    ['@.v[*] < 5', [0, 1]],
+    ['@.v[*] == $[2].v[*]', [0, 2]],
+    ['@.v[*] != $[2].v[*]', [1, 3, 4]],
+    ['@.v[*] =~ "^b"', [4]],
+    ['@.v[*] > false', [4]],
+    ['@.v[*] >= null', [4]],
+    ['@.v >= @.v', []],
+    ['@.none == @.none', []],
+  ])('compares every match in %s', (filter, ids) => {
+    const lists = [[1, 5], [1], [5, 7], [], ['a', 'b', true, null]];
+    run('JSON.SET k $', JSON.stringify(lists.map((v, id) => ({ id, v }))));
+    expect(run('JSON.GET k', `$[?(${filter})].id`)).toBe(JSON.stringify(ids));
+  });
+
+  it('keeps an element from a deletion by != if one of its matches is equal', () => {
+    expectReplies([
+      ['JSON.SET k $ [{"tags":["keep","x"]},{"tags":["y"]},{"tags":["keep"]}]', 'OK'],
+      ['JSON.DEL k $[?(@.tags[*]!="keep")]', 1],
+      ['JSON.GET k', '[{"tags":["keep","x"]},{"tags":["keep"]}]'],
+    ]);
   });
 
   it('matches a pattern that would stall a backtracking engine', () => {
@@ -199,11 +229,41 @@ describe('JSON commands', () => {
     ]);
   });
 
+  it('keep every digit of unsigned 64-bit integers', () => {
+    expectReplies([
+      ['JSON.SET k $ [9223372036854775808,9223372036854775809,1,1.2345678901234567e19]', 'OK'],
+      ['JSON.TYPE k $[*]', ['integer', 'integer', 'integer', 'number']],
+      ['JSON.ARRINDEX k $ 9223372036854775809', [1]],
+      ['JSON.GET k $[?(@==9223372036854775809)]', '[9223372036854775809]'],
+      ['JSON.NUMINCRBY k $[0,1] -1', '[9223372036854775807,9223372036854775808]'],
+      ['JSON.NUMMULTBY k $[2] 18446744073709551614', '[18446744073709551614]'],
+      ['JSON.NUMINCRBY k $[2] 1', '[18446744073709551615]'],
+      ['JSON.NUMINCRBY k $[2] 1', error('overflow')],
+      ['JSON.NUMPOWBY k $[2] 18446744073709551615', error('overflow')],
+      ['JSON.RESP k $[2]', ['18446744073709551615']],
+      ['JSON.NUMMULTBY k $[2] 0.5', '[9.223372036854776e18]'],
+    ]);
+    bench.protocol = 3;
+    expect(bench.run('JSON.NUMINCRBY k $[1] 1')).toBe('*1\r\n,9223372036854775809\r\n');
+  });
+
+  it('accept only the default FORMAT of JSON.GET', () => {
+    expectReplies([
+      ['JSON.GET k FORMAT STRING $.n', '[1]'],
+      ['JSON.GET k n format string', '1'],
+      ['JSON.GET k FORMAT EXPAND $.n', error('only FORMAT STRING')],
+      ['JSON.ARRPOP k FORMAT STRING $.a', error('syntax')],
+      ['JSON.SET k $.n 2 FORMAT JSON', error('syntax')],
+    ]);
+  });
+
   it('merge, clear and remove', () => {
     expectReplies([
       ['JSON.MERGE k $ {"s":null,"t":null,"o":{"z":{"y":null,"x":1}},"a":[null]}', 'OK'],
       ['JSON.GET k', '{"n":1,"a":[null],"o":{"n":2.5,"z":{"x":1}}}'],
       ['JSON.MERGE k $.a null', 'OK'],
+      ['JSON.GET k $.a', '[null]'],
+      ['JSON.MERGE k $ {"a":null}', 'OK'],
       ['JSON.CLEAR k $.*', 2],
       ['JSON.CLEAR k $.*', 0],
       ['JSON.FORGET k o', 1],
@@ -285,7 +345,7 @@ describe('JSON commands', () => {
 
   it('record no change if nothing matches', () => {
     bench.events.length = 0;
-    for (const line of ['DEL k $.x', 'NUMINCRBY k $.s 1', 'ARRTRIM k $.a 0 9', 'SET k $.n 1 NX']) run(`JSON.${line}`);
+    for (const line of ['DEL k $.x', 'NUMINCRBY k $.s 1', 'ARRTRIM k $.s 0 9', 'SET k $.n 1 NX']) run(`JSON.${line}`);
     expect(bench.events).toEqual([]);
   });
 

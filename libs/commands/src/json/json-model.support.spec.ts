@@ -145,10 +145,7 @@ export class JsonModel {
         for (const place of places) set(place, copy(value));
         return ['SET', [text], places.length > 0 ? 'OK' : this.add(steps, value)];
       case 8:
-        for (const place of places.toSorted((a, b) => b.depth - a.depth)) {
-          if (value === null && isObject(place.holder)) place.holder.delete(place.key as string);
-          else set(place, merged(get(place), value));
-        }
+        for (const place of places.toSorted((a, b) => b.depth - a.depth)) set(place, merged(get(place), value));
         return ['MERGE', [text], places.length > 0 ? 'OK' : this.add(steps, value)];
       case 9:
       case 10:
@@ -281,7 +278,7 @@ export class JsonModel {
     if (Array.isArray(sample)) {
       const index = this.random(2 * keys.length + 2) - keys.length - 1;
       const select = (value: Value) => {
-        const key = Array.isArray(value) ? keysOf(value).at(index) : undefined;
+        const key = Array.isArray(value) ? keysOf(value).at(Math.max(index, -value.length)) : undefined;
         return key === undefined ? [] : [key];
       };
       return { text: `[${index}]`, isStatic: true, select };
@@ -294,7 +291,7 @@ export class JsonModel {
   private dynamicStep(sample: Value | undefined): Step {
     const { random } = this;
     const bracketed = ({ text, name }: Step) => (name === undefined ? text.slice(1, -1) : textOf(name));
-    switch (random(6)) {
+    switch (random(7)) {
       case 0:
         return { text: random(2) === 0 ? '.*' : '[*]', select: keysOf };
       case 1: {
@@ -318,6 +315,13 @@ export class JsonModel {
                 .filter((_, nth) => nth % step === 0)
             : [];
         return { text: `[${start}:${end}:${step}]`, select };
+      }
+      case 4: {
+        const isNegated = random(2) === 0;
+        const hasNull = (value: Value) => keysOf(value).some((key) => get({ holder: value as Value[], key }) === null);
+        const select = (value: Value) =>
+          keysOf(value).filter((key) => hasNull(get({ holder: value as Value[], key })) !== isNegated);
+        return { text: `[?(@.* ${isNegated ? '!=' : '=='} null)]`, select };
       }
       default: {
         const bound = random(100);

@@ -39,11 +39,11 @@ export function replyText(reply: ReplyWriter, node: JsonNode, layout?: Layout): 
   endText(reply, start);
 }
 
-/** Replies with an integer or a double instead of text. */
+/** Replies with an integer or a double instead of text. RESP integers are signed, so a larger one is a double with all digits. */
 export function replyNumber(reply: ReplyWriter, node: JsonNode): void {
   const value = readNumber(node.tag, node);
   if (node.tag === TAG.INTEGER) reply.integer(value);
-  else reply.double(formatDouble(Number(value)));
+  else reply.double(typeof value === 'bigint' ? `${value}` : formatDouble(value));
 }
 
 /** Replies with the text of an array of the values. */

@@ -8,9 +8,8 @@ import { PATH, pathArgument, valueArgument } from '../json-arguments.js';
 import { commit, defineJsonWrite, PER_MATCH, rootForWrite } from '../json-command.js';
 import { editMatches, lastResult } from '../matches.js';
 import { replyListText, replyNumber, replyText } from '../text-replies.js';
-import { TAG } from '../value/encoding.js';
 import { JsonError } from '../value/json-error.js';
-import { encodeFloat, encodeInteger, readNumber } from '../value/numbers.js';
+import { encodeFloat, encodeInteger, readNumber, UINT64_MAX } from '../value/numbers.js';
 import { detached, type Span } from '../value/span.js';
 
 interface Operation {
@@ -89,12 +88,14 @@ function calculate({ ofDoubles, ofIntegers, isExact }: Operation, left: JsonNode
   const a = readNumber(left.tag, left);
   const b = readNumber(right.tag, right);
   const double = ofDoubles(Number(a), Number(b));
-  if (left.tag === TAG.INTEGER && right.tag === TAG.INTEGER) {
+  if (left.type === 'integer' && right.type === 'integer') {
     const isSafe = isExact && typeof a === 'number' && typeof b === 'number' && Number.isSafeInteger(double);
     if (isSafe) return encodeInteger(double);
     const integer = ofIntegers(BigInt(a), BigInt(b));
     if (integer !== undefined) {
-      if (integer < INT64_MIN || integer > INT64_MAX) throw new JsonError('ERR numeric overflow');
+      // As in Redis, two signed integers never give an unsigned one.
+      const max = a > INT64_MAX || b > INT64_MAX ? UINT64_MAX : INT64_MAX;
+      if (integer < INT64_MIN || integer > max) throw new JsonError('ERR numeric overflow');
       return encodeInteger(integer);
     }
   }

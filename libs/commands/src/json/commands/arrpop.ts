@@ -52,5 +52,7 @@ function run(context: StorageContext): void {
     if (text === undefined || text === null) reply.nullBulk();
     else reply.bulk(texts.buffer, text.start, text.length);
   }
+  // Redis reports a pop from an empty array only for a legacy path.
+  if (path.isLegacy) root.pages.touch();
   commit(context, root.pages, true);
 }

@@ -33,5 +33,6 @@ function run(context: StorageContext): void {
     return Math.max(end - first, 0);
   });
   replyLengths(reply, path, lengths, 'an array');
+  if (lengths.some((length) => length !== undefined)) root.pages.touch();
   commit(context, root.pages, true);
 }

@@ -1,4 +1,4 @@
-/** JSON.GET key [INDENT text] [NEWLINE text] [SPACE text] [path ...]: JSON text, or nil if the key does not exist. */
+/** JSON.GET key [INDENT text] [NEWLINE text] [SPACE text] [FORMAT STRING] [path ...]: JSON text, or nil if the key does not exist. */
 import { latin1Text } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { argumentIs, type Request } from '../../arguments/request.js';
@@ -13,6 +13,7 @@ import type { Path } from '../path/path.js';
 import { select } from '../path/select.js';
 import { beginText, endText, replyListText, replyText } from '../text-replies.js';
 import { CHAR } from '../value/characters.js';
+import { JsonError } from '../value/json-error.js';
 import { EMPTY, spanOf } from '../value/span.js';
 
 const LAYOUT_OPTIONS = ['indent', 'newline', 'space'] as const;
@@ -23,7 +24,7 @@ export const jsonGet = defineJsonRead({
   arity: -2,
   summary: 'Returns the values at paths as JSON text. For several paths, it returns an object with a member for each.',
   complexity: 'O(N) where N is the size of the returned values.',
-  differences: 'The option FORMAT is not supported.',
+  differences: 'The option FORMAT takes only STRING, which is the default.',
   arguments: [
     KEY,
     ...LAYOUT_OPTIONS.map((name) => ({ name, type: 'string', token: name.toUpperCase(), optional: true }) as const),
@@ -40,6 +41,7 @@ function run(context: StorageContext): void {
     const option = i + 1 < request.count ? optionAt(request, i) : undefined;
     if (option !== undefined)
       layout = { indent: EMPTY, newline: EMPTY, space: EMPTY, ...layout, [option]: argumentSpan(request, ++i) };
+    else if (i + 1 < request.count && argumentIs(request, i, 'format')) checkFormat(request, ++i);
     // Older clients send NOESCAPE, which has no effect in Redis either.
     else if (!argumentIs(request, i, 'noescape')) paths.push(pathArgument(request, i));
   }
@@ -49,6 +51,11 @@ function run(context: StorageContext): void {
   else if (paths.length > 1) replySeveral(reply, root, paths, layout);
   else if (path.isLegacy) replyText(reply, onlyMatch(root, path), layout);
   else replyListText(reply, select(root, path), layout);
+}
+
+function checkFormat(request: Request, index: number): void {
+  if (!argumentIs(request, index, 'string'))
+    throw new JsonError('ERR wrong reply format: only FORMAT STRING is supported');
 }
 
 function optionAt(request: Request, index: number): keyof Layout | undefined {

@@ -15,7 +15,7 @@ export const jsonMerge = defineJsonWrite({
   id: 1422,
   name: 'json.merge',
   arity: 4,
-  summary: 'Merges a value into those at a path, as RFC 7396 defines. A null removes a member.',
+  summary: 'Merges a value into those at a path, as RFC 7396 defines. A null inside an object removes a member.',
   complexity: 'O(M + N) where M is the size of the patch and N that of the values that it replaces.',
   arguments: [KEY, PATH, VALUE],
   run,
@@ -31,10 +31,9 @@ function run(context: StorageContext): void {
   spendCopies(matches.length, lengthOf(patch));
   for (const match of matches.sort((a, b) => b.depth - a.depth)) {
     checkDepth(match.depth, patch);
-    // A path can match a member twice, and the patch may have removed it.
-    const target = current(match);
-    if (target !== undefined) mergePatch(target, nodeOf(patch));
+    mergePatch(current(match)!, nodeOf(patch));
   }
+  pages.touch();
   reply.ok();
   commit(context, pages);
 }

@@ -1,5 +1,6 @@
 /** Compares values, for filters and JSON.ARRINDEX. */
 import { compareBytes } from '#libs/foundation/kernel';
+import { TAG } from '../value/encoding.js';
 import { readNumber } from '../value/numbers.js';
 import { lengthOf } from '../value/span.js';
 import { spend, spendBytes } from '../value/steps.js';
@@ -9,13 +10,15 @@ import type { JsonNode } from './node.js';
 /** A number is parsed from its text each time. */
 const STEPS_PER_NUMBER = 3;
 
-/** Returns the sign of the order of two numbers or two strings. For other values it returns NaN. */
+/** Returns the sign of the order of two numbers, strings, booleans or nulls. For other values it returns NaN. */
 export function compareScalars(a: JsonNode, b: JsonNode): number {
   if (a.isNumber && b.isNumber) {
     const left = readNumber(a.tag, a);
     const right = readNumber(b.tag, b);
     return Number(left > right) - Number(left < right);
   }
+  if (a.type === b.type && (a.type === 'boolean' || a.type === 'null'))
+    return Number(a.tag === TAG.TRUE) - Number(b.tag === TAG.TRUE);
   if (!a.isString || !b.isString) return Number.NaN;
   const left = a.text;
   const right = b.text;

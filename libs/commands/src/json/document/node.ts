@@ -1,5 +1,6 @@
 /** Positions in a document. They point into its pages, and are valid for one version of them. */
 import { itemEnd, nameEnd, OBJECT_PREFIX_BYTES, pageIdAt, payloadStart, TAG, tagAt } from '../value/encoding.js';
+import { isUnsigned } from '../value/numbers.js';
 import { type Span, spanOf } from '../value/span.js';
 import { Pages, ROOT_PAGE } from './pages.js';
 
@@ -56,7 +57,7 @@ export class JsonNode implements Span {
   }
 
   get type(): JsonType {
-    return TYPES[this.tag];
+    return isUnsigned(this.tag, this) ? 'integer' : TYPES[this.tag];
   }
 
   get isArray(): boolean {

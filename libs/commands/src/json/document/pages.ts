@@ -79,6 +79,11 @@ export class Pages {
       this.detachRecent();
   }
 
+  /** Makes the command count as a write, for notifications and WATCH, even if it has changed no page. */
+  touch(): void {
+    if (!this.hasChanged) this.put(SIZE_PAGE, detached(this.read(SIZE_PAGE)));
+  }
+
   /** Returns the new page's id. */
   add(page: Span): number {
     if (this.lastId < 0) this.lastId = this.lastStoredId();

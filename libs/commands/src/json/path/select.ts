@@ -59,7 +59,8 @@ export function followStatic(root: JsonNode, segments: readonly Segment[], count
 function childOf(node: JsonNode, selector: Selector): JsonNode | undefined {
   if (selector.kind === 'name') return node.isObject ? memberOf(node, selector.name) : undefined;
   if (selector.kind !== 'index' || !node.isArray) return undefined;
-  return elementOf(node, selector.index < 0 ? childCount(node) + selector.index : selector.index);
+  // As in Redis, an index before the start selects the first element, but one after the end selects nothing.
+  return elementOf(node, selector.index < 0 ? Math.max(childCount(node) + selector.index, 0) : selector.index);
 }
 
 function forEachInSlice(array: JsonNode, { start, end, step }: Selector & { kind: 'slice' }, visit: Visitor): boolean {
@@ -127,30 +128,25 @@ class Evaluation {
       case 'exists': {
         const { operand } = condition;
         if (operand.kind === 'literal') return operand.value.tag !== TAG.FALSE;
-        return this.walk(operand.isRelative ? node : this.root, operand.segments, 0, () => true);
+        return this.someValue(operand, node, () => true);
       }
       case 'compare': {
-        const left = this.valueOf(condition.left, node);
-        const right = this.valueOf(condition.right, node);
-        if (left === undefined || right === undefined) return condition.comparison === '!=';
-        if (condition.comparison === '=~') return this.matches(left, right, condition.right);
-        return compare(condition.comparison, left, right);
+        const { comparison, left, right } = condition;
+        const test = comparison === '!=' ? '==' : comparison;
+        const hasPair = this.someValue(left, node, (a) =>
+          this.someValue(right, node, (b) => (test === '=~' ? this.matches(a, b, right) : compare(test, a, b))),
+        );
+        return comparison === '!=' ? !hasPair : hasPair;
       }
       default:
         return assertNever(condition);
     }
   }
 
-  /** A query has a value only if it has exactly one match. */
-  private valueOf(operand: Operand, node: JsonNode): JsonNode | undefined {
-    if (operand.kind === 'literal') return operand.value;
-    let value: JsonNode | undefined;
-    const hasSeveral = this.walk(operand.isRelative ? node : this.root, operand.segments, 0, (match) => {
-      if (value !== undefined) return true;
-      value = match;
-      return false;
-    });
-    return hasSeveral ? undefined : value;
+  /** Whether a literal, or any match of a query, passes the test. */
+  private someValue(operand: Operand, node: JsonNode, test: (value: JsonNode) => boolean): boolean {
+    if (operand.kind === 'literal') return test(operand.value);
+    return this.walk(operand.isRelative ? node : this.root, operand.segments, 0, test);
   }
 
   private matches(subject: JsonNode, patternNode: JsonNode, operand: Operand): boolean {
@@ -171,10 +167,10 @@ function decoded(node: JsonNode): string {
   return utf8Text(buffer.subarray(start, end));
 }
 
-function compare(comparison: Exclude<Comparison, '=~'>, left: JsonNode, right: JsonNode): boolean {
-  if (comparison === '==' || comparison === '!=') return areEqual(left, right, false) === (comparison === '==');
+function compare(comparison: Exclude<Comparison, '=~' | '!='>, left: JsonNode, right: JsonNode): boolean {
+  if (comparison === '==') return areEqual(left, right, false);
   spendOn(left);
   const order = compareScalars(left, right);
-  if (comparison.length === 2 && (Number.isNaN(order) ? areEqual(left, right, false) : order === 0)) return true;
+  if (comparison.length === 2 && order === 0) return true;
   return comparison[0] === '<' ? order < 0 : order > 0;
 }

@@ -1,12 +1,13 @@
 /** Converts between numbers and the text that documents store and replies print. */
-import { latin1Text } from '#libs/foundation/kernel';
-import { CHAR } from './characters.js';
+import { INT64_MAX, latin1Text } from '#libs/foundation/kernel';
+import { CHAR, isDigit } from './characters.js';
 import { encodeItem, TAG } from './encoding.js';
 import { JsonError } from './json-error.js';
 import { asciiSpan, type Span } from './span.js';
 
 /** A double holds every decimal of this many digits exactly enough to print it again. */
 export const EXACT_DIGITS = 15;
+export const UINT64_MAX = 2n ** 64n - 1n;
 /** Redis prints a float without an exponent from 10^-5 up to, but not including, 10^16. */
 const MIN_PLAIN = 1e-5;
 const MAX_PLAIN = 1e16;
@@ -24,12 +25,20 @@ export function encodeFloat(value: number): Span {
 }
 
 export function encodeInteger(value: number | bigint): Span {
-  return encodeItem(TAG.INTEGER, asciiSpan(`${value}`));
+  return encodeItem(typeof value === 'bigint' && value > INT64_MAX ? TAG.FLOAT : TAG.INTEGER, asciiSpan(`${value}`));
+}
+
+/** Whether a value is an integer from 2^63 on. It is stored with the tag of a float, but has only digits. */
+export function isUnsigned(tag: number, { buffer, start, end }: Span): boolean {
+  if (tag !== TAG.FLOAT) return false;
+  for (let at = start; at < end; at++) if (!isDigit(buffer[at])) return false;
+  return true;
 }
 
 /** Reads the payload of a number. Only an integer of more than 15 digits costs a BigInt. */
-export function readNumber(tag: number, { buffer, start, end }: Span): number | bigint {
-  if (tag === TAG.FLOAT) return Number(latin1Text(buffer, start, end - start));
+export function readNumber(tag: number, payload: Span): number | bigint {
+  const { buffer, start, end } = payload;
+  if (tag === TAG.FLOAT && !isUnsigned(tag, payload)) return Number(latin1Text(buffer, start, end - start));
   if (end - start > EXACT_DIGITS) return BigInt(latin1Text(buffer, start, end - start));
   const isNegative = buffer[start] === CHAR.MINUS;
   let value = 0;

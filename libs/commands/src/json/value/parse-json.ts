@@ -15,7 +15,7 @@ import {
 } from './characters.js';
 import { headerBytes, itemEnd, memberEnd, nameHashAt, payloadStart, TAG, tagAt, writeHeader } from './encoding.js';
 import { JSON_BOUNDS, JsonError, tooDeep } from './json-error.js';
-import { EXACT_DIGITS, type FloatFormat, formatFloat, narrowed, readNumber } from './numbers.js';
+import { EXACT_DIGITS, type FloatFormat, formatFloat, narrowed, readNumber, UINT64_MAX } from './numbers.js';
 import { allocate, copyTo, EMPTY, type Span, spanOf } from './span.js';
 
 /** An encoded value. `depth` is the number of levels of arrays and objects in it. */
@@ -25,7 +25,6 @@ export interface ParsedValue extends Span {
 
 export const EMPTY_TEXT_ERROR = 'ERR invalid JSON: the text is empty';
 
-const UINT64_MAX = 2n ** 64n - 1n;
 const MAX_UINT64_DIGITS = 20;
 /** Up to this many members, comparing all pairs of name hashes is faster than a Set. */
 const MAX_COMPARED_MEMBERS = 32;

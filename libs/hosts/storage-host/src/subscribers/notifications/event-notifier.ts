@@ -82,12 +82,14 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     };
     const typeClass = classOf(mutation.type);
     if (mutation.hasCreatedKey) publish(EVENT_CLASSES.new, 'new');
+    // A module's command reports the deletion of its key under its own name, and without `del`.
+    const sendsDel = mutation.hasRemovedKey && !isExtendedType(mutation.type);
     // A command whose result is empty only deletes its destination.
-    if (!mutation.isReplacing || !mutation.hasRemovedKey || mutation.isExpiry) {
+    if (!mutation.isReplacing || !sendsDel || mutation.isExpiry) {
       if (!mutation.isNamed && command !== undefined) publish(typeClass, writeEventName(command, request));
       for (let i = 0; i < mutation.nameCount; i++) publish(classes[i] || typeClass, names[i]);
     }
-    if (mutation.hasRemovedKey) publish(EVENT_CLASSES.generic, 'del');
+    if (sendsDel) publish(EVENT_CLASSES.generic, 'del');
   }
 
   /** Returns the part of a channel name after `@`: the database number in the default store, otherwise the store's name. */
