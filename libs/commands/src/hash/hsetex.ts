@@ -54,17 +54,18 @@ function execute(context: StorageContext): Outcome {
   }
   const { first, count, expiry } = options;
   const hasTime = typeof expiry === 'number';
-  const isPast = hasTime && expiry <= nowMs;
   const mutation = keyspace.mutation(1, HASH_TYPE);
   mutation.notify('hset');
-  if (hasTime) mutation.notify(isPast ? 'hdel' : 'hexpire');
+  // With a time in the past, Redis sets the fields and deletes them again. It reports both steps, even for new fields.
+  const removal = hasTime && expiry <= nowMs ? keyspace.mutation(1, HASH_TYPE) : undefined;
+  if (removal !== undefined) removal.notify('hdel');
+  else if (hasTime) mutation.notify('hexpire');
   for (let i = first; i < first + 2 * count; i += 2) {
     const keptMs = expiry === 'keepttl' ? findField(hash, request, i)?.score : NO_EXPIRY;
-    if (isPast) mutation.remove(buffer, offsets[i], lengths[i]);
-    else
-      mutation.put(buffer, offsets[i], lengths[i], buffer, offsets[i + 1], lengths[i + 1], hasTime ? expiry : keptMs);
+    mutation.put(buffer, offsets[i], lengths[i], buffer, offsets[i + 1], lengths[i + 1], hasTime ? expiry : keptMs);
+    removal?.remove(buffer, offsets[i], lengths[i]);
   }
-  if (keyspace.mutate(mutation)) reply.integer(1);
+  if (keyspace.mutate(mutation, removal)) reply.integer(1);
   return 'done';
 }
 

@@ -55,6 +55,12 @@ export function parseGroupOptions(request: Request, allowsMkstream: boolean): Gr
   return { createsStream, entriesRead: entriesRead === -1 ? undefined : entriesRead };
 }
 
+/** A group cannot have read more entries than were ever added to its stream. */
+export function cappedEntriesRead({ entriesRead }: GroupOptions, stream: Stream): Int64 | undefined {
+  const { entriesAdded } = stream.header();
+  return entriesRead !== undefined && entriesRead > entriesAdded ? entriesAdded : entriesRead;
+}
+
 /** Opens the stream and checks that the group exists. Returns undefined after replying with an error. */
 export function openGroup(context: StorageContext): Stream | undefined {
   const { request } = context;

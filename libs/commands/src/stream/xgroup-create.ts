@@ -7,6 +7,7 @@ import { keyRange } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStreamCommand } from './define-stream-command.js';
 import {
+  cappedEntriesRead,
   GROUP_ID_ARGUMENT,
   ENTRIES_READ_ARGUMENT,
   KEY_AND_GROUP,
@@ -62,7 +63,7 @@ function execute(context: StorageContext): Outcome {
   if (stream.group(name) !== undefined) return failWith(context, 'BUSYGROUP Consumer Group name already exists');
   const changes = changeStreamState(context, 2);
   if (!stream.exists) changes.setHeader(EMPTY_HEADER);
-  changes.setGroup({ name, lastId, entriesRead: options.entriesRead, isIndexed: false });
+  changes.setGroup({ name, lastId, entriesRead: cappedEntriesRead(options, stream), isIndexed: false });
   if (changes.commit(['xgroup-create'])) context.reply.ok();
   return 'done';
 }

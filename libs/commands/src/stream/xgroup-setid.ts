@@ -6,6 +6,7 @@ import { keyRange } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStreamCommand } from './define-stream-command.js';
 import {
+  cappedEntriesRead,
   GROUP_ID_ARGUMENT,
   ENTRIES_READ_ARGUMENT,
   KEY_AND_GROUP,
@@ -46,7 +47,7 @@ function execute(context: StorageContext): Outcome {
   if (lastId === undefined) return failWith(context, INVALID_ID);
   const group = stream.group(argumentText(request, 3))!;
   const changes = changeStreamState(context, 2);
-  changes.setGroup({ ...group, lastId, entriesRead: options.entriesRead });
+  changes.setGroup({ ...group, lastId, entriesRead: cappedEntriesRead(options, stream) });
   changes.allowWhenFull();
   if (changes.commit(['xgroup-setid'])) context.reply.ok();
   return 'done';

@@ -1,10 +1,9 @@
 import { fail } from '../context/replies.js';
-import type { StorageContext } from '../context/storage-context.js';
+import { NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
 
 /**
- * Sets a key to the value in argument `valueIndex`. With an expiry in the past, the entry is never visible and is
- * removed as expired, so that subscribers see both events as they do in Redis. Returns false after replying with an
- * error.
+ * Sets a key to the value in argument `valueIndex`. With an expiry in the past, it only deletes the key, as Redis 8 does.
+ * Returns false after replying with an error.
  */
 export function storeValue(
   context: StorageContext,
@@ -17,6 +16,10 @@ export function storeValue(
   if (length > context.limits.maxValueBytes) {
     fail(context, 'STRING_TOO_LONG');
     return false;
+  }
+  if (expiresAtMs > NO_EXPIRY && expiresAtMs <= context.nowMs) {
+    keyspace.delete(keyIndex);
+    return true;
   }
   return keyspace.setString(keyIndex, request.buffer, request.offsets[valueIndex], length, expiresAtMs);
 }

@@ -27,12 +27,13 @@ describe('SET and its family', () => {
     expect(bench.run('TTL k')).toBe(':-1\r\n');
   });
 
-  it('removes any existing key if the time is in the past, and reports it as expired', () => {
+  it('removes any existing key if the time is in the past, and stores nothing', () => {
     bench.run('SET k v');
     expect(bench.run('SET k w EXAT 1')).toBe('+OK\r\n');
     expect(bench.run('SET other w PXAT 1')).toBe('+OK\r\n');
+    expect(bench.run('DBSIZE')).toBe(':0\r\n');
     expect(bench.run('EXISTS k other')).toBe(':0\r\n');
-    expect(bench.events).toEqual(['set k', 'set k', 'set other', 'expired k', 'expired other']);
+    expect(bench.events).toEqual(['set k', 'deleted k']);
   });
 
   it('clamps a time that exceeds 48 bits', () => {

@@ -2,7 +2,7 @@ import { parseEventClasses, eventClassesText } from '#libs/commands';
 import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
 import { Cluster } from '../whole-stack.support.spec.js';
 
-/** Each line runs on the state that the earlier lines have left. Commands separated by semicolons are sent together. */
+/** Each line runs on the state that the earlier lines have left. */
 const COMMANDS = [
   'set a 1',
   'set a 2 ex 100',
@@ -57,10 +57,6 @@ const COMMANDS = [
   'copy d2 d3',
   'copy d2 d3',
   'copy d2 d3 replace',
-  // The expiry is in the past. The key is accessed in the same pipeline, or redis-server would remove it at an
-  // unpredictable time.
-  'set past 1 exat 1; persist past',
-  'set past 1; set past 2 get pxat 1; persist past',
   'get missing',
   'mget d2 missing e gone',
   'exists missing',
@@ -178,9 +174,8 @@ describeBesideRedis('keyspace events compared with redis-server 7.0', () => {
     client.call('hello 3', 'psubscribe __key*');
     await redis.talk([['psubscribe', '__key*']]);
     for (const line of COMMANDS) {
-      const commands = line.split('; ');
-      const ours = messagesIn(client.call(...commands));
-      const theirs = messagesIn(await redis.talk(commands.map((command) => command.split(' '))));
+      const ours = messagesIn(client.call(line));
+      const theirs = messagesIn(await redis.talk([line.split(' ')]));
       // Redis sends the event for the new key before the event for the old name.
       const isSorted = /^(rename|move )/.test(line) && classes.includes('n');
       if (isSorted) for (const messages of [ours, theirs]) messages.sort();

@@ -14,6 +14,14 @@ const REDIS_COMMANDS =
   XGROUP CREATE t g 0 MKSTREAM, XADD t 1 f v, XREADGROUP GROUP g c CLAIM 60000 STREAMS s t > >, XNACK t g FATAL IDS 2 1 2 RETRYCOUNT 7
   XPENDING t g - + 9, XDELEX t ACKED IDS 1 1, XDELEX t DELREF IDS 2 1 2, XACKDEL s g ACKED IDS 1 99999999999999-1
   XACKDEL none g IDS 1 1, XACK s g 99999999999999-2, XADD s ACKED MAXLEN 0 * f v, XTRIM s MAXLEN 1 DELREF, XPENDING s g, XRANGE s - +`);
+/** Redis 7.0 stores such a key and lets it expire. Valkey deletes it too, but sends `expired`. */
+const PAST_DEADLINES =
+  lines(`SET p 1 EXAT 1, PERSIST p, SET p 1, SET p 2 NX PXAT 1, SET p 2 GET PXAT 1, PERSIST p, HSETEX h PXAT 1 FIELDS 1 f v
+  HSET h f 1 g 2, HSETEX h PXAT 1 FIELDS 1 none v, HSETEX h PXAT 1 FIELDS 2 f v f w, HGETALL h, HSETEX h EXAT 0 FIELDS 1 g v
+  EXISTS h, HSET h f 1, SET h v PXAT 1, EXISTS h p`);
+const ENTRIES_READ =
+  lines(`XGROUP CREATE r empty 0 MKSTREAM ENTRIESREAD 4, XADD r 1-1 f v, XADD r 2-1 f v, XGROUP CREATE r g 1-1 ENTRIESREAD 5
+  XINFO GROUPS r, XGROUP SETID r g 1-1 ENTRIESREAD 1, XGROUP SETID r empty 1-1 ENTRIESREAD 9223372036854775807, XINFO GROUPS r`);
 const VALKEY_COMMANDS =
   lines(`SET a v, DELIFEQ a w, DELIFEQ a v, DELIFEQ a v, MSETEX 2 a 1 b 2 EX 100, TTL b, GEOADD g 1 1 in 5 5 out
   GEOSEARCH g BYPOLYGON 3 0 0 3 0 0 3 WITHDIST, GEOSEARCHSTORE a g BYPOLYGON 3 0 0 3 0 0 3, ZRANGE a 0 -1`);
@@ -69,7 +77,11 @@ function compare(program: string, commands: Words[], names: string[]): void {
 }
 
 describeBesideRedis8('the newer commands compared with Redis 8', (program) =>
-  compare(program, REDIS_COMMANDS, 'delex digest increx msetex xackdel xcfgset xdelex xnack'.split(' ')),
+  compare(
+    program,
+    [...REDIS_COMMANDS, ...PAST_DEADLINES, ...ENTRIES_READ],
+    'delex digest increx msetex xackdel xcfgset xdelex xnack'.split(' '),
+  ),
 );
 describeBesideValkey('the newer commands compared with Valkey', (program) =>
   compare(program, VALKEY_COMMANDS, ['delifeq']),
