@@ -7,6 +7,7 @@ import { EntryFinder } from './index/entry-finder.js';
 import { EntryLocator } from './index/entry-locator.js';
 import { EntryTimes } from './records/entry-times.js';
 import { ExpiryCollector } from './expiry/expiry-collector.js';
+import { ExpiringHashes } from './expiry/expiring-hashes.js';
 import { ExpiryHeap } from './expiry/expiry-heap.js';
 import { Housekeeping } from './housekeeping.js';
 import { KeyHasher } from './index/key-hash.js';
@@ -115,6 +116,7 @@ export class EngineParts {
       budget,
       activePolicy,
       this.trees,
+      new ExpiringHashes(this.partitionCount),
     );
     const { entries, times } = this;
     this.partitions = new PartitionEntries({ state, pages, log, finder, entries, times, activePolicy });

@@ -19,6 +19,7 @@ import type { EntryFinder } from './index/entry-finder.js';
 import { ABSENT, type EntryRef } from './records/entry-ref.js';
 import type { EntryTimes } from './records/entry-times.js';
 import type { EntryView } from './records/entry-view.js';
+import type { ExpiringHashes } from './expiry/expiring-hashes.js';
 import type { ExpiryCollector } from './expiry/expiry-collector.js';
 import type { Housekeeping } from './housekeeping.js';
 import type { KeyHasher } from './index/key-hash.js';
@@ -48,6 +49,7 @@ export class StoreEngine {
    * fields raises it again.
    */
   readonly nextFieldExpiryMs: Float64Array;
+  readonly expiringHashes: ExpiringHashes;
   /** Changes whenever an entry may have been added, moved or removed. References stay valid as long as it does not. */
   revision = 0;
 
@@ -81,6 +83,7 @@ export class StoreEngine {
     this.parts = parts;
     this.partitionCount = parts.partitionCount;
     this.nextFieldExpiryMs = new Float64Array(parts.partitionCount).fill(Infinity);
+    this.expiringHashes = parts.entries.expiringHashes;
     this.times = parts.times;
     this.budget = parts.budget;
     this.state = parts.state;
@@ -353,11 +356,21 @@ export class StoreEngine {
   ): void {
     const { buffer, valueOffset, valueLength } = entry;
     assert(entry.bodyLength < BOUNDS.largeBytes, 'others may be reading a large entry');
-    if (value !== buffer || offset !== valueOffset) copyRecord(value, offset, buffer, valueOffset, valueLength);
+    if (value !== buffer || offset !== valueOffset) {
+      this.expiringHashes.track(partition, buffer, entry, -1);
+      copyRecord(value, offset, buffer, valueOffset, valueLength);
+      this.expiringHashes.track(partition, buffer, entry, 1);
+    }
     writeVersion(buffer, valueOffset + valueLength, version);
     this.touch(partition, ref, nowMs);
     this.times.noteModified(partition, ref);
     this.afterStore(partition, buffer, entry);
+  }
+
+  /** Takes a large collection's trees from its entry, so that removing or replacing the entry does not release them. */
+  disown(partition: number, entry: EntryView): void {
+    this.expiringHashes.track(partition, entry.buffer, entry, -1);
+    this.collections.disown(entry.buffer, entry.valueOffset);
   }
 
   /** Removes an entry of this partition. */

@@ -7,6 +7,7 @@ import { type Arena, UNIT_BYTES } from './memory/arena.js';
 import type { OwnedTrees } from './collections/owned-trees.js';
 import type { EntryFinder } from './index/entry-finder.js';
 import type { EntryLocator } from './index/entry-locator.js';
+import { type ExpiringHashes, isExpiringHash } from './expiry/expiring-hashes.js';
 import type { ExpiryHeap } from './expiry/expiry-heap.js';
 import type { MemoryBudget } from './memory/memory-budget.js';
 import type { PageTable } from './records/page-table.js';
@@ -73,6 +74,7 @@ export class StoredEntries {
     private readonly budget: MemoryBudget,
     private readonly activePolicy: ActivePolicy,
     private readonly trees: OwnedTrees,
+    readonly expiringHashes: ExpiringHashes,
   ) {
     this.maxLoggedBytes = Math.min(MAX_LOGGED_BYTES, Math.floor(log.pageBytes / PAGE_SHARE));
     this.databaseCounts = new Uint32Array(state.count * DATABASE_COUNT);
@@ -100,9 +102,20 @@ export class StoredEntries {
     const { log, trees } = this;
     const slot = this.finder.find(shard, hash, header.database, body, header.keyOffset, header.keyLength);
     const ownsTrees = slot >= 0 && !keepsTrees && trees.note(log.bytes, log.at);
+    const wasExpiringHash = slot >= 0 && this.isAtExpiringHash();
     if (!this.put(shard, hash, slot, version, body, bodyOffset, header)) return false;
     if (ownsTrees) trees.releaseNoted();
+    if (wasExpiringHash !== isExpiringHash(body, header))
+      this.expiringHashes.add(this.state.partitionOf(shard), header.database, wasExpiringHash ? -1 : 1);
     return true;
+  }
+
+  /** Whether {@link expiringHashes} counts the record at the log's position. */
+  private isAtExpiringHash(): boolean {
+    const { log, locator } = this;
+    if (!this.expiringHashes.isUsed || (log.bytes[log.at] & TYPE_BITS) === 0) return false;
+    const header = locator.parse(log.bytes, log.at);
+    return isExpiringHash(locator.buffer, header);
   }
 
   /**
@@ -185,7 +198,7 @@ export class StoredEntries {
     const slot = this.finder.slotOf(shard, ref);
     assert(slot >= 0, 'removal of an entry that is not there');
     const address = index.addressAt(slot);
-    this.countOut(shard, locator.parse(bytes, at));
+    this.countRemoved(shard, locator.parse(bytes, at));
     if (!keepsTrees) this.trees.release(locator.buffer, locator.header);
     this.discard(shard, address, bytes, at, locator.header.bodyLength);
     index.remove(shard, slot);
@@ -206,7 +219,7 @@ export class StoredEntries {
         if (isHole(bytes[at])) continue;
         at += front;
         this.activePolicy.removing(shard, (page << PAGE_SHIFT) | (at - start), bytes, at);
-        this.countOut(shard, locator.parse(bytes, at));
+        this.countRemoved(shard, locator.parse(bytes, at));
         this.trees.release(locator.buffer, locator.header);
         if (isOutside(bytes[at])) this.freeOutside(readAddress(bytes, at), locator.header.bodyLength);
       }
@@ -222,7 +235,7 @@ export class StoredEntries {
       log.locate(shard, address);
       const { bytes, at } = log;
       if (locator.parse(bytes, at).database !== database) return true;
-      this.countOut(shard, locator.header);
+      this.countRemoved(shard, locator.header);
       this.trees.release(locator.buffer, locator.header);
       this.discard(shard, address, bytes, at, locator.header.bodyLength);
       return false;
@@ -444,6 +457,12 @@ export class StoredEntries {
       this.log.drop(shard);
     }
     return false;
+  }
+
+  /** The locator must have the entry open. */
+  private countRemoved(shard: number, header: EntryHeader): void {
+    this.countOut(shard, header);
+    this.expiringHashes.track(this.state.partitionOf(shard), this.locator.buffer, header, -1);
   }
 
   private countOut(shard: number, header: EntryHeader): void {

@@ -54,6 +54,12 @@ export class Hash extends KeyedCollection {
   }
 }
 
+/** Whether a field in an entry's value has an expiry. It reads no tree, so the trees may have been released. */
+export function hasFieldExpiry(value: Uint8Array, offset: number, length: number): boolean {
+  if (!isLargeHead(value[offset])) return firstPackedExpiryMs(value, offset, offset + length) !== 0;
+  return length === ROOT_BYTES && readU32(value, offset + TREES_AT[1]) !== 0;
+}
+
 /** Reads only the head of the first field. The engine stores values without validating them, so this never throws. */
 function firstPackedExpiryMs(value: Uint8Array, offset: number, end: number): number {
   const valueLengthAt = skipVarint(value, skipVarint(value, offset + 1, end), end);

@@ -107,7 +107,9 @@ export class CollectionWriter {
     if (isContinued && !ttlRules.needCreation && (isInPlace || !mutation.staysLarge))
       editor.beginInPlace(old, mayRepack);
     else editor.begin(old.buffer, old.valueOffset, old.valueLength, mayRepack);
+    engine.expiringHashes.track(this.partition, old.buffer, old, -1);
     const appliedBytes = editor.apply(collections.dataTypeOf(mutation.type), operations, 0, length, isOpen);
+    engine.expiringHashes.track(this.partition, old.buffer, old, 1);
     const isWhole = appliedBytes === length;
     // Trees that were changed in place cannot be restored, so the event records the operations that were applied.
     if (!isWhole && !isInPlace) return this.discard(editor);
@@ -214,7 +216,7 @@ export class CollectionWriter {
   /** Keeps the entry from releasing trees that the editor has changed in place. */
   private disownOld(): void {
     const { old } = this;
-    if (this.follows !== REPLACES_KEY) this.scope.store.engine.collections.disown(old.buffer, old.valueOffset);
+    if (this.follows !== REPLACES_KEY) this.scope.store.engine.disown(this.partition, old);
   }
 
   private beginBody(out: ByteWriter, { type, keyIndex }: KeyMutation, expiresAtMs: number, valueLength: number): void {

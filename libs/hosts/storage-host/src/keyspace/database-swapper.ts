@@ -158,7 +158,7 @@ export class DatabaseSwapper {
     if (!isExpired && isCollectionRoot(bodies, header)) {
       // The new entry takes over the trees of a large collection.
       store.read(ref, entry);
-      store.engine.collections.disown(entry.buffer, entry.valueOffset);
+      store.engine.disown(partition, entry);
     }
     const cause = isExpired ? 'expired' : 'deleted';
     this.parts.remover.remove(store, partition, ref, cause, oldDatabase, bodies, keyOffset, keyLength);

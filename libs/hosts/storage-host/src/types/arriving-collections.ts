@@ -55,7 +55,7 @@ export class ArrivingCollections {
     const { entry } = this;
     const { collections, limitBytes } = engine;
     collections.editor.begin(entry.buffer, entry.valueOffset, unit.index === 0 ? 0 : entry.valueLength, false);
-    if (unit.index > 0) collections.disown(entry.buffer, entry.valueOffset);
+    if (unit.index > 0) engine.disown(record.partition, entry);
     let isStored = false;
     engine.setLimit(Infinity);
     try {

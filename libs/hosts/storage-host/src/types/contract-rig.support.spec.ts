@@ -1,5 +1,6 @@
 /** The collection types that the contract covers, and a small cluster with one collection in it. */
 import type { TableStore } from '#libs/control/cluster';
+import { VALUE_TYPE } from '#libs/data/engine';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import { DEFAULT_STORE, MIB, type PartitionPlan, StorageBench } from '../storage-bench.support.spec.js';
@@ -219,6 +220,20 @@ export class ContractRig {
     const entry = this.store(node).entries.collectionEntry();
     entry.bind(PARTITION, 0, latin1Bytes(key), 0, key.length);
     return entry;
+  }
+
+  /** Returns the engine's count of hashes with expiring fields, and the number that a scan finds. */
+  expiringHashes(node: string): [counted: number, found: number] {
+    const { engine } = this.store(node);
+    const entry = engine.collectionEntry();
+    let found = 0;
+    engine.forEach(PARTITION, (ref) => {
+      engine.read(ref, entry);
+      const { type, buffer, valueOffset, valueLength } = entry;
+      if (type === VALUE_TYPE.HASH && engine.collections.hashes.nextExpiryMs(buffer, valueOffset, valueLength) !== 0)
+        found++;
+    });
+    return [engine.expiringHashes.count(PARTITION), found];
   }
 
   /** Returns the key's type, expiry, stamp and elements in a node's memory. */

@@ -89,7 +89,7 @@ export class ElementApplier {
     const isStamped = isWhole && editor.valueLength > 0 && collections.setStamp(editor, stampAfter(follows, sequence));
     if (follows !== REPLACES_KEY) {
       if (isStamped && this.overwrite(store, record, header, nowMs)) return true;
-      collections.disown(entry.buffer, entry.valueOffset);
+      store.engine.disown(record.partition, entry);
     }
     if (isStamped && this.store(store, record, header, nowMs)) return true;
 

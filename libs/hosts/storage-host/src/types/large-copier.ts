@@ -82,7 +82,7 @@ export class LargeCopier {
     }
     if (isMove) {
       bind(entry, source);
-      store.engine.collections.disown(entry.buffer, entry.valueOffset);
+      store.engine.disown(source.partition, entry);
     }
     bind(entry, target);
     logUnits(this.batch, store, partition, entry);

@@ -69,7 +69,7 @@ export function relink(
   }
   // Storing the target may have moved the source's entry.
   bind(source, partition, from);
-  collections.disown(source.buffer, source.valueOffset);
+  engine.disown(partition, source);
   return 'applied';
 }
 

@@ -30,7 +30,11 @@ function expectConverged(rig, nodes = NODES) {
     for (const node of nodes) expect(rig.state(node)).toBe(state);
     rig.run(...rig.nextChange());
   }
-  for (const node of nodes) expect(rig.collections(node).frozenCount).toBe(0);
+  for (const node of nodes) {
+    expect(rig.collections(node).frozenCount).toBe(0);
+    const [counted, found] = rig.expiringHashes(node);
+    expect(counted).toBe(found);
+  }
 }
 
 function expectSameAfterRestart(rig, node) {
