@@ -49,7 +49,8 @@ const HEARTBEAT: Heartbeat = {
     limitBytes: 1e12,
     databaseKeys: [1, 0, 0, 9],
     details: {
-      served: [{ storeId: 4, keys: 3, expiringKeys: 2 }],
+      served: [{ storeId: 4, keys: 3, expiringKeys: 2, expiringHashes: 1 }],
+      databaseExpiringHashes: [0, 0, 0, 2],
       databaseExpiringKeys: [1, 0, 0, 5],
       servedSequences: 2 ** 40,
       trackedKeys: 12,

@@ -54,12 +54,14 @@ export function fromStats(stats: MemberStats): MessageInitShape<typeof MemberSta
 
 function fromDetails(details: StorageDetails): MessageInitShape<typeof StorageDetailsSchema> {
   return {
-    served: details.served.map(({ storeId, keys, expiringKeys }) => ({
+    served: details.served.map(({ storeId, keys, expiringKeys, expiringHashes }) => ({
       storeId,
       keys: toCount(keys),
       expiringKeys: toCount(expiringKeys),
+      expiringHashes: toCount(expiringHashes),
     })),
     databaseExpiringKeys: details.databaseExpiringKeys.map(toCount),
+    databaseExpiringHashes: details.databaseExpiringHashes.map(toCount),
     servedSequences: toCount(details.servedSequences),
     trackedKeys: toCount(details.trackedKeys),
     trackedItems: toCount(details.trackedItems),
@@ -77,14 +79,17 @@ function fromDetails(details: StorageDetails): MessageInitShape<typeof StorageDe
 
 function toDetails(message: DetailsMessage): StorageDetails {
   check(message.served.length <= CLUSTER_LIMITS.maxStores, 'served keys of too many stores');
+  check(message.databaseExpiringHashes.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
   check(message.databaseExpiringKeys.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
   return {
-    served: message.served.map(({ storeId, keys, expiringKeys }) => ({
+    served: message.served.map(({ storeId, keys, expiringKeys, expiringHashes }) => ({
       storeId,
       keys: toNumber(keys, 'served keys'),
       expiringKeys: toNumber(expiringKeys, 'served expiring keys'),
+      expiringHashes: toNumber(expiringHashes, 'served expiring hashes'),
     })),
     databaseExpiringKeys: message.databaseExpiringKeys.map((keys) => toNumber(keys, 'expiring keys of a database')),
+    databaseExpiringHashes: message.databaseExpiringHashes.map((keys) => toNumber(keys, 'expiring hashes')),
     servedSequences: toNumber(message.servedSequences, 'served sequences'),
     trackedKeys: toNumber(message.trackedKeys, 'tracked keys'),
     trackedItems: toNumber(message.trackedItems, 'tracked items'),

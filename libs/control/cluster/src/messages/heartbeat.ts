@@ -168,9 +168,13 @@ export interface PersistenceStats {
 /** Further statistics of a storage node, for INFO. */
 export interface StorageDetails extends PersistenceStats {
   /** The keys in the partitions that the node serves as their primary. Summed over all nodes, each key counts once. */
-  readonly served: readonly Pick<StoreStats, 'storeId' | 'keys' | 'expiringKeys'>[];
+  readonly served: readonly (Pick<StoreStats, 'storeId' | 'keys' | 'expiringKeys'> & {
+    readonly expiringHashes: number;
+  })[];
   /** How many of {@link MemberStats.databaseKeys} have an expiry. */
   readonly databaseExpiringKeys: readonly number[];
+  /** How many of them are hashes in which a field has an expiry. Releases up to 0.3.0 report none. */
+  readonly databaseExpiringHashes: readonly number[];
   /** The sum of the log sequences of the partitions that the node serves. */
   readonly servedSequences: number;
   /** The keys that the node tracks for client-side caching, and the pairs of such a key and a client. */

@@ -52,6 +52,7 @@ export function memberStats({
       ...durability.checkpoints.stats(statistics.events + stores.events.count),
       served: all.map((store) => servedKeys(store, ownership)),
       databaseExpiringKeys: databases.expiring,
+      databaseExpiringHashes: databases.hashes,
       servedSequences: servedSequences(stores, ownership),
       trackedKeys: tracked.keyCount,
       trackedItems: tracked.registrationCount,
@@ -67,12 +68,14 @@ function storeStats({ definition, engine }: StoreShards): StoreStats {
 function servedKeys(store: StoreShards, ownership: PartitionOwnership): StorageDetails['served'][number] {
   let keys = 0;
   let expiringKeys = 0;
+  let expiringHashes = 0;
   for (let partition = 0; partition < ownership.partitionCount; partition++) {
     if (!ownership.decides(partition, store.factor)) continue;
     keys += store.count(partition);
     expiringKeys += expiringCount(store, partition);
+    expiringHashes += store.engine.expiringHashes.count(partition);
   }
-  return { storeId: store.definition.id, keys, expiringKeys };
+  return { storeId: store.definition.id, keys, expiringKeys, expiringHashes };
 }
 
 /**
@@ -82,8 +85,9 @@ function servedKeys(store: StoreShards, ownership: PartitionOwnership): StorageD
 function countDatabases(
   store: StoreShards | undefined,
   ownership: PartitionOwnership,
-): Record<'keys' | 'expiring', number[]> {
+): Record<'keys' | 'expiring' | 'hashes', number[]> {
   const keys = new Array<number>(DATABASE_COUNT).fill(0);
+  const hashes = new Array<number>(DATABASE_COUNT).fill(0);
   const expiring = new Array<number>(DATABASE_COUNT).fill(0);
   for (let partition = 0; store !== undefined && partition < ownership.partitionCount; partition++) {
     if (!ownership.decides(partition, store.factor) || store.count(partition) === 0) continue;
@@ -92,9 +96,10 @@ function countDatabases(
       const count = store.count(partition, database);
       keys[database] += count;
       expiring[database] += count * share;
+      hashes[database] += store.engine.expiringHashes.count(partition, database);
     }
   }
-  return { keys, expiring: expiring.map(Math.round) };
+  return { keys, expiring: expiring.map(Math.round), hashes };
 }
 
 function expiringCount({ engine, tier }: StoreShards, partition: number): number {
