@@ -105,7 +105,7 @@ export function serverCases(target: AskTarget): void {
       connected(async (raw) => {
         await raw.run('SET', 'a', '1');
         await raw.run('SET', 'b', '1', 'EX', '1000');
-        expect((await infoOf(raw, 'keyspace'))['db0']).toBe('keys=2,expires=1,avg_ttl=0');
+        expect((await infoOf(raw, 'keyspace'))['db0']).toBe('keys=2,expires=1,avg_ttl=0,subexpiry=0');
       }));
 
     it('has the fields that dashboards read', () =>

@@ -147,7 +147,7 @@ export {
 } from './store/statistics-reply.js';
 export { StoreSummary, summariesOf } from './store/store-summary.js';
 export { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from './context/storage-context.js';
-export { MODULE_FORMATS, MODULE_TYPES, TYPE_NAMES, typeNameOf } from './module-types/registry.js';
+export { MODULE_FORMATS, MODULE_TYPES, MODULE_VERSIONS, TYPE_NAMES, typeNameOf } from './module-types/registry.js';
 export type {
   EntryRef,
   EntryUsage,

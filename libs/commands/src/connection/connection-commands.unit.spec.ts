@@ -60,8 +60,8 @@ describe('AUTH and HELLO', () => {
   it('HELLO changes the protocol of its own reply', () => {
     const fields =
       '$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n$5\r\nproto\r\n:3\r\n$2\r\nid\r\n:1\r\n';
-    const rest = '$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n';
-    expect(bench.run('HELLO 3 SETNAME me')).toBe(`%7\r\n${fields}${rest}`);
+    const rest = '$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n';
+    expect(bench.run('HELLO 3 SETNAME me')).toBe(`%7\r\n${fields}${rest}${bench.run('MODULE LIST')}`);
     expect([bench.session.protocol, bench.session.name]).toEqual([3, 'me']);
     expect(bench.run('HELLO')).toMatch(/^%7/);
     expect(bench.run('HELLO 2')).toMatch(/^\*14\r\n/);

@@ -4,6 +4,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { fail, failWith } from '../context/replies.js';
 import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
+import { writeModules } from '../server/module.js';
 import { authenticate } from './authenticate.js';
 import { INVALID_CLIENT_NAME, isClientAttribute } from './client-attribute.js';
 
@@ -109,7 +110,7 @@ function writeGreeting(context: GatewayContext): void {
   reply.bulkText('role');
   reply.bulkText(emulatedRole?.role === 'slave' ? 'replica' : 'master');
   reply.bulkText('modules');
-  reply.arrayHeader(0);
+  writeModules(reply);
   if (zone === '') return;
   reply.bulkText('availability_zone');
   reply.bulk(utf8Bytes(zone));

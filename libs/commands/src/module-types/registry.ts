@@ -7,6 +7,11 @@ import type { ModuleType } from './module-type.js';
 
 export const MODULE_TYPES: readonly ModuleType[] = [BLOOM_MODULE, JSON_MODULE];
 
+/** The version of each built-in module, by its name. MODULE LIST, HELLO and INFO report these. */
+export const MODULE_VERSIONS: ReadonlyMap<string, number> = new Map(
+  MODULE_TYPES.map(({ module }) => [module.name, module.version]),
+);
+
 export const MODULE_FORMATS: readonly ModuleFormat[] = MODULE_TYPES.map(({ format }) => format);
 
 /** Redis's own ACL categories, followed by those of the module types. */

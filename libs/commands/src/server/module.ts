@@ -1,6 +1,6 @@
 /** MODULE and its subcommands. Modules cannot be loaded, but some of their types are built in. */
-import type { GatewayContext } from '../context/gateway-context.js';
-import { MODULE_TYPES } from '../module-types/registry.js';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import { MODULE_VERSIONS } from '../module-types/registry.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
 
@@ -24,13 +24,12 @@ export const moduleList = defineGatewayCommand({
   summary: 'Returns the modules of Redis whose data types are built in.',
   complexity: 'O(1)',
   tips: ['nondeterministic_output_order'],
-  run: listModules,
+  run: ({ reply }) => writeModules(reply),
 });
 
-function listModules({ reply }: GatewayContext): void {
-  const versions = new Map(MODULE_TYPES.map(({ module }) => [module.name, module.version]));
-  reply.arrayHeader(versions.size);
-  for (const [name, version] of versions) {
+export function writeModules(reply: ReplyWriter): void {
+  reply.arrayHeader(MODULE_VERSIONS.size);
+  for (const [name, version] of MODULE_VERSIONS) {
     reply.mapHeader(4);
     reply.bulkText('name');
     reply.bulkText(name);

@@ -12,6 +12,7 @@ import type { GatewayClusterView } from './gateway-cluster-view.js';
 import { commandSection, errorSection, latencySection } from './info/command-sections.js';
 import { keyCount, keyspaceSection } from './info/keyspace-section.js';
 import { MemorySection, type ScriptFigures, scriptRows } from './info/memory-section.js';
+import { modulesSection } from './info/modules-section.js';
 import { persistenceSection } from './info/persistence-section.js';
 import { replicationSection } from './info/replication-section.js';
 import { RequestRate } from './info/request-rate.js';
@@ -51,6 +52,7 @@ export class GatewayInfo implements ServerInfo {
     ['stats', (nodes) => this.stats(nodes)],
     ['replication', (nodes) => replicationSection(nodes, this.parts.view.emulatedRole)],
     ['CPU', (nodes) => this.cpu(nodes)],
+    ['modules', modulesSection],
     ['commandstats', () => commandSection(this.parts.commands, this.parts.statistics)],
     ['errorstats', () => errorSection(this.parts.statistics)],
     ['latencystats', (_, latencies) => latencySection(latencies)],

@@ -1,16 +1,60 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { ErrorCounts } from '../context/error-counts.js';
 import { GatewayBench } from '../gateway-bench.support.spec.js';
-import { formed, manyKeys } from '../whole-stack.support.spec.js';
+import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
 
 const field = (text: string, name: string): number => Number(new RegExp(`^${name}:(.*)`, 'm').exec(text)?.[1]);
 const sets = (count: number, value = 'v'): string[][] => manyKeys(count).map((key) => ['set', key, value]);
 
+it.each(['info', 'info modules'])('%s names the built-in modules', (command) => {
+  expect(formed().client().call(command)).toMatch(/# Modules\r\nmodule:name=bf,ver=\d+,.*\r\nmodule:name=ReJSON,ver=/);
+});
+
 describe('INFO keyspace', () => {
+  it.each([2, 2_000])('counts the hashes of %i fields in which a field expires', (count) => {
+    const cluster = formed();
+    const { call } = cluster.client();
+    const fill = ['hset', 'h', ...manyKeys(count).flatMap((name) => [name, 'v'])];
+    const expectAfter = (expected: string, ...commands: (string | string[])[]): void => {
+      expect(call(...commands)).not.toMatch(/^-/m);
+      const rows = call('info keyspace').matchAll(/^(\w+):.*subexpiry=(\d+)/gm);
+      expect(Array.from(rows, ([, name, hashes]) => `${name}=${hashes}`).join()).toBe(expected);
+    };
+    expectAfter('db0=0', fill);
+    expectAfter('db0=1', 'hsetex h ex 100 fields 2 a 1 b 2', 'expire h 500', 'hincrby h a 1');
+    expectAfter('db0=3', 'copy h {h}2', 'copy h far', 'rename {h}2 {h}3');
+    expectAfter('db0=2,db1=1', 'move far 1');
+    expectAfter('db0=1,db1=1', 'hpersist h fields 1 a', 'hset h b 3');
+    expectAfter('db0=0,db1=1', 'set {h}3 text');
+    expectAfter('db0=1', 'select 1', 'flushdb', 'select 0', 'hpexpire h 500 fields 1 a');
+    cluster.advance(2_000);
+    expectAfter('db0=0', 'ping');
+    expectAfter('db0=1', 'multi', 'hexpire h 100 fields 1 b', 'mset x 1 y 2 z 3', 'exec');
+    expectAfter('db0=0', 'del h');
+    call('flushall', 'store create web replicas 3');
+    cluster.advance(3_000);
+    const copies = manyKeys(12).flatMap((key) => [`copy h ${key}`, `hsetex ${key} ex 100 fields 1 a 1`]);
+    expectAfter('store_web=12', 'select web', fill, ...copies);
+    cluster.cutOff('s1', true);
+    cluster.advance(6_000);
+    expectAfter('store_web=12', 'ping');
+  });
+
+  it('counts a large hash with expiring fields in its new database after SWAPDB', () => {
+    const cluster = new Cluster({ nodes: 1 });
+    cluster.addGateway('g1', { mode: 'standalone' });
+    cluster.advance(2_000);
+    const { call } = cluster.client();
+    call(['hsetex', 'h', 'ex', '100', 'fields', '2000', ...manyKeys(2_000).flatMap((name) => [name, 'v'])]);
+    expect(call('swapdb 0 1', 'set a 1', 'info keyspace')).toMatch(/db0:.*subexpiry=0\r\ndb1:.*subexpiry=1\r/);
+  });
+
   it('reflects the commands before it in a pipeline, and none after it', () => {
     const { call } = formed().client();
     const text = call('set a 1', 'set b 1 ex 100', 'select 1', 'set c 1', 'info keyspace', 'flushall');
-    expect(text).toContain('db0:keys=2,expires=1,avg_ttl=0\r\ndb1:keys=1,expires=0,avg_ttl=0\r\n');
+    expect(text).toContain(
+      'db0:keys=2,expires=1,avg_ttl=0,subexpiry=0\r\ndb1:keys=1,expires=0,avg_ttl=0,subexpiry=0\r\n',
+    );
     expect(call('info keyspace')).not.toContain('db');
   });
 

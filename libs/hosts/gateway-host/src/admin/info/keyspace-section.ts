@@ -2,14 +2,14 @@ import { DEFAULT_STORE_ID, type MemberStats, type TableStore } from '#libs/contr
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { type Rows, sumOf } from './rows.js';
 
-type Counts = readonly [keys: number, expiring: number];
+type Counts = readonly [keys: number, expiring: number, expiringHashes: number];
 
 /** INFO keyspace: the databases of the store `default`, then the other stores. Each key counts once. */
 export function keyspaceSection(nodes: readonly MemberStats[], stores: readonly TableStore[]): Rows {
   const row = (name: string, count: (node: MemberStats) => Counts): Rows => {
     const counts = nodes.map(count);
-    const [keys, expires] = [0, 1].map((at) => Math.round(sumOf(counts, (each) => each[at])));
-    return keys === 0 ? [] : [[name, `keys=${keys},expires=${expires},avg_ttl=0`]];
+    const [keys, expires, hashes] = [0, 1, 2].map((at) => Math.round(sumOf(counts, (each) => each[at])));
+    return keys === 0 ? [] : [[name, `keys=${keys},expires=${expires},avg_ttl=0,subexpiry=${hashes}`]];
   };
   const share = expiringShare(nodes);
   const others = stores.filter(({ id }) => id !== DEFAULT_STORE_ID);
@@ -28,7 +28,8 @@ export function keyCount(nodes: readonly MemberStats[], store: TableStore): numb
 /** A node of release 0.1.0 reports expiries only per store, so its databases get the store's share of them. */
 function inDatabase({ databaseKeys, details }: MemberStats, database: number, share: number): Counts {
   const keys = databaseKeys[database] ?? 0;
-  return [keys, details === undefined ? keys * share : (details.databaseExpiringKeys[database] ?? 0)];
+  if (details === undefined) return [keys, keys * share, 0];
+  return [keys, details.databaseExpiringKeys[database] ?? 0, details.databaseExpiringHashes[database] ?? 0];
 }
 
 /** The share of the keys of the store `default` that have an expiry. */
@@ -41,5 +42,6 @@ function expiringShare(nodes: readonly MemberStats[]): number {
 /** A node of release 0.1.0 includes its replicas, so its counts are divided by the replication factor. */
 function inStore({ details, stores }: MemberStats, { id, replicas }: TableStore): Counts {
   const { keys = 0, expiringKeys = 0 } = (details?.served ?? stores).find(({ storeId }) => storeId === id) ?? {};
-  return details === undefined ? [keys / replicas, expiringKeys / replicas] : [keys, expiringKeys];
+  if (details === undefined) return [keys / replicas, expiringKeys / replicas, 0];
+  return [keys, expiringKeys, details.served.find(({ storeId }) => storeId === id)?.expiringHashes ?? 0];
 }
