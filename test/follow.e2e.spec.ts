@@ -1,4 +1,5 @@
 // `hypercache import --follow` and the import of append-only files, with real servers on both sides.
+import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Cluster, type Redis } from 'ioredis';
 import { TcpProxy } from './cache/tcp-proxy.js';
@@ -13,7 +14,7 @@ fileNeeds('nats-server', 'redis-server', 'openssl');
 
 const WAIT_MS = 90_000;
 const AT_ONCE = ['--repl-diskless-sync-delay', '0'];
-const { folder, cleanups, start, succeed, clientOf, startRedis, standalone, cluster } = migrationServers();
+const { folder, cleanups, start, succeed, clientOf, background, startRedis, standalone, cluster } = migrationServers();
 
 const startSource = (program = 'redis-server', ...args: string[]) =>
   startRedis(findProgram(program).path, ...AT_ONCE, ...args);
@@ -262,6 +263,43 @@ for (const program of ['redis-server-8', 'valkey-server']) {
 for (const program of ['redis-server', 'redis-server-8', 'valkey-server']) {
   const hasFieldExpiry = program !== 'redis-server';
   describeWith([program], program, () => {
+    timed('never fails over to the import, by FAILOVER or by Sentinel', async () => {
+      const { client, url, port: sourcePort } = await startSource(program);
+      const port = await standalone();
+      const follower = follow(port, url, '--verify');
+      await follower.prints('Following its writes');
+      await client.incr('count');
+      await reachTarget(client);
+      await client.call('FAILOVER');
+      await follower.prints('Refused a FAILOVER');
+      await follower.prints('resumed after offset');
+      await client.incr('count');
+      await reachTarget(client);
+
+      const sentinelPort = await freePort();
+      const file = join(folder, `sentinel-${sentinelPort}.conf`);
+      writeFileSync(file, `bind 127.0.0.1\nport ${sentinelPort}\nsentinel monitor main 127.0.0.1 ${sourcePort} 2\n`);
+      const watcher = background(findProgram(program).path, [file, '--sentinel']);
+      const sentinel = clientOf(sentinelPort, { maxRetriesPerRequest: 100 });
+      await sentinel.call('SENTINEL', 'SET', 'main', 'down-after-milliseconds', 1_000);
+      const isDown = async (): Promise<boolean> => {
+        await expect(sentinel.call('SENTINEL', 'FAILOVER', 'main')).rejects.toThrow('NOGOODSLAVE');
+        return String(await sentinel.call('SENTINEL', 'REPLICAS', 'main')).includes('s_down');
+      };
+      await until('Sentinel regards the import as down', isDown, WAIT_MS);
+      sentinel.disconnect();
+      watcher.kill('SIGKILL');
+
+      const replica = await startSource(program, '--replicaof', '127.0.0.1', String(sourcePort));
+      await client.incr('count');
+      expect(await client.wait(2, WAIT_MS)).toBe(2);
+      await client.call('FAILOVER', 'TO', '127.0.0.1', replica.port);
+      await follower.prints('resumed after offset');
+      await replica.client.pipeline().incr('count').wait(1, WAIT_MS).exec();
+      await follower.stop();
+      expect(await clientOf(port).get('count')).toBe('4');
+    });
+
     timed('is followed from a snapshot on disk, and its append-only files are imported', async () => {
       const settings = ['--repl-diskless-sync', 'no', '--appendonly', 'yes', '--aof-timestamp-enabled', 'yes'];
       const { client, url, file } = await startSource(program, ...settings);
@@ -307,7 +345,7 @@ timed('follows several databases over TLS as a user with few rights, and verifie
   const [server, own] = ['server', 'client'].map((name) => makeCertificate(folder, name, { issuer: ca }));
   const tlsPort = await freePort();
   const tls = ['--tls-cert-file', server.cert, '--tls-key-file', server.key, '--tls-ca-cert-file', ca.cert];
-  const { client } = await startSource('redis-server', '--tls-port', String(tlsPort), ...tls);
+  const { client, url: plainUrl } = await startSource('redis-server', '--tls-port', String(tlsPort), ...tls);
   const rights = ['~*', '+@read', '+@connection', '+info', '+cluster|slots', '+function|list'];
   await client.call('ACL', 'SETUSER', 'mover', 'on', '>secret', ...rights);
   await client.pipeline().select(3).set('early', 1, 'EX', 3_600).select(15).set('last', 1).exec();
@@ -335,11 +373,24 @@ timed('follows several databases over TLS as a user with few rights, and verifie
     failure(/"stray" in database 0 is not in the source[^]*failed for 1 of 5 keys/),
   );
   await target.del('stray');
+  await client.config('SET', 'tls-replication', 'yes');
+  await client.call('FAILOVER');
+  await follower.prints('Refused a FAILOVER');
+  await follower.prints('resumed after offset');
   await follower.stop();
   for (let database = 0; database < 16; database++) {
     await Promise.all([client.select(database), target.select(database)]);
     expect(await dumpKeys([target])).toEqual(await dumpKeys([client]));
   }
+
+  // Without a certificate, the import cannot answer the source.
+  const unreachable = follow(port, plainUrl, '--overwrite');
+  await unreachable.prints('Following its writes');
+  await client.call('FAILOVER');
+  await unreachable.prints('send it FAILOVER ABORT');
+  await client.call('FAILOVER', 'ABORT');
+  await unreachable.prints('resumed after offset');
+  await unreachable.stop();
 });
 
 timed('keeps keys whose expiry passes during an outage, and starts again if the source cannot continue', async () => {

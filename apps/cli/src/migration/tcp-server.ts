@@ -18,7 +18,7 @@ export function tcpServer({ gateways, user, password, tls }: Connection): Server
       }
     }
   }
-  return { name: gateways.map(addressText).join(','), connect: connectToAny, user, password };
+  return { name: gateways.map(addressText).join(','), connect: connectToAny, user, password, tls };
 }
 
 async function connectTo({ host, port }: Address, tls: ConnectionOptions | undefined): Promise<Socket> {

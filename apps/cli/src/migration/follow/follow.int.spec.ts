@@ -1,4 +1,6 @@
 // Following a real Redis, with a target in memory. The cutovers under load are in test/follow.e2e.spec.ts.
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
 import { until } from '../../../../../test/support/until.js';
 import { ToolError } from '../../tools/tool-error.js';
@@ -58,6 +60,27 @@ describeBesideRedis('import --follow', () => {
     await verifyCopy(job, options);
     target.call('SET extra 1', 'SET early 2 KEEPTTL');
     await expect(verifyCopy(job, options)).rejects.toThrow('verification failed for 2 of 5 keys');
+  });
+
+  it('refuses a FAILOVER on a port that serves nothing else, and closes that port at the end', async () => {
+    const target = new Rig();
+    const follower = follow(target);
+    await follower.prints('Loaded 1 key from');
+    const announced = async () => Number(/,port=(\d+)/.exec((await run('INFO replication'))[0])![1]);
+    const port = await announced();
+    expect(port).toBeGreaterThan(0);
+    for (const request of ['*1\r\n$4\r\nINFO\r\n', 'text\r\n', '\x16\x03', `*1\r\n$999999\r\n${'x'.repeat(99_999)}`]) {
+      const socket = connect(port, '127.0.0.1').on('error', () => undefined);
+      socket.resume().write(request);
+      await until('the connection is closed', () => socket.closed);
+      expect(socket.bytesRead).toBe(0);
+    }
+    await run('CONFIG SET masterauth secret', 'INCR count', 'WAIT 1 0', 'FAILOVER');
+    await follower.prints('Refused a FAILOVER to this import');
+    await follower.prints('resumed after offset');
+    expect([await run('INCR count', 'WAIT 1 0'), await announced()]).toEqual([[':2\r\n', ':1\r\n'], port]);
+    expect([await follower.stop(), target.call('GET count')]).toEqual([options.source, '$1\r\n2\r\n']);
+    await expect(once(connect(port, '127.0.0.1'), 'connect')).rejects.toThrow('ECONNREFUSED');
   });
 
   it('reports a stop before the snapshot, and writes nothing', async () => {

@@ -16,6 +16,7 @@ import type { Replayer } from '../replay/replayer.js';
 import type { Share } from '../replay/share.js';
 import { openSnapshot } from '../replay/snapshot.js';
 import type { OpenFile } from '../sources/rdb-source.js';
+import { AnnouncedPort } from './announced-port.js';
 import { type Position, ReplicaLink } from './replica-link.js';
 import { Spool } from './spool.js';
 import { openTemporaryFile } from './temporary-file.js';
@@ -43,12 +44,17 @@ export class Follower {
   private link: ReplicaLink | undefined;
   /** Whether the link has reached its stream, so that it may carry acknowledgements. */
   private isStreaming = false;
+  /** Undefined for a cluster, which has no FAILOVER command and elects only its own members. */
+  private readonly port: AnnouncedPort | undefined;
 
   constructor(
     private readonly context: FollowContext,
     readonly share: Share,
     readonly replayer: Replayer,
-  ) {}
+  ) {
+    const warn = (text: string): void => context.job.reporter.warn(text);
+    if (share.ownsSlot === undefined) this.port = new AnnouncedPort(context.topology.primaryOf(share).tls, warn);
+  }
 
   get name(): string {
     return this.context.topology.primaryOf(this.share).name;
@@ -66,6 +72,7 @@ export class Follower {
     } finally {
       clearInterval(acknowledgements);
       this.disconnect();
+      this.port?.close();
     }
   }
 
@@ -177,7 +184,7 @@ export class Follower {
     for (;;) {
       const server = topology.primaryOf(this.share);
       try {
-        return (this.link = await ReplicaLink.open(server, position, job.signal));
+        return (this.link = await ReplicaLink.open(server, position, this.port, job.signal));
       } catch (error) {
         if (!(error instanceof ConnectionLost)) throw error;
         if (!(await backoff.wait())) throw new ToolError(`${server.name}: ${error.message}`);

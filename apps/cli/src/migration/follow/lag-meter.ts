@@ -15,6 +15,8 @@ export interface Lag {
 }
 
 export class LagMeter {
+  /** Whether the primary was waiting for the target of a FAILOVER at the last sample. */
+  isFailingOver = false;
   private connection: Connection | undefined;
   private samples: (Position & { readonly atMs: number })[] = [];
   /** Undefined if the primary did not answer. */
@@ -52,8 +54,10 @@ export class LagMeter {
   }
 
   private async positionOf(server: Server): Promise<Position | undefined> {
+    this.isFailingOver = false;
     this.connection ??= await Connection.open(server, { retryMs: 0, maxSilenceMs: MAX_REPLY_MS });
     const info = textOf(await this.connection.call(['INFO', 'replication']));
+    this.isFailingOver = /^master_failover_state:failover-in-progress/m.test(info);
     const replicationId = /^master_replid:(\w+)/m.exec(info)?.[1];
     const offset = /^master_repl_offset:(\d+)/m.exec(info)?.[1];
     // A replica that has lost its primary does not know how far behind it is.

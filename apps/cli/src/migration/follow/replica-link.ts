@@ -1,5 +1,6 @@
 /** One connection to a primary, on which this process is a replica: the handshake, the snapshot and the stream. */
 import type { FileHandle } from 'node:fs/promises';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { isTransient } from '#libs/protocol/rdb';
 import { encodeCommand, RespError } from '#libs/protocol/resp';
@@ -7,6 +8,7 @@ import { ToolError } from '../../tools/tool-error.js';
 import type { Server } from '../connection.js';
 import { ConnectionLost } from '../pipeline.js';
 import { StreamReader } from '../stream-reader.js';
+import type { AnnouncedPort } from './announced-port.js';
 import { append } from './temporary-file.js';
 
 /** A primary sends a line every second while it prepares a snapshot, and by default a PING every 10 s afterwards. */
@@ -42,7 +44,12 @@ export class ReplicaLink {
   }
 
   /** Asks to continue after `position`, or for a snapshot. The signal closes the link. */
-  static async open(server: Server, position: Position | undefined, signal: AbortSignal): Promise<ReplicaLink> {
+  static async open(
+    server: Server,
+    position: Position | undefined,
+    port: AnnouncedPort | undefined,
+    signal: AbortSignal,
+  ): Promise<ReplicaLink> {
     const socket = await server.connect().catch((error: NodeJS.ErrnoException) => {
       throw new ConnectionLost(error.message || error.code);
     });
@@ -50,6 +57,7 @@ export class ReplicaLink {
     try {
       signal.throwIfAborted();
       await link.greet(server);
+      if (port !== undefined) await link.announce(port);
       await link.synchronize(position ?? link.start);
       return link;
     } catch (error) {
@@ -98,6 +106,12 @@ export class ReplicaLink {
     // Redis refuses this option.
     this.send(['REPLCONF', 'version', VALKEY_VERSION]);
     await this.line();
+  }
+
+  private async announce(port: AnnouncedPort): Promise<void> {
+    const { localAddress } = this.socket as Partial<Socket>;
+    const number = localAddress === undefined ? undefined : await port.openOn(localAddress);
+    if (number !== undefined) await this.call(['REPLCONF', 'listening-port', String(number)]);
   }
 
   private async synchronize({ replicationId, offset }: Position): Promise<void> {

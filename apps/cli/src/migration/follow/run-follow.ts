@@ -152,6 +152,10 @@ class Session {
       return reporter.status(`Receiving the snapshot of ${receiving.name}: ${bytes}`, 'receiving');
     }
     if (followers.some(({ applied }) => applied === undefined)) return;
+    if (this.meters.some(({ isFailingOver }) => isFailingOver)) {
+      const advice = 'if this lasts, send it FAILOVER ABORT';
+      return reporter.status(`Lag: unknown, because the source is failing over; ${advice}`, 'failover');
+    }
     const lag = this.lag();
     if (lag === undefined) return reporter.status('Lag: unknown, because the source is not connected', 'unknown');
     // A lag of zero invites the cutover, but the keys that have left a slot's owner are missing.
