@@ -111,6 +111,18 @@ describeWith(['valkey-server'], 'Valkey', () => {
     expect(await target.call('FCALL', 'bump', 1, 'new')).toBe(3);
   });
 
+  timed('passes on CLUSTER FLUSHSLOT', async () => {
+    const [{ client, url }] = await startRedisCluster('valkey-server', 1, 0, '--cluster-databases', '2');
+    const port = await standalone();
+    await client.pipeline().set('a', 1).set('b', 1).select(1).set('b', 1).exec();
+    const follower = follow(port, url, '--verify');
+    await follower.prints('Loaded 3 keys');
+    await client.call('CLUSTER', 'FLUSHSLOT', 3_300);
+    await client.set('{b}later', 1);
+    expect(await follower.stop()).toContain('Verified 2 keys');
+    expect([await clientOf(port).keys('*'), await clientOf(port, { db: 1 }).keys('*')]).toEqual([['a'], ['{b}later']]);
+  });
+
   timed('is followed from the middle of a slot migration, until all slots have left a node', async () => {
     const [from, to] = await startRedisCluster('valkey-server', 2);
     const port = await standalone();

@@ -188,6 +188,33 @@ describe('a replay', () => {
     await expect(replay(['TRIMSLOTS RANGES 1 5'], { overwrite: true })).rejects.toThrow('its ranges are not valid');
   });
 
+  it('flushes slots in all databases, with one scan for consecutive commands', async () => {
+    let scans = 0;
+    target.fault = (request, replies) => {
+      if (request.includes('SCAN\r\n$1\r\n0\r\n')) scans++;
+      return replies;
+    };
+    await replay([
+      ...['MSET a 1 b 1 f 1', 'SELECT 15', 'SET b 1'],
+      ...Array.from({ length: 3_301 }, (_, slot) => `cluster flushslot ${slot} async`),
+      ...['SET {b}2 1', 'SET f 1', 'CLUSTER FLUSHSLOT 3168', 'CLUSTER SETSLOT 3300 STABLE', 'SCRIPT FLUSH'],
+    ]);
+    expect(['a', 'b', 'f'].map((key) => get(key))).toEqual(['1', '', '']);
+    expect([['{b}2', 'b', 'f'].map((key) => get(key, 15)), scans]).toEqual([['1', '', ''], 4]);
+  });
+
+  it.each([
+    ['CLUSTER FLUSHSLOT', 'CLUSTER FLUSHSLOT: its slot is not valid'],
+    ['CLUSTER FLUSHSLOT 16384', 'CLUSTER FLUSHSLOT: its slot is not valid'],
+    ['CLUSTER RESET', 'CLUSTER RESET: its effect on the keys is unknown'],
+    ['SCRIPT RUN x', 'SCRIPT RUN: its effect'],
+    ['REPLCONF', 'REPLCONF: its effect'],
+    ['SFLUSH 0 16383', 'SFLUSH: its effect'],
+  ])('stops at %s, even in a database that is left out', async (command, problem) => {
+    const commands = ['TS.ADD series 1 1', 'XGROUP CREATE s g 0 MKSTREAM', command];
+    await expect(replay(commands, { database: 1, skipUnsupported: true })).rejects.toThrow(`cannot apply ${problem}`);
+  });
+
   it('flushes databases and mirrors libraries, but keeps other libraries', async () => {
     target.call(['FUNCTION', 'LOAD', library('own')]);
     await replay([

@@ -1,5 +1,5 @@
 /** Applies the snapshot and then the commands of one primary, or of an append-only file, to HyperCache. */
-import { assertNever } from '#libs/foundation/kernel';
+import { assertNever, SLOT_COUNT } from '#libs/foundation/kernel';
 import { type CommandStreamReader, RdbError } from '#libs/protocol/rdb';
 import { ToolError } from '../../tools/tool-error.js';
 import { Connection } from '../connection.js';
@@ -13,7 +13,7 @@ import { LibraryMirror } from './library-mirror.js';
 import type { ReplayTarget } from './replay-target.js';
 import { type Share, type SlotFilter, slotOf } from './share.js';
 import { removeKeys } from './target-keys.js';
-import { type Action, type Step, Translator } from './translator.js';
+import { type Action, type SlotRange, type Step, Translator } from './translator.js';
 
 /** A batch ends with the first unit that reaches one of these. */
 const MAX_BATCH_WRITES = 4_000;
@@ -122,7 +122,7 @@ export class Replayer {
   /** An action ends the transaction before it, even inside a transaction of the source. */
   private async apply(units: readonly Step[][]): Promise<void> {
     let batch: WriteUnit[] = [];
-    for (const steps of units) {
+    for (const steps of withJoinedTrims(units)) {
       let writes: Write[] = [];
       for (const step of steps) {
         if ('bytes' in step) {
@@ -144,7 +144,7 @@ export class Replayer {
       case 'flush':
         return this.flush(action.places);
       case 'trim':
-        return this.removeSlots(this.target.scope.places, action.hasSlot);
+        return this.removeSlots(this.target.scope.places, filterOf(action.ranges));
       case 'swap':
         await this.connection.call(['DEL', this.writer.marker], this.target.scope.markerPlace);
         await this.writer.writeAlone(action.write);
@@ -187,4 +187,25 @@ export class Replayer {
       if (place !== undefined) yield { place, keys: keys.map((key) => ('value' in key ? hold.key(key) : key)) };
     }
   }
+}
+
+/** Each trim scans the whole target, and Valkey needs one command per slot, so consecutive trims become one. */
+function withJoinedTrims(units: readonly Step[][]): Step[][] {
+  let ranges: SlotRange[] | undefined;
+  const isKept = (step: Step): boolean => {
+    if ('bytes' in step || step.kind !== 'trim') ranges = undefined;
+    else if (ranges === undefined) ({ ranges } = step);
+    else {
+      for (const range of step.ranges) ranges.push(range);
+      return false;
+    }
+    return true;
+  };
+  return units.map((steps) => steps.filter(isKept));
+}
+
+function filterOf(ranges: readonly SlotRange[]): SlotFilter {
+  const slots = new Uint8Array(SLOT_COUNT);
+  for (const [first, last] of ranges) slots.fill(1, first, last + 1);
+  return (slot) => slots[slot] === 1;
 }

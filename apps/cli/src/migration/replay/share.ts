@@ -20,6 +20,11 @@ export function slotOf(key: Uint8Array): number {
   return slotOfKey(key, 0, key.length);
 }
 
+/** Whether HyperCache has the command. */
+export function isKnown({ name, bytes }: StreamCommand): boolean {
+  return name === 'RESTORE-ASKING' || TABLE.lookup(scanWords(bytes)) !== undefined;
+}
+
 /** Returns the slot of each key, or nothing for an unknown command. A cluster's commands have all keys in one slot. */
 export function slotsOfCommand({ name, count, bytes }: StreamCommand): number[] {
   const words = scanWords(bytes);

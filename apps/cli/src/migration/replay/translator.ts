@@ -8,20 +8,28 @@ import { MAX_LISTED_KEYS } from '../reporter.js';
 import { describe, type Write } from './batch-writer.js';
 import type { ReplayTarget } from './replay-target.js';
 import { rewriteCommand } from './rewrite-command.js';
-import { type Share, type SlotFilter, slotsOfCommand } from './share.js';
+import { isKnown, type Share, slotsOfCommand } from './share.js';
 import { textOf } from './word-text.js';
+
+export type SlotRange = readonly [first: number, last: number];
 
 /** A change that cannot be part of a transaction at the target. */
 export type Action =
   | { readonly kind: 'flush'; readonly places: readonly Place[] }
-  | { readonly kind: 'trim'; readonly hasSlot: SlotFilter }
+  | { readonly kind: 'trim'; readonly ranges: SlotRange[] }
   | { readonly kind: 'swap'; readonly write: Write }
   | { readonly kind: 'function'; readonly words: readonly Uint8Array[] };
 
 export type Step = Write | Action;
 
-/** These change no keys. */
-const IGNORED: ReadonlySet<string> = new Set(['PING', 'REPLCONF', 'SCRIPT', 'CLUSTER']);
+/** The subcommands that are known to change no keys. */
+const HARMLESS: ReadonlySet<string> = new Set([
+  'REPLCONF GETACK',
+  'SCRIPT LOAD',
+  'SCRIPT FLUSH',
+  'CLUSTER SETSLOT',
+  'CLUSTER SYNCSLOTS',
+]);
 /** The commands of modules other than JSON, and of the arrays and vector sets of Redis 8. */
 const UNSUPPORTED = /^(?:(?!JSON\.).+\..+|AR[A-Z]+|VADD|VREM|VSETATTR)$/;
 const SENTINEL_CHANNEL = '__SENTINEL__:HELLO';
@@ -39,8 +47,13 @@ export class Translator {
   translate(command: StreamCommand, steps: Step[]): void {
     const { name, bytes } = command;
     const { scope, options } = this.target;
-    if (IGNORED.has(name)) return;
     switch (name) {
+      case 'PING':
+        return;
+      case 'CLUSTER':
+      case 'REPLCONF':
+      case 'SCRIPT':
+        return translateSubcommand(command, steps);
       case 'FUNCTION':
         return void steps.push({ kind: 'function', words: wordsOf(command) });
       case 'FLUSHALL':
@@ -53,13 +66,17 @@ export class Translator {
       case 'SWAPDB':
         return this.swap(command, steps);
       case 'TRIMSLOTS':
-        return void steps.push({ kind: 'trim', hasSlot: trimmedSlots(command) });
+        return void steps.push({ kind: 'trim', ranges: trimmedSlots(command) });
       default:
     }
     if (this.isForeign(command)) return;
     if (name === 'MOVE' || name === 'COPY') return this.transfer(command, steps);
     const place = scope.placeOf(command.database);
-    if (place === undefined) return;
+    if (place === undefined) {
+      // An unknown command may reach beyond the selected database, as FLUSHALL does.
+      if (isKnown(command) || UNSUPPORTED.test(name)) return;
+      throw unknownEffect(name);
+    }
     if (name === 'FLUSHDB') return void steps.push({ kind: 'flush', places: [place] });
     if (options.skipUnsupported === true && UNSUPPORTED.test(name)) return this.skip(name);
     try {
@@ -117,16 +134,31 @@ function numberOf(word: Uint8Array): number {
   return Number(textOf(word));
 }
 
+function translateSubcommand(command: StreamCommand, steps: Step[]): void {
+  const words = wordsOf(command);
+  const name = `${command.name} ${textOf(words[1])}`.trimEnd();
+  if (HARMLESS.has(name)) return;
+  if (name !== 'CLUSTER FLUSHSLOT') throw unknownEffect(name);
+  if (!isSlot(words[2])) throw new ToolError(`cannot apply ${name}: its slot is not valid`);
+  steps.push({ kind: 'trim', ranges: [[numberOf(words[2]), numberOf(words[2])]] });
+}
+
+function isSlot(word: Uint8Array): boolean {
+  return /^\d+$/.test(textOf(word)) && numberOf(word) < SLOT_COUNT;
+}
+
 /** Redis deletes the keys of migrated slots with `TRIMSLOTS RANGES count first last [first last ...]`. */
-function trimmedSlots(command: StreamCommand): SlotFilter {
+function trimmedSlots(command: StreamCommand): SlotRange[] {
   const words = wordsOf(command);
   const [count, ...bounds] = words.slice(2).map(numberOf);
-  if (textOf(words[1]) !== 'RANGES' || bounds.length !== 2 * count || !bounds.every((slot) => slot >= 0)) {
+  if (textOf(words[1]) !== 'RANGES' || bounds.length !== 2 * count || !words.slice(3).every(isSlot)) {
     throw new ToolError('cannot apply TRIMSLOTS: its ranges are not valid');
   }
-  const slots = new Uint8Array(SLOT_COUNT);
-  for (let i = 0; i < bounds.length; i += 2) slots.fill(1, bounds[i], bounds[i + 1] + 1);
-  return (slot) => slots[slot] === 1;
+  return Array.from({ length: count }, (_, i) => [bounds[2 * i], bounds[2 * i + 1]]);
+}
+
+function unknownEffect(name: string): ToolError {
+  return new ToolError(`cannot apply ${name}: its effect on the keys is unknown`);
 }
 
 function needsOtherDatabase(what: string): ToolError {
