@@ -111,6 +111,22 @@ describeWith(['valkey-server'], 'Valkey', () => {
     expect(await target.call('FCALL', 'bump', 1, 'new')).toBe(3);
   });
 
+  timed('is followed and copied with the latest expiries that it accepts', async () => {
+    const { client, url } = await startSource('valkey-server');
+    const port = await standalone();
+    const write = async (key: string, bytes: number): Promise<void> => {
+      await client.hset(key, 'field', 'x'.repeat(bytes));
+      await client.call('HPEXPIREAT', key, '9223372036854775807', 'FIELDS', 1, 'field');
+      await client.pexpireat(key, '9223372036854775807');
+    };
+    await write('large', 600_000);
+    const follower = follow(port, url, '--verify');
+    await follower.prints('Loaded 1 key');
+    await write('small', 1);
+    expect(await follower.stop()).toContain('Verified 2 keys');
+    expect(await succeed(port, 'import', url, '--verify')).toContain('Verified 2 keys');
+  });
+
   timed('passes on CLUSTER FLUSHSLOT', async () => {
     const [{ client, url }] = await startRedisCluster('valkey-server', 1, 0, '--cluster-databases', '2');
     const port = await standalone();

@@ -159,6 +159,18 @@ describe('a replay', () => {
     expect(target.call('HGET restored f')).toBe('$1\r\nv\r\n');
   });
 
+  it('shortens the expiries that are later than the target accepts', async () => {
+    const never = '9223372036854775807';
+    await replay([
+      ...['MSET a 1 b 1', `PEXPIREAT a ${never}`, 'EXPIREAT b 9223372036854775', `SET c 1 PXAT ${never}`],
+      ...[`MSETEX 1 d 1 PXAT ${never}`, `HSETEX h PXAT ${never} FIELDS 1 f 1`, 'HSET h g 1'],
+      `HPEXPIREAT h ${never} FIELDS 1 g`,
+      ['RESTORE', 'e', never, Buffer.from('\0\x011\x0b\0\0\0\0\0\0\0\0\0', 'latin1'), 'ABSTTL'],
+    ]);
+    expect(['a', 'b', 'c', 'd', 'e'].map(expiryOf)).toEqual(new Array(5).fill(2 ** 48 - 1));
+    expect(target.call('HPEXPIRETIME h FIELDS 2 f g')).toBe(`*2\r\n${':70368657777664\r\n'.repeat(2)}`);
+  });
+
   it('accepts the forms that only a primary sends', async () => {
     await replay([
       ...['XADD s MAXLEN = 5 LIMIT 9 1-0 LIMIT 1', 'XADD s IDMP p i 2-0 f v', 'XADD s ACKED IDMPAUTO p 3-0 f v'],

@@ -4,7 +4,9 @@
  * centuries ahead, and *released* at the end. The held time travels with its key through RENAME, COPY and
  * KEEPTTL, and needs no state outside the target.
  */
+import { MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 import type { RdbKey, RdbValue } from '#libs/protocol/rdb';
+import { cappedFieldExpiry } from '../target/latest-expiry.js';
 
 /** Later expiries, from the year 2248 on, cannot pass during an import and stay as they are. */
 const SPAN_MS = 2 ** 43;
@@ -34,12 +36,12 @@ export class ExpiryHold {
 
   ofKey(timeMs: number): number {
     this.hasKeys = true;
-    return held(timeMs);
+    return held(Math.min(timeMs, MAX_EXPIRES_AT_MS));
   }
 
   ofField(timeMs: number): number {
     this.hasFields = true;
-    return held(timeMs);
+    return held(cappedFieldExpiry(timeMs));
   }
 
   key(key: RdbKey): RdbKey {

@@ -16,6 +16,7 @@ import {
 } from '#libs/protocol/rdb';
 import { formatDouble } from '#libs/protocol/resp';
 import type { Unit } from '../connection.js';
+import { cappedFieldExpiry } from './latest-expiry.js';
 
 export type Collection = Exclude<RdbValue, { type: 'string' }>;
 type StreamHeader = Pick<RdbStream, 'lastId' | 'maxDeletedId' | 'entriesAdded'>;
@@ -70,7 +71,7 @@ function hashPiece(key: Uint8Array, { fields, values, expiries }: RdbHash, index
   const expiring = indexes.filter((i) => expiries[i] !== 0);
   return [
     ['HSET', key, ...indexes.flatMap((i) => [fields.at(i), values.at(i)])],
-    ...expiring.map((i) => ['HPEXPIREAT', key, String(expiries[i]), 'FIELDS', '1', fields.at(i)]),
+    ...expiring.map((i) => ['HPEXPIREAT', key, String(cappedFieldExpiry(expiries[i])), 'FIELDS', '1', fields.at(i)]),
   ];
 }
 

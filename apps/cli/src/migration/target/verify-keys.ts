@@ -20,6 +20,7 @@ import { HYPERCACHE_FETCH } from '../sources/server-source.js';
 import { type Source, totalKeys } from '../sources/source.js';
 import type { StoreFields } from '../store-definitions.js';
 import { hasExpired } from './copy-keys.js';
+import { cappedFieldExpiry, LATEST_EXACT_EXPIRY_MS } from './latest-expiry.js';
 import { idText } from './pieces.js';
 
 /** A gateway reports expiries by its own clock, which can round them differently. */
@@ -91,7 +92,8 @@ function differenceOf(wanted: RdbKey, actual: FetchedKey | undefined, precisionM
   const nowMs = Date.now();
   const [a, b] = [wanted, actual].map(({ value }) => contentOf(value, nowMs));
   if (a.length !== b.length || a.some((item, i) => item !== b[i])) return 'has another value';
-  return Math.abs(actual.expiresAtMs - wanted.expiresAtMs) > precisionMs ? 'has another expiry' : undefined;
+  const [wantedMs, actualMs] = [wanted, actual].map(({ expiresAtMs }) => Math.min(expiresAtMs, LATEST_EXACT_EXPIRY_MS));
+  return Math.abs(actualMs - wantedMs) > precisionMs ? 'has another expiry' : undefined;
 }
 
 /** Lists the content in an order that does not depend on the encoding. It omits the times of stream consumers. */
@@ -109,7 +111,9 @@ function contentOf(value: RdbValue, nowMs: number): string[] {
         .sort();
     case 'hash':
       return textsOf(value.fields)
-        .map((field, i) => `${value.expiries[i]} ${field.length} ${field}${latin1(value.values.at(i))}`)
+        .map(
+          (field, i) => `${cappedFieldExpiry(value.expiries[i])} ${field.length} ${field}${latin1(value.values.at(i))}`,
+        )
         .filter((_, i) => value.expiries[i] === 0 || value.expiries[i] > nowMs)
         .sort();
     case 'stream': {
