@@ -107,7 +107,7 @@ export class TextWriter {
     for (let i = 0; i < this.level; i++) this.raw(this.layout.indent);
   }
 
-  private string({ buffer, start, end }: Span): void {
+  string({ buffer, start, end }: Span): void {
     const { out } = this;
     out.u8(CHAR.QUOTE);
     let from = start;
