@@ -621,7 +621,7 @@ describe('JSON documents', () => {
 
   function moduleValue(text: string, version: number) {
     const strings = new ByteStrings();
-    strings.add(Buffer.from(text));
+    strings.add(Buffer.from(text, 'latin1'));
     const format = { ...MODULE_FORMATS.find(({ name }) => name === 'ReJSON-RL')!, version };
     return { type: 'module', format, strings } as const;
   }
@@ -640,9 +640,21 @@ describe('JSON documents', () => {
     expectDocuments(target);
   });
 
-  it('are imported from a server, also if its DUMP has an unknown version', async () => {
+  it('are read in version 4, from a file and by RESTORE', async () => {
+    const [path, target, writer] = [join(folder, 'dump.rdb'), new Rig(), new RdbFileWriter()];
+    const value = moduleValue('\xa2\x61z\xf9\x3e\0\x61a\xd8\x48\x42\x01\xff', 4);
+    writer.addKey(0, { key: Buffer.from('cut'), expiresAtMs: 0, value: moduleValue('\x65a', 4) });
+    writer.addKey(0, { key: Buffer.from('k'), expiresAtMs: 0, value });
+    writeFileSync(path, writer.finish());
+    await importFile(target, path, { verify: true, skipUnsupported: true });
+    expect(target.output).toContain('"cut" in database 0: version 4 of ReJSON-RL: the data is truncated');
+    target.call(['RESTORE', 'restored', '0', encodePayload(value)]);
+    for (const key of ['k', 'restored']) expect(target.call(`JSON.GET ${key}`)).toBe(bulk('{"z":1.5,"a":[1,-1]}'));
+  });
+
+  it.each([4, 9])('are imported from a server, also if its DUMP in version %i is unreadable', async (other) => {
     const [source, target] = [withDocuments(), new Rig()];
-    const [known, unknown] = [3, 9].map((version) =>
+    const [known, unknown] = [3, other].map((version) =>
       Buffer.from(encodePayload(moduleValue(SMALL, version))).toString('latin1'),
     );
     let isReadAsText = false;

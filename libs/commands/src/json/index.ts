@@ -20,6 +20,7 @@ import { jsonToggle } from './commands/toggle.js';
 import { jsonType } from './commands/type.js';
 import { JSON_IDENTITY } from './json-type.js';
 import { loadDocument, normalizeText, saveDocument } from './serialize.js';
+import { textOfCbor } from './transfer/cbor-text.js';
 
 export const JSON_MODULE: ModuleType = {
   ...JSON_IDENTITY,
@@ -57,6 +58,7 @@ export const JSON_MODULE: ModuleType = {
     typeName: 'ReJSON-RL',
     name: 'ReJSON-RL',
     version: 3,
+    converters: new Map([[4, textOfCbor]]),
     isRedisFormat: true,
     text: { read: 'JSON.GET', normalize: normalizeText },
   },

@@ -3,6 +3,7 @@
 // `RdbFileWriter` stream whole files, `CommandStreamReader` reads the commands that follow one, and `fetchKeys` reads values
 // from a server.
 
+export { ByteCursor } from './byte-cursor.js';
 export { ByteStrings } from './byte-strings.js';
 export { CommandStreamReader, scanWords, type StreamCommand, type StreamUnit, wordsOf } from './command-stream.js';
 export { crc64 } from './crc64.js';
@@ -28,6 +29,7 @@ export { isPlaceholder, isReleased, withPlaceholder } from './released-entries.j
 export { skipValue } from './skip-value.js';
 export { compareIds } from './stream-id.js';
 export type {
+  ConversionLimits,
   ModuleFormat,
   RdbConsumer,
   RdbEntry,

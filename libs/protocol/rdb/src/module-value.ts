@@ -15,15 +15,17 @@ const NAME_LENGTH = 9;
 /** Throws an `RdbError` unless the value has one of the reader's module formats. */
 export function readModuleValue(input: RdbReader): RdbModuleValue {
   const id = BigInt(input.unsigned());
-  const format = input.options.modules?.find((each) => idOf(each) === id);
-  if (format === undefined) {
-    const version = input.options.modules?.some(({ name }) => name === nameOf(id)) ? `version ${id & 1023n} of ` : '';
-    throw new RdbError('unsupported', `${version}the module type ${nameOf(id)} is not supported`);
+  const [name, version] = [nameOf(id), Number(id & 1023n)];
+  const format = input.options.modules?.find((each) => each.name === name);
+  if (format === undefined) throw new RdbError('unsupported', `the module type ${name} is not supported`);
+  const convert = format.converters?.get(version);
+  if (version !== format.version && convert === undefined) {
+    throw new RdbError('unsupported', `version ${version} of the module type ${name} is not supported`);
   }
   const strings = new ByteStrings();
   for (let opcode = input.unsigned(); opcode !== MODULE_OPCODES.end; opcode = input.unsigned()) {
     check(opcode === MODULE_OPCODES.string, 'a field of a module has the wrong type');
-    input.addElement(strings, input.item());
+    input.addElement(strings, convert === undefined ? input.item() : convert(input.string(), input.options));
   }
   return { type: 'module', format, strings };
 }

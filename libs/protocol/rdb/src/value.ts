@@ -18,6 +18,8 @@ export interface ModuleFormat {
   readonly name: string;
   /** The version of the serialization, below 1024. */
   readonly version: number;
+  /** The other versions that can be read. Each function converts a string to `version`, or throws an `RdbError`. */
+  readonly converters?: ReadonlyMap<number, (bytes: Uint8Array, limits: ConversionLimits) => Uint8Array>;
   /** Whether Redis reads the serialized values. */
   readonly isRedisFormat: boolean;
   /**
@@ -31,6 +33,11 @@ export interface ModuleFormat {
    * makes the texts of equal values equal.
    */
   readonly text?: { readonly read: string; readonly normalize: (text: Uint8Array) => Uint8Array };
+}
+
+export interface ConversionLimits {
+  readonly maxStringBytes: number;
+  readonly maxElements: number;
 }
 
 export interface RdbModuleValue {
