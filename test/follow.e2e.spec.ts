@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Cluster, type Redis } from 'ioredis';
+import { encodeCommand } from '#libs/protocol/resp';
 import { TcpProxy } from './cache/tcp-proxy.js';
 import { makeCertificate } from './support/certificates.js';
 import { freePort } from './support/free-port.js';
@@ -192,7 +193,20 @@ timed(
     expect(await follower.stop()).toMatch(/Verified \d+ keys/);
     const expected = await dumpKeys(primaries);
     expect(Object.keys(expected).length).toBeGreaterThan(400);
-    expect(await dumpKeys([clientOf(port)])).toEqual(expected);
+    const target = clientOf(port);
+    expect(await dumpKeys([target])).toEqual(expected);
+
+    // A file of RedisJSON 2, whose deletions run as scripts in a transaction across partitions.
+    const keys = Array.from({ length: 50 }, (_, i) => `document:${i}`);
+    const commands = keys.flatMap((key) => [
+      `JSON.SET ${key} $ [1]`,
+      `JSON.DEL ${key} $[0]`,
+      `JSON.ARRAPPEND ${key} $ 2`,
+    ]);
+    const file = join(folder, 'documents.aof');
+    writeFileSync(file, Buffer.concat(commands.map((words) => encodeCommand(words.split(' ')))));
+    await succeed(port, 'import', file, '--overwrite');
+    expect(await target.call('JSON.MGET', ...keys, '.')).toEqual(keys.map(() => '[2]'));
   },
 );
 

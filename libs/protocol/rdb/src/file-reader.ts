@@ -15,6 +15,11 @@ export type RdbRecord =
   | { readonly type: 'library'; readonly code: Uint8Array }
   | { readonly type: 'end' };
 
+export interface ServerVersion {
+  readonly name: 'redis' | 'valkey';
+  readonly major: number;
+}
+
 const HEADER_BYTES = 9;
 const FIRST_CHECKSUM_VERSION = 5;
 /** The random mark that ends a diskless transfer. `redis-cli --rdb -` cannot remove it from its output. */
@@ -33,6 +38,8 @@ export class RdbFileReader {
   hasSlotImport = false;
   /** The database that is selected where the replication stream continues after this snapshot. */
   streamDatabase = 0;
+  /** The server that has written the file, if the file names it. */
+  server: ServerVersion | undefined;
   private input = new RdbReader(new Uint8Array(0), TRANSFER_LIMITS);
   /** The offset of `input` in the file, and the checksum of all bytes before it. */
   private inputOffset = 0;
@@ -167,6 +174,8 @@ export class RdbFileReader {
 
   private readAuxiliary(): undefined {
     const [name, value] = [this.input.string(), this.input.string()].map(textOf);
+    if (name === 'redis-ver') this.server ??= { name: 'redis', major: Number.parseInt(value, 10) };
+    if (name === 'valkey-ver') this.server = { name: 'valkey', major: Number.parseInt(value, 10) };
     if (name === 'aof-base') this.isAofBase = value !== '0';
     if (name === 'repl-stream-db') this.streamDatabase = Math.max(0, Number(value) || 0);
   }

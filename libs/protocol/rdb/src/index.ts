@@ -9,7 +9,7 @@ export { CommandStreamReader, scanWords, type StreamCommand, type StreamUnit, wo
 export { crc64 } from './crc64.js';
 export { fetchKeys, planFetch, scanKeys, type FetchedKey, type FetchOptions, type KeyGroup } from './fetch-keys.js';
 export { bulkOf, type Fetch, FetchError, fieldsOf, isTransient, listOf, textOf, type Words } from './fetch-replies.js';
-export { RdbFileReader, type RdbRecord } from './file-reader.js';
+export { RdbFileReader, type RdbRecord, type ServerVersion } from './file-reader.js';
 export { RdbFileWriter } from './file-writer.js';
 export { RdbError, type RdbFault } from './format.js';
 export type { ListpackFormat } from './listpack.js';

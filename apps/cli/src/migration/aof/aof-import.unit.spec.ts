@@ -33,14 +33,14 @@ function file(name: string, ...parts: (string | Uint8Array)[]): string {
   return path;
 }
 
-/** An RDB file with the key `base`, which has expired long ago. */
-function snapshot(): Buffer {
+/** An RDB file with the key `base`, which has expired long ago. `auxiliary` has further records of its header. */
+function snapshot(auxiliary = ''): Buffer {
   const writer = new RdbFileWriter();
   writer.addKey(0, { key: Buffer.from('base'), expiresAtMs: 5, value: { type: 'string', bytes: Buffer.from('1') } });
   const plain = Buffer.from(writer.finish());
   const bytes = Buffer.concat([
     plain.subarray(0, 9),
-    Buffer.from('\xfa\x08aof-base\xc0\x01', 'latin1'),
+    Buffer.from(`${auxiliary}\xfa\x08aof-base\xc0\x01`, 'latin1'),
     plain.subarray(9),
   ]);
   bytes.writeBigUInt64LE(crc64(bytes.subarray(0, -8)), bytes.length - 8);
@@ -169,6 +169,26 @@ describe('a replay', () => {
     ]);
     expect(['a', 'b', 'c', 'd', 'e'].map(expiryOf)).toEqual(new Array(5).fill(2 ** 48 - 1));
     expect(target.call('HPEXPIRETIME h FIELDS 2 f g')).toBe(`*2\r\n${':70368657777664\r\n'.repeat(2)}`);
+  });
+
+  it.each([
+    ['Redis 7', '\xfa\x09redis-ver\x057.4.0', true],
+    ['Redis 8', '\xfa\x09redis-ver\x058.0.0', false],
+    ['Valkey 9', '\xfa\x0avalkey-ver\x059.1.0', true],
+    ['an unknown server', '', true],
+  ])('treats a document that JSON.DEL empties by the rule of %s', async (_, version, isKept) => {
+    const commands = resp(
+      ...['JSON.SET object $ {"a":1}', `PEXPIREAT object ${LATER_MS}`, 'JSON.DEL object $.a'],
+      ...['JSON.SET array $ [1,2]', 'JSON.FORGET array $[*]', 'JSON.DEL missing a'],
+      ...['JSON.SET root $ [1]', 'JSON.DEL root $', 'JSON.SET legacy $ [1]', 'JSON.DEL legacy .'],
+      ...['JSON.SET rest $ {"a":{"b":1},"c":2}', 'JSON.DEL rest c', 'JSON.DEL rest $.a.b'],
+    );
+    await load(file('appendonly.aof', snapshot(version), commands));
+    const texts = ['object', 'array', 'rest'].map((key) => target.call(`JSON.GET ${key}`).split('\r\n')[1]);
+    expect(texts).toEqual([...(isKept ? ['{}', '[]'] : ['', '']), '{"a":{}}']);
+    expect(['object', 'array'].map(expiryOf)).toEqual(isKept ? [LATER_MS, -1] : [-2, -2]);
+    expect(target.call('EXISTS missing root legacy')).toBe(':0\r\n');
+    expect(target.output.split('Assuming that JSON.DEL keeps')).toHaveLength(version === '' ? 2 : 1);
   });
 
   it('accepts the forms that only a primary sends', async () => {

@@ -11,7 +11,7 @@ import { type ReplayOptions, ReplayTarget } from '../replay/replay-target.js';
 import { Replayer } from '../replay/replayer.js';
 import { type Share, slotOf, slotsOfCommand } from '../replay/share.js';
 import { openSnapshot } from '../replay/snapshot.js';
-import type { Source } from '../sources/source.js';
+import type { RdbSource } from '../sources/rdb-source.js';
 import { type AofFile, openAofFiles } from './aof-files.js';
 import { withKeysAside } from './keys-aside.js';
 
@@ -24,7 +24,7 @@ interface History {
 }
 
 interface CheckedHistory extends History {
-  readonly snapshot: Source | undefined;
+  readonly snapshot: RdbSource | undefined;
   /** The first history has the whole target. A later one has the slots that it touches. */
   readonly share: Share;
 }

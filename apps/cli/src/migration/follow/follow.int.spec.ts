@@ -1,6 +1,7 @@
 // Following a real Redis, with a target in memory. The cutovers under load are in test/follow.e2e.spec.ts.
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { Duplex } from 'node:stream';
 import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
 import { until } from '../../../../../test/support/until.js';
 import { ToolError } from '../../tools/tool-error.js';
@@ -81,6 +82,40 @@ describeBesideRedis('import --follow', () => {
     expect([await run('INCR count', 'WAIT 1 0'), await announced()]).toEqual([[':2\r\n', ':1\r\n'], port]);
     expect([await follower.stop(), target.call('GET count')]).toEqual([options.source, '$1\r\n2\r\n']);
     await expect(once(connect(port, '127.0.0.1'), 'connect')).rejects.toThrow('ECONNREFUSED');
+  });
+
+  it('applies JSON.DEL by the rule of the module, and starts again if that rule changes', async () => {
+    let module = '';
+    // This Redis has no JSON module. Its stream gets JSON commands in place of others of the same length.
+    const disguised = (text: string): string =>
+      text
+        .replace('$11\r\n# Modules\r\n', () => `$${module.length}\r\n${module}`)
+        .replace('SETRANGE\r\n$1\r\nk\r\n$1\r\n0', () => 'JSON.SET\r\n$1\r\nk\r\n$1\r\n$')
+        .replace('RENAMENX', 'JSON.DEL');
+    const connectDisguised = async (): Promise<Duplex> => {
+      const socket = await options.source.connect();
+      const outer = new Duplex({ read: () => undefined, write: (chunk, _, done) => void socket.write(chunk, done) });
+      socket.on('data', (chunk: Buffer) => outer.push(disguised(chunk.toString('latin1')), 'latin1'));
+      socket.on('error', () => undefined).on('close', () => outer.destroy());
+      return outer.on('close', () => socket.destroy());
+    };
+    const target = new Rig();
+    const source = { ...options.source, connect: connectDisguised };
+    const follower = follow(target, { source });
+    const rules = [
+      ['ReJSON,ver=20803', 1],
+      ['ReJSON,ver=80800', 0],
+      ['json,ver=999999', 1],
+    ] as const;
+    for (const [name, keys] of rules) {
+      module = `module:name=${name},api=1\r\n`;
+      if (name !== rules[0][0]) await run('CLIENT KILL TYPE replica');
+      await follower.prints('Loaded 1 key from');
+      await run('SETRANGE k 0 {"a":1}', 'RENAMENX k a', 'DEL a', 'WAIT 1 0');
+      expect(target.call('EXISTS k')).toBe(`:${keys}\r\n`);
+      target.output = '';
+    }
+    expect(await follower.stop()).toBe(source);
   });
 
   it('reports a stop before the snapshot, and writes nothing', async () => {

@@ -108,14 +108,13 @@ export class Follower {
     const ending = new AbortController();
     const signal = AbortSignal.any([this.context.job.signal, ending.signal]);
     const spool = new Spool();
-    const { start } = this.link!;
     const end = (reason: unknown): void => {
       ending.abort(reason);
       spool.end();
       this.applied = undefined;
       if (this.isStreaming) this.disconnect();
     };
-    const applying = this.apply(snapshot, start, spool, signal).catch(end);
+    const applying = this.apply(snapshot, this.link!, spool, signal).catch(end);
     const failure = await this.receive(spool, signal).catch((error: unknown) => error);
     if (!(failure instanceof PositionLost)) {
       // If the source is gone, what it has sent may be the only copy.
@@ -133,6 +132,7 @@ export class Follower {
     const { reporter } = this.context.job;
     let link = this.link!;
     let { offset } = link.start;
+    const { emptiedDocuments } = link;
     for (;;) {
       this.isStreaming = true;
       this.acknowledge();
@@ -152,16 +152,21 @@ export class Follower {
       await sleep(RECONNECT_DELAY_MS);
       link = await this.connect({ replicationId: link.start.replicationId, offset }, signal);
       if (link.hasSnapshot) throw new PositionLost(`${link.name} cannot continue after offset ${offset}`);
+      if ((link.emptiedDocuments ?? emptiedDocuments) !== emptiedDocuments) {
+        this.disconnect();
+        throw new PositionLost(`${link.name} now has a JSON module with other rules`);
+      }
       if (this.applied !== undefined) this.applied = { ...this.applied, replicationId: link.start.replicationId };
       reporter.warn(`${link.name}: resumed after offset ${offset}.`);
     }
   }
 
-  private async apply(file: OpenFile, start: Position, spool: Spool, signal: AbortSignal): Promise<void> {
+  private async apply(file: OpenFile, link: ReplicaLink, spool: Spool, signal: AbortSignal): Promise<void> {
     const { job, target, inTurn } = this.context;
+    const { start, emptiedDocuments } = link;
     const reader = await inTurn(async () => {
       const snapshot = await openSnapshot(file, target, signal);
-      const keys = await this.replayer.load(snapshot, signal);
+      const keys = await this.replayer.load(snapshot, signal, emptiedDocuments);
       await file.handle.truncate();
       job.reporter.result(`Loaded ${keys} from ${this.name}. Following its writes.`);
       return new CommandStreamReader(start.offset, snapshot.streamDatabase);

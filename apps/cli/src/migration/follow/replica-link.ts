@@ -7,6 +7,7 @@ import { encodeCommand, RespError } from '#libs/protocol/resp';
 import { ToolError } from '../../tools/tool-error.js';
 import type { Server } from '../connection.js';
 import { ConnectionLost } from '../pipeline.js';
+import { type EmptiedDocuments, ruleOfModules } from '../replay/emptied-documents.js';
 import { StreamReader } from '../stream-reader.js';
 import type { AnnouncedPort } from './announced-port.js';
 import { append } from './temporary-file.js';
@@ -30,6 +31,8 @@ export class ReplicaLink {
   start: Position = { replicationId: '?', offset: -2 };
   /** Whether a snapshot precedes the stream. */
   hasSnapshot = true;
+  /** The rule of the primary's JSON module, if it names one. */
+  emptiedDocuments: EmptiedDocuments | undefined;
   private readonly input: StreamReader;
   private readonly onAbort = (): void => this.close();
 
@@ -57,6 +60,7 @@ export class ReplicaLink {
     try {
       signal.throwIfAborted();
       await link.greet(server);
+      link.emptiedDocuments = ruleOfModules(await link.modules());
       if (port !== undefined) await link.announce(port);
       await link.synchronize(position ?? link.start);
       return link;
@@ -106,6 +110,13 @@ export class ReplicaLink {
     // Redis refuses this option.
     this.send(['REPLCONF', 'version', VALKEY_VERSION]);
     await this.line();
+  }
+
+  /** Returns the reply to INFO modules, or no text if the source refuses it. */
+  private async modules(): Promise<string> {
+    this.send(['INFO', 'modules']);
+    const length = /^\$(\d{1,7})$/.exec(await this.line())?.[1];
+    return length === undefined ? '' : ((await this.input.bytes(Number(length))) ?? closed()).toString('latin1');
   }
 
   private async announce(port: AnnouncedPort): Promise<void> {

@@ -210,6 +210,8 @@ const KEY_IS_THIRD: ReadonlySet<string> = new Set(['XGROUP', 'BITOP', 'MSETEX', 
 export function describe(write: Write): string {
   const words = wordsOf(write);
   const name = keyText(words[0]).slice(1, -1).toUpperCase();
-  const key = name === 'SWAPDB' || name.startsWith('EVAL') ? undefined : words[KEY_IS_THIRD.has(name) ? 2 : 1];
+  const isScript = name.startsWith('EVAL');
+  if (name === 'SWAPDB' || (isScript && (words.length < 4 || textOf(words[2]) === '0'))) return name;
+  const key = words[isScript ? 3 : KEY_IS_THIRD.has(name) ? 2 : 1];
   return key === undefined ? name : `${name} to the ${keyAt(key, write.place)}`;
 }

@@ -5,10 +5,12 @@ import { ToolError } from '../../tools/tool-error.js';
 import { Connection } from '../connection.js';
 import type { Job } from '../job.js';
 import { counted, type Place } from '../messages.js';
+import type { RdbSource } from '../sources/rdb-source.js';
 import { type Batch, type Source, totalKeys } from '../sources/source.js';
 import { KeyCopy } from '../target/copy-keys.js';
 import { EvictionWatch } from '../target/eviction-watch.js';
 import { BatchWriter, MARKER_PREFIX, type Write, type WriteUnit } from './batch-writer.js';
+import { type EmptiedDocuments, ruleOfServer } from './emptied-documents.js';
 import { LibraryMirror } from './library-mirror.js';
 import type { ReplayTarget } from './replay-target.js';
 import { type Share, type SlotFilter, slotOf } from './share.js';
@@ -45,8 +47,12 @@ export class Replayer {
     return new Replayer(await Connection.open(job.server, job), job, target, share);
   }
 
-  /** Replaces this share's keys and libraries with those of the snapshot. Returns a sentence part with their numbers. */
-  async load(snapshot: Source | undefined, signal: AbortSignal): Promise<string> {
+  /**
+   * Replaces this share's keys and libraries with those of the snapshot. Returns a sentence part with their numbers.
+   * `emptied` is the rule of the source's JSON module, if that module is known.
+   */
+  async load(snapshot: RdbSource | undefined, signal: AbortSignal, emptied?: EmptiedDocuments): Promise<string> {
+    this.translator.emptiedDocuments = emptied ?? ruleOfServer(snapshot?.server);
     const { connection, job, target, writer } = this;
     const { scope, options, markers } = target;
     const sizes = (snapshot?.sizes ?? []).filter(({ place }) => scope.placeOf(place.database) !== undefined);

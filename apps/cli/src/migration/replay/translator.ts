@@ -1,11 +1,12 @@
 /** Decides what each command of the source means for the target. */
 import { SLOT_COUNT } from '#libs/foundation/kernel';
-import { RdbError, type StreamCommand, wordsOf } from '#libs/protocol/rdb';
+import { RdbError, type StreamCommand, type Words, wordsOf } from '#libs/protocol/rdb';
 import { encodeCommand } from '#libs/protocol/resp';
 import { ToolError } from '../../tools/tool-error.js';
 import type { Place } from '../messages.js';
 import { MAX_LISTED_KEYS } from '../reporter.js';
 import { describe, type Write } from './batch-writer.js';
+import { type EmptiedDocuments, keepingDocument } from './emptied-documents.js';
 import type { ReplayTarget } from './replay-target.js';
 import { rewriteCommand } from './rewrite-command.js';
 import { isKnown, type Share, slotsOfCommand } from './share.js';
@@ -35,6 +36,8 @@ const UNSUPPORTED = /^(?:(?!JSON\.).+\..+|AR[A-Z]+|VADD|VREM|VSETATTR)$/;
 const SENTINEL_CHANNEL = '__SENTINEL__:HELLO';
 
 export class Translator {
+  /** The source's rule. Undefined while it is unknown and no command has depended on it. */
+  emptiedDocuments: EmptiedDocuments | undefined;
   private readonly skipped = new Set<string>();
 
   constructor(
@@ -80,7 +83,7 @@ export class Translator {
     if (name === 'FLUSHDB') return void steps.push({ kind: 'flush', places: [place] });
     if (options.skipUnsupported === true && UNSUPPORTED.test(name)) return this.skip(name);
     try {
-      const rewritten = rewriteCommand(command, this.target);
+      const rewritten = this.rewriteDeletion(command) ?? rewriteCommand(command, this.target);
       if (rewritten === undefined) steps.push({ place, bytes });
       else for (const words of rewritten) steps.push({ place, bytes: encodeCommand(words) });
     } catch (error) {
@@ -96,6 +99,18 @@ export class Translator {
   private isForeign(command: StreamCommand): boolean {
     const { ownsSlot } = this.share;
     return ownsSlot !== undefined && !slotsOfCommand(command).every(ownsSlot);
+  }
+
+  private rewriteDeletion(command: StreamCommand): Words[] | undefined {
+    const words = this.emptiedDocuments === 'deleted' ? undefined : keepingDocument(command);
+    if (words === undefined) return undefined;
+    if (this.emptiedDocuments === undefined) {
+      this.warn(
+        "The source's version is unknown. Assuming that JSON.DEL keeps an emptied document, as before Redis 8.",
+      );
+      this.emptiedDocuments = 'kept';
+    }
+    return [words];
   }
 
   private swap(command: StreamCommand, steps: Step[]): void {

@@ -1,7 +1,7 @@
 /** An RDB file as a source. Opening it checks the whole file, so that a damaged one imports nothing. A position counts keys. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { MODULE_FORMATS } from '#libs/commands';
-import { type FetchedKey, RdbError, RdbFileReader, type RdbRecord } from '#libs/protocol/rdb';
+import { type FetchedKey, RdbError, RdbFileReader, type RdbRecord, type ServerVersion } from '#libs/protocol/rdb';
 import { ToolError } from '../../tools/tool-error.js';
 import { keyAt, keyText } from '../messages.js';
 import { describeMissingWrites } from './aof-base.js';
@@ -18,6 +18,7 @@ export interface OpenFile {
 export interface RdbSource extends Source {
   /** The database that is selected where the replication stream continues after this snapshot. */
   readonly streamDatabase: number;
+  readonly server: ServerVersion | undefined;
 }
 
 interface SurveyOptions {
@@ -88,6 +89,7 @@ export async function rdbSourceOf(file: OpenFile, options: SurveyOptions): Promi
     libraries,
     expiryPrecisionMs: 0,
     streamDatabase: reader.streamDatabase,
+    server: reader.server,
     batches: (position = '0') => batchesOf(file, Number(position)),
     close: () => file.handle.close(),
   };
