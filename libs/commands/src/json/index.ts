@@ -21,6 +21,7 @@ import { jsonType } from './commands/type.js';
 import { JSON_IDENTITY } from './json-type.js';
 import { loadDocument, normalizeText, saveDocument } from './serialize.js';
 import { textOfCbor } from './transfer/cbor-text.js';
+import { isEquivalent } from './transfer/equivalence.js';
 
 export const JSON_MODULE: ModuleType = {
   ...JSON_IDENTITY,
@@ -60,7 +61,7 @@ export const JSON_MODULE: ModuleType = {
     version: 3,
     converters: new Map([[4, textOfCbor]]),
     isRedisFormat: true,
-    text: { read: 'JSON.GET', normalize: normalizeText },
+    text: { read: 'JSON.GET', normalize: normalizeText, isEquivalent },
   },
   save: saveDocument,
   load: loadDocument,

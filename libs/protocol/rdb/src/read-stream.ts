@@ -55,6 +55,7 @@ export function readStream(input: RdbReader, version: number): RdbStream {
     maxDeletedId,
     entriesAdded,
     groups,
+    ...(version < 2 && { lacksCounters: true }),
     ...(producers && { producers }),
   };
 }

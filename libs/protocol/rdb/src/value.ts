@@ -30,9 +30,14 @@ export interface ModuleFormat {
   readonly chunks?: { readonly read: string; readonly write: string };
   /**
    * For a value that is one string of text. `read key` returns it from a server whose DUMP has another version. `normalize`
-   * makes the texts of equal values equal.
+   * makes the texts of equal values equal. `isEquivalent` also accepts what can differ after two servers have run the same
+   * commands.
    */
-  readonly text?: { readonly read: string; readonly normalize: (text: Uint8Array) => Uint8Array };
+  readonly text?: {
+    readonly read: string;
+    readonly normalize: (text: Uint8Array) => Uint8Array;
+    readonly isEquivalent: (a: Uint8Array, b: Uint8Array) => boolean;
+  };
 }
 
 export interface ConversionLimits {
@@ -81,6 +86,8 @@ export interface RdbStream {
   readonly lastId: RdbId;
   readonly maxDeletedId: RdbId;
   readonly entriesAdded: Int64;
+  /** True before Redis 7.0, which records neither `maxDeletedId` nor `entriesAdded`. They then have default values. */
+  readonly lacksCounters?: boolean;
   readonly groups: RdbGroup[];
   /** Undefined if the stream has the default settings and has never had an idempotent producer. */
   producers?: RdbProducers | undefined;

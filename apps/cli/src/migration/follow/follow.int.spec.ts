@@ -118,6 +118,23 @@ describeBesideRedis('import --follow', () => {
     expect(await follower.stop()).toBe(source);
   });
 
+  it('verifies the distances that both sides have computed', async () => {
+    const target = new Rig();
+    const follower = follow(target);
+    await follower.prints('Loaded 1 key from');
+    const places = Array.from(
+      { length: 2_000 },
+      (_, i) => `${((i * 7.31) % 360) - 180} ${((i * 3.17) % 160) - 80} p${i}`,
+    );
+    await run(
+      `GEOADD places ${places.join(' ')}`,
+      'GEOSEARCHSTORE near places FROMLONLAT 13 38 BYRADIUS 70000000 ft STOREDIST',
+    );
+    await follower.stop();
+    await verifyCopy({ ...target.job, signal: new AbortController().signal }, options);
+    expect(target.output).toContain('Verified 3 keys');
+  });
+
   it('reports a stop before the snapshot, and writes nothing', async () => {
     await run('CONFIG SET repl-diskless-sync-delay 60');
     const target = new Rig();

@@ -25,6 +25,9 @@ import { idText } from './pieces.js';
 
 /** A gateway reports expiries by its own clock, which can round them differently. */
 const MIN_PRECISION_MS = 2;
+/** STOREDIST stores distances whose last digits depend on the math library. The longest is half the equator in feet. */
+const MAX_DISTANCE = 66_000_000;
+const DISTANCE_TOLERANCE = 1e-12;
 
 export interface VerifyOptions {
   /**
@@ -59,9 +62,7 @@ export async function verifyKeys(
         const wanted = expected[next++];
         if (hasExpired(wanted, Date.now() + source.expiryPrecisionMs)) continue;
         compared++;
-        const difference = isReplica
-          ? differenceOf(replicated(wanted), actual && 'value' in actual ? replicated(actual) : actual, precisionMs)
-          : differenceOf(wanted, actual, precisionMs);
+        const difference = differenceOf(wanted, actual, precisionMs, isReplica);
         if (difference === undefined || ++different > MAX_LISTED_KEYS) continue;
         reporter.warn(`The ${keyAt(wanted.key, place)} ${difference}.`);
       }
@@ -86,14 +87,47 @@ function replicated(key: RdbKey): RdbKey {
   return releasedKey({ ...key, value: { ...value, groups } });
 }
 
-function differenceOf(wanted: RdbKey, actual: FetchedKey | undefined, precisionMs: number): string | undefined {
-  if (actual === undefined || 'problem' in actual) return 'is missing';
+function differenceOf(
+  original: RdbKey,
+  copy: FetchedKey | undefined,
+  precisionMs: number,
+  isReplica: boolean,
+): string | undefined {
+  if (copy === undefined || 'problem' in copy) return 'is missing';
+  const [wanted, actual] = isReplica ? [original, copy].map(replicated) : [original, copy];
   if (actual.value.type !== wanted.value.type) return `is a ${actual.value.type} instead of a ${wanted.value.type}`;
-  const nowMs = Date.now();
-  const [a, b] = [wanted, actual].map(({ value }) => contentOf(value, nowMs));
-  if (a.length !== b.length || a.some((item, i) => item !== b[i])) return 'has another value';
+  const isSame = isEqual(wanted.value, actual.value) || (isReplica && isEquivalent(wanted.value, actual.value));
+  if (!isSame) return 'has another value';
   const [wantedMs, actualMs] = [wanted, actual].map(({ expiresAtMs }) => Math.min(expiresAtMs, LATEST_EXACT_EXPIRY_MS));
   return Math.abs(actualMs - wantedMs) > precisionMs ? 'has another expiry' : undefined;
+}
+
+function isEqual(wanted: RdbValue, actual: RdbValue): boolean {
+  const nowMs = Date.now();
+  const comparable =
+    wanted.type === 'stream' && actual.type === 'stream' && wanted.lacksCounters === true
+      ? { ...actual, entriesAdded: wanted.entriesAdded, maxDeletedId: wanted.maxDeletedId }
+      : actual;
+  const [a, b] = [wanted, comparable].map((value) => contentOf(value, nowMs));
+  return a.length === b.length && a.every((item, i) => item === b[i]);
+}
+
+/** Whether two unequal values can result from the same commands. */
+function isEquivalent(a: RdbValue, b: RdbValue): boolean {
+  if (a.type === 'module' && b.type === 'module') {
+    return a.format === b.format && a.format.text?.isEquivalent(a.strings.at(0), b.strings.at(0)) === true;
+  }
+  if (a.type !== 'zset' || b.type !== 'zset' || a.members.count !== b.members.count) return false;
+  const [left, right] = [a, b].map(({ members, scores }) =>
+    textsOf(members)
+      .map((member, i) => ({ member, score: scores[i] }))
+      .sort((x, y) => (x.member < y.member ? -1 : 1)),
+  );
+  return left.every(({ member, score }, i) => member === right[i].member && isSameScore(score, right[i].score));
+}
+
+function isSameScore(a: number, b: number): boolean {
+  return a === b || (Math.abs(a) <= MAX_DISTANCE && Math.abs(a - b) <= DISTANCE_TOLERANCE * Math.abs(a));
 }
 
 /** Lists the content in an order that does not depend on the encoding. It omits the times of stream consumers. */
