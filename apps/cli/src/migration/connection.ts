@@ -1,6 +1,6 @@
 /** A connection that outlasts failovers: it reconnects, and repeats commands that failed with a transient error. */
 import type { Duplex } from 'node:stream';
-import type { SecureContextOptions } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import { type Fetch, FetchError, isTransient, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import { ToolError } from '../tools/tool-error.js';
@@ -16,7 +16,7 @@ export interface Server {
   readonly connect: () => Promise<Duplex>;
   readonly user?: string | undefined;
   readonly password?: string | undefined;
-  readonly tls?: SecureContextOptions | undefined;
+  readonly secureContext?: SecureContext | undefined;
 }
 
 export interface ConnectionOptions {

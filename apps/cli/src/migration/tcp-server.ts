@@ -18,7 +18,13 @@ export function tcpServer({ gateways, user, password, tls }: Connection): Server
       }
     }
   }
-  return { name: gateways.map(addressText).join(','), connect: connectToAny, user, password, tls };
+  return {
+    name: gateways.map(addressText).join(','),
+    connect: connectToAny,
+    user,
+    password,
+    secureContext: tls?.secureContext,
+  };
 }
 
 async function connectTo({ host, port }: Address, tls: ConnectionOptions | undefined): Promise<Socket> {

@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { type SecureContextOptions, TLSSocket } from 'node:tls';
+import { type SecureContext, TLSSocket } from 'node:tls';
 import { CommandStreamReader, RdbError } from '#libs/protocol/rdb';
 
 const MAX_CONNECTIONS = 64;
@@ -28,7 +28,7 @@ export class AnnouncedPort {
 
   constructor(
     /** Its certificate is presented to a source with `tls-replication yes`. */
-    private readonly tls: SecureContextOptions | undefined,
+    private readonly secureContext: SecureContext | undefined,
     private readonly warn: (text: string) => void,
   ) {}
 
@@ -65,10 +65,10 @@ export class AnnouncedPort {
     });
     socket.once('data', (first: Buffer) => {
       socket.pause().unshift(first);
-      const { cert, key } = this.tls ?? {};
+      const { secureContext } = this;
       if (first[0] !== TLS_HANDSHAKE_RECORD) this.answer(socket.resume());
-      else if (cert === undefined) socket.destroy();
-      else this.answer(new TLSSocket(socket, { isServer: true, cert, key }).on('error', () => socket.destroy()));
+      else if (secureContext === undefined) socket.destroy();
+      else this.answer(new TLSSocket(socket, { isServer: true, secureContext }).on('error', () => socket.destroy()));
     });
   }
 

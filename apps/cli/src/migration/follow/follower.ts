@@ -53,7 +53,8 @@ export class Follower {
     readonly replayer: Replayer,
   ) {
     const warn = (text: string): void => context.job.reporter.warn(text);
-    if (share.ownsSlot === undefined) this.port = new AnnouncedPort(context.topology.primaryOf(share).tls, warn);
+    if (share.ownsSlot === undefined)
+      this.port = new AnnouncedPort(context.topology.primaryOf(share).secureContext, warn);
   }
 
   get name(): string {
