@@ -90,6 +90,10 @@ export const FEATURES = {
   coordinatorRecovery: 5,
   /** Stores with the option DURABLE. */
   durableStores: 5,
+  /** CLUSTER COUNTKEYSINSLOT and GETKEYSINSLOT. */
+  keysInSlot: 5,
+  /** In a cluster that began at this level, each cluster port is the primary of one shard, and redirects SSUBSCRIBE. */
+  shardPerPort: 5,
 } as const;
 export type Feature = keyof typeof FEATURES;
 
