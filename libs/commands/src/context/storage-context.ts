@@ -117,8 +117,8 @@ export interface Keyspace extends CollectionAccess {
    * not change the keyspace.
    */
   scan(cursor: number, count: number, visit: (view: EntryView) => void): number;
-  /** Visits every unexpired entry of the connection's database in the operation's partitions. */
-  forEach(visit: (view: EntryView) => void): void;
+  /** Visits every unexpired entry of the connection's database in the operation's partitions, or in one of their slots. */
+  forEach(visit: (view: EntryView) => void, slot?: number): void;
   /** Copies an entry and its expiry over another key, in any database. Returns false as `setString` does. */
   copy(sourceIndex: number, ref: EntryRef, targetIndex: number, targetDatabase: number): boolean;
   /** Like {@link copy}, and removes the source. Both keys are unchanged if it returns false. */

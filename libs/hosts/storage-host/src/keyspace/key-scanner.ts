@@ -54,12 +54,14 @@ export class KeyScanner {
     return partition >= ownership.partitionCount ? 0 : partition * CURSOR_PREFIX_SPAN;
   }
 
-  forEach(visit: (view: EntryView) => void): void {
+  forEach(visit: (view: EntryView) => void, slot?: number): void {
     const { store, partitions, partitionCount, entry } = this.scope;
     for (let i = 0; i < partitionCount; i++) {
       const partition = partitions[i];
+      if (slot !== undefined && partition !== store.partitionOfSlot(slot)) continue;
       store.forEach(partition, (ref) => {
-        if (this.isVisible(partition, ref)) visit(entry);
+        if (!this.isVisible(partition, ref)) return;
+        if (slot === undefined || slot === store.slotOf(entry.buffer, entry.keyOffset, entry.keyLength)) visit(entry);
       });
     }
   }

@@ -182,8 +182,8 @@ export class StorageKeyspace implements Keyspace {
     return this.scanner.scan(cursor, count, visit);
   }
 
-  forEach(visit: (view: EntryView) => void): void {
-    this.scanner.forEach(visit);
+  forEach(visit: (view: EntryView) => void, slot?: number): void {
+    this.scanner.forEach(visit, slot);
   }
 
   readonly readCollection = (keyIndex: number, type: CollectionType): Collection | undefined => {

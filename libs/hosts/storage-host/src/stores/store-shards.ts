@@ -104,6 +104,14 @@ export class StoreShards {
     for (let partition = 0; partition < partitionCount; partition++) this.setDecides(partition, false);
   }
 
+  slotOf(buffer: Uint8Array, offset: number, length: number): number {
+    return slotOfKey(buffer, offset, length, this.prefixes);
+  }
+
+  partitionOfSlot(slot: number): number {
+    return slot >>> this.partitionShift;
+  }
+
   /** Returns the partition of a key in this store. */
   partitionOf(buffer: Uint8Array, offset: number, length: number): number {
     return slotOfKey(buffer, offset, length, this.prefixes) >>> this.partitionShift;
