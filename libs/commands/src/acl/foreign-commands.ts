@@ -6,8 +6,8 @@
 const COMMANDS = `
   acl|load acl|save arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
   arnext arop arring arscan arseek arset client|import-source clusterscan cluster|addslots cluster|addslotsrange
-  cluster|bumpepoch cluster|cancelslotmigrations cluster|count-failure-reports cluster|countkeysinslot
-  cluster|delslots cluster|delslotsrange cluster|flushslot cluster|flushslots cluster|getkeysinslot
+  cluster|bumpepoch cluster|cancelslotmigrations cluster|count-failure-reports
+  cluster|delslots cluster|delslotsrange cluster|flushslot cluster|flushslots
   cluster|getslotmigrations cluster|links cluster|meet cluster|migrateslots cluster|migration cluster|replicate
   cluster|reset cluster|saveconfig cluster|set-config-epoch cluster|setslot cluster|slot-stats cluster|syncslots
   commandlog commandlog|get commandlog|help commandlog|len commandlog|reset debug failover hotkeys|get hotkeys|help

@@ -2,6 +2,8 @@ import { defineHelpCommand } from '../table/define-help-command.js';
 
 /** CLUSTER HELP */
 export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', group: 'cluster', since: '5.0.0' }, [
+  'COUNTKEYSINSLOT <slot>',
+  '    Return the number of keys in a hash slot.',
   'DRAIN <node> [UNDO]',
   '    Move all partitions off a storage node and assign it no new ones. UNDO cancels the drain.',
   'EPOCH',
@@ -13,6 +15,8 @@ export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', gr
   'FORGET <node> [FORCE]',
   '    Remove a member that is permanently gone, unless it has the last replica of a partition. FORCE also removes a running',
   '    coordinator, which then exits, or a node with the only replicas of a store, whose entries are then lost.',
+  'GETKEYSINSLOT <slot> <count>',
+  '    Return up to <count> keys of a hash slot.',
   'INFO',
   '    Return the state of the cluster.',
   'KEYSLOT <key>',
@@ -26,7 +30,7 @@ export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', gr
   'MYID',
   '    Return the id of this gateway.',
   'MYSHARDID',
-  '    Return the id of the one shard.',
+  '    Return the id of the shard.',
   'NODES',
   '    Return the gateways and their slots in the format of cluster nodes.',
   'REBALANCE [STOP]',

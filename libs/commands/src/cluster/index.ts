@@ -21,6 +21,7 @@ import { clusterRing } from './cluster-ring.js';
 import { clusterShards } from './cluster-shards.js';
 import { clusterSlots } from './cluster-slots.js';
 import { cluster } from './cluster.js';
+import { clusterCountkeysinslot, clusterGetkeysinslot } from './keys-in-slot.js';
 import { readonly } from './readonly.js';
 import { readwrite } from './readwrite.js';
 
@@ -29,6 +30,8 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
   cluster,
   clusterInfo,
   clusterKeyslot,
+  clusterCountkeysinslot,
+  clusterGetkeysinslot,
   clusterSlots,
   clusterShards,
   clusterRing,

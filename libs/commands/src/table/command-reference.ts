@@ -86,7 +86,8 @@ function bareSyntax(argument: ArgumentDoc): string {
   return argument.name;
 }
 
-function routeNote({ needsStandalone, route, keys }: CommandRow): string {
+function routeNote({ needsStandalone, readsSlot, route, keys }: CommandRow): string {
+  if (readsSlot !== undefined) return 'runs on its slot’s primary';
   if (needsStandalone) return 'standalone mode only';
   return route === 'key' && !keys.isSingleKey
     ? 'runs on its keys’ primaries; keys may be in any partition'

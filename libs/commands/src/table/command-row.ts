@@ -233,6 +233,8 @@ export interface CommandRow {
   readonly crossesDatabases?: true;
   /** The request reads keys that it does not name. On a standalone server, it runs with all partitions. */
   readonly readsOtherKeys?: RequestCondition;
+  /** For a read with the route `all` that covers one slot: returns that slot, or undefined if the request is invalid. */
+  readonly readsSlot?: (request: Request) => number | undefined;
   /** The command must change all partitions atomically, so the gateways of a cluster refuse it. */
   readonly needsStandalone?: true;
   /** The command reads no entries, so a node runs it even for partitions in which it holds no replica of the store. */

@@ -8,7 +8,7 @@ const RESPONSE_POLICIES: Partial<Record<ReplyMerge, string>> = {
 
 /** Tips of COMMAND INFO for proxies and cluster clients: the row's own, and how its replies are split and merged. */
 export function commandTips(command: CommandRow): readonly string[] {
-  if (command.needsStandalone) return command.tips;
+  if (command.needsStandalone || command.readsSlot !== undefined) return command.tips;
   const tips: string[] = [];
   if (command.route === 'split') tips.push('request_policy:multi_shard');
   if (command.route === 'all') tips.push('request_policy:all_shards');

@@ -34,6 +34,7 @@ const FIELDS: object = {
   overwritesValue: undefined,
   crossesDatabases: undefined,
   readsOtherKeys: undefined,
+  readsSlot: undefined,
   needsStandalone: undefined,
   needsPrimary: undefined,
   absentReply: undefined,

@@ -6,7 +6,7 @@ import { parseInteger, ReplyWriter, RequestScanner, type RespVersion } from '#li
 import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
 import { Gather } from '../routing/gather.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { PartitionSet } from '../sessions/partition-set.js';
+import { PartitionSet } from '../sessions/partition-set.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { RejectedPlan } from '../routing/router-events.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
@@ -66,7 +66,7 @@ export class CommandPlanner {
         if (request.command.needsStandalone && !this.isStandalone) {
           return answerText(request, `ERR ${request.command.name.toUpperCase()} is not allowed in cluster mode`);
         }
-        return this.planAll(request, routing, among);
+        return this.planAll(request, routing, partitionsFor(request, routing, among));
       case 'cursor':
         return this.planCursor(request, routing, among);
       default:
@@ -265,6 +265,20 @@ export class CommandPlanner {
     const line = latin1Bytes(`-${errorText(code)}\r\n`);
     sink.onReply(position, line, 0, line.length);
   }
+}
+
+/** Limits a command that reads one slot to its partition. An invalid request goes to one node, which rejects it. */
+function partitionsFor(
+  { command, scanner }: PlannedRequest,
+  routing: RoutingTable,
+  among: PartitionSet | undefined,
+): PartitionSet | undefined {
+  if (command.readsSlot === undefined) return among;
+  const slot = command.readsSlot(scanner);
+  const partition = slot === undefined ? KEYLESS_PARTITION : slot >>> routing.partitionShift;
+  const partitions = new PartitionSet();
+  if (slot === undefined || among?.has(partition) !== false) partitions.add(partition);
+  return partitions;
 }
 
 function appendArgument(writer: ReplyWriter, { buffer, offsets, lengths }: RequestScanner, index: number): void {

@@ -252,7 +252,7 @@ function permitsCopies({ filter, consistency }: StoreDefinition): boolean {
 /** A command that is not read-only counts as a write. If it names no keys, it may write any key. */
 function roleOf(command: StorageCommand): number {
   if (command.absentReply !== undefined) return ROLES.read;
-  if (command.flags.includes('readonly')) return ROLES.none;
+  if (command.flags.includes('readonly') || command.readsSlot !== undefined) return ROLES.none;
   // A cursor that is declared as a key, so that the command can wait, is not a real key.
   return hasKeys(command) && command.route !== 'cursor' ? ROLES.write : ROLES.anyWrite;
 }
