@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -22,7 +22,7 @@ import { eventually, until } from './support/until.js';
 const PYTHON = '/usr/bin/python3';
 const REDIS_PY = { name: 'redis-py', isPresent: spawnSync(PYTHON, ['-c', 'import redis']).status === 0 };
 const VALKEY = findProgram('valkey-server');
-fileNeeds('nats-server', 'openssl', REDIS_PY, VALKEY);
+fileNeeds('nats-server', 'openssl', 'redis-cli', REDIS_PY, VALKEY);
 
 /** Below the ranges from which launchers, services and outgoing connections take free ports. */
 const FIRST_PORT = randomInt(10_000, 11_000);
@@ -79,7 +79,7 @@ describe('cluster ports', () => {
     expect(await at(other, 'READONLY', 'SET foo 2')).toBe(moved);
     expect(await at(other, 'MGET foo bar')).toEqual(['1', null]);
     expect(await at(other, 'MULTI', 'INCR foo', 'EXEC')).toEqual([2]);
-    expect(await at(other, 'CLUSTER NODES')).toMatch(/@0,,availability-zone=a myself,master/);
+    expect(await at(other, 'CLUSTER NODES')).toMatch(/@0 myself,master/);
     expect(await at(row('gateway-1').ports.resp, 'CLUSTER NODES')).toMatch(/^[^\n]+ 0-16383\n$/);
     expect(await at(other, 'CLIENT LIST')).not.toContain(`laddr=127.0.0.1:${owner}`);
   });
@@ -126,6 +126,51 @@ describe('cluster ports', () => {
       client.disconnect();
     }
   }, 30_000);
+
+  it('gives --cluster backup one file for each port, with the keys of that port', async () => {
+    expect(await at(FIRST_PORT, `MSET ${KEYS.map((key) => `<${key}> v`).join(' ')}`)).toBe('OK');
+    for (const cli of ['redis-cli', join(dirname(VALKEY.path), 'valkey-cli')]) {
+      const folder = temporaryFolder();
+      await promisify(execFile)(cli, ['--cluster', 'backup', `127.0.0.1:${FIRST_PORT}`, folder], { timeout: LIMIT_MS });
+      for (const port of [0, 1, 2].map((node) => FIRST_PORT + node)) {
+        const file = readdirSync(folder).find((name) => name.includes(`-${port}-`))!;
+        const saved = readFileSync(join(folder, file), 'latin1').match(/<key:\d+>/g)!;
+        expect(saved.toSorted()).toEqual((await at(port, 'KEYS <*')).toSorted());
+      }
+    }
+  }, 120_000);
+
+  it('moves the subscribers of a shard channel with its slot, and delivers each message once', async () => {
+    const gateway = row('gateway-1').ports.resp;
+    const ioredis = new Cluster([{ host: '127.0.0.1', port: FIRST_PORT }], { shardedSubscribers: true });
+    const nodeRedis = createCluster({ rootNodes: [{ url: `redis://127.0.0.1:${FIRST_PORT}` }] });
+    const received: string[][] = [[], []];
+    const subscribers = () =>
+      Promise.all([0, 1, 2].map(async (node) => (await at(FIRST_PORT + node, 'PUBSUB SHARDNUMSUB foo'))[1]));
+    try {
+      await Promise.all([ioredis.ping(), nodeRedis.connect()]);
+      await ioredis.on('smessage', (_, message) => received[0].push(message)).ssubscribe('foo');
+      await nodeRedis.sSubscribe('foo', (message) => received[1].push(message));
+      const first = (await subscribers()).indexOf(2);
+      const sent: string[] = [];
+      for (const target of [(first + 1) % 3, first]) {
+        // The slot of `foo` is in partition 11 of 16.
+        expect(await at(gateway, `CLUSTER FAILOVER 11 storage-${target + 1}`)).toBe('OK');
+        const check = async () => {
+          ioredis.refreshSlotsCache();
+          expect(await subscribers()).toEqual([0, 1, 2].map((node) => (node === target ? 2 : 0)));
+        };
+        await eventually('both clients have followed the slot', check, LIMIT_MS);
+        sent.push(`at-${target}`);
+        await at(FIRST_PORT + target, `SPUBLISH foo ${sent.at(-1)}`);
+        await until('the message has arrived', () => received.every(({ length }) => length >= sent.length));
+      }
+      expect(received).toEqual([sent, sent]);
+    } finally {
+      ioredis.disconnect();
+      nodeRedis.destroy();
+    }
+  }, 120_000);
 
   it('serves cluster clients locally through a join, a drain and a kill', async () => {
     const ioredis = new Cluster([{ host: '127.0.0.1', port: FIRST_PORT }]).on('error', () => undefined);

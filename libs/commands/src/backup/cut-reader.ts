@@ -29,12 +29,17 @@ export class CutReader {
     private readonly partitionCount: number,
     /** The number of partitions that are read at a time. */
     private readonly maxOpenPartitions = 8,
-  ) {}
+    /** The partitions to read, if not all. */
+    private readonly among?: { has(partition: number): boolean },
+  ) {
+    this.skipOthers();
+  }
 
   /** Returns the next requests, or none once the store has been read. They can be repeated after an error. */
   requests(): string[][] {
     while (this.open.length < this.maxOpenPartitions && this.nextPartition < this.partitionCount) {
       this.open.push({ partition: this.nextPartition++, index: 0 });
+      this.skipOthers();
     }
     return this.open.map(({ partition, index }) => [
       'HC.CUTREAD',
@@ -52,6 +57,11 @@ export class CutReader {
     const isOver = this.open.length === 0 && this.nextPartition === this.partitionCount;
     if (isOver && this.pieces.size > 0) throw new DecodeError('a long value lacks its last piece');
     return keys;
+  }
+
+  private skipOthers(): void {
+    while (this.nextPartition < this.partitionCount && this.among?.has(this.nextPartition) === false)
+      this.nextPartition++;
   }
 
   private decode(chunk: Uint8Array): CutKey[] {

@@ -7,7 +7,7 @@ import type {
   GatewayContext,
   PortShard,
 } from '../context/gateway-context.js';
-import { announcedNodes, announcedShards } from './announced-shards.js';
+import { announcedNodes, listedShards, rangesOf } from './announced-shards.js';
 import { announcesSlots } from './cluster-mode.js';
 
 /**
@@ -29,11 +29,15 @@ export const clusterNodes = defineGatewayCommand({
 });
 
 function run(context: GatewayContext): void {
-  if (announcesSlots(context)) context.reply.verbatim('txt', latin1Bytes(renderNodes(context.cluster)));
+  if (!announcesSlots(context)) return;
+  // A script's call has no session.
+  const { session } = context as Partial<GatewayContext>;
+  if (session !== undefined) session.hasListedNodes = true;
+  context.reply.verbatim('txt', latin1Bytes(renderNodes(context.cluster)));
 }
 
 function renderNodes(cluster: ClusterView): string {
-  const shards = announcedShards(cluster);
+  const shards = listedShards(cluster);
   const nodes = new Set([...announcedNodes(shards), ...(cluster.self.zone === undefined ? [] : [cluster.self])]);
   const lines = [...nodes].map((node) => `${nodeLine(node, shards, cluster.currentEpoch)}\n`);
   return [...lines, ...cluster.absent.map(absentLine)].join('');
@@ -41,18 +45,19 @@ function renderNodes(cluster: ClusterView): string {
 
 /**
  * The fields are: id, address with the bus port (there is none), flags, primary, last ping and pong, epoch, link and
- * slots. A line has one role, so a node is a replica only if it has no slots.
+ * slots. A line has one role, so a node is a replica only if it leads no shard. The zone is left out, because Lettuce
+ * reads whatever follows the bus port as a host name.
  */
 export function nodeLine(node: ClusterNodeView, shards: readonly PortShard[], epoch: number): string {
-  const ranges = shards.flatMap((shard) => (shard.primary === node ? shard.ranges : [])).toSorted(([a], [b]) => a - b);
-  const primary = ranges.length > 0 ? undefined : shards.find(({ replicas }) => replicas.includes(node))?.primary;
+  const ranges = rangesOf(node, shards);
+  const hasShard = shards.some((shard) => shard.primary === node);
+  const primary = hasShard ? undefined : shards.find(({ replicas }) => replicas.includes(node))?.primary;
   const isPrimary = primary === undefined;
   const flags = `${node.isSelf ? 'myself,' : ''}${isPrimary ? 'master' : 'slave'}${STATE_FLAGS[node.state]}`;
   const link = node.state === 'down' ? 'disconnected' : 'connected';
   const follows = primary?.redisId ?? '-';
   const slots = ranges.map(([first, last]) => ` ${first}-${last}`).join('');
-  const zone = node.zone ? `,,availability-zone=${node.zone}` : '';
-  return `${node.redisId} ${node.host}:${node.respPort}@0${zone} ${flags} ${follows} 0 0 ${epoch} ${link}${slots}`;
+  return `${node.redisId} ${node.host}:${node.respPort}@0 ${flags} ${follows} 0 0 ${epoch} ${link}${slots}`;
 }
 
 /** Redis uses this form for a node that it knows of but has not contacted. Clients skip such a line. */

@@ -3,7 +3,7 @@ import { latin1Bytes, sha1Hex } from '#libs/foundation/kernel';
 import { argumentText, quotedText } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import { announcedNodes, announcedShards } from './announced-shards.js';
+import { announcedNodes, listedShards } from './announced-shards.js';
 import { announcesSlots } from './cluster-mode.js';
 import { nodeLine } from './cluster-nodes.js';
 
@@ -44,14 +44,16 @@ export const clusterMyshardid = defineGatewayCommand({
   complexity: 'O(1)',
   tips: ['nondeterministic_output'],
   run: (context) => {
-    if (announcesSlots(context)) context.reply.bulkText(sha1Hex(latin1Bytes(context.cluster.clusterId)));
+    if (!announcesSlots(context)) return;
+    const { clusterId, hasShardPerPort, self } = context.cluster;
+    context.reply.bulkText(sha1Hex(latin1Bytes(hasShardPerPort === true ? `${clusterId}/${self.id}` : clusterId)));
   },
 });
 
 function listReplicas(context: GatewayContext): void {
   if (!announcesSlots(context)) return;
   const { request, reply, cluster } = context;
-  const shards = announcedShards(cluster);
+  const shards = listedShards(cluster);
   const id = argumentText(request, 2);
   if (!announcedNodes(shards).some(({ redisId }) => redisId === id))
     return reply.error(`ERR Unknown node ${quotedText(request, 2)}`);

@@ -1,7 +1,7 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { ClusterNodeView, GatewayContext, PortShard } from '../context/gateway-context.js';
-import { announcedShards, beginNodeMap } from './announced-shards.js';
+import { listedShards, beginNodeMap } from './announced-shards.js';
 import { announcesSlots } from './cluster-mode.js';
 
 /** CLUSTER SHARDS. At a gateway: one shard of all slots, with the primary gateway and its replicas. */
@@ -13,7 +13,7 @@ export const clusterShards = defineGatewayCommand({
   group: 'cluster',
   since: '7.0.0',
   summary:
-    'Returns one shard of all slots, with one gateway as its primary and the others as replicas. A cluster port returns the real shards.',
+    'Returns one shard of all slots, with one gateway as its primary and the others as replicas. A cluster port returns the shards of the ports.',
   complexity: 'O(N) where N is the number of gateways.',
   tips: ['nondeterministic_output'],
   run,
@@ -22,7 +22,7 @@ export const clusterShards = defineGatewayCommand({
 function run(context: GatewayContext): void {
   const { reply } = context;
   if (!announcesSlots(context)) return;
-  const shards = announcedShards(context.cluster);
+  const shards = listedShards(context.cluster);
   reply.arrayHeader(shards.length);
   for (const shard of shards) writeShard(reply, shard);
 }

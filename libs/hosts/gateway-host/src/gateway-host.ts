@@ -364,6 +364,7 @@ export class GatewayHost {
     blocked.onTable(routing, ({ session, command, request }) =>
       context.refusalOf(session, command, request, ports.clock.wallMs()),
     );
+    this.pubsub.onTable();
     this.parts.tracking.onTable(routing);
     this.parts.scripts.onTable(routing.table);
     changes.onTable(routing.tableVersion);

@@ -23,6 +23,7 @@ import {
 } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { PartitionSet } from '../sessions/partition-set.js';
 
 const MAX_TRANSFERS = 2;
 /** No further keys are read while the client's socket holds more than this. */
@@ -45,6 +46,8 @@ export interface RdbTransfersParts {
   readonly rng: Rng;
   readonly logger: Logger;
   readonly hasCuts: () => boolean;
+  /** The partitions that a cluster port advertises. A port opens only at a feature level that has cuts. */
+  readonly scope: () => PartitionSet | undefined;
   readonly run: (place: Place, words: Words, onValue: (value: RespValue) => void) => void;
 }
 
@@ -190,7 +193,7 @@ class Transfer {
     const [id, partitionCount] = listOf(begun);
     this.cut = { id: textOf(id), renewedAtMs: parts.clock.monotonicMs() };
     // One chunk at a time keeps the gateway's turns short.
-    const reader = new CutReader(this.cut.id, Number(partitionCount), 1);
+    const reader = new CutReader(this.cut.id, Number(partitionCount), 1, parts.scope());
     for (let requests = reader.requests(); requests.length > 0; requests = reader.requests()) {
       const [chunk] = yield [['CONSISTENCY', 'QUORUM', ...requests[0]]];
       if (chunk instanceof RespError) throw new FetchError(chunk.message);

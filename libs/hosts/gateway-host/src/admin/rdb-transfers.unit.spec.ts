@@ -35,6 +35,27 @@ describe('SYNC', () => {
     expect(recordsOf(second.socket.text)).toEqual([LIBRARY]);
   });
 
+  it.each([
+    ['--rdb', REQUEST],
+    ['--cluster backup', ['CLUSTER NODES', 'SYNC']],
+  ])('sends redis-cli %s only the keys of a cluster port, and all keys of a gateway', (_, request) => {
+    const cluster = formed();
+    for (const node of [1, 2]) {
+      const advertise = { host: 'h', respPort: 7000 + node, httpPort: 0, adminPort: 0 };
+      cluster.addGateway(`s${node}--port`, { storageNodeId: `s${node}`, advertise });
+    }
+    cluster.advance(2_000);
+    cluster.client().call(...manyKeys(60).map((key) => `SET ${key} 1`));
+    for (const id of ['s1--port', 's2--port', 'g1']) {
+      const client = cluster.client(id);
+      const own = client.call('KEYS *').match(/key:\d+/g)!;
+      client.post(...request);
+      cluster.advance(500);
+      expect(recordsOf(client.socket.text).toSorted()).toEqual(own.map((key) => `0 ${key}`).toSorted());
+    }
+    expect(cluster.client().call('CLUSTER NODES', 'REPLCONF capa eof', 'SYNC')).toContain('replicas are not supported');
+  });
+
   it('pauses while its client is behind, and limits the transfers', () => {
     const cluster = formed({ nodes: 1 });
     cluster.client().call('SET a 1');

@@ -1,6 +1,6 @@
 /** The rules in which a storage node's cluster port differs from a gateway: redirects, and the scope of the keyspace. */
 import { type Command, isScriptCall, KeyIndexes, type Request } from '#libs/commands';
-import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { NO_NODE, type RoutingTable, type TableNode } from '#libs/control/cluster';
 import { slotOfKey } from '#libs/foundation/kernel';
 import type { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -37,7 +37,9 @@ export class ClusterPort {
     reads: ReplicaReads | undefined,
   ): string | undefined {
     const { map } = this;
-    if (map === undefined || (command.route === 'gateway' && !isScriptCall(command))) return undefined;
+    if (map === undefined) return undefined;
+    if (command.route === 'gateway' && !isScriptCall(command))
+      return command.name === 'ssubscribe' ? redirectOfSubscriber(map, session, request) : undefined;
     const { routing, self } = map;
     const count = this.keys.find(command, request);
     if (count === 0) return undefined;
@@ -52,12 +54,14 @@ export class ClusterPort {
       if (clientSlotOf(routing, session.storeId, request, this.keys.at(i)) !== slot) return undefined;
     }
     if (session.isReadOnly && reads?.allowsAt(session, partition, self) === true) return undefined;
-    return `MOVED ${slot} ${port.endpoints.host}:${port.endpoints.respPort}`;
+    return movedText(slot, port);
   }
 
   /** Returns the partitions that a command without keys covers, or undefined for all. Only Redis's own commands are limited. */
   scopeOf(session: GatewaySession, { group }: Command): PartitionSet | undefined {
-    return (group === 'generic' || group === 'server') && !isInternal(session) ? this.map?.advertised : undefined;
+    return (group === 'generic' || group === 'server' || group === 'cluster') && !isInternal(session)
+      ? this.map?.advertised
+      : undefined;
   }
 
   advertisesKey(store: string, buffer: Uint8Array, offset: number, length: number): boolean {
@@ -66,6 +70,21 @@ export class ClusterPort {
     if (map === undefined || storeId === undefined) return false;
     return map.advertised.has(map.routing.partitionOf(storeId, buffer, offset, length));
   }
+}
+
+/** A client that subscribed here by an outdated map would later subscribe at the slot's port too, and get messages twice. */
+function redirectOfSubscriber(map: PortMap, session: GatewaySession, request: Request): string | undefined {
+  if (!map.hasShardPerPort || session.isReadOnly || session.replyMode !== 'on') return undefined;
+  const { buffer, offsets, lengths, count } = request;
+  const slot = slotOfKey(buffer, offsets[1], lengths[1]);
+  if (map.advertisesSlot(slot)) return undefined;
+  for (let i = 2; i < count; i++) if (slotOfKey(buffer, offsets[i], lengths[i]) !== slot) return undefined;
+  const port = map.ports[map.advertiserOf(map.routing.primaryOf[slot >>> map.routing.partitionShift])];
+  return port && movedText(slot, port);
+}
+
+function movedText(slot: number, { endpoints }: TableNode): string {
+  return `MOVED ${slot} ${endpoints.host}:${endpoints.respPort}`;
 }
 
 /** Returns the slot that a client computes for a key, unless a TOGETHER prefix places the key in another one. */

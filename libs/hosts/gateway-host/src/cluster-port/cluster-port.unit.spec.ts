@@ -12,9 +12,9 @@ const plain = (value) =>
 const fieldsOf = (list) => Object.fromEntries(list.flatMap((name, i) => (i % 2 === 0 ? [[name, list[i + 1]]] : [])));
 
 /** The storage node `s<n>` has the port `700<n>` and is in the zone `z<n>`. */
-function withPorts(nodes = [1, 2, 3], replicas = 1) {
+function withPorts(nodes = [1, 2, 3], replicas = 1, foundingLevel?: number) {
   const store = storeFromPreset('general', { name: 'default', memoryLimitBytes: 0 });
-  const cluster = formed({ stores: [{ ...store, replicas }] });
+  const cluster = formed({ stores: [{ ...store, replicas }], featureLevel: foundingLevel });
   for (const node of nodes) {
     const advertise = { host: 'h', respPort: 7000 + node, httpPort: 0, adminPort: 0 };
     cluster.addGateway(`s${node}--port`, { storageNodeId: `s${node}`, advertise, zone: `z${node}` });
@@ -27,7 +27,12 @@ function withPorts(nodes = [1, 2, 3], replicas = 1) {
   const leaderOf = (slot: number) => numberOf(routing().servingOf[slot >>> routing().partitionShift]);
   const ownersOf = (slot: number) => Array.from(routing().ownersOf(slot >>> routing().partitionShift), numberOf);
   const keyOf = (node: number, keys = KEYS) => keys.find((key) => leaderOf(slotOf(key)) === node)!;
-  return { cluster, at, ask, leaderOf, ownersOf, keyOf };
+  const move = (key: string, node: number) => {
+    cluster.client().call(`CLUSTER FAILOVER ${slotOf(key) >>> routing().partitionShift} s${node}`);
+    for (let ms = 0; ms < 5_000 && leaderOf(slotOf(key)) !== node; ms += 10) cluster.advance(10);
+    expect(leaderOf(slotOf(key))).toBe(node);
+  };
+  return { cluster, move, at, ask, leaderOf, ownersOf, keyOf };
 }
 
 /** Checks that the ranges cover every slot once. */
@@ -161,8 +166,8 @@ describe('the slot map', () => {
     expect(ownerCounts()).toEqual(new Set([1, 2]));
   });
 
-  it('has one shard for each set of owners in SHARDS', () => {
-    const { ask, leaderOf, ownersOf } = withPorts([1, 2, 3], 2);
+  it('has one shard for each set of owners in SHARDS, in a cluster that began below level 5', () => {
+    const { ask, leaderOf, ownersOf } = withPorts([1, 2, 3], 2, 4);
     const shards = ask(2, 'CLUSTER SHARDS').map(fieldsOf);
     expectAllSlots(
       shards.flatMap(({ slots }) => slots.flatMap((first, i) => (i % 2 === 0 ? [[first, slots[i + 1]]] : []))),
@@ -187,10 +192,7 @@ describe('the slot map', () => {
     expect(lines).toHaveLength(3);
     for (const line of lines) {
       const node = leaderOf(rangesOf(line)[0][0]);
-      expect(line.slice(1, 3)).toEqual([
-        `h:700${node}@0,,availability-zone=z${node}`,
-        node === 3 ? 'myself,master' : 'master',
-      ]);
+      expect(line.slice(1, 3)).toEqual([`h:700${node}@0`, node === 3 ? 'myself,master' : 'master']);
       expect(
         rangesOf(line)
           .flat()
@@ -210,5 +212,118 @@ describe('the slot map', () => {
     expect(new Set(ranges.map(([, , [, port]]) => port))).toEqual(new Set([7001, 7002]));
     expect(at(1).call(`SET ${key} v`)).toBe(OK);
     expect(ask(1, 'DBSIZE') + ask(2, 'DBSIZE')).toBe(1);
+  });
+});
+
+describe('a client that scans one replica of each primary', () => {
+  it.each([
+    [[1, 2, 3], 3, false],
+    [[1, 2, 3], 2, false],
+    [[1, 2], 3, false],
+    [[1, 2, 3], 3, true],
+  ])('finds every key once (ports %j, %i replicas, a node without slots: %s)', (ports, replicas, hasIdle) => {
+    const { cluster, ask } = withPorts(ports, replicas);
+    cluster.client().call(['MSET', ...KEYS.flatMap((key) => [key, 'v'])]);
+    if (hasIdle) cluster.client().call('CLUSTER FAILOVER s3');
+    cluster.advance(2_000);
+    expect(cluster.shares[2] === 0).toBe(hasIdle);
+    const shards = ask(1, 'CLUSTER SHARDS').map(fieldsOf);
+    expect(ask(2, 'CLUSTER SHARDS').map(fieldsOf)).toEqual(shards);
+    const members = shards.map(({ nodes }) => nodes.map((node) => fieldsOf(node).port - 7000));
+    for (const choice of [0, 1, -1])
+      expect(members.flatMap((nodes) => ask(nodes.at(choice), 'KEYS *')).toSorted()).toEqual(KEYS.toSorted());
+    shards.forEach(({ slots }, i) => {
+      const has = (slot) => slots.some((first, j) => j % 2 === 0 && first <= slot && slot <= slots[j + 1]);
+      expect(ask(members[i][0], 'KEYS *').toSorted()).toEqual(KEYS.filter((key) => has(slotOf(key))).toSorted());
+    });
+    expect(ask(1, 'CLUSTER NODES')).not.toContain('slave');
+    expect(new Set(ports.map((node) => ask(node, 'CLUSTER MYSHARDID'))).size).toBe(ports.length);
+  });
+});
+
+describe('shard channels', () => {
+  it.each([
+    [2, '*', 4],
+    [3, '>', 5],
+  ])('are unsubscribed when their slot leaves the port (RESP%i)', (protocol, type, level) => {
+    const { cluster, at, keyOf, move } = withPorts([1, 2, 3], 3, level);
+    const moving = keyOf(1);
+    const staying = keyOf(
+      1,
+      KEYS.filter((key) => slotOf(key) >>> 10 !== slotOf(moving) >>> 10),
+    );
+    const [old, next, gateway] = [at(1), at(2), cluster.client()];
+    old.call(`HELLO ${protocol}`, `SSUBSCRIBE ${moving} ${staying}`, `SUBSCRIBE ${moving}`);
+    gateway.call(`SSUBSCRIBE ${moving}`);
+    move(moving, 2);
+    next.call(`SSUBSCRIBE ${moving}`);
+    at(3).call(`SPUBLISH ${moving} early`);
+    cluster.advance(500);
+    at(3).call(`SPUBLISH ${moving} late`);
+    expect(old.socket.take()).toBe(`${type}3\r\n$12\r\nsunsubscribe\r\n$${moving.length}\r\n${moving}\r\n:1\r\n`);
+    for (const { socket } of [next, gateway]) expect(socket.take().match(/early|late/g)).toEqual(['early', 'late']);
+    expect(at(1).call(`SPUBLISH ${staying} m`, `PUBLISH ${moving} m`)).toBe(':1\r\n:1\r\n');
+  });
+
+  it('stay subscribed if the slot returns at once, because the client would see no change', () => {
+    const { cluster, at, keyOf, move } = withPorts([1, 2, 3], 3);
+    const channel = keyOf(1);
+    at(1).call(`SSUBSCRIBE ${channel}`);
+    move(channel, 2);
+    move(channel, 1);
+    cluster.advance(500);
+    expect(at(1).call(`SPUBLISH ${channel} m`)).toBe(':1\r\n');
+  });
+
+  it('redirect a subscriber with an outdated map, in a cluster that began at level 5', () => {
+    const { at, keyOf } = withPorts();
+    const channel = keyOf(2);
+    expect(at(1).call(`SSUBSCRIBE ${channel}`)).toBe(`-MOVED ${slotOf(channel)} h:7002\r\n`);
+    expect(at(1).call(`SSUBSCRIBE ${channel} ${keyOf(3)}`)).toContain('ssubscribe');
+    expect(at(1).call('READONLY', `SSUBSCRIBE ${channel}`)).toContain('ssubscribe');
+    const earlier = withPorts([1, 2, 3], 1, 4);
+    expect(earlier.at(1).call(`SSUBSCRIBE ${earlier.keyOf(2)}`)).toContain('ssubscribe');
+  });
+});
+
+describe('the keys of a slot', () => {
+  const COUNT = `CLUSTER COUNTKEYSINSLOT ${slotOf('a')}`;
+  const GET = `CLUSTER GETKEYSINSLOT ${slotOf('a')}`;
+  const ONLY_A = '*1\r\n$1\r\na\r\n';
+
+  it('are counted and listed by a gateway, and by the one port that advertises the slot', () => {
+    const { cluster, ask, leaderOf } = withPorts([1, 2, 3], 3);
+    const tagged = manyKeys(2_000).map((key) => `{a}${key}`);
+    const { call } = cluster.client();
+    expect(call(['MSET', ...[...KEYS, ...tagged].flatMap((key) => [key, 'v'])], COUNT)).toBe(`${OK}:2000\r\n`);
+    for (const node of [1, 2, 3]) {
+      const own = node === leaderOf(slotOf('a')) ? tagged : [];
+      expect([ask(node, COUNT), ask(node, `${GET} 9999`).toSorted()]).toEqual([own.length, own.toSorted()]);
+    }
+    expect(call(`${GET} 0`, `${GET} 3`)).toMatch(/^\*0\r\n\*3\r\n(\$\d+\r\n\{a\}\S+\r\n){3}$/);
+    expect(call('SELECT 1', 'SET a 1', COUNT)).toBe(`${OK}${OK}:1\r\n`);
+    expect(call('MULTI', COUNT, `${GET} 5`, 'EXEC')).toContain(`*2\r\n:1\r\n${ONLY_A}`);
+    expect(call(`EVAL return(redis.call('cluster','countkeysinslot',${slotOf('a')})) 0`)).toBe(':1\r\n');
+  });
+
+  it('include TOGETHER keys in the slot that stores them', () => {
+    const { call } = formed().client();
+    call('STORE CREATE s TOGETHER a', 'SELECT s', 'MSET a1 v a2 v b v');
+    expect(call(COUNT)).toBe(':2\r\n');
+  });
+
+  it('leave out those that the user may not read', () => {
+    const { call } = formed().client();
+    call('MSET a 1 {a}secret 2', 'ACL SETUSER u on >p ~a +@all', 'AUTH u p');
+    expect(call(`${GET} 5`)).toBe(ONLY_A);
+  });
+
+  it('need a valid slot and count, and feature level 5', () => {
+    const { call } = withPorts().at(1);
+    for (const slot of [-1, SLOT_COUNT]) expect(call(`CLUSTER COUNTKEYSINSLOT ${slot}`)).toBe('-ERR Invalid slot\r\n');
+    for (const words of ['16384 1', ...KEYS.slice(0, 9).map((key) => `${slotOf(key)} -1`)])
+      expect(call(`CLUSTER GETKEYSINSLOT ${words}`)).toBe('-ERR Invalid slot or number of keys\r\n');
+    for (const line of ['CLUSTER COUNTKEYSINSLOT x', `${GET} x`]) expect(call(line)).toContain('not an integer');
+    expect(formed({ featureLevel: 4 }).client().call(COUNT)).toContain('feature level 5');
   });
 });

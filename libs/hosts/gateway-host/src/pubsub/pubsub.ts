@@ -33,6 +33,7 @@ import { shardGroupOf, subjectsFor } from './channel-subjects.js';
 import { isNotificationFor, mayReceive } from './key-notifications.js';
 import { createListeners } from './listener-index.js';
 import { MessageWriter, type Publication } from './message-writer.js';
+import { MovedChannels } from './moved-channels.js';
 import { PublicationAssemblies } from './publication-assemblies.js';
 import { FRAME_OVERHEAD_BYTES, PublicationSender } from './publication-sender.js';
 import { SubscriberAnnouncer, type SubscriberAnnouncerParts } from './subscriber-announcer.js';
@@ -66,6 +67,9 @@ export class PubSub {
   /** The number of messages written to clients. */
   delivered = 0;
   private readonly globs = new Map<string, Uint8Array>();
+  private readonly moved = new MovedChannels(this.listeners.shardChannels, (session, channel) =>
+    this.unsubscribe(session, 'shardChannels', channel),
+  );
   private readonly interest: BusInterest;
   /** By subject. */
   private readonly senders = new Map<string, PublicationSender>();
@@ -211,8 +215,14 @@ export class PubSub {
     this.announcer.flush();
   }
 
+  onTable(): void {
+    const map = this.parts.port?.map;
+    if (map !== undefined) this.moved.onMap(map, this.parts.clock.monotonicMs());
+  }
+
   /** Call this periodically. */
   sweep(nowMs: number, pauses: Pauses): void {
+    this.moved.sweep(nowMs);
     this.announcer.sweep(nowMs);
     this.announced.sweep(nowMs, pauses);
   }
@@ -300,7 +310,9 @@ export class PubSub {
     const { buffer, channelOffset, channelLength } = publication;
     let receivers = 0;
     if (listeners[kind].size > 0) {
-      const named = listeners[kind].listenersOf(latin1Text(buffer, channelOffset, channelLength));
+      const channel = latin1Text(buffer, channelOffset, channelLength);
+      if (kind === 'shardChannels' && this.moved.has(channel)) return 0;
+      const named = listeners[kind].listenersOf(channel);
       writer.begin(publication, kind === 'channels' ? 'message' : 'smessage');
       if (named !== undefined) receivers += this.push(named, publication);
     }

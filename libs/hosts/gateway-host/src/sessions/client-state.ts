@@ -34,6 +34,7 @@ export class ClientState {
   noTouch = false;
   followsRedirects = false;
   isReadOnly = false;
+  hasListedNodes = false;
   syncOptions: SyncOptions | undefined = undefined;
   isMonitor = false;
   /** True if the commands stay out of the slow log and the hot keys. */
