@@ -246,7 +246,10 @@ function wireDataPath(base: Base): DataPath {
   const diagnostics = new GatewayDiagnostics({ ...base, data, clock });
   const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
-  const isRead = (commandId: number): boolean => commands.byId(commandId)?.flags.includes('readonly') === true;
+  const isRead = (commandId: number): boolean => {
+    const command = commands.byId(commandId);
+    return command !== undefined && (command.flags.includes('readonly') || command.readsSlot !== undefined);
+  };
   const router: OperationRouter = new OperationRouter(
     data,
     clock,
@@ -503,6 +506,7 @@ function wireLongRunning(base: Base, { connections }: DataPath, { change }: Admi
     rng,
     logger: ports.logger,
     hasCuts: () => isUsed('backupCuts', parts.routing()?.table.featureLevel ?? 0),
+    scope: () => base.port?.map?.advertised,
     run: ({ store, database }, words, onValue) => nested.add(store, words, onValue, database),
   });
   const keyMigrations = new KeyMigrations({ ports, connections, routing });
