@@ -14,7 +14,8 @@ def name_library(connection):
     connection.read_response()
 
 
-options = {"redis_connect_func": name_library} if redis.VERSION < (5,) else {}
+# redis-py 4.3 cannot refresh its map once its first startup node is dead, so it keeps the node that stays up.
+options = {"redis_connect_func": name_library, "dynamic_startup_nodes": False} if redis.VERSION < (5,) else {}
 client = RedisCluster(host="127.0.0.1", port=int(os.environ["PORT"]), **options)
 print("connected", file=sys.stderr, flush=True)
 while not os.path.exists(os.environ["STOP_FILE"]):
