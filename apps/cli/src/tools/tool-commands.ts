@@ -1,5 +1,6 @@
 /** The flags and help texts of `hypercache profile`, `frames` and `inspect`. */
 import { Argument, type Command } from 'commander';
+import { type NatsFlags, withNatsFlags } from '../connection/nats-flags.js';
 import type { Invocation } from '../invocation.js';
 import { type IntegerRange, requireInteger, UsageError } from '../usage-error.js';
 import type { GatewayClient, GatewayFlags } from './gateway/gateway-client.js';
@@ -14,9 +15,7 @@ interface OutputFlags {
 
 type ProfileFlags = GatewayFlags & { readonly seconds: string; readonly output?: string; readonly force?: boolean };
 
-type FramesFlags = OutputFlags & { readonly seconds: string } & {
-  readonly [Name in 'count' | 'config' | 'natsServers' | 'cluster']?: string;
-};
+type FramesFlags = OutputFlags & NatsFlags & { readonly seconds: string; readonly count?: string };
 
 const PROFILE_SECONDS: IntegerRange = { min: 1, max: 60 };
 const WATCH_SECONDS: IntegerRange = { min: 1, max: 3_600 };
@@ -75,29 +74,22 @@ function addProfileCommand(command: Command, invocation: Invocation): void {
 }
 
 function addFramesCommand(command: Command, invocation: Invocation): void {
-  command
+  withNatsFlags(command)
     .summary('decode live bus traffic')
     .description(FRAMES)
     .argument(
       '[SUBJECT...]',
       `patterns after "hc.<cluster>.v1."; ">" is everything (default: ${DATA_SUBJECTS.join(' ')})`,
     )
-    .option('--nats-servers <url,...>', 'NATS servers (HC_NATS_SERVERS)')
-    .option('--cluster <name>', 'cluster name (HC_CLUSTER)')
-    .option('--config <file>', 'configuration file with the NATS settings (HC_CONFIG)')
     .option('--seconds <n>', `stop after this time, at most ${WATCH_SECONDS.max}`, '60')
     .option('--count <n>', 'stop after this many messages');
   withOutputFlags(command).action((subjects: string[], flags: FramesFlags) =>
     runTool('frames', invocation, async () => {
       const invalid = subjects.filter((subject) => !SUBJECT_PATTERN.test(subject));
       if (invalid.length > 0) throw new UsageError(invalid.map((each) => `${jsonText(each)} is not a subject pattern`));
-      const settings = Object.entries({
-        config: flags.config,
-        'nats-servers': flags.natsServers,
-        cluster: flags.cluster,
-      });
       const options = {
-        serviceFlags: settings.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value])),
+        natsFlags: flags,
+        baseFolder: invocation.baseFolder,
         subjects: subjects.length > 0 ? subjects : DATA_SUBJECTS,
         showsValues: flags.values === true,
         maxMessages: flags.count === undefined ? Infinity : requireInteger('--count', flags.count, MESSAGES),
