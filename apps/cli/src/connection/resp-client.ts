@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { decodeReply, encodeCommand, replyLength, RespError } from '#libs/protocol/resp';
 import { addressText, type Address, type Connection } from './connection-options.js';
+import { NEEDS_TLS, speaksTls, TLS_FLAG_ADVICE } from './speaks-tls.js';
 
 const CONNECT_LIMIT_MS = 5_000;
 const REPLY_LIMIT_MS = 10_000;
@@ -43,6 +44,8 @@ export class RespClient {
   private readonly pending: PendingCommand[] = [];
   private unread: Buffer = Buffer.alloc(0);
   private login: Login = {};
+  /** True for a plain connection until its first reply, or until this side closes it. */
+  private mayNeedTls: boolean;
   private busyCheck: NodeJS.Timeout | undefined;
   /** The second connection, while it asks for the busy nodes. */
   private probe: RespClient | undefined;
@@ -59,8 +62,10 @@ export class RespClient {
     this.name = addressText(address);
     this.socket = (tls === undefined ? connect(port, host) : connectTls(port, host, tls)).setNoDelay();
     this.socket.on('data', (chunk: Buffer) => this.onData(chunk));
-    this.socket.on('error', (error) => this.rejectPending(error.message));
-    this.socket.on('close', () => this.rejectPending('the connection was closed'));
+    this.mayNeedTls = tls === undefined;
+    let reason: string | undefined;
+    this.socket.on('error', (error) => (reason ??= error.message));
+    this.socket.on('close', () => void this.rejectPending(reason ?? 'the connection was closed'));
   }
 
   /** Waits for the connection, and authenticates if there is a password. */
@@ -90,6 +95,7 @@ export class RespClient {
   }
 
   close(): void {
+    this.mayNeedTls = false;
     this.socket.destroy();
   }
 
@@ -145,6 +151,7 @@ export class RespClient {
   }
 
   private onReply(reply: unknown): void {
+    this.mayNeedTls = false;
     const command = this.pending.shift();
     if (command === undefined) return;
     clearTimeout(command.timeout);
@@ -155,12 +162,14 @@ export class RespClient {
     }
   }
 
-  private rejectPending(reason: string): void {
+  private async rejectPending(reason: string): Promise<void> {
     clearInterval(this.busyCheck);
     this.probe?.close();
+    const needsTls = this.mayNeedTls && this.pending.length > 0 && (await speaksTls(this.address));
     for (const { name, timeout, reject } of this.pending.splice(0)) {
       clearTimeout(timeout);
-      reject(new ConnectionError(`${this.name}: ${reason} before ${name} was answered`));
+      const problem = needsTls ? `${NEEDS_TLS}: ${TLS_FLAG_ADVICE}` : `${reason} before ${name} was answered`;
+      reject(new ConnectionError(`${this.name}: ${problem}`));
     }
   }
 }

@@ -5,6 +5,7 @@ import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { readFlagFile } from '../../connection/connection-options.js';
 import { passwordFromFile } from '../../connection/password-file.js';
+import { NEEDS_TLS, speaksTls } from '../../connection/speaks-tls.js';
 import { UsageError } from '../../usage-error.js';
 import { jsonText } from '../printer.js';
 import { ToolError } from '../tool-error.js';
@@ -59,6 +60,9 @@ export class GatewayClient {
       body = await buffer(response);
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
+      if (!signal.aborted && interrupt?.aborted !== true && (await needsHttps(url))) {
+        throw new ToolError(`${url.origin}: ${NEEDS_TLS}: use --url https://${url.host}`);
+      }
       throw new ToolError(`no reply from ${url.origin}: ${signal.aborted ? 'timed out' : message || code}`);
     }
     const isJson = response.headers['content-type']?.startsWith('application/json') === true;
@@ -67,6 +71,10 @@ export class GatewayClient {
       `${detailOf(body) ?? `${url.origin} is not the REST port of a gateway`} (HTTP ${response.statusCode})`,
     );
   }
+}
+
+async function needsHttps({ protocol, hostname, port }: URL): Promise<boolean> {
+  return protocol === 'http:' && speaksTls({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) });
 }
 
 function loginHeaders(flags: GatewayFlags, env: NodeJS.ProcessEnv): Record<string, string> {
