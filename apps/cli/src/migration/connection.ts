@@ -14,6 +14,8 @@ export interface Server {
   /** The address, for messages. */
   readonly name: string;
   readonly connect: () => Promise<Duplex>;
+  /** Returns advice if the server speaks TLS and the connections do not. */
+  readonly tlsProblem?: () => Promise<string | undefined>;
   readonly user?: string | undefined;
   readonly password?: string | undefined;
   readonly secureContext?: SecureContext | undefined;
@@ -38,6 +40,8 @@ export type Unit = readonly Words[];
 export class Connection {
   private pipeline: Pipeline | undefined;
   private selected = FIRST_PLACE;
+  /** True until the first reply or the first check. */
+  private mayNeedTls = true;
 
   private constructor(
     readonly server: Server,
@@ -51,6 +55,7 @@ export class Connection {
       await connection.connect();
     } catch (error) {
       connection.close();
+      if (error instanceof ConnectionLost) await connection.checkTls();
       throw error instanceof ConnectionLost ? connection.failure(error.message) : error;
     }
     return connection;
@@ -125,12 +130,22 @@ export class Connection {
         await this.prepare(pipeline, ['SELECT', place.store === 'default' ? String(place.database) : place.store]);
         this.selected = place;
       }
-      return await pipeline.send(commands);
+      const replies = await pipeline.send(commands);
+      this.mayNeedTls = false;
+      return replies;
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error;
       this.close();
+      await this.checkTls();
       return error;
     }
+  }
+
+  /** Throws if the server speaks TLS, because no retry can succeed then. */
+  private async checkTls(): Promise<void> {
+    const problem = this.mayNeedTls ? await this.server.tlsProblem?.() : undefined;
+    this.mayNeedTls = false;
+    if (problem !== undefined) throw this.failure(problem);
   }
 
   private async connect(): Promise<Pipeline> {

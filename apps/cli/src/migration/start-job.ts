@@ -95,7 +95,12 @@ function serversOf(address: Exclude<SourceAddress, { kind: 'file' }>, flags: Imp
   const { sourceCacert: cacert, sourceCert: cert, sourceKey: key, sourceSni: sni } = flags;
   const tls = parseTls({ tls: address.usesTls || undefined, cacert, cert, key, sni }, '--source-');
   const { user, password } = address;
-  return (host, port) => tcpServer({ gateways: [{ host: host ?? address.host, port }], user, password, tls });
+  const tlsAdvice =
+    address.kind === 'redis'
+      ? 'use rediss://, and --source-cacert if a private CA signs its certificate'
+      : 'add --source-cacert or --source-sni';
+  return (host, port) =>
+    tcpServer({ gateways: [{ host: host ?? address.host, port }], user, password, tls }, tlsAdvice);
 }
 
 export function startExport(path: string, flags: ExportFlags): Promise<number> {

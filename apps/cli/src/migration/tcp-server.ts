@@ -2,25 +2,35 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { type Address, addressText, type Connection } from '../connection/connection-options.js';
+import { NEEDS_TLS, speaksTls, TLS_FLAG_ADVICE } from '../connection/speaks-tls.js';
 import type { Server } from './connection.js';
 
 const CONNECT_LIMIT_MS = 5_000;
 
 /** Each new connection goes to the next address, so that a reconnect leaves a gateway that has failed. */
-export function tcpServer({ gateways, user, password, tls }: Connection): Server {
+export function tcpServer({ gateways, user, password, tls }: Connection, tlsAdvice = TLS_FLAG_ADVICE): Server {
   let next = 0;
+  let connected: Address | undefined;
   async function connectToAny(): Promise<Socket> {
     for (let left = gateways.length; ; left--) {
       try {
-        return await connectTo(gateways[next++ % gateways.length], tls);
+        const address = gateways[next++ % gateways.length];
+        const socket = await connectTo(address, tls);
+        connected = address;
+        return socket;
       } catch (error) {
         if (left === 1) throw error;
       }
     }
   }
+  async function tlsProblem(): Promise<string | undefined> {
+    const needsTls = tls === undefined && connected !== undefined && (await speaksTls(connected));
+    return needsTls ? `${NEEDS_TLS}: ${tlsAdvice}` : undefined;
+  }
   return {
     name: gateways.map(addressText).join(','),
     connect: connectToAny,
+    tlsProblem,
     user,
     password,
     secureContext: tls?.secureContext,

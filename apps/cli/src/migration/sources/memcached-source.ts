@@ -51,8 +51,9 @@ export async function openMemcachedSource(server: Server, options: MemcachedOpti
       close,
     };
   } catch (error) {
+    const problem = socket.readable ? undefined : await server.tlsProblem?.();
     await close();
-    throw error;
+    throw problem === undefined ? error : new ToolError(`${server.name}: ${problem}`);
   }
 }
 
