@@ -108,10 +108,14 @@ export function withSize(
   options: ClusterOptions,
   size: Pick<ClusterOptions, 'storage'> & Partial<Pick<ClusterOptions, 'gateways' | 'nodeMemoryBytes' | 'sharedPort'>>,
 ): ClusterOptions {
-  const sized = { ...options, ...size, replicationFactor: replicationFactorOf(options.given, size.storage) };
-  const problems = portProblems(sized);
+  return withCheckedPorts({ ...options, ...size, replicationFactor: replicationFactorOf(options.given, size.storage) });
+}
+
+/** Throws a UsageError if the ports overlap. */
+export function withCheckedPorts(options: ClusterOptions): ClusterOptions {
+  const problems = portProblems(options);
   if (problems.length > 0) throw new UsageError(problems);
-  return sized;
+  return options;
 }
 
 /** The number of RESP ports, which is also the number of REST ports. */
@@ -148,6 +152,7 @@ function portProblems(options: ClusterOptions): string[] {
   return [
     ...claim('--resp-port', respPort, clientPortCount(options)),
     ...claim('--http-port', httpPort, clientPortCount(options)),
+    ...claim('sentinel.port', options.sentinelPort ?? 0, clientPortCount(options)),
     ...claim('--cluster-port', clusterPort, storage, `${storage} storage nodes`),
     ...(natsUrl === undefined ? claim('--nats-port', natsPort, 1) : []),
   ];

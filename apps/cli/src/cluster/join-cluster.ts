@@ -10,6 +10,8 @@ import type { ClusterOptions } from './cluster-options.js';
 import { foldersOf, runningClusterIn, type ClusterFile } from './data-folder.js';
 import { inheritedClusterPort } from './inherited-port.js';
 import { JOINED_STOP_LIMIT_MS, runningStorageNodes } from './joined-nodes.js';
+import { hasLocalLogin } from './local-logins.js';
+import { serviceSettings } from './service-settings.js';
 
 const READY_LIMIT_MS = 60_000;
 const CLUSTER_POLL_MS = 250;
@@ -25,10 +27,11 @@ export async function joinCluster(options: ClusterOptions): Promise<number> {
   }
   const { name, natsUrl } = cluster;
   const folders = foldersOf(dataDir);
-  const firstPort = cluster.processes.find(({ id }) => id === 'storage-1')?.ports.resp;
-  const clusterPort = options.clusterPort ?? (await inheritedClusterPort(options.host, firstPort));
-  const memberOptions = { ...options, name, clusterPort, clusterId: storedClusterId(dataDir) };
-  const nodes = freeIndexes(cluster, folders.run, options.join).map((index) => {
+  const indexes = freeIndexes(cluster, folders.run, options.join);
+  const clusterPort = options.clusterPort ?? (await baseClusterPort(options, cluster, indexes[0]));
+  const hasNatsLogin = hasLocalLogin(dataDir);
+  const memberOptions = { ...options, name, clusterPort, hasNatsLogin, clusterId: storedClusterId(dataDir) };
+  const nodes = indexes.map((index) => {
     const member = serviceMember({ role: 'storage-node', index }, memberOptions, folders, natsUrl);
     return new ClusterProcess({ ...member, onExit: ({ id }, reason) => console.log(`${id} ended (${reason})`) });
   });
@@ -43,6 +46,18 @@ export async function joinCluster(options: ClusterOptions): Promise<number> {
   console.log('Handing over what they hold ...');
   const inTime = await Promise.all(nodes.map(handOver));
   return inTime.every(Boolean) ? 0 : 1;
+}
+
+/** The port to which each node adds its index. A configured port other than the cluster's first is that of the first new node. */
+async function baseClusterPort(
+  options: ClusterOptions,
+  cluster: ClusterFile,
+  firstIndex: number,
+): Promise<number | undefined> {
+  const firstPort = cluster.processes.find(({ id }) => id === 'storage-1')?.ports.resp;
+  const configured = serviceSettings('storage-node', options)?.network.clusterPort;
+  if (!configured) return inheritedClusterPort(options.host, firstPort);
+  return configured === firstPort ? firstPort : configured - firstIndex;
 }
 
 /** The lowest storage node indexes that neither the cluster nor an earlier `--join` uses. */

@@ -48,12 +48,13 @@ async function freePort(addresses: readonly ListenAddress[], taken: readonly num
 /** The ports that the processes of the cluster are told to listen on. */
 export async function fixedPorts(options: ClusterOptions): Promise<WantedPort[]> {
   const hosts = (await usableAddresses(options.host)).map(({ host }) => host);
-  const { respPort, httpPort, natsPort, natsUrl } = options;
+  const { respPort, httpPort, sentinelPort, natsPort, natsUrl } = options;
   const wanted: WantedPort[] = [];
   for (let index = 0; index < clientPortCount(options); index++) {
     for (const host of hosts) {
       if (respPort !== 0) wanted.push({ host, port: respPort + index, flag: '--resp-port' });
       if (httpPort !== 0) wanted.push({ host, port: httpPort + index, flag: '--http-port' });
+      if (sentinelPort) wanted.push({ host, port: sentinelPort + index, flag: 'sentinel.port' });
     }
   }
   const { clusterPort = 0, storage } = options;
@@ -80,6 +81,6 @@ function explain(code: string | undefined, { host, port, flag }: WantedPort): st
     return `cannot listen on ${hostAndPort(host, port)} (${code}): choose another with --host or ${flag}`;
   const reuse =
     flag === '--nats-port' ? `, or set NATS_URL=nats://${host}:${port} to use the server that runs there` : '';
-  const free = flag === '--cluster-port' ? '' : ', or 0 for a free one';
+  const free = flag === '--cluster-port' || flag === 'sentinel.port' ? '' : ', or 0 for a free one';
   return `port ${port} is in use on ${host}: choose another with ${flag}${free}${reuse}`;
 }

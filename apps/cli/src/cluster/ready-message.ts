@@ -1,6 +1,6 @@
 /** The lines printed when a cluster is serving: its addresses, its size and the processes that are not ready. */
 import { hostAndPort, listenAddresses } from '#libs/server/config';
-import type { ClusterProcess, ProcessRole } from '#libs/server/launcher';
+import { type ClusterProcess, natsPasswordFile, type ProcessRole } from '#libs/server/launcher';
 import type { ClusterOptions } from './cluster-options.js';
 
 /** redis-cli reaches these addresses without `-h`. */
@@ -33,7 +33,10 @@ function notReadyLines(one: ClusterProcess): string[] {
   }
 }
 
-export function readyMessage({ host: hostList, coordinators }: ClusterOptions, cluster: StartedCluster): string {
+export function readyMessage(
+  { host: hostList, coordinators, hasNatsLogin }: ClusterOptions,
+  cluster: StartedCluster,
+): string {
   const listed = listenAddresses(hostList);
   const { host } = listed.find(({ isOptional }) => !isOptional) ?? listed[0];
   const { processes, natsUrl, dataDir, startMs } = cluster;
@@ -49,6 +52,11 @@ export function readyMessage({ host: hostList, coordinators }: ClusterOptions, c
   if (coordinators % 2 === 0) {
     const tolerance = `of ${coordinators} coordinators as many may be down as of ${coordinators - 1}`;
     lines.push(`Note: ${tolerance} (${coordinators / 2 - 1}): use an odd number`);
+  }
+  if (hasNatsLogin === true) {
+    lines.push(
+      `NATS needs a login. Read change feeds as "changes", with the password in ${natsPasswordFile(dataDir, 'changes')}`,
+    );
   }
   const hostFlag = DEFAULT_HOSTS.includes(host) ? '' : ` -h ${host}`;
   lines.push(`Try: redis-cli${hostFlag} -p ${gateways[0].ports.resp} SET greeting hello`);

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ConfigError, loadConfig, portSharingProblem } from '#libs/server/config';
+import { portSharingProblem } from '#libs/server/config';
 import { findNatsServer } from '#libs/server/launcher';
 import { onStopSignal } from '../stop-signals.js';
 import { chooseSize, type SizeFacts } from './choose-size.js';
@@ -14,6 +14,7 @@ import { LocalCluster, type NatsSource } from './local-cluster.js';
 import { thisMachine } from './machine-size.js';
 import { fixedPorts, unavailablePorts, withSharedPortsChosen } from './port-check.js';
 import { reservePorts } from './port-reservation.js';
+import { serviceSettings, withConfiguredPorts, withNatsLogin } from './service-settings.js';
 import { readStoredSize, writeStoredSize } from './stored-size.js';
 
 const CLUSTER_ID_BYTES = 16;
@@ -24,15 +25,16 @@ export async function runCluster(requested: ClusterOptions): Promise<number> {
     const nats: NatsSource =
       requested.natsUrl === undefined ? { program: findNatsServer(process.env) } : { url: requested.natsUrl };
     const { options: sized, notes } = chooseSize(requested, sizeFacts(requested));
-    await checkPreconditions(sized);
-    const options = await withSharedPortsChosen(sized);
+    const configured = withConfiguredPorts(sized);
+    await checkPreconditions(configured);
+    const options = await withSharedPortsChosen(configured);
     await reservePorts(await fixedPorts(options));
     for (const note of notes) console.log(note);
     const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'hypercache-cluster-'));
     mkdirSync(dataDir, { recursive: true });
     writeStoredSize(dataDir, options);
     const clusterId = storedClusterId(dataDir) ?? randomBytes(CLUSTER_ID_BYTES).toString('hex');
-    const cluster = new LocalCluster({ ...options, clusterId }, dataDir);
+    const cluster = new LocalCluster({ ...withNatsLogin(options, dataDir), clusterId }, dataDir);
     onStopSignal(() => void cluster.stop(0));
     process.on('SIGUSR2', () => cluster.restartDownProcesses());
     cluster.start(nats).catch((error: Error) => {
@@ -51,23 +53,11 @@ function sizeFacts(options: ClusterOptions): SizeFacts {
   return {
     machine: thisMachine(),
     stored: options.dataDir === undefined ? undefined : readStoredSize(options.dataDir),
-    configuredNodeBytes: options.auto ? configuredNodeBytes(options) : undefined,
+    configuredNodeBytes: options.auto
+      ? serviceSettings('storage-node', options)?.memory.nodeLimit || undefined
+      : undefined,
     sharingProblem: portSharingProblem(),
   };
-}
-
-/** Reads `memory.node_limit` as the services will, from their working directory. They also report an invalid configuration. */
-function configuredNodeBytes({ serviceFlags, workingDirectory }: ClusterOptions): number | undefined {
-  const ownDirectory = process.cwd();
-  process.chdir(workingDirectory);
-  try {
-    return loadConfig({ argv: serviceFlags, env: process.env, role: 'storage-node' }).memory.nodeLimit || undefined;
-  } catch (error) {
-    if (error instanceof ConfigError) return undefined;
-    throw error;
-  } finally {
-    process.chdir(ownDirectory);
-  }
 }
 
 /** Throws an error with one line per problem. */

@@ -41,3 +41,4 @@ export { clientAuthOf, ListenerTlsConfig, TlsConfig, type TlsFilesConfig } from 
 export { isMissingAddress, usableAddresses } from './machine/usable-addresses.js';
 export { configuredRules } from './sections/user-rules.js';
 export { TracingConfig } from './sections/tracing-config.js';
+export { clientsNeedLogin, needsTokenOrCertificate } from './sections/client-logins.js';

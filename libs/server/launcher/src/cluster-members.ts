@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { MemberSettings, ProcessPorts } from './cluster-process.js';
+import { natsAuthorization, natsLoginEnvironment } from './nats-logins.js';
 import { NATS_ENVIRONMENT, NATS_HOST, natsArguments, reportedNatsPort } from './nats-server.js';
 import { serviceArguments, serviceEnvironment, type ServiceRole } from './service-process.js';
 
@@ -33,12 +34,16 @@ export interface MemberOptions {
   readonly httpPort: number;
   /** The cluster port of the first storage node. Further nodes count up from it; 0 or undefined opens none. */
   readonly clusterPort?: number | undefined;
+  /** The Sentinel port of the first gateway. With 0 or undefined, each gateway derives its own. */
+  readonly sentinelPort?: number | undefined;
   /** Whether all gateways listen on the first gateway's ports, which must then not be 0. */
   readonly sharedPort?: boolean;
   /** The memory limit of each storage node. */
   readonly nodeMemoryBytes?: number | undefined;
   readonly natsPort: number;
   readonly natsHost?: string;
+  /** Whether NATS requires the generated logins in the data folder. */
+  readonly hasNatsLogin?: boolean;
   readonly logLevel: string;
   readonly replicationFactor?: number;
   readonly clusterId?: string | undefined;
@@ -50,6 +55,13 @@ export interface MemberOptions {
   readonly clusterCommand?: string;
   /** Moves a service elsewhere, for example into a network namespace. */
   readonly placeOf?: (id: string) => Place;
+}
+
+interface ServicePosition {
+  readonly role: ServiceRole;
+  readonly index: number;
+  /** The ports of its previous run. */
+  readonly ports?: ProcessPorts;
 }
 
 interface ReadyReport {
@@ -68,6 +80,7 @@ const ID_PREFIXES: Readonly<Record<ServiceRole, string>> = {
 const serviceId = (role: ServiceRole, index: number): string => `${ID_PREFIXES[role]}-${index + 1}`;
 
 export function natsMember(program: string, options: MemberOptions, folders: ClusterFolders): MemberSettings {
+  const authorization = options.hasNatsLogin === true ? natsAuthorization(folders.data, options.name) : '';
   return {
     role: 'nats',
     id: 'nats',
@@ -75,7 +88,7 @@ export function natsMember(program: string, options: MemberOptions, folders: Clu
     readyFile: join(folders.run, 'nats.json'),
     launch: ({ ports }) => ({
       command: program,
-      args: natsArguments(options.natsHost ?? NATS_HOST, ports.nats ?? options.natsPort, folders),
+      args: natsArguments(options.natsHost ?? NATS_HOST, ports.nats ?? options.natsPort, folders, authorization),
       env: { ...NATS_ENVIRONMENT, ...process.env },
       ipc: false,
     }),
@@ -88,7 +101,7 @@ export function natsMember(program: string, options: MemberOptions, folders: Clu
 
 /** The settings of one service. The index of a storage node may exceed the number that the cluster was formed with. */
 export function serviceMember(
-  { role, index }: { readonly role: ServiceRole; readonly index: number },
+  { role, index }: ServicePosition,
   options: MemberOptions,
   folders: ClusterFolders,
   natsUrl: string,
@@ -97,10 +110,7 @@ export function serviceMember(
   const readyFile = join(folders.run, `${id}.json`);
   const place = options.placeOf?.(id) ?? { host: options.host, natsUrl, wrapper: [] };
   const [command, ...wrapped] = [...place.wrapper, process.execPath];
-  const flags = ['--node-id', id, '--host', place.host, '--nats-servers', place.natsUrl];
-  flags.push('--data-dir', join(folders.data, id), '--admin-port', '0', ...clusterFlags(role, options));
-  if (role === 'storage-node') flags.push('--binary-port', '0');
-  if (role === 'storage-node' && options.clusterPort) flags.push('--cluster-port', String(options.clusterPort + index));
+  const login = options.hasNatsLogin === true ? natsLoginEnvironment(folders.data) : {};
   return {
     role,
     id,
@@ -108,17 +118,38 @@ export function serviceMember(
     readyFile,
     clusterCommand: options.clusterCommand,
     launch: ({ ports }) => {
-      const portFlags = role === 'gateway' ? gatewayPortFlags(index, options, ports) : [];
+      const flags = memberFlags({ role, index, ports }, options, folders, place);
       return {
         command,
-        args: [...wrapped, ...serviceArguments(role, [...flags, ...portFlags, ...options.serviceFlags])],
-        env: { ...serviceEnvironment(process.env), HC_READY_FILE: readyFile },
+        args: [...wrapped, ...serviceArguments(role, flags)],
+        env: { ...serviceEnvironment(process.env), ...login, HC_READY_FILE: readyFile },
         cwd: options.workingDirectory,
         ipc: true,
       };
     },
     readReport: ({ pid }) => readPorts(readyFile, pid),
   };
+}
+
+/** The flags of one service. */
+export function memberFlags(
+  { role, index, ports }: ServicePosition,
+  options: MemberOptions,
+  folders: ClusterFolders,
+  place: Pick<Place, 'host' | 'natsUrl'>,
+): string[] {
+  const id = serviceId(role, index);
+  const flags = ['--node-id', id, '--host', place.host, '--nats-servers', place.natsUrl];
+  flags.push('--data-dir', join(folders.data, id), '--admin-port', '0', ...clusterFlags(role, options));
+  if (role === 'storage-node') flags.push('--binary-port', '0');
+  if (role === 'gateway') flags.push(...gatewayPortFlags(index, options, ports));
+  flags.push(...options.serviceFlags);
+  // These come last, because the user's flags may name the first port of the range.
+  const { clusterPort, sentinelPort } = options;
+  if (role === 'storage-node' && clusterPort) flags.push('--cluster-port', String(clusterPort + index));
+  if (role === 'gateway' && sentinelPort)
+    flags.push('--sentinel-port', String(gatewayPort(sentinelPort, index, options)));
+  return flags;
 }
 
 /** The settings of all services, in start order. */
@@ -148,12 +179,14 @@ function clusterFlags(role: ServiceRole, options: MemberOptions): string[] {
 }
 
 /** A restarted gateway gets its previous ports, so that clients can reconnect. */
-function gatewayPortFlags(index: number, options: MemberOptions, previous: ProcessPorts): string[] {
-  const nth = (firstPort: number): number =>
-    firstPort === 0 || options.sharedPort === true ? firstPort : firstPort + index;
-  const resp = previous.resp || nth(options.respPort);
-  const http = previous.http || nth(options.httpPort);
+function gatewayPortFlags(index: number, options: MemberOptions, previous: ProcessPorts | undefined): string[] {
+  const resp = previous?.resp || gatewayPort(options.respPort, index, options);
+  const http = previous?.http || gatewayPort(options.httpPort, index, options);
   return ['--resp-port', String(resp), '--http-port', String(http)];
+}
+
+function gatewayPort(firstPort: number, index: number, { sharedPort }: MemberOptions): number {
+  return firstPort === 0 || sharedPort === true ? firstPort : firstPort + index;
 }
 
 function readPorts(readyFile: string, pid: number | undefined): ProcessPorts | undefined {

@@ -1,4 +1,5 @@
 export {
+  memberFlags,
   natsMember,
   serviceMember,
   serviceMembers,
@@ -13,7 +14,7 @@ export {
   type ProcessRole,
   type ProcessState,
 } from './cluster-process.js';
-export { ensureNatsPassword, natsAuthorization, natsLoginEnvironment, natsPasswordFile } from './nats-logins.js';
+export { ensureNatsPassword, natsLoginEnvironment, natsPasswordFile } from './nats-logins.js';
 export { findNatsServer, NATS_ENVIRONMENT, NATS_HOST } from './nats-server.js';
 export { NODE_FLAGS, NODE_TUNABLES } from './node-flags.js';
 export { PACKAGE_ROOT, PARENT_GUARD_URL } from './package-paths.js';

@@ -32,12 +32,19 @@ export function ensureNatsPassword(dataDir: string, user: NatsUser): string {
   throw new Error(`${file}: use 16 to 512 letters, digits, "-" and "_", or delete the file to get a new password`);
 }
 
-/** The variables with which a service or a tool logs in as `services`. */
+/** The variables with which a service or a tool logs in as `services`. They replace other NATS credentials. */
 export function natsLoginEnvironment(dataDir: string): NodeJS.ProcessEnv {
   return {
     HC_NATS_USER: 'services',
     HC_NATS_PASSWORD: '',
     HC_NATS_PASSWORD_FILE: natsPasswordFile(dataDir, 'services'),
+    HC_NATS_GATEWAY_USER: 'services',
+    HC_NATS_GATEWAY_PASSWORD: '',
+    HC_NATS_GATEWAY_PASSWORD_FILE: natsPasswordFile(dataDir, 'services'),
+    HC_NATS_TOKEN: '',
+    HC_NATS_TOKEN_FILE: '',
+    HC_NATS_CREDS_FILE: '',
+    HC_NATS_NKEY_SEED_FILE: '',
   };
 }
 

@@ -1,8 +1,9 @@
 /** Finds and configures the nats-server of a local cluster. JetStream is enabled for change feeds (`changes.jetstream`). */
-import { accessSync, constants, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { writePrivateFile } from './nats-logins.js';
 
-/** The server has no password, so it listens on loopback whatever address the services use. */
+/** The server has no TLS and may have no login, so it listens on loopback whatever address the services use. */
 export const NATS_HOST = '127.0.0.1';
 
 /**
@@ -51,10 +52,11 @@ export function natsArguments(
   host: string,
   port: number,
   folders: { readonly data: string; readonly run: string },
+  authorization: string,
 ): string[] {
   const listening = ['-a', host, '-p', port === 0 ? '-1' : String(port), '--ports_file_dir', folders.run];
   const configuration = join(folders.run, 'nats.conf');
-  writeFileSync(configuration, NATS_CONFIGURATION);
+  writePrivateFile(configuration, NATS_CONFIGURATION + authorization);
   return [...listening, '--config', configuration, '--jetstream', '--store_dir', join(folders.data, 'nats')];
 }
 
