@@ -71,7 +71,8 @@ export class ClusterScript {
     return more;
   }
 
-  private async run(args: readonly string[], readyLine: RegExp): Promise<void> {
+  /** Returns once the output matches. */
+  async run(args: readonly string[], readyLine: RegExp): Promise<void> {
     ensureBuilt();
     const child = spawnScript(['--data-dir', this.folder, ...args], {});
     this.child = child;

@@ -23,6 +23,7 @@ export interface Finding {
 
 /** Returns the most severe findings first. */
 export function diagnose(state: ClusterState, stores: readonly Store[] = []): Finding[] {
+  if (state.info['coordinators_lost']) return [LOST_COORDINATOR_DATA];
   const seesNoPeer = state.leader === null && state.members.length > 0 && !state.members.some(isRunningPeer);
   // A gateway that sees no running peer knows nothing about the other members.
   if (seesNoPeer && state.hasAllMembers) return [ISOLATED_GATEWAY];
@@ -70,6 +71,14 @@ export function accessFinding({ kind, message }: AdminError): Finding {
     "Read /readyz on the gateway's admin port. A new gateway needs NATS and a majority of the coordinators.";
   return finding('gateway-not-ready', action, RUNBOOKS.unreachable);
 }
+
+const LOST_COORDINATOR_DATA: Finding = {
+  severity: 'critical',
+  code: 'coordinator-data-lost',
+  problem: 'The coordinators have lost their data, so no failover is possible. The storage nodes still have theirs.',
+  action: 'Restart no storage node or gateway. Run "hypercache backup" while they serve, then "hypercache recover".',
+  runbook: RUNBOOKS.lostCoordinators,
+};
 
 const ISOLATED_GATEWAY: Finding = {
   severity: 'critical',

@@ -30,7 +30,7 @@ export async function joinCluster(options: ClusterOptions): Promise<number> {
   const indexes = freeIndexes(cluster, folders.run, options.join);
   const clusterPort = options.clusterPort ?? (await baseClusterPort(options, cluster, indexes[0]));
   const hasNatsLogin = hasLocalLogin(dataDir);
-  const memberOptions = { ...options, name, clusterPort, hasNatsLogin, clusterId: storedClusterId(dataDir) };
+  const memberOptions = { ...options, name, clusterPort, hasNatsLogin, clusterId: await storedClusterId(dataDir) };
   const nodes = indexes.map((index) => {
     const member = serviceMember({ role: 'storage-node', index }, memberOptions, folders, natsUrl);
     return new ClusterProcess({ ...member, onExit: ({ id }, reason) => console.log(`${id} ended (${reason})`) });

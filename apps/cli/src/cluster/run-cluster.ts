@@ -33,7 +33,7 @@ export async function runCluster(requested: ClusterOptions): Promise<number> {
     const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'hypercache-cluster-'));
     mkdirSync(dataDir, { recursive: true });
     writeStoredSize(dataDir, options);
-    const clusterId = storedClusterId(dataDir) ?? randomBytes(CLUSTER_ID_BYTES).toString('hex');
+    const clusterId = (await storedClusterId(dataDir)) ?? randomBytes(CLUSTER_ID_BYTES).toString('hex');
     const cluster = new LocalCluster({ ...withNatsLogin(options, dataDir), clusterId }, dataDir);
     onStopSignal(() => void cluster.stop(0));
     process.on('SIGUSR2', () => cluster.restartDownProcesses());

@@ -3,6 +3,7 @@
  * an operator, provided the others can serve clients.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { COORDINATOR_DATA_LOST } from '#libs/control/cluster';
 import type { ProcessRole, ProcessState } from '#libs/server/launcher';
 
 /** How long the cluster may take to serve any client. */
@@ -10,12 +11,14 @@ const SERVING_LIMIT_MS = 60_000;
 /** How long to wait for the remaining processes once the cluster is serving. */
 const STRAGGLER_LIMIT_MS = 15_000;
 const POLL_MS = 20;
+const RECOVERY_POLL_MS = 5_000;
 
 export type StartupStatus = 'waiting' | 'ready' | 'degraded' | 'failed';
 
 interface Service {
   readonly role: ProcessRole;
   readonly state: ProcessState;
+  readonly lastWarning?: string | undefined;
 }
 
 interface StartupTimes {
@@ -37,6 +40,10 @@ function canServe(services: readonly Service[], counts: (service: Service) => bo
 
 const isServing = (services: readonly Service[]): boolean => canServe(services, ({ state }) => state === 'ready');
 
+function awaitsRecovery({ state, lastWarning }: Service): boolean {
+  return state === 'starting' && lastWarning?.includes(COORDINATOR_DATA_LOST) === true;
+}
+
 export function startupStatus(services: readonly Service[], { waitedMs, servingMs }: StartupTimes): StartupStatus {
   if (services.every(({ state }) => state === 'ready')) return 'ready';
   if (!canServe(services, ({ state }) => state !== 'down')) return 'failed';
@@ -50,10 +57,16 @@ export async function waitForStartup(
   services: readonly Service[],
   isCancelled: () => boolean,
 ): Promise<StartupStatus | undefined> {
-  const startedAt = performance.now();
+  let startedAt = performance.now();
+  let checkedAt = startedAt;
   let servingSince: number | undefined;
   while (!isCancelled()) {
     const now = performance.now();
+    // The operator needs the running processes for a recovery, so the wait for it has no limit.
+    if (now - checkedAt >= RECOVERY_POLL_MS) {
+      checkedAt = now;
+      if (services.some(awaitsRecovery)) startedAt = now;
+    }
     servingSince = isServing(services) ? (servingSince ?? now) : undefined;
     const status = startupStatus(services, { waitedMs: now - startedAt, servingMs: now - (servingSince ?? now) });
     if (status !== 'waiting') return status;

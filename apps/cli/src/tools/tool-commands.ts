@@ -1,4 +1,4 @@
-/** The flags and help texts of `hypercache profile`, `frames` and `inspect`. */
+/** The flags and help texts of `hypercache recover`, `profile`, `frames` and `inspect`. */
 import { Argument, type Command } from 'commander';
 import { type NatsFlags, withNatsFlags } from '../connection/nats-flags.js';
 import type { Invocation } from '../invocation.js';
@@ -6,6 +6,7 @@ import { type IntegerRange, requireInteger, UsageError } from '../usage-error.js
 import type { GatewayClient, GatewayFlags } from './gateway/gateway-client.js';
 import { exitOnOutputError } from './output-errors.js';
 import { jsonText, Printer } from './printer.js';
+import type { RecoverFlags } from './run-recover.js';
 import { ToolError } from './tool-error.js';
 
 interface OutputFlags {
@@ -36,6 +37,11 @@ a service, such as HC_NATS_USER and HC_NATS_PASSWORD, and publishes nothing.
 While it watches a subject, NATS cannot tell senders that a node has gone.
 Requests to such a node then time out instead of being retried at once.`;
 
+const RECOVER = `Rebuilds coordinators that have lost their folders, from the newest cluster
+table on the storage nodes. Start all storage nodes and the empty coordinators
+first. Without --yes, it only shows what it would do. It takes the NATS
+settings of a coordinator, such as HC_NATS_USER and HC_NATS_PASSWORD.`;
+
 const FILE_PARTS = [
   ['folder', 'DIR', 'verify the files of a data folder, and print one line for each'],
   ['log', 'PATH', 'print the log of a data folder, or one segment'],
@@ -44,9 +50,24 @@ const FILE_PARTS = [
 ] as const;
 
 export function addToolCommands(program: Command, invocation: Invocation): void {
+  addRecoverCommand(program.command('recover'), invocation);
   addProfileCommand(program.command('profile'), invocation);
   addFramesCommand(program.command('frames'), invocation);
   addInspectCommand(program.command('inspect'), invocation);
+}
+
+function addRecoverCommand(command: Command, invocation: Invocation): void {
+  withNatsFlags(command)
+    .summary('rebuild lost coordinators from the storage nodes')
+    .description(RECOVER)
+    .option('--lost <node,...>', 'storage nodes whose data will not return')
+    .option('--yes', 'recover, instead of showing the plan')
+    .action((flags: RecoverFlags) =>
+      runTool('recover', invocation, async () => {
+        const { runRecover } = await import('./run-recover.js');
+        await runRecover(flags, invocation.baseFolder);
+      }),
+    );
 }
 
 function addProfileCommand(command: Command, invocation: Invocation): void {

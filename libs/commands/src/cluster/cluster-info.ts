@@ -1,3 +1,4 @@
+import { COORDINATOR_DATA_LOST, RECOVERY_ADVICE } from '#libs/control/cluster';
 import { latin1Bytes, SLOT_COUNT } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { ClusterView, GatewayContext } from '../context/gateway-context.js';
@@ -43,6 +44,9 @@ function coordinatorFields(cluster: ClusterView): readonly (readonly [string, st
   return [
     ['hypercache_coordinators', coordinatorsState(cluster)],
     ...(leaderless === undefined ? [] : [['hypercache_leaderless_since_ms', leaderless.sinceMs] as const]),
+    ...(leaderless?.isDataLost
+      ? [['hypercache_coordinators_lost', `${COORDINATOR_DATA_LOST}; ${RECOVERY_ADVICE}`] as const]
+      : []),
   ];
 }
 

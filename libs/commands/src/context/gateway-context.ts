@@ -179,6 +179,8 @@ export interface LeaderlessView {
   readonly sinceMs: number;
   /** The term of the last leader, or 0 if this gateway has never seen one. */
   readonly term: number;
+  /** Set if the coordinators have lost their folders, and wait for a recovery. */
+  readonly isDataLost?: true;
 }
 
 /**

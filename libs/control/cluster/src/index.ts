@@ -23,6 +23,24 @@ export {
 export { decodeMemberStats, encodeMemberStats } from './codec/member-stats-codec.js';
 export { decodeHeartbeat, encodeHeartbeat } from './codec/heartbeat-codec.js';
 export {
+  decodeRecoveryReply,
+  decodeRecoveryRequest,
+  decodeSavedState,
+  decodeSavedStateRequest,
+  encodeRecoveryReply,
+  encodeRecoveryRequest,
+  encodeSavedState,
+  encodeSavedStateRequest,
+} from './codec/recovery-codec.js';
+export {
+  COORDINATOR_DATA_LOST,
+  RECOVERY_ADVICE,
+  type RecoveryReply,
+  type RecoveryRequest,
+  type SavedState,
+} from './messages/recovery.js';
+export { recoveredState } from './state-machine/recovered-state.js';
+export {
   NO_STATS,
   type FolderReport,
   type Heartbeat,

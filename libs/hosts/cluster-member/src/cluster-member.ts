@@ -112,6 +112,8 @@ export class ClusterMember {
   readonly incarnation: number;
   /** The current routing table, or undefined until the first cluster table arrives. */
   routing: RoutingTable | undefined;
+  /** Tables with a lower fence come from coordinators that a recovery has replaced. It never decreases. */
+  fence = 0;
   /** Replies to pings and indirect probes. */
   readonly probes: ProbeResponder;
   /** Follows the busy reports of the other members. */
@@ -228,6 +230,7 @@ export class ClusterMember {
       ...(this.host.replication === undefined ? {} : { replication: this.host.replication() }),
       ...(this.host.delays === undefined ? {} : { delays: this.host.delays() }),
       ...this.host.folder?.(),
+      fence: this.fence,
       sentinel: this.host.sentinel?.(),
     });
     this.bus.publish(this.subjects.heartbeat, heartbeat);
@@ -297,8 +300,10 @@ export class ClusterMember {
       if (isReply && payload.length === 0) return;
       const table = this.tables.decode(payload);
       if (!this.isOwn(table)) return this.ignoreOther(table.clusterId);
+      if ((table.fence ?? 0) < this.fence) return;
       if (this.routing !== undefined && table.tableVersion <= this.routing.tableVersion) return;
       if (table.featureLevel > this.options.featureLevel) return this.refuse(table.featureLevel);
+      this.fence = table.fence ?? 0;
       this.routing = new RoutingTable(table);
       this.pauses.onTable(this.routing);
       if (isUsed('busyReports', table.featureLevel)) this.work.enableReports(this.incarnation);

@@ -28,6 +28,7 @@ import { carryOut } from './leader/carry-out.js';
 import { ControlTraces } from './leader/control-traces.js';
 import { addConfiguredStores, alterDefaultStore, warnOfPartitionCount } from './leader/configured-stores.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
+import { FENCED_TEXT, LOSS_TEXT } from './recovery/loss-watch.js';
 import { wireCoordinator, type CoordinatorParts } from './wiring.js';
 
 /** The ports and options of a coordinator. Omitted options take their defaults. */
@@ -143,6 +144,8 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     this.ticker?.cancel();
     this.stopListening?.();
     probes.stop();
+    this.parts.refusals.stop();
+    this.parts.recovery.stop();
     waiting.clear();
     for (const subscription of this.subscriptions.splice(0)) subscription.unsubscribe();
     group.stop(() => positions.close(this.nowMs(), onStopped));
@@ -250,6 +253,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   get trouble(): string | undefined {
     const { group, refusals, founding, leaderWatch } = this.parts;
     if (this.failure !== undefined) return `the coordinator has failed: ${this.failure.message}`;
+    if (this.parts.loss.awaitsRecovery) return LOSS_TEXT;
     if (group.isBlank) {
       const obstacle = refusals.last ?? founding.obstacle(this.nowMs());
       return `the coordinator has no group yet: ${obstacle ?? 'nobody has founded one'}`;
@@ -263,17 +267,30 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   private begin(): void {
-    const { ports, group, stateManager, refusals, probes } = this.parts;
+    const { ports, probes } = this.parts;
     this.lastTickMs = this.nowMs();
-    const onRejected = (groupId: string, reason: string): void => {
-      if (groupId === group.groupId && !stateManager.isLeading)
-        this.fail(new Error(`this coordinator ends: ${reason}`));
-    };
-    this.subscriptions.push(refusals.listen(group.raftId, onRejected));
+    this.listenForRefusals();
     probes.start();
     this.stopListening = ports.bus.onStatus((status) => this.onBusStatus(status));
     this.ticker = ports.timers.every(this.tickMs, () => this.tick());
     this.tick();
+  }
+
+  private listenForRefusals(): void {
+    const { group, stateManager, refusals } = this.parts;
+    const onRejected = (groupId: string, reason: string): void => {
+      if (groupId === group.groupId && !stateManager.isLeading)
+        this.fail(new Error(`this coordinator ends: ${reason}`));
+    };
+    refusals.listen(group.raftId, onRejected, () => this.leaveEmptyGroup());
+  }
+
+  private leaveEmptyGroup(): void {
+    const { group, stateManager, loss } = this.parts;
+    if (!loss.isEmpty || group.member === undefined) return;
+    this.logRaft('this coordinator leaves its empty group for a recovery');
+    group.discard((error) => (error === undefined ? this.listenForRefusals() : this.fail(error)));
+    stateManager.halt();
   }
 
   private onMember(member: RaftMember): void {
@@ -342,7 +359,10 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   private onHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
-    const { levels, leaderWatch, group, stateManager, admission, registry } = this.parts;
+    const { levels, leaderWatch, group, stateManager, admission, registry, loss } = this.parts;
+    if (loss.isFencedBy(heartbeat)) return this.fail(new Error(FENCED_TEXT));
+    loss.onHeartbeat(heartbeat, nowMs);
+    if (loss.awaitsRecovery && loss.isEmpty && heartbeat.role !== 'coordinator') return this.reportLoss(heartbeat);
     this.parts.positions.onHeartbeat(heartbeat, nowMs);
     levels.onHeartbeat(heartbeat, nowMs);
     this.traces?.onHeartbeat(heartbeat, nowMs);
@@ -356,6 +376,13 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     if (stateManager.isLeading) return admission.observe(heartbeat, nowMs);
     const known = stateManager.state.table?.nodes.find(({ nodeId }) => nodeId === heartbeat.nodeId);
     if (known?.incarnation === heartbeat.incarnation) registry.onHeartbeat(heartbeat, nowMs);
+  }
+
+  /** A member that waits to be admitted repeats the reason in its log and its readiness check. */
+  private reportLoss({ nodeId, incarnation }: Heartbeat): void {
+    const { refusals, log } = this.parts;
+    log.log('ERROR', 'COORDINATOR', LOSS_TEXT);
+    refusals.report('', { nodeId, incarnation, raftId: undefined, reason: LOSS_TEXT, mustExit: false });
   }
 
   /** Notifies a coordinator without a group that this cluster already has one. Replies at most once per tick. */
@@ -377,20 +404,24 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   private tick(): void {
-    const { ports, registry, group, founding, leaderWatch, stateManager, duties, levels, log } = this.parts;
+    const { ports, registry, group, founding, leaderWatch, stateManager, duties, levels, loss, log } = this.parts;
     const nowMs = this.nowMs();
     // A late tick means that this process was paused. Heartbeats missed during the pause must not count against their
     // senders.
     if (nowMs - this.lastTickMs > this.options.heartbeatMs + this.tickMs) registry.resetSilence(nowMs);
     this.lastTickMs = nowMs;
+    loss.tick(nowMs);
+    const mayFound = !loss.seesCluster && !this.parts.recovery.isRunning;
     const isSeekingGroup = group.isBlank && founding.onBus(ports.bus.status === 'connected', nowMs);
     if (isSeekingGroup || nowMs >= this.nextHeartbeatMs) this.sendHeartbeat(nowMs);
-    if (group.isBlank && founding.isDue(nowMs)) group.found((error) => error === undefined || this.fail(error));
-    if (group.isBlank) founding.report(nowMs, log);
+    if (group.isBlank && mayFound && founding.isDue(nowMs))
+      group.found((error) => error === undefined || this.fail(error));
+    if (group.isBlank && !loss.awaitsRecovery) founding.report(nowMs, log);
     leaderWatch.tick(ports.bus.status === 'connected', this.options.downAfterMs, nowMs);
     this.parts.positions.tick(nowMs);
     if (!stateManager.isLeading) return;
     this.coordinators.reconcile();
+    if (mayFound) this.parts.admission.formWhenDue(nowMs);
     duties.tick(nowMs);
     levels.tick(nowMs);
   }
@@ -400,7 +431,8 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     this.nextHeartbeatMs = nowMs + this.options.heartbeatMs;
     const { table } = publisher;
     const heldBack = table === undefined || !stateManager.isLeading ? [] : registry.heldBack(table, nowMs);
-    const heartbeat = ownHeartbeat(this.options, this.incarnation, group, table, heldBack);
+    const { isEmpty, awaitsRecovery } = this.parts.loss;
+    const heartbeat = ownHeartbeat(this.options, this.incarnation, group, table, { heldBack, isEmpty, awaitsRecovery });
     if (stateManager.isLeading) admission.observe(heartbeat, nowMs);
     ports.bus.publish(subjects.heartbeat, encodeHeartbeat(heartbeat));
   }

@@ -25,6 +25,8 @@ import { LogPositions } from './members/log-positions.js';
 import { MemberRegistry } from './members/member-registry.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
 import { raftTiming } from './raft/raft-timing.js';
+import { LossWatch } from './recovery/loss-watch.js';
+import { Recovery } from './recovery/recovery.js';
 import { BusEventBus } from './state/bus-event-bus.js';
 import { Publisher } from './state/publisher.js';
 import { StateManager } from './state/state-manager.js';
@@ -62,6 +64,7 @@ interface Consensus {
   readonly leaderWatch: LeaderWatch;
   readonly catchUp: CatchUpWatch;
   readonly refusals: RefusalNotes;
+  readonly loss: LossWatch;
 }
 
 /** The components that track the members, and the leader's work that follows from them. */
@@ -78,6 +81,7 @@ interface Membership {
 /** The components that receive requests from other members. */
 interface Requests {
   readonly waiting: WaitingChanges;
+  readonly recovery: Recovery;
   readonly inbox: ControlInbox;
 }
 
@@ -124,6 +128,7 @@ function wireConsensus(ports: RaftMemberPorts, options: CoordinatorOptions, even
     leaderWatch: new LeaderWatch(group, () => coordinators.enrolled, log),
     catchUp: new CatchUpWatch(group, incarnation),
     refusals: new RefusalNotes(bus, subjects, log),
+    loss: new LossWatch(options, group, stateManager.replicated),
   };
 }
 
@@ -179,6 +184,7 @@ function wireRequests(consensus: Consensus, { duties, positions }: Membership, e
   const { log, publisher, stateManager, group } = consensus;
   const { clock, timers } = consensus.ports;
   const isLeaderless = (): boolean => group.isLeaderless;
+  const recovery = new Recovery({ ...consensus, onFailed: events.onFailed });
   const inbox = new ControlInbox(stateManager, publisher, new LateAnswers(timers, isLeaderless), log, {
     onHeartbeat: events.onHeartbeat,
     onBusyReport: (report) => duties.onBusyReport(report, clock.monotonicMs()),
@@ -187,6 +193,7 @@ function wireRequests(consensus: Consensus, { duties, positions }: Membership, e
     onLogReports: (reports) => positions.receive(reports, clock.monotonicMs()),
     onPromotionsFailed: (reports) => duties.promotionsFailed(reports, clock.monotonicMs()),
     change: events.onChangeRequest,
+    recover: (request, onDone) => recovery.onRequest(request, onDone),
   });
-  return { waiting: new WaitingChanges(timers, isLeaderless), inbox };
+  return { waiting: new WaitingChanges(timers, isLeaderless), recovery, inbox };
 }

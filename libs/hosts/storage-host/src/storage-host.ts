@@ -20,6 +20,7 @@ import type { ReplicaReport } from './replication/replica-lags.js';
 import type { StorageStatistics } from './stats/statistics.js';
 import type { StoreShards } from './stores/store-shards.js';
 import { keyspaceEventsFor } from './subscribers/notifications/keyspace-events.js';
+import { answerSavedState } from './topology/saved-state-requests.js';
 import { type ReplicationParts, type StorageParts, wireReplication, wireStorageNode } from './wiring.js';
 
 const TICK_MS = 50;
@@ -180,6 +181,9 @@ export class StorageHost {
     const clusterId = (): string | undefined => this.routing?.table.clusterId;
     const syncs = new SyncRequests({ bus: data, log: this.persistence?.log, clusterId });
     this.subscriptions.push(
+      ports.control.subscribe(subjects.savedState(options.nodeId), (message) =>
+        intake.guard(() => answerSavedState(this.parts, message)),
+      ),
       data.subscribe(subjects.syncLog(options.nodeId), (message) => syncs.onRequest(message)),
       data.subscribe(subjects.operations(options.nodeId), (message) => intake.onOperations(message), {
         isTransient: true,
@@ -204,6 +208,7 @@ export class StorageHost {
     );
     if (ports.sharedCalls !== undefined)
       ports.sharedCalls.node = { nodeId: options.nodeId, incarnation: this.member.incarnation };
+    this.member.fence = this.persistence?.fence ?? 0;
     this.member.start();
   }
 

@@ -47,6 +47,10 @@ export interface Subjects {
   refused(nodeId: string): string;
   /** Notifies a process that another process now holds its node id. */
   idLost(nodeId: string): string;
+  /** Request: rebuild lost coordinators. Only the coordinators' NATS user may send it, and `savedState`. */
+  readonly recovery: string;
+  /** Request: a storage node's newest cluster table, for that recovery. */
+  savedState(nodeId: string): string;
   /** Partition transfers from other storage nodes (data connection). */
   moves(nodeId: string): string;
   /** Request: the changes of a store that a storage node has (data connection). */
@@ -153,6 +157,8 @@ export function subjectsOf(cluster: string): Subjects {
     probe: (nodeId) => `${prefix}.node.${nodeId}.probe`,
     refused: (nodeId) => `${prefix}.node.${nodeId}.refused`,
     idLost: (nodeId) => `${prefix}.node.${nodeId}.lost`,
+    recovery: `${prefix}.node.~coordinators.recover`,
+    savedState: (nodeId) => `${prefix}.node.${nodeId}.saved`,
     moves: (nodeId) => `${prefix}.mv.${nodeId}`,
     changesOf: (nodeId) => `${prefix}.cf.${nodeId}`,
     publishedBy: (nodeId) => `${prefix}.cp.${nodeId}`,

@@ -14,6 +14,7 @@ export class Invariants {
   /** The JSON text of the most recently committed tables, by version. */
   private readonly texts = new Map<number, string>();
   private newestPublished = 0;
+  private hasLostCoordinators = false;
   /** By term. */
   private readonly leaders = new Map<number, string>();
   /** By process: the newest table that it has followed. */
@@ -34,6 +35,12 @@ export class Invariants {
     if (this.texts.get(tableVersion) === text) return;
     this.texts.set(tableVersion, text);
     this.compare(tableVersion, encodeClusterTable(table));
+  }
+
+  /** The terms of a recovered group begin again. */
+  onCoordinatorsLost(): void {
+    this.leaders.clear();
+    this.hasLostCoordinators = true;
   }
 
   onPublished(subject: string, payload: Uint8Array): void {
@@ -65,6 +72,8 @@ export class Invariants {
   /** Each term has one leader, and a new leader has every committed entry, even after restarts. */
   private checkLeader({ name, coordinator }: SimMachine): void {
     if (coordinator?.isLeading !== true) return;
+    // Empty groups and fenced coordinators have their own terms, and no member follows them.
+    if (this.hasLostCoordinators && coordinator.clusterTable()?.fence === undefined) return;
     const term = coordinator.raft?.status.term ?? 0;
     const leader = this.leaders.get(term);
     if (leader === name) return;

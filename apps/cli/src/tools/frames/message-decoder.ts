@@ -14,7 +14,9 @@ import {
   decodeMoveFinished,
   decodePingRequest,
   decodeProbeRequest,
+  decodeRecoveryRequest,
   decodeRefused,
+  decodeSavedStateRequest,
   decodeTableRequest,
 } from '#libs/control/cluster';
 import { decodeMessage, messageText } from '#libs/control/raft';
@@ -139,6 +141,8 @@ const SUBJECT_DECODERS: readonly (readonly [RegExp, Decoder])[] = [
   [/^node\..+\.probe$/, plain(decodeProbeRequest)],
   [/^node\..+\.refused$/, plain(decodeRefused)],
   [/^node\..+\.lost$/, plain(decodeIdLost)],
+  [/^node\..+\.recover$/, plain(decodeRecoveryRequest)],
+  [/^node\..+\.saved$/, plain(decodeSavedStateRequest)],
   [/^(?:changes|mon|diag|tool)\./, text],
 ];
 

@@ -48,10 +48,11 @@ function inspectSmallFiles(folder: string, report: FileReport): void {
   });
 }
 
-/** The saved table has neither nodes nor a version. */
+/** Below feature level 5, the saved table has neither nodes nor a version. */
 function savedTableFields(bytes: Uint8Array): object {
   const table = decodeSavedTable(bytes);
-  return table === undefined ? {} : { ...tableFields(table), nodes: undefined, tableVersion: undefined };
+  if (table === undefined) return {};
+  return { ...tableFields(table), ...(table.nodes.length === 0 && { nodes: undefined, tableVersion: undefined }) };
 }
 
 async function inspectLog({ part, path, showsValues }: InspectOptions, report: FileReport): Promise<void> {

@@ -63,6 +63,8 @@ export function encodeClusterTable(table: ClusterTable): Uint8Array {
       scriptGeneration: BigInt(table.scriptGeneration ?? 0),
       foundingLevel: table.foundingLevel ?? 0,
       switchEpoch: table.switchEpoch ?? 0,
+      fence: table.fence ?? 0,
+      lastStoreId: table.lastStoreId ?? 0,
     }),
   );
   assert(bytes.length <= CLUSTER_LIMITS.maxTableBytes, 'a table within its limits fits one message');
@@ -104,6 +106,8 @@ function toClusterTable(bytes: Uint8Array): ClusterTable {
     ...(scriptGeneration === 0 ? {} : { scriptGeneration }),
     ...(message.foundingLevel === 0 ? {} : { foundingLevel: message.foundingLevel }),
     ...(message.switchEpoch === 0 ? {} : { switchEpoch: message.switchEpoch }),
+    ...(message.fence === 0 ? {} : { fence: message.fence }),
+    ...(message.lastStoreId === 0 ? {} : { lastStoreId: message.lastStoreId }),
   };
 }
 

@@ -120,6 +120,7 @@ function toHeartbeat(bytes: Uint8Array): Heartbeat {
     ...(message.predecessors.length === 0 ? {} : { predecessors: toPredecessors(message.predecessors) }),
     ...(message.folderPosition === undefined ? {} : { folderPosition: toFolderPosition(message.folderPosition) }),
     ...(message.delays === undefined ? {} : { delays: toDelayReport(message.delays) }),
+    ...(message.fence > 0 && { fence: message.fence }),
     ...(message.sentinel && { sentinel: { port: message.sentinel.port, rank: message.sentinel.rank } }),
   };
 }
@@ -158,7 +159,8 @@ function toRaiseReport({ uncopied, isPublishing, readyEpoch, readyAtMs }: RaiseM
   return { uncopied, isPublishing, readyEpoch, readyAtMs: toNumber(readyAtMs, 'time of readiness') };
 }
 
-function toRaftReport({ raftId, term, isLeader, coordinators, heldBack }: RaftMessage): RaftReport {
+function toRaftReport(message: RaftMessage): RaftReport {
+  const { raftId, term, isLeader, coordinators, heldBack, isEmpty, awaitsRecovery } = message;
   check(raftId > 0, 'raft id: 0');
   check(coordinators.length <= CLUSTER_LIMITS.maxCoordinators, 'too many coordinators');
   check(heldBack.length <= CLUSTER_LIMITS.maxReportedHeldBack, 'too many members are held back');
@@ -166,6 +168,8 @@ function toRaftReport({ raftId, term, isLeader, coordinators, heldBack }: RaftMe
     raftId,
     term: toNumber(term, 'term'),
     isLeader,
+    ...(isEmpty && { isEmpty }),
+    ...(awaitsRecovery && { awaitsRecovery }),
     coordinators: coordinators.map((nodeId) => toToken(nodeId, 'name of a coordinator')),
     ...(heldBack.length === 0
       ? {}

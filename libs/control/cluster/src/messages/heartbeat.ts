@@ -45,6 +45,8 @@ export interface Heartbeat {
   readonly delays?: DelayReport;
   /** Sent only by a gateway that Sentinel clients may use. Earlier releases ignore it. */
   readonly sentinel?: SentinelReport | undefined;
+  /** The member ignores coordinators whose table has a lower fence. */
+  readonly fence?: number;
 }
 
 export interface SentinelReport {
@@ -113,6 +115,10 @@ export interface RaftReport {
   readonly coordinators: readonly string[];
   /** Sent only by the leader: members that are held back because they flapped too often. */
   readonly heldBack?: readonly HeldBack[];
+  /** The coordinator's files hold no cluster state. */
+  readonly isEmpty?: boolean;
+  /** Storage nodes belong to a cluster that too few coordinators know. */
+  readonly awaitsRecovery?: boolean;
 }
 
 /** A flapping member that is not readmitted yet, even if its heartbeats arrive. */

@@ -50,12 +50,14 @@ export function evolveAll(state: ClusterState, events: readonly ClusterEvent[]):
 
 function evolved(state: ClusterState, event: ClusterEvent, replace: ReplacePartition): ClusterState {
   const table = event.type === 'ClusterFormed' ? formed(state, event) : nextTable(state, event, replace);
+  const storeId = lastStoreId(state, event);
+  const lacksStoreId = storeId !== (table.lastStoreId ?? 0) && isUsed('coordinatorRecovery', table.featureLevel);
   return {
     eventIndex: state.eventIndex + 1,
-    table,
+    table: lacksStoreId ? { ...table, lastStoreId: storeId } : table,
     draining: draining(state.draining, event),
     superseded: superseded(state, event),
-    lastStoreId: lastStoreId(state, event),
+    lastStoreId: storeId,
     requests: requests(state, event, table.tableVersion),
   };
 }

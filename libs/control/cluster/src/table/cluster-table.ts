@@ -37,6 +37,10 @@ export interface ClusterTable {
    * stores/factor-raises.ts).
    */
   readonly switchEpoch?: number;
+  /** The table version at which the coordinators were last recovered. Members then ignore tables with a lower fence. */
+  readonly fence?: number;
+  /** The most recently assigned store id, so that recovered coordinators do not reuse that of a dropped store. Omitted if 0. */
+  readonly lastStoreId?: number;
 }
 
 export interface TableNode {
@@ -145,6 +149,6 @@ export function hasSameRest(a: ClusterTable, b: ClusterTable): boolean {
   if (a.users !== b.users || a.libraries !== b.libraries || a.scriptGeneration !== b.scriptGeneration) return false;
   if (a.clusterId !== b.clusterId || a.clusterName !== b.clusterName || a.hashSeed !== b.hashSeed) return false;
   if (a.featureLevel !== b.featureLevel || a.rebalanceStopped !== b.rebalanceStopped) return false;
-  if (a.switchEpoch !== b.switchEpoch) return false;
+  if (a.switchEpoch !== b.switchEpoch || a.fence !== b.fence || a.lastStoreId !== b.lastStoreId) return false;
   return a.foundingLevel === b.foundingLevel && a.partitions.length === b.partitions.length;
 }

@@ -17,7 +17,7 @@ import type { BusSubscription, Rng } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import { RaftMember, type RaftMemberListener, type RaftMemberPorts, type StateMachine } from '../raft/raft-member.js';
 import type { RaftTiming } from '../raft/raft-timing.js';
-import { createLog, openLog } from './group-log.js';
+import { createLog, markDiscarded, openLog, removeDiscarded, seedLog } from './group-log.js';
 import {
   CoordinatorFilesError,
   IDENTITY_PATH,
@@ -91,6 +91,24 @@ export class CoordinatorGroup {
 
   /** Reads this coordinator's identity, and draws a Raft id at the first start. An error means that it must not run. */
   load(done: Done): void {
+    removeDiscarded(this.ports.disk, (error) => (error === undefined ? this.identify(done) : done(error)));
+  }
+
+  /** Leaves the group and removes its files. This coordinator is then blank, with a new Raft id. */
+  discard(done: Done): void {
+    const { running } = this;
+    this.running = undefined;
+    running?.stop(() =>
+      markDiscarded(this.ports.disk, (error) => (error === undefined ? this.load(done) : done(error))),
+    );
+  }
+
+  /** Creates the group of an existing cluster, with this state and with this coordinator as its only member. */
+  refound(groupId: string, snapshot: Uint8Array, done: Done): void {
+    this.enter(groupId, configurationOf([this.raftId]), done, snapshot);
+  }
+
+  private identify(done: Done): void {
     const { disk, rng } = this.ports;
     loadIdentity(disk, this.options.nodeId, (error, identity) => {
       if (error !== undefined) return done(error);
@@ -144,7 +162,7 @@ export class CoordinatorGroup {
     return this.options.clusterId === '' || this.options.clusterId === groupId;
   }
 
-  private enter(groupId: string, configuration: Configuration, done: Done): void {
+  private enter(groupId: string, configuration: Configuration, done: Done, snapshot?: Uint8Array): void {
     const { disk } = this.ports;
     if (this.identity === undefined || !this.isBlank) return done();
     this.isEntering = true;
@@ -155,7 +173,9 @@ export class CoordinatorGroup {
         if (saveError !== undefined) return done(saveError);
         this.identity = entered;
         this.isEntering = false;
-        this.run(entered, done);
+        if (snapshot === undefined) return this.run(entered, done);
+        // A crash before this write leaves an empty group, which the next recovery discards.
+        seedLog(disk, configuration, snapshot, (seedError) => (seedError ? done(seedError) : this.run(entered, done)));
       });
     });
   }

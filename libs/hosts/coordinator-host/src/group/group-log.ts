@@ -1,8 +1,11 @@
 /** Creates a coordinator's log files once, and opens them at every start. */
-import type { Disk } from '#libs/foundation/ports';
-import type { Configuration, StoredLog } from '#libs/control/raft';
+import { type Disk, type DiskStep, inTurn } from '#libs/foundation/ports';
+import { type Configuration, NO_ID, type StoredLog } from '#libs/control/raft';
 import { RaftLogFiles, type RaftLogError } from '#libs/control/raft-log';
 import { CoordinatorFilesError, IDENTITY_PATH, RAFT_FOLDER } from './identity-file.js';
+
+/** While this file exists, the identity and the log are void, and may be partly removed. */
+const DISCARD_PATH = 'coordinator/discarded';
 
 /** Calls back with the open files and their contents, or with an error if the log is missing. */
 export function openLog(
@@ -44,6 +47,48 @@ export function createLog(disk: Disk, configuration: Configuration, done: (error
     files.create(configuration, (createError) => {
       if (createError !== undefined) return done(createError);
       files.close((closeError) => done(closeError));
+    });
+  });
+}
+
+/** Puts a state into a new log as its first snapshot, which the leader then sends to every member that joins. */
+export function seedLog(
+  disk: Disk,
+  configuration: Configuration,
+  data: Uint8Array,
+  done: (error?: Error) => void,
+): void {
+  const files = new RaftLogFiles(disk, RAFT_FOLDER);
+  files.load((error) => {
+    if (error !== undefined) return done(error);
+    const seed = {
+      hardState: { term: 1, vote: NO_ID },
+      snapshot: { index: 1, term: 1, configuration, data },
+      entries: [],
+    };
+    files.write(seed, (writeError) => files.close((closeError) => done(writeError ?? closeError)));
+  });
+}
+
+/** Marks the identity and the log for {@link removeDiscarded}. */
+export function markDiscarded(disk: Disk, done: (error?: Error) => void): void {
+  disk.writeFileAtomic(DISCARD_PATH, new Uint8Array(0), done);
+}
+
+export function removeDiscarded(disk: Disk, done: (error?: Error) => void): void {
+  disk.readFile(DISCARD_PATH, (error) => {
+    if (error !== undefined) return done(error.code === 'not-found' ? undefined : error);
+    disk.list(RAFT_FOLDER, (listError, names) => {
+      if (listError !== undefined) return done(listError);
+      const paths = [...names.map((name) => `${RAFT_FOLDER}/${name}`), IDENTITY_PATH, DISCARD_PATH];
+      inTurn(
+        paths.map(
+          (path): DiskStep =>
+            (next) =>
+              disk.remove(path, next),
+        ),
+        done,
+      );
     });
   });
 }

@@ -3,7 +3,7 @@ import {
   NO_STATS,
   type ClusterTable,
   type Heartbeat,
-  type HeldBack,
+  type RaftReport,
   type ReportedState,
 } from '#libs/control/cluster';
 import type { CoordinatorGroup } from './coordinator-group.js';
@@ -15,7 +15,7 @@ export function ownHeartbeat(
   incarnation: number,
   group: CoordinatorGroup,
   table: ClusterTable | undefined,
-  heldBack: readonly HeldBack[],
+  report: Pick<RaftReport, 'heldBack' | 'isEmpty' | 'awaitsRecovery'>,
 ): Heartbeat {
   const { featureLevel, cluster, nodeId, softwareVersion, endpoints, zone, coordinators } = options;
   const state: ReportedState = group.knowsLeader ? 'ready' : 'starting';
@@ -30,6 +30,7 @@ export function ownHeartbeat(
     zone,
     weight: 1,
     tableVersion: table?.tableVersion ?? 0,
+    fence: table?.fence ?? 0,
     clusterId: group.groupId,
     state,
     stats: NO_STATS,
@@ -40,7 +41,7 @@ export function ownHeartbeat(
       term: group.member?.status.term ?? 0,
       isLeader: group.member?.isReadyLeader ?? false,
       coordinators,
-      heldBack,
+      ...report,
     },
   };
 }

@@ -10,7 +10,7 @@ import type { Subjects } from '#libs/protocol/wire';
 import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 import type { LimitedLog } from '../context/limited-log.js';
 
-const KINDS = { REFUSED: 1, TO_END: 2 } as const;
+const KINDS = { REFUSED: 1, TO_END: 2, DISCARD: 3 } as const;
 const HEAD_BYTES = 2;
 
 export interface RefusalNote {
@@ -27,6 +27,7 @@ export interface RefusalNote {
 export class RefusalNotes {
   /** The reason for the leader's last refusal of this coordinator, or undefined if there was none. */
   last: string | undefined;
+  private subscription: BusSubscription | undefined;
 
   constructor(
     private readonly bus: Bus,
@@ -50,11 +51,22 @@ export class RefusalNotes {
     this.bus.publish(this.subjects.raftRefusal(raftId), note);
   }
 
-  /** `onMustExit` receives the id of the refusing group and the reason. */
-  listen(raftId: number, onMustExit: (groupId: string, reason: string) => void): BusSubscription {
-    return this.bus.subscribe(this.subjects.raftRefusal(raftId), ({ payload }) => {
+  /** Asks an empty coordinator to leave its group, so that it can join the recovered one. */
+  requestDiscard(raftId: number): void {
+    this.bus.publish(this.subjects.raftRefusal(raftId), Uint8Array.of(KINDS.DISCARD, 0));
+  }
+
+  stop(): void {
+    this.subscription?.unsubscribe();
+  }
+
+  /** Replaces an earlier subscription. `onMustExit` receives the id of the refusing group and the reason. */
+  listen(raftId: number, onMustExit: (groupId: string, reason: string) => void, onDiscard: () => void): void {
+    this.stop();
+    this.subscription = this.bus.subscribe(this.subjects.raftRefusal(raftId), ({ payload }) => {
       if (payload.length < HEAD_BYTES) return;
       const [kind, idLength] = payload;
+      if (kind === KINDS.DISCARD) return onDiscard();
       const textAt = HEAD_BYTES + idLength;
       if (payload.length < textAt || payload.length > textAt + COORDINATOR_BOUNDS.maxRefusalBytes) return;
       const reason = utf8Text(payload.subarray(textAt));

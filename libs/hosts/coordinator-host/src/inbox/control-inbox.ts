@@ -1,26 +1,30 @@
 /** Decodes the control messages that a coordinator receives, and encodes its replies. */
 import {
+  type BusyReport,
+  type ChangeReply,
+  type ChangeRequest,
+  decodeBusyReport,
   decodeChangeRequest,
   decodeEpochReports,
   decodeEventsRequest,
-  decodeBusyReport,
   decodeHeartbeat,
   decodeLeave,
   decodeLogReports,
   decodeMoveFinished,
+  decodeRecoveryRequest,
   decodeTableRequest,
   encodeChangeReply,
   encodeEpochReportsReply,
   encodeEventsReply,
   encodeMoveFinishedReply,
-  type ChangeReply,
-  type ChangeRequest,
+  encodeRecoveryReply,
   type EpochReports,
-  type BusyReport,
   type Heartbeat,
   type Leave,
   type LogReports,
   type MoveFinished,
+  type RecoveryReply,
+  type RecoveryRequest,
 } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { LateAnswers } from './late-answers.js';
@@ -41,6 +45,7 @@ export interface ControlInboxHandlers {
   /** Called only for reports from the node's current incarnation. */
   onPromotionsFailed(reports: EpochReports): void;
   change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void;
+  recover(request: RecoveryRequest, onDone: (reply: RecoveryReply) => void): void;
 }
 
 export class ControlInbox {
@@ -118,7 +123,8 @@ export class ControlInbox {
   onMoveFinished(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
     if (this.isClosed) return;
     const report = this.decoded<MoveFinished>(decodeMoveFinished, bytes);
-    if (report === undefined) return;
+    // Coordinators that were emptied or replaced do not know the move. Their refusal would unseal the partition.
+    if (report === undefined || this.isUnknown(report)) return;
     const outcome = this.stateManager.apply({ type: 'FinishMove', report });
     if (!outcome.ok && 'blocked' in outcome) return;
     const { eventIndex, table } = this.stateManager.state;
@@ -159,9 +165,19 @@ export class ControlInbox {
     this.handlers.change(request, (outcome) => reply(encodeChangeReply(outcome)));
   }
 
+  onRecovery(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
+    if (this.isClosed) return;
+    const request = this.decoded(decodeRecoveryRequest, bytes);
+    if (request !== undefined) this.handlers.recover(request, (outcome) => reply(encodeRecoveryReply(outcome)));
+  }
+
   /** The sender accepts the first reply, so a coordinator of another cluster must not reply. */
   private isForeign({ clusterId }: { readonly clusterId: string }): boolean {
     return clusterId !== '' && clusterId !== this.publisher.table?.clusterId;
+  }
+
+  private isUnknown({ moveId }: MoveFinished): boolean {
+    return moveId > (this.stateManager.state.table?.tableVersion ?? 0);
   }
 
   private decoded<T>(decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T | undefined {

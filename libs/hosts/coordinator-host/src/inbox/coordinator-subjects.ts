@@ -39,6 +39,7 @@ export const COORDINATOR_SUBJECTS: readonly CoordinatorSubject[] = [
   { name: 'moveFinished', kind: 'request', handle: (inbox, payload, reply) => inbox.onMoveFinished(payload, reply) },
   { name: 'epochReports', kind: 'request', handle: (inbox, payload, reply) => inbox.onEpochReports(payload, reply) },
   { name: 'change', kind: 'request', handle: (inbox, payload, reply) => inbox.onChange(payload, reply) },
+  { name: 'recovery', kind: 'request', handle: (inbox, payload, reply) => inbox.onRecovery(payload, reply) },
 ];
 
 /** Subscribes the inbox to every subject of {@link COORDINATOR_SUBJECTS}, directly on the bus port. */

@@ -1,5 +1,5 @@
 /**
- * The periodic work of the leading coordinator: it forms the cluster, detects failures, replaces lost primaries, moves
+ * The periodic work of the leading coordinator: it detects failures, replaces lost primaries, moves
  * partitions and republishes the table. Followers do none of this.
  */
 import {
@@ -125,9 +125,8 @@ export class LeaderDuties {
   }
 
   tick(nowMs: number): void {
-    const { bus, stateManager, publisher, admission, options } = this.parts;
+    const { bus, stateManager, publisher, options } = this.parts;
     stateManager.unfitNodes = this.replicaLags.unfitNodes();
-    admission.formWhenDue(nowMs);
     const { table } = stateManager.state;
     if (table === undefined) return;
     if (bus.status === 'connected') this.checkMembers(table, nowMs);

@@ -153,7 +153,7 @@ export class Admission {
     if (otherId !== undefined) {
       return (
         `the member belongs to the cluster with id ${otherId}, and this is the cluster with id ${groupId}. ` +
-        'Where the folder "coordinator" of this coordinator was emptied or lost: stop it and bring that back from a copy (docs/operations/durability.md says what to do without). ' +
+        'Where the folder "coordinator" of this coordinator was emptied or lost: see "Lost coordinator folders" in docs/operations/durability.md. ' +
         'Where there are two clusters on this NATS: give one of them another cluster.name'
       );
     }
@@ -162,11 +162,11 @@ export class Admission {
       // have lost.
       return (
         'the member has been in this cluster, and the coordinators know nothing of it. Where the folder "coordinator" was emptied or lost: ' +
-        'stop them and bring that back from a copy (docs/operations/durability.md says what to do without)'
+        'see "Lost coordinator folders" in docs/operations/durability.md'
       );
     }
     if (table !== undefined && tableVersion > table.tableVersion) {
-      return 'the member has a newer table than the coordinators: were their files replaced by old copies?';
+      return 'the member has a newer table than the coordinators: were their files replaced by old copies? Then move those away and run "hypercache recover"';
     }
     return undefined;
   }

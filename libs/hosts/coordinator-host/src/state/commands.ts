@@ -70,6 +70,11 @@ export function enrolmentIn(bytes: Uint8Array, version: number): { nodeId: strin
   return readCoordinator(new ByteReader(bytes, 1));
 }
 
+/** Returns whether an encoded command changes the cluster state. */
+export function hasEvents(bytes: Uint8Array): boolean {
+  return bytes[0] === KINDS.EVENTS;
+}
+
 export function writeCoordinator(writer: ByteWriter, nodeId: string, raftId: number): void {
   writer.u32(raftId);
   writer.u8(nodeId.length);

@@ -127,13 +127,15 @@ export class GatewayClusterView implements ClusterView {
   }
 
   onHeartbeat(heartbeat: Heartbeat): void {
-    const { clusterId } = heartbeat;
+    const { clusterId, raft } = heartbeat;
+    if (raft?.awaitsRecovery === true) return this.leaderReport.onDataLost();
     // Another cluster can have the same name and node ids. An empty cluster id means that the sender has not joined
     // one.
     const isForeign = clusterId !== '' && this.clusterId !== '' && clusterId !== this.clusterId;
     if (isForeign) return this.leaderReport.onForeignHeartbeat(heartbeat);
     this.reports.onHeartbeat(heartbeat);
-    this.leaderReport.onHeartbeat(heartbeat);
+    // The leader of an empty group cannot lead a cluster that exists.
+    if (raft?.isEmpty !== true || this.routing === undefined) this.leaderReport.onHeartbeat(heartbeat);
     this.activeMoves.onHeartbeat(heartbeat);
     this.clusterHealth.onHeartbeat(heartbeat);
     this.sentinels.onHeartbeat(heartbeat);

@@ -16,6 +16,7 @@ export class LeaderReport {
   private ledAtMs: number;
   /** The other cluster whose leader most recently sent a heartbeat. */
   private foreign: { readonly clusterId: string; readonly atMs: number } | undefined;
+  private dataLostAtMs = -Infinity;
 
   constructor(
     private readonly clock: Clock,
@@ -37,6 +38,11 @@ export class LeaderReport {
     this.lastSeenAtMs = this.clock.monotonicMs();
     this.term = term;
     this.ledAtMs = this.clock.wallMs();
+  }
+
+  /** Handles a heartbeat from a coordinator that waits for a recovery. */
+  onDataLost(): void {
+    this.dataLostAtMs = this.clock.monotonicMs();
   }
 
   /** Handles a heartbeat from a coordinator of another cluster, which never counts as this cluster's leader. */
@@ -61,7 +67,12 @@ export class LeaderReport {
   }
 
   get leaderless(): LeaderlessView | undefined {
-    return this.current === undefined ? { sinceMs: Math.floor(this.ledAtMs), term: this.term } : undefined;
+    if (this.current !== undefined) return undefined;
+    return {
+      sinceMs: Math.floor(this.ledAtMs),
+      term: this.term,
+      ...(this.isRecent(this.dataLostAtMs) && { isDataLost: true }),
+    };
   }
 
   /** The members that are held back for flapping, each with the time until it is readmitted. */

@@ -77,7 +77,7 @@ export class NodePersistence {
 
   constructor(private readonly parts: NodePersistenceParts) {
     const { ports, nodeId, stores, hybridClock } = parts;
-    this.savedTable = new SavedTable(ports.disk);
+    this.savedTable = new SavedTable(ports.disk, nodeId);
     this.mark = new DamageMark(ports.disk);
     this.time = new KeptTime(ports.disk);
     this.foreign = new KeptSpans(ports.disk);
@@ -113,6 +113,21 @@ export class NodePersistence {
     // A new cluster must place the keys of this folder as the old one did.
     if (table === undefined && together !== undefined) return { ...checked, keptTogether: together };
     return keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId)) ? checked : report;
+  }
+
+  /** The table in the data folder. */
+  get table(): ClusterTable | undefined {
+    return this.savedTable.table;
+  }
+
+  /** The saved fence. A folder that is offered to a new cluster has none. */
+  get fence(): number {
+    return this.parts.settings.acceptsLoss === true ? 0 : (this.table?.fence ?? 0);
+  }
+
+  /** See {@link TableSaver.saveFence}. */
+  saveFence(fence: number, done: (error: Error | undefined) => void): void {
+    this.tables.saveFence(fence, done);
   }
 
   /** The progress of recovery. Undefined once it has finished. */

@@ -1,8 +1,8 @@
 /**
- * The facts that a storage node needs to read its own log: the partition count, the key hash seed, the stores, and the
- * settings changed at runtime, which include the node's memory limit. They are saved beside the log as a cluster table
- * without members and owners, which a coordinator sends again. The file is replaced atomically, before the first event
- * of a new store.
+ * The cluster table beside a storage node's log. To read the log, the node needs the partition count, the key hash seed,
+ * the stores, and the settings changed at runtime, which include its memory limit. The file is replaced atomically,
+ * before the first event of a new store. From feature level 5 it holds the whole table, from which lost coordinators
+ * are recovered. Below that level it has no version, members, owners or functions.
  *
  * Until there is a table, the file lists the processes that have started here. So the single write that binds the
  * folder to a cluster also ends its claim to have lost nothing.
@@ -13,8 +13,10 @@ import {
   DEFAULT_STORE_ID,
   encodeClusterTable,
   hasSameRest,
+  isUsed,
   lastRaise,
   settledPartition,
+  type TablePartition,
 } from '#libs/control/cluster';
 import { DecodeError, equalBytes, UnsupportedVersionError } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
@@ -38,13 +40,19 @@ export class SavedTable {
   predecessors: readonly number[] = [];
   /** The epoch of the latest raise of a replication factor that the file has, or 0. */
   raisedEpoch = 0;
-  private saved: Uint8Array = new Uint8Array(0);
-  /** The last table that matched the file. */
+  /** The table that was last read or written. */
+  table: ClusterTable | undefined;
+  /** The encoded log facts of the file. Empty if they are unknown. */
+  private facts: Uint8Array = new Uint8Array(0);
+  /** The last table with the same log facts. */
   private known: ClusterTable | undefined;
 
-  constructor(private readonly disk: Disk) {}
+  constructor(
+    private readonly disk: Disk,
+    private readonly nodeId: string,
+  ) {}
 
-  /** The table is undefined if this node has never been in a cluster. */
+  /** Calls back with the log facts, which are undefined if this node has never been in a cluster. */
   load(done: (error: Error | undefined, table?: ClusterTable) => void): void {
     this.disk.readFile(TABLE_FILE, (error, bytes) => {
       if (error?.code === 'not-found') return done(undefined);
@@ -69,11 +77,12 @@ export class SavedTable {
       return undefined;
     }
     const table = decodeClusterTable(content);
-    this.saved = bytes;
+    this.table = table;
+    this.facts = encodeClusterTable(logFactsOf(table));
     this.clusterId = table.clusterId;
     this.raisedEpoch = lastRaise(table)?.epoch ?? 0;
     this.together = table.stores.find(({ id }) => id === DEFAULT_STORE_ID)?.together;
-    return table;
+    return logFactsOf(table);
   }
 
   /**
@@ -92,24 +101,47 @@ export class SavedTable {
     );
   }
 
-  /** Whether the table has information that is not in the file yet. */
+  /**
+   * Whether the table must be saved before the node applies it: the log depends on it, or it moves data to or from this
+   * node. A recovery from an older table would look for that data in the wrong place.
+   */
   needsSaving(table: ClusterTable): boolean {
-    if (this.known !== undefined && hasSameRest(this.known, table)) return false;
-    const bytes = savedFormOf(table);
-    if (bytes.length !== this.saved.length || !equalBytes(bytes, 0, this.saved, 0, bytes.length)) return true;
-    this.known = table;
-    return false;
+    if (this.table === undefined || !this.hasFactsOf(table)) return true;
+    return isSavedWhole(table) && !hasSameHolders(this.table, table, this.nodeId);
+  }
+
+  /** Whether the file lacks changes that the node may apply first, such as a failover. */
+  isBehind(table: ClusterTable): boolean {
+    return isSavedWhole(table) && table.tableVersion !== this.table?.tableVersion;
   }
 
   save(table: ClusterTable, done: (error: Error | undefined) => void): void {
-    const bytes = savedFormOf(table);
-    this.disk.writeFileAtomic(TABLE_FILE, bytes, (error) => {
-      // A write that failed late may still have replaced the file.
-      this.saved = error === undefined ? bytes : new Uint8Array(0);
-      this.known = error === undefined ? table : undefined;
-      if (error === undefined) this.raisedEpoch = lastRaise(table)?.epoch ?? 0;
-      done(error);
-    });
+    const facts = this.hasFactsOf(table) ? this.facts : encodeClusterTable(logFactsOf(table));
+    const isNeeded = this.needsSaving(table);
+    this.disk.writeFileAtomic(
+      TABLE_FILE,
+      withChecksum(isSavedWhole(table) ? encodeClusterTable(table) : facts),
+      (error) => {
+        if (error === undefined) {
+          this.table = this.known = table;
+          this.facts = facts;
+          this.raisedEpoch = lastRaise(table)?.epoch ?? 0;
+        } else if (isNeeded) {
+          // A write that failed late may still have replaced the file.
+          this.known = undefined;
+          this.facts = new Uint8Array(0);
+        }
+        done(error);
+      },
+    );
+  }
+
+  private hasFactsOf(table: ClusterTable): boolean {
+    if (this.known !== undefined && hasSameRest(this.known, table)) return true;
+    const bytes = encodeClusterTable(logFactsOf(table));
+    if (bytes.length !== this.facts.length || !equalBytes(bytes, 0, this.facts, 0, bytes.length)) return false;
+    this.known = table;
+    return true;
   }
 }
 
@@ -117,10 +149,27 @@ function adviceTo(resetStep: string): string {
   return `Bring the file back from a copy, or ${resetStep} and start once with HC_PERSISTENCE_ACCEPT_LOSS=yes: the node begins empty then.`;
 }
 
-function savedFormOf({ switchEpoch: _, ...table }: ClusterTable): Uint8Array {
+function isSavedWhole({ featureLevel }: ClusterTable): boolean {
+  return isUsed('coordinatorRecovery', featureLevel);
+}
+
+/** Returns the part of a table that is needed to read the log. */
+function logFactsOf({ switchEpoch: _, ...table }: ClusterTable): ClusterTable {
   const partition = settledPartition(1, []);
   const partitions = table.partitions.map(() => partition);
-  return withChecksum(
-    encodeClusterTable({ ...table, tableVersion: 1, nodes: [], partitions, libraries: [], scriptGeneration: 0 }),
-  );
+  return { ...table, tableVersion: 1, nodes: [], partitions, libraries: [], scriptGeneration: 0 };
+}
+
+/** Whether each partition that the node holds in either table has the same owners and outgoing owners in both. */
+function hasSameHolders(before: ClusterTable, after: ClusterTable, nodeId: string): boolean {
+  const holders = ({ nodes }: ClusterTable, { owners, outgoing }: TablePartition): string => {
+    const ids = [owners, outgoing].map((indexes) => indexes.map((index) => nodes[index].nodeId));
+    return ids.some((each) => each.includes(nodeId)) ? ids.join(' ') : '';
+  };
+  return after.partitions.every((partition, number) => {
+    const earlier = before.partitions[number];
+    return (
+      (earlier === partition && before.nodes === after.nodes) || holders(before, earlier) === holders(after, partition)
+    );
+  });
 }

@@ -1,4 +1,4 @@
-import { lastRaise, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, lastRaise, type RoutingTable } from '#libs/control/cluster';
 import { RetryClock } from '#libs/durability/event-log';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import type { SavedTable } from './saved-table.js';
@@ -10,53 +10,94 @@ interface TableSaverParts {
   readonly nodeId: string;
 }
 
+/** The minimum interval between two saves that the node does not wait for. */
+const BACKGROUND_INTERVAL_MS = 250;
+
 /**
- * Saves tables before the node applies them, one at a time. Of several that arrive during a save, only the newest is
- * saved.
+ * Saves tables, one at a time. Of several that arrive during a save, only the newest is saved. The node waits for the
+ * saves that its data depends on. The others run in the background, so that a failover does not wait for them.
  */
 export class TableSaver {
-  private newest!: RoutingTable;
-  private isSaving = false;
-  /** Retries with the newest table. Set after a failed save. */
-  private again: (() => void) | undefined;
+  private newest: { readonly routing: RoutingTable; readonly done: (routing: RoutingTable) => void } | undefined;
+  /** Whether the node waits for the newest table. */
+  private isAwaited = false;
+  private saving: 'needed' | 'background' | undefined;
+  private hasFailed = false;
+  private backgroundAtMs = 0;
+  private fence = 0;
+  private onFenced: ((error: Error | undefined) => void) | undefined;
   private readonly retry = new RetryClock();
 
   constructor(private readonly parts: TableSaverParts) {}
 
   /**
-   * Calls back with the newest table once its stores are saved. If saving fails, it calls back anyway, unless a
+   * Calls back with the newest table once the node may apply it. If saving fails, it calls back anyway, unless a
    * replication factor was raised, and again after a successful retry.
    */
   save(routing: RoutingTable, done: (routing: RoutingTable) => void): void {
-    this.newest = routing;
-    if (!this.isSaving) this.saveNewest(done);
+    this.newest = { routing, done };
+    this.isAwaited = true;
+    this.advance();
+  }
+
+  /** Adds the fence to the saved table, if there is one. Of several calls that wait, only the last is called back. */
+  saveFence(fence: number, done: (error: Error | undefined) => void): void {
+    if (this.table === undefined) return done(undefined);
+    this.fence = fence;
+    this.onFenced = done;
+    this.advance();
   }
 
   /** Call this several times a second. */
   tick(nowMs: number): void {
-    if (!this.isSaving && this.retry.isDue(nowMs)) this.again?.();
+    const { table } = this;
+    if (table === undefined || this.saving !== undefined) return;
+    const isDue = this.hasFailed
+      ? this.retry.isDue(nowMs)
+      : nowMs >= this.backgroundAtMs && this.parts.savedTable.isBehind(table);
+    if (!isDue) return;
+    this.backgroundAtMs = nowMs + BACKGROUND_INTERVAL_MS;
+    this.write(table);
   }
 
-  private saveNewest(done: (routing: RoutingTable) => void): void {
+  /** The table that the file should hold. */
+  private get table(): ClusterTable | undefined {
+    const table = this.newest?.routing.table ?? this.parts.savedTable.table;
+    return table !== undefined && this.fence > (table.fence ?? 0) ? { ...table, fence: this.fence } : table;
+  }
+
+  private advance(): void {
+    const { table, newest } = this;
+    if (table === undefined) return;
+    if (this.isAwaited && this.saving !== 'needed' && !this.parts.savedTable.needsSaving(table)) this.release(newest);
+    if (this.saving === undefined && (this.isAwaited || this.onFenced !== undefined)) this.write(table);
+  }
+
+  private release(request: TableSaver['newest']): void {
+    if (request === this.newest) this.isAwaited = false;
+    request?.done(request.routing);
+  }
+
+  private write(table: ClusterTable): void {
     const { savedTable } = this.parts;
-    const routing = this.newest;
-    if (!savedTable.needsSaving(routing.table)) {
-      this.again = undefined;
-      return done(routing);
-    }
-    this.isSaving = true;
-    savedTable.save(routing.table, (error) => {
-      this.isSaving = false;
-      if (error !== undefined) {
-        this.putOff(error, () => this.saveNewest(done));
+    const { newest, onFenced } = this;
+    const isNeeded = savedTable.needsSaving(table);
+    this.saving = isNeeded ? 'needed' : 'background';
+    this.onFenced = undefined;
+    savedTable.save(table, (error) => {
+      this.saving = undefined;
+      if (error === undefined) {
+        this.hasFailed = false;
+        this.retry.succeeded();
+        if (isNeeded) this.release(newest);
+      } else {
+        this.putOff(error);
+        this.isAwaited = false;
         // Records with a raised factor cannot be replayed under the old table.
-        if ((lastRaise(this.newest.table)?.epoch ?? 0) <= savedTable.raisedEpoch) done(this.newest);
-        return;
+        if ((lastRaise(this.table ?? table)?.epoch ?? 0) <= savedTable.raisedEpoch) this.release(this.newest);
       }
-      this.again = undefined;
-      this.retry.succeeded();
-      if (this.newest === routing) done(routing);
-      else this.saveNewest(done);
+      onFenced?.(error);
+      this.advance();
     });
   }
 
@@ -65,10 +106,10 @@ export class TableSaver {
    * log may soon accept events of a new store, which recovery cannot read without the table, so the table is saved as
    * soon as possible.
    */
-  private putOff(error: Error, again: () => void): void {
+  private putOff(error: Error): void {
     const { clock, logger, nodeId } = this.parts;
-    const isKnown = this.again !== undefined;
-    this.again = again;
+    const isKnown = this.hasFailed;
+    this.hasFailed = true;
     this.retry.failed(clock.monotonicMs());
     if (isKnown) return;
     const message = 'the table of stores could not be saved, and is tried again: a crash before that loses new stores';

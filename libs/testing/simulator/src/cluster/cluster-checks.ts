@@ -22,13 +22,22 @@ interface Server {
 
 export class ClusterChecks {
   readonly tables = new TableChecks();
-  readonly group = new GroupChecks(this.tables);
+  group = new GroupChecks(this.tables);
+  private hasLostCoordinators = false;
   private readonly servers = new Map<string, Server>();
   /** By machine: the table that its process followed at the last check. */
   private readonly followed = new Map<string, object>();
 
+  /** The recovered group is checked from its own first entry on. Tables are still checked against the earlier ones. */
+  onCoordinatorsLost(): void {
+    this.hasLostCoordinators = true;
+    this.group = new GroupChecks(this.tables);
+    this.group.checks.beginAfterSnapshot();
+  }
+
   onTurn(machine: SimMachine): void {
     const { name, coordinator, storageNode, gateway } = machine;
+    if (this.hasLostCoordinators && coordinator !== undefined && coordinator.clusterTable() === undefined) return;
     if (coordinator !== undefined) return this.group.onTurn(name, coordinator);
     const host = storageNode ?? gateway;
     const routing = host?.routing;

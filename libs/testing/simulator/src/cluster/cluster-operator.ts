@@ -10,6 +10,7 @@ import { must } from '../raft/safety-checks.js';
 import type { SimCluster } from '../sim-cluster.js';
 import type { SimMachine } from '../sim-machine.js';
 import type { StoreToggle } from './cluster-plan.js';
+import { loseCoordinators, recoverEventually } from './coordinator-loss.js';
 
 const POLL_MS = 200;
 const ASK_AGAIN_MS = 700;
@@ -70,6 +71,13 @@ export class ClusterOperator {
     );
   }
 
+  loseCoordinators(): void {
+    this.replacement = undefined;
+    this.nonMembersSince.clear();
+    loseCoordinators(this.cluster);
+    recoverEventually(this.cluster);
+  }
+
   /** Replaces a coordinator's disk with an empty one. */
   wipe(name: string): void {
     const machine = this.cluster.machines.get(name);
@@ -113,6 +121,7 @@ export class ClusterOperator {
   private canLose(machine: SimMachine): boolean {
     const configuration = this.cluster.leader?.coordinator?.raft?.status.configuration;
     if (this.isBusy || configuration === undefined) return false;
+    if (this.cluster.leader?.coordinator?.clusterTable() === undefined) return false;
     const { voters, outgoing } = configuration;
     const id = machine.coordinator?.raft?.status.id;
     const isMember = id === undefined || voters.includes(id);

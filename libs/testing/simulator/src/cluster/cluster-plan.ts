@@ -46,6 +46,8 @@ export type ClusterStep = { readonly atMs: number } & (
    * The disk is lost. The coordinator restarts empty under the same name, and is admitted after it has been forgotten.
    */
   | { readonly kind: 'wipe'; readonly machine: string }
+  /** All coordinators restart with empty disks, and the operator recovers them from the storage nodes. */
+  | { readonly kind: 'lose-coordinators' }
   /**
    * A storage node returns without writes that it acknowledged. `lagging` is down while they are made and returns with
    * it, and the other storage nodes pause for `forMs` then, so that these two could form a majority.

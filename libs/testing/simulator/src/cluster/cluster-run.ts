@@ -152,6 +152,7 @@ class ClusterRun {
       cluster.queue.at(beginMs + step.atMs, () => {
         const { atMs: _, ...what } = step;
         if (this.options.logLine !== undefined) this.note(`STEP  ${JSON.stringify(what)}`);
+        if (step.kind === 'lose-coordinators') this.checks.onCoordinatorsLost();
         steps.run(step);
       });
     }

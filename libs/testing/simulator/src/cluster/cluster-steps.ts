@@ -47,6 +47,8 @@ export class ClusterSteps {
         return operator.rot(step.machine, step.at);
       case 'wipe':
         return operator.wipe(step.machine);
+      case 'lose-coordinators':
+        return operator.loseCoordinators();
       case 'remove':
         return operator.remove(step.machine);
       case 'folder':

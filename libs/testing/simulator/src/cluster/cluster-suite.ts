@@ -4,6 +4,7 @@ import type { RunSuite } from '../runs/run-suite.js';
 import { simulateCluster } from './cluster-run.js';
 import { CLUSTER_MUTANTS, HEALTHY, type ClusterMutation } from './cluster-mutants.js';
 import { CALM, type ClusterPlan, type ClusterStep } from './cluster-plan.js';
+import { isLosingPlan, withCoordinatorLoss } from './coordinator-loss.js';
 import { DEFAULT_SECONDS, drawClusterPlan, LEAST_SECONDS } from './draw-cluster-plan.js';
 import { isRaisingSeed, withRaises } from './draw-raises.js';
 
@@ -25,7 +26,7 @@ const LEAST: Readonly<Record<Size, number>> = {
 export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
   name: 'cluster',
   description: 'whole clusters of production hosts, with clients and operators, in virtual time',
-  version: 11,
+  version: 12,
   defaultSeconds: DEFAULT_SECONDS,
   leastSeconds: LEAST_SECONDS,
   mutants: CLUSTER_MUTANTS.map((mutant) => ({ copies: 1, ...mutant })),
@@ -45,10 +46,12 @@ export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
     switches: 'factor switches',
   },
   maxReplicas: MAX_REPLICAS,
-  draw: (seed, { seconds, copies }) =>
-    isRaisingSeed(seed, copies)
+  draw: (seed, { seconds, copies }) => {
+    const plan = isRaisingSeed(seed, copies)
       ? withRaises(drawClusterPlan(seed, seconds, MAX_REPLICAS))
-      : drawClusterPlan(seed, seconds, copies),
+      : drawClusterPlan(seed, seconds, copies);
+    return copies === 0 && isLosingPlan(plan) ? withCoordinatorLoss(plan) : plan;
+  },
   execute: (plan, mutant, logLine) =>
     simulateCluster(plan, { mutation: mutationOf(mutant), ...(logLine !== undefined && { logLine }) }),
   sizeOf: ({

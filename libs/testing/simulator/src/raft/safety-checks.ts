@@ -65,6 +65,11 @@ export class SafetyChecks {
    */
   constructor(private readonly durableOf: (id: number, term: number) => DurableLog | undefined) {}
 
+  /** Called for a group that begins with a snapshot at index 1 in term 1. */
+  beginAfterSnapshot(): void {
+    this.committed.push({ term: 1, commitTerm: 1 });
+  }
+
   /** The term of a committed entry. */
   committedTerm(index: number): number | undefined {
     return this.committed[index]?.term;
