@@ -23,7 +23,7 @@ const FLAGS = [
   '3',
   '--storage',
   '3',
-  '--replicas',
+  '--rf',
   '3',
 ];
 const COORDINATORS = ['coordinator-1', 'coordinator-2', 'coordinator-3'];
@@ -81,7 +81,7 @@ async function expectEverything() {
 }
 
 beforeAll(async () => {
-  await script.start([...FLAGS, '--', '--cluster-partitions', '32']);
+  await script.start([...FLAGS, '--', '--partitions', '32']);
   expect(await redis('STORE', 'CREATE', 'orders', 'REPLICAS', '3', 'CONSISTENCY', 'QUORUM')).toBe('OK');
   expect(await redis('ACL', 'SETUSER', 'reader', 'on', '>secret', '~*', '+@read')).toBe('OK');
   expect(await redis('CONFIG', 'SET', 'slowlog-max-len', '77')).toBe('OK');
