@@ -4,7 +4,9 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { withRaw } from './client-cases/target.js';
 import { makeCertificate } from './support/certificates.js';
-import { startCluster, startStandalone, temporaryFolder, type HyperCacheCluster } from './support/hypercache.js';
+import { ensureBuilt, HyperCacheCluster, startStandalone, temporaryFolder } from './support/hypercache.js';
+import { startNatsServer } from './support/nats-server.js';
+import { logIn, usersConfig } from './support/nats-users.js';
 import { ROOT } from './support/source-tree.js';
 import { eventually, until } from './support/until.js';
 import { fileNeeds } from './support/prerequisites.js';
@@ -36,7 +38,11 @@ describe('against a cluster', () => {
   let cluster: HyperCacheCluster;
   beforeAll(async () => {
     const environment = { HC_PASSWORD: 'secret', HC_PARTITIONS: '32', HC_REPLICATION_FACTOR: '3' };
-    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment });
+    ensureBuilt();
+    const nats = await startNatsServer({ config: usersConfig() });
+    cluster = new HyperCacheCluster(nats, temporaryFolder(), { gateways: 2, storageNodes: 3, environment });
+    for (const service of cluster.services) logIn(service);
+    await cluster.start();
     await cluster.whenReady();
     const pairs = Array.from({ length: 100 }, (_, index) => [`key:${index}`, 'value']).flat();
     await eventually('the keys are written', async () => expect(await redis('MSET', ...pairs)).toBe('OK'), 60_000);

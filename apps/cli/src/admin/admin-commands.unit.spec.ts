@@ -62,6 +62,7 @@ function rig({ isJson = false, terminal = {} } = {}) {
     'CLUSTER LEADER': () => flat(cluster.leader),
     'INFO keyspace': () =>
       '# Keyspace\r\ndb0:keys=15,expires=0\r\ndb3:keys=5,expires=0\r\nstore_other:keys=7,expires=0\r\n',
+    'INFO hypercache': () => '',
     'STORE LIST': () => [flat(cluster.store)],
     'STORE INFO': () => flat(cluster.store),
   };
@@ -148,6 +149,21 @@ describe('doctor', () => {
     const { replies, context, json } = rig({ isJson: true });
     replies['STORE LIST'] = () => error;
     expect([await runDoctor(context), json().findings[0].code]).toEqual([exitCode, code]);
+  });
+
+  it.each([
+    ['nats_bypasses_login:0\r\noverridden_users:\r\n', 0, /No problems/],
+    ['nats_bypasses_login:1\r\n', 1, /NATS does not/],
+    [
+      'overridden_users:a%2Cb=password+rules,c=state\r\n',
+      1,
+      /SETUSER a,b resetpass >PASSWORD .* RULES.*SETUSER c off/s,
+    ],
+    [refusal('NOPERM no'), 0, /No problems/],
+  ])('judges access by the INFO reply %j', async (reply, exitCode, text) => {
+    const { replies, context, printed } = rig();
+    replies['INFO hypercache'] = () => reply;
+    expect([await runDoctor(context), printed.stdout]).toEqual([exitCode, expect.stringMatching(text)]);
   });
 
   it.each(Object.values(RUNBOOKS))('refers to the existing section $path', ({ name, path }) => {

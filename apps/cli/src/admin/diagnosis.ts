@@ -35,6 +35,10 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = []): Fi
     ...storeMemory(stores),
     ...maintenance(state),
   ];
+  return bySeverity(findings);
+}
+
+export function bySeverity(findings: readonly Finding[]): Finding[] {
   return findings.toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
 }
 

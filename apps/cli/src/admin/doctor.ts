@@ -1,7 +1,8 @@
 /** `hypercache doctor`: names each problem, what to do about it, and the runbook. It changes nothing. */
+import { readAccessFindings } from './access-findings.js';
 import type { AdminContext } from './admin-context.js';
 import { readClusterState } from './cluster-state.js';
-import { accessFinding, diagnose, healthOf, type Finding } from './diagnosis.js';
+import { accessFinding, bySeverity, diagnose, healthOf, type Finding } from './diagnosis.js';
 import { EXIT_CODES, failureOf } from './failures.js';
 import { plural } from './format.js';
 import type { Output } from './output.js';
@@ -14,6 +15,7 @@ export async function runDoctor({ gateway, output, interrupt }: AdminContext): P
     const isAnyBusy = Boolean((await readClusterState(gateway)).info['busy_nodes']);
     const stores = isAnyBusy ? [] : await readStores(gateway);
     findings = diagnose(await readClusterState(gateway), stores);
+    findings = bySeverity([...findings, ...(await readAccessFindings(gateway))]);
   } catch (error) {
     interrupt.throwIfAborted();
     const failure = failureOf(error);

@@ -31,5 +31,6 @@ export const RUNBOOKS = {
   durability: section('durability', 'What survives'),
   users: section('security', 'Users'),
   rules: section('security', 'Rules'),
+  natsLogin: section('security', 'NATS'),
   tls: section('security', 'TLS'),
 } as const;

@@ -96,6 +96,12 @@ export class NatsBus implements Bus {
     return this.outbox.maxPayloadBytes;
   }
 
+  /** Whether the server announces that it needs neither a login nor a client certificate. */
+  get isServerOpen(): boolean {
+    const { info } = this.connection;
+    return info !== undefined && info.auth_required !== true && info.tls_verify !== true;
+  }
+
   get isDrained(): boolean {
     return this.outbox.isDrained;
   }

@@ -160,6 +160,7 @@ export {
 } from './stores/factor-raises.js';
 export { type ClusterUser, isPasswordHash, passwordHash, userFault } from './users/user.js';
 export { editedUser, isLoginEdit, newUser, type UserEdit } from './users/user-edits.js';
+export { type OverriddenPart, overriddenParts, overrideAdvice } from './users/user-override.js';
 export {
   ALL_RIGHTS,
   CLEARING_RULES,

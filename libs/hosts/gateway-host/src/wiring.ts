@@ -407,6 +407,8 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     inFlight,
     blockedClients: () => [...connections.sessions()].filter(({ wait }) => wait?.isWaiting === true).length,
     stores,
+    users: connections.users,
+    isNatsOpen: () => ports.isNatsOpen?.() === true,
     process: ports.processUsage,
     listeners: pubsub.listeners,
     tracking: base.tracking,

@@ -47,6 +47,8 @@ export interface ServiceContext {
   readonly data: Bus;
   /** JetStream. Absent if the bus is not NATS. */
   readonly streams?: Streams;
+  /** Whether NATS accepts connections without credentials. Absent if the bus is not NATS. */
+  readonly isNatsOpen?: (() => boolean) | undefined;
   /** The data bus, if it supports compressed frames. It must be notified of each cluster table. */
   readonly compression: CompressingBus | undefined;
   /** The direct carrier, if it is enabled. It must be notified of each cluster table. */

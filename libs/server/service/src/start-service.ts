@@ -129,6 +129,7 @@ export async function startService(
     portGateway,
     compression,
     carrier: buses.carrier,
+    isNatsOpen: buses.isNatsOpen,
     ...(buses.streams !== undefined && { streams: buses.streams }),
     disk: new FilesDisk(config.persistence.dataDir),
     ...(ordered !== undefined && { ordered }),

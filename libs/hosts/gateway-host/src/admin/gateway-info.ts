@@ -8,6 +8,7 @@ import type { Clock, ProcessInfo } from '#libs/foundation/ports';
 import type { GatewayOptions } from '../context/options.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { PubSub } from '../pubsub/pubsub.js';
+import type { UserDirectory } from '../sessions/user-directory.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
 import { commandSection, errorSection, latencySection } from './info/command-sections.js';
 import { keyCount, keyspaceSection } from './info/keyspace-section.js';
@@ -34,6 +35,8 @@ export interface GatewayInfoParts {
   readonly listeners: PubSub['listeners'];
   readonly tracking: { readonly clientCount: number; readonly prefixCount: number };
   readonly pause: { readonly mode: string; readonly state: { readonly endMs: number } };
+  readonly users: UserDirectory;
+  isNatsOpen(): boolean;
   inFlight(): number;
   blockedClients(): number;
   stores(): readonly TableStore[];
@@ -228,6 +231,18 @@ export class GatewayInfo implements ServerInfo {
           .join(','),
       ],
       ['gateways', view.nodes.filter((node) => node.role === 'gateway').length],
+      ...this.access(),
+    ];
+  }
+
+  /** User names may contain the separators, so they are percent-encoded. */
+  private access(): Rows {
+    const { options, users } = this.parts;
+    const needsLogin = users.needsLogin || options.needsTokenOrCertificate === true;
+    const overridden = users.overridden().map(({ name, parts }) => `${encodeURIComponent(name)}=${parts.join('+')}`);
+    return [
+      ['nats_bypasses_login', Number(needsLogin && this.parts.isNatsOpen())],
+      ['overridden_users', overridden.join(',')],
     ];
   }
 }

@@ -28,6 +28,8 @@ export interface GatewayPorts {
   readonly telemetry: Telemetry;
   /** Without it, INFO omits the fields that describe the process. */
   readonly processUsage?: ProcessInfo;
+  /** Whether NATS accepts connections without credentials. Absent if the bus is not NATS. */
+  readonly isNatsOpen?: (() => boolean) | undefined;
   /** The configuration for CONFIG GET and CONFIG SET. Without it, only the Redis parameter names are available. */
   readonly settings?: SettingsSource;
   /** Declares work to the busy reporter. Without it, a long turn counts as a frozen process. */

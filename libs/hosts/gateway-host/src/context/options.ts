@@ -99,6 +99,8 @@ export interface GatewayOptions {
   readonly userLogins?: ReadonlyMap<string, ClusterUser>;
   /** The ACL rules of configured users, by name. A user without rules has all rights. */
   readonly userRules?: ReadonlyMap<string, UserRules>;
+  /** Whether a listener requires credentials other than those of a user. */
+  readonly needsTokenOrCertificate?: boolean;
   readonly transactions: TransactionOptions;
   readonly scripts: ScriptOptions;
 }

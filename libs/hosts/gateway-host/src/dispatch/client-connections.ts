@@ -1,5 +1,11 @@
 import type { CommandDirectory } from '#libs/commands';
-import { DEFAULT_STORE_ID, DEFAULT_STORE_NAME, type RoutingTable, type TableStore } from '#libs/control/cluster';
+import {
+  overrideAdvice,
+  DEFAULT_STORE_ID,
+  DEFAULT_STORE_NAME,
+  type RoutingTable,
+  type TableStore,
+} from '#libs/control/cluster';
 import { BufferPool, BOUNDS, registeredView, registerInput } from '#libs/foundation/kernel';
 import type { ClientSocket, Clock, Logger } from '#libs/foundation/ports';
 import { feed, type RequestScanner } from '#libs/protocol/resp';
@@ -90,7 +96,7 @@ export class ClientConnections implements ClientRegistry {
     const isFirst = !this.hasTable;
     this.hasTable = true;
     if (!this.users.follow(table.users)) return;
-    if (isFirst) this.warnOfOpenedUsers();
+    if (isFirst) this.warnOfOverriddenUsers();
     for (const session of this.open.values()) {
       session.permissions = this.users.permissionsOf(session.user);
       const isRefused = isFirst && session.login !== undefined && !this.users.admits(session.login);
@@ -100,9 +106,10 @@ export class ClientConnections implements ClientRegistry {
     }
   }
 
-  private warnOfOpenedUsers(): void {
-    for (const name of this.users.openedUsers()) {
-      const message = `the user "${name}" needs no password, because a change at run time overrides the configuration: set one with ACL SETUSER`;
+  private warnOfOverriddenUsers(): void {
+    for (const { name, parts } of this.users.overridden()) {
+      const effect = this.users.needsNoPassword(name) ? 'needs no password' : 'differs from the configuration';
+      const message = `the user "${name}" ${effect}, because a change at run time overrides its ${parts.join(' and ')}. ${overrideAdvice(name, parts)}`;
       this.parts.logger.log('WARN', 'GATEWAY', message);
     }
   }

@@ -2,7 +2,15 @@
  * The users of this gateway and their permissions. A user that was changed at run time is in the cluster table and
  * overrides a configured user of the same name.
  */
-import { type ClusterUser, isUnrestricted, NO_RIGHTS, passwordHash, type UserRules } from '#libs/control/cluster';
+import {
+  type ClusterUser,
+  isUnrestricted,
+  NO_RIGHTS,
+  type OverriddenPart,
+  overriddenParts,
+  passwordHash,
+  type UserRules,
+} from '#libs/control/cluster';
 import { AclLog, type CommandDirectory, type KnownUser, Permissions } from '#libs/commands';
 import { latin1Bytes, utf8Bytes } from '#libs/foundation/kernel';
 import type { GatewayOptions } from '../context/options.js';
@@ -57,6 +65,11 @@ export class UserDirectory {
     return user?.isEnabled === true && user.isOpen;
   }
 
+  /** Whether a client must log in to get all rights. */
+  get needsLogin(): boolean {
+    return !this.isOpen || !isUnrestricted(this.users.get(DEFAULT_USER)?.rules);
+  }
+
   /** Ordered by name. */
   all(): readonly KnownUser[] {
     return Array.from(this.users.values(), (user) => ({
@@ -104,12 +117,13 @@ export class UserDirectory {
     return () => void this.watchers.delete(onChange);
   }
 
-  /** The users that have a password in the configuration, but that the cluster lets in without one. */
-  openedUsers(): readonly string[] {
-    const opened = this.changed.filter(
-      ({ name, isEnabled, isOpen }) => isEnabled && isOpen && this.configured.get(name)?.isOpen === false,
-    );
-    return opened.map(({ name }) => name);
+  /** The configured users whose restrictions a change at run time has replaced. */
+  overridden(): readonly { readonly name: string; readonly parts: readonly OverriddenPart[] }[] {
+    return this.changed.flatMap((stored) => {
+      const configured = this.configured.get(stored.name);
+      const parts = configured === undefined ? [] : overriddenParts(configured, stored);
+      return parts.length === 0 ? [] : [{ name: stored.name, parts }];
+    });
   }
 
   admits({ name, hash: given }: Login): boolean {

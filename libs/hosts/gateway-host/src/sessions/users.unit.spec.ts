@@ -1,4 +1,5 @@
 /** Users of a gateway's configuration and those of the cluster, together. */
+import { NO_RIGHTS, withRule } from '#libs/control/cluster';
 import { formed } from '../whole-stack.support.spec.js';
 
 const BOB = new Map([['bob', 'old']]);
@@ -20,6 +21,39 @@ describe('a configured user', () => {
     expect(call('auth bob old', 'acl setuser bob off resetpass')).toBe('+OK\r\n+OK\r\n');
     expect(call('acl deluser bob')).toMatch(/^-ERR User 'bob' is in this gateway's configuration/);
     expect(call('auth bob old')).toMatch(/^-WRONGPASS /);
+  });
+});
+
+describe('a stored user that is also configured', () => {
+  function startAfter(change: string) {
+    const cluster = formed();
+    cluster.client('g1').call(`acl setuser ${change}`);
+    const userRules = new Map([['bob', withRule(NO_RIGHTS, '+get')]]);
+    cluster.addGateway('g2', { users: new Map([...BOB, ['admin', 'pw']]), userRules });
+    cluster.advance(1000);
+    const { call } = cluster.client('g2');
+    call('auth admin pw');
+    const warning = cluster.logger.lines.find(({ message }) => message.includes('overrides'))?.message;
+    return { call, warning, overridden: () => /overridden_users:(.*)/.exec(call('info hypercache'))[1] };
+  }
+
+  it.each([
+    ['bob on >other +get', 'bob=password'],
+    ['bob on >old >other +get', 'bob=password'],
+    ['bob on nopass +get', 'bob=password'],
+    ['bob on >other ~* +@all', 'bob=password+rules'],
+    ['default >other', 'default=state'],
+  ])('is reported after %s, until the logged command is run', (change, expected) => {
+    const { call, warning, overridden } = startAfter(change);
+    expect(overridden()).toBe(expected);
+    const [command] = /ACL SETUSER[^"]+/.exec(warning);
+    expect(call(command.replace('PASSWORD', 'old').replace('RULES', '+get'))).toBe('+OK\r\n');
+    expect(overridden()).toBe('');
+  });
+
+  it.each(['bob on >old +get', 'bob off >other'])('is not reported after %s', (change) => {
+    const { warning, overridden } = startAfter(change);
+    expect([warning, overridden()]).toEqual([undefined, '']);
   });
 });
 

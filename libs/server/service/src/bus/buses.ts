@@ -15,6 +15,8 @@ export interface Buses {
   readonly carrier?: DirectCarrier | undefined;
   /** Describes a setting of the bus, such as a missing permission, that keeps the service from working. */
   fault?(): string | undefined;
+  /** Whether NATS accepts connections without credentials. */
+  readonly isNatsOpen?: () => boolean;
   /** Sends pending messages and closes both connections. */
   close(): Promise<void>;
 }
@@ -66,6 +68,7 @@ export const natsBuses: ConnectBuses = async (needs) => {
     data: carrier?.bus ?? data,
     carrier,
     streams: new NatsStreams(data),
+    isNatsOpen: () => control.isServerOpen || data.isServerOpen,
     fault: () => control.fault ?? data.fault,
     close: async () => {
       await carrier?.close();

@@ -1,7 +1,13 @@
 import { randomInt } from 'node:crypto';
 import { Module } from '@nestjs/common';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
-import { clientOutputBytes, configuredLogins, configuredRules, type HyperCacheConfig } from '#libs/server/config';
+import {
+  clientOutputBytes,
+  configuredLogins,
+  configuredRules,
+  type HyperCacheConfig,
+  needsTokenOrCertificate,
+} from '#libs/server/config';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions, type GatewayTuning } from '#libs/hosts/gateway-host';
 import { addBackupAgeMetric } from '../metrics/backup-metrics.js';
@@ -82,6 +88,7 @@ export function gatewayOptions(context: ServiceContext): GatewayOptions {
     clientIdBase: context.role === 'standalone' ? 0 : drawClientIdBase(),
     ...configuredLogins(security),
     userRules: configuredRules(security.users).rules,
+    needsTokenOrCertificate: needsTokenOrCertificate(context.config),
     transactions: context.config.transactions,
     scripts: context.config.scripts,
   };

@@ -1,0 +1,35 @@
+/** The findings of `doctor` about logins. They come from INFO, which a standalone server has too. */
+import { type OverriddenPart, overrideAdvice } from '#libs/control/cluster';
+import { namesIn } from './cluster-state.js';
+import type { Finding } from './diagnosis.js';
+import { unlessRefused } from './failures.js';
+import type { Gateway } from './gateway-session.js';
+import { RUNBOOKS } from './runbooks.js';
+
+const NATS_OPEN: Finding = {
+  severity: 'warning',
+  code: 'nats-open',
+  problem: 'Clients need a login and NATS does not, so anyone who reaches NATS can read and change all data.',
+  action: 'Give NATS a login. "hypercache cluster" generates one when it starts with a configured password.',
+  runbook: RUNBOOKS.natsLogin,
+};
+
+/** A user who may not run INFO gets none of these findings. */
+export async function readAccessFindings(gateway: Gateway): Promise<Finding[]> {
+  const info = String((await unlessRefused(gateway.run('INFO', 'hypercache'), /^NOPERM/)) ?? '');
+  const overridden = namesIn(/^overridden_users:(.*)$/m.exec(info)?.[1]).map(overriddenUser);
+  return /^nats_bypasses_login:1$/m.test(info) ? [NATS_OPEN, ...overridden] : overridden;
+}
+
+function overriddenUser(entry: string): Finding {
+  const [encodedName, list] = entry.split('=');
+  const name = decodeURIComponent(encodedName);
+  const parts = list.split('+') as OverriddenPart[];
+  return {
+    severity: 'warning',
+    code: 'user-overridden',
+    problem: `A change at run time overrides the configured ${parts.join(' and ')} of the user ${name}.`,
+    action: overrideAdvice(name, parts),
+    runbook: RUNBOOKS.users,
+  };
+}
