@@ -19,6 +19,8 @@ x-service: &service
     HC_MEMORY_LIMIT: ${HC_MEMORY_LIMIT:-256mb}
     # The default number of replicas of each entry.
     HC_REPLICATION_FACTOR: ${HC_REPLICATION_FACTOR:-3}
+    # Whether the store `default` is durable: see docs/guides/consistency.md.
+    HC_DURABLE: ${HC_DURABLE:-false}
     # Containers start one after the other: the cluster forms with the nodes that have joined after this time.
     HC_CLUSTER_FORMATION_DELAY_MS: ${HC_CLUSTER_FORMATION_DELAY_MS:-4000}
     OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-http://jaeger:4318}

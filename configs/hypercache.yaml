@@ -18,6 +18,7 @@ cluster: # Node identity, cluster formation and membership
   formation_delay_ms: 1500 # Time from the first ready storage node until a new cluster forms with the nodes present.
   partitions: 256 # Number of partitions, a power of two. Fixed when the cluster forms.
   replication_factor: 1 # Default number of replicas of each entry, primary included, each on a different storage node.
+  durable: false # Whether the coordinators make the store default durable, also in an existing cluster. Turning it off changes no store.
   lost_after_ms: 15000 # When most storage nodes are down, the silence after which they count as lost. The remaining nodes then take over failover: available stores, and CLUSTER FORGET may discard data that only the lost nodes have.
   replace_after_ms: 60000 # Silence after which live nodes replace a storage node in the partitions that have other owners.
   heartbeat_interval_ms: 500 # Interval between heartbeats.
@@ -175,6 +176,7 @@ stores: # The stores. A store named default is added if it is not listed.
     # idle_ttl_ms: # Idle time after which an entry of a session store is removed; 0 for never. Default: by type: general 0, session 1800000, ttl-only 0.
     # max_ttl_ms: # Maximum lifetime of an entry from its creation, regardless of reads and overwrites; 0 for no limit. Default: by type: general 0, session 86400000, ttl-only 0.
     timestamps: false # Whether entries record their creation and modification times, at 9 bytes per entry.
+    durable: false # For data that must survive: sets at least 3 replicas, consistency quorum instead of one, failover safe and noeviction, and refuses anything weaker. Needs a cluster.
     # replicas: # Number of replicas of each entry, primary included, each on a different storage node. Default: cluster.replication_factor.
     changes: off # What the change feed contains: nothing, keys and causes, or values too.
     engine: memory # memory, or tiered to move values to disk when memory is full.

@@ -13,6 +13,8 @@ cluster:
   name: hypercache
   # The default number of replicas. An existing store keeps its own.
   replicationFactor: 3
+  # Makes the store `default` durable, also in an existing cluster. It needs three storage nodes.
+  durable: false
 
 # Settings of all roles by variable name, such as HC_LOG_LEVEL: DEBUG. Lists and mappings are passed as JSON. Each role also has
 # `settings` of its own, and `extraEnv` for variables that come from secrets.

@@ -193,6 +193,7 @@ describe('the Helm chart', () => {
   it.each([
     [{ networkPolicy: { clients: [{ podselector: {} }] } }, 'podselector'],
     [{ storage: { replicas: 2 } }, 'at least cluster.replicationFactor'],
+    [{ storage: { replicas: 2 }, cluster: { replicationFactor: 2, durable: true } }, 'at least 3 with cluster.durable'],
     [{ storage: { replica: 5 } }, 'replica'],
     [{ coordinator: { replicas: 2 } }, 'coordinator'],
     [{ tls: { clientAuth: true } }, 'needs tls.existingSecret'],

@@ -63,6 +63,9 @@ tolerations: {{ toJson $role.tolerations }}
 {{- $nats := $.Values.nats -}}
 HC_CLUSTER: {{ quote $.Values.cluster.name }}
 HC_REPLICATION_FACTOR: {{ $.Values.cluster.replicationFactor }}
+{{- if $.Values.cluster.durable }}
+HC_DURABLE: "true"
+{{- end }}
 NATS_URL: {{ include "hypercache.natsUrl" $ | quote }}
 HC_NATS_STARTUP_TIMEOUT_MS: 120000
 {{- if eq $nats.auth "users" }}

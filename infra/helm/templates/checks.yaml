@@ -4,6 +4,9 @@
 {{- if gt (len (include "hypercache.roleName" (list . "coordinator"))) 52 }}
 {{- fail "the release name is too long: use at most 29 characters" }}
 {{- end }}
+{{- if and .Values.cluster.durable (lt (int .Values.storage.replicas) 3) }}
+{{- fail "storage.replicas must be at least 3 with cluster.durable" }}
+{{- end }}
 {{- if lt (int .Values.storage.replicas) (int .Values.cluster.replicationFactor) }}
 {{- fail "storage.replicas must be at least cluster.replicationFactor" }}
 {{- end }}

@@ -33,6 +33,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = []): Fi
     ...busyNodes(state),
     ...replication(state),
     ...storeMemory(stores),
+    ...durableStores(state, stores),
     ...maintenance(state),
   ];
   return bySeverity(findings);
@@ -98,7 +99,16 @@ function isRunningPeer(member: Member): boolean {
 
 function* availability({ leader, info, unowned, members }: ClusterState): Iterable<Finding> {
   const refused = namesIn(info['refused_stores']);
-  if (refused.length > 0 || unowned > 0) {
+  if (info['unavailable_reason'] !== undefined) {
+    const [reason, advice] = info['unavailable_reason'].split('; ');
+    yield {
+      severity: 'critical',
+      code: 'data-unavailable',
+      problem: `Some keys cannot be read or written in these stores: ${refused.join(', ')}. ${reason}.`,
+      action: `On ${namesIn(info['incomplete_nodes']).join(', ')}: ${advice}.`,
+      runbook: RUNBOOKS.incompleteReplicas,
+    };
+  } else if (refused.length > 0 || unowned > 0) {
     const owners = members.filter(({ partitions }) => partitions > 0);
     const isMajorityLost = owners.filter(isRunning).length * 2 <= owners.length;
     yield {
@@ -231,6 +241,20 @@ function* replication({ info, underReplicated, partitions }: ClusterState): Iter
         : 'Start the missing nodes, or follow their replacement with CLUSTER MOVES.',
     runbook: RUNBOOKS.underReplicated,
   };
+}
+
+function* durableStores({ info }: ClusterState, stores: readonly Store[]): Iterable<Finding> {
+  for (const store of stores.filter((each) => Boolean(each['durable']))) {
+    if (info['copies_possible'] !== '1' && store['replicas_in_effect'] !== 1) continue;
+    yield {
+      severity: 'critical',
+      code: 'durable-store-read-only',
+      problem: `The durable store ${String(store['name'])} has only one replica, so it refuses writes.`,
+      action:
+        'Run at least three storage nodes, and wait until they have their replicas. STORE INFO shows the progress.',
+      runbook: RUNBOOKS.underReplicated,
+    };
+  }
 }
 
 function* storeMemory(stores: readonly Store[]): Iterable<Finding> {

@@ -15,6 +15,7 @@ export const RUNBOOKS = {
   storageNodes: section('runbooks', 'Storage nodes'),
   lostMajority: section('runbooks', 'Most storage nodes are gone'),
   lostCoordinators: section('runbooks', 'Coordinators'),
+  incompleteReplicas: section('runbooks', 'Replicas are incomplete'),
   busyNode: section('runbooks', 'A node is busy'),
   natsOutage: section('runbooks', 'NATS is down'),
   fullDisk: section('runbooks', 'A disk is full'),

@@ -19,6 +19,8 @@ export interface StoreFields {
   /** Prefixes and their TTLs, alternating. */
   readonly ttl_prefixes: readonly (string | number)[];
   readonly together: readonly string[];
+  /** 1 for a durable store. Releases up to 0.3.0 have no such field, and do not know the option. */
+  readonly durable?: number;
 }
 
 /** The options that take the value of one field. */
@@ -63,6 +65,7 @@ export function changeableOptions(store: StoreFields): string[] {
     ...Object.entries(PLAIN_OPTIONS).flatMap(([option, field]) => [option, String(store[field])]),
     ...['TIMESTAMPS', store['timestamps'] === 1 ? 'yes' : 'no'],
     ...['FILTER', store['filter_enabled'] === 1 ? String(store['filter_false_positive_rate']) : 'OFF'],
+    ...(store.durable === 1 ? ['DURABLE', 'yes'] : []),
   ];
 }
 

@@ -66,7 +66,7 @@ function healthFields(cluster: ClusterView): readonly (readonly [string, string 
 
 function renderClusterInfo(cluster: ClusterView): string {
   // A slot is ok if every store is served in it.
-  const { state, slots: ok, refusedStores } = cluster.coverage();
+  const { state, slots: ok, refusedStores, cause } = cluster.coverage();
   const shards = announcedShards(cluster);
   const fields: readonly (readonly [string, string | number])[] = [
     ['cluster_state', state],
@@ -95,6 +95,12 @@ function renderClusterInfo(cluster: ClusterView): string {
         .join(','),
     ],
     ['hypercache_refused_stores', refusedStores.join(',')],
+    ...(cause === undefined
+      ? []
+      : ([
+          ['hypercache_unavailable_reason', cause.reason],
+          ['hypercache_incomplete_nodes', cause.nodeIds.join(',')],
+        ] as const)),
     ['hypercache_rebalance_stopped', cluster.rebalanceStopped ? 1 : 0],
     ...coordinatorFields(cluster),
     ...replicationFields(cluster),

@@ -237,6 +237,8 @@ export interface CoverageView {
   readonly slots: number;
   /** The names of the stores that are unavailable in at least one partition. */
   readonly refusedStores: readonly string[];
+  /** Set if storage nodes that are up have reported why they cannot serve. */
+  readonly cause?: { readonly reason: string; readonly nodeIds: readonly string[] };
 }
 
 /** A member whose event loop is blocked by long work. */

@@ -33,6 +33,7 @@ export function definitionFields(store: TableStore): readonly Field[] {
     ['replica_staleness_ms', store.replicaStalenessMs],
     ...filterFields(store),
     ['together', new Set(store.together)],
+    ['durable', store.durable ? 1 : 0],
   ];
 }
 

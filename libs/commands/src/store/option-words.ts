@@ -11,6 +11,7 @@ const OPTION_WORDS: StoreFieldWords = {
   maxTtlMs: 'MAXTTL',
   ttlPrefixes: 'TTLPREFIX',
   'timestamps true': 'TIMESTAMPS yes',
+  'durable true': 'DURABLE yes',
   together: 'TOGETHER',
   replicas: 'REPLICAS',
   changes: 'CHANGES',

@@ -1,3 +1,4 @@
+import { alteredStore, sharedFailoverWarning } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
@@ -26,5 +27,11 @@ function run(context: GatewayContext): void {
   const { request } = context;
   const changes = storeOptions(request, 3);
   if (typeof changes === 'string') return void failWith(context, `ERR STORE ALTER: ${changes}`);
-  context.changeCluster([{ type: 'AlterStore', name: argumentText(request, 2), changes }], replyToChange);
+  const name = argumentText(request, 2);
+  const stores = context.stores();
+  const madeDurable = changes.durable === true ? stores.find((store) => store.name === name) : undefined;
+  const warning = madeDurable && sharedFailoverWarning(alteredStore(madeDurable, changes), stores);
+  context.changeCluster([{ type: 'AlterStore', name, changes }], (reply, outcome) =>
+    replyToChange(reply, outcome, warning),
+  );
 }

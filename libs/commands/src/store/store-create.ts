@@ -1,4 +1,10 @@
-import { replicasOfNew, storeFromPreset, type StoreFilter, type TtlPrefix } from '#libs/control/cluster';
+import {
+  replicasOfNew,
+  sharedFailoverWarning,
+  storeFromPreset,
+  type StoreFilter,
+  type TtlPrefix,
+} from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
@@ -34,5 +40,8 @@ function run(context: GatewayContext): void {
   const ttlPrefixes = ttlPrefixChanges.filter((prefix): prefix is TtlPrefix => prefix.ttlMs !== undefined);
   const whole: StoreFilter = { ...preset.filter, ...filter };
   const definition = { ...preset, ttlPrefixes, filter: whole };
-  context.changeCluster([{ type: 'CreateStore', definition }], replyToChange);
+  const warning = sharedFailoverWarning(definition, context.stores());
+  context.changeCluster([{ type: 'CreateStore', definition }], (reply, outcome) =>
+    replyToChange(reply, outcome, warning),
+  );
 }

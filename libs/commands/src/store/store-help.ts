@@ -26,6 +26,8 @@ export const storeHelp = defineHelpCommand({ id: 917, container: 'store', group:
   '      tiered: values that do not fit in memory are stored on disk.',
   '    * MAXDISK <bytes>',
   '      For tiered stores, the disk limit for values on each storage node; 0 for no limit.',
+  '    * DURABLE yes|no',
+  '      For data that must survive: sets REPLICAS 3, quorum, safe and noeviction, and refuses anything weaker.',
   '    * CONSISTENCY one|quorum|all',
   '      How many replicas must have a change before it is acknowledged, unless the client sets a level.',
   '    * FAILOVER safe|available',

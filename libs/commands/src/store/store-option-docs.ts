@@ -71,5 +71,6 @@ export const STORE_OPTION_DOCS: readonly ArgumentDoc[] = [
   { name: 'milliseconds', type: 'integer', token: 'REPLICA-STALENESS-MS', optional: true },
   { name: 'rate', type: 'string', token: 'FILTER', optional: true },
   { name: 'milliseconds', type: 'integer', token: 'NEAR-FILTER-STALENESS-MS', optional: true },
+  oneOf('durable', [word('yes'), word('no')], { token: 'DURABLE', optional: true }),
   { name: 'prefix', type: 'string', token: 'TOGETHER', optional: true, multiple: true },
 ];

@@ -51,7 +51,7 @@ const OPTIONS: readonly Option[] = [
   { name: 'TTLPREFIX', argumentCount: 2, isMultiple: true, read: ttlPrefix },
   { name: 'IDLE', argumentCount: 1, read: integer('idleTtlMs') },
   { name: 'MAXTTL', argumentCount: 1, read: integer('maxTtlMs') },
-  { name: 'TIMESTAMPS', argumentCount: 1, read: timestamps },
+  { name: 'TIMESTAMPS', argumentCount: 1, read: yesOrNo('timestamps') },
   { name: 'REPLICAS', argumentCount: 1, read: integer('replicas') },
   { name: 'CHANGES', argumentCount: 1, read: choice('changes', CHANGE_LEVELS) },
   { name: 'ENGINE', argumentCount: 1, read: choice('engine', STORE_ENGINES) },
@@ -64,6 +64,7 @@ const OPTIONS: readonly Option[] = [
   { name: 'REPLICA-STALENESS-MS', argumentCount: 1, read: integer('replicaStalenessMs') },
   { name: 'FILTER', argumentCount: 1, read: filter },
   { name: 'NEAR-FILTER-STALENESS-MS', argumentCount: 1, read: nearStaleness },
+  { name: 'DURABLE', argumentCount: 1, read: yesOrNo('durable') },
   { name: 'TOGETHER', argumentCount: 1, isMultiple: true, isVariadic: true, read: together },
 ];
 
@@ -76,8 +77,7 @@ export function storeOptions(request: Request, first: number): StoreChanges | st
   let at = first;
   let variadic: Option | undefined;
   for (let options = 0; at < request.count; options++) {
-    const index = at;
-    const named = OPTIONS.find(({ name }) => argumentIs(request, index, name.toLowerCase()));
+    const named = optionAt(request, at, variadic !== undefined);
     const option = named ?? variadic;
     if (option === undefined || options >= MAX_OPTIONS) {
       return `unknown option '${quotedText(request, at, MAX_QUOTED)}'; use ${STORE_OPTION_NAMES.join(', ')}`;
@@ -92,6 +92,17 @@ export function storeOptions(request: Request, first: number): StoreChanges | st
     variadic = option.isVariadic === true ? option : undefined;
   }
   return scopeFault(request, given) ?? draft;
+}
+
+/** Earlier releases took `durable` in a TOGETHER list as a prefix. It still is one, unless `yes` or `no` follows. */
+function optionAt(request: Request, at: number, isInList: boolean): Option | undefined {
+  const option = OPTIONS.find(({ name }) => argumentIs(request, at, name.toLowerCase()));
+  if (!isInList || option?.name !== 'DURABLE') return option;
+  return at + 1 < request.count && isYesOrNo(request, at + 1) ? option : undefined;
+}
+
+function isYesOrNo(request: Request, at: number): boolean {
+  return argumentIs(request, at, 'yes') || argumentIs(request, at, 'no');
 }
 
 /** Formats an option with the arguments that the client gave, such as `TTLPREFIX 'price:' 'never'`. */
@@ -186,11 +197,12 @@ function ttlPrefix(draft: Draft, request: Request, at: number): string | undefin
   return undefined;
 }
 
-function timestamps(draft: Draft, request: Request, at: number): string | undefined {
-  const keeps = argumentIs(request, at, 'yes');
-  if (!keeps && !argumentIs(request, at, 'no')) return 'use yes or no';
-  draft.timestamps = keeps;
-  return undefined;
+function yesOrNo(field: 'timestamps' | 'durable'): Reader {
+  return (draft, request, at) => {
+    if (!isYesOrNo(request, at)) return 'use yes or no';
+    draft[field] = argumentIs(request, at, 'yes');
+    return undefined;
+  };
 }
 
 /** Parses `OFF`, `ON`, or a rate, which also enables the filter. */

@@ -29,6 +29,7 @@ const REFUSED: Readonly<Record<string, readonly [advice: string, ...wrong: strin
   'REPLICA-STALENESS-MS': ['use 0 (off) or 100 to 60000 milliseconds', 'soon', '-1', '99', '60001', '4294967296'],
   FILTER: ['use 0.0001 to 0.1, ON or OFF', '1%', '0', '0.5', '7'],
   'NEAR-FILTER-STALENESS-MS': ['use 0 (off) or 100 to 60000 milliseconds', 'soon', '-1', '99', '60001', '4294967296'],
+  DURABLE: ['use yes or no', 'true', '1'],
   TOGETHER: ['use at most 64 bytes of UTF-8 without control characters'],
 };
 

@@ -43,6 +43,7 @@ export { recoveredState } from './state-machine/recovered-state.js';
 export {
   NO_STATS,
   type FolderReport,
+  type GapReport,
   type Heartbeat,
   type LaggingPartition,
   type MemberStats,
@@ -214,6 +215,7 @@ export {
   alteredStore,
   DEFAULT_HISTORY_BYTES,
   DEFAULT_REPLICATION_FACTOR,
+  DURABLE_REPLICAS,
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   GROUP_STORE,
@@ -312,3 +314,4 @@ export { TableDecoder } from './codec/table-decoder.js';
 export { isSamePlacement, isTogetherPrefix, slotPrefixesOf, TOGETHER_PREFIX_ADVICE } from './stores/store-placement.js';
 export { LIBRARY_POLICIES, type LoadLibraries, type ScriptChange } from './messages/cluster-change.js';
 export { librariesBytes, type TableLibrary } from './scripts/library.js';
+export { DURABLE_NEEDS_CLUSTER, sharedFailoverWarning } from './stores/durable-stores.js';

@@ -90,6 +90,8 @@ export const FEATURES = {
   coordinatorRecovery: 5,
   /** Stores with the option DURABLE. */
   durableStores: 5,
+  /** Storage nodes report the replicas that have lost entries, so that gateways do not wait for them. */
+  gapReports: 5,
   /** CLUSTER COUNTKEYSINSLOT and GETKEYSINSLOT. */
   keysInSlot: 5,
   /** In a cluster that began at this level, each cluster port is the primary of one shard, and redirects SSUBSCRIBE. */

@@ -95,6 +95,18 @@ export const ERRORS = {
     httpStatus: 503,
     retriable: true,
   },
+  REPLICAS_LACK_MEMORY: {
+    prefix: 'CLUSTERDOWN',
+    text: 'Storage nodes restarted with too little memory for their entries; raise memory.node_limit and restart them',
+    httpStatus: 503,
+    retriable: true,
+  },
+  REPLICAS_DAMAGED: {
+    prefix: 'CLUSTERDOWN',
+    text: 'Storage nodes have lost a part of their data, and too few intact replicas are up; read their logs',
+    httpStatus: 503,
+    retriable: true,
+  },
   COPIES_RETURNING: {
     prefix: 'TRYAGAIN',
     text: 'The storage node that has this part of the store does not lead it yet, try again',
@@ -175,6 +187,18 @@ export const ERRORS = {
     retriable: true,
   },
   NO_REPLICAS: { prefix: 'NOREPLICAS', text: 'Not enough good replicas', httpStatus: 503, retriable: false },
+  SOLE_REPLICA: {
+    prefix: 'NOREPLICAS',
+    text: 'A durable store accepts no write while it has only one replica; nothing was changed',
+    httpStatus: 503,
+    retriable: true,
+  },
+  LEVEL_TOO_WEAK: {
+    prefix: 'ERR',
+    text: 'a durable store refuses the consistency level ONE; use QUORUM or ALL',
+    httpStatus: 400,
+    retriable: false,
+  },
   NO_HISTORY: { prefix: 'ERR', text: 'the store keeps no history', httpStatus: 409, retriable: false },
   HISTORY_TRIMMED: {
     prefix: 'TRIMMED',

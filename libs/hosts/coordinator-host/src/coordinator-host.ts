@@ -26,7 +26,12 @@ import type { ControlInbox } from './inbox/control-inbox.js';
 import { subscribeCoordinator } from './inbox/coordinator-subjects.js';
 import { carryOut } from './leader/carry-out.js';
 import { ControlTraces } from './leader/control-traces.js';
-import { addConfiguredStores, alterDefaultStore, warnOfPartitionCount } from './leader/configured-stores.js';
+import {
+  addConfiguredStores,
+  addDurableStores,
+  alterDefaultStore,
+  warnOfPartitionCount,
+} from './leader/configured-stores.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
 import { FENCED_TEXT, LOSS_TEXT } from './recovery/loss-watch.js';
 import { wireCoordinator, type CoordinatorParts } from './wiring.js';
@@ -423,7 +428,9 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     this.coordinators.reconcile();
     if (mayFound) this.parts.admission.formWhenDue(nowMs);
     duties.tick(nowMs);
+    const levelBefore = stateManager.state.table?.featureLevel;
     levels.tick(nowMs);
+    if (stateManager.state.table?.featureLevel !== levelBefore) addDurableStores(this.options, stateManager, log);
   }
 
   private sendHeartbeat(nowMs: number): void {

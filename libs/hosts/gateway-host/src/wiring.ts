@@ -364,7 +364,13 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     announcer: new HealthAnnouncer(options.nodeId, ports.logger, eventPublisher(control, clock, subjects)),
     isConnected,
   };
-  const view = new GatewayClusterView(options, clock, healthParts, sentinels, base.port);
+  const view = new GatewayClusterView(
+    options,
+    clock,
+    { ...healthParts, gaps: router.pause.gaps },
+    sentinels,
+    base.port,
+  );
   const onResetStatistics = (): void => {
     statistics.reset();
     info.resetCounters();
@@ -417,6 +423,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
   const isSilent = (nodeId: string): boolean => view.isSilent(nodeId);
   const nodeStats = new NodeStatsRequests({ router, reports, clock, timers, pauses, isSilent, guard });
   const changes = new ClusterChanges({
+    durabilityObstacle: () => view.durabilityObstacle(),
     tracing: { telemetry: base.ports.telemetry, localTraces: base.localTraces },
     bus: control,
     clock,

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { DURABLE_NEEDS_CLUSTER } from '#libs/control/cluster';
 import { buildConfig } from './build-config.js';
 import { readCommandLine } from './sources/command-line-source.js';
 import { ConfigError } from './schema/config-error.js';
@@ -17,6 +18,7 @@ import { memoryWarnings } from './machine/machine-memory.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
 import { reasonOf } from './sources/system-error.js';
+import { durableSettings } from './relations/store-relations.js';
 import { tracingDefaults } from './sections/tracing-config.js';
 
 export interface ConfigSources {
@@ -40,6 +42,8 @@ export function loadConfig({ argv, env, role, commandName }: ConfigSources): Hyp
     flags: commandLine,
   });
   const config = buildConfig([roleDefaults(role), tracingDefaults(layer), layer], { file, warnings: [] }, errors);
+  const refused = role === 'standalone' ? durableSettings(config) : [];
+  if (refused.length > 0) throw new ConfigError(refused.map((path) => `${path}: ${DURABLE_NEEDS_CLUSTER}`));
   config.origin = {
     ...config.origin,
     storeDirectives,

@@ -385,3 +385,23 @@ describe('help', () => {
     expect(text.replace(/\s+/g, ' ')).toContain('(HC_NETWORK_RESP_PORT, HC_RESP_PORT; default: 6379)');
   });
 });
+
+describe('durable stores', () => {
+  it('makes only the store default durable with HC_DURABLE', () => {
+    const config = load({
+      env: { HC_DURABLE: 'true' },
+      yaml: 'stores: [{ name: cache }, { name: jobs, durable: true }]',
+    });
+    const stores = config.stores.map((store) => [store.name, storeDefinition(store, storeDefaults(config))]);
+    const durable = { durable: true, replicas: 3, consistency: 'quorum', failover: 'safe', policy: 'noeviction' };
+    expect(Object.fromEntries(stores)).toMatchObject({ default: durable, jobs: durable, cache: { durable: false } });
+  });
+
+  it.each<[Given, string]>([
+    [{ role: 'standalone' }, 'cluster.durable: needs a cluster'],
+    [{ yaml: 'persistence: { enabled: false }' }, 'persistence.enabled'],
+    [{ yaml: 'stores: [{ name: default, policy: lru }]' }, 'never evicts'],
+  ])('refuses it with %j', (given, text) => {
+    expect(faults({ ...given, env: { HC_DURABLE: 'true' } })).toEqual([expect.stringContaining(text)]);
+  });
+});

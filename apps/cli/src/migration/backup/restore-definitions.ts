@@ -1,4 +1,5 @@
 /** Gives a target the stores and users of a backup. */
+import { DURABLE_REPLICAS } from '#libs/control/cluster';
 import { listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import type { Connection } from '../connection.js';
@@ -8,6 +9,16 @@ import { changeableOptions, fixedOptions, listStores, prefixOptions, type StoreF
 
 /** Unlike `reset`, these add no flag to the user's line. */
 const CLEARING_RULES = ['resetpass', 'resetkeys', 'resetchannels', 'allstores', '-@all', 'clearselectors'];
+
+/** The fields that a durable store restricts. */
+const DURABLE_FIELDS = [
+  'policy',
+  'idle_ttl_ms',
+  'consistency',
+  'failover',
+  'replica_staleness_ms',
+  'filter_near_staleness_ms',
+];
 
 /**
  * Leaves the store empty. An existing store is dropped and created again, except for `default`, which cannot be
@@ -22,7 +33,12 @@ export async function restoreStore(
   setsReplicas: boolean,
 ): Promise<void> {
   const { name } = wanted;
-  const options = [...changeableOptions(wanted), ...prefixOptions(wanted)];
+  const staysDurable = name === 'default' && existing?.durable === 1 && wanted.durable !== 1;
+  if (staysDurable) reporter.warn('The store default stays durable. In the backup, it is not.');
+  const settings = staysDurable
+    ? { ...wanted, ...Object.fromEntries(DURABLE_FIELDS.map((field) => [field, existing[field]])) }
+    : wanted;
+  const options = [...changeableOptions(settings), ...prefixOptions(wanted)];
   if (name !== 'default' || existing === undefined) {
     if (existing !== undefined) await change(target, ['STORE', 'DROP', name], false);
     return change(target, ['STORE', 'CREATE', name, ...options, ...fixedOptions(wanted)], true).catch(
@@ -34,7 +50,9 @@ export async function restoreStore(
   const alter = (words: readonly string[]): Promise<unknown> =>
     target.call(['STORE', 'ALTER', name, ...words], undefined, `STORE ALTER ${name}`);
   if (existing.ttl_prefixes.length > 0) await alter(prefixOptions(existing, true));
-  const replicas = setsReplicas ? wanted.replicas : existing.replicas;
+  const replicas = setsReplicas
+    ? wanted.replicas
+    : Math.max(existing.replicas, wanted.durable === 1 ? DURABLE_REPLICAS : 1);
   await alter([...options, 'REPLICAS', String(replicas)]);
   await target.call(['FLUSHALL']);
   const [kept, backedUp] = [{ ...existing, replicas }, wanted].map((store) => fixedOptions(store).join(' '));

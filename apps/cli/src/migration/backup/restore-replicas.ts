@@ -1,11 +1,35 @@
-/** Warns of restored stores that have fewer replicas than an operator of the target would expect. */
+/** Checks the replication factors of restored stores, and warns of those that are lower than an operator would expect. */
+import { DURABLE_REPLICAS, FEATURES, isUsed } from '#libs/control/cluster';
 import { fieldsOf, textOf } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
 import type { Connection } from '../connection.js';
 import { counted } from '../messages.js';
 import type { Reporter } from '../reporter.js';
 import { listStores, type StoreFields } from '../store-definitions.js';
 
 const FACTOR_SETTING = 'cluster.replication_factor';
+
+/** Applies `--replicas`. A factor that is too low for a durable store makes it an ordinary one. */
+export function withReplicas(store: StoreFields, replicas: number | undefined, reporter: Reporter): StoreFields {
+  if (replicas === undefined) return store;
+  if (store.durable !== 1 || replicas >= DURABLE_REPLICAS) return { ...store, replicas };
+  reporter.warn(`The store ${store.name} is durable in the backup, but not with ${counted(replicas, 'replica')}.`);
+  return { ...store, replicas, durable: 0 };
+}
+
+/** Throws if the target is known to refuse a durable store among these. */
+export async function checkDurableStores(target: Connection, stores: readonly StoreFields[]): Promise<void> {
+  const name = stores.find(({ durable }) => durable === 1)?.name;
+  if (name === undefined) return;
+  const reply = await target.reply(['CLUSTER', 'INFO']);
+  const text = reply instanceof RespError ? reply.message : textOf(reply);
+  const level = Number(/^hypercache_feature_level:(\d+)/m.exec(text)?.[1] ?? Infinity);
+  if (isUsed('durableStores', level) && !text.includes('cluster support disabled')) return;
+  throw target.failure(
+    `the store ${name} is durable, which needs a cluster at feature level ${FEATURES.durableStores}; ` +
+      `--replicas ${name}=1 restores it as an ordinary store`,
+  );
+}
 
 export async function warnOfFewReplicas(
   target: Connection,

@@ -10,7 +10,7 @@ import { KeyCopy, loadLibraries } from '../target/copy-keys.js';
 import { verifyKeys } from '../target/verify-keys.js';
 import type { Manifest } from './backup-file.js';
 import { type Backup, openBackup } from './backup-source.js';
-import { warnOfFewReplicas } from './restore-replicas.js';
+import { checkDurableStores, warnOfFewReplicas, withReplicas } from './restore-replicas.js';
 import { checkRights } from './restore-rights.js';
 import { restoreStore, restoreUsers } from './restore-definitions.js';
 import { contentsText } from './run-backup.js';
@@ -35,7 +35,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
   try {
     const includes = (store: string): boolean => options.stores.length === 0 || options.stores.includes(store);
     backup = await openBackup(path, includes, job.signal);
-    const plan = planOf(backup.manifest, options);
+    const plan = planOf(backup.manifest, options, job);
     if (options.check === true) {
       const moment = plan.isOneMoment === true ? 'are those of one moment' : 'were read one by one';
       return job.reporter.result(
@@ -46,6 +46,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
     const existing = await listStores(target);
     checkDefaultReplicas(existing, options);
     await checkRights(target, existing, plan);
+    await checkDurableStores(target, plan.stores);
     if (options.overwrite !== true) {
       await checkEmpty(target, existing, plan);
       checkKeepsHistories(target, existing, plan);
@@ -61,9 +62,9 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
 }
 
 /** Returns the part of the backup to restore, with the chosen replication factors. */
-function planOf(manifest: Manifest, { stores: names, replicas }: RestoreOptions): Manifest {
+function planOf(manifest: Manifest, { stores: names, replicas }: RestoreOptions, { reporter }: Job): Manifest {
   checkStoreNames([...names, ...replicas.keys()], manifest.stores, 'the backup');
-  const stores = manifest.stores.map((store) => ({ ...store, replicas: replicas.get(store.name) ?? store.replicas }));
+  const stores = manifest.stores.map((store) => withReplicas(store, replicas.get(store.name), reporter));
   const tiered = stores.find((store) => store.engine === 'tiered' && store.replicas > 1);
   if (tiered !== undefined) throw new ToolError(`the store ${tiered.name} is tiered, so it can have only one replica`);
   if (names.length === 0) return { ...manifest, stores };

@@ -166,6 +166,7 @@ function fromFields(name: string, changes: StoreChanges): MessageInitShape<typeo
     maxHistoryBytes: toBigInt(changes.maxHistoryBytes),
     consistency: changes.consistency,
     failover: changes.failover,
+    durable: changes.durable,
     conflicts: changes.conflicts,
     replicaStalenessMs: changes.replicaStalenessMs,
     filterEnabled: filter?.enabled,
@@ -260,6 +261,7 @@ function toChanges(fields: StoreFields): StoreChanges {
     const value = fields[field];
     if (value !== undefined) changes[field] = toStoreNumber(field, value);
   }
+  if (fields.durable !== undefined) changes.durable = fields.durable;
   if (fields.timestamps !== undefined) changes.timestamps = fields.timestamps;
   if (fields.standsForRandom !== undefined) changes.standsForRandom = fields.standsForRandom;
   if (fields.isTiered !== undefined) changes.engine = fields.isTiered ? 'tiered' : 'memory';

@@ -65,6 +65,7 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
         ...heartbeat.replication.raise,
         readyAtMs: toCount(heartbeat.replication.raise.readyAtMs),
       },
+      gaps: heartbeat.replication?.gaps && { ...heartbeat.replication.gaps },
       delays: heartbeat.delays && {
         stalledMs: toCount(heartbeat.delays.stalledMs),
         replicas: heartbeat.delays.replicas
@@ -141,11 +142,19 @@ function toPredecessors(incarnations: readonly bigint[]): number[] {
   return incarnations.map((incarnation) => toNumber(incarnation, 'predecessor'));
 }
 
-function toReplicationStatus({ laggingCount, lagging, clockErrorMs, raise }: HeartbeatMessage): ReplicationStatus {
+function toReplicationStatus({
+  laggingCount,
+  lagging,
+  clockErrorMs,
+  raise,
+  gaps,
+}: HeartbeatMessage): ReplicationStatus {
   check(lagging.length < laggingCount, 'more partitions lag than are counted');
+  check((gaps?.factors.length ?? 0) <= CLUSTER_LIMITS.maxPartitions, 'gaps in more partitions than there may be');
   return {
     ...(clockErrorMs === undefined ? {} : { clockErrorMs: Number(clockErrorMs) }),
     ...(raise === undefined ? {} : { raise: toRaiseReport(raise) }),
+    ...(gaps && { gaps: { lacksMemory: gaps.lacksMemory, factors: new Uint8Array(gaps.factors) } }),
     laggingCount: laggingCount - 1,
     lagging: lagging.map(({ partition, epoch, owners }) => {
       check(partition < CLUSTER_LIMITS.maxPartitions, `partition ${partition}: out of range`);

@@ -85,6 +85,16 @@ export interface ReplicationStatus {
   readonly clockErrorMs?: number | undefined;
   /** Set while a store waits for a higher replication factor. */
   readonly raise?: RaiseReport | undefined;
+  /** Set while replicas on this node have lost entries. It covers all partitions, not only those that the node leads. */
+  readonly gaps?: GapReport | undefined;
+}
+
+/** The replicas that can neither lead nor vouch for a new primary until they have received a snapshot. */
+export interface GapReport {
+  /** Whether the entries did not fit in memory at startup. Otherwise the log was damaged, removed or rolled back. */
+  readonly lacksMemory: boolean;
+  /** By partition. Bit r - 1 is set if the stores with replication factor r have lost entries in it. */
+  readonly factors: Uint8Array;
 }
 
 /** A storage node's progress towards the switch to higher replication factors. */

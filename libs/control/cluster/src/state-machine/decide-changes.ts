@@ -178,6 +178,10 @@ function changeSetting(
 function refusedDefinition(table: ClusterTable, store: TableStore, replicasBefore = 1): Refusal | undefined {
   const faults = storeFaults(store);
   if (faults.length > 0) return refused('invalid', faults.join('; '));
+  if (store.durable && !isUsed('durableStores', table.featureLevel)) {
+    const levels = `needs feature level ${FEATURES.durableStores}, and the cluster is at ${table.featureLevel}`;
+    return refused('invalid', `durable true: ${levels}: upgrade all nodes and remove cluster.feature_level`);
+  }
   const obstacle = store.replicas > replicasBefore ? replicasObstacle(table, store.replicas) : undefined;
   if (obstacle !== undefined) return refused('invalid', obstacle);
   const others = table.stores.filter(({ id }) => id !== store.id);

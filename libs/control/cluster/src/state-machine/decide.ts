@@ -79,6 +79,9 @@ function form({
   if (!isUsed('together', level) && founding.stores.some(({ together }) => together.length > 0)) {
     return refused(`TOGETHER prefixes need feature level ${FEATURES.together}`);
   }
+  if (!isUsed('durableStores', level) && founding.stores.some(({ durable }) => durable)) {
+    return refused(`durable stores need feature level ${FEATURES.durableStores}`);
+  }
   const formed = { ...founding, type: 'ClusterFormed' } as const;
   return level > FIRST_FEATURE_LEVEL ? accepted(formed, { type: 'FeatureLevelRaised', level }) : accepted(formed);
 }

@@ -79,6 +79,8 @@ export interface StoreDefinition {
   readonly maxHistoryBytes: number;
   /** Keys that begin with the same one of these prefixes (UTF-8) share a partition. Fixed when the store is created. */
   readonly together: readonly string[];
+  /** Whether the store refuses whatever could lose an acknowledged write; see durable-stores.ts. */
+  readonly durable: boolean;
 }
 
 /** The store that holds the change feeds' consumer groups. It evicts only entries with an expiry, and groups have none. */
@@ -86,6 +88,9 @@ export const GROUP_STORE = '__groups__';
 
 /** The default replication factor. It is 1 so that a single node can satisfy it. */
 export const DEFAULT_REPLICATION_FACTOR = 1;
+
+/** The lowest replication factor of a durable store. Three replicas keep a majority when one fails. */
+export const DURABLE_REPLICAS = 3;
 
 /** The default disk space for a store's history on each storage node. */
 export const DEFAULT_HISTORY_BYTES = 1024 * 1024 * 1024;
@@ -115,6 +120,7 @@ const COMMON = {
   historyMs: 0,
   maxHistoryBytes: DEFAULT_HISTORY_BYTES,
   together: [],
+  durable: false,
 } as const satisfies Omit<StoreDefinition, 'name' | 'type'>;
 
 /** The default definition of each store type. */
@@ -132,16 +138,30 @@ export type StoreOverrides = { readonly name: string } & {
 export function storeFromPreset(type: StoreType, overrides: StoreOverrides): StoreDefinition {
   const given = definedOf(overrides) as Omit<StoreDefinition, 'type'>;
   const implied = { ...scopeFor(overrides), ...idleFor(type, overrides), ...failoverFor(overrides) };
-  return { ...STORE_PRESETS[type], ...implied, ...given };
+  const preset = STORE_PRESETS[type];
+  return { ...preset, ...(overrides.durable === true && madeDurable(preset)), ...implied, ...given };
+}
+
+/** Returns the settings that the option DURABLE implies. Stronger ones are kept. */
+function madeDurable({ consistency, replicas }: Omit<StoreDefinition, 'name'>): Partial<StoreDefinition> {
+  return {
+    policy: 'noeviction',
+    standsForRandom: false,
+    consistency: consistency === 'all' ? 'all' : 'quorum',
+    failover: 'safe',
+    replicas: Math.max(replicas, DURABLE_REPLICAS),
+  };
 }
 
 /**
  * Returns a new store's replication factor: `replicas` if given, otherwise 1 if it is tiered and `byDefault` if not.
+ * A durable store gets at least {@link DURABLE_REPLICAS}.
  */
 export function replicasOfNew(
-  { replicas, engine }: Pick<StoreOverrides, 'replicas' | 'engine'>,
+  { replicas, engine, durable }: Pick<StoreOverrides, 'replicas' | 'engine' | 'durable'>,
   byDefault: number,
 ): number {
+  if (durable === true) return replicas ?? Math.max(byDefault, DURABLE_REPLICAS);
   return replicas ?? (engine === 'tiered' ? 1 : byDefault);
 }
 
@@ -192,6 +212,7 @@ export interface StoreChanges {
   readonly historyMs?: number;
   readonly maxHistoryBytes?: number;
   readonly together?: readonly string[];
+  readonly durable?: boolean;
 }
 
 export function alteredStore<Store extends StoreDefinition>(store: Store, changes: StoreChanges): Store {
@@ -199,6 +220,7 @@ export function alteredStore<Store extends StoreDefinition>(store: Store, change
   return {
     ...store,
     ...(type === undefined || type === store.type ? {} : behaviourOf(type, rest)),
+    ...(changes.durable === true && madeDurable(store)),
     ...scopeFor(changes),
     ...failoverFor(changes),
     ...(rest.policy === undefined ? {} : { standsForRandom: false }),

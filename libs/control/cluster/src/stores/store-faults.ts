@@ -9,6 +9,7 @@ import {
   type StoreDefinition,
 } from './store-definition.js';
 import { CONFLICT_POLICIES, CONSISTENCY_LEVELS, FAILOVER_MODES } from './store-consistency.js';
+import { durableFaults } from './durable-stores.js';
 import { STORE_NUMBERS, type StoreNumber } from './store-numbers.js';
 import { togetherFaults } from './store-placement.js';
 import { EVICTION_SCOPES, POLICY_NAMES } from './store-policies.js';
@@ -162,7 +163,7 @@ function relationFaults(definition: StoreDefinition): (string | undefined)[] {
     policy === 'ttl-only' && evictionScope === 'all'
       ? 'evictionScope "all": the policy ttl-only evicts only what expires; use volatile'
       : undefined,
-    ...tieredFaults(definition),
+    ...(definition.durable ? durableFaults(definition) : tieredFaults(definition)),
     replicaStalenessMs > 0 && idleTtlMs > 0
       ? `replicaStalenessMs ${replicaStalenessMs}: with an idle time the primary must see all reads; use 0`
       : undefined,

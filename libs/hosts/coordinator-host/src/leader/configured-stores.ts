@@ -6,6 +6,7 @@ import {
   DEFAULT_STORE_NAME,
   differingFields,
   isSamePlacement,
+  sharedFailoverWarning,
   storeFromPreset,
   storeSettingName,
   type ClusterTable,
@@ -28,6 +29,14 @@ export function alterDefaultStore(
     changes: [{ type: 'AlterStore', name: DEFAULT_STORE_NAME, changes }],
   });
   if (!outcome.ok) log.log('ERROR', 'COORDINATOR', `cannot configure store "${DEFAULT_STORE_NAME}": ${outcome.reason}`);
+  else warnOfSharedFailover(DEFAULT_STORE_NAME, stateManager, log);
+}
+
+function warnOfSharedFailover(name: string, { state }: StateManager, log: LimitedLog): void {
+  const stores = state.table?.stores ?? [];
+  const store = stores.find((each) => each.name === name);
+  const warning = store && sharedFailoverWarning(store, stores);
+  if (warning !== undefined) log.log('WARN', 'COORDINATOR', `store "${name}" is durable: ${warning}`);
 }
 
 export function addConfiguredStores(
@@ -44,6 +53,7 @@ export function addConfiguredStores(
         changes: [{ type: 'CreateStore', definition }],
       });
       if (!outcome.ok) log.log('ERROR', 'COORDINATOR', `store "${definition.name}" of the settings: ${outcome.reason}`);
+      else warnOfSharedFailover(definition.name, stateManager, log);
       continue;
     }
     if (!storesWithDefaultPlacement.includes(known.name)) warnOfPlacement(known, definition, log);
@@ -54,6 +64,12 @@ export function addConfiguredStores(
     const advice = `those of the settings count for new stores only, and STORE ALTER ${known.name} … changes this one`;
     log.log('WARN', 'COORDINATOR', `store "${known.name}" keeps its own ${names}: ${advice}`);
   }
+}
+
+/** Call this when the feature level has risen, because the previous level may have refused these settings. */
+export function addDurableStores(options: CoordinatorOptions, stateManager: StateManager, log: LimitedLog): void {
+  if (options.defaultStoreChanges?.durable === true) alterDefaultStore(options.defaultStoreChanges, stateManager, log);
+  addConfiguredStores({ ...options, stores: options.stores.filter(({ durable }) => durable) }, stateManager, log);
 }
 
 function warnOfPlacement({ name, together }: StoreDefinition, configured: StoreDefinition, log: LimitedLog): void {

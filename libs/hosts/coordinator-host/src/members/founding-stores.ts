@@ -4,6 +4,7 @@ import {
   type Heartbeat,
   isSamePlacement,
   isUsed,
+  sharedFailoverWarning,
   type StoreDefinition,
 } from '#libs/control/cluster';
 import type { LimitedLog } from '../context/limited-log.js';
@@ -21,6 +22,13 @@ export function foundingStores(
   const kept = founders.find(({ keptTogether }) => keptTogether !== undefined)?.keptTogether;
   return configured.map((store) => {
     const warn = (text: string): void => log.log('WARN', 'COORDINATOR', `store "${store.name}" ${text}`);
+    if (store.durable && !isUsed('durableStores', featureLevel)) {
+      warn(
+        `is durable, so the cluster is not formed until all members support feature level ${FEATURES.durableStores}`,
+      );
+    }
+    const sharing = sharedFailoverWarning(store, configured);
+    if (sharing !== undefined) warn(`is durable: ${sharing}`);
     const together = (store.name === DEFAULT_STORE_NAME ? kept : undefined) ?? store.together;
     if (together.length > 0 && !isUsed('together', featureLevel)) {
       warn(

@@ -51,6 +51,8 @@ export interface ClusterChangesParts {
   extensionMs?(): number;
   routing(): RoutingTable | undefined;
   requestTable(): void;
+  /** Returns why no store can be durable here, which the table does not show. */
+  durabilityObstacle?(): string | undefined;
   /** Returns the id of another cluster with the same name, if that cluster has a leader and this one has none. */
   foreignClusterId(): string | undefined;
 }
@@ -103,7 +105,8 @@ export class ClusterChanges {
     const { clock, rng, timing } = this.parts;
     const table = this.parts.routing()?.table;
     if (table === undefined) return onOutcome(refused('unavailable', 'this gateway has no cluster table yet'));
-    const fault = faultOf(table, changes);
+    const obstacle = changes.some(makesDurable) ? this.parts.durabilityObstacle?.() : undefined;
+    const fault = obstacle === undefined ? faultOf(table, changes) : `durable true: ${obstacle}`;
     if (fault !== undefined) return onOutcome(refused('invalid', fault));
     const { clusterId } = table;
     const foreignId = this.parts.foreignClusterId();
@@ -197,6 +200,11 @@ export class ClusterChanges {
 function faultOf(table: ClusterTable, changes: readonly ClusterChange[]): string | undefined {
   const decision = decide({ ...EMPTY_CLUSTER_STATE, table }, { type: 'Change', requestId: '', changes });
   return !decision.ok && decision.code === 'invalid' ? decision.reason : undefined;
+}
+
+function makesDurable(change: ClusterChange): boolean {
+  if (change.type === 'CreateStore') return change.definition.durable;
+  return change.type === 'AlterStore' && change.changes.durable === true;
 }
 
 function foreignText(ownId: string, foreignId: string): string {

@@ -16,6 +16,7 @@ import type {
 import {
   coverageOf,
   DEFAULT_STORE_NAME,
+  DURABLE_NEEDS_CLUSTER,
   type Heartbeat,
   type HeldBack,
   isLive,
@@ -26,7 +27,7 @@ import {
   storageIdOf,
   switchObstacle,
 } from '#libs/control/cluster';
-import { SLOT_COUNT } from '#libs/foundation/kernel';
+import { ERRORS, SLOT_COUNT } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { ringReport, type RingReport } from '#libs/control/ring';
 import type { ClusterPort } from '../cluster-port/cluster-port.js';
@@ -40,6 +41,7 @@ import type { GatewayOptions } from '../context/options.js';
 import { redisIdOf } from '../context/redis-id.js';
 import { isSameAddress, type SentinelGroup } from '../sentinel/sentinel-group.js';
 import { ClusterHealth, type ClusterHealthParts } from '../health/cluster-health.js';
+import type { ReplicaGaps } from '../routing/replica-gaps.js';
 import { UnservedPartitions } from './unserved-partitions.js';
 
 /** The cluster as it is reported to clients, from the cluster table and the members' heartbeats. */
@@ -53,17 +55,19 @@ export class GatewayClusterView implements ClusterView {
   private readonly leaderReport: LeaderReport;
   private readonly activeMoves: ActiveMoves;
   private readonly unserved: UnservedPartitions;
+  private readonly gaps: ReplicaGaps;
   private readonly clusterHealth: ClusterHealth;
 
   constructor(
     private readonly options: GatewayOptions,
     private readonly clock: Clock,
-    healthParts: Omit<ClusterHealthParts, 'options' | 'members'>,
+    healthParts: Omit<ClusterHealthParts, 'options' | 'members'> & { readonly gaps: ReplicaGaps },
     readonly sentinels: SentinelGroup,
     readonly port?: ClusterPort,
   ) {
     this.clusterHealth = new ClusterHealth({ ...healthParts, options, members: this });
     this.unserved = new UnservedPartitions(MISSED_HEARTBEATS * options.heartbeatMs);
+    this.gaps = healthParts.gaps;
     this.activeMoves = new ActiveMoves(clock);
     this.reports = new NodeReports(clock, options.heartbeatMs, healthParts.pauses);
     this.leaderReport = new LeaderReport(clock, options.heartbeatMs);
@@ -107,10 +111,42 @@ export class GatewayClusterView implements ClusterView {
     const nowMs = this.clock.monotonicMs();
     const isLed = this.leaderReport.current !== undefined;
     const isGone = routing.nodes.map((node) => !isLed && (reports.isSilent(node.nodeId) || reports.isRestarted(node)));
-    const isLost = (partition: number, node: number): boolean => isGone[node] || unserved.isLong(partition, nowMs);
+    const isLost = (partition: number, node: number): boolean =>
+      isGone[node] || unserved.isLong(partition, nowMs) || this.gaps.errorOf(partition) !== undefined;
     const { served: partitions, refusedStores } = coverageOf(routing, isLost);
     const slots = (partitions * SLOT_COUNT) / routing.partitionCount;
-    return { state: refusedStores.includes(DEFAULT_STORE_NAME) ? 'fail' : 'ok', partitions, slots, refusedStores };
+    const outage = this.gaps.outage();
+    const cause = outage && { cause: { reason: ERRORS[outage.error].text, nodeIds: outage.nodeIds } };
+    return {
+      state: refusedStores.includes(DEFAULT_STORE_NAME) ? 'fail' : 'ok',
+      partitions,
+      slots,
+      refusedStores,
+      ...cause,
+    };
+  }
+
+  /** Returns why some keys may be unavailable, or undefined once all primaries have reported that they serve. */
+  whyNotAllKeys(): string | undefined {
+    const { routing, reports } = this;
+    const { cause, refusedStores } = this.coverage();
+    if (cause !== undefined) return `CLUSTERDOWN ${cause.reason} (${cause.nodeIds.join(', ')})`;
+    if (refusedStores.length > 0) return `too few replicas are up for these stores: ${refusedStores.join(', ')}`;
+    const isReported = routing?.nodes.every(
+      ({ nodeId }, index) =>
+        routing.partitionsOf(index).length === 0 ||
+        reports.recentHeartbeatOf(nodeId)?.tableVersion === routing.tableVersion,
+    );
+    return isReported === true && !this.unserved.isAny ? undefined : 'some primaries have not reported that they serve';
+  }
+
+  /** Returns why no store can be durable, or undefined if one can. */
+  durabilityObstacle(): string | undefined {
+    if (this.mode === 'standalone') return DURABLE_NEEDS_CLUSTER;
+    const volatile = this.routing?.nodes.find(
+      ({ nodeId }) => this.reports.recentHeartbeatOf(nodeId)?.stats.details?.isLogging === false,
+    );
+    return volatile && `needs persistence on every storage node, and it is off on ${volatile.nodeId}`;
   }
 
   health(): HealthView {
@@ -136,6 +172,7 @@ export class GatewayClusterView implements ClusterView {
     this.reports.onHeartbeat(heartbeat);
     // The leader of an empty group cannot lead a cluster that exists.
     if (raft?.isEmpty !== true || this.routing === undefined) this.leaderReport.onHeartbeat(heartbeat);
+    this.gaps.onHeartbeat(heartbeat);
     this.activeMoves.onHeartbeat(heartbeat);
     this.clusterHealth.onHeartbeat(heartbeat);
     this.sentinels.onHeartbeat(heartbeat);

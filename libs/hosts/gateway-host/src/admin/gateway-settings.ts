@@ -5,6 +5,7 @@ import {
   type StoreChanges,
   type StoreDefinition,
   inWordsOf,
+  requestedFactor,
   storeFaults,
   storeFromPreset,
 } from '#libs/control/cluster';
@@ -120,7 +121,9 @@ export class GatewaySettings implements RuntimeSettings {
 
   private faultOfStore(changes: StoreChanges): string | undefined {
     const store = this.defaultStore();
-    return store === undefined ? undefined : storeFaults(alteredStore(store, changes)).map(inRedisWords)[0];
+    return (
+      store && storeFaults(alteredStore({ ...store, replicas: requestedFactor(store) }, changes)).map(inRedisWords)[0]
+    );
   }
 }
 

@@ -30,6 +30,10 @@ export class UnservedPartitions {
     }
   }
 
+  get isAny(): boolean {
+    return this.sinceMs.size > 0;
+  }
+
   isLong(partition: number, nowMs: number): boolean {
     const sinceMs = this.sinceMs.get(partition);
     return sinceMs !== undefined && nowMs - sinceMs > this.graceMs;

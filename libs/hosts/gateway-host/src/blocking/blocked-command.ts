@@ -308,6 +308,9 @@ export class BlockedCommand implements ClientWait {
   }
 }
 
+/** Errors that last until an operator acts, unlike others with their prefixes. */
+const REFUSALS = new Set<string | undefined>(['SOLE_REPLICA', 'REPLICAS_LACK_MEMORY', 'REPLICAS_DAMAGED']);
+
 /**
  * - `unknown`: the attempt may have been executed.
  * - `transient`: it was not executed, and the partition may be available soon.
@@ -316,6 +319,7 @@ export class BlockedCommand implements ClientWait {
  */
 function errorKind(line: string): 'unknown' | 'transient' | 'refused' | 'final' {
   const [prefix] = line.split(' ', 1);
+  if (REFUSALS.has(errorCodeOf(line))) return 'refused';
   if (prefix === 'TIMEOUT' || prefix === 'NOREPLICAS' || errorCodeOf(line) === 'LOG_FAILED') return 'unknown';
   if (prefix === 'CLUSTERDOWN' || prefix === 'TRYAGAIN' || prefix === 'BUSY') return 'transient';
   return prefix === 'MISCONF' || prefix === 'IOERR' ? 'refused' : 'final';

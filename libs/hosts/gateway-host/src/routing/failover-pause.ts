@@ -6,6 +6,7 @@ import { isUsed, NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import type { Bus } from '#libs/foundation/ports';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
 import type { ClientFlow } from '../sessions/client-flow.js';
+import { ReplicaGaps } from './replica-gaps.js';
 
 /** After this gateway has reconnected to the bus, storage nodes get this long to do the same. */
 const RECONNECT_GRACE_MS = 10_000;
@@ -19,6 +20,7 @@ interface Doubts {
 export class FailoverPause {
   /** How often an operation's timeout has been restarted. */
   extensions = 0;
+  readonly gaps = new ReplicaGaps();
   private routing: RoutingTable | undefined;
   private isSupported = false;
   private isStopped = false;
@@ -38,6 +40,7 @@ export class FailoverPause {
 
   onTable(routing: RoutingTable): void {
     this.routing = routing;
+    this.gaps.onTable(routing);
     this.isSupported = !this.isStandalone && isUsed('failoverPauses', routing.table.featureLevel);
   }
 
@@ -60,6 +63,7 @@ export class FailoverPause {
     const { routing, bus } = this;
     if (!this.isOn || routing === undefined || bus.status === 'closed') return false;
     if (bus.status !== 'connected') return nowMs < (this.disconnectedAtMs ?? nowMs) + this.maxPauseMs();
+    if (this.gaps.errorOf(partition) !== undefined) return false;
     if (nowMs < this.reconnectedAtMs + RECONNECT_GRACE_MS && routing.servingOf[partition] !== NO_NODE) return true;
     const { stores } = routing.table;
     const factor = stores.find(({ id }) => id === storeId)?.replicas ?? 1;

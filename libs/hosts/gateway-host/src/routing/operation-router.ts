@@ -2,6 +2,7 @@ import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import {
   BOUNDS,
   ByteWriter,
+  ERRORS,
   errorText,
   type ErrorCode,
   hasHeadroom,
@@ -44,7 +45,7 @@ import type { RejectedPlan, EndedCommand, RouterEvents } from './router-events.j
 import type { GatewayStatistics } from '../context/statistics.js';
 
 const MINUS = 0x2d;
-const NO_REPLICAS = latin1Bytes('-NOREPLICAS ');
+const NO_REPLICAS = latin1Bytes(`-${errorText('NO_REPLICAS')}`);
 /** How often the operations of a partition without a reachable primary are checked. A new table ends the wait at once. */
 const NO_PRIMARY_CHECK_MS = 50;
 
@@ -614,6 +615,7 @@ export class OperationRouter {
   hold(slot: number, record: Uint8Array): void {
     const { operations } = this;
     operations.state[slot] = OPERATION_STATES.held;
+    if (this.pause.gaps.errorOf(operations.partitions[slot]) !== undefined) return this.fail(slot, 'CLUSTER_DOWN');
     if (this.heldBytes > 0 && this.heldBytes + record.length > this.options.maxHeldBytes)
       return this.fail(slot, 'BUSY');
     operations.records[slot] = record;
@@ -734,8 +736,9 @@ export class OperationRouter {
   }
 
   /** Replies with an error. A sent operation must be settled first. */
-  fail(slot: number, code: ErrorCode): void {
+  fail(slot: number, cause: ErrorCode): void {
     const { operations } = this;
+    const code = cause === 'CLUSTER_DOWN' ? (this.pause.gaps.errorOf(operations.partitions[slot]) ?? cause) : cause;
     const sink = operations.sinks[slot] as ReplySink;
     const position = operations.positions[slot];
     const isRead = code === 'TIMEOUT' && this.events.isRead(operations.commandIds[slot]);
@@ -749,7 +752,7 @@ export class OperationRouter {
   }
 
   private answerError(sink: ReplySink, position: number, code: ErrorCode): void {
-    if (code === 'CLUSTER_DOWN') this.statistics.clusterDown++;
+    if (ERRORS[code].prefix === 'CLUSTERDOWN') this.statistics.clusterDown++;
     const line = errorLine(code);
     sink.onReply(position, line, 0, line.length);
   }

@@ -12,6 +12,7 @@ import type { TransactionStatistics } from '../context/transaction-statistics.js
 import type { OperationRouter } from '../routing/operation-router.js';
 import { Attempt, type AttemptParts, type Contended } from './attempt.js';
 import { errorCodeOfReply, isTransient, outcomeOf } from './outcomes.js';
+import { AT_ONE } from './resolver.js';
 import { Phases } from './phases.js';
 import type { CrossPartitionReply, CrossPartitionRequest } from './transaction-request.js';
 import { errorReply } from './transaction-sender.js';
@@ -74,7 +75,14 @@ export class Transaction {
   start(): void {
     const { routing } = this.parts.router;
     if (routing === undefined) this.reply(errorReply(errorText('CLUSTER_DOWN')));
+    else if (this.isTooWeak(routing)) this.reply(errorReply(errorText('LEVEL_TOO_WEAK')));
     else this.beginAttempt(routing);
+  }
+
+  /** Storage nodes cannot check this, because the steps of a transaction do not carry the client's level. */
+  private isTooWeak({ table }: RoutingTable): boolean {
+    const { levelFlags, storeId } = this.request;
+    return levelFlags === AT_ONE && table.stores.some(({ id, durable }) => durable && id === storeId);
   }
 
   keepAlive(nowMs: number): void {

@@ -60,7 +60,12 @@ export class LogOpening {
   private beganAtMs = 0;
   private reportAtMs = 0;
 
-  constructor(private readonly parts: LogOpeningParts) {}
+  /** The memory limit of this process's own configuration, before the saved table overrides it. */
+  private readonly ownLimitBytes: number;
+
+  constructor(private readonly parts: LogOpeningParts) {
+    this.ownLimitBytes = parts.stores.memory.limitBytes;
+  }
 
   /** Describes the progress, for readiness checks. */
   get progress(): string {
@@ -92,14 +97,24 @@ export class LogOpening {
     // Entry histories may not have read the whole log yet.
     const retainsAtStart = table?.stores.some(({ historyMs }) => historyMs > 0) ?? false;
     const log = new EventLog(disk, { ...logOptions, retainsAtStart }, nodeLog);
+    const { limitBytes } = stores.memory;
+    // A node that does not start gets no new table, so a limit that was lowered at run time could never be raised.
+    const hasDurable = table?.stores.some(({ durable }) => durable) === true;
+    const replayBytes = hasDurable ? Math.max(limitBytes, this.ownLimitBytes) : limitBytes;
+    if (replayBytes > limitBytes) this.limitMemory(replayBytes);
     stores.remover.isReadingLog = true;
     log.open(restorer, onDamage, (error, report) => {
       stores.remover.isReadingLog = false;
+      if (replayBytes > limitBytes) this.limitMemory(limitBytes);
       if (error !== undefined) {
         if (restorer.lacksTable) return done(savedTable.missing());
         if (onDamage === 'refuse' && table !== undefined) return this.refused(table, error, done);
         return done(error);
       }
+      // Another store's missing entries count too, because they make the whole group incomplete.
+      const durable = [...restorer.short].flatMap((group) => stores.ofGroup(group)).find(({ isDurable }) => isDurable);
+      if (durable !== undefined && !this.parts.acceptsLoss)
+        return log.close(() => done(tooLittleMemory(durable.definition.name, replayBytes)));
       // A checkpoint may have a later time than the remaining log.
       this.parts.hybridClock.witness(report.latest.wallMs, report.latest.logical);
       nodeLog.use(log);
@@ -115,6 +130,12 @@ export class LogOpening {
         this.distrust(ownership, mark.problem);
       done(undefined);
     });
+  }
+
+  private limitMemory(bytes: number): void {
+    const { memory } = this.parts.stores;
+    memory.budget.setLimit(bytes);
+    memory.balance();
   }
 
   /**
@@ -243,6 +264,13 @@ export class LogOpening {
     const message = `the log is damaged, and changes behind the damage are lost here: ${place}, ${bytes} bytes were left out${kept}`;
     logger.log('WARN', 'PERSISTENCE', message, { nodeId, details: { problem } });
   }
+}
+
+function tooLittleMemory(store: string, limitBytes: number): Error {
+  return new Error(
+    `the durable store "${store}" does not fit in this node's memory limit of ${limitBytes} bytes. ` +
+      'Raise memory.node_limit and start the node again: its log still has every entry.',
+  );
 }
 
 /** If no batch follows the checkpoint, the log ends at the start of the checkpoint's first segment. */

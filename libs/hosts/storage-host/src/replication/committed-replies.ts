@@ -159,9 +159,16 @@ export class CommittedReplies implements WaitListener {
     return true;
   }
 
+  /** Whether the other owners of a group were removed while a reply waited. This node alone then commits its records. */
+  private isSoleOwner({ groups, count }: ObservedGroups): boolean {
+    for (let i = 0; i < count; i++) if (this.tracker.ownerCount(groups[i]) === 1) return true;
+    return false;
+  }
+
   /** A count of replicas needs no lease. */
   private answerIfLeased(reply: WaitingReply): boolean {
     if (reply.isCount) this.answerCount(reply);
+    else if (reply.needsReplica && this.isSoleOwner(reply.observed)) this.refuse(reply, noReplicasText(1, 2));
     else if (this.wasPrimary(reply.observed, reply.executedAtMs)) this.answer(reply);
     return reply.isAnswered;
   }

@@ -64,6 +64,7 @@ export class ReplyGate {
     if (this.replies.mayLeave(observed, waitLevel, nowMs)) return false;
     const waiting = this.begin(reader, link, nowMs, reader.deadlineMs * WAIT_SHARE);
     waiting.hasChanged = hasChanged;
+    waiting.needsReplica = store.isDurable && !store.refusesWrites;
     return this.hold(waiting, waitLevel, reply, at);
   }
 
@@ -100,7 +101,7 @@ export class ReplyGate {
     const waiting = this.replies.begin(link, reader.operationId);
     waiting.observed.copyFrom(this.observed);
     waiting.trace = this.parts.traces.current;
-    waiting.isCount = waiting.hasChanged = false;
+    waiting.isCount = waiting.hasChanged = waiting.needsReplica = false;
     waiting.executedAtMs = executedAtMs;
     waiting.deadlineMs = executedAtMs + waitMs;
     return waiting;

@@ -18,6 +18,8 @@ export class WaitingReply {
   isCount = false;
   /** Whether the operation wrote something, which a later primary may or may not have. */
   hasChanged = false;
+  /** Whether the store is durable, so that this node's own log is not enough. */
+  needsReplica = false;
   readonly observed = new ObservedGroups();
   /** On this node's monotonic clock. */
   executedAtMs = 0;

@@ -21,6 +21,8 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import {
   type Attempt,
   beginReply,
+  CONSISTENCY,
+  consistencyOf,
   decodeAttempt,
   endReply,
   ExecuteReader,
@@ -50,7 +52,7 @@ import type { StoreShards } from '../stores/store-shards.js';
 import { OperationLog } from '../tracing/operation-log.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { KeyTracking } from '../tracking/key-tracking.js';
-import type { Interruption } from '../transactions/interruption.js';
+import { type Interruption, withError } from '../transactions/interruption.js';
 import type { NodeTransactions } from '../transactions/node-transactions.js';
 import { TransactionPacer } from '../transactions/transaction-pacer.js';
 import { TransactionRun } from '../transactions/transaction-run.js';
@@ -347,6 +349,7 @@ export class OperationExecutor implements StorageContext {
     }
     const hasMore = call.scannedBytes !== call.commandLength;
     if (hasMore && command === hcTx) return this.executeTransaction(call, store, budget);
+    if (isTooWeak(call, store) && command.ignoresEntries !== true) return this.interrupt(withError('LEVEL_TOO_WEAK'));
     if (this.transactions.workspace.isCarrying && command.flags.includes('write')) this.endSeries();
     const attempt = hasMore ? attemptOf(call) : undefined;
     const interruption = this.transactions.admission.isClear(store) ? undefined : this.admit(call, command, store);
@@ -418,6 +421,9 @@ export class OperationExecutor implements StorageContext {
   private executeTransaction(call: Call, store: StoreShards, budget: ReplyBudget): Execution {
     const { buffer, view, commandOffset, commandLength, scannedBytes, partition } = call;
     const request = this.executes.read(buffer, view, commandOffset + scannedBytes, commandLength - scannedBytes);
+    // The other requests are internal steps, which run at ONE and acknowledge nothing.
+    if (isTooWeak(call, store) && (request.kind === 'execute' || request.kind === 'commit'))
+      return this.interrupt(withError('LEVEL_TOO_WEAK'));
     const runsCommands = request.kind === 'execute' || request.kind === 'run';
     if (runsCommands && budget.mayDefer(call) && !budget.allows(call, TRANSACTION_REPLY_BYTES)) return 'deferred';
     const { pacer } = this;
@@ -551,6 +557,10 @@ export class OperationExecutor implements StorageContext {
 function runsAgain({ flowId, flags }: Call, status: TransactionStatus): boolean {
   if (status === 'spans') return (flags & OPERATION_FLAGS.ordered) !== 0;
   return status === 'unknown-script' && flowId !== 0;
+}
+
+function isTooWeak(call: Call, store: StoreShards): boolean {
+  return store.isDurable && consistencyOf(call.flags) === CONSISTENCY.one;
 }
 
 function attemptOf({ buffer, commandOffset, commandLength, scannedBytes }: Call): Attempt {

@@ -54,6 +54,10 @@ export class StoreShards {
   factor: number;
   /** The consistency level of operations that do not specify one. */
   consistency: Consistency;
+  /** A copy of the definition's field, for the request path. */
+  isDurable: boolean;
+  /** Whether the store is durable, and this node leads a partition in which it has no second replica. */
+  refusesWrites = false;
   ttlRules: TtlRules;
   readonly unwalked = new UnwalkedPartitions();
   /** 0 if idle entries do not expire. */
@@ -95,6 +99,7 @@ export class StoreShards {
     this.partitionShift = partitionShift(partitionCount);
     this.ownPart = new OwnPart(this.engine, this.entries.storedAtMs, this.factor > 1);
     this.consistency = CONSISTENCY[definition.consistency];
+    this.isDurable = definition.durable;
     this.entries.configure(definition.filter);
     this.isMerged = isMerged(definition);
     this.isNoted = this.isMerged || definition.changes !== 'off';
@@ -124,6 +129,7 @@ export class StoreShards {
     // The prefixes differ only if a new cluster has taken over this node's data folder and reuses a store id.
     if (definition !== this.definition) this.prefixes = slotPrefixesOf(definition);
     this.definition = definition;
+    this.isDurable = definition.durable;
     if (definition.raises !== undefined) this.factor = definition.replicas;
     this.ownPart.hasOtherPrimaries = this.factor > 1;
     this.isMerged = isMerged(definition);

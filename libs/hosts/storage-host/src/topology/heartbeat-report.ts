@@ -1,5 +1,13 @@
 /** Collects what a storage node reports to the coordinators in each heartbeat. */
-import type { FolderReport, MemberStats, MoveProgress, ReplicationStatus } from '#libs/control/cluster';
+import {
+  type FolderReport,
+  type GapReport,
+  isUsed,
+  type MemberStats,
+  type MoveProgress,
+  type ReplicationStatus,
+} from '#libs/control/cluster';
+import { groupOf } from '#libs/durability/replication';
 import type { NodeConflicts } from '../conflicts/node-conflicts.js';
 import type { NodeState } from '../context/node-state.js';
 import type { StoragePorts } from '../context/storage-ports.js';
@@ -66,7 +74,28 @@ export class HeartbeatReport {
   replicationStatus(): ReplicationStatus {
     const raise = this.parts.readiness.report();
     if (this.replication === undefined) return { laggingCount: 0, lagging: [], raise };
-    return { ...this.replication.replicationStatus(), clockErrorMs: this.conflicts?.clockErrorMs, raise };
+    return {
+      ...this.replication.replicationStatus(),
+      clockErrorMs: this.conflicts?.clockErrorMs,
+      raise,
+      gaps: this.gaps(),
+    };
+  }
+
+  private gaps(): GapReport | undefined {
+    const { stores, persistence } = this.parts;
+    const { positions } = stores;
+    if (!isUsed('gapReports', stores.featureLevel) || !positions.incomplete.includes(1) || !stores.hasLostGroups)
+      return undefined;
+    const factors = new Uint8Array(positions.partitionCount);
+    for (const factor of stores.factorsInUse()) {
+      for (let partition = 0; partition < factors.length; partition++)
+        if (positions.isLost(groupOf(partition, factor))) factors[partition] |= 1 << (factor - 1);
+    }
+    return {
+      lacksMemory: persistence?.log.checkpoints.leftOut?.isAny === true || stores.memory.lacksReplicas,
+      factors,
+    };
   }
 
   /** Describes what the data folder held at startup. */

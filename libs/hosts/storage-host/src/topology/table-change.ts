@@ -36,6 +36,7 @@ export function applyTable(routing: RoutingTable, self: number, parts: NodeParts
   const unchanged = applied !== undefined && hasSameRest(applied, routing.table) ? applied.partitions : [];
   ownership.applied = routing.table;
   applyStores(routing.table, stores);
+  guardDurableStores(routing, self, stores);
   ownership.lastPlace = 0;
   for (let partition = 0; partition < routing.partitionCount; partition++) {
     ownership.epochs[partition] = routing.epochOf[partition];
@@ -189,4 +190,10 @@ function sealOrOpen(partition: number, routing: RoutingTable, ownership: Partiti
   states[partition] = PARTITION_STATES.serving;
   source.end(partition);
   source.begin(partition, routing.epochOf[partition], moveId, routing.nodes[next].nodeId);
+}
+
+/** A durable store accepts writes only if every partition that this node leads has a second replica of it. */
+function guardDurableStores({ table }: RoutingTable, self: number, stores: NodeStores): void {
+  const leadsAlone = table.partitions.some(({ primary, owners }) => primary === self && owners.length === 1);
+  for (const store of stores.byId.values()) store.refusesWrites = store.isDurable && (leadsAlone || store.factor === 1);
 }

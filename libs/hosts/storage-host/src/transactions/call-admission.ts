@@ -1,5 +1,5 @@
 /**
- * Decides whether a command may run now, be it alone, in a transaction or in a script. The log must accept writes, and
+ * Decides whether a command may run now, be it alone, in a transaction or in a script. The log and the store must accept writes, and
  * each key must be free of earlier operations and of other transactions' locks, and be in memory. For a draft, this step
  * also collects the keys to lock.
  *
@@ -76,6 +76,7 @@ export class CallAdmission {
     const { durability, waiting } = this.parts;
     return (
       durability.refusal === undefined &&
+      !store.refusesWrites &&
       waiting.isEmpty &&
       store.transactions.locks.size === 0 &&
       store.tier === undefined
@@ -91,7 +92,7 @@ export class CallAdmission {
     ownPartition?: number,
   ): Interruption | undefined {
     const { store, kind } = site;
-    const { refusal } = this.parts.durability;
+    const refusal = store.refusesWrites ? 'SOLE_REPLICA' : this.parts.durability.refusal;
     if (refusal !== undefined && command.flags.includes('write')) return withError(refusal);
     const { buffer, offsets, lengths } = request;
     const count = kind === 'replica-read' ? 0 : this.keys.find(command, request);

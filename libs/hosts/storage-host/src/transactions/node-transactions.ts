@@ -83,6 +83,8 @@ export class NodeTransactions {
     const ticket = request.kind === 'execute' || request.kind === 'commit' ? request.ticket : undefined;
     const recalled = ticket === undefined || this.replies.recall(call, ticket);
     if (recalled === false) return withError('TIMEOUT');
+    // A kept reply would acknowledge a write that no other node may have.
+    if (recalled !== true && call.store.refusesWrites) return withError('TIMEOUT');
     if (recalled !== true) return void reply.bytes(recalled);
     const replyAt = reply.length;
     const interruption = this.dispatch(call, request);

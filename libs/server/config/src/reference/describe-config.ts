@@ -26,6 +26,7 @@ function describeStore(store: ReturnType<typeof storeDefinition>): string {
     ...(store.together.length === 0 ? [] : [`together ${JSON.stringify(store.together)}`]),
     ...(store.replicas > 1 ? [`${store.replicas} copies`] : []),
     ...(store.engine === 'tiered' ? [`tiered, ${limitOnDisk(store.maxDiskBytes)}`] : []),
+    ...(store.durable ? ['durable'] : []),
     ...(store.consistency === 'one' ? [] : [`consistency ${store.consistency}`]),
     ...(store.failover === 'safe' ? ['safe failover'] : []),
     ...(store.conflicts === 'last-writer-wins' ? [] : [`conflicts: ${store.conflicts}`]),

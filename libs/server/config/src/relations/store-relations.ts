@@ -9,7 +9,19 @@ export function storeRelations(config: HyperCacheConfig, fault: Fault, originOf:
     ...countFaults(config, fault),
     ...togetherCountFaults(config, fault),
     ...definitionFaults(config, fault, originOf),
+    ...durableFaults(config, fault),
   ];
+}
+
+/** Returns the paths of the settings that make a store durable. */
+export function durableSettings({ cluster, stores }: HyperCacheConfig): string[] {
+  const ofStores = stores.flatMap(({ durable }, i) => (durable ? [`stores[${i}].durable`] : []));
+  return cluster.durable ? ['cluster.durable', ...ofStores] : ofStores;
+}
+
+function durableFaults(config: HyperCacheConfig, fault: Fault): string[] {
+  if (config.persistence.enabled) return [];
+  return durableSettings(config).map((path) => fault(path, true, 'false where persistence.enabled is false'));
 }
 
 /** Checks the limits of the cluster table. The default store counts even if it is not listed. */
@@ -39,7 +51,8 @@ function definitionFaults(config: HyperCacheConfig, fault: Fault, originOf: Orig
   return config.stores.flatMap((store, i) => {
     const path = `stores[${i}]`;
     const ofScope = scopeFaults(path, store, fault);
-    const faults = storeFaults(storeDefinition(store, { memoryLimitBytes: 0, replicas: 1 })).flatMap((text) => {
+    const defaults = { memoryLimitBytes: 0, replicas: 1, isDefaultDurable: config.cluster.durable };
+    const faults = storeFaults(storeDefinition(store, defaults)).flatMap((text) => {
       const [field] = text.split(/[ :]/, 1);
       if (field === 'evictionScope' && ofScope.length > 0) return [];
       const at = `${path}.${storeSettingName(field)}`;

@@ -3,6 +3,7 @@ import { SLOT_COUNT } from '#libs/foundation/kernel';
 import { FailureDetectorConfig } from './failure-detector-config.js';
 import { RingConfig } from './ring-config.js';
 import {
+  BooleanSetting,
   ChoiceSetting,
   IntegerSetting,
   MillisecondsSetting,
@@ -157,6 +158,13 @@ export class ClusterConfig {
     max: CLUSTER_LIMITS.maxOwners,
   })
   replicationFactor = DEFAULT_REPLICATION_FACTOR;
+
+  @BooleanSetting({
+    doc: 'Whether the coordinators make the store `default` durable, also in an existing cluster. Turning it off changes no store.',
+    env: ['HC_DURABLE'],
+    flag: 'durable',
+  })
+  durable = false;
 
   @MillisecondsSetting({
     doc:

@@ -103,7 +103,11 @@ export class HyperCacheConfig {
 }
 
 export function storeDefaults({ memory, cluster }: HyperCacheConfig): StoreDefaults {
-  return { memoryLimitBytes: memory.defaultLimit, replicas: cluster.replicationFactor };
+  return {
+    memoryLimitBytes: memory.defaultLimit,
+    replicas: cluster.replicationFactor,
+    isDefaultDurable: cluster.durable,
+  };
 }
 
 export interface ConfigOrigin {

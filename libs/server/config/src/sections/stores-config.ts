@@ -155,6 +155,13 @@ export class StoreConfig {
   @BooleanSetting({ doc: 'Whether entries record their creation and modification times, at 9 bytes per entry.' })
   timestamps = false;
 
+  @BooleanSetting({
+    doc:
+      'For data that must survive: sets at least 3 replicas, consistency `quorum` instead of `one`, failover `safe` and ' +
+      '`noeviction`, and refuses anything weaker. Needs a cluster.',
+  })
+  durable = false;
+
   @IntegerSetting({
     doc: 'Number of replicas of each entry, primary included, each on a different storage node.',
     defaultText: '`cluster.replication_factor`',
@@ -255,7 +262,10 @@ export function togetherOf({ name, together }: StoreConfig): readonly string[] {
 }
 
 /** The defaults for settings that a store omits, regardless of its type. */
-export type StoreDefaults = Pick<StoreDefinition, 'memoryLimitBytes' | 'replicas'>;
+export type StoreDefaults = Pick<StoreDefinition, 'memoryLimitBytes' | 'replicas'> & {
+  /** Whether the store `default` is durable, whatever its own setting is. */
+  readonly isDefaultDurable?: boolean;
+};
 
 /** Returns the store's definition, with omitted settings taken from the preset of its type. */
 export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): StoreDefinition {
@@ -263,10 +273,12 @@ export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): St
   const choice = store.policy === undefined ? undefined : policyByName(store.policy);
   const evictionScope = store.evictionScope ?? choice?.evictionScope;
   const { enabled, falsePositiveRate, nearStalenessMs } = store.filter;
+  const durable = store.durable || (name === DEFAULT_STORE_NAME && defaults.isDefaultDurable === true);
   return storeFromPreset(type, {
     name,
+    durable,
     memoryLimitBytes: store.memoryLimit ?? defaults.memoryLimitBytes,
-    replicas: replicasOfNew(store, defaults.replicas),
+    replicas: replicasOfNew({ replicas: store.replicas, engine: store.engine, durable }, defaults.replicas),
     ttlPrefixes: store.ttlPrefixes.map(({ prefix, ttlMs = 0 }) => ({ prefix, ttlMs })),
     together: togetherOf(store),
     timestamps: store.timestamps,
@@ -275,7 +287,7 @@ export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): St
     maxDiskBytes: store.maxDisk,
     historyMs: store.historyMs,
     maxHistoryBytes: store.maxHistory,
-    consistency: store.consistency,
+    consistency: durable && store.consistency === 'one' ? undefined : store.consistency,
     failover: store.failover,
     conflicts: store.conflicts,
     replicaStalenessMs: store.replicaStalenessMs,

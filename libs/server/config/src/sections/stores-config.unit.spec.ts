@@ -51,6 +51,7 @@ describe('stores', () => {
     expect(stores(yaml).get('a')).toEqual({
       name: 'a',
       type: 'general',
+      durable: false,
       memoryLimitBytes: 64 * 2 ** 20,
       policy: 's3-fifo',
       evictionScope: 'volatile',

@@ -46,6 +46,7 @@ describe('stores and cluster over REST', () => {
           failover: 'available',
           conflicts: 'last-writer-wins',
           replica_staleness_ms: 0,
+          durable: false,
           together: [],
           filter: { enabled: false, false_positive_rate: 0.01, near_staleness_ms: 0 },
         },

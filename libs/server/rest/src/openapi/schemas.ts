@@ -79,6 +79,11 @@ const STORE_FIELDS = {
     description:
       'safe: no acknowledged write is lost. available: the remaining replicas keep serving. The default is safe with quorum and all.',
   },
+  durable: {
+    type: 'boolean',
+    description:
+      'For data that must survive: sets 3 replicas, quorum, safe and noeviction, and refuses anything weaker.',
+  },
   together: list(
     { type: 'string' },
     'Key prefixes whose keys share a partition, unless they have a hash tag. Fixed when the store is created. ' +
@@ -302,7 +307,18 @@ export const SCHEMAS = {
     default_of: list({ type: 'string' }, 'Store types that use this policy by default.'),
   }),
   Policies: object('The eviction policies.', { policies: list(schemaRef('Policy'), 'All of them.') }),
-  Store: object('A store.', { ...STORE_FIELDS, ...RAISE_FIELDS }, Object.keys(RAISE_FIELDS)),
+  Store: object(
+    'A store.',
+    {
+      ...STORE_FIELDS,
+      ...RAISE_FIELDS,
+      warning: {
+        type: 'string',
+        description: 'After a request that makes the store durable: the stores that now fail over with it.',
+      },
+    },
+    [...Object.keys(RAISE_FIELDS), 'warning'],
+  ),
   Stores: object('The stores.', { stores: list(schemaRef('Store'), 'All stores.') }),
   StoreDetail: object(
     'A store with its statistics.',

@@ -70,6 +70,10 @@ export class StoreChangesBody {
   timestamps?: boolean | null;
 
   @IsOptional()
+  @IsBoolean({ message: 'true or false' })
+  durable?: boolean | null;
+
+  @IsOptional()
   @IsInt({ message: 'an integer, how many copies of each entry there are' })
   replicas?: number | null;
 
@@ -171,6 +175,7 @@ export function changesOf(body: StoreChangesBody): StoreChanges {
   if (body.idle_ttl_ms !== undefined) changes.idleTtlMs = body.idle_ttl_ms ?? 0;
   if (body.max_ttl_ms !== undefined) changes.maxTtlMs = body.max_ttl_ms ?? 0;
   if (given(body.timestamps)) changes.timestamps = body.timestamps;
+  if (given(body.durable)) changes.durable = body.durable;
   if (given(body.replicas)) changes.replicas = body.replicas;
   if (given(body.changes)) changes.changes = choice('changes', body.changes, CHANGE_LEVELS);
   if (given(body.engine)) changes.engine = choice('engine', body.engine, STORE_ENGINES);

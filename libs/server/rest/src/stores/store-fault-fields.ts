@@ -29,6 +29,7 @@ const OWN = [
   'failover',
   'conflicts',
   'timestamps',
+  'durable',
   'filter.enabled',
 ];
 const FIELDS = [...OWN, ...Object.values(WORDS)];

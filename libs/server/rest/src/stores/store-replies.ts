@@ -42,6 +42,9 @@ export interface StoreReply {
   readonly conflicts: string;
   readonly replica_staleness_ms: number;
   readonly together: readonly string[];
+  readonly durable: boolean;
+  /** Only in the reply to a request that makes the store durable. */
+  readonly warning?: string;
   readonly filter: FilterReply;
 }
 
@@ -78,6 +81,7 @@ export function storeReply(store: TableStore, cluster: Pick<ClusterView, 'raiseS
     conflicts: store.conflicts,
     replica_staleness_ms: store.replicaStalenessMs,
     together: store.together,
+    durable: store.durable,
     filter: filterReply(store),
   };
 }

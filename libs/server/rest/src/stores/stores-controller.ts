@@ -1,6 +1,12 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
 import type { Response } from 'express';
-import { DEFAULT_STORE_NAME, replicasOfNew, storeFromPreset, type TableStore } from '#libs/control/cluster';
+import {
+  DEFAULT_STORE_NAME,
+  replicasOfNew,
+  sharedFailoverWarning,
+  storeFromPreset,
+  type TableStore,
+} from '#libs/control/cluster';
 import { StoreSummary, summariesOf } from '#libs/commands';
 import { authorize, callerOf } from '../access/authorize.js';
 import { CommandRunner } from '../commands/command-runner.js';
@@ -44,9 +50,7 @@ export class StoresController {
 
   @Get()
   list(@Req() request: RestRequest): { readonly stores: readonly StoreReply[] } {
-    const caller = callerOf(request);
-    const stores = this.options.gateway.stores().filter(({ name }) => caller.allowsStore(name));
-    return { stores: stores.map((store) => this.reply(store)) };
+    return { stores: this.visibleStores(request).map((store) => this.reply(store)) };
   }
 
   @Post()
@@ -59,14 +63,14 @@ export class StoresController {
     const definition = { ...preset, filter: { ...preset.filter, ...filter } };
     await this.commands.change([{ type: 'CreateStore', definition }]);
     response.setHeader('Location', `/${API_PREFIX}/stores/${encodeURIComponent(body.name)}`);
-    return this.reply(this.commands.store(body.name));
+    return this.changeReply(body.name, body, request);
   }
 
   @Patch(':store')
   async alter(@Param('store') name: string, @Req() request: RestRequest): Promise<StoreReply> {
     const body = validated(StoreChangesBody, await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes));
     await this.commands.change([{ type: 'AlterStore', name, changes: changesOf(body) }]);
-    return this.reply(this.commands.store(name));
+    return this.changeReply(name, body, request);
   }
 
   @Delete(':store')
@@ -102,6 +106,17 @@ export class StoresController {
   async detail(@Param('store') name: string, @Req() request: RestRequest): Promise<StoreDetailReply> {
     const store = this.commands.store(name);
     return { ...this.reply(store), ...(await orError(this.statistics(name, contextOf(request).origin))) };
+  }
+
+  private changeReply(name: string, { durable }: StoreChangesBody, request: RestRequest): StoreReply {
+    const store = this.commands.store(name);
+    const warning = durable === true ? sharedFailoverWarning(store, this.visibleStores(request)) : undefined;
+    return { ...this.reply(store), ...(warning !== undefined && { warning }) };
+  }
+
+  private visibleStores(request: RestRequest): readonly TableStore[] {
+    const caller = callerOf(request);
+    return this.options.gateway.stores().filter(({ name }) => caller.allowsStore(name));
   }
 
   private reply(store: TableStore): StoreReply {

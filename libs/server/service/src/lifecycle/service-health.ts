@@ -1,5 +1,8 @@
-/** With `process`, a check ignores faults elsewhere in the cluster that leave this process able to serve in part. */
-export type CheckScope = 'cluster' | 'process';
+/**
+ * With `process`, a check ignores faults elsewhere in the cluster that leave this process able to serve in part. With
+ * `all-keys`, a gateway also requires that every partition is known to be served.
+ */
+export type CheckScope = 'cluster' | 'process' | 'all-keys';
 
 /** Tracks whether the service is ready, and the reasons if it is not. /readyz reports this state. */
 export class ServiceHealth {

@@ -83,6 +83,7 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
       storesWithDefaultPlacement: stores.filter(({ together }) => together === undefined).map(({ name }) => name),
       // In a cluster, every election would undo the changes made at run time.
       defaultStoreChanges: context.role === 'standalone' ? defaultStoreChanges(context.config) : undefined,
+      ...(cluster.durable && { defaultStoreChanges: { durable: true } }),
     },
   });
   host.onFailed = (error) => endFailed(error, timers);

@@ -55,6 +55,7 @@ function makeGateway(context: ServiceContext): GatewayHost {
     lifecycle.onStop('stop-gateway', 'garbage', async () => endWatch());
   }
   health.addCheck((scope) => (scope === 'cluster' ? host.unreadyReasons() : host.ownFaults())[0]);
+  health.addCheck((scope) => (scope === 'all-keys' ? host.view.whyNotAllKeys() : undefined));
   addGatewayMetrics(metrics, host, commands);
   context.tools.addHost({ role: 'gateway', table: () => host.routing?.table, state: () => gatewayState(host) });
   addBackupAgeMetric(context, host);

@@ -36,7 +36,7 @@ export class HealthController {
     const reasons = await this.reasonsFor(check);
     if (reasons === undefined) {
       response.status(HttpStatus.BAD_REQUEST);
-      return { status: 'unknown check', reasons: ['check must be "serving" or "caught-up"'] };
+      return { status: 'unknown check', reasons: ['check must be "serving", "all-keys" or "caught-up"'] };
     }
     if (reasons.length > 0) {
       response.status(HttpStatus.SERVICE_UNAVAILABLE);
@@ -51,6 +51,7 @@ export class HealthController {
   private async reasonsFor(check: unknown): Promise<readonly string[] | undefined> {
     if (check === undefined) return this.health.reasons();
     if (check === 'serving') return this.health.reasons('process');
+    if (check === 'all-keys') return this.health.reasons(check);
     return check === 'caught-up' ? this.health.reasonsBehind() : undefined;
   }
 }

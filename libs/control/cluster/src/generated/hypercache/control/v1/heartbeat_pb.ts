@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/heartbeat.proto.
  */
 export const file_hypercache_control_v1_heartbeat: GenFile = /*@__PURE__*/
-  fileDesc("CiVoeXBlcmNhY2hlL2NvbnRyb2wvdjEvaGVhcnRiZWF0LnByb3RvEhVoeXBlcmNhY2hlLmNvbnRyb2wudjEilQgKCUhlYXJ0YmVhdBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg1mZWF0dXJlX2xldmVsGAIgASgNEg8KB2NsdXN0ZXIYAyABKAkSDwoHbm9kZV9pZBgEIAEoCRIvCgRyb2xlGAUgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YBiABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgHIAEoCRIzCgllbmRwb2ludHMYCCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYCSABKAkSDgoGd2VpZ2h0GAogASgNEhUKDXRhYmxlX3ZlcnNpb24YCyABKAQSEgoKY2x1c3Rlcl9pZBgMIAEoCRIzCgVzdGF0ZRgNIAEoDjIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBvcnRlZFN0YXRlEjEKBXN0YXRzGA4gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclN0YXRzEjIKBW1vdmVzGA8gAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcm9ncmVzcxIvCgRyYWZ0GBAgASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhZnRSZXBvcnQSFAoMY2FwYWJpbGl0aWVzGBEgAygJEhUKDWxhZ2dpbmdfY291bnQYEiABKA0SOAoHbGFnZ2luZxgTIAMoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5MYWdnaW5nUGFydGl0aW9uEhwKD2tlcHRfY2x1c3Rlcl9pZBgUIAEoCUgAiAEBEhsKDmNsb2NrX2Vycm9yX21zGBUgASgSSAGIAQESFAoMcHJlZGVjZXNzb3JzGBYgAygGEj4KD2ZvbGRlcl9wb3NpdGlvbhgeIAEoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb2xkZXJQb3NpdGlvbhIyCgZkZWxheXMYIyABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRGVsYXlSZXBvcnQSPgoNa2VwdF90b2dldGhlchgkIAEoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ub2dldGhlclByZWZpeGVzEjcKCHNlbnRpbmVsGCggASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlNlbnRpbmVsUmVwb3J0EjEKBXJhaXNlGC0gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhaXNlUmVwb3J0Eg0KBWZlbmNlGDwgASgNQhIKEF9rZXB0X2NsdXN0ZXJfaWRCEQoPX2Nsb2NrX2Vycm9yX21zImAKC1JhaXNlUmVwb3J0EhAKCHVuY29waWVkGAEgASgNEhUKDWlzX3B1Ymxpc2hpbmcYAiABKAgSEwoLcmVhZHlfZXBvY2gYAyABKA0SEwoLcmVhZHlfYXRfbXMYBCABKAQiLAoOU2VudGluZWxSZXBvcnQSDAoEcG9ydBgBIAEoDRIMCgRyYW5rGAIgASgNIlgKC0RlbGF5UmVwb3J0EhIKCnN0YWxsZWRfbXMYASABKAQSNQoIcmVwbGljYXMYAiADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVwbGljYURlbGF5Ii8KDFJlcGxpY2FEZWxheRIPCgdub2RlX2lkGAEgASgJEg4KBmxhZ19tcxgCIAEoBCJEChBMYWdnaW5nUGFydGl0aW9uEhEKCXBhcnRpdGlvbhgBIAEoDRINCgVlcG9jaBgCIAEoDRIOCgZvd25lcnMYAyABKA0iswEKClJhZnRSZXBvcnQSDwoHcmFmdF9pZBgBIAEoDRIMCgR0ZXJtGAIgASgEEhEKCWlzX2xlYWRlchgDIAEoCBIUCgxjb29yZGluYXRvcnMYBCADKAkSMgoJaGVsZF9iYWNrGAUgAygLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLkhlbGRCYWNrEhAKCGlzX2VtcHR5GAogASgIEhcKD2F3YWl0c19yZWNvdmVyeRgLIAEoCCIrCghIZWxkQmFjaxIPCgdub2RlX2lkGAEgASgJEg4KBmZvcl9tcxgCIAEoDSL+AgoLTWVtYmVyU3RhdHMSDAoEa2V5cxgBIAEoBBIVCg1leHBpcmluZ19rZXlzGAIgASgEEhIKCnVzZWRfYnl0ZXMYAyABKAQSEwoLbGltaXRfYnl0ZXMYBCABKAQSFQoNZGF0YWJhc2Vfa2V5cxgFIAMoBBIMCgRoaXRzGAYgASgEEg4KBm1pc3NlcxgHIAEoBBISCgpvcGVyYXRpb25zGAggASgEEg8KB2V2aWN0ZWQYCSABKAQSDwoHZXhwaXJlZBgKIAEoBBITCgtjb25uZWN0aW9ucxgLIAEoBBIOCgZjcHVfbXMYDCABKAQSEQoJcnNzX2J5dGVzGA0gASgEEjEKBnN0b3JlcxgOIAMoCzIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZVN0YXRzEhMKC2xvZ19yZWZ1c2VzGA8gASgIEjYKB2RldGFpbHMYECABKAsyJS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmFnZURldGFpbHMijQMKDlN0b3JhZ2VEZXRhaWxzEjEKBnNlcnZlZBgBIAMoCzIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5TZXJ2ZWRLZXlzEh4KFmRhdGFiYXNlX2V4cGlyaW5nX2tleXMYAiADKAQSGAoQc2VydmVkX3NlcXVlbmNlcxgDIAEoBBISCgppc19sb2dnaW5nGAQgASgIEhEKCWxvZ19ieXRlcxgFIAEoBBIYChBjaGVja3BvaW50X2J5dGVzGAYgASgEEhMKC3NhdmVkX2F0X21zGAcgASgEEhcKD3Vuc2F2ZWRfY2hhbmdlcxgIIAEoBBINCgVzYXZlcxgJIAEoBBIUCgxsYXN0X3NhdmVfbXMYCiABKAQSEQoJaXNfc2F2aW5nGAsgASgIEhgKEGxhc3Rfc2F2ZV9mYWlsZWQYDCABKAgSFAoMdHJhY2tlZF9rZXlzGA0gASgEEhUKDXRyYWNrZWRfaXRlbXMYDiABKAQSIAoYZGF0YWJhc2VfZXhwaXJpbmdfaGFzaGVzGEsgAygEIlwKClNlcnZlZEtleXMSEAoIc3RvcmVfaWQYASABKA0SDAoEa2V5cxgCIAEoBBIVCg1leHBpcmluZ19rZXlzGAMgASgEEhcKD2V4cGlyaW5nX2hhc2hlcxhLIAEoBCJsCgpTdG9yZVN0YXRzEhAKCHN0b3JlX2lkGAEgASgNEgwKBGtleXMYAiABKAQSFQoNZXhwaXJpbmdfa2V5cxgDIAEoBBISCgp1c2VkX2J5dGVzGAQgASgEEhMKC2xpbWl0X2J5dGVzGAUgASgEIjcKDE1vdmVQcm9ncmVzcxIRCglwYXJ0aXRpb24YASABKA0SFAoMYnl0ZXNfY29waWVkGAIgASgEKoMBCg1SZXBvcnRlZFN0YXRlEh4KGlJFUE9SVEVEX1NUQVRFX1VOU1BFQ0lGSUVEEAASGwoXUkVQT1JURURfU1RBVEVfU1RBUlRJTkcQARIYChRSRVBPUlRFRF9TVEFURV9SRUFEWRACEhsKF1JFUE9SVEVEX1NUQVRFX0RSQUlOSU5HEANiBnByb3RvMw", [file_hypercache_control_v1_cluster_table, file_hypercache_control_v1_log_reports, file_hypercache_control_v1_member]);
+  fileDesc("CiVoeXBlcmNhY2hlL2NvbnRyb2wvdjEvaGVhcnRiZWF0LnByb3RvEhVoeXBlcmNhY2hlLmNvbnRyb2wudjEixQgKCUhlYXJ0YmVhdBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg1mZWF0dXJlX2xldmVsGAIgASgNEg8KB2NsdXN0ZXIYAyABKAkSDwoHbm9kZV9pZBgEIAEoCRIvCgRyb2xlGAUgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YBiABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgHIAEoCRIzCgllbmRwb2ludHMYCCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYCSABKAkSDgoGd2VpZ2h0GAogASgNEhUKDXRhYmxlX3ZlcnNpb24YCyABKAQSEgoKY2x1c3Rlcl9pZBgMIAEoCRIzCgVzdGF0ZRgNIAEoDjIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBvcnRlZFN0YXRlEjEKBXN0YXRzGA4gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclN0YXRzEjIKBW1vdmVzGA8gAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcm9ncmVzcxIvCgRyYWZ0GBAgASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhZnRSZXBvcnQSFAoMY2FwYWJpbGl0aWVzGBEgAygJEhUKDWxhZ2dpbmdfY291bnQYEiABKA0SOAoHbGFnZ2luZxgTIAMoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5MYWdnaW5nUGFydGl0aW9uEhwKD2tlcHRfY2x1c3Rlcl9pZBgUIAEoCUgAiAEBEhsKDmNsb2NrX2Vycm9yX21zGBUgASgSSAGIAQESFAoMcHJlZGVjZXNzb3JzGBYgAygGEj4KD2ZvbGRlcl9wb3NpdGlvbhgeIAEoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb2xkZXJQb3NpdGlvbhIyCgZkZWxheXMYIyABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRGVsYXlSZXBvcnQSPgoNa2VwdF90b2dldGhlchgkIAEoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ub2dldGhlclByZWZpeGVzEjcKCHNlbnRpbmVsGCggASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlNlbnRpbmVsUmVwb3J0EjEKBXJhaXNlGC0gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhaXNlUmVwb3J0Eg0KBWZlbmNlGDwgASgNEi4KBGdhcHMYOCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuR2FwUmVwb3J0QhIKEF9rZXB0X2NsdXN0ZXJfaWRCEQoPX2Nsb2NrX2Vycm9yX21zIjIKCUdhcFJlcG9ydBIUCgxsYWNrc19tZW1vcnkYASABKAgSDwoHZmFjdG9ycxgCIAEoDCJgCgtSYWlzZVJlcG9ydBIQCgh1bmNvcGllZBgBIAEoDRIVCg1pc19wdWJsaXNoaW5nGAIgASgIEhMKC3JlYWR5X2Vwb2NoGAMgASgNEhMKC3JlYWR5X2F0X21zGAQgASgEIiwKDlNlbnRpbmVsUmVwb3J0EgwKBHBvcnQYASABKA0SDAoEcmFuaxgCIAEoDSJYCgtEZWxheVJlcG9ydBISCgpzdGFsbGVkX21zGAEgASgEEjUKCHJlcGxpY2FzGAIgAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlcGxpY2FEZWxheSIvCgxSZXBsaWNhRGVsYXkSDwoHbm9kZV9pZBgBIAEoCRIOCgZsYWdfbXMYAiABKAQiRAoQTGFnZ2luZ1BhcnRpdGlvbhIRCglwYXJ0aXRpb24YASABKA0SDQoFZXBvY2gYAiABKA0SDgoGb3duZXJzGAMgASgNIrMBCgpSYWZ0UmVwb3J0Eg8KB3JhZnRfaWQYASABKA0SDAoEdGVybRgCIAEoBBIRCglpc19sZWFkZXIYAyABKAgSFAoMY29vcmRpbmF0b3JzGAQgAygJEjIKCWhlbGRfYmFjaxgFIAMoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5IZWxkQmFjaxIQCghpc19lbXB0eRgKIAEoCBIXCg9hd2FpdHNfcmVjb3ZlcnkYCyABKAgiKwoISGVsZEJhY2sSDwoHbm9kZV9pZBgBIAEoCRIOCgZmb3JfbXMYAiABKA0i/gIKC01lbWJlclN0YXRzEgwKBGtleXMYASABKAQSFQoNZXhwaXJpbmdfa2V5cxgCIAEoBBISCgp1c2VkX2J5dGVzGAMgASgEEhMKC2xpbWl0X2J5dGVzGAQgASgEEhUKDWRhdGFiYXNlX2tleXMYBSADKAQSDAoEaGl0cxgGIAEoBBIOCgZtaXNzZXMYByABKAQSEgoKb3BlcmF0aW9ucxgIIAEoBBIPCgdldmljdGVkGAkgASgEEg8KB2V4cGlyZWQYCiABKAQSEwoLY29ubmVjdGlvbnMYCyABKAQSDgoGY3B1X21zGAwgASgEEhEKCXJzc19ieXRlcxgNIAEoBBIxCgZzdG9yZXMYDiADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVTdGF0cxITCgtsb2dfcmVmdXNlcxgPIAEoCBI2CgdkZXRhaWxzGBAgASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JhZ2VEZXRhaWxzIo0DCg5TdG9yYWdlRGV0YWlscxIxCgZzZXJ2ZWQYASADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU2VydmVkS2V5cxIeChZkYXRhYmFzZV9leHBpcmluZ19rZXlzGAIgAygEEhgKEHNlcnZlZF9zZXF1ZW5jZXMYAyABKAQSEgoKaXNfbG9nZ2luZxgEIAEoCBIRCglsb2dfYnl0ZXMYBSABKAQSGAoQY2hlY2twb2ludF9ieXRlcxgGIAEoBBITCgtzYXZlZF9hdF9tcxgHIAEoBBIXCg91bnNhdmVkX2NoYW5nZXMYCCABKAQSDQoFc2F2ZXMYCSABKAQSFAoMbGFzdF9zYXZlX21zGAogASgEEhEKCWlzX3NhdmluZxgLIAEoCBIYChBsYXN0X3NhdmVfZmFpbGVkGAwgASgIEhQKDHRyYWNrZWRfa2V5cxgNIAEoBBIVCg10cmFja2VkX2l0ZW1zGA4gASgEEiAKGGRhdGFiYXNlX2V4cGlyaW5nX2hhc2hlcxhLIAMoBCJcCgpTZXJ2ZWRLZXlzEhAKCHN0b3JlX2lkGAEgASgNEgwKBGtleXMYAiABKAQSFQoNZXhwaXJpbmdfa2V5cxgDIAEoBBIXCg9leHBpcmluZ19oYXNoZXMYSyABKAQibAoKU3RvcmVTdGF0cxIQCghzdG9yZV9pZBgBIAEoDRIMCgRrZXlzGAIgASgEEhUKDWV4cGlyaW5nX2tleXMYAyABKAQSEgoKdXNlZF9ieXRlcxgEIAEoBBITCgtsaW1pdF9ieXRlcxgFIAEoBCI3CgxNb3ZlUHJvZ3Jlc3MSEQoJcGFydGl0aW9uGAEgASgNEhQKDGJ5dGVzX2NvcGllZBgCIAEoBCqDAQoNUmVwb3J0ZWRTdGF0ZRIeChpSRVBPUlRFRF9TVEFURV9VTlNQRUNJRklFRBAAEhsKF1JFUE9SVEVEX1NUQVRFX1NUQVJUSU5HEAESGAoUUkVQT1JURURfU1RBVEVfUkVBRFkQAhIbChdSRVBPUlRFRF9TVEFURV9EUkFJTklORxADYgZwcm90bzM", [file_hypercache_control_v1_cluster_table, file_hypercache_control_v1_log_reports, file_hypercache_control_v1_member]);
 
 /**
  * Every member publishes one per heartbeat interval. The first one announces the member.
@@ -209,6 +209,13 @@ export type Heartbeat = Message<"hypercache.control.v1.Heartbeat"> & {
    * @generated from field: uint32 fence = 60;
    */
   fence: number;
+
+  /**
+   * Sent from feature level 5 by a storage node whose replicas have lost entries.
+   *
+   * @generated from field: hypercache.control.v1.GapReport gaps = 56;
+   */
+  gaps?: GapReport | undefined;
 };
 
 /**
@@ -217,6 +224,32 @@ export type Heartbeat = Message<"hypercache.control.v1.Heartbeat"> & {
  */
 export const HeartbeatSchema: GenMessage<Heartbeat> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_heartbeat, 0);
+
+/**
+ * @generated from message hypercache.control.v1.GapReport
+ */
+export type GapReport = Message<"hypercache.control.v1.GapReport"> & {
+  /**
+   * The entries did not fit in memory at startup. Otherwise the log was damaged, removed or rolled back.
+   *
+   * @generated from field: bool lacks_memory = 1;
+   */
+  lacksMemory: boolean;
+
+  /**
+   * One byte per partition. Bit r - 1 is set if the stores with replication factor r have lost entries in it.
+   *
+   * @generated from field: bytes factors = 2;
+   */
+  factors: Uint8Array;
+};
+
+/**
+ * Describes the message hypercache.control.v1.GapReport.
+ * Use `create(GapReportSchema)` to create a new message.
+ */
+export const GapReportSchema: GenMessage<GapReport> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_heartbeat, 1);
 
 /**
  * @generated from message hypercache.control.v1.RaiseReport
@@ -254,7 +287,7 @@ export type RaiseReport = Message<"hypercache.control.v1.RaiseReport"> & {
  * Use `create(RaiseReportSchema)` to create a new message.
  */
 export const RaiseReportSchema: GenMessage<RaiseReport> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 1);
+  messageDesc(file_hypercache_control_v1_heartbeat, 2);
 
 /**
  * @generated from message hypercache.control.v1.SentinelReport
@@ -280,7 +313,7 @@ export type SentinelReport = Message<"hypercache.control.v1.SentinelReport"> & {
  * Use `create(SentinelReportSchema)` to create a new message.
  */
 export const SentinelReportSchema: GenMessage<SentinelReport> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 2);
+  messageDesc(file_hypercache_control_v1_heartbeat, 3);
 
 /**
  * @generated from message hypercache.control.v1.DelayReport
@@ -306,7 +339,7 @@ export type DelayReport = Message<"hypercache.control.v1.DelayReport"> & {
  * Use `create(DelayReportSchema)` to create a new message.
  */
 export const DelayReportSchema: GenMessage<DelayReport> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 3);
+  messageDesc(file_hypercache_control_v1_heartbeat, 4);
 
 /**
  * @generated from message hypercache.control.v1.ReplicaDelay
@@ -330,7 +363,7 @@ export type ReplicaDelay = Message<"hypercache.control.v1.ReplicaDelay"> & {
  * Use `create(ReplicaDelaySchema)` to create a new message.
  */
 export const ReplicaDelaySchema: GenMessage<ReplicaDelay> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 4);
+  messageDesc(file_hypercache_control_v1_heartbeat, 5);
 
 /**
  * @generated from message hypercache.control.v1.LaggingPartition
@@ -359,7 +392,7 @@ export type LaggingPartition = Message<"hypercache.control.v1.LaggingPartition">
  * Use `create(LaggingPartitionSchema)` to create a new message.
  */
 export const LaggingPartitionSchema: GenMessage<LaggingPartition> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 5);
+  messageDesc(file_hypercache_control_v1_heartbeat, 6);
 
 /**
  * A coordinator's status in the Raft group.
@@ -418,7 +451,7 @@ export type RaftReport = Message<"hypercache.control.v1.RaftReport"> & {
  * Use `create(RaftReportSchema)` to create a new message.
  */
 export const RaftReportSchema: GenMessage<RaftReport> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 6);
+  messageDesc(file_hypercache_control_v1_heartbeat, 7);
 
 /**
  * A flapping member that is not readmitted yet, even if its heartbeats arrive.
@@ -442,7 +475,7 @@ export type HeldBack = Message<"hypercache.control.v1.HeldBack"> & {
  * Use `create(HeldBackSchema)` to create a new message.
  */
 export const HeldBackSchema: GenMessage<HeldBack> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 7);
+  messageDesc(file_hypercache_control_v1_heartbeat, 8);
 
 /**
  * @generated from message hypercache.control.v1.MemberStats
@@ -542,7 +575,7 @@ export type MemberStats = Message<"hypercache.control.v1.MemberStats"> & {
  * Use `create(MemberStatsSchema)` to create a new message.
  */
 export const MemberStatsSchema: GenMessage<MemberStats> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 8);
+  messageDesc(file_hypercache_control_v1_heartbeat, 9);
 
 /**
  * Further statistics of a storage node, for INFO.
@@ -651,7 +684,7 @@ export type StorageDetails = Message<"hypercache.control.v1.StorageDetails"> & {
  * Use `create(StorageDetailsSchema)` to create a new message.
  */
 export const StorageDetailsSchema: GenMessage<StorageDetails> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 9);
+  messageDesc(file_hypercache_control_v1_heartbeat, 10);
 
 /**
  * @generated from message hypercache.control.v1.ServedKeys
@@ -683,7 +716,7 @@ export type ServedKeys = Message<"hypercache.control.v1.ServedKeys"> & {
  * Use `create(ServedKeysSchema)` to create a new message.
  */
 export const ServedKeysSchema: GenMessage<ServedKeys> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 10);
+  messageDesc(file_hypercache_control_v1_heartbeat, 11);
 
 /**
  * A storage node's statistics for one store.
@@ -722,7 +755,7 @@ export type StoreStats = Message<"hypercache.control.v1.StoreStats"> & {
  * Use `create(StoreStatsSchema)` to create a new message.
  */
 export const StoreStatsSchema: GenMessage<StoreStats> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 11);
+  messageDesc(file_hypercache_control_v1_heartbeat, 12);
 
 /**
  * @generated from message hypercache.control.v1.MoveProgress
@@ -744,7 +777,7 @@ export type MoveProgress = Message<"hypercache.control.v1.MoveProgress"> & {
  * Use `create(MoveProgressSchema)` to create a new message.
  */
 export const MoveProgressSchema: GenMessage<MoveProgress> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 12);
+  messageDesc(file_hypercache_control_v1_heartbeat, 13);
 
 /**
  * The state that a member reports for itself.
