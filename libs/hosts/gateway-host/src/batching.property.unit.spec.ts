@@ -1,8 +1,10 @@
 /** Batches give the same replies, events and counters as single commands, however the input is cut and interleaved. */
+import { storeFromPreset } from '#libs/control/cluster';
 import fc from 'fast-check';
 import { encodeCommand } from '#libs/protocol/resp';
 import { explorationSize } from '../../../../test/support/long-run.js';
 import { standalone } from './standalone.support.spec.js';
+import { Cluster } from './whole-stack.support.spec.js';
 
 /** `#` stands for the client's number. Clients share no key, so the order among them does not matter. */
 const COMMANDS = [
@@ -64,14 +66,47 @@ const step = fc.record({
   endsTurn: fc.boolean(),
 });
 
-function run(steps, isBatched) {
-  const { cluster, gateway, storage } = standalone({
+function start(isCluster, isBatched) {
+  const options = {
     partitionCount: 4,
     sharesCalls: isBatched,
     storage: { lookAheadStoreBytes: isBatched ? 0 : Infinity },
-  });
+  };
+  if (!isCluster) return standalone(options);
+  const cluster = new Cluster({ ...options, stores: [storeFromPreset('general', { name: 'default', replicas: 3 })] });
+  const gateway = cluster.addGateway();
+  cluster.advance(3_000);
+  return { cluster, gateway };
+}
+
+/** The features that examine each command or reply. `watcher` receives what they report. */
+const FEATURES = {
+  'no feature': () => undefined,
+  'ACL rules': (clients, watcher) => {
+    expect(watcher.call('acl setuser limited on nopass ~a* ~l* +@all -append')).toBe('+OK\r\n');
+    for (const client of clients.slice(1)) expect(client.call('auth limited any')).toBe('+OK\r\n');
+  },
+  tracking: (clients, watcher) => {
+    watcher.call('subscribe __redis__:invalidate');
+    for (const client of clients)
+      expect(client.call(`client tracking on redirect ${watcher.session.id}`)).toBe('+OK\r\n');
+  },
+  MONITOR: (_, watcher) => expect(watcher.call('monitor')).toBe('+OK\r\n'),
+};
+
+/** Returns the monitored commands without their times, or the invalidated keys, in an order that ignores interleaving. */
+function reportsIn(text: string) {
+  const commands = [...text.matchAll(/\+[\d.]+ (\[.{1,200})/g)].map(([, line]) => line);
+  return [...commands, ...new Set(text.match(/(?<=\n)[abhl]\d(?=\r)/g))].toSorted();
+}
+
+function run(steps, { isCluster, feature }, isBatched) {
+  const { cluster, gateway } = start(isCluster, isBatched);
   const clients = [0, 1, 2].map(() => cluster.client());
+  const watcher = cluster.client();
   clients[2].call('hello 3');
+  FEATURES[feature](clients, watcher);
+  cluster.advance(500);
   for (const { client, commands, isInline, cut, endsTurn } of steps) {
     const lines = commands.map((command) => command.replaceAll('#', String(client)));
     const requests = lines.map((line) =>
@@ -91,7 +126,16 @@ function run(steps, isBatched) {
   }
   cluster.advance(500);
   const { requests, errors, errorReplies, localCalls } = gateway.statistics;
-  const { hits, misses, events, operations } = storage.statistics;
+  const nodes = [...cluster.storage.values()].map(({ host }) => {
+    const { hits, misses, events, operations } = host.statistics;
+    return { hits, misses, events, operations };
+  });
+  // A last write to every key makes the gateway report all keys that are still tracked.
+  if (feature === 'tracking') {
+    cluster.client().call(...[...'abhl'].flatMap((name) => [0, 1, 2].map((client) => `set ${name}${client} end`)));
+    cluster.advance(500);
+  }
+  const reports = reportsIn(watcher.socket.take());
   const replies = clients.map(({ socket }) =>
     socket.take().replace(/v{100,}|w{100,}|[^ -~]{100,}/g, (all) => `<${all.length}>`),
   );
@@ -102,19 +146,23 @@ function run(steps, isBatched) {
   const counts = clients.map(({ session }) => session.totalCommands);
   return {
     localCalls,
-    seen: { replies, requests, errors, codes, transactions, counts, hits, misses, events, operations },
+    seen: { replies, requests, errors, codes, transactions, counts, nodes, reports },
   };
 }
 
-it('gives the same results in batches as one by one', () => {
-  let answered = 0;
+const SETUPS = [false, true].flatMap((isCluster) => Object.keys(FEATURES).map((feature) => ({ isCluster, feature })));
+
+it.each(SETUPS)('gives the same results in batches as one by one, with $feature (cluster: $isCluster)', (setup) => {
+  let [answered, reported] = [0, 0];
   fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 25 }), (steps) => {
-      const { seen, localCalls } = run(steps, true);
+      const { seen, localCalls } = run(steps, setup, true);
       answered += localCalls;
-      expect(seen).toEqual(run(steps, false).seen);
+      reported += seen.reports.length;
+      expect(seen).toEqual(run(steps, setup, false).seen);
     }),
-    { numRuns: explorationSize({ short: 10, long: 500 }) },
+    { numRuns: explorationSize({ short: 10, long: 500 }), endOnFailure: true },
   );
-  expect(answered).toBeGreaterThan(30);
+  if (setup === SETUPS[0]) expect(answered).toBeGreaterThan(30);
+  expect(reported > 0).toBe(['tracking', 'MONITOR'].includes(setup.feature));
 });
