@@ -6,7 +6,7 @@
  * holder waits for another primary, which waits for a busy replica. The price is that a lost message is noticed later
  * while any member is busy. Failure detection and leases never use this class.
  */
-import type { BusyReport, RoutingTable } from '#libs/control/cluster';
+import type { BusyReport, Heartbeat, RoutingTable } from '#libs/control/cluster';
 import type { Bus, Clock, RequestOutcome } from '#libs/foundation/ports';
 import { BUSY_TIMES } from './bounds.js';
 
@@ -32,6 +32,7 @@ interface BusyMember {
   readonly reportedAtMs: number;
   /** The end of the grace period. */
   readonly untilMs: number;
+  isFinished: boolean;
 }
 
 export class Pauses {
@@ -62,8 +63,14 @@ export class Pauses {
   onReport(report: BusyReport, nowMs: number): void {
     const before = this.members.get(report.nodeId)?.untilMs ?? -Infinity;
     const untilMs = Math.max(before, this.graceEndMs(nowMs, report.busyMs));
-    this.members.set(report.nodeId, { report, reportedAtMs: nowMs, untilMs });
+    this.members.set(report.nodeId, { report, reportedAtMs: nowMs, untilMs, isFinished: false });
     this.membersUntilMs = Math.max(this.membersUntilMs, untilMs);
+  }
+
+  /** A heartbeat comes from the main thread, so it shows that the process has finished the work that it reported. */
+  onHeartbeat({ nodeId, incarnation }: Heartbeat): void {
+    const member = this.members.get(nodeId);
+    if (member?.report.incarnation === incarnation) member.isFinished = true;
   }
 
   /** Keeps deadlines extended while a member works through the requests that queued up during a pause. */
@@ -94,10 +101,10 @@ export class Pauses {
     return nowMs - (this.members.get(nodeId)?.reportedAtMs ?? -Infinity) < BUSY_TIMES.reportValidMs;
   }
 
-  /** Returns the member's last report, until its grace period has ended. */
-  recentReportOf(nodeId: string, nowMs: number): BusyReport | undefined {
+  /** Returns the member's last report, until that work has finished or its grace period has ended. */
+  unfinishedWorkOf(nodeId: string, nowMs: number): BusyReport | undefined {
     const member = this.members.get(nodeId);
-    return member !== undefined && nowMs < member.untilMs ? member.report : undefined;
+    return member !== undefined && !member.isFinished && nowMs < member.untilMs ? member.report : undefined;
   }
 
   /** Returns the last report of each member that is busy now. */

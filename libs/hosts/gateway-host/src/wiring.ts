@@ -2,7 +2,7 @@
  * Constructs the components of a gateway in dependency order. A component reads only from components that were
  * constructed before it. Calls in the other direction are events.
  */
-import { clientLine, type CommandTable } from '#libs/commands';
+import { clientLine, type CommandTable, hcTx } from '#libs/commands';
 import {
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
@@ -262,7 +262,11 @@ function wireDataPath(base: Base): DataPath {
       isRead,
       isReport: (commandId) => commands.byId(commandId)?.name === 'hc.storereport',
       maxPauseMs: () => member.pauses.limits.maxPauseMs,
-      busyCommandOf: (nodeId) => member.pauses.recentReportOf(nodeId, clock.monotonicMs())?.commandId,
+      busyCommandOf: (nodeId) => {
+        const report = member.pauses.unfinishedWorkOf(nodeId, clock.monotonicMs());
+        // The report of a script names no command. Every script runs in a transaction request.
+        return report?.work === 'script' || report?.work === 'function' ? hcTx.id : report?.commandId;
+      },
       onDirty: () => turn.open(),
       onMultiRejected: (plan) => planner.replan(plan),
       onHeld: retries.arm,

@@ -183,6 +183,26 @@ describe('a busy member', () => {
     expect(cluster.machine('gw1').gateway.statistics.transactions.retries).toEqual({ conflict: 0, failure: 0 });
   });
 
+  it.each(['script', 'function'] as const)('does not pass on a %s that may have taken it down', (kind) => {
+    const { stage, cluster, send, statusOf } = start();
+    const key = KEYS.find((each) => cluster.primaryOf(each) === 'st1');
+    cluster.machine('st1').workFor(60_000, hcTx.id, kind);
+    const replies = send([['EVAL', "return redis.call('INCR', KEYS[1])", '1', key]]);
+    stage.run(34_000);
+    expect([statusOf('st1'), ...replies]).toEqual(['down', expect.stringMatching(/^-TIMEOUT/)]);
+  });
+
+  it('passes on a script if it dies after its long script has ended', () => {
+    const { stage, cluster, send } = start();
+    const key = KEYS.find((each) => cluster.primaryOf(each) === 'st1');
+    cluster.machine('st1').workFor(5_000, hcTx.id, 'script');
+    stage.run(5_600);
+    cluster.machine('st1').process.pause(60_000);
+    const replies = send([['EVAL', "return redis.call('INCR', KEYS[1])", '1', key]]);
+    stage.run(10_000);
+    expect(replies).toEqual([':1']);
+  });
+
   it.each([
     ['is killed', (cluster) => cluster.crash('st1')],
     ['is cut off', (cluster) => cluster.machine('st1').disconnect()],

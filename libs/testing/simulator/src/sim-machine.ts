@@ -7,7 +7,7 @@ import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import { BusyReporter, Pauses, SharedWork } from '#libs/hosts/cluster-member';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GatewayHost, type GatewaySession } from '#libs/hosts/gateway-host';
-import type { Bus, ClientSocketHandler, Disk } from '#libs/foundation/ports';
+import type { Bus, ClientSocketHandler, Disk, ScriptKind } from '#libs/foundation/ports';
 import { StorageHost } from '#libs/hosts/storage-host';
 import type { ClusterSettings } from './cluster-settings.js';
 import {
@@ -195,7 +195,7 @@ export class SimMachine {
   }
 
   /** Blocks a storage node or gateway in declared work, as a long command does. Its busy reporter keeps running. */
-  workFor(durationMs: number, commandId = 0): void {
+  workFor(durationMs: number, commandId = 0, script?: ScriptKind): void {
     const { process, work } = this;
     if (process === undefined || this.role === 'coordinator') return;
     process.enter(() => {
@@ -204,7 +204,11 @@ export class SimMachine {
       this.world.onLongTurn(durationMs);
       work.begin('command');
       work.setCommand(commandId);
-      this.world.queue.after(durationMs, () => work.end());
+      if (script !== undefined) work.beginScript(script);
+      this.world.queue.after(durationMs, () => {
+        work.endScript();
+        work.end();
+      });
       process.pause(durationMs);
     });
   }

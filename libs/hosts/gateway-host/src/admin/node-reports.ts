@@ -20,13 +20,14 @@ export class NodeReports {
   constructor(
     private readonly clock: Clock,
     private readonly heartbeatMs: number,
-    private readonly pauses: Pick<Pauses, 'isBusy'>,
+    private readonly pauses: Pick<Pauses, 'isBusy' | 'onHeartbeat'>,
   ) {
     this.startedAtMs = clock.monotonicMs();
   }
 
   onHeartbeat(heartbeat: Heartbeat): void {
     const { nodeId, incarnation, stats, capabilities, tableVersion, replication } = heartbeat;
+    this.pauses.onHeartbeat(heartbeat);
     if (this.byId.size >= CLUSTER_LIMITS.maxNodes && !this.byId.has(nodeId)) return;
     const [atMs, capacityBytes] = [this.clock.monotonicMs(), stats.limitBytes];
     const laggingPartitions = replication?.laggingCount ?? 0;
