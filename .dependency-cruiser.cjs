@@ -107,6 +107,7 @@ const HOSTS = inLibs(['hosts/gateway-host', 'hosts/storage-host', 'hosts/coordin
 const PORT_USERS = inLibs([
   'foundation/ports',
   'control/raft-log',
+  'durability/disk-reserve',
   'durability/event-log',
   'durability/ownership-files',
 ]);

@@ -108,6 +108,8 @@ describe('doctor', () => {
       (cluster) => [['c1', 's1', 's2'].map((id) => set(id, { state: 'suspect' })(cluster)), (cluster.leader = {})],
     ],
     [['data-unavailable'], 1, info({ refused_stores: 'default' })],
+    [['disk-space-low'], 1, set('s2', { disk_free_bytes: 1e9, disk_capacity_bytes: 1e10, disk_full: 0 })],
+    [['disk-full'], 1, set('c1', { disk_free_bytes: 0, disk_capacity_bytes: 1e10, disk_full: 1 })],
     [
       ['log-unwritable', 'checkpoint-failed', 'clock-skew'],
       1,

@@ -19,8 +19,10 @@ const FIGURES = [
   'lagging_partitions',
   'replica_lag_ms',
   'clock_error_ms',
+  'disk_free_bytes',
+  'disk_capacity_bytes',
 ] as const;
-const CONDITIONS = ['persistent', 'checkpoint_failed', 'log_unwritable'] as const;
+const CONDITIONS = ['persistent', 'checkpoint_failed', 'log_unwritable', 'disk_full'] as const;
 const ROLES = ['coordinator', 'storage-node', 'gateway'];
 const NO_CLUSTER_SUPPORT = /^ERR (This instance has cluster support disabled|unknown (sub)?command)/i;
 

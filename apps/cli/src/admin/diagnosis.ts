@@ -1,12 +1,15 @@
 /** The rules of `doctor` and `status`: what is wrong with a cluster, and what to do about it. */
 import { busyWorkOf, isRetired, isRunning, namesIn, type ClusterState, type Member } from './cluster-state.js';
 import type { AdminError } from './failures.js';
-import { percentText, plural } from './format.js';
+import { percentText, plural, sizeText } from './format.js';
 import { RUNBOOKS, type Runbook } from './runbooks.js';
 import type { Store } from './stores.js';
 
 const SEVERITIES = ['critical', 'warning', 'notice'] as const;
 const NODE_MEMORY_WARNING_RATIO = 0.95;
+/** Disk space is low below both of these. That is at least twice the space at which writes are refused. */
+const LOW_DISK_RATIO = 0.2;
+const LOW_DISK_BYTES = 2 * 1024 ** 3;
 
 export type Health = 'ok' | 'degraded' | 'critical';
 
@@ -30,6 +33,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = []): Fi
   const findings = [
     ...availability(state),
     ...state.members.flatMap((member) => [...membership(member, state), ...storageNode(member, state)]),
+    ...state.members.filter(isRunning).flatMap((member) => [...diskSpace(member)]),
     ...busyNodes(state),
     ...replication(state),
     ...storeMemory(stores),
@@ -209,6 +213,24 @@ function* storageNode(member: Member, { info }: ClusterState): Iterable<Finding>
     const action = 'If evictions are not intended, raise memory.node_limit or add storage nodes.';
     const problem = `uses ${percentText(usage)} of its memory limit`;
     yield { ...warning('node-memory-full', problem, action, RUNBOOKS.nodeMemory), severity: 'notice' };
+  }
+}
+
+function* diskSpace(member: Member): Iterable<Finding> {
+  const { id: node, disk_free_bytes: freeBytes, disk_capacity_bytes: capacityBytes } = member;
+  if (freeBytes === null || capacityBytes === null) return;
+  const free = `${sizeText(freeBytes)} of ${sizeText(capacityBytes)} are free`;
+  const action = 'Enlarge the volume or remove unrelated files. Never delete files in the data folder.';
+  const advice = { node, action, runbook: RUNBOOKS.fullDisk };
+  if (member.disk_full === true) {
+    yield { severity: 'critical', code: 'disk-full', problem: `The disk of ${node} is full: ${free}.`, ...advice };
+  } else if (freeBytes < Math.min(LOW_DISK_RATIO * capacityBytes, LOW_DISK_BYTES)) {
+    yield {
+      severity: 'warning',
+      code: 'disk-space-low',
+      problem: `The disk of ${node} is nearly full: ${free}.`,
+      ...advice,
+    };
   }
 }
 

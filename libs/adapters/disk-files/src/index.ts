@@ -1,3 +1,4 @@
 // The disk port over the local file system.
 
 export { FilesDisk, type FileSystemCalls, type FilesDiskOptions } from './files-disk.js';
+export { FolderVolume } from './folder-volume.js';

@@ -335,6 +335,10 @@ export const METRICS = {
     name: 'hypercache_data_folder_available_bytes',
     help: 'Free space on the file system of the data folder.',
   },
+  dataFolderFull: {
+    name: 'hypercache_data_folder_full',
+    help: '1 while the file system of the data folder has only the space left that is reserved for failovers.',
+  },
   dataFolderCapacity: {
     name: 'hypercache_data_folder_capacity_bytes',
     help: 'Size of the file system of the data folder.',

@@ -1,3 +1,4 @@
+import type { DiskStats } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext, MemberView } from '../context/gateway-context.js';
 import { replyFields, type Field } from '../store/definition-reply.js';
@@ -46,7 +47,7 @@ function heartbeatFields({ node, heartbeat, unservedPartitions, replicaLagMs }: 
     ['table_version', tableVersion],
     ['operations', stats.operations],
   ];
-  if (node.role === 'coordinator') return [['table_version', tableVersion]];
+  if (node.role === 'coordinator') return [['table_version', tableVersion], ...diskFields(stats.disk)];
   if (node.role === 'gateway') return [...common, ['connections', stats.connections]];
   const detailFields: Field[] | undefined = details && [
     ['primary_keys', details.served.reduce((sum, { keys }) => sum + keys, 0)],
@@ -68,5 +69,15 @@ function heartbeatFields({ node, heartbeat, unservedPartitions, replicaLagMs }: 
     ['clock_error_ms', Math.round(replication?.clockErrorMs ?? 0)],
     ['log_unwritable', Number(stats.logRefuses)],
     ...(detailFields ?? []),
+    ...diskFields(stats.disk),
+  ];
+}
+
+function diskFields(disk: DiskStats | undefined): Field[] {
+  if (disk === undefined) return [];
+  return [
+    ['disk_free_bytes', disk.freeBytes],
+    ['disk_capacity_bytes', disk.capacityBytes],
+    ['disk_full', Number(disk.isFull)],
   ];
 }

@@ -315,3 +315,5 @@ export { isSamePlacement, isTogetherPrefix, slotPrefixesOf, TOGETHER_PREFIX_ADVI
 export { LIBRARY_POLICIES, type LoadLibraries, type ScriptChange } from './messages/cluster-change.js';
 export { librariesBytes, type TableLibrary } from './scripts/library.js';
 export { DURABLE_NEEDS_CLUSTER, sharedFailoverWarning } from './stores/durable-stores.js';
+export { decodeDiskReport, encodeDiskReport } from './codec/disk-report-codec.js';
+export { type DiskStats, diskStatsOf } from './messages/disk-report.js';

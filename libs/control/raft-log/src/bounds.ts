@@ -13,6 +13,8 @@ export const RAFT_LOG_BOUNDS = {
   maxBatchBytes: 32 * MIB,
   /** Maximum writes waiting for the disk. A node has at most one Ready and one snapshot in progress. */
   maxQueuedWrites: 16,
+  /** The pause before a write that found no space is repeated. */
+  spaceRetryMs: 100,
 } as const;
 
 assert(

@@ -10,6 +10,7 @@
 import { type Disk, type DiskCallback, type DiskFile, type DiskStep, inTurn } from '#libs/foundation/ports';
 import type { HardState } from '#libs/control/raft';
 import { RAFT_LOG_BOUNDS } from './bounds.js';
+import { SpaceWait } from './space-wait.js';
 import { encodeHardState } from './state-records.js';
 
 export class HardStateFile {
@@ -19,6 +20,7 @@ export class HardStateFile {
   constructor(
     private readonly disk: Disk,
     private readonly path: string,
+    private readonly spaceWait = new SpaceWait(),
   ) {}
 
   /** Replaces the whole file with one record. */
@@ -28,7 +30,9 @@ export class HardStateFile {
       this.file = undefined;
       this.records = 1;
       const steps: DiskStep[] = old === undefined ? [] : [(closed) => old.close(closed)];
-      steps.push((written) => this.disk.writeFileAtomic(this.path, encodeHardState(state), written));
+      steps.push(
+        this.spaceWait.retrying((written) => this.disk.writeFileAtomic(this.path, encodeHardState(state), written)),
+      );
       steps.push((opened) => this.open(opened));
       inTurn(steps, next);
     };
@@ -37,9 +41,9 @@ export class HardStateFile {
   writing(state: HardState): DiskStep {
     const { file } = this;
     if (file === undefined || this.records >= RAFT_LOG_BOUNDS.hardStateRecords) return this.replacing(state);
-    this.records++;
     const record = encodeHardState(state);
-    return (next) => inTurn([(written) => file.append(record, written), (synced) => file.sync(synced)], next);
+    const append = this.spaceWait.appending(file, this.records++ * record.length, record);
+    return (next) => inTurn([append, (synced) => file.sync(synced)], next);
   }
 
   close(done: DiskCallback): void {

@@ -1,7 +1,8 @@
 /**
  * Stores the hard state, snapshots and log of one Raft member in one folder. A Ready is durable once `write` calls
  * back. After the first disk failure nothing more is written, because an fsync that succeeds after a failed one proves
- * nothing (Rebello et al., "Can Applications Recover from fsync Failures?", 2020).
+ * nothing (Rebello et al., "Can Applications Recover from fsync Failures?", 2020). A lack of space is no failure once
+ * {@link RaftLogFiles.spaceWait} is enabled.
  */
 import { assert } from '#libs/foundation/kernel';
 import {
@@ -19,6 +20,7 @@ import { HardStateFile } from './hard-state-file.js';
 import { RaftLogError } from './raft-log-error.js';
 import { ioError, Recovery, type RecoveredFolder, type SegmentInfo } from './recovery.js';
 import { encodeBatch, encodeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-format.js';
+import { SpaceWait } from './space-wait.js';
 import { encodeLoss, encodeSnapshot } from './state-records.js';
 
 export type RaftLogCallback<T = void> = (error: RaftLogError | undefined, value: T) => void;
@@ -29,6 +31,7 @@ interface Job {
 }
 
 export class RaftLogFiles {
+  readonly spaceWait = new SpaceWait();
   private readonly jobs: Job[] = [];
   private readonly hardState: HardStateFile;
   private failure: RaftLogError | undefined;
@@ -47,7 +50,7 @@ export class RaftLogFiles {
     private readonly segmentBytes: number = RAFT_LOG_BOUNDS.segmentBytes,
   ) {
     assert(segmentBytes > SEGMENT_HEADER_BYTES, `segments of ${segmentBytes} bytes have no room for a batch`);
-    this.hardState = new HardStateFile(disk, this.path(HARD_STATE_NAME));
+    this.hardState = new HardStateFile(disk, this.path(HARD_STATE_NAME), this.spaceWait);
   }
 
   /**
@@ -150,7 +153,9 @@ export class RaftLogFiles {
   /** Older snapshots are removed once the new one is durable. */
   private writingSnapshot(snapshot: Snapshot): DiskStep {
     return (next) => {
-      this.disk.writeFileAtomic(this.path(snapshotName(snapshot.index)), encodeSnapshot(snapshot), (error) => {
+      const [path, bytes] = [this.path(snapshotName(snapshot.index)), encodeSnapshot(snapshot)];
+      const write = this.spaceWait.retrying((written) => this.disk.writeFileAtomic(path, bytes, written));
+      write((error) => {
         if (error !== undefined) return next(error);
         const old = this.snapshots.filter((index) => index !== snapshot.index);
         this.snapshots = [snapshot.index];
@@ -202,10 +207,11 @@ export class RaftLogFiles {
     }
     const batch = encodeBatch(segment.sequence, entries);
     assert(batch.length <= RAFT_LOG_BOUNDS.maxBatchBytes, `a batch of ${batch.length} bytes is too large`);
+    const { active } = this;
+    const append = this.spaceWait.appending(active, segment.bytes, batch);
     segment.bytes += batch.length;
     segment.lastIndex = Math.max(segment.lastIndex, entries[entries.length - 1].index);
-    const { active } = this;
-    inTurn([(written) => active.append(batch, written), (synced) => active.sync(synced)], next);
+    inTurn([append, (synced) => active.sync(synced)], next);
   }
 
   private beginSegment(next: DiskCallback): void {
@@ -215,8 +221,8 @@ export class RaftLogFiles {
     inTurn(
       [
         ...(old === undefined ? [] : [this.closing(old)]),
-        this.opening(sequence),
-        (written) => (this.active as DiskFile).append(header, written),
+        this.spaceWait.retrying(this.opening(sequence)),
+        (written) => this.spaceWait.appending(this.active as DiskFile, 0, header)(written),
         (noted) => {
           this.segments.push({ sequence, lastIndex: 0, bytes: header.length });
           noted(undefined);

@@ -47,6 +47,7 @@ export class CheckpointManager {
   private nowMs = 0;
   private onCounted: (() => void) | undefined;
   private isTrimming = false;
+  private isSpaceScarce = false;
   /**
    * Complete checkpoints that a failed manifest write may have named. They are kept until the next one becomes current.
    */
@@ -78,11 +79,12 @@ export class CheckpointManager {
   }
 
   /** Also aborts a checkpoint in progress if the log has since lost data that the checkpoint may reflect. */
-  tick(nowMs: number): void {
+  tick(nowMs: number, isSpaceScarce: boolean): void {
+    this.isSpaceScarce = isSpaceScarce;
     this.nowMs = nowMs;
     const { segments, settings, writer } = this.parts;
     segments.tick(nowMs, writer.activeSegment ?? segments.lastNumber);
-    if (settings.retentionMs > 0 || writer.isRefusing) this.trim();
+    if (settings.retentionMs > 0 || writer.isRefusing || isSpaceScarce) this.trim();
     const { inProgress } = this;
     // Only without a checkpoint in progress, because its manifest will record the durable position too.
     if (inProgress === undefined) return this.manifest.noteIdle(nowMs, this.current);
@@ -165,12 +167,12 @@ export class CheckpointManager {
   }
 
   /**
-   * Whether to retain the oldest segment although replay does not need it. If the log cannot be written, freeing space
-   * takes priority.
+   * Whether to retain the oldest segment although replay does not need it. If the log cannot be written or the disk is
+   * nearly full, freeing space takes priority.
    */
   private get isRetaining(): boolean {
     const { segments, settings, writer } = this.parts;
-    if (writer.isRefusing) return false;
+    if (writer.isRefusing || this.isSpaceScarce) return false;
     const { retentionBytes, retentionMs } = settings;
     if (retentionMs > 0 && segments.oldestAgeMs(this.nowMs) < retentionMs) return true;
     if (retentionBytes === 0) return false;

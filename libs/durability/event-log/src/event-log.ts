@@ -120,10 +120,13 @@ export class EventLog {
     return writer.append(records, offset, length, wallMs, logical);
   }
 
-  /** Drives syncs, retries and deferred work. Call this about 20 times per second with a monotonic time. */
-  tick(nowMs: number): void {
+  /**
+   * Drives syncs, retries and deferred work. Call this about 20 times per second with a monotonic time. While
+   * `isSpaceScarce`, no segments are kept for retention.
+   */
+  tick(nowMs: number, isSpaceScarce = false): void {
     if (this.log === undefined) return;
-    this.log.checkpointManager.tick(nowMs);
+    this.log.checkpointManager.tick(nowMs, isSpaceScarce);
     this.log.writer.tick(nowMs);
   }
 

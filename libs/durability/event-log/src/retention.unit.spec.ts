@@ -76,6 +76,15 @@ describe('a log that retains segments', () => {
     expect(rig.log.firstSegment).toBe(rig.log.checkpoint.firstSegment);
   });
 
+  it('removes them before the disk is full', () => {
+    const rig = opened({ retentionBytes: 1_000 });
+    rig.appendEach(range(1, 40));
+    rig.checkpoint(range(1, 40), 40);
+    rig.log.tick(50, true);
+    rig.settle();
+    expect(rig.log.firstSegment).toBe(rig.log.checkpoint.firstSegment);
+  });
+
   it('removes them if the disk is full', () => {
     const rig = opened({ retentionBytes: 1_000 });
     rig.appendEach(range(1, 40));

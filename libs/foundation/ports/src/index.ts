@@ -24,6 +24,7 @@ export {
   type DiskFile,
   type DiskOpenOptions,
 } from './disk.js';
+export type { DiskSpace, Volume, VolumeSize } from './volume.js';
 export { checkDiskPath } from './disk-path.js';
 export { inTurn, type DiskStep } from './disk-steps.js';
 export type { FrameCodec } from './frame-codec.js';

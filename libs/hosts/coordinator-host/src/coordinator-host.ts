@@ -259,6 +259,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     const { group, refusals, founding, leaderWatch } = this.parts;
     if (this.failure !== undefined) return `the coordinator has failed: ${this.failure.message}`;
     if (this.parts.loss.awaitsRecovery) return LOSS_TEXT;
+    if (group.member?.isWaitingForSpace === true) return 'the disk is full, and the coordinator waits for space';
     if (group.isBlank) {
       const obstacle = refusals.last ?? founding.obstacle(this.nowMs());
       return `the coordinator has no group yet: ${obstacle ?? 'nobody has founded one'}`;
@@ -434,12 +435,12 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   private sendHeartbeat(nowMs: number): void {
-    const { ports, subjects, publisher, stateManager, registry, group, admission } = this.parts;
+    const { ports, subjects, publisher, stateManager, registry, admission } = this.parts;
     this.nextHeartbeatMs = nowMs + this.options.heartbeatMs;
     const { table } = publisher;
     const heldBack = table === undefined || !stateManager.isLeading ? [] : registry.heldBack(table, nowMs);
     const { isEmpty, awaitsRecovery } = this.parts.loss;
-    const heartbeat = ownHeartbeat(this.options, this.incarnation, group, table, { heldBack, isEmpty, awaitsRecovery });
+    const heartbeat = ownHeartbeat(this.parts, table, { heldBack, isEmpty, awaitsRecovery });
     if (stateManager.isLeading) admission.observe(heartbeat, nowMs);
     ports.bus.publish(subjects.heartbeat, encodeHeartbeat(heartbeat));
   }

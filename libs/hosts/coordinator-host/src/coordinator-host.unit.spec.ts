@@ -380,13 +380,39 @@ describe('durability', () => {
     expect(other.start()?.message).toMatch(/is of the cluster "test", not of "other"/);
   });
 
+  it('waits for space on a full disk, says so, and continues by itself', () => {
+    const world = new World().formed('s1', 's2');
+    const version = world.table.tableVersion;
+    world.disk.failWith = 'no-space';
+    world.member('s3');
+    world.run(5000);
+    expect(world.host.trouble).toMatch(/the disk is full/);
+    expect(world.table.tableVersion).toBe(version);
+    world.disk.failWith = undefined;
+    world.run(4000);
+    expect(world.host.trouble).toBeUndefined();
+    expect(world.status('s3')).toBe('joining');
+    expect(world.restart()).toBeUndefined();
+  });
+
+  it('can be stopped while it waits for space', () => {
+    const world = new World().formed('s1', 's2');
+    world.disk.failWith = 'no-space';
+    world.member('s3');
+    world.run(500);
+    let stops = 0;
+    world.host.stop(() => stops++);
+    world.run(500);
+    expect(stops).toBe(1);
+  });
+
   it('stops permanently at the first failed write, reports it, and has all its state after a restart', () => {
     const world = new World().formed('s1', 's2');
     const version = world.table.tableVersion;
     const failures: string[] = [];
     world.host.onFailed = (error) => failures.push(error.message);
     expect(world.host.trouble).toBeUndefined();
-    world.disk.failWith = 'no-space';
+    world.disk.failWith = 'io';
     world.member('s3');
     world.run(500);
     expect(world.host.trouble).toMatch(/has failed: .*nothing more is written/);

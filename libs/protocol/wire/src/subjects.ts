@@ -35,6 +35,8 @@ export interface Subjects {
   allReplies(gatewayId: string): string;
   /** Request: whether a member is alive. */
   ping(nodeId: string): string;
+  /** Reports of storage nodes whose disks are full. It has the form of a ping, so that it needs no further NATS permission. */
+  readonly fullDisks: string;
   /**
    * Reports of busy processes, for all members, and the request that they stop a script. Both have the form of a ping to
    * an invalid node id, which the NATS permissions of every release allow.
@@ -152,6 +154,7 @@ export function subjectsOf(cluster: string): Subjects {
     replies: (gatewayId, link) => `${prefix}.re.${gatewayId}.${link}`,
     allReplies: (gatewayId) => `${prefix}.re.${gatewayId}.>`,
     ping: (nodeId) => `${prefix}.node.${nodeId}.ping`,
+    fullDisks: `${prefix}.node.~disk.ping`,
     busy: `${prefix}.node.~busy.ping`,
     killScript: `${prefix}.node.~kill.ping`,
     probe: (nodeId) => `${prefix}.node.${nodeId}.probe`,

@@ -83,6 +83,7 @@ describe('subjects', () => {
       unresolvedTransactions: 'hc.prod-1.v1.tx.unresolved',
       tracking: 'hc.prod-1.v1.track.s1',
       invalidations: 'hc.prod-1.v1.inv.g1',
+      fullDisks: 'hc.prod-1.v1.node.~disk.ping',
       busy: 'hc.prod-1.v1.node.~busy.ping',
       killScript: 'hc.prod-1.v1.node.~kill.ping',
       cancellations: 'hc.prod-1.v1.cancel.s1',

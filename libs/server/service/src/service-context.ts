@@ -9,6 +9,7 @@ import type {
   Dialer,
   Digests,
   Disk,
+  DiskSpace,
   Logger,
   LongWork,
   OrderedStores,
@@ -54,6 +55,7 @@ export interface ServiceContext {
   /** The direct carrier, if it is enabled. It must be notified of each cluster table. */
   readonly carrier?: DirectCarrier | undefined;
   readonly disk: Disk;
+  readonly diskSpace: DiskSpace;
   /** The ordered stores in the data folder. Absent if the service has none. */
   readonly ordered?: OrderedStores;
   /** Only in a process with a storage node. */

@@ -7,7 +7,7 @@ import { NestFactory } from '@nestjs/core';
 import type { DynamicModule, INestApplication, NestApplicationOptions, Type } from '@nestjs/common';
 import type { NestExpressApplication } from '@nestjs/platform-express';
 import { resolveNodeId, RuntimeConfig, type HyperCacheConfig, type Role } from '#libs/server/config';
-import { FilesDisk } from '#libs/adapters/disk-files';
+import { FilesDisk, FolderVolume } from '#libs/adapters/disk-files';
 import { NestLoggerAdapter, type PinoLogger } from '#libs/adapters/logger-pino';
 import { loadDigests } from '#libs/adapters/digests-wasm';
 import { LuaScripts } from '#libs/adapters/scripts-lua';
@@ -16,10 +16,11 @@ import { MetricsRegistry } from '#libs/adapters/metrics-prom';
 import { browserGuard, REST_APPLICATION_OPTIONS } from '#libs/server/rest';
 import { SystemClock, SystemProcessUsage, SystemRng, SystemTimers, TcpDialer } from '#libs/adapters/runtime-node';
 import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry-otel';
+import { DiskReserve, ReservedDisk } from '#libs/durability/disk-reserve';
+import type { TimerHandle } from '#libs/foundation/ports';
 import { Pauses } from '#libs/hosts/cluster-member';
 import { GatewayAnswers } from '#libs/hosts/script-host';
 import { SharedCalls, subjectsOf } from '#libs/protocol/wire';
-import { keepBallast, releaseBallast } from './data-folder/ballast.js';
 import { browserPolicy } from './listeners/browser-policy.js';
 import { addBusMetrics } from './metrics/bus-metrics.js';
 import type { Buses, BusNeeds, ConnectBuses } from './bus/buses.js';
@@ -115,6 +116,7 @@ export async function startService(
   const compression = compressingBus(definition.role, data, settings, logger);
   const ordered = config.persistence.enabled ? new LevelOrderedStores(config.persistence.dataDir) : undefined;
   const tools = new NodeTools();
+  const reserve = new DiskReserve(new FolderVolume(config.persistence.dataDir));
   const context: ServiceContext = {
     role: definition.role,
     config,
@@ -131,7 +133,8 @@ export async function startService(
     carrier: buses.carrier,
     isNatsOpen: buses.isNatsOpen,
     ...(buses.streams !== undefined && { streams: buses.streams }),
-    disk: new FilesDisk(config.persistence.dataDir),
+    disk: new ReservedDisk(new FilesDisk(config.persistence.dataDir), reserve),
+    diskSpace: reserve,
     ...(ordered !== undefined && { ordered }),
     digests,
     scripts: new LuaScripts({
@@ -171,8 +174,8 @@ export async function startService(
   endWithoutBus(context);
   context.lifecycle.onStop('disconnect', 'ordered stores', async () => ordered?.close());
   if (keepsData(context)) {
-    lockWhileRunning(context);
-    addDataFolderMetrics(context.metrics, config.persistence.dataDir);
+    lockWhileRunning(context, reserve);
+    addDataFolderMetrics(context.metrics, reserve);
   }
   const listeners: HttpListener[] = [];
   try {
@@ -217,21 +220,16 @@ function keepsData({ role, config }: ServiceContext): boolean {
 }
 
 /** Takes the lock before the hosts, which register their steps later, and holds it until the connections are closed. */
-function lockWhileRunning({ role, lifecycle, config, timers, health }: ServiceContext): void {
+function lockWhileRunning({ lifecycle, config, timers }: ServiceContext, reserve: DiskReserve): void {
   const { dataDir } = config.persistence;
   let unlock = (): void => undefined;
-  let endBallast = (): void => undefined;
+  let watch: TimerHandle | undefined;
   lifecycle.onStart('recover', 'data folder', async () => {
     unlock = lockDataFolder(dataDir);
-    releaseBallast(dataDir);
-  });
-  lifecycle.onStart('open-listeners', 'ballast', async () => {
-    // Once it is ready, the coordinator that shares this folder has recorded its members.
-    if (role === 'standalone') await whenReady(health, config.limits.requestTimeoutMs);
-    endBallast = keepBallast(dataDir, timers);
+    watch = reserve.start(timers);
   });
   lifecycle.onStop('disconnect', 'data folder', async () => {
-    endBallast();
+    watch?.cancel();
     unlock();
   });
 }

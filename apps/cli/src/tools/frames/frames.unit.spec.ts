@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { zstdCodec } from '#libs/adapters/runtime-node';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
-import { encodeBusyReport, encodeChangeRequest, encodeKillRequest } from '#libs/control/cluster';
+import { encodeBusyReport, encodeDiskReport, encodeChangeRequest, encodeKillRequest } from '#libs/control/cluster';
 import { encodeMessage } from '#libs/control/raft';
 import { EventBatch } from '#libs/data/events';
 import { encodeOwnership } from '#libs/durability/ownership';
@@ -232,4 +232,10 @@ it.each([
   ['node.~kill.ping', encodeKillRequest('script')],
 ])('does not take the message on %s for a ping', (subject, payload) => {
   expect(printed(payload, { subject })).toEqual([expect.stringMatching(/content=.*script/)]);
+});
+
+it('decodes the report of a full disk', () => {
+  const disk = { freeBytes: 1, capacityBytes: 2 ** 63, isFull: true, isExhausted: false };
+  const lines = printed(encodeDiskReport({ nodeId: 's1', disk }), { subject: 'node.~disk.ping' });
+  expect(lines).toEqual([expect.stringMatching(/"s1".*"isFull":true/)]);
 });

@@ -1,6 +1,7 @@
 /** Protobuf codec of a member's statistics, which heartbeats and the reply to HC.NODESTATS carry. */
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { check, decodeMessage, toNumber } from './decode.js';
+import { fromDiskStats, toDiskStats } from './disk-report-codec.js';
 import {
   type MemberStats as StatsMessage,
   MemberStatsSchema,
@@ -48,6 +49,7 @@ export function fromStats(stats: MemberStats): MessageInitShape<typeof MemberSta
       limitBytes: toCount(store.limitBytes),
     })),
     logRefuses: stats.logRefuses,
+    ...(stats.disk && { disk: fromDiskStats(stats.disk) }),
     ...(stats.details && { details: fromDetails(stats.details) }),
   };
 }
@@ -124,6 +126,7 @@ export function toStats(message: StatsMessage): MemberStats {
     rssBytes: toNumber(message.rssBytes, 'resident bytes'),
     stores: message.stores.map(toStoreStats),
     logRefuses: message.logRefuses,
+    ...(message.disk && { disk: toDiskStats(message.disk) }),
     ...(message.details && { details: toDetails(message.details) }),
   };
 }

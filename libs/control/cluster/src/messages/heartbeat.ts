@@ -1,3 +1,4 @@
+import type { DiskStats } from './disk-report.js';
 import type { Endpoints, MemberRole, ReportedState } from '../table/member.js';
 import type { FolderPosition } from './log-reports.js';
 
@@ -160,6 +161,8 @@ export interface MemberStats {
   readonly logRefuses: boolean;
   /** Absent for other roles, and for storage nodes of release 0.1.0. */
   readonly details?: StorageDetails;
+  /** Absent without a data folder, and up to release 0.3.0. */
+  readonly disk?: DiskStats;
 }
 
 /** The state of a storage node's log and checkpoints. */

@@ -1,24 +1,32 @@
 import {
   CAPABILITIES,
+  diskStatsOf,
   NO_STATS,
   type ClusterTable,
   type Heartbeat,
   type RaftReport,
   type ReportedState,
 } from '#libs/control/cluster';
+import type { DiskSpace } from '#libs/foundation/ports';
 import type { CoordinatorGroup } from './coordinator-group.js';
 import type { CoordinatorOptions } from '../context/options.js';
 
+interface Sender {
+  readonly options: CoordinatorOptions;
+  readonly incarnation: number;
+  readonly group: CoordinatorGroup;
+  readonly ports: { readonly diskSpace?: DiskSpace | undefined };
+}
+
 /** Builds a coordinator's heartbeat. It is ready once it knows a leader, which may be itself. */
 export function ownHeartbeat(
-  options: CoordinatorOptions,
-  incarnation: number,
-  group: CoordinatorGroup,
+  { options, incarnation, group, ports }: Sender,
   table: ClusterTable | undefined,
   report: Pick<RaftReport, 'heldBack' | 'isEmpty' | 'awaitsRecovery'>,
 ): Heartbeat {
   const { featureLevel, cluster, nodeId, softwareVersion, endpoints, zone, coordinators } = options;
   const state: ReportedState = group.knowsLeader ? 'ready' : 'starting';
+  const disk = diskStatsOf(ports.diskSpace);
   return {
     featureLevel,
     cluster,
@@ -33,7 +41,7 @@ export function ownHeartbeat(
     fence: table?.fence ?? 0,
     clusterId: group.groupId,
     state,
-    stats: NO_STATS,
+    stats: { ...NO_STATS, ...(disk && { disk }) },
     moves: [],
     capabilities: CAPABILITIES.coordinator,
     raft: {

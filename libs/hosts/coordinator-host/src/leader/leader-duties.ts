@@ -126,7 +126,7 @@ export class LeaderDuties {
 
   tick(nowMs: number): void {
     const { bus, stateManager, publisher, options } = this.parts;
-    stateManager.unfitNodes = this.replicaLags.unfitNodes();
+    stateManager.unfitNodes = this.replicaLags.unfitSuccessors();
     const { table } = stateManager.state;
     if (table === undefined) return;
     if (bus.status === 'connected') this.checkMembers(table, nowMs);

@@ -32,6 +32,7 @@ export interface OwnerLags {
   /** Returns the ids of nodes that should lead only the partitions that no other owner can lead. */
   unfitNodes(): ReadonlySet<string>;
   isStopping(nodeId: string): boolean;
+  hasFullDisk(nodeId: string): boolean;
 }
 
 /** Identifies nodes that are leaving or have left. */
@@ -168,7 +169,7 @@ export class StepFinder {
     missing: readonly string[],
     surplus: readonly string[],
   ): Step | 'blocked' | undefined {
-    const able = missing.filter((id) => this.canTake(id));
+    const able = missing.filter((id) => this.canTake(id) && !this.replicaLags.hasFullDisk(id));
     const target = able.find((id) => this.targetStatusOf(id) === 'sound') ?? able.at(0);
     if (target === undefined) return 'blocked';
     if (ids.length < this.replicaCount) {

@@ -67,6 +67,7 @@ const ALL_IN_SYNC: OwnerLags = {
   isServed: () => true,
   isInSync: () => true,
   unfitNodes: () => new Set(),
+  hasFullDisk: () => false,
   isStopping: () => false,
 };
 
@@ -385,6 +386,16 @@ describe('the rebalancer, with several replicas', () => {
     expect(ask(rebalancer, five, ['n4'])[0]).toMatchObject({ kind: 'move', replaces: 'n4' });
     const three = down(formed(many(3), 64, 3), 'n2');
     expect(ask(new Rebalancer(ALL_IN_SYNC), three, ['n2']).filter(({ kind }) => kind !== 'hand-back')).toEqual([]);
+  });
+
+  it('copies no partition to a node with a full disk', () => {
+    const state = formed(many(4), 60, 3);
+    const targets = (full: string) =>
+      ask(new Rebalancer({ ...ALL_IN_SYNC, hasFullDisk: (id) => id === full }), state, ['n2']).map(
+        (step) => step.kind === 'move' && step.target,
+      );
+    expect(targets('')).toContain('n1');
+    expect(targets('n1')).not.toContain('n1');
   });
 
   it('moves primaries off a node with a wrong clock, and returns them once the clock is right', () => {

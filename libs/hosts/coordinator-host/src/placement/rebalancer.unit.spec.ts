@@ -55,6 +55,7 @@ const NO_PEERS: OwnerLags = {
   isServed: () => false,
   isInSync: () => false,
   unfitNodes: () => new Set(),
+  hasFullDisk: () => false,
   isStopping: () => false,
 };
 

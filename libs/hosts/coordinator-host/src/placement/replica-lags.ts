@@ -30,6 +30,9 @@ export class ReplicaLags {
   private readonly stopping = new Map<string, number>();
   /** By node id, when the node last reported that its log refuses writes. Removed once the log has recovered. */
   private readonly refusedAtMs = new Map<string, number>();
+  /** Those of these nodes that cannot log anything. The others can still start an epoch in their reserved space. */
+  private readonly unwritable = new Set<string>();
+  private readonly fullDisks = new Set<string>();
 
   /** Must be called with tables in order. Reports about a partition's earlier epochs then stop counting. */
   follow(table: ClusterTable): void {
@@ -47,6 +50,10 @@ export class ReplicaLags {
   }
 
   onHeartbeat({ nodeId, incarnation, state, tableVersion, replication, stats }: Heartbeat, nowMs: number): void {
+    if (stats.disk?.isFull === true) this.fullDisks.add(nodeId);
+    else this.fullDisks.delete(nodeId);
+    if (stats.logRefuses && (stats.disk?.isFull !== true || stats.disk.isExhausted)) this.unwritable.add(nodeId);
+    else this.unwritable.delete(nodeId);
     if (stats.logRefuses) this.refusedAtMs.set(nodeId, nowMs);
     else if (nowMs - (this.refusedAtMs.get(nodeId) ?? nowMs) >= COORDINATOR_BOUNDS.logRecoveryMs) {
       this.refusedAtMs.delete(nodeId);
@@ -95,6 +102,18 @@ export class ReplicaLags {
     return new Set([...this.failingLogs(), ...this.wrongClocks()]);
   }
 
+  /** The nodes that a failover avoids. A full node is a better choice than one that cannot log the start of an epoch. */
+  unfitSuccessors(): ReadonlySet<string> {
+    const unfit = this.unfitNodes();
+    const unwritable = [...this.unwritable].filter((nodeId) => this.present.has(nodeId));
+    if (unwritable.length === 0) return unfit;
+    return new Set([...unfit].filter((nodeId) => unwritable.includes(nodeId) || !this.fullDisks.has(nodeId)));
+  }
+
+  hasFullDisk(nodeId: string): boolean {
+    return this.fullDisks.has(nodeId);
+  }
+
   /** Nodes whose log refuses writes, or did so recently. */
   failingLogs(): ReadonlySet<string> {
     return new Set(this.refusedAtMs.keys());
@@ -137,7 +156,14 @@ export class ReplicaLags {
   private keep(table: ClusterTable): void {
     if (table.nodes !== this.table?.nodes) {
       const members = new Set(table.nodes.map(({ nodeId }) => nodeId));
-      for (const known of [this.reports, this.present, this.stopping, this.refusedAtMs])
+      for (const known of [
+        this.reports,
+        this.present,
+        this.stopping,
+        this.refusedAtMs,
+        this.unwritable,
+        this.fullDisks,
+      ])
         for (const nodeId of known.keys()) if (!members.has(nodeId)) known.delete(nodeId);
       for (const { nodeId, incarnation, status } of table.nodes) {
         if (!isReachable(status)) this.present.delete(nodeId);

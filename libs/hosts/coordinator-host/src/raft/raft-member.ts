@@ -4,10 +4,20 @@
  *
  * One Ready is processed at a time. Input that arrives during a disk write goes into the next Ready, except for work
  * that needs no write: messages that depend on no unsaved state, and committed entries. A disk error stops the member
- * permanently, because nothing can be assumed durable after it.
+ * permanently, because nothing can be assumed durable after it. A write that only lacks space waits for it.
  */
 import { DecodeError } from '#libs/foundation/kernel';
-import type { Bus, BusSubscription, Clock, Disk, Logger, Rng, Timers, TimerHandle } from '#libs/foundation/ports';
+import type {
+  Bus,
+  BusSubscription,
+  Clock,
+  Disk,
+  DiskSpace,
+  Logger,
+  Rng,
+  Timers,
+  TimerHandle,
+} from '#libs/foundation/ports';
 import {
   ENTRY_TYPES,
   MemoryLogStorage,
@@ -34,6 +44,7 @@ import { TickSource } from './tick-source.js';
 export interface RaftMemberPorts {
   readonly bus: Bus;
   readonly disk: Disk;
+  readonly diskSpace?: DiskSpace | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly rng: Rng;
@@ -116,6 +127,10 @@ export class RaftMember {
     return this.failure;
   }
 
+  get isWaitingForSpace(): boolean {
+    return this.parts.files.spaceWait.isWaiting;
+  }
+
   get isLeader(): boolean {
     return !this.isOver && this.node.role === 'leader';
   }
@@ -143,6 +158,9 @@ export class RaftMember {
 
   /** Subscribes to Raft messages and starts the timer. The only member of a group elects itself immediately. */
   start(): void {
+    this.parts.files.spaceWait.enable(this.ports.timers, (error) =>
+      this.ports.logger.log('ERROR', 'RAFT', 'the disk is full: this member waits for space', { error }),
+    );
     this.subscription = this.ports.bus.subscribe(this.parts.subjectOf(this.parts.id), ({ payload }) =>
       this.receive(payload),
     );
@@ -214,6 +232,7 @@ export class RaftMember {
     this.timer?.cancel();
     this.subscription?.unsubscribe();
     this.reads.clear();
+    this.parts.files.spaceWait.giveUp();
     const close = (): void => this.parts.files.close(() => onStopped());
     if (this.isWriting) this.onIdle = close;
     else close();

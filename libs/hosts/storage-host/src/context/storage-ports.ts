@@ -3,6 +3,7 @@ import type {
   Clock,
   Digests,
   Disk,
+  DiskSpace,
   Logger,
   LongWork,
   OrderedStores,
@@ -32,6 +33,8 @@ export interface StoragePorts {
   readonly telemetry: Telemetry;
   /** The node's data folder. It is used only if {@link StorageOptions.persistence} is set. */
   readonly disk?: Disk;
+  /** Without it, the node accepts writes until its log fails. */
+  readonly diskSpace?: DiskSpace | undefined;
   /** On-disk storage for tiered stores and history. Without it, tiered stores use only memory and there is no history. */
   readonly ordered?: OrderedStores;
   /** Declares work to the busy reporter. Without it, a long turn counts as a frozen process. */

@@ -18,8 +18,8 @@ export interface ExpirySlicesParts {
   readonly ports: { readonly clock: Clock; readonly timers: Timers };
   readonly stores: NodeStores;
   readonly fields: Pick<FieldExpiryWalk, 'step'>;
-  /** While the log is full, expiry waits, as operations do. */
-  readonly durability: { readonly isFull: boolean };
+  /** While the log is full, expiry waits, as operations do. On a full disk it waits too, to spare the reserve. */
+  readonly durability: { readonly isFull: boolean; readonly disk?: { readonly isFull: boolean } | undefined };
   readonly options: Pick<StorageOptions, 'expirySweepEntries'>;
   shardTimeMs(): number;
   /** Called after each slice to end the turn. */
@@ -51,7 +51,8 @@ export class ExpirySlices {
     const { ports, durability, shardTimeMs, afterSlice } = this.parts;
     const { clock, timers } = ports;
     const endMs = clock.monotonicMs() + durationMs;
-    const continues = !durability.isFull && this.collect(shardTimeMs(), () => clock.monotonicMs() >= endMs);
+    const mustWait = durability.isFull || durability.disk?.isFull === true || this.parts.stores.fullGroups.size > 0;
+    const continues = !mustWait && this.collect(shardTimeMs(), () => clock.monotonicMs() >= endMs);
     this.next = undefined;
     afterSlice();
     if (!continues || this.isStopped) return;

@@ -20,6 +20,8 @@ import { NodeTier } from './node-tier.js';
 /** The stores of a node, with the services that they share: memory, disk tier, entry removal and statistics. */
 export class NodeStores {
   readonly byId = new Map<number, StoreShards>();
+  /** The groups that this node leads and that accept no writes, because the disks of too many owners are full. */
+  readonly fullGroups = new Set<number>();
   /** The store and partition that clients used most recently. */
   usedStore: StoreShards | undefined;
   usedPartition = 0;

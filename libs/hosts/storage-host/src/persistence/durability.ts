@@ -4,7 +4,7 @@
  * the log has the events.
  */
 import type { Checkpoints } from '#libs/commands';
-import type { PersistenceStats } from '#libs/control/cluster';
+import type { DiskStats, PersistenceStats } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import type { ErrorCode } from '#libs/foundation/kernel';
@@ -26,6 +26,9 @@ export interface Durability {
   readonly syncPolicy?: SyncPolicy | undefined;
   /** The reason why writes are currently refused, if any. */
   readonly refusal: ErrorCode | undefined;
+  /** Whether the log cannot be written at all. On a full disk it still takes the records that no client write causes. */
+  readonly isFailing: boolean;
+  readonly disk: DiskStats | undefined;
   /**
    * Whether entries may show changes that are not durable: the log failed to write them, and no checkpoint has them
    * yet.
@@ -78,6 +81,8 @@ const NO_CHECKPOINTS: ReportedCheckpoints = {
 /** For a node without persistence, where nothing has to wait. */
 export const NO_LOG: Durability = {
   refusal: undefined,
+  isFailing: false,
+  disk: undefined,
   lacksChanges: false,
   isFull: false,
   checkpoints: NO_CHECKPOINTS,

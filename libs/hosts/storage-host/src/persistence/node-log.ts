@@ -12,9 +12,10 @@ import {
   type SyncPolicy,
   type Ticket,
 } from '#libs/durability/event-log';
+import { type DiskStats, diskStatsOf } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { ErrorCode } from '#libs/foundation/kernel';
-import type { Clock, DiskError, Logger, Timers } from '#libs/foundation/ports';
+import type { Clock, DiskError, DiskSpace, Logger, Timers } from '#libs/foundation/ports';
 import type { TailOutcome, TailRead, LoggedStart, TailVisitor } from '#libs/durability/replication';
 import type { Frame } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
@@ -22,6 +23,9 @@ import type { Durability, FrameTarget } from './durability.js';
 import { HeldReplies } from './held-replies.js';
 import type { HybridClock } from './hybrid-clock.js';
 import { NodeCheckpoints } from './node-checkpoints.js';
+
+/** A log on a full disk counts as exhausted after failing for this long. A shorter failure ends when ballast is released. */
+const EXHAUSTED_AFTER_MS = 1_000;
 
 /** Is notified of the batches that the log accepts, and of their outcome. */
 export interface LogFollower {
@@ -33,6 +37,7 @@ export interface LogFollower {
 }
 
 export interface NodeLogParts {
+  readonly diskSpace?: DiskSpace | undefined;
   readonly configuredPolicy: SyncPolicy;
   readonly stores: NodeStores;
   readonly timers: Timers;
@@ -78,6 +83,9 @@ export class NodeLog implements Durability, LogListener {
   private waiting: { readonly ticket: Ticket; readonly done: () => void }[] = [];
   /** Created on first use. */
   private tails: GroupTails | undefined;
+  private workedAtMs: number | undefined;
+  private isExhausted = false;
+  private wasDiskFull = false;
 
   constructor(private readonly parts: NodeLogParts) {
     this.checkpoints = new NodeCheckpoints(parts);
@@ -104,7 +112,15 @@ export class NodeLog implements Durability, LogListener {
   }
 
   get refusal(): ErrorCode | undefined {
-    return this.log?.state === 'refusing' ? 'LOG_REFUSES' : undefined;
+    return this.isFailing || this.parts.diskSpace?.isFull === true ? 'LOG_REFUSES' : undefined;
+  }
+
+  get isFailing(): boolean {
+    return this.log?.state === 'refusing';
+  }
+
+  get disk(): DiskStats | undefined {
+    return diskStatsOf(this.parts.diskSpace, this.isExhausted);
   }
 
   get isFull(): boolean {
@@ -179,7 +195,8 @@ export class NodeLog implements Durability, LogListener {
   tick(nowMs: number): void {
     const { log } = this;
     if (log === undefined) return;
-    log.tick(nowMs);
+    log.tick(nowMs, this.parts.diskSpace?.isScarce);
+    this.watchDisk(nowMs);
     this.checkpoints.tick();
     if (log.hasLargeBatch) this.held.sendProgress();
   }
@@ -231,11 +248,22 @@ export class NodeLog implements Durability, LogListener {
 
   onWriting(): void {
     this.lacksChanges = false;
-    this.logLine('INFO', 'the log is written again: writes are taken');
+    this.logLine('INFO', `the log is written again${this.refusal === undefined ? ': writes are taken' : ''}`);
   }
 
   onRemovalFailed(error: DiskError): void {
     this.logLine('WARN', 'a file of the log that nobody needs could not be removed', { error });
+  }
+
+  private watchDisk(nowMs: number): void {
+    const isFull = this.parts.diskSpace?.isFull === true;
+    if (!this.isFailing || this.workedAtMs === undefined) this.workedAtMs = nowMs;
+    this.isExhausted = isFull && nowMs - this.workedAtMs >= EXHAUSTED_AFTER_MS;
+    if (isFull === this.wasDiskFull) return;
+    this.wasDiskFull = isFull;
+    const fields = { details: { ...this.disk } };
+    if (isFull) this.logLine('ERROR', 'the disk is full: writes are refused until there is space', fields);
+    else this.logLine('INFO', 'the disk has space again', fields);
   }
 
   /** `ticket` is undefined if the log refused the change. */

@@ -2,7 +2,7 @@
 import { type ChangeId, latestId } from '#libs/data/change-feed';
 import { type ClusterTable, type FolderReport, isUsed, mayReturnEmpty, type RoutingTable } from '#libs/control/cluster';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
-import type { Bus, Clock, Disk, Logger, Rng, Timers } from '#libs/foundation/ports';
+import type { Bus, Clock, Disk, DiskSpace, Logger, Rng, Timers } from '#libs/foundation/ports';
 import { KeptSpans } from './kept-spans.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { NodeState } from '../context/node-state.js';
@@ -27,6 +27,7 @@ export interface NodePersistenceParts {
   readonly ports: {
     readonly control: Bus;
     readonly disk: Disk;
+    readonly diskSpace?: DiskSpace | undefined;
     readonly clock: Clock;
     readonly timers: Timers;
     readonly rng: Rng;
@@ -84,6 +85,7 @@ export class NodePersistence {
     const { timers, logger, clock: wallClock } = ports;
     this.tables = new TableSaver({ savedTable: this.savedTable, clock: wallClock, logger, nodeId });
     this.log = new NodeLog({
+      diskSpace: ports.diskSpace,
       configuredPolicy: parts.settings.sync,
       stores,
       timers,

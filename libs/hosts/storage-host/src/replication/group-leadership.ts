@@ -22,6 +22,7 @@ import {
 } from '#libs/durability/ownership';
 import { CommitTracker, factorOf, groupOf, type GroupPositions, partitionOf } from '#libs/durability/replication';
 import type { NodeStores } from '../node/node-stores.js';
+import type { FullOwners } from './full-owners.js';
 import { assignmentOf, isShared, isStillUp } from './group-roles.js';
 import { NodeNumbers } from './node-numbers.js';
 import type { Seals } from '../persistence/seals.js';
@@ -30,6 +31,7 @@ export interface GroupLeadershipParts {
   readonly nodeId: string;
   readonly stores: NodeStores;
   readonly seals: Seals;
+  readonly fullOwners: FullOwners;
   readonly lostAfterMs: number;
   nowMs(): number;
   readonly extensionFor: DeadlineExtension;
@@ -142,6 +144,7 @@ export class GroupLeadership implements ShardLog {
   /** Call this periodically. */
   tick(): void {
     this.node.tick(this.parts.nowMs());
+    for (const group of this.starting.keys()) if (this.parts.fullOwners.isStalled(group)) this.noteStarted(group);
     if (this.refused.length === 0) return;
     const seals = this.refused;
     this.refused = [];
@@ -295,12 +298,17 @@ export class GroupLeadership implements ShardLog {
   /**
    * Whether the start record is committed, or on a majority of the owners that are neither absent nor have lost their
    * log.
+   *
+   * A group that cannot commit for lack of disk space starts anyway, so that reads at ONE continue. This node has every
+   * committed record, and replies at higher levels still wait for the commit. A change of owners must wait, because the
+   * start releases the outgoing owners.
    */
   private hasStarted(group: number, { sequence, forgotten }: Start): boolean {
     if (this.tracker.committed[group] >= sequence) return true;
     const assignment = this.assignments.get(group);
     if (assignment === undefined) return false;
     const { owners, outgoing, absent } = assignment;
+    if (outgoing.length === 0 && this.parts.fullOwners.isStalled(group)) return true;
     const isExcused = (owner: string, isPair: boolean): boolean =>
       absent?.includes(owner) === true || ((isPair || absent !== undefined) && forgotten.has(owner));
     const isEnough = (set: readonly string[]): boolean => {

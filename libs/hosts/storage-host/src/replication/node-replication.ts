@@ -30,6 +30,7 @@ import type { OperationTraces } from '../tracing/operation-traces.js';
 import { CommittedReplies } from './committed-replies.js';
 import { dropFirstSnapshot, dropGroup, dropReplicas, dropUnusedGroups } from './dropped-replicas.js';
 import { EpochReporter } from './epoch-reporter.js';
+import { FullOwners } from './full-owners.js';
 import { FutureHolders } from './future-holders.js';
 import { GroupLeadership } from './group-leadership.js';
 import { GroupRecords } from './group-records.js';
@@ -101,6 +102,7 @@ export class NodeReplication {
   readonly turns: TurnCommits;
   /** The latest cluster table that lists this process. Only {@link follow} changes it. */
   routing: RoutingTable | undefined;
+  private readonly fullOwners: FullOwners;
   private readonly partialCopies: PartialCopies;
   private readonly learners: Learners;
   private readonly reporter: EpochReporter;
@@ -133,6 +135,8 @@ export class NodeReplication {
     this.records = new GroupRecords(backlog, durability, () => this.scheduleTurn());
     this.records.begin(positions, hybridClock.wallMs || parts.shardTimeMs());
     this.runs = new RecordRuns(positions.partitionCount);
+    const publish = (report: Uint8Array): void => void ports.control.publish(subjects.fullDisks, report);
+    this.fullOwners = new FullOwners({ nodeId, stores, durability, publish });
     this.leadership = this.makeLeadership();
     const { node, tracker } = this.leadership;
     const version = (): number => this.routing?.tableVersion ?? 0;
@@ -141,7 +145,11 @@ export class NodeReplication {
     this.tracing = new ReplicationTracing({ ports, state, leadership: this.leadership, send });
     this.replies.traces = this.tracing.heldReplies;
     this.turns = new TurnCommits({ tracker, runs: this.runs, durability, nowMs, extensionMs: () => this.extensionMs });
-    this.gate = new ReplyGate(this.leadership, positions, this.replies, { clock: ports.clock, traces: parts.traces });
+    this.gate = new ReplyGate(this.leadership, positions, this.replies, {
+      clock: ports.clock,
+      traces: parts.traces,
+      fullOwners: this.fullOwners,
+    });
     this.links = new NodeLinks({
       bus: ports.data,
       rng: ports.rng,
@@ -173,7 +181,10 @@ export class NodeReplication {
       if (!noResponders) this.handleMessage(() => this.leadership.node.receive(payload, this.nowMs));
     });
     const links = this.links.subscribe((action) => asLongWork(state.work, 'records', () => this.handleMessage(action)));
-    return [ownership, ...links];
+    const disks = ports.control.subscribe(subjects.fullDisks, ({ payload }) =>
+      this.parts.guard(() => this.fullOwners.onReport(payload, this.nowMs)),
+    );
+    return [ownership, disks, ...links];
   }
 
   /**
@@ -194,6 +205,7 @@ export class NodeReplication {
     this.routing = routing;
     this.reporter.follow(routing);
     this.growth.follow(routing);
+    this.fullOwners.follow(routing);
     this.hasReplicatedFeed = routing.table.stores.some(
       (store) => requestedFactor(store) > 1 && store.changes !== 'off',
     );
@@ -250,6 +262,8 @@ export class NodeReplication {
     if (this.isAlone) return;
     const { nowMs } = this;
     this.growth.endTurn(nowMs, this.parts.state.pauses.extensionMs(nowMs));
+    // Primaries could fill a small reserve before the next tick.
+    if (this.parts.durability.refusal !== undefined) this.fullOwners.report(nowMs);
     this.own.endTurn(this.onDurable);
     for (const intake of this.links.intakes.values()) intake.endTurn(this.nowMs, this.onDurable);
     const hasConflicts = this.resolver?.endTurn() === true;
@@ -263,6 +277,7 @@ export class NodeReplication {
 
   /** Drives timeouts and retries. Call it about every 50 ms, followed by {@link flush}. */
   tick(nowMs: number): void {
+    this.fullOwners.tick(nowMs);
     this.leadership.tick();
     this.links.tick(nowMs, this.extensionMs);
     this.own.tick(this.onDurable);
@@ -454,6 +469,7 @@ export class NodeReplication {
       nodeId: state.nodeId,
       stores,
       seals,
+      fullOwners: this.fullOwners,
       lostAfterMs: parts.options.lostAfterMs,
       abstains: (group) => parts.isUnverified() || state.isFrozen || this.partialCopies.has(group),
       holds: (partition) => state.ownership.isOwner(partition),

@@ -16,6 +16,7 @@ import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { CommittedReplies } from './committed-replies.js';
+import type { FullOwners } from './full-owners.js';
 import type { GroupLeadership } from './group-leadership.js';
 import { ObservedGroups } from './observed-groups.js';
 import type { WaitingReply } from './waiting-reply.js';
@@ -24,6 +25,8 @@ import type { WaitingReply } from './waiting-reply.js';
  * The share of the gateway's timeout that an operation waits here. The rest leaves time for the error reply to arrive.
  */
 const WAIT_SHARE = 0.8;
+/** The wait in a group that cannot commit for lack of disk space. It suffices to renew a lease. */
+const STALLED_WAIT_MS = 250;
 
 /** The arguments of WAIT. */
 export interface AwaitedReplicas {
@@ -39,7 +42,11 @@ export class ReplyGate {
     private readonly leadership: GroupLeadership,
     private readonly positions: GroupPositions,
     private readonly replies: CommittedReplies,
-    private readonly parts: { readonly clock: Clock; readonly traces: Pick<OperationTraces, 'current'> },
+    private readonly parts: {
+      readonly clock: Clock;
+      readonly traces: Pick<OperationTraces, 'current'>;
+      readonly fullOwners: FullOwners;
+    },
   ) {}
 
   /**
@@ -62,7 +69,8 @@ export class ReplyGate {
     // Read the time after the execution, because the lease must have held until then.
     const nowMs = this.parts.clock.monotonicMs();
     if (this.replies.mayLeave(observed, waitLevel, nowMs)) return false;
-    const waiting = this.begin(reader, link, nowMs, reader.deadlineMs * WAIT_SHARE);
+    const maxWaitMs = this.parts.fullOwners.isStalled(observed.groups[0]) ? STALLED_WAIT_MS : Infinity;
+    const waiting = this.begin(reader, link, nowMs, Math.min(reader.deadlineMs * WAIT_SHARE, maxWaitMs));
     waiting.hasChanged = hasChanged;
     waiting.needsReplica = store.isDurable && !store.refusesWrites;
     return this.hold(waiting, waitLevel, reply, at);

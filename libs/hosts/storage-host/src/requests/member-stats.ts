@@ -48,6 +48,7 @@ export function memberStats({
     rssBytes: processUsage?.rssBytes() ?? 0,
     stores: perStore,
     logRefuses: durability.refusal !== undefined,
+    ...(durability.disk && { disk: durability.disk }),
     details: {
       ...durability.checkpoints.stats(statistics.events + stores.events.count),
       served: all.map((store) => servedKeys(store, ownership)),

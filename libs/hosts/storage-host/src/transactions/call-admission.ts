@@ -16,7 +16,8 @@ import {
 } from '#libs/commands';
 import { EntryView } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
-import { DATABASE_COUNT, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { factorOf } from '#libs/durability/replication';
+import { DATABASE_COUNT, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import type { ReceivedItem, RunRequest } from '#libs/protocol/wire';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -28,6 +29,10 @@ import { type Interruption, withError, withStatus } from './interruption.js';
 import type { Workspace } from './workspace.js';
 
 const MGET = latin1Bytes('MGET');
+const FULL_REPLICAS: Interruption = {
+  kind: 'error',
+  text: `${errorText('LOG_REFUSES')}: the disks of too many replicas are full`,
+};
 const AWAITS_DISK: Interruption = { kind: 'wait', outcome: 'wait-disk', names: [] };
 
 /** Where and when a command runs. */
@@ -73,10 +78,11 @@ export class CallAdmission {
 
   /** True if {@link admit} would admit every command that is not on a draft. */
   isClear(store: StoreShards): boolean {
-    const { durability, waiting } = this.parts;
+    const { durability, stores, waiting } = this.parts;
     return (
       durability.refusal === undefined &&
       !store.refusesWrites &&
+      stores.fullGroups.size === 0 &&
       waiting.isEmpty &&
       store.transactions.locks.size === 0 &&
       store.tier === undefined
@@ -96,6 +102,7 @@ export class CallAdmission {
     if (refusal !== undefined && command.flags.includes('write')) return withError(refusal);
     const { buffer, offsets, lengths } = request;
     const count = kind === 'replica-read' ? 0 : this.keys.find(command, request);
+    if (this.writesFullGroup(store, command, request, count)) return FULL_REPLICAS;
     const loaded: Uint8Array[] | undefined = kind === 'transaction' && store.tier !== undefined ? [] : undefined;
     for (let i = 0; i < count; i++) {
       const key = this.keys.at(i);
@@ -116,6 +123,19 @@ export class CallAdmission {
       this.awaitKey(site, database, requestOfWords([key]), 0) ??
       this.load(site, database, [key])
     );
+  }
+
+  /** `keyCount` keys have been found in the request. A write without keys may concern any partition. */
+  private writesFullGroup(store: StoreShards, command: StorageCommand, request: Request, keyCount: number): boolean {
+    const { fullGroups } = this.parts.stores;
+    if (fullGroups.size === 0 || !command.flags.includes('write')) return false;
+    if (keyCount === 0) return [...fullGroups].some((group) => factorOf(group) === store.factor);
+    const { buffer, offsets, lengths } = request;
+    for (let i = 0; i < keyCount; i++) {
+      const key = this.keys.at(i);
+      if (fullGroups.has(store.groupIn(store.partitionOf(buffer, offsets[key], lengths[key])))) return true;
+    }
+    return false;
   }
 
   private awaitKey(site: CallSite, database: number, request: Request, index: number): Interruption | undefined {

@@ -23,7 +23,7 @@ import type { Workspace } from './workspace.js';
 export interface CommitProtocolParts {
   readonly events: EventBatch;
   readonly stores: NodeStores;
-  readonly durability: Pick<Durability, 'refusal' | 'lacksChanges'>;
+  readonly durability: Pick<Durability, 'isFailing' | 'lacksChanges'>;
   readonly logger: Logger;
   readonly workspace: Workspace;
   readonly drafts: DraftApplier;
@@ -133,10 +133,13 @@ export class CommitProtocol {
     return draft?.steps === step ? draft : undefined;
   }
 
-  /** While the log fails, memory may show a state that a restart would lose. */
+  /**
+   * While the log fails, memory may show a state that a restart would lose. A full disk alone stops no step, because an
+   * unfinished transaction would keep its keys locked against reads.
+   */
   private checkLog(): Interruption | undefined {
-    const { refusal, lacksChanges } = this.parts.durability;
-    return refusal !== undefined || lacksChanges ? withError(refusal ?? 'LOG_REFUSES') : undefined;
+    const { isFailing, lacksChanges } = this.parts.durability;
+    return isFailing || lacksChanges ? withError('LOG_REFUSES') : undefined;
   }
 
   private log(store: StoreShards, record: TransactionRecord): void {

@@ -5,11 +5,14 @@
  */
 import { mkdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { FolderVolume } from '#libs/adapters/disk-files';
 import { StartError } from '../listeners/ports.js';
 
 const FILE_NAME = 'process.lock';
 /** Other processes may take or release the lock concurrently, so locking is tried this many times. */
-const ATTEMPTS = 3;
+const ATTEMPTS = 4;
+/** The ballast that is released for the lock file on a full disk. */
+const LOCK_BYTES = 64 * 1024;
 /**
  * The index of the start time, field 22 of /proc/<pid>/stat, among the fields after the command name, which may contain
  * spaces.
@@ -26,7 +29,8 @@ export function lockDataFolder(folder: string): () => void {
       writeFileSync(path, own, { flag: 'wx' });
       return () => release(path, own);
     } catch (error) {
-      if (codeOf(error) !== 'EEXIST') throw error;
+      if (codeOf(error) === 'ENOSPC' && attempt < ATTEMPTS - 1) releaseSpace(folder);
+      else if (codeOf(error) !== 'EEXIST') throw error;
     }
     const holder = read(path);
     const pid = Number.parseInt(holder, 10);
@@ -38,6 +42,11 @@ export function lockDataFolder(folder: string): () => void {
     release(path, holder);
   }
   throw new StartError(`persistence.data_dir: ${path} cannot be taken, since other processes take it at the same time`);
+}
+
+function releaseSpace(folder: string): void {
+  const volume = new FolderVolume(folder);
+  volume.resizeBallast(Math.max(0, volume.ballastBytes - LOCK_BYTES));
 }
 
 function release(path: string, holder: string): void {

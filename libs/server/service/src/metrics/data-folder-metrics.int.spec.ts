@@ -1,12 +1,19 @@
 import { execFileSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { FolderVolume } from '#libs/adapters/disk-files';
 import { MetricsRegistry } from '#libs/adapters/metrics-prom';
 import { addDataFolderMetrics } from './data-folder-metrics.js';
 
 async function valuesOf(folder: string): Promise<number[]> {
   const registry = new MetricsRegistry({ node: 'n1', role: 'storage-node', processMetrics: false });
-  addDataFolderMetrics(registry, folder);
+  addDataFolderMetrics(registry, {
+    freeBytes: 0,
+    capacityBytes: 0,
+    isScarce: false,
+    isFull: false,
+    ...new FolderVolume(folder).measure(),
+  });
   return [...(await registry.metrics()).matchAll(/^hypercache_\S+ (\S+)$/gm)].map(([, value]) => Number(value));
 }
 
@@ -20,6 +27,6 @@ describe('the data folder metrics', () => {
   });
 
   it('are 0 for a missing folder', async () => {
-    expect(await valuesOf(join(tmpdir(), 'hc-no-such-folder'))).toEqual([0, 0]);
+    expect(await valuesOf(join(tmpdir(), 'hc-no-such-folder'))).toEqual([0, 0, 0]);
   });
 });

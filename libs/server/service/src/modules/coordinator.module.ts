@@ -43,6 +43,7 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
   const host = new CoordinatorHost({
     bus: control,
     disk,
+    diskSpace: context.diskSpace,
     clock,
     timers,
     rng,

@@ -102,8 +102,8 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
       this.step();
     };
     // A refusing log accepts nothing, so there is nothing to wait for.
-    if (log.refusal === undefined) log.whenDurable(wait);
-    else wait();
+    if (log.isFailing) wait();
+    else log.whenDurable(wait);
   }
 
   close(): void {

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/heartbeat.proto.
  */
 export const file_hypercache_control_v1_heartbeat: GenFile = /*@__PURE__*/
-  fileDesc("CiVoeXBlcmNhY2hlL2NvbnRyb2wvdjEvaGVhcnRiZWF0LnByb3RvEhVoeXBlcmNhY2hlLmNvbnRyb2wudjEixQgKCUhlYXJ0YmVhdBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg1mZWF0dXJlX2xldmVsGAIgASgNEg8KB2NsdXN0ZXIYAyABKAkSDwoHbm9kZV9pZBgEIAEoCRIvCgRyb2xlGAUgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YBiABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgHIAEoCRIzCgllbmRwb2ludHMYCCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYCSABKAkSDgoGd2VpZ2h0GAogASgNEhUKDXRhYmxlX3ZlcnNpb24YCyABKAQSEgoKY2x1c3Rlcl9pZBgMIAEoCRIzCgVzdGF0ZRgNIAEoDjIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBvcnRlZFN0YXRlEjEKBXN0YXRzGA4gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclN0YXRzEjIKBW1vdmVzGA8gAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcm9ncmVzcxIvCgRyYWZ0GBAgASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhZnRSZXBvcnQSFAoMY2FwYWJpbGl0aWVzGBEgAygJEhUKDWxhZ2dpbmdfY291bnQYEiABKA0SOAoHbGFnZ2luZxgTIAMoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5MYWdnaW5nUGFydGl0aW9uEhwKD2tlcHRfY2x1c3Rlcl9pZBgUIAEoCUgAiAEBEhsKDmNsb2NrX2Vycm9yX21zGBUgASgSSAGIAQESFAoMcHJlZGVjZXNzb3JzGBYgAygGEj4KD2ZvbGRlcl9wb3NpdGlvbhgeIAEoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb2xkZXJQb3NpdGlvbhIyCgZkZWxheXMYIyABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRGVsYXlSZXBvcnQSPgoNa2VwdF90b2dldGhlchgkIAEoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ub2dldGhlclByZWZpeGVzEjcKCHNlbnRpbmVsGCggASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlNlbnRpbmVsUmVwb3J0EjEKBXJhaXNlGC0gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhaXNlUmVwb3J0Eg0KBWZlbmNlGDwgASgNEi4KBGdhcHMYOCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuR2FwUmVwb3J0QhIKEF9rZXB0X2NsdXN0ZXJfaWRCEQoPX2Nsb2NrX2Vycm9yX21zIjIKCUdhcFJlcG9ydBIUCgxsYWNrc19tZW1vcnkYASABKAgSDwoHZmFjdG9ycxgCIAEoDCJgCgtSYWlzZVJlcG9ydBIQCgh1bmNvcGllZBgBIAEoDRIVCg1pc19wdWJsaXNoaW5nGAIgASgIEhMKC3JlYWR5X2Vwb2NoGAMgASgNEhMKC3JlYWR5X2F0X21zGAQgASgEIiwKDlNlbnRpbmVsUmVwb3J0EgwKBHBvcnQYASABKA0SDAoEcmFuaxgCIAEoDSJYCgtEZWxheVJlcG9ydBISCgpzdGFsbGVkX21zGAEgASgEEjUKCHJlcGxpY2FzGAIgAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlcGxpY2FEZWxheSIvCgxSZXBsaWNhRGVsYXkSDwoHbm9kZV9pZBgBIAEoCRIOCgZsYWdfbXMYAiABKAQiRAoQTGFnZ2luZ1BhcnRpdGlvbhIRCglwYXJ0aXRpb24YASABKA0SDQoFZXBvY2gYAiABKA0SDgoGb3duZXJzGAMgASgNIrMBCgpSYWZ0UmVwb3J0Eg8KB3JhZnRfaWQYASABKA0SDAoEdGVybRgCIAEoBBIRCglpc19sZWFkZXIYAyABKAgSFAoMY29vcmRpbmF0b3JzGAQgAygJEjIKCWhlbGRfYmFjaxgFIAMoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5IZWxkQmFjaxIQCghpc19lbXB0eRgKIAEoCBIXCg9hd2FpdHNfcmVjb3ZlcnkYCyABKAgiKwoISGVsZEJhY2sSDwoHbm9kZV9pZBgBIAEoCRIOCgZmb3JfbXMYAiABKA0i/gIKC01lbWJlclN0YXRzEgwKBGtleXMYASABKAQSFQoNZXhwaXJpbmdfa2V5cxgCIAEoBBISCgp1c2VkX2J5dGVzGAMgASgEEhMKC2xpbWl0X2J5dGVzGAQgASgEEhUKDWRhdGFiYXNlX2tleXMYBSADKAQSDAoEaGl0cxgGIAEoBBIOCgZtaXNzZXMYByABKAQSEgoKb3BlcmF0aW9ucxgIIAEoBBIPCgdldmljdGVkGAkgASgEEg8KB2V4cGlyZWQYCiABKAQSEwoLY29ubmVjdGlvbnMYCyABKAQSDgoGY3B1X21zGAwgASgEEhEKCXJzc19ieXRlcxgNIAEoBBIxCgZzdG9yZXMYDiADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVTdGF0cxITCgtsb2dfcmVmdXNlcxgPIAEoCBI2CgdkZXRhaWxzGBAgASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JhZ2VEZXRhaWxzIo0DCg5TdG9yYWdlRGV0YWlscxIxCgZzZXJ2ZWQYASADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU2VydmVkS2V5cxIeChZkYXRhYmFzZV9leHBpcmluZ19rZXlzGAIgAygEEhgKEHNlcnZlZF9zZXF1ZW5jZXMYAyABKAQSEgoKaXNfbG9nZ2luZxgEIAEoCBIRCglsb2dfYnl0ZXMYBSABKAQSGAoQY2hlY2twb2ludF9ieXRlcxgGIAEoBBITCgtzYXZlZF9hdF9tcxgHIAEoBBIXCg91bnNhdmVkX2NoYW5nZXMYCCABKAQSDQoFc2F2ZXMYCSABKAQSFAoMbGFzdF9zYXZlX21zGAogASgEEhEKCWlzX3NhdmluZxgLIAEoCBIYChBsYXN0X3NhdmVfZmFpbGVkGAwgASgIEhQKDHRyYWNrZWRfa2V5cxgNIAEoBBIVCg10cmFja2VkX2l0ZW1zGA4gASgEEiAKGGRhdGFiYXNlX2V4cGlyaW5nX2hhc2hlcxhLIAMoBCJcCgpTZXJ2ZWRLZXlzEhAKCHN0b3JlX2lkGAEgASgNEgwKBGtleXMYAiABKAQSFQoNZXhwaXJpbmdfa2V5cxgDIAEoBBIXCg9leHBpcmluZ19oYXNoZXMYSyABKAQibAoKU3RvcmVTdGF0cxIQCghzdG9yZV9pZBgBIAEoDRIMCgRrZXlzGAIgASgEEhUKDWV4cGlyaW5nX2tleXMYAyABKAQSEgoKdXNlZF9ieXRlcxgEIAEoBBITCgtsaW1pdF9ieXRlcxgFIAEoBCI3CgxNb3ZlUHJvZ3Jlc3MSEQoJcGFydGl0aW9uGAEgASgNEhQKDGJ5dGVzX2NvcGllZBgCIAEoBCqDAQoNUmVwb3J0ZWRTdGF0ZRIeChpSRVBPUlRFRF9TVEFURV9VTlNQRUNJRklFRBAAEhsKF1JFUE9SVEVEX1NUQVRFX1NUQVJUSU5HEAESGAoUUkVQT1JURURfU1RBVEVfUkVBRFkQAhIbChdSRVBPUlRFRF9TVEFURV9EUkFJTklORxADYgZwcm90bzM", [file_hypercache_control_v1_cluster_table, file_hypercache_control_v1_log_reports, file_hypercache_control_v1_member]);
+  fileDesc("CiVoeXBlcmNhY2hlL2NvbnRyb2wvdjEvaGVhcnRiZWF0LnByb3RvEhVoeXBlcmNhY2hlLmNvbnRyb2wudjEixQgKCUhlYXJ0YmVhdBIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIVCg1mZWF0dXJlX2xldmVsGAIgASgNEg8KB2NsdXN0ZXIYAyABKAkSDwoHbm9kZV9pZBgEIAEoCRIvCgRyb2xlGAUgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YBiABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgHIAEoCRIzCgllbmRwb2ludHMYCCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYCSABKAkSDgoGd2VpZ2h0GAogASgNEhUKDXRhYmxlX3ZlcnNpb24YCyABKAQSEgoKY2x1c3Rlcl9pZBgMIAEoCRIzCgVzdGF0ZRgNIAEoDjIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXBvcnRlZFN0YXRlEjEKBXN0YXRzGA4gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclN0YXRzEjIKBW1vdmVzGA8gAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1vdmVQcm9ncmVzcxIvCgRyYWZ0GBAgASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhZnRSZXBvcnQSFAoMY2FwYWJpbGl0aWVzGBEgAygJEhUKDWxhZ2dpbmdfY291bnQYEiABKA0SOAoHbGFnZ2luZxgTIAMoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5MYWdnaW5nUGFydGl0aW9uEhwKD2tlcHRfY2x1c3Rlcl9pZBgUIAEoCUgAiAEBEhsKDmNsb2NrX2Vycm9yX21zGBUgASgSSAGIAQESFAoMcHJlZGVjZXNzb3JzGBYgAygGEj4KD2ZvbGRlcl9wb3NpdGlvbhgeIAEoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb2xkZXJQb3NpdGlvbhIyCgZkZWxheXMYIyABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRGVsYXlSZXBvcnQSPgoNa2VwdF90b2dldGhlchgkIAEoCzInLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ub2dldGhlclByZWZpeGVzEjcKCHNlbnRpbmVsGCggASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlNlbnRpbmVsUmVwb3J0EjEKBXJhaXNlGC0gASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJhaXNlUmVwb3J0Eg0KBWZlbmNlGDwgASgNEi4KBGdhcHMYOCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuR2FwUmVwb3J0QhIKEF9rZXB0X2NsdXN0ZXJfaWRCEQoPX2Nsb2NrX2Vycm9yX21zIjIKCUdhcFJlcG9ydBIUCgxsYWNrc19tZW1vcnkYASABKAgSDwoHZmFjdG9ycxgCIAEoDCJgCgtSYWlzZVJlcG9ydBIQCgh1bmNvcGllZBgBIAEoDRIVCg1pc19wdWJsaXNoaW5nGAIgASgIEhMKC3JlYWR5X2Vwb2NoGAMgASgNEhMKC3JlYWR5X2F0X21zGAQgASgEIiwKDlNlbnRpbmVsUmVwb3J0EgwKBHBvcnQYASABKA0SDAoEcmFuaxgCIAEoDSJYCgtEZWxheVJlcG9ydBISCgpzdGFsbGVkX21zGAEgASgEEjUKCHJlcGxpY2FzGAIgAygLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlcGxpY2FEZWxheSIvCgxSZXBsaWNhRGVsYXkSDwoHbm9kZV9pZBgBIAEoCRIOCgZsYWdfbXMYAiABKAQiRAoQTGFnZ2luZ1BhcnRpdGlvbhIRCglwYXJ0aXRpb24YASABKA0SDQoFZXBvY2gYAiABKA0SDgoGb3duZXJzGAMgASgNIrMBCgpSYWZ0UmVwb3J0Eg8KB3JhZnRfaWQYASABKA0SDAoEdGVybRgCIAEoBBIRCglpc19sZWFkZXIYAyABKAgSFAoMY29vcmRpbmF0b3JzGAQgAygJEjIKCWhlbGRfYmFjaxgFIAMoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5IZWxkQmFjaxIQCghpc19lbXB0eRgKIAEoCBIXCg9hd2FpdHNfcmVjb3ZlcnkYCyABKAgiKwoISGVsZEJhY2sSDwoHbm9kZV9pZBgBIAEoCRIOCgZmb3JfbXMYAiABKA0irgMKC01lbWJlclN0YXRzEgwKBGtleXMYASABKAQSFQoNZXhwaXJpbmdfa2V5cxgCIAEoBBISCgp1c2VkX2J5dGVzGAMgASgEEhMKC2xpbWl0X2J5dGVzGAQgASgEEhUKDWRhdGFiYXNlX2tleXMYBSADKAQSDAoEaGl0cxgGIAEoBBIOCgZtaXNzZXMYByABKAQSEgoKb3BlcmF0aW9ucxgIIAEoBBIPCgdldmljdGVkGAkgASgEEg8KB2V4cGlyZWQYCiABKAQSEwoLY29ubmVjdGlvbnMYCyABKAQSDgoGY3B1X21zGAwgASgEEhEKCXJzc19ieXRlcxgNIAEoBBIxCgZzdG9yZXMYDiADKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVTdGF0cxITCgtsb2dfcmVmdXNlcxgPIAEoCBI2CgdkZXRhaWxzGBAgASgLMiUuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JhZ2VEZXRhaWxzEi4KBGRpc2sYFCABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRGlza1N0YXRzIl4KCURpc2tTdGF0cxISCgpmcmVlX2J5dGVzGAEgASgEEhYKDmNhcGFjaXR5X2J5dGVzGAIgASgEEg8KB2lzX2Z1bGwYAyABKAgSFAoMaXNfZXhoYXVzdGVkGAQgASgIIk0KCkRpc2tSZXBvcnQSDwoHbm9kZV9pZBgBIAEoCRIuCgRkaXNrGAIgASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLkRpc2tTdGF0cyKNAwoOU3RvcmFnZURldGFpbHMSMQoGc2VydmVkGAEgAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlNlcnZlZEtleXMSHgoWZGF0YWJhc2VfZXhwaXJpbmdfa2V5cxgCIAMoBBIYChBzZXJ2ZWRfc2VxdWVuY2VzGAMgASgEEhIKCmlzX2xvZ2dpbmcYBCABKAgSEQoJbG9nX2J5dGVzGAUgASgEEhgKEGNoZWNrcG9pbnRfYnl0ZXMYBiABKAQSEwoLc2F2ZWRfYXRfbXMYByABKAQSFwoPdW5zYXZlZF9jaGFuZ2VzGAggASgEEg0KBXNhdmVzGAkgASgEEhQKDGxhc3Rfc2F2ZV9tcxgKIAEoBBIRCglpc19zYXZpbmcYCyABKAgSGAoQbGFzdF9zYXZlX2ZhaWxlZBgMIAEoCBIUCgx0cmFja2VkX2tleXMYDSABKAQSFQoNdHJhY2tlZF9pdGVtcxgOIAEoBBIgChhkYXRhYmFzZV9leHBpcmluZ19oYXNoZXMYSyADKAQiXAoKU2VydmVkS2V5cxIQCghzdG9yZV9pZBgBIAEoDRIMCgRrZXlzGAIgASgEEhUKDWV4cGlyaW5nX2tleXMYAyABKAQSFwoPZXhwaXJpbmdfaGFzaGVzGEsgASgEImwKClN0b3JlU3RhdHMSEAoIc3RvcmVfaWQYASABKA0SDAoEa2V5cxgCIAEoBBIVCg1leHBpcmluZ19rZXlzGAMgASgEEhIKCnVzZWRfYnl0ZXMYBCABKAQSEwoLbGltaXRfYnl0ZXMYBSABKAQiNwoMTW92ZVByb2dyZXNzEhEKCXBhcnRpdGlvbhgBIAEoDRIUCgxieXRlc19jb3BpZWQYAiABKAQqgwEKDVJlcG9ydGVkU3RhdGUSHgoaUkVQT1JURURfU1RBVEVfVU5TUEVDSUZJRUQQABIbChdSRVBPUlRFRF9TVEFURV9TVEFSVElORxABEhgKFFJFUE9SVEVEX1NUQVRFX1JFQURZEAISGwoXUkVQT1JURURfU1RBVEVfRFJBSU5JTkcQA2IGcHJvdG8z", [file_hypercache_control_v1_cluster_table, file_hypercache_control_v1_log_reports, file_hypercache_control_v1_member]);
 
 /**
  * Every member publishes one per heartbeat interval. The first one announces the member.
@@ -568,6 +568,13 @@ export type MemberStats = Message<"hypercache.control.v1.MemberStats"> & {
    * @generated from field: hypercache.control.v1.StorageDetails details = 16;
    */
   details?: StorageDetails | undefined;
+
+  /**
+   * Absent without a data folder, and up to release 0.3.0.
+   *
+   * @generated from field: hypercache.control.v1.DiskStats disk = 20;
+   */
+  disk?: DiskStats | undefined;
 };
 
 /**
@@ -576,6 +583,68 @@ export type MemberStats = Message<"hypercache.control.v1.MemberStats"> & {
  */
 export const MemberStatsSchema: GenMessage<MemberStats> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_heartbeat, 9);
+
+/**
+ * The file system of a member's data folder.
+ *
+ * @generated from message hypercache.control.v1.DiskStats
+ */
+export type DiskStats = Message<"hypercache.control.v1.DiskStats"> & {
+  /**
+   * @generated from field: uint64 free_bytes = 1;
+   */
+  freeBytes: bigint;
+
+  /**
+   * @generated from field: uint64 capacity_bytes = 2;
+   */
+  capacityBytes: bigint;
+
+  /**
+   * Only the space reserved for failovers is left.
+   *
+   * @generated from field: bool is_full = 3;
+   */
+  isFull: boolean;
+
+  /**
+   * The event log has used up its share of that space, so the node acknowledges no records.
+   *
+   * @generated from field: bool is_exhausted = 4;
+   */
+  isExhausted: boolean;
+};
+
+/**
+ * Describes the message hypercache.control.v1.DiskStats.
+ * Use `create(DiskStatsSchema)` to create a new message.
+ */
+export const DiskStatsSchema: GenMessage<DiskStats> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_heartbeat, 10);
+
+/**
+ * Sent by a storage node to the other storage nodes while its disk is full, and once when that ends.
+ *
+ * @generated from message hypercache.control.v1.DiskReport
+ */
+export type DiskReport = Message<"hypercache.control.v1.DiskReport"> & {
+  /**
+   * @generated from field: string node_id = 1;
+   */
+  nodeId: string;
+
+  /**
+   * @generated from field: hypercache.control.v1.DiskStats disk = 2;
+   */
+  disk?: DiskStats | undefined;
+};
+
+/**
+ * Describes the message hypercache.control.v1.DiskReport.
+ * Use `create(DiskReportSchema)` to create a new message.
+ */
+export const DiskReportSchema: GenMessage<DiskReport> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_heartbeat, 11);
 
 /**
  * Further statistics of a storage node, for INFO.
@@ -684,7 +753,7 @@ export type StorageDetails = Message<"hypercache.control.v1.StorageDetails"> & {
  * Use `create(StorageDetailsSchema)` to create a new message.
  */
 export const StorageDetailsSchema: GenMessage<StorageDetails> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 10);
+  messageDesc(file_hypercache_control_v1_heartbeat, 12);
 
 /**
  * @generated from message hypercache.control.v1.ServedKeys
@@ -716,7 +785,7 @@ export type ServedKeys = Message<"hypercache.control.v1.ServedKeys"> & {
  * Use `create(ServedKeysSchema)` to create a new message.
  */
 export const ServedKeysSchema: GenMessage<ServedKeys> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 11);
+  messageDesc(file_hypercache_control_v1_heartbeat, 13);
 
 /**
  * A storage node's statistics for one store.
@@ -755,7 +824,7 @@ export type StoreStats = Message<"hypercache.control.v1.StoreStats"> & {
  * Use `create(StoreStatsSchema)` to create a new message.
  */
 export const StoreStatsSchema: GenMessage<StoreStats> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 12);
+  messageDesc(file_hypercache_control_v1_heartbeat, 14);
 
 /**
  * @generated from message hypercache.control.v1.MoveProgress
@@ -777,7 +846,7 @@ export type MoveProgress = Message<"hypercache.control.v1.MoveProgress"> & {
  * Use `create(MoveProgressSchema)` to create a new message.
  */
 export const MoveProgressSchema: GenMessage<MoveProgress> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_heartbeat, 13);
+  messageDesc(file_hypercache_control_v1_heartbeat, 15);
 
 /**
  * The state that a member reports for itself.

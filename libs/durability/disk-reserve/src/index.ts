@@ -1,0 +1,3 @@
+// Keeps disk space for the writes that failovers need.
+export { DiskReserve } from './disk-reserve.js';
+export { ReservedDisk } from './reserved-disk.js';
