@@ -11,6 +11,8 @@ import { STORAGE_DEFAULTS, type PersistenceOptions, type StorageOptions } from '
 import { SimRng } from './sim-rng.js';
 
 export interface ClusterSettings {
+  /** The size that each disk reports, which determines its reserve. Without it, disks cannot be filled. */
+  readonly volumeBytes?: number | undefined;
   readonly coordinators: number;
   /** Coordinators that are not started with the others. Each lists the others and itself as coordinators. */
   readonly spareCoordinators: number;

@@ -8,6 +8,7 @@ import { COORDINATOR_SCENARIOS } from './coordinator-scenarios.js';
 import { DRAIN_SCENARIOS } from './drain-scenarios.js';
 import { FEWER_REPLICAS_SCENARIOS } from './fewer-replicas-scenarios.js';
 import { FOLDER_SCENARIOS } from './folder-scenarios.js';
+import { FULL_DISK_SCENARIOS } from './full-disk-scenarios.js';
 import { LOST_MAJORITY_SCENARIOS } from './lost-majority-scenarios.js';
 import { MEMBERSHIP_SCENARIOS } from './membership-scenarios.js';
 import { MEMORY_SCENARIOS } from './memory-scenarios.js';
@@ -292,6 +293,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...MINORITY_SCENARIOS,
   ...MEMBERSHIP_SCENARIOS,
   ...FOLDER_SCENARIOS,
+  ...FULL_DISK_SCENARIOS,
   ...ROLLBACK_SCENARIOS,
   ...MEMORY_SCENARIOS,
   ...DRAIN_SCENARIOS,

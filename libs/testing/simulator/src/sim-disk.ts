@@ -13,6 +13,7 @@ import {
 } from '#libs/foundation/ports';
 import { SimInode } from './sim-inode.js';
 import type { SimRng } from './sim-rng.js';
+import type { SimVolume } from './sim-volume.js';
 
 export type DiskOperationName =
   | 'open'
@@ -37,6 +38,8 @@ export type FolderCopy = ReadonlyMap<string, Uint8Array>;
 /** The contents and fault settings of a disk. They survive the processes that use it. */
 export class SimStorage {
   readonly files = new Map<string, SimInode>();
+  /** Without a volume, the disk reports no size and never runs out of space. */
+  volume: SimVolume | undefined;
   faults: DiskFaults = () => undefined;
   /** Returns the duration of the next operation. */
   delayMs: (operation: DiskOperationName) => number = () => this.rng.between(0.05, 2);
@@ -149,7 +152,11 @@ export class SimDisk implements Disk {
     const replace = (): void => this.link(path, inode);
     const invalid = checkDiskPath(path);
     if (invalid === undefined && this.canLink(path)) this.storage.inProgress.add(replace);
-    this.perform('writeFileAtomic', path, invalid, done, replace, () => this.storage.inProgress.delete(replace));
+    const write = (): void => {
+      this.storage.volume?.require(path, bytes.length);
+      replace();
+    };
+    this.perform('writeFileAtomic', path, invalid, done, write, () => this.storage.inProgress.delete(replace));
   }
 
   list(folder: string, done: DiskCallback<readonly string[]>): void {
@@ -261,13 +268,17 @@ class SimFile implements DiskFile {
   append(bytes: Uint8Array, done: DiskCallback): void {
     const { storage } = this.disk;
     const failed: DiskCallback = (error) => {
-      if (storage.tearsFailedAppends) this.inode.append(bytes.subarray(0, storage.rng.below(bytes.length + 1)));
+      const fitting = Math.min(bytes.length, storage.volume?.freeBytes ?? Infinity);
+      if (storage.tearsFailedAppends) this.inode.append(bytes.subarray(0, storage.rng.below(fitting + 1)));
       done(error);
     };
     this.enqueue(
       'append',
       (error) => (error === undefined ? done(undefined) : failed(error)),
-      () => this.inode.append(bytes),
+      () => {
+        storage.volume?.require(this.path, bytes.length);
+        this.inode.append(bytes);
+      },
     );
   }
 

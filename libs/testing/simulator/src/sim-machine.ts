@@ -2,6 +2,7 @@
  * A machine that runs one cluster process after another. Its disk and its clock error survive them. Each incarnation
  * runs the production host, with its own control and data connections and its own random generator.
  */
+import { DiskReserve, ReservedDisk } from '#libs/durability/disk-reserve';
 import { type ClusterTable, FEATURE_LEVEL } from '#libs/control/cluster';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import { BusyReporter, Pauses, SharedWork } from '#libs/hosts/cluster-member';
@@ -27,6 +28,7 @@ import { SimProcess, type SimProcessPorts } from './sim-process.js';
 import type { SimRng } from './sim-rng.js';
 import { scriptPorts } from './sim-scripts.js';
 import { SimClock, SimTimers } from './sim-time.js';
+import { SimVolume } from './sim-volume.js';
 
 export type MachineRole = 'coordinator' | 'storage-node' | 'gateway';
 
@@ -246,7 +248,7 @@ export class SimMachine {
     const clock = this.clock as SimClock;
     const timers = new SimTimers(process);
     const logger = world.log.logger(name);
-    const disk = this.makeDisk(process);
+    const folder = this.openFolder(process, timers);
     const busy = { longWork: this.work, pauses: new Pauses(pauseLimitsOf(world.settings)) };
     const ports = { control, data, clock, timers, rng, logger, telemetry: NO_TELEMETRY, ...busy, ...scriptPorts() };
     if (role === 'gateway') {
@@ -258,11 +260,21 @@ export class SimMachine {
     } else if (role === 'storage-node') {
       const { bootId, acceptsRollback } = this;
       const options = { ...storageSettings(world.settings, name, { bootId, acceptsRollback }), featureLevel };
-      this.startStorageNode(new StorageHost({ ...ports, disk }, options, COMMANDS));
+      this.startStorageNode(new StorageHost({ ...ports, ...folder }, options, COMMANDS));
     } else {
       const options = { ...coordinatorSettings(world.settings, name), featureLevel };
-      this.startCoordinator(new CoordinatorHost({ bus: control, disk, clock, timers, rng, logger, options }));
+      this.startCoordinator(new CoordinatorHost({ bus: control, ...folder, clock, timers, rng, logger, options }));
     }
+  }
+
+  private openFolder(process: SimProcess, timers: SimTimers): { disk: Disk; diskSpace?: DiskReserve } {
+    const { storage } = this;
+    const { volumeBytes } = this.world.settings;
+    const disk = this.makeDisk(process);
+    if (volumeBytes === undefined || this.role === 'gateway') return { disk };
+    const reserve = new DiskReserve((storage.volume ??= new SimVolume(storage.files, volumeBytes)));
+    reserve.start(timers);
+    return { disk: new ReservedDisk(disk, reserve), diskSpace: reserve };
   }
 
   private makeDisk(process: SimProcess): Disk {

@@ -38,6 +38,8 @@ export type ClusterStep = { readonly atMs: number } & (
   /** The machine's wall clock has this offset from now on. */
   | { readonly kind: 'skew'; readonly machine: string; readonly offsetMs: number }
   | { readonly kind: 'disk-full' | 'disk-fails' | 'disk-hangs'; readonly machine: string; readonly forMs: number }
+  /** Another program fills the disks of all storage nodes and coordinators, and leaves each up to `leftBytes`. */
+  | { readonly kind: 'fill-disks'; readonly leftBytes: number; readonly forMs: number }
   /** The disk accepts writes, but fails to sync them. */
   | { readonly kind: 'syncs-fail'; readonly machine: string; readonly forMs: number }
   /** A durable bit flips while the process is down. The coordinator must not start with the corrupt data. */
@@ -89,6 +91,8 @@ export interface ClusterPlan {
   readonly seed: number;
   /** The number of replicas of each entry. */
   readonly copies: number;
+  /** The size of each disk, in a run that fills them. */
+  readonly volumeBytes?: number;
   /** The number with which the store `default` begins, if the steps raise it to `copies`. */
   readonly firstCopies?: number;
   /** Whether another store has `copies` replicas from the start, so that a raise must copy to existing owners. */

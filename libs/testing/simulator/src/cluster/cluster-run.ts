@@ -397,6 +397,7 @@ function settingsOf(plan: ClusterPlan): ClusterSettings {
     storageNodes,
     lateStorageNodes,
     gateways,
+    volumeBytes: plan.volumeBytes,
     partitionCount: partitions,
     heartbeatMs: HEARTBEAT_MS,
     snapshotEvery,

@@ -39,6 +39,8 @@ export class ClusterSteps {
         return this.setWeather(step.weather);
       case 'outage':
         return this.everywhere(step.forMs);
+      case 'fill-disks':
+        return this.fillDisks(step.leftBytes, step.forMs);
       case 'cut':
         return this.cut(step.from, step.to, step.both, step.forMs);
       case 'split':
@@ -75,6 +77,7 @@ export class ClusterSteps {
     cluster.network.healAll();
     for (const machine of cluster.machines.values()) {
       machine.storage.faults = () => undefined;
+      machine.storage.volume?.empty();
       this.repairDisk(machine);
       machine.reconnect();
       machine.start();
@@ -218,6 +221,13 @@ export class ClusterSteps {
     this.after(forMs, () => {
       storage.faults = () => undefined;
     });
+  }
+
+  private fillDisks(leftBytes: number, forMs: number): void {
+    for (const { storage } of this.disks) {
+      storage.volume?.fill(storage.rng.below(leftBytes + 1));
+      this.after(forMs, () => storage.volume?.empty());
+    }
   }
 
   private hangDisk(machine: SimMachine, forMs: number): void {

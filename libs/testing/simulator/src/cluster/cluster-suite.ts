@@ -6,6 +6,7 @@ import { CLUSTER_MUTANTS, HEALTHY, type ClusterMutation } from './cluster-mutant
 import { CALM, type ClusterPlan, type ClusterStep } from './cluster-plan.js';
 import { isLosingPlan, withCoordinatorLoss } from './coordinator-loss.js';
 import { DEFAULT_SECONDS, drawClusterPlan, LEAST_SECONDS } from './draw-cluster-plan.js';
+import { withFullDisks } from './draw-full-disks.js';
 import { isRaisingSeed, withRaises } from './draw-raises.js';
 
 type Size = 'clients' | 'gateways' | 'spareCoordinators' | 'lateStorageNodes' | 'storageNodes' | 'coordinators';
@@ -49,7 +50,7 @@ export const CLUSTER_SUITE: RunSuite<ClusterPlan> = {
   draw: (seed, { seconds, copies }) => {
     const plan = isRaisingSeed(seed, copies)
       ? withRaises(drawClusterPlan(seed, seconds, MAX_REPLICAS))
-      : drawClusterPlan(seed, seconds, copies);
+      : withFullDisks(drawClusterPlan(seed, seconds, copies));
     return copies === 0 && isLosingPlan(plan) ? withCoordinatorLoss(plan) : plan;
   },
   execute: (plan, mutant, logLine) =>
