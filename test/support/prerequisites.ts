@@ -79,3 +79,9 @@ export function fileNeeds(...needs: readonly Need[]): void {
   // Jest defines `it` again for each spec file, and runs no hooks for suites whose tests are all skipped.
   if (!check(needs)) Object.assign(globalThis, { it: it.skip });
 }
+
+/** Like `describe`, for a suite that needs a privilege. CI cannot install one, so the suite is skipped there too without it. */
+export function describeIfPermitted({ name, isPresent }: Prerequisite, title: string, suite: () => void): void {
+  if (!isPresent) process.stderr.write(`SKIP missing: ${name}\n`);
+  (isPresent ? describe : describe.skip)(title, suite);
+}

@@ -10,6 +10,7 @@ import type { ClusterOptions } from './cluster-options.js';
 import { foldersOf, runningClusterIn, type ClusterFile } from './data-folder.js';
 import { inheritedClusterPort } from './inherited-port.js';
 import { JOINED_STOP_LIMIT_MS, runningStorageNodes } from './joined-nodes.js';
+import { ignoreOutputErrors } from './launcher-files.js';
 import { hasLocalLogin } from './local-logins.js';
 import { serviceSettings } from './service-settings.js';
 
@@ -18,6 +19,7 @@ const CLUSTER_POLL_MS = 250;
 
 /** Returns the exit code: 0 if every node stopped gracefully. */
 export async function joinCluster(options: ClusterOptions): Promise<number> {
+  ignoreOutputErrors();
   const { dataDir } = options;
   const cluster = dataDir === undefined ? undefined : runningClusterIn(dataDir);
   if (dataDir === undefined || !cluster?.natsUrl) {

@@ -13,8 +13,9 @@ import {
   type ProcessRole,
 } from '#libs/server/launcher';
 import type { ClusterOptions } from './cluster-options.js';
-import { foldersOf, writeClusterFile, type ClusterPhase } from './data-folder.js';
+import { foldersOf, type ClusterPhase } from './data-folder.js';
 import { runningStorageNodes, waitUntilLeft } from './joined-nodes.js';
+import type { LauncherFiles } from './launcher-files.js';
 import { readyMessage } from './ready-message.js';
 import { reportSlowStarts } from './startup-progress.js';
 import { waitForStartup } from './startup-status.js';
@@ -57,10 +58,10 @@ export class LocalCluster {
 
   constructor(
     private readonly options: ClusterOptions,
-    private readonly dataDir: string,
+    private readonly files: LauncherFiles,
   ) {
     this.exitCode = new Promise((resolve) => (this.finish = resolve));
-    this.folders = foldersOf(dataDir);
+    this.folders = foldersOf(files.dataDir);
     for (const folder of [this.folders.logs, this.folders.run]) mkdirSync(folder, { recursive: true });
   }
 
@@ -70,7 +71,8 @@ export class LocalCluster {
 
   /** Rejects if the cluster cannot serve clients. The caller must then stop the processes that did start. */
   async start(nats: NatsSource): Promise<void> {
-    const { options, processes, dataDir } = this;
+    const { options, processes } = this;
+    const { dataDir } = this.files;
     const startedAt = performance.now();
     const natsUrl = 'url' in nats ? nats.url : await this.startNats(nats.program);
     if (this.isStopping) return;
@@ -144,7 +146,7 @@ export class LocalCluster {
   }
 
   private publishState(): void {
-    writeClusterFile(this.dataDir, {
+    this.files.publish({
       name: this.options.name,
       pid: process.pid,
       state: this.phase,
@@ -190,7 +192,12 @@ export class LocalCluster {
   }
 
   private restart(one: ClusterProcess): void {
-    if (this.phase === 'ready' && !one.isRunning) void this.startProcess(one, 'is ready again');
+    if (this.phase !== 'ready' || one.isRunning) return;
+    this.files.ensureSpace();
+    this.startProcess(one, 'is ready again').catch((error: Error) => {
+      console.log(`${one.id} could not be started: ${error.message}`);
+      if (this.options.restart) this.scheduleRestart(one);
+    });
   }
 
   /** Joined nodes leave when cluster.json says "stopping". The wait ends early if no storage node is left to take their data. */

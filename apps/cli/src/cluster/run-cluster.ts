@@ -10,6 +10,7 @@ import { chooseSize, type SizeFacts } from './choose-size.js';
 import { storedClusterId } from './cluster-id.js';
 import type { ClusterOptions } from './cluster-options.js';
 import { clusterFilePath, runningClusterIn } from './data-folder.js';
+import { ignoreOutputErrors, LauncherFiles } from './launcher-files.js';
 import { LocalCluster, type NatsSource } from './local-cluster.js';
 import { thisMachine } from './machine-size.js';
 import { fixedPorts, unavailablePorts, withSharedPortsChosen } from './port-check.js';
@@ -21,6 +22,7 @@ const CLUSTER_ID_BYTES = 16;
 
 /** Returns the exit code: 0 if every process stopped gracefully. */
 export async function runCluster(requested: ClusterOptions): Promise<number> {
+  ignoreOutputErrors();
   try {
     const nats: NatsSource =
       requested.natsUrl === undefined ? { program: findNatsServer(process.env) } : { url: requested.natsUrl };
@@ -32,9 +34,10 @@ export async function runCluster(requested: ClusterOptions): Promise<number> {
     for (const note of notes) console.log(note);
     const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'hypercache-cluster-'));
     mkdirSync(dataDir, { recursive: true });
+    const files = new LauncherFiles(dataDir);
     writeStoredSize(dataDir, options);
     const clusterId = (await storedClusterId(dataDir)) ?? randomBytes(CLUSTER_ID_BYTES).toString('hex');
-    const cluster = new LocalCluster({ ...withNatsLogin(options, dataDir), clusterId }, dataDir);
+    const cluster = new LocalCluster({ ...withNatsLogin(options, dataDir), clusterId }, files);
     onStopSignal(() => void cluster.stop(0));
     process.on('SIGUSR2', () => cluster.restartDownProcesses());
     cluster.start(nats).catch((error: Error) => {

@@ -33,7 +33,7 @@ export class DiskReserve implements DiskSpace {
   }
 
   /** Creates the ballast and watches the volume. The caller must hold the folder's lock. */
-  start(timers: Timers): TimerHandle {
+  start(timers: Pick<Timers, 'every'>): TimerHandle {
     this.tick();
     return timers.every(MEASURE_INTERVAL_MS, () => this.tick());
   }

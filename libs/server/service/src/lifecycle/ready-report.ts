@@ -2,6 +2,9 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import type { ServiceContext } from '../service-context.js';
 
+/** A service serves on a full disk, and writes its ready file once there is space. */
+const FULL_DISK_RETRY_MS = 250;
+
 export interface ReadyReport {
   readonly role: string;
   readonly nodeId: string;
@@ -20,6 +23,12 @@ export function readyReport({ role, nodeId, endpoints }: ServiceContext, pid: nu
 /** Writes the file atomically, because another process polls for it. */
 export function writeReadyFile(file: string, report: ReadyReport): void {
   const temporary = `${file}.${report.pid}.tmp`;
-  writeFileSync(temporary, `${JSON.stringify(report)}\n`);
-  renameSync(temporary, file);
+  try {
+    writeFileSync(temporary, `${JSON.stringify(report)}\n`);
+    renameSync(temporary, file);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== 'ENOSPC' && code !== 'EDQUOT') throw error;
+    setTimeout(() => writeReadyFile(file, report), FULL_DISK_RETRY_MS).unref();
+  }
 }
