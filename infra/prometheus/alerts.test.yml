@@ -269,6 +269,20 @@ tests:
 
   - interval: 15s
     input_series:
+      - { series: 'hypercache_data_folder_full{node="c1"}', values: '0x5 1x30' }
+    alert_rule_test:
+      - { alertname: HyperCacheDiskFull, eval_time: 1m, exp_alerts: [] }
+      - alertname: HyperCacheDiskFull
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, node: c1 }
+            exp_annotations:
+              summary: The disk of c1 is full
+              description: Only the space that is reserved for failovers is left.
+              runbook_url: docs/operations/runbooks.md#hypercachediskfull
+
+  - interval: 15s
+    input_series:
       - { series: 'hypercache_log_refusing{node="s1"}', values: '0x3 1x30' }
       - { series: 'hypercache_log_refusing{node="s2"}', values: '0x200' }
     alert_rule_test:

@@ -158,6 +158,14 @@ groups:
           description: The disk is over 60 % full, and at the last hour's rate it fills within four hours.
           runbook_url: docs/operations/runbooks.md#hypercachediskfillingup
 
+      - alert: HyperCacheDiskFull
+        expr: hypercache_data_folder_full == 1
+        labels: { severity: critical }
+        annotations:
+          summary: 'The disk of {{ $labels.node }} is full'
+          description: Only the space that is reserved for failovers is left.
+          runbook_url: docs/operations/runbooks.md#hypercachediskfull
+
       - alert: HyperCacheLogUnwritable
         expr: hypercache_log_refusing == 1
         for: 15s
