@@ -26,7 +26,7 @@ function write(prefix = '', value?: string): Promise<string[]> {
   return withRaw(port, async (raw) => {
     for (const key of KEYS) raw.send('CONSISTENCY', 'QUORUM', 'SET', prefix + key, value ?? key);
     const replies = new Set<string>();
-    for (const _ of KEYS) replies.add(String(await raw.next()).split(' ')[0]);
+    for (let i = 0; i < KEYS.length; i++) replies.add(String(await raw.next()).split(' ')[0]);
     return [...replies];
   });
 }

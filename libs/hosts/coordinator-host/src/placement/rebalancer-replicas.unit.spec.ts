@@ -389,7 +389,7 @@ describe('the rebalancer, with several replicas', () => {
   });
 
   it('copies no partition to a node with a full disk', () => {
-    const state = formed(many(4), 60, 3);
+    const state = down(formed(many(4), 60, 3), 'n2');
     const targets = (full: string) =>
       ask(new Rebalancer({ ...ALL_IN_SYNC, hasFullDisk: (id) => id === full }), state, ['n2']).map(
         (step) => step.kind === 'move' && step.target,
