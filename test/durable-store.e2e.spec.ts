@@ -1,6 +1,7 @@
 // Durable stores with real processes, and restarts with too little memory with and without one.
 import { join } from 'node:path';
 import { withRaw } from './client-cases/target.js';
+import { ClusterScript, runClusterScript } from './support/cluster-script.js';
 import { ensureBuilt, type HyperCacheCluster, startCluster, startStandalone } from './support/hypercache.js';
 import { LONG_DEADLINES, PATIENCE_MS } from './support/patience.js';
 import { fileNeeds } from './support/prerequisites.js';
@@ -127,5 +128,65 @@ describe('a durable store in a cluster that grows from one storage node', () => 
     expect(await run('CONFIG SET limits.request_timeout_ms 3000')).toBe('OK');
     await cluster.services.at(-1)!.kill();
     expect(await run('SET a 4')).toMatch(/^-(NOREPLICAS|CLUSTERDOWN|TIMEOUT|TRYAGAIN)/);
+  });
+});
+
+describe('a launcher cluster that restarts with too little memory', () => {
+  const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
+  const VALUE = 'x'.repeat(50_000);
+  const KEYS = Array.from({ length: 400 }, (_, i) => `key${i}`);
+  const REASON = 'Storage nodes restarted with too little memory';
+  let script = new ClusterScript();
+  afterAll(() => script.remove());
+
+  const port = (): number => script.state().processes.find(({ role }) => role === 'gateway')!.ports.resp;
+  const run = (...commands: string[]) => runAt(port(), ...commands);
+
+  async function restart(memory: string, ...flags: string[]): Promise<void> {
+    await script.stop('SIGTERM');
+    script = new ClusterScript(script.folder);
+    await script.start([...FREE_PORTS, ...flags, '--', '--partitions', '4', '--node-memory-limit', memory]);
+  }
+
+  async function expectAllKeys(): Promise<void> {
+    expect(script.output).toContain('Cluster ready');
+    const values = await valuesOf(port(), KEYS);
+    expect(KEYS.filter((_, i) => values[i] !== VALUE)).toEqual([]);
+  }
+
+  timed('gives the reason to clients, in doctor and in its own output', async () => {
+    await restart('128mb');
+    expect(await firstServed(() => run('STORE ALTER default POLICY noeviction'), PATIENCE_MS)).toBe('OK');
+    for (const key of KEYS) await firstServed(() => run(`CONSISTENCY ALL SET ${key} ${VALUE}`), PATIENCE_MS);
+    await restart('4mb');
+    expect(script.output).toMatch(new RegExp(`but cannot serve all keys.*\nReason: CLUSTERDOWN ${REASON}`));
+    expect(script.output).not.toContain('Cluster ready');
+    for (const command of ['GET a', 'SET a 1', 'MGET a b', 'DBSIZE', 'BLPOP a 0', `${SET_BOTH} a a`, `${SET_BOTH} a b`])
+      expect(await run(command)).toMatch(`-CLUSTERDOWN ${REASON}`);
+    expect(await cli(port(), script.folder, 'doctor')).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining(REASON),
+    });
+  });
+
+  timed('has all keys again with enough memory, and becomes durable with --durable', async () => {
+    await restart('128mb', '--durable');
+    await expectAllKeys();
+    expect(await run('CONSISTENCY ONE GET a')).toMatch(/durable store/);
+    expect(await firstServed(() => run('SET durable 1'), PATIENCE_MS)).toBe('OK');
+  });
+
+  timed('then refuses to start, until the configured limit is enough', async () => {
+    expect(await run('CONFIG SET memory.node_limit 4mb')).toBe('OK');
+    await expect(restart('4mb')).rejects.toThrow(/durable store .*default.* does not fit/);
+    await restart('128mb');
+    expect(await firstServed(() => run('CONFIG SET memory.node_limit default'), PATIENCE_MS)).toBe('OK');
+    await expectAllKeys();
+    expect(await valuesOf(port(), ['durable'])).toEqual(['1']);
+  });
+
+  timed('needs three storage nodes for --durable', async () => {
+    const { stderr } = await runClusterScript([...FREE_PORTS, '--durable', '--storage', '2']);
+    expect(stderr).toContain('--durable needs --storage and --rf of at least 3');
   });
 });

@@ -30,6 +30,7 @@ export const PRESETS = {
 export type ClusterFlags = { readonly [Name in keyof typeof PRESETS | 'join' | 'dataDir' | 'clusterPort']?: string } & {
   readonly restart?: boolean;
   readonly auto?: boolean;
+  readonly durable?: boolean;
   readonly sharedPort?: boolean;
 };
 
@@ -67,16 +68,18 @@ export function parseClusterOptions(flags: ClusterFlags, context: ClusterContext
   const integer = (flag: string, text: string | undefined, range: IntegerRange): number | undefined =>
     text === undefined ? undefined : parseInteger(flag, text, range, problems);
   const respPort = integer('--resp-port', flags.respPort, PORTS) ?? PRESETS.respPort;
+  const isDurable = flags.durable === true;
   const given: GivenSize = {
     storage: integer('--storage', flags.storage, PROCESSES),
     gateways: integer('--gateways', flags.gateways, PROCESSES),
-    replicationFactor: integer('--rf', flags.rf, REPLICAS),
+    replicationFactor: integer('--rf', flags.rf, REPLICAS) ?? (isDurable ? PRESETS.rf : undefined),
     sharedPort: flags.sharedPort,
   };
   const storage = given.storage ?? PRESETS.storage;
   const defaultDataDir = respPort === 0 ? undefined : join(context.workingDirectory, 'data', `cluster-${respPort}`);
   const options: ClusterOptions = {
     ...context,
+    serviceFlags: isDurable ? ['--durable', 'true', ...context.serviceFlags] : context.serviceFlags,
     gateways: given.gateways ?? PRESETS.gateways,
     storage,
     coordinators: integer('--coordinators', flags.coordinators, COORDINATORS) ?? PRESETS.coordinators,
@@ -96,6 +99,7 @@ export function parseClusterOptions(flags: ClusterFlags, context: ClusterContext
     given,
   };
   if (options.auto && options.join > 0) problems.push('--auto sizes a whole cluster and cannot be used with --join');
+  if (isDurable) problems.push(...durableProblems(options));
   problems.push(...textProblems(options));
   // With --auto, the number of ports is known only after sizing.
   if (!options.auto) problems.push(...portProblems(options));
@@ -125,6 +129,14 @@ export function clientPortCount({ gateways, sharedPort }: ClusterOptions): numbe
 
 function replicationFactorOf(given: GivenSize, storage: number): number {
   return given.replicationFactor ?? Math.min(PRESETS.rf, storage);
+}
+
+function durableProblems(options: ClusterOptions): string[] {
+  const { storage, replicationFactor = 1 } = options;
+  if (options.join > 0) return ['--durable applies to a whole cluster and cannot be used with --join'];
+  return Math.min(storage, replicationFactor) < PRESETS.rf
+    ? [`--durable needs --storage and --rf of at least ${PRESETS.rf}`]
+    : [];
 }
 
 function textProblems({ name, logLevel }: ClusterOptions): string[] {

@@ -16,6 +16,7 @@ import type { ClusterOptions } from './cluster-options.js';
 import { foldersOf, type ClusterPhase } from './data-folder.js';
 import { runningStorageNodes, waitUntilLeft } from './joined-nodes.js';
 import type { LauncherFiles } from './launcher-files.js';
+import { whyKeysUnavailable } from './key-availability.js';
 import { readyMessage } from './ready-message.js';
 import { reportSlowStarts } from './startup-progress.js';
 import { waitForStartup } from './startup-status.js';
@@ -86,11 +87,13 @@ export class LocalCluster {
     if (status === 'failed') {
       throw new Error((notReady.find(({ state }) => state === 'down') ?? notReady[0]).notReadyMessage);
     }
+    const outage = await whyKeysUnavailable(services, options.host);
+    if (this.isStopping) return;
     this.phase = 'ready';
     this.publishState();
-    console.log(readyMessage(options, { processes, natsUrl, dataDir, startMs: performance.now() - startedAt }));
+    console.log(readyMessage(options, { processes, natsUrl, dataDir, outage, startMs: performance.now() - startedAt }));
     if (options.restart) {
-      for (const service of notReady) if (!service.isRunning) this.scheduleRestart(service);
+      for (const service of services) if (!service.isRunning) this.scheduleRestart(service);
     }
   }
 

@@ -1,7 +1,8 @@
 /** The lines printed when a cluster is serving: its addresses, its size and the processes that are not ready. */
-import { hostAndPort, listenAddresses } from '#libs/server/config';
+import { hostAndPort } from '#libs/server/config';
 import { type ClusterProcess, natsPasswordFile, type ProcessRole } from '#libs/server/launcher';
 import type { ClusterOptions } from './cluster-options.js';
+import { mainHost } from './key-availability.js';
 
 /** redis-cli reaches these addresses without `-h`. */
 const DEFAULT_HOSTS = ['127.0.0.1', '0.0.0.0'];
@@ -11,6 +12,8 @@ interface StartedCluster {
   readonly natsUrl: string;
   readonly dataDir: string;
   readonly startMs: number;
+  /** Why some keys are unavailable, if any are. */
+  readonly outage?: string | undefined;
 }
 
 function countText(processes: readonly ClusterProcess[], role: ProcessRole): string {
@@ -37,16 +40,19 @@ export function readyMessage(
   { host: hostList, coordinators, hasNatsLogin }: ClusterOptions,
   cluster: StartedCluster,
 ): string {
-  const listed = listenAddresses(hostList);
-  const { host } = listed.find(({ isOptional }) => !isOptional) ?? listed[0];
-  const { processes, natsUrl, dataDir, startMs } = cluster;
+  const host = mainHost(hostList);
+  const { processes, natsUrl, dataDir, startMs, outage } = cluster;
   const gateways = processes.filter(({ role, state }) => role === 'gateway' && state === 'ready');
   const addresses = (name: 'resp' | 'http'): string =>
     [...new Set(gateways.map(({ ports }) => hostAndPort(host, ports[name])))].join(', ');
   const counts = (['gateway', 'storage-node', 'coordinator'] as const).map((role) => countText(processes, role));
+  const time = `in ${(startMs / 1000).toFixed(1)} s`;
+  const headline =
+    outage === undefined ? `Cluster ready ${time}` : `Cluster started ${time}, but cannot serve all keys`;
   const lines = [
-    `Cluster ready in ${(startMs / 1000).toFixed(1)} s: RESP ${addresses('resp')}; REST ${addresses('http')}; ` +
+    `${headline}: RESP ${addresses('resp')}; REST ${addresses('http')}; ` +
       `NATS ${natsUrl}; ${counts.join(', ')}; data and logs in ${dataDir}`,
+    ...(outage === undefined ? [] : [`Reason: ${outage}`]),
     ...processes.flatMap(notReadyLines),
   ];
   if (coordinators % 2 === 0) {
@@ -59,6 +65,8 @@ export function readyMessage(
     );
   }
   const hostFlag = DEFAULT_HOSTS.includes(host) ? '' : ` -h ${host}`;
-  lines.push(`Try: redis-cli${hostFlag} -p ${gateways[0].ports.resp} SET greeting hello`);
+  lines.push(
+    `Try: redis-cli${hostFlag} -p ${gateways[0].ports.resp} ${outage === undefined ? 'SET greeting hello' : 'CLUSTER INFO'}`,
+  );
   return lines.join('\n');
 }
