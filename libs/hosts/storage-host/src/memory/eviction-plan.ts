@@ -1,7 +1,8 @@
 /**
  * Plans eviction for an entry that is large relative to the part of a store that this node leads. The store's other
  * primaries hold most of the eviction candidates. So the entry is accepted beyond the store's limit, and each primary
- * evicts its share (own-part.ts) once the entry has been replicated to it.
+ * evicts its share (own-part.ts) once the entry has been replicated to it. The same applies to an entry of any size
+ * once this node has nothing left to evict.
  */
 import type { TableStore } from '#libs/control/cluster';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -10,6 +11,8 @@ import type { StoreShards } from '../stores/store-shards.js';
 const MIN_SHARED_BYTES = 1024;
 /** This node also evicts alone for an entry of at most this share of the bytes that it leads. */
 const ALONE_SHARE = 1 / 8;
+/** An entry of at most this share of its store is never too large, however little of the store this node leads. */
+const ORDINARY_SHARE = 1 / 8;
 /** The multiple of its limit that a store may reach through such entries before further ones must wait. */
 const MAX_LIMIT_FACTOR = 2;
 
@@ -27,11 +30,25 @@ export function planEviction(store: StoreShards, bytes: number, freeBytes: numbe
   if (bytes < MIN_SHARED_BYTES || definition.policy === 'noeviction') return 'alone';
   const ownBytes = ownPart.usedBytes;
   if (ownBytes === engine.usedBytes || bytes <= ownBytes * ALONE_SHARE) return 'alone';
+  const isOrdinary = bytes <= share.targetBytes * ORDINARY_SHARE;
   // Up to `factor` primaries may accept such an entry at the same time.
   if (mayEvictAll(definition) && bytes * factor <= freeBytes) {
-    return engine.usedBytes + bytes <= share.targetBytes * MAX_LIMIT_FACTOR ? 'shared' : 'later';
+    if (mayOvercommit(store, bytes)) return 'shared';
+    return isOrdinary ? 'alone' : 'later';
   }
-  return bytes <= aloneBytes(store, ownBytes) ? 'alone' : 'too large';
+  return isOrdinary || bytes <= aloneBytes(store, ownBytes) ? 'alone' : 'too large';
+}
+
+/** Whether the other primaries can be expected to evict enough for an entry for which this node cannot. */
+export function canOthersEvict({ ownPart, engine, share, definition, tier }: StoreShards, bytes: number): boolean {
+  if (definition.policy === 'noeviction' || tier !== undefined) return false;
+  const { evictableElsewhereBytes } = ownPart;
+  return evictableElsewhereBytes > 0 && engine.usedBytes + bytes - evictableElsewhereBytes <= share.targetBytes;
+}
+
+/** Whether the store may grow by `bytes` before the other primaries have evicted. */
+export function mayOvercommit({ engine, share }: StoreShards, bytes: number): boolean {
+  return engine.usedBytes + bytes <= share.targetBytes * MAX_LIMIT_FACTOR;
 }
 
 /** Returns the size of the largest entry that the store can currently accept. */

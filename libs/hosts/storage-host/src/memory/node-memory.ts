@@ -4,7 +4,7 @@ import { DroppedStores } from '../stores/dropped-stores.js';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import { Evictor } from './evictor.js';
 import { checkLevels, type PressureLevels } from '../context/pressure-levels.js';
-import { largestNow, planEviction } from './eviction-plan.js';
+import { canOthersEvict, largestNow, mayOvercommit, planEviction } from './eviction-plan.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
 
@@ -53,7 +53,8 @@ const SWEEPS_UNTIL_RECOVERED = 800;
  * not grow. An engine stores nothing beyond its limit.
  *
  * A store's own limit bounds only the writes that this node accepts as a primary. Replicated records may overcommit it
- * ({@link overcommit}), up to what their primaries may hold together and never beyond the node's limit.
+ * ({@link overcommit}), up to what their primaries may hold together and never beyond the node's limit. If they leave
+ * this node nothing to evict, its own writes overcommit it too (eviction-plan.ts).
  *
  * While a store is below its target, its writes evict from the stores that are above theirs, largest excess first. The
  * freed memory passes to the writing store at once. Beyond its target, a store evicts its own entries. A store above
@@ -240,8 +241,14 @@ export class NodeMemory {
     if (plan === 'too large') return plan;
     const wantedBytes = Math.max(goalBytes, engine.usedBytes - FREED_PER_BYTE * bytes - DEBT_STEP_BYTES);
     const evicted = this.evictTo(store, wantedBytes, work, nowMs);
+    if (evicted > 0 && store.definition.policy !== 'noeviction') share.canShrink = true;
     if (engine.usedBytes <= wantedBytes) return 'made';
-    return evicted > 0 || !this.evictor.isStuck ? 'some' : 'none';
+    if (!this.evictor.isStuck) return 'some';
+    if (canOthersEvict(store, bytes)) {
+      if (!mayOvercommit(store, bytes)) return 'some';
+      if (this.grant(store, bytes, nowMs)) return 'made';
+    }
+    return evicted > 0 ? 'some' : 'none';
   }
 
   /** Returns the size of the largest entry that the store can currently accept. */

@@ -26,7 +26,7 @@ export class OwnPart {
   private asked = 0;
   private hadExcess = false;
   /**
-   * The results of {@link tally}: all entries here, those that this node leads, and the partitions that have any of
+   * The results of {@link tally}: the counted entries here, those that this node leads, and the partitions that have any of
    * each.
    */
   private entries = 0;
@@ -45,14 +45,28 @@ export class OwnPart {
   get usedBytes(): number {
     const { usedBytes } = this.engine;
     if (!this.hasOtherPrimaries) return usedBytes;
-    this.tally();
+    this.tally(false);
     return this.ownEntries === this.entries ? usedBytes : (usedBytes * this.ownEntries) / this.entries;
+  }
+
+  /** Estimates the memory of the partitions in which other primaries have something to evict. */
+  get evictableElsewhereBytes(): number {
+    if (!this.hasOtherPrimaries) return 0;
+    const { engine, evictsOnlyExpiring } = this;
+    let entries = 0;
+    let elsewhere = 0;
+    for (let partition = 0; partition < engine.partitionCount; partition++) {
+      const count = engine.count(partition);
+      entries += count;
+      if (!engine.collector.isOwn(partition) && this.count(partition, evictsOnlyExpiring) > 0) elsewhere += count;
+    }
+    return (engine.usedBytes * elsewhere) / Math.max(entries, 1);
   }
 
   /** Returns how many entries this node may evict to reduce usage to `goalBytes`. */
   excess(goalBytes: number): number {
     if (!this.hasOtherPrimaries) return Infinity;
-    this.tally();
+    this.tally(this.evictsOnlyExpiring);
     const { entries, ownEntries, held, led } = this;
     const { usedBytes } = this.engine;
     if (entries < FEW_ENTRIES) return usedBytes > goalBytes && this.hasOldest() ? 1 : 0;
@@ -66,11 +80,20 @@ export class OwnPart {
     return this.hadExcess;
   }
 
-  private tally(): void {
+  private get evictsOnlyExpiring(): boolean {
+    const { name, scope } = this.engine.policy;
+    return scope === 'volatile' || name === 'ttl-only';
+  }
+
+  private count(partition: number, onlyExpiring: boolean): number {
+    return onlyExpiring ? this.engine.expiringCount(partition) : this.engine.count(partition);
+  }
+
+  private tally(onlyExpiring: boolean): void {
     const { engine } = this;
     this.entries = this.ownEntries = this.held = this.led = 0;
     for (let partition = 0; partition < engine.partitionCount; partition++) {
-      const count = engine.count(partition);
+      const count = this.count(partition, onlyExpiring);
       if (count === 0) continue;
       this.entries += count;
       this.held++;
@@ -82,12 +105,10 @@ export class OwnPart {
 
   /** Whether this node leads the least recently written partition among those with evictable entries. */
   private hasOldest(): boolean {
-    const { engine, storedAtMs } = this;
-    const { name, scope } = engine.policy;
-    const onlyExpiring = scope === 'volatile' || name === 'ttl-only';
+    const { engine, storedAtMs, evictsOnlyExpiring } = this;
     let [oldest, oldestStep] = [-1, Infinity];
     for (let partition = 0; partition < engine.partitionCount; partition++) {
-      const count = onlyExpiring ? engine.expiringCount(partition) : engine.count(partition);
+      const count = this.count(partition, evictsOnlyExpiring);
       const step = Math.floor(storedAtMs[partition] / AGE_STEP_MS);
       if (count === 0 || step >= oldestStep) continue;
       [oldest, oldestStep] = [partition, step];
