@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { useNativeChecksum } from './native-checksum.js';
 import { useNativeCopy } from './native-copy.js';
 
-/** The first Node release whose V8 knows the flags for loops and external memory. */
+/** The first Node release whose V8 knows the flags for loops, compiler jobs and external memory. */
 const SINCE_NODE = 24;
 
 /**
@@ -20,6 +20,13 @@ const INLINING_FLAGS = [
 const LOOP_FLAGS = ['--no-turbo-loop-peeling', '--no-turboshaft-loop-unrolling'];
 
 /**
+ * By default, V8's background threads free the working memory of finished Maglev compilations. When all cores are in use,
+ * that memory piles up, by 100 to 200 MiB, and glibc keeps it in those threads' arenas for the life of the process.
+ * With this flag, the main thread frees it when it installs the code.
+ */
+const PROMPT_COMPILER_CLEANUP_FLAG = '--no-maglev-destroy-on-background';
+
+/**
  * Installs the native copy and checksum, and tunes V8. Call once at startup, before serving.
  *
  * By default, V8 runs a full collection for every few tens of megabytes of discarded socket buffers. Counting them
@@ -32,5 +39,6 @@ export function tuneRuntime(): void {
   const [major] = process.versions.node.split('.');
   if (Number(major) < SINCE_NODE) return;
   for (const flag of LOOP_FLAGS) setFlagsFromString(flag);
+  setFlagsFromString(PROMPT_COMPILER_CLEANUP_FLAG);
   setFlagsFromString('--external-memory-accounted-in-global-limit');
 }
