@@ -1,6 +1,6 @@
 /** Decides the size of a local cluster from its flags, its data folder and, with `--auto`, the machine. It does no I/O. */
 import { withSize, type ClusterOptions } from './cluster-options.js';
-import { MIB, sizeCluster, type Machine } from './sizing.js';
+import { MIB, peakBytes, sizeCluster, type Machine } from './sizing.js';
 import type { StoredSize } from './stored-size.js';
 
 export interface SizeFacts {
@@ -21,7 +21,19 @@ export interface ChosenSize {
 /** Throws an error if the cluster could lose data at the requested size, or cannot run here. */
 export function chooseSize(requested: ClusterOptions, facts: SizeFacts): ChosenSize {
   const { options, notes } = chooseCounts(requested, facts);
-  return { options, notes: [...notes, ...replicaWarnings(options)] };
+  return { options, notes: [...notes, ...replicaWarnings(options), ...memoryWarnings(options, facts)] };
+}
+
+/** Each node compares only its own needs with the machine, which all of them share here. */
+function memoryWarnings(options: ClusterOptions, { machine, configuredNodeBytes }: SizeFacts): string[] {
+  const { gateways, storage, coordinators, natsUrl, nodeMemoryBytes = configuredNodeBytes } = options;
+  if (nodeMemoryBytes === undefined) return [];
+  const bytes = peakBytes({ gateways, storage, nodeMemoryBytes }, { coordinators, runsNats: natsUrl === undefined });
+  if (bytes <= machine.memoryBytes) return [];
+  return [
+    `Warning: with full stores, the cluster may need ${mebibytes(bytes)} of memory, but ${mebibytes(machine.memoryBytes)} ` +
+      'are available. Add memory, or set a lower limit with "-- --node-memory-limit <size>"',
+  ];
 }
 
 function replicaWarnings({ replicationFactor = 1, storage }: ClusterOptions): string[] {

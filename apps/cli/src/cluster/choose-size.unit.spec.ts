@@ -25,6 +25,13 @@ describe('chooseSize', () => {
     ]);
   });
 
+  it('warns if the nodes together may need more memory than the machine has', () => {
+    const machine = { cores: 2, memoryBytes: GIB };
+    expect(choose({ auto: true }, { machine }).notes).toContainEqual(expect.stringContaining('may need 1303 MiB'));
+    expect(choose({}, { configuredNodeBytes: 12 * GIB }).notes).toEqual([expect.stringContaining('may need')]);
+    expect(choose({}, { configuredNodeBytes: 10 * GIB }).notes).toEqual([]);
+  });
+
   it('warns if the replication factor exceeds the number of storage nodes', () => {
     const warning = expect.stringContaining('--rf 3 needs 3 storage nodes. With 2, each key has only 2 replicas');
     expect(choose({ storage: '2', rf: '3' }).notes).toEqual([warning]);

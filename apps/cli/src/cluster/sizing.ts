@@ -1,4 +1,5 @@
 /** The rule by which `hypercache cluster --auto` fits a cluster to a machine. It does no I/O. */
+import { advisedMemoryBytes } from '#libs/server/config';
 
 export const MIB = 2 ** 20;
 /** The most gateways, and the most storage nodes, that one launcher runs. */
@@ -55,6 +56,11 @@ export function sizeCluster(machine: Machine, constraints: SizeConstraints): Siz
   const size = { ...counts, nodeMemoryBytes: Math.max(share, constraints.minNodeMemoryBytes ?? MIN_NODE_BYTES) };
   const neededBytes = reserved + size.storage * size.nodeMemoryBytes;
   return neededBytes <= machine.memoryBytes ? { fits: true, size } : { fits: false, size, neededBytes };
+}
+
+/** Returns the memory that the cluster may need when all stores are full and under load. */
+export function peakBytes({ gateways, storage, nodeMemoryBytes }: ClusterSize, constraints: SizeConstraints): number {
+  return reservedBytes({ gateways, storage: 0 }, constraints) + storage * advisedMemoryBytes(nodeMemoryBytes);
 }
 
 function countsForCores(cores: number, { gateways, storage, minStorage = 1, runsNats }: SizeConstraints): Counts {

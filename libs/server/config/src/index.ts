@@ -21,6 +21,7 @@ export {
 } from './machine/listen-addresses.js';
 export { DEFAULT_CONFIG_FILE, loadConfig, type ConfigSources } from './load-config.js';
 export { machineMemoryBytes, nodeMemoryBytes } from './machine/machine-memory.js';
+export { advisedMemoryBytes } from './machine/memory-advice.js';
 export { NatsConfig, NatsTlsConfig, usesTls } from './sections/nats-config.js';
 export { NetworkConfig, ProtocolsConfig } from './sections/network-config.js';
 export { MAX_NODE_ID_LENGTH, resolveNodeId } from './machine/node-id.js';

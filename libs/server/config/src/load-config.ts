@@ -14,7 +14,7 @@ import { readFileText } from './sources/file-text.js';
 import type { HyperCacheConfig, Role } from './sections/hypercache-config.js';
 import { SourceBuilder, type Layer, type LayerValue } from './sources/layer.js';
 import { usesTls } from './sections/nats-config.js';
-import { memoryWarnings } from './machine/machine-memory.js';
+import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
 import { reasonOf } from './sources/system-error.js';
@@ -44,10 +44,16 @@ export function loadConfig({ argv, env, role, commandName }: ConfigSources): Hyp
   const config = buildConfig([roleDefaults(role), tracingDefaults(layer), layer], { file, warnings: [] }, errors);
   const refused = role === 'standalone' ? durableSettings(config) : [];
   if (refused.length > 0) throw new ConfigError(refused.map((path) => `${path}: ${DURABLE_NEEDS_CLUSTER}`));
+  const holdsStores = role === 'storage-node' || role === 'standalone';
   config.origin = {
     ...config.origin,
     storeDirectives,
-    warnings: [...warnings, ...memoryWarnings(config), ...carrierWarnings(config, role)],
+    warnings: [
+      ...warnings,
+      ...memoryWarnings(config),
+      ...(holdsStores ? processMemoryWarnings(config) : []),
+      ...carrierWarnings(config, role),
+    ],
   };
   return config;
 }

@@ -1,6 +1,8 @@
+/** Derives a node's memory limit from its machine or container, and warns of limits that do not fit. */
 import { totalmem } from 'node:os';
 import type { HyperCacheConfig } from '../sections/hypercache-config.js';
 import { formatBytes } from '../schema/values.js';
+import { advisedMemoryBytes, fittingNodeLimitBytes } from './memory-advice.js';
 
 /** The stores' share of the memory. The rest is left to the process itself, the system and other programs. */
 const SHARE_OF_STORES = 0.6;
@@ -37,6 +39,25 @@ export function memoryWarnings(config: HyperCacheConfig, machineBytes = machineM
     return bytes > nodeBytes ? [`${start} a storage node has here, 60 % of the machine`] : [];
   });
 }
+
+/** Returns a warning if the stores fit the machine, but the process that holds them may not. */
+export function processMemoryWarnings(
+  config: HyperCacheConfig,
+  machineBytes = machineMemoryBytes(),
+): readonly string[] {
+  const nodeBytes = nodeMemoryBytes(config, machineBytes);
+  const advisedBytes = advisedMemoryBytes(nodeBytes);
+  if (advisedBytes <= machineBytes || nodeBytes > machineBytes) return [];
+  const fittingBytes = fittingNodeLimitBytes(machineBytes);
+  const alternative = fittingBytes > 0 ? `, or lower the limit to ${inMegabytes(fittingBytes)}` : '';
+  return [
+    `memory.node_limit: with ${inMegabytes(nodeBytes)} for its stores, this process may need ${inMegabytes(advisedBytes)}, ` +
+      `but the machine or container has ${inMegabytes(machineBytes)}. ` +
+      `It may be killed when the stores are full: add memory${alternative}`,
+  ];
+}
+
+const inMegabytes = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)}mb`;
 
 /** Rounds a machine's memory size to a whole megabyte, or to a tenth of a gigabyte. */
 function roughly(bytes: number): string {
