@@ -22,7 +22,6 @@ import {
 } from '#libs/durability/ownership';
 import { CommitTracker, factorOf, groupOf, type GroupPositions, partitionOf } from '#libs/durability/replication';
 import type { NodeStores } from '../node/node-stores.js';
-import type { FullOwners } from './full-owners.js';
 import { assignmentOf, isShared, isStillUp } from './group-roles.js';
 import { NodeNumbers } from './node-numbers.js';
 import type { Seals } from '../persistence/seals.js';
@@ -31,7 +30,6 @@ export interface GroupLeadershipParts {
   readonly nodeId: string;
   readonly stores: NodeStores;
   readonly seals: Seals;
-  readonly fullOwners: FullOwners;
   readonly lostAfterMs: number;
   nowMs(): number;
   readonly extensionFor: DeadlineExtension;
@@ -39,6 +37,8 @@ export interface GroupLeadershipParts {
   holds(partition: number): boolean;
   /** Whether this node must neither seal nor grant leases, for example because its data folder may be an old copy. */
   abstains(group: number): boolean;
+  /** Whether the group can commit nothing, because too many owners have no disk space for records. */
+  isStalled(group: number): boolean;
   /** Sends a frame to another owner. */
   send(to: string, frame: Uint8Array): void;
   /** Called when seals could not be saved. They are retried, and everything that depends on them keeps waiting. */
@@ -144,7 +144,7 @@ export class GroupLeadership implements ShardLog {
   /** Call this periodically. */
   tick(): void {
     this.node.tick(this.parts.nowMs());
-    for (const group of this.starting.keys()) if (this.parts.fullOwners.isStalled(group)) this.noteStarted(group);
+    for (const group of this.starting.keys()) if (this.parts.isStalled(group)) this.noteStarted(group);
     if (this.refused.length === 0) return;
     const seals = this.refused;
     this.refused = [];
@@ -308,7 +308,7 @@ export class GroupLeadership implements ShardLog {
     const assignment = this.assignments.get(group);
     if (assignment === undefined) return false;
     const { owners, outgoing, absent } = assignment;
-    if (outgoing.length === 0 && this.parts.fullOwners.isStalled(group)) return true;
+    if (outgoing.length === 0 && this.parts.isStalled(group)) return true;
     const isExcused = (owner: string, isPair: boolean): boolean =>
       absent?.includes(owner) === true || ((isPair || absent !== undefined) && forgotten.has(owner));
     const isEnough = (set: readonly string[]): boolean => {

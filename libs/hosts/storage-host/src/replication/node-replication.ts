@@ -469,7 +469,7 @@ export class NodeReplication {
       nodeId: state.nodeId,
       stores,
       seals,
-      fullOwners: this.fullOwners,
+      isStalled: (group) => this.fullOwners.isStalled(group),
       lostAfterMs: parts.options.lostAfterMs,
       abstains: (group) => parts.isUnverified() || state.isFrozen || this.partialCopies.has(group),
       holds: (partition) => state.ownership.isOwner(partition),
