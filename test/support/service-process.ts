@@ -186,8 +186,12 @@ export class ServiceProcess {
 
   /** Resident memory in bytes, as the system counts it. */
   residentBytes(): number {
-    const kilobytes = /^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${this.pid}/status`, 'utf8'))?.[1];
-    return Number(kilobytes) * 1024;
+    return this.statusBytes('VmRSS');
+  }
+
+  /** The most resident memory that the current run has had. */
+  peakResidentBytes(): number {
+    return this.statusBytes('VmHWM');
   }
 
   /** Sends a GET request to the admin port. */
@@ -197,6 +201,11 @@ export class ServiceProcess {
       headers: { connection: 'close' },
     });
     return { status: response.status, body: await response.text() };
+  }
+
+  private statusBytes(field: string): number {
+    const status = readFileSync(`/proc/${this.pid}/status`, 'utf8');
+    return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]) * 1024;
   }
 
   private reportUnlessAsked({ code, signal }: Exit): void {
