@@ -40,7 +40,7 @@ export class Restores {
     const { clock, onAnswer } = this.parts;
     const beganAtMs = clock.monotonicMs();
     const isOver = (): boolean => this.isStopping || isGone();
-    const run = new RestoreRun(this.parts, this.nodeClient, request, isOver);
+    const run = new RestoreJob(this.parts, this.nodeClient, request, isOver);
     const finish = (): void => {
       const tookMs = Math.round(clock.monotonicMs() - beganAtMs);
       onOutcome({ ...run.counts, tookMs, error: run.error });
@@ -60,7 +60,7 @@ export class Restores {
   }
 }
 
-class RestoreRun {
+class RestoreJob {
   readonly counts = { set: 0, deleted: 0, left: 0, skipped: 0 };
   error: string | undefined;
   private atMs = 0;

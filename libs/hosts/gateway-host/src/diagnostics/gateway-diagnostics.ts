@@ -27,8 +27,10 @@ export class GatewayDiagnostics implements Diagnostics {
   private readonly events: LatencyEvents;
   private readonly latencies: CommandLatencies;
   private readonly hot: HotKeys;
+  private readonly requests: GatewayStatistics['requests'];
 
   constructor(private readonly parts: GatewayDiagnosticsParts) {
+    this.requests = parts.statistics.requests;
     this.queries = new GatewayQueries(parts);
     this.log = new SlowLog(parts.options, parts.clock, this.queries);
     this.events = new LatencyEvents(parts.options, parts.clock, this.queries);
@@ -47,12 +49,16 @@ export class GatewayDiagnostics implements Diagnostics {
     ];
   }
 
-  /** Call this with every command that is accepted for execution. */
-  observe(session: GatewaySession, command: CommandRow, request: Request): void {
-    if (this.wantsRequest()) this.show(session, command, request);
+  /**
+   * The one place that counts a call of a command. MONITOR and HOTKEYS see its request, which is omitted if the command
+   * is refused, only wraps another, or is shown at another time.
+   */
+  countCall(session: GatewaySession, command: CommandRow, request?: Request): void {
+    this.requests[command.id]++;
+    if (request !== undefined && this.wantsRequest()) this.show(session, command, request);
   }
 
-  /** The first half of {@link observe}. If it returns true, {@link show} must follow. */
+  /** For a request that is costly to obtain. If this returns true, {@link show} must follow. */
   wantsRequest(): boolean {
     return --this.hot.countdown <= 0 || this.monitors.isActive;
   }

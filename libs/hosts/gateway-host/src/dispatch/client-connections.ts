@@ -26,11 +26,7 @@ const MIN_REGISTERED_BYTES = 256;
 const MIN_UNREAD_BYTES = 16 * 1024;
 /** No further block of input that was read ahead runs while the client has this many operations in flight. */
 const READ_AHEAD_OPERATIONS = 4096;
-/** After the gateway has built this many reply bytes for a client, the client's next command waits for the next turn. */
-const TURN_REPLY_BYTES = 256 * 1024;
-/** Bounds the replies that the gateway builds for one client when the data that they wait for arrives. */
-const MAX_PENDING_LOCAL_REPLIES = 256;
-/** What a connection selects, whether the table has arrived or not. */
+/** The store of a new connection. It is known before the first table. */
 const DEFAULT_STORE = { name: DEFAULT_STORE_NAME, id: DEFAULT_STORE_ID };
 
 export interface ClientConnectionsParts {
@@ -43,7 +39,7 @@ export interface ClientConnectionsParts {
   readonly logger: Logger;
   readonly budget: OutputBudget;
   stores(): readonly TableStore[];
-  /** Too much is unanswered: clients are not read for now. */
+  /** Whether too many operations are in flight to read from clients. */
   isSaturated(): boolean;
   /** Sends the deferred operations whose clients have room for the replies, and the transactions whose turn has come. */
   resendDeferred(): void;
@@ -58,7 +54,7 @@ export interface ClientConnectionsParts {
  * executing the commands of those that have too much unanswered or unsent.
  */
 export class ClientConnections implements ClientRegistry {
-  /** Set once, when the host has put its parts together. */
+  /** Set once, when the gateway is wired. */
   runner!: CommandRunner;
   /** Set once, as {@link runner} is. */
   pause!: PauseGate;
@@ -114,7 +110,7 @@ export class ClientConnections implements ClientRegistry {
     }
   }
 
-  /** Who removes its own user hears that this was done, as in Redis; no other reply is waited for. */
+  /** A client that removes its own user still gets that reply, as in Redis. Other replies are not awaited. */
   private dismiss(session: GatewaySession): void {
     if (session.awaitsChange && session.unanswered === 1) session.closeAfterReplies();
     else this.close(session);
@@ -192,24 +188,23 @@ export class ClientConnections implements ClientRegistry {
 
   /** Executes no more of a client's commands until {@link unblock}; others are not held up. */
   block(session: GatewaySession): void {
-    session.pacing.isBlocked = true;
-    session.pacing.isStalled = true;
+    session.pacing.setBlocked(true);
   }
 
-  /** It goes on with the next {@link resumeStalled}. */
+  /** The client continues at the next {@link resumeStalled}. */
   unblock(session: GatewaySession): void {
-    session.pacing.isBlocked = false;
+    session.pacing.setBlocked(false);
     if (!session.isClosed) this.stalled.add(session);
   }
 
   /** As {@link block}, but counted and independent of it. The wait is short, so the client's input is not read ahead. */
   hold(session: GatewaySession): void {
-    session.pacing.holds++;
-    session.pacing.isStalled = true;
+    session.pacing.countHold(1);
   }
 
   release(session: GatewaySession): void {
-    if (--session.pacing.holds > 0 || session.isClosed) return;
+    session.pacing.countHold(-1);
+    if (session.pacing.isHeld || session.isClosed) return;
     this.stalled.add(session);
     this.parts.turn.open();
   }
@@ -239,10 +234,10 @@ export class ClientConnections implements ClientRegistry {
   }
 
   private resume(session: GatewaySession): void {
-    if (!session.pacing.isStalled || session.pacing.isBlocked || session.pacing.holds > 0 || session.isClosed) return;
-    this.sendDelayed(session);
+    if (!session.pacing.isStalled || session.pacing.isBlocked || session.pacing.isHeld || session.isClosed) return;
+    if (session.awaitedReplies <= 1 && !this.parts.isSaturated()) session.pacing.takeDelayed()?.();
     if (this.mayResume(session)) {
-      session.pacing.isStalled = session.pacing.isAlone = false;
+      session.pacing.resume();
       this.executeBuffered(session);
       if (!session.pacing.isStalled) this.stalled.delete(session);
     }
@@ -254,21 +249,21 @@ export class ClientConnections implements ClientRegistry {
     let chunk: Uint8Array | undefined = NOTHING;
     while (chunk !== undefined && this.acceptsInput(session)) {
       this.execute(session, chunk);
-      if (session.unread.bytes > 0 && session.awaitedReplies >= READ_AHEAD_OPERATIONS) session.pacing.isStalled = true;
+      if (session.unread.bytes > 0 && session.awaitedReplies >= READ_AHEAD_OPERATIONS) session.pacing.stall();
       chunk = session.pacing.isStalled ? undefined : session.unread.take();
     }
   }
 
   private mayResume(session: GatewaySession): boolean {
-    if (this.yielded.has(session) || session.pacing.pendingLocalReplies > MAX_PENDING_LOCAL_REPLIES / 2) return false;
+    if (this.yielded.has(session) || session.flow.isDeferring || !session.pacing.mayResume(session.awaitedReplies))
+      return false;
     if (session.unread.bytes > 0 && session.awaitedReplies > READ_AHEAD_OPERATIONS / 2) return false;
-    if (session.flow.isDeferring || (session.pacing.isAlone && session.awaitedReplies > 0)) return false;
     if (this.parts.isSaturated() || session.unanswered > this.parts.options.maxPipelinedCommands / 2) return false;
-    return session.queuedReplyBytes <= this.pauseBytes(session) / 2;
+    return session.queuedReplyBytes <= this.stallBytes(session) / 2;
   }
 
   /** The queued reply bytes above which the client's commands are not executed. */
-  private pauseBytes(session: GatewaySession): number {
+  private stallBytes(session: GatewaySession): number {
     if (this.parts.budget.isFull && session.socket.queuedBytes > 0) return 0;
     return session.pacing.isOverdue ? Infinity : this.parts.options.pauseClientOutputBytes;
   }
@@ -276,20 +271,12 @@ export class ClientConnections implements ClientRegistry {
   /** Replies that arrived out of order can leave only after the first deferred operation, so that one is always sent. */
   private replyCapacity(session: GatewaySession): number {
     if (session.isClosed) return Infinity;
-    const pauseBytes = this.pauseBytes(session);
-    if (session.queuedReplyBytes - session.outOfOrderBytes > pauseBytes) return 0;
-    return session.outOfOrderBytes > pauseBytes ? 1 : Infinity;
+    const stallBytes = this.stallBytes(session);
+    if (session.queuedReplyBytes - session.outOfOrderBytes > stallBytes) return 0;
+    return session.outOfOrderBytes > stallBytes ? 1 : Infinity;
   }
 
-  /** A client's large command leaves once it is the only one under way. */
-  private sendDelayed(session: GatewaySession): void {
-    const { sendDelayed } = session.pacing;
-    if (sendDelayed === undefined || session.awaitedReplies > 1 || this.parts.isSaturated()) return;
-    session.pacing.sendDelayed = undefined;
-    sendDelayed();
-  }
-
-  /** No listener is below this call to catch what a command throws, which must cost its connection and no more. */
+  /** No socket listener catches exceptions here. A command that throws closes only its own connection. */
   resumeStalled(): void {
     this.parts.resendDeferred();
     if (this.following.size > 0) this.runFollowing();
@@ -319,7 +306,7 @@ export class ClientConnections implements ClientRegistry {
     this.resumeStalled();
   }
 
-  /** CLIENT KILL and QUIT: another client goes at once, the one whose command is under way after its reply. */
+  /** Closes another client at once, and the client whose command is running after its reply. */
   close(session: GatewaySession): void {
     if (session === this.current) {
       this.closing.push(session);
@@ -357,7 +344,7 @@ export class ClientConnections implements ClientRegistry {
     return session.heldBytes > this.maxOutputBytes(session) || this.parts.budget.isBoundToOverflow(session);
   }
 
-  /** Who listens gets bytes that it has not asked for, so less of them may wait. */
+  /** Subscribers and monitors cannot be slowed by stalling their commands, so their limit is lower. */
   private maxOutputBytes({ subscriptions, isMonitor }: GatewaySession): number {
     const { maxClientOutputBytes } = this.parts.options;
     return subscriptions === undefined && !isMonitor
@@ -365,7 +352,7 @@ export class ClientConnections implements ClientRegistry {
       : Math.min(maxClientOutputBytes, BOUNDS.maxSubscriberOutputBytes);
   }
 
-  /** Bound once: no closure per chunk. */
+  /** The function is bound once, so that no chunk allocates a closure. */
   private readonly onCommand = (): boolean => {
     const session = this.current as GatewaySession;
     if (this.pause.isActive && this.pause.hold(session, this.parts.scanner)) return false;
@@ -374,11 +361,10 @@ export class ClientConnections implements ClientRegistry {
     if (session.flow.isOrdered && this.runner.holdBehindScripts(session)) return false;
     this.runner.run(session, nowMs, wallMs);
     if (this.runner.pipelined.owed > 0) return true;
-    session.pacing.isAlone = this.parts.scanner.commandLength >= BOUNDS.largeBytes;
+    session.pacing.onCommand(this.parts.scanner.commandLength);
     if (session.isClosed || session.pacing.isStalled || (this.closing.length > 0 && this.closing.includes(session)))
       return false;
-    if (session.pacing.localReplyBytes < TURN_REPLY_BYTES) return !this.stallIfNeeded(session);
-    session.pacing.localReplyBytes = 0;
+    if (!session.pacing.takeYield()) return !this.stallIfNeeded(session);
     this.yielded.add(session);
     this.stall(session);
     return false;
@@ -411,7 +397,7 @@ export class ClientConnections implements ClientRegistry {
     return session.unread.bytes < budget.readAheadBytes;
   }
 
-  /** The client broke the protocol: it is told so, after the replies before, and disconnected. */
+  /** Sends a protocol error after the earlier replies, and closes the connection. */
   private breakOff(session: GatewaySession): void {
     this.parts.statistics.protocolErrors++;
     session.replyMode = 'on';
@@ -422,18 +408,17 @@ export class ClientConnections implements ClientRegistry {
   private stallIfNeeded(session: GatewaySession): boolean {
     const { maxPipelinedCommands } = this.parts.options;
     const mustWait =
-      session.pacing.isAlone ||
+      session.pacing.mustStall ||
       session.flow.isDeferring ||
       this.parts.isSaturated() ||
       session.unanswered >= maxPipelinedCommands ||
-      session.pacing.pendingLocalReplies >= MAX_PENDING_LOCAL_REPLIES ||
-      session.queuedReplyBytes > this.pauseBytes(session);
+      session.queuedReplyBytes > this.stallBytes(session);
     if (mustWait) this.stall(session);
     return mustWait;
   }
 
   private stall(session: GatewaySession): void {
-    session.pacing.isStalled = true;
+    session.pacing.stall();
     this.updateReading(session);
     this.stalled.add(session);
   }

@@ -42,7 +42,6 @@ import {
   type TableStore,
 } from '#libs/control/cluster';
 import type { RepairAsked } from '#libs/durability/replication';
-import { BOUNDS } from '#libs/foundation/kernel';
 import type { Clock, Rng } from '#libs/foundation/ports';
 import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
 import type { GatewayFeeds } from '../change-feed/gateway-feeds.js';
@@ -66,7 +65,7 @@ import { DEFAULT_USER, loginOf, type UserDirectory, WITHOUT_PASSWORD } from '../
 /** The changes that could alter the results of a client's earlier commands. Others must not wait for an unavailable node. */
 const ORDERED_CHANGES: ReadonlySet<ClusterChange['type']> = new Set(['AlterStore', 'DropStore', 'ChangeSetting']);
 
-/** What the host lets gateway commands do to connections. */
+/** The operations on connections that gateway commands may use. */
 export interface ClientRegistry {
   sessions(): Iterable<GatewaySession>;
   close(session: GatewaySession): void;
@@ -82,7 +81,7 @@ export interface ClientRegistry {
   readonly users: UserDirectory;
 }
 
-/** What lets commands answer later. */
+/** The services of commands that reply later. */
 export interface LaterAnswers {
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
   events(request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void;
@@ -107,7 +106,7 @@ export interface LaterAnswers {
   readonly stopProcess: (() => void) | undefined;
 }
 
-/** Begins what a command waits for; `finish` gives the reply to write. */
+/** Starts a command's asynchronous work. `finish` receives the function that writes the reply. */
 export type Deferred = (finish: (write: (reply: ReplyWriter) => void) => void) => void;
 
 export interface CommandContextParts {
@@ -127,7 +126,7 @@ export interface CommandContextParts {
   readonly clock: Clock;
 }
 
-/** The context of commands that the gateway answers itself; one object serves all, see {@link bind}. */
+/** The context of commands that the gateway answers itself. One object is reused for all; see {@link bind}. */
 export class CommandContext implements GatewayContext {
   request!: Request;
   session!: ClientSession;
@@ -274,7 +273,7 @@ export class CommandContext implements GatewayContext {
     return this.near.figuresOf(storeId);
   }
 
-  /** What the client sent behind the command may rely on the change, so it waits until this gateway's table holds that. */
+  /** The client's later commands may rely on the change, so they wait until this gateway's table includes it. */
   changeCluster(changes: readonly ClusterChange[], answer: (reply: ReplyWriter, outcome: ChangeOutcome) => void): void {
     const { target, registry, later } = this;
     this.deferred = (finish) => {
@@ -382,10 +381,10 @@ export class CommandContext implements GatewayContext {
   ): void {
     const { target, registry } = this;
     this.deferred = (finish) => {
-      if (++target.pacing.feedReads === BOUNDS.maxClientFeedReads) registry.block(target);
+      if (target.pacing.countFeedRead(1)) registry.block(target);
       begin((outcome) => {
         finish((reply) => answer(reply, outcome));
-        if (target.pacing.feedReads-- === BOUNDS.maxClientFeedReads) registry.unblock(target);
+        if (target.pacing.countFeedRead(-1)) registry.unblock(target);
       });
     };
   }
@@ -470,14 +469,14 @@ export class CommandContext implements GatewayContext {
     this.tracking.disable(this.target);
   }
 
-  /** What the command that has just run waits for, if it does. */
+  /** Returns the asynchronous work of the last command, if it has any. */
   takeDeferred(): Deferred | undefined {
     const { deferred } = this;
     this.deferred = undefined;
     return deferred;
   }
 
-  /** Calls back once the client can miss no message of what it listens to. */
+  /** Calls back once the client's subscriptions are in effect. */
   whenListening(action: () => void): void {
     this.pubsub.whenListening(action);
   }

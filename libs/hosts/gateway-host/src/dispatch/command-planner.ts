@@ -18,7 +18,7 @@ import type { Submitter } from '../transactions/submitter.js';
 const KEYLESS_PARTITION = 0;
 const KEY_TOO_LONG = `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
 
-/** A request whose keys and routing are to be worked out: the fields of `router.fields` have been set. */
+/** A request to be routed. Its operation is in `router.fields`. */
 export interface PlannedRequest {
   readonly command: StorageCommand;
   readonly session: GatewaySession;
@@ -27,7 +27,7 @@ export interface PlannedRequest {
   readonly position: number;
   readonly version: RespVersion;
   readonly startedMs: number;
-  /** The connection of a command that writes: it notes where. */
+  /** Set for a write, so that its session records the partitions. */
   readonly writer: Pick<GatewaySession, 'noteWrite'> | undefined;
 }
 
@@ -51,7 +51,7 @@ export class CommandPlanner {
     private readonly router: OperationRouter,
     private readonly table: CommandTable,
     private readonly rng: Rng,
-    /** One process holds everything: operations over several partitions are atomic. */
+    /** In a standalone server, operations over several partitions are atomic. */
     private readonly isStandalone: boolean,
     limits: { readonly maxBulkBytes: number; readonly maxArguments: number },
     private readonly submit: Submitter['submitRequest'],
@@ -74,7 +74,7 @@ export class CommandPlanner {
     }
   }
 
-  /** One partition's share each, in the place of the whole, for an operation that was sent back. */
+  /** Splits a rejected operation into one per partition, at the same place in the order. */
   replan(rejected: RejectedPlan): void {
     const reader = new OperationsReader();
     reader.openRecord(rejected.record, 0);
@@ -130,7 +130,7 @@ export class CommandPlanner {
     this.submit({ session, command, request: scanner, sink, position, startedMs, flags, trace });
   }
 
-  /** Sends each node the arguments of its own keys; a held partition's go alone, so that they can wait alone. */
+  /** Sends each node its own keys. A held partition gets a separate operation, so that only its keys wait. */
   private split(request: PlannedRequest, routing: RoutingTable, count: number): void {
     const { command, scanner, sink, position, version, startedMs } = request;
     const groups = new Map<number, number[]>();
@@ -152,7 +152,7 @@ export class CommandPlanner {
     gather.seal();
   }
 
-  /** To the primaries of all partitions, or of those that are given. */
+  /** Sends the command to the primaries of all partitions, or of those in `among`. */
   planAll(request: UnkeyedRequest, routing: RoutingTable, among?: PartitionSet): void {
     const { command, sink, position, version, startedMs, writer } = request;
     const groups: ArrayLike<number>[] = [];
@@ -218,7 +218,7 @@ export class CommandPlanner {
     finish();
   }
 
-  /** The gather that the rejected operation was a part of, or a new one in its place. */
+  /** Returns the gather of the rejected operation, or creates one. */
   private gatherFor(
     rejected: RejectedPlan,
     command: StorageCommand,
@@ -233,7 +233,7 @@ export class CommandPlanner {
     return { gather, finish: () => gather.seal(), elementsBefore: undefined };
   }
 
-  /** Fills `keys` and `partitions`; answers how many keys there are. */
+  /** Fills `keys` and `partitions`. Returns the number of keys. */
   private findKeys(command: StorageCommand, scanner: RequestScanner, routing: RoutingTable): number {
     const count = this.keys.find(command, scanner);
     if (count > this.partitions.length) this.partitions = new Uint16Array(count);

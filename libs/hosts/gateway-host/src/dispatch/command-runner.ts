@@ -1,7 +1,4 @@
-/**
- * From a command that the scanner has found to where it is answered: refused at once, run by the gateway itself, or sent to
- * the storage nodes of its keys.
- */
+/** Dispatches the command in the scanner: refuses it, runs it at the gateway, or sends it to the storage nodes of its keys. */
 import {
   arityMatches,
   type Command,
@@ -13,6 +10,7 @@ import {
   isQueued,
   isScriptCall,
   levelArgument,
+  multi,
   notForListenersText,
   type StorageCommand,
   unknownCommandText,
@@ -49,7 +47,7 @@ import type { SessionHolds } from '../transactions/script-pipelines.js';
 import type { SubmittedRequest, Submitter } from '../transactions/submitter.js';
 import { withVisibleKeys } from './visible-keys.js';
 
-/** What Redis closes a connection for: no client sends them by mistake. */
+/** Redis closes a connection that sends one of these, because it is an HTTP request. */
 const HTTP_WORDS = ['post', 'host:'];
 
 /** Redis treats a monitor as a replica, hence the wording. */
@@ -82,7 +80,6 @@ export interface CommandRunnerParts {
   readonly tracer: RequestTracer;
 }
 
-/** Takes the command that the scanner has just found: refuses it, answers it here, or sends it to where its keys live. */
 export class CommandRunner {
   /** By command id, 1 for those that write. */
   private readonly writes: Uint8Array;
@@ -120,28 +117,16 @@ export class CommandRunner {
     return true;
   }
 
-  /** `turnMs` is the monotonic time of the turn: when the operation started; `wallMs` its wall-clock time. A wrapped command is never redirected. */
+  /** `turnMs` and `wallMs` are the monotonic and the wall-clock time of the turn. A wrapped command is never redirected. */
   run(session: GatewaySession, turnMs: number, wallMs: number, isWrapped = false): void {
-    const { scanner, table } = this.parts;
+    const { scanner, table, port, router } = this.parts;
     const command = table.lookup(scanner);
     this.extender.close();
-    if (isWrapped || !this.pipelined.take(session, command, turnMs, wallMs))
-      this.admit(session, command, turnMs, wallMs, isWrapped);
-  }
-
-  private admit(
-    session: GatewaySession,
-    command: Command | undefined,
-    turnMs: number,
-    wallMs: number,
-    isWrapped: boolean,
-  ): void {
-    const { scanner, statistics, port, router } = this.parts;
     session.countCommand(command?.name ?? session.lastCommandName);
+    if (this.pipelined.owed > 0 && this.pipelined.take(session, command, turnMs)) return;
     session.tracking?.beginCommand(command, session.transaction !== undefined);
     session.lastCommandAtMs = wallMs;
     if (command === undefined) return this.refuseUnknown(session);
-    statistics.requests[command.id]++;
     const refusal = this.refusalOf(session, command, wallMs);
     if (refusal !== undefined) return this.refuse(session, refusal, command);
     if (session.transaction !== undefined) {
@@ -152,7 +137,8 @@ export class CommandRunner {
       const redirect = port.redirectOf(session, command, scanner, reads);
       if (redirect !== undefined) return this.refuse(session, redirect, command);
     }
-    if (command.route !== 'gateway') this.send(session, command, turnMs);
+    if (command.route !== 'gateway') this.send(session, command, turnMs, isWrapped);
+    else if (command === multi && this.mayBatch(session, isWrapped) && this.pipelined.begin(session)) return;
     else if (isScriptCall(command)) this.runScript(session, command, turnMs);
     else if (command === consistency && scanner.count > 2) this.runAtLevel(session, turnMs, wallMs);
     else if (isTracingWrapper(command)) this.runWrapped(session, command, turnMs, wallMs);
@@ -173,18 +159,25 @@ export class CommandRunner {
     return session.isMonitor && (command.route !== 'gateway' || isScriptCall(command)) ? NOT_FOR_MONITORS : undefined;
   }
 
+  /** Whether the checks that this command has passed also stand for the client's next commands in the same input. */
+  private mayBatch(session: GatewaySession, isWrapped: boolean): boolean {
+    const { port, near, router, tracer, diagnostics } = this.parts;
+    const examinesCommands =
+      port !== undefined || near.isActive || router.reads.isActive || diagnostics.monitors.isActive;
+    return !isWrapped && !examinesCommands && tracer.followsOnlySamples && session.isBatchable;
+  }
+
   private get isExplaining(): boolean {
     return this.parts.tracer.caller?.isExplained === true;
   }
 
   /** Queues a command after MULTI. It counts as a call once it runs. */
   private queue(session: GatewaySession, command: Command): void {
-    const { scanner, transactions, statistics, tracer } = this.parts;
+    const { scanner, transactions, tracer } = this.parts;
     if (this.isExplaining)
       return this.refuse(session, 'ERR EXPLAIN inside a transaction applies to EXEC only', command);
     const refusal = transactions.queue(session, command, scanner);
     if (refusal !== undefined) return this.refuse(session, refusal, command);
-    statistics.requests[command.id]--;
     tracer.logLocal(session, command)?.onReply(QUEUED);
     session.answer(QUEUED, QUEUED.length);
   }
@@ -194,9 +187,10 @@ export class CommandRunner {
     const { transactions, diagnostics, scanner } = this.parts;
     if (transaction.isAborted) {
       transactions.discard(session);
-      diagnostics.observe(session, exec, scanner);
+      diagnostics.countCall(session, exec, scanner);
       return this.answerError(session, EARLIER_ERRORS, exec);
     }
+    diagnostics.countCall(session, exec);
     const { watches, levelFlags } = session;
     const flags = levelFlags === session.defaultLevelFlags ? transaction.levelFlags : levelFlags;
     transactions.detach(session);
@@ -223,7 +217,7 @@ export class CommandRunner {
     const { scanner, submitter, scriptCalls, diagnostics } = this.parts;
     const { refusal } = submitter;
     if (refusal !== undefined) return this.refuse(session, refusal, command);
-    diagnostics.observe(session, command, scanner);
+    diagnostics.countCall(session, command, scanner);
     const submitted = this.beginUnit(session, command, turnMs);
     const found = scriptCalls.toItem(session, command, scanner, session);
     if (typeof found === 'function') this.fetchScript(submitted, found);
@@ -253,6 +247,7 @@ export class CommandRunner {
     const outer = tracer.caller;
     const inner = unwrap(wrapper, scanner, outer);
     if (typeof inner === 'string') return this.refuse(session, inner, wrapper);
+    this.parts.diagnostics.countCall(session, wrapper);
     tracer.caller = inner;
     try {
       this.run(session, turnMs, wallMs, true);
@@ -261,19 +256,20 @@ export class CommandRunner {
     }
   }
 
-  /** CONSISTENCY level command …: the command as if it had come by itself, at that level. */
+  /** Runs the command inside CONSISTENCY at the given level. */
   private runAtLevel(session: GatewaySession, turnMs: number, wallMs: number): void {
     const { scanner, table } = this.parts;
     const level = levelArgument(scanner, 1);
     if (level === undefined) return this.refuse(session, unknownLevelText(scanner, 1), consistency);
     scanner.dropArguments(2);
     if (table.lookup(scanner) === consistency) return this.refuse(session, NESTED_LEVEL, consistency);
+    this.parts.diagnostics.countCall(session, consistency);
     session.levelFlags = consistencyFlags(CONSISTENCY[level === 'default' ? 'store' : level]);
     this.run(session, turnMs, wallMs, true);
     session.levelFlags = session.defaultLevelFlags;
   }
 
-  /** A browser that was led here speaks HTTP, whose header lines may hold commands: as Redis, it is heard no further. */
+  /** A web page can make a browser send commands as HTTP headers, so such a connection is closed, as in Redis. */
   private refuseUnknown(session: GatewaySession): void {
     const { scanner, table, logger } = this.parts;
     const [offset] = scanner.offsets;
@@ -290,6 +286,11 @@ export class CommandRunner {
 
   /** Replies with an error instead of running the command. That fails an open transaction, and for EXEC ends it. */
   refuse(session: GatewaySession, text: string, command: Command | undefined): void {
+    if (command !== undefined) this.parts.diagnostics.countCall(session, command);
+    this.refuseCounted(session, text, command);
+  }
+
+  private refuseCounted(session: GatewaySession, text: string, command: Command | undefined): void {
     const { statistics, transactions } = this.parts;
     if (command !== undefined) statistics.rejected[command.id]++;
     if (command === exec) transactions.discard(session);
@@ -320,7 +321,7 @@ export class CommandRunner {
   private runHere(session: GatewaySession, command: Command, turnMs: number): void {
     const { context, scanner: request, reply, statistics, diagnostics, tracer, local } = this.parts;
     const modeBefore = session.replyMode;
-    diagnostics.observe(session, command, request);
+    diagnostics.countCall(session, command, request);
     statistics.localTimes.add(command.id);
     try {
       const trace = tracer.enterLocal(session, command, turnMs);
@@ -328,7 +329,7 @@ export class CommandRunner {
       const awaitReply = local.run({ session, command, request, isQueued: false, trace, logged });
       request.authenticated = session.authenticated;
       if (awaitReply !== undefined) return this.answerLater(session, awaitReply);
-      session.pacing.localReplyBytes += reply.length;
+      session.pacing.countLocalReply(reply.length);
       if (context.channels.isConfirming) return this.confirmSubscriptions(session);
       if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
         session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
@@ -340,7 +341,7 @@ export class CommandRunner {
     }
   }
 
-  /** Messages come as if they were replies, so CLIENT REPLY does not hold back what tells of them. */
+  /** CLIENT REPLY suppresses neither messages nor the confirmations of subscriptions. */
   private confirmSubscriptions(session: GatewaySession): void {
     const { context, reply } = this.parts;
     session.takeWantsReply();
@@ -350,15 +351,14 @@ export class CommandRunner {
     context.whenListening(() => session.onReply(position, answer, 0, answer.length));
   }
 
-  /** Keeps the command's place in the order of replies for the one that is still to come. */
+  /** Reserves the command's position for a reply that is built later. */
   private answerLater(session: GatewaySession, awaitReply: AwaitReply): void {
     const { reply } = this.parts;
     const wantsReply = session.takeWantsReply();
     const position = wantsReply ? session.takePosition() : 0;
-    session.pacing.pendingLocalReplies++;
+    session.pacing.beginLocalReply();
     awaitReply(() => {
-      session.pacing.pendingLocalReplies--;
-      session.pacing.localReplyBytes += reply.length;
+      session.pacing.endLocalReply(reply.length);
       if (wantsReply) session.onReply(position, reply.buffer, 0, reply.length);
     });
   }
@@ -374,22 +374,22 @@ export class CommandRunner {
     return true;
   }
 
-  private send(session: GatewaySession, command: StorageCommand, turnMs: number): void {
+  private send(session: GatewaySession, command: StorageCommand, turnMs: number, isWrapped: boolean): void {
     const { scanner, router, planner, tracer, diagnostics, near } = this.parts;
     const { routing } = router;
     const firstKey = command.keys.first;
-    diagnostics.observe(session, command, scanner);
+    diagnostics.countCall(session, command, scanner);
     if (near.isActive && this.answerFromFilter(session, command)) return;
-    if (routing === undefined) return this.refuse(session, errorText('CLUSTER_DOWN'), command);
+    if (routing === undefined) return this.refuseCounted(session, errorText('CLUSTER_DOWN'), command);
     if (firstKey > 0 && scanner.lengths[firstKey] > BOUNDS.maxKeyBytes)
-      return this.refuse(session, KEY_TOO_LONG, command);
+      return this.refuseCounted(session, KEY_TOO_LONG, command);
     const wantsReply = session.takeWantsReply();
     const position = wantsReply ? session.takePosition() : 0;
     this.fillFields(session, command);
     let sink: ReplySink = wantsReply ? session : session.awaitUnwanted();
     sink = tracer.follow(sink, session, command, turnMs);
     const isWrite = this.writes[command.id] === 1;
-    // Nobody will know when it was answered, and so from when on replicas have it.
+    // Without the reply, the session cannot know when replicas have the write.
     if (isWrite && !wantsReply) session.readsPrimary = true;
     if (command.blocking !== undefined && this.block({ session, command, request: scanner, sink, position })) return;
     session.tracking?.mark(router.fields, command, scanner, position);
@@ -407,9 +407,9 @@ export class CommandRunner {
       const mayAskReplica = router.reads.isActive && this.replicaReads[command.id] === 1;
       if (router.fields.length >= BOUNDS.largeBytes) this.sendLarge(session, sink, position, partition);
       else if (mayAskReplica && router.reads.send(session, sink, position, partition, turnMs)) return;
-      else if (sink === session && router.runs.send(session, position, partition, turnMs, scanner))
-        this.extender.open(session);
-      else router.send(sink, position, partition, turnMs);
+      else if (sink !== session || !router.runs.send(session, position, partition, turnMs, scanner))
+        router.send(sink, position, partition, turnMs);
+      else if (this.mayBatch(session, isWrapped)) this.extender.open(session);
       return;
     }
     if (command.listsKeys !== undefined) sink = withVisibleKeys(sink, session, command.listsKeys);
@@ -436,7 +436,7 @@ export class CommandRunner {
     const command = router.large.take(partition);
     const send = (): void => router.large.send(command, sink, position, clock.monotonicMs());
     if (session.awaitedReplies === 1) send();
-    else session.pacing.sendDelayed = send;
+    else session.pacing.delay(send);
   }
 
   private fillFields(session: GatewaySession, command: StorageCommand): void {

@@ -13,7 +13,7 @@ interface NestedCommand {
   readonly onValue: (value: RespValue) => void;
 }
 
-/** What commands run for themselves: begun at the end of the turn, since the scanner is in use until then. */
+/** Runs the commands that other commands issue. They start at the end of the turn, when the scanner is free. */
 export class NestedCommands {
   private commands: NestedCommand[] = [];
 

@@ -8,14 +8,13 @@ import { BOUNDS } from '#libs/foundation/kernel';
 import type { RequestScanner } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { SessionTransaction } from '../sessions/session-transaction.js';
-import { acknowledge, MAX_ACKNOWLEDGEMENTS, PlainTransaction } from './plain-transaction.js';
-import type { QueuedTransactionParts } from './queued-transaction.js';
+import { acknowledge, MAX_ACKNOWLEDGEMENTS } from './acknowledgements.js';
+import { QueuedTransaction, type QueuedTransactionParts } from './queued-transaction.js';
 import type { RequestTracer } from './request-tracer.js';
 
 export interface PipelinedTransactionsParts extends QueuedTransactionParts {
   readonly table: CommandTable;
   readonly scanner: RequestScanner;
-  readonly port: object | undefined;
   readonly tracer: RequestTracer;
 }
 
@@ -32,9 +31,8 @@ export class PipelinedTransactions {
     for (const command of parts.table.all()) this.queueable[command.id] = isQueueableStorage(command) ? 1 : 0;
   }
 
-  /** Returns false, with all owed replies written, if the scanner's command needs the general path. */
-  take(session: GatewaySession, command: Command | undefined, turnMs: number, wallMs: number): boolean {
-    if (this.owed === 0) return command === multi && this.begin(session, wallMs);
+  /** Takes the next command while replies are owed. Returns false, with those written, if it needs the general path. */
+  take(session: GatewaySession, command: Command | undefined, turnMs: number): boolean {
     if (command === exec ? this.submit(session, turnMs) : command !== undefined && this.queue(session, command))
       return true;
     this.settle();
@@ -50,17 +48,14 @@ export class PipelinedTransactions {
     acknowledge(session, session.takePositions(owed), owed);
   }
 
-  private begin(session: GatewaySession, wallMs: number): boolean {
-    const { scanner, port, tracer, diagnostics, statistics, transactions, router } = this.parts;
-    if (scanner.count !== 1 || !isPlain(session) || port !== undefined || !tracer.followsOnlySamples) return false;
-    if (diagnostics.monitors.isActive || diagnostics.slow.isTimed(multi)) return false;
+  /** Takes a MULTI that may begin a batch. Returns false if it needs the general path. */
+  begin(session: GatewaySession): boolean {
+    const { scanner, diagnostics, statistics, transactions, router } = this.parts;
+    if (diagnostics.slow.isTimed(multi)) return false;
     this.maxOwed = Math.min(MAX_ACKNOWLEDGEMENTS, router.options.maxPipelinedCommands - session.unanswered - 1);
     if (this.maxOwed < 1) return false;
-    session.countCommand(multi.name);
-    session.lastCommandAtMs = wallMs;
-    statistics.requests[multi.id]++;
     statistics.localTimes.add(multi.id);
-    diagnostics.observe(session, multi, scanner);
+    diagnostics.countCall(session, multi, scanner);
     transactions.begin(session);
     this.session = session;
     this.owed = 1;
@@ -74,38 +69,33 @@ export class PipelinedTransactions {
     if (!arityMatches(command, scanner.count)) return false;
     if (this.owed === this.maxOwed || scanner.commandLength >= BOUNDS.largeBytes) return false;
     if (transactions.add(session, command, scanner) !== undefined) return false;
-    session.countCommand(command.name);
     this.owed++;
     return true;
   }
 
   private submit(session: GatewaySession, turnMs: number): boolean {
-    const { parts } = this;
-    const { scanner, router, submitter, tracer, statistics, transactions } = parts;
+    const { parts, owed } = this;
+    const { scanner, router, submitter, tracer, diagnostics, transactions } = parts;
     const queue = session.transaction as SessionTransaction;
     const footprint = router.routing && queue.readyFootprint(session, router.routing);
     if (scanner.count !== 1 || footprint === undefined || !submitter.needsOneStep(footprint)) return false;
     if (tracer.samplesNext(turnMs)) return false;
     this.owed = 0;
     this.session = undefined;
-    session.countCommand(exec.name);
-    statistics.requests[exec.id]++;
+    diagnostics.countCall(session, exec);
     transactions.detach(session);
-    submitter.submit(new PlainTransaction(parts, session, turnMs, queue, footprint));
+    const position = (session.takePositions(owed + 1) + owed) >>> 0;
+    const origin = {
+      session,
+      command: exec,
+      request: scanner,
+      sink: session,
+      position,
+      startedMs: turnMs,
+      flags: queue.levelFlags,
+      trace: undefined,
+    };
+    new QueuedTransaction(parts, origin, queue, undefined).submitEncoded(footprint, owed);
     return true;
   }
-}
-
-/** Whether the client may run every command, and uses no feature that examines commands or replies. */
-function isPlain(session: GatewaySession): boolean {
-  return (
-    session.authenticated &&
-    session.permissions === undefined &&
-    session.transaction === undefined &&
-    session.watches === undefined &&
-    session.subscriptions === undefined &&
-    session.tracking === undefined &&
-    session.replyMode === 'on' &&
-    !session.isMonitor
-  );
 }

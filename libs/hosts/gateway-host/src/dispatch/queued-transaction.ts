@@ -26,6 +26,7 @@ import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { Completions } from '../routing/completions.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import { TURN_REPLY_BYTES } from '../sessions/input-pacing.js';
 import type { SessionTransaction, SessionWatches } from '../sessions/session-transaction.js';
 import type { ClientTransactions } from '../transactions/client-transactions.js';
 import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
@@ -33,14 +34,13 @@ import type { ScriptCalls, ScriptLookup } from '../transactions/script-calls.js'
 import type { SessionHolds } from '../transactions/script-pipelines.js';
 import type { Submission } from '../transactions/submission.js';
 import type { SubmittedRequest, Submitter } from '../transactions/submitter.js';
+import { acknowledge } from './acknowledgements.js';
 import type { CommandContext } from './command-context.js';
 import type { LocalCommands } from './local-commands.js';
 import type { TurnTasks } from './turn-tasks.js';
 
 const MINUS = 0x2d;
-/** After the gateway has built this many reply bytes for a transaction, the next command waits for the next turn. */
-const TURN_REPLY_BYTES = 256 * 1024;
-export const REPLY_TOO_LARGE = 'ERR the transaction was executed, but its reply exceeds the output limit';
+const REPLY_TOO_LARGE = 'ERR the transaction was executed, but its reply exceeds the output limit';
 const TOO_MUCH_CODE = execAbortText('its script calls and their source exceed transactions.max_bytes');
 const RULES_CHANGED =
   'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +
@@ -52,10 +52,10 @@ const DENIED_ACTIONS: Record<Denial['reason'], string> = {
   store: 'access the store',
 };
 
-export const EXEC_REQUEST = requestOfWords([latin1Bytes('EXEC')]);
+const EXEC_REQUEST = requestOfWords([latin1Bytes('EXEC')]);
 
 /** Joins the replies of a transaction that needs only one step for that. */
-const JOINED = new ReplyWriter(0);
+const JOINED = new ReplyWriter(4_096);
 const NO_BYTES = new Uint8Array(0);
 
 export interface QueuedTransactionParts {
@@ -115,6 +115,7 @@ export class QueuedTransaction implements Submission {
   private replies = JOINED;
   private replyBytes = 0;
   private next = 0;
+  private owed = 0;
 
   constructor(
     private readonly parts: QueuedTransactionParts,
@@ -141,11 +142,19 @@ export class QueuedTransaction implements Submission {
     if (watches !== undefined && watches.storeId !== session.storeId) return this.fail(execAbortText(ONE_STORE));
     if (watches?.refusal !== undefined) return this.fail(execAbortText(watches.refusal));
     const ready = watches === undefined ? this.queue.readyFootprint(session, router.routing) : undefined;
-    this.footprint = ready ?? new Footprint(router.routing, session.storeId);
-    if (ready === undefined) return this.planAll();
+    if (ready !== undefined) return this.submitEncoded(ready, 0);
+    this.footprint = new Footprint(router.routing, session.storeId);
+    this.planAll();
+  }
+
+  /** Sends the queue as it is. `owed` counts the replies to MULTI and the queued commands that are not written yet. */
+  submitEncoded(footprint: Footprint, owed: number): void {
+    this.footprint = footprint;
     this.encoded = this.queue.request;
+    this.owed = owed;
+    this.session.owedReplies += owed;
     if (this.isAlone) this.hold();
-    submitter.submit(this);
+    this.parts.submitter.submit(this);
   }
 
   /** The client's next transaction can then reuse the queue while it is in the processor's cache. */
@@ -284,12 +293,12 @@ export class QueuedTransaction implements Submission {
 
   private joinReplies(): void {
     const { session, sources, queue } = this;
-    const { statistics, diagnostics } = this.parts;
+    const { diagnostics } = this.parts;
     const turnEndBytes = this.replyBytes + TURN_REPLY_BYTES;
     while (this.next < this.count) {
       const index = this.next++;
       const command = this.commands[index];
-      statistics.requests[command.id]++;
+      diagnostics.countCall(session, command);
       if (sources === undefined || typeof sources[index] === 'object') {
         if (this.hasQueue && diagnostics.wantsRequest()) diagnostics.show(session, command, queue.scanAt(index));
         this.addItemReply(command);
@@ -355,7 +364,7 @@ export class QueuedTransaction implements Submission {
     const request = this.queue.scanAt(index);
     const awaitReply = local.run({ session, command, request, isQueued: true });
     if (awaitReply === undefined) this.add(reply.buffer, 0, reply.length);
-    diagnostics.observe(session, command, request);
+    if (diagnostics.wantsRequest()) diagnostics.show(session, command, request);
     if (context.channels.isConfirming) this.awaitListening();
     awaitReply?.(() => {
       this.add(reply.buffer, 0, reply.length);
@@ -402,6 +411,8 @@ export class QueuedTransaction implements Submission {
     const { session, command, sink, position } = this.origin;
     const { diagnostics, connections, transactions } = this.parts;
     if (diagnostics.monitors.isActive) diagnostics.monitors.show(session, command, EXEC_REQUEST);
+    session.owedReplies -= this.owed;
+    if (this.owed > 0) acknowledge(session, (position - this.owed) >>> 0, this.owed);
     sink.onReply(position, reply, 0, length);
     this.replies.reset();
     if (this.hasQueue && this.awaited === 0) transactions.recycle(this.queue);

@@ -4,15 +4,15 @@ import type { PartitionSet } from '../sessions/partition-set.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
 const COLON = 0x3a;
-/** `:` before the number, CRLF behind it. */
+/** The `:` and the CRLF of an integer reply. */
 const INTEGER_FRAME_BYTES = 3;
 
-/** One WAIT under way: the replies of the stores that it asks about, of which the least number counts. */
+/** One WAIT in progress. Its result is the lowest count that any of its stores reports. */
 export class ReplicaWait implements ReplySink {
   readonly failsFast = true;
-  /** When it was last asked; 0 before. */
+  /** The time of the last request, or 0. */
   askedAtMs = 0;
-  /** What the last answers said, or those that have come so far. */
+  /** The count from the last round of replies, or from those received so far. */
   reached = 0;
   private missing = 0;
 
@@ -37,7 +37,7 @@ export class ReplicaWait implements ReplySink {
     this.reached = Infinity;
   }
 
-  /** An error, such as that of a partition between two primaries, knows of no replica. */
+  /** An error, such as one during a failover, counts as no replica. */
   onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
     const isNumber = buffer[offset] === COLON;
     const number = isNumber ? parseInteger(buffer, offset + 1, length - INTEGER_FRAME_BYTES) : 0;

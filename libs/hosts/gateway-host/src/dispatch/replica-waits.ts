@@ -12,12 +12,12 @@ import type { PartitionsByStore } from '../sessions/written-partitions.js';
 /** `error` is set if CLIENT UNBLOCK has asked for an error reply. */
 export type OnReached = (reached: number, error?: string) => void;
 
-/** The part of the operations in flight that may belong to WAIT; further ones are asked a little later. */
+/** The share of the operations in flight that WAIT may use. Further requests are delayed. */
 const SHARE_IN_FLIGHT = 1 / 4;
 
 /**
- * WAIT of clients. The primaries of what a connection has written are asked, each time for less than the request deadline, until
- * enough replicas have it or the client's time is over. Meanwhile the connection executes nothing, as in Redis.
+ * Runs WAIT. It polls the primaries of the client's writes, each time for less than the request timeout, until enough replicas
+ * have them or the client's timeout ends. The connection executes nothing meanwhile, as in Redis.
  */
 export class ReplicaWaits {
   private readonly waits = new Set<ReplicaWait>();
@@ -34,7 +34,7 @@ export class ReplicaWaits {
     return this.waits.size;
   }
 
-  /** `onReached` hears once how many replicas have it, possibly before this returns. */
+  /** Calls `onReached` once with the number of replicas, possibly before it returns. */
   begin(session: GatewaySession, replicas: number, timeoutMs: number, onReached: OnReached): void {
     const { written } = session;
     const asked = written?.toAsk(replicas);
@@ -62,7 +62,7 @@ export class ReplicaWaits {
     this.ask(wait, nowMs);
   }
 
-  /** Asks again where it is time to, and answers those whose time is over, or all where the gateway stops. */
+  /** Repeats the requests that are due. Ends the waits that have timed out, or all if the gateway is stopping. */
   step(nowMs: number, isStopping: boolean): void {
     for (const wait of this.waits) {
       if (wait.flow.client.isClosed) this.waits.delete(wait);
@@ -72,14 +72,14 @@ export class ReplicaWaits {
     }
   }
 
-  /** A connection that has written nothing, or only to stores that are gone, hears of the whole store that it has selected. */
+  /** A connection without writes to an existing store waits for all of its selected store. */
   private storesOf({ storeId }: GatewaySession, asked: PartitionsByStore = new Map()): ReplicaWait['stores'] {
     const stores = this.router.routing?.table.stores ?? [];
     const written = [...asked].filter(([id]) => stores.some((store) => store.id === id));
     return written.length === 0 ? [[storeId, undefined]] : written;
   }
 
-  /** In frames of its own: a frame is kept until all its operations are answered, and counts against the link until then. */
+  /** WAIT uses separate frames, because a frame takes up its link's credit until all its operations are answered. */
   private ask(wait: ReplicaWait, nowMs: number): void {
     const { router, planner, options } = this;
     const { routing } = router;

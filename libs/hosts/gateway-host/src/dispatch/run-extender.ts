@@ -5,7 +5,6 @@
 import { arityMatches, type CommandTable } from '#libs/commands';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { RequestScanner } from '#libs/protocol/resp';
-import type { GatewayStatistics } from '../context/statistics.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -15,9 +14,6 @@ export interface RunExtenderParts {
   readonly table: CommandTable;
   readonly scanner: RequestScanner;
   readonly router: OperationRouter;
-  readonly port: object | undefined;
-  readonly near: { readonly isActive: boolean };
-  readonly statistics: GatewayStatistics;
   readonly diagnostics: GatewayDiagnostics;
   readonly tracer: RequestTracer;
 }
@@ -39,13 +35,9 @@ export class RunExtender {
     }
   }
 
-  /** Call this when a command has joined a run. It has no effect if a feature is in use that examines each command. */
+  /** Call this when a command that may begin a batch has joined a run. */
   open(session: GatewaySession): void {
-    const { router, port, near, tracer } = this.parts;
-    if (session.permissions !== undefined || session.tracking !== undefined || session.reads !== undefined) return;
-    if (!session.authenticated || session.levelFlags !== session.defaultLevelFlags) return;
-    if (port !== undefined || near.isActive || router.reads.isActive || !tracer.followsOnlySamples) return;
-    const { operations, options } = router;
+    const { operations, options } = this.parts.router;
     this.left = Math.min(options.maxPipelinedCommands - session.unanswered, operations.capacity - operations.count) - 1;
   }
 
@@ -57,7 +49,7 @@ export class RunExtender {
   /** Returns false, with nothing done, if the scanner's command needs all steps. */
   extend(session: GatewaySession, turnMs: number): boolean {
     if (this.left <= 0) return false;
-    const { table, scanner, router, statistics, diagnostics, tracer } = this.parts;
+    const { table, scanner, router, diagnostics, tracer } = this.parts;
     const command = table.lookup(scanner);
     if (command === undefined || command.route === 'gateway') return false;
     const kind = this.kinds[command.id];
@@ -69,8 +61,7 @@ export class RunExtender {
     if (!router.runs.mayExtend(partition, scanner) || tracer.samplesNext(turnMs)) return false;
     this.left--;
     session.countCommand(command.name);
-    statistics.requests[command.id]++;
-    diagnostics.observe(session, command, scanner);
+    diagnostics.countCall(session, command, scanner);
     session.takePosition();
     if (kind === KINDS.write) session.noteWrite(partition);
     router.runs.extend(command.id, partition, scanner);

@@ -98,6 +98,21 @@ export class ClientState {
     return (this.transaction?.heldBytes ?? 0) + (this.watches?.heldBytes ?? 0);
   }
 
+  /** Whether one check can stand for several commands: the client may run all, and nothing examines them one by one. */
+  get isBatchable(): boolean {
+    return (
+      this.authenticated &&
+      this.permissions === undefined &&
+      this.transaction === undefined &&
+      this.watches === undefined &&
+      this.subscriptions === undefined &&
+      this.tracking === undefined &&
+      this.reads === undefined &&
+      this.replyMode === 'on' &&
+      !this.isMonitor
+    );
+  }
+
   countCommand(name: string): void {
     this.totalCommands++;
     if (this.lastCommandName !== name) this.lastCommandName = name;

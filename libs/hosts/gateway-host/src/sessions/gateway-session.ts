@@ -251,7 +251,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   close(): void {
     this.isClosed = true;
     this.output.clear();
-    this.pacing.sendDelayed = undefined;
+    this.pacing.takeDelayed();
     this.early.clear();
     this.input.clear();
     this.unread.clear();

@@ -99,7 +99,7 @@ class SingleItem implements Submission {
 }
 
 /** A submission in progress, and the sink of its `execute`. */
-class Run implements ReplySink {
+class Job implements ReplySink {
   readonly countsAsCall = false;
   isHolding = false;
   /** True once the transaction is known to need two-phase commit. */
@@ -117,14 +117,14 @@ class Run implements ReplySink {
   pipelinedAt = 0;
   /** True if a later command of the client may have run before this one. */
   mayBeOvertaken = false;
-  /** Set while the run has its flow to itself. It lets the flow continue. */
+  /** Set while the job has its flow to itself. It lets the flow continue. */
   endTask: (() => void) | undefined = undefined;
   /** Set while the shard is asked to keep the reply. */
   ticket: ReplyTicket | undefined = undefined;
 
   constructor(
     readonly submission: Submission,
-    private readonly onExecuted: (run: Run, buffer: Uint8Array, offset: number, length: number) => void,
+    private readonly onExecuted: (job: Job, buffer: Uint8Array, offset: number, length: number) => void,
   ) {
     this.tracker = trackerOf(submission);
   }
@@ -144,8 +144,8 @@ class Run implements ReplySink {
 
 export class Submitter {
   private readonly writer = new ExecuteWriter(WRITER_BYTES);
-  /** The runs that wait for their clients' earlier commands. Each client has at most one. */
-  private readonly waiting = new Set<Run>();
+  /** The jobs that wait for their clients' earlier commands. Each client has at most one. */
+  private readonly waiting = new Set<Job>();
 
   readonly pipelines: ScriptPipelines;
   private readonly tickets: ReplyTickets;
@@ -190,24 +190,24 @@ export class Submitter {
   submit(submission: Submission): void {
     const { router, near } = this.parts;
     const { footprint } = submission;
-    const run = new Run(submission, this.onExecuted);
-    if (footprint.isOpen) this.observeScripts(run);
+    const job = new Job(submission, this.onExecuted);
+    if (footprint.isOpen) this.observeScripts(job);
     const { isStandalone } = this;
-    run.isAcross = footprint.spans && !isStandalone;
-    if (run.isAcross || submission.isAlone || (isStandalone && router.routes.heldCount > 0))
-      return this.startAlone(run);
-    if (isEmpty(submission)) return this.finish(run, NOTHING_DONE);
+    job.isAcross = footprint.spans && !isStandalone;
+    if (job.isAcross || submission.isAlone || (isStandalone && router.routes.heldCount > 0))
+      return this.startAlone(job);
+    if (isEmpty(submission)) return this.finish(job, NOTHING_DONE);
     const { flow } = submission.origin.session;
-    if (flow.isDeferring || (flow.isOrdered && !this.mayFollowScripts(submission))) return this.startAlone(run);
-    this.fillExecute(run);
-    if (router.fields.length >= BOUNDS.largeBytes || router.operations.isFull) return this.startAlone(run);
+    if (flow.isDeferring || (flow.isOrdered && !this.mayFollowScripts(submission))) return this.startAlone(job);
+    this.fillExecute(job);
+    if (router.fields.length >= BOUNDS.largeBytes || router.operations.isFull) return this.startAlone(job);
     // A near filter must not answer a later read before it has heard of the writes.
-    if (footprint.mayWrite && near.covers(footprint.storeId)) this.hold(run);
-    else if (footprint.isOpen && !isStandalone) this.keepOrder(run);
+    if (footprint.mayWrite && near.covers(footprint.storeId)) this.hold(job);
+    else if (footprint.isOpen && !isStandalone) this.keepOrder(job);
     // The router has its own copy for retries.
-    run.isFinal = submission.encoded !== undefined && !footprint.isOpen;
-    this.sendExecute(run);
-    if (run.isFinal) submission.release();
+    job.isFinal = submission.encoded !== undefined && !footprint.isOpen;
+    this.sendExecute(job);
+    if (job.isFinal) submission.release();
   }
 
   private mayFollowScripts({ origin, footprint: { partition } }: Submission): boolean {
@@ -216,38 +216,38 @@ export class Submitter {
   }
 
   /** Keeps the client's later commands behind a transaction that may need more partitions than it has declared. */
-  private keepOrder(run: Run): void {
+  private keepOrder(job: Job): void {
     const { router } = this.parts;
-    const { origin, footprint } = run.submission;
+    const { origin, footprint } = job.submission;
     const { session } = origin;
     const link = router.routes.isHeld(footprint.partition) ? undefined : router.linkFor(footprint.partition);
-    if (link === undefined || !this.pipelines.mayLead(run.submission)) return this.hold(run);
+    if (link === undefined || !this.pipelines.mayLead(job.submission)) return this.hold(job);
     router.fields.flags |= OPERATION_FLAGS.ordered;
-    run.pipelinedAt = session.totalCommands;
+    job.pipelinedAt = session.totalCommands;
     this.pipelines.add(session, link);
   }
 
-  /** Starts the runs whose clients' earlier commands have been answered. */
+  /** Starts the jobs whose clients' earlier commands have been answered. */
   step(): void {
     if (this.waiting.size === 0) return;
-    for (const run of this.waiting) {
-      if (!this.mayStart(run)) continue;
-      this.waiting.delete(run);
-      this.start(run);
+    for (const job of this.waiting) {
+      if (!this.mayStart(job)) continue;
+      this.waiting.delete(job);
+      this.start(job);
     }
   }
 
   /** Makes the scripts report their commands if a monitor or the sample of hot keys needs them. */
-  private observeScripts(run: Run): void {
+  private observeScripts(job: Job): void {
     const { diagnostics } = this.parts;
-    run.sampleWeight = diagnostics.drawScriptSample();
-    if (run.sampleWeight === 0 && !diagnostics.monitors.isActive) return;
-    for (const item of run.submission.items) if (item.kind === 'script') requestCallReports(item);
+    job.sampleWeight = diagnostics.drawScriptSample();
+    if (job.sampleWeight === 0 && !diagnostics.monitors.isActive) return;
+    for (const item of job.submission.items) if (item.kind === 'script') requestCallReports(item);
   }
 
-  private encode(run: Run): ExecuteWriter {
+  private encode(job: Job): ExecuteWriter {
     const { writer } = this;
-    const items = run.withSources ?? run.submission.items;
+    const items = job.withSources ?? job.submission.items;
     writer.clear();
     for (let i = 0; i < items.length; i++) writer.add(items[i]);
     return writer;
@@ -258,14 +258,14 @@ export class Submitter {
   }
 
   /** Puts the request in the router's fields, as an operation of the client's flow. */
-  private fillExecute(run: Run): void {
-    const { submission, tracker, endTask } = run;
+  private fillExecute(job: Job): void {
+    const { submission, tracker, endTask } = job;
     const { footprint, origin } = submission;
     const { fields, pause, deferred } = this.parts.router;
     if (footprint.mayWrite && pause.isOn)
-      run.ticket ??= this.tickets.take(origin.session, footprint.partition, origin.startedMs);
+      job.ticket ??= this.tickets.take(origin.session, footprint.partition, origin.startedMs);
     const spansAll = this.isStandalone && (footprint.spans || footprint.isOpen);
-    const { buffer, length } = (submission.encoded ?? this.encode(run)).finish(spansAll, run.ticket);
+    const { buffer, length } = (submission.encoded ?? this.encode(job)).finish(spansAll, job.ticket);
     fields.commandId = hcTx.id;
     fields.flags = levelFlagsOf(origin);
     fields.database = 0;
@@ -280,142 +280,142 @@ export class Submitter {
     if (endTask !== undefined) fields.flow = undefined;
   }
 
-  private sendExecute(run: Run): void {
+  private sendExecute(job: Job): void {
     const { router } = this.parts;
-    const { footprint, origin } = run.submission;
+    const { footprint, origin } = job.submission;
     const { session } = origin;
     const { partition } = footprint;
     if (footprint.mayWrite) {
       if (session.reads !== undefined) router.reads.beforeWrite(session, partition);
       session.noteWrite(partition);
     }
-    // The deadline counts from now for a run that has waited.
-    const nowMs = run.isHolding || run.endTask !== undefined ? this.parts.clock.monotonicMs() : origin.startedMs;
-    run.isInFlow = router.fields.flow !== undefined && router.fields.length < BOUNDS.largeBytes;
-    if (router.fields.length < BOUNDS.largeBytes) router.send(run, 0, partition, nowMs);
-    else router.large.send(router.large.take(partition), run, 0, nowMs);
+    // The deadline counts from now for a job that has waited.
+    const nowMs = job.isHolding || job.endTask !== undefined ? this.parts.clock.monotonicMs() : origin.startedMs;
+    job.isInFlow = router.fields.flow !== undefined && router.fields.length < BOUNDS.largeBytes;
+    if (router.fields.length < BOUNDS.largeBytes) router.send(job, 0, partition, nowMs);
+    else router.large.send(router.large.take(partition), job, 0, nowMs);
   }
 
-  private hold(run: Run): void {
-    if (!run.isHolding) this.parts.connections.hold(run.submission.origin.session);
-    run.isHolding = true;
+  private hold(job: Job): void {
+    if (!job.isHolding) this.parts.connections.hold(job.submission.origin.session);
+    job.isHolding = true;
   }
 
-  private startAlone(run: Run): void {
-    this.hold(run);
-    if (this.mayStart(run)) this.start(run);
-    else this.waiting.add(run);
+  private startAlone(job: Job): void {
+    this.hold(job);
+    if (this.mayStart(job)) this.start(job);
+    else this.waiting.add(job);
   }
 
   /** The transaction of a client that has disconnected still runs, after its earlier operations. */
-  private mayStart({ submission }: Run): boolean {
+  private mayStart({ submission }: Job): boolean {
     const { session } = submission.origin;
     if (this.parts.router.isSaturated || session.flow.isDeferring) return false;
     return session.isClosed ? session.flow.inFlight === 0 : session.awaitedReplies <= 1;
   }
 
-  private start(run: Run): void {
-    if (isEmpty(run.submission)) return this.finish(run, NOTHING_DONE);
-    if (run.isAcross) return this.runAcross(run);
-    if (run.ticket?.isRepeated === true && run.ticket.isExpired(this.parts.clock.monotonicMs()))
-      return this.finish(run, errorReply(UNKNOWN_OUTCOME));
-    this.fillExecute(run);
-    this.sendExecute(run);
+  private start(job: Job): void {
+    if (isEmpty(job.submission)) return this.finish(job, NOTHING_DONE);
+    if (job.isAcross) return this.runAcross(job);
+    if (job.ticket?.isRepeated === true && job.ticket.isExpired(this.parts.clock.monotonicMs()))
+      return this.finish(job, errorReply(UNKNOWN_OUTCOME));
+    this.fillExecute(job);
+    this.sendExecute(job);
   }
 
-  private runAcross(run: Run): void {
+  private runAcross(job: Job): void {
     const { crossPartition, near, router } = this.parts;
-    const { kind, origin, items, footprint } = run.submission;
+    const { kind, origin, items, footprint } = job.submission;
     const { session, trace } = origin;
     const { storeId } = footprint;
     const levelFlags = levelFlagsOf(origin);
-    const { tracker } = run;
+    const { tracker } = job;
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
     crossPartition.run({ kind, storeId, levelFlags, trace, tracker, items, awaitsParticipants }, (reply) => {
       for (const partition of reply.written) session.noteWrite(partition);
       near.noteAny(storeId, reply.written);
-      this.finish(run, reply);
+      this.finish(job, reply);
     });
   }
 
   /** Only a node reports `done`, so the completions have the time of its frame. */
-  private readonly onExecuted = (run: Run, buffer: Uint8Array, offset: number, length: number): void => {
+  private readonly onExecuted = (job: Job, buffer: Uint8Array, offset: number, length: number): void => {
     const { near, router } = this.parts;
     if (near.isActive || !isDoneWithRepliesOnly(buffer, offset, length))
-      return this.onDecoded(run, decodeTransactionReply(buffer, offset, length));
+      return this.onDecoded(job, decodeTransactionReply(buffer, offset, length));
     const skipped = TRANSACTION_REPLY_HEADER_BYTES;
-    this.end(run, 'committed', buffer, offset + skipped, length - skipped, router.completions.nowMs);
+    this.end(job, 'committed', buffer, offset + skipped, length - skipped, router.completions.nowMs);
   };
 
-  private onDecoded(run: Run, reply: TransactionReply): void {
-    if (reply.status === 'spans' || reply.status === 'unknown-script') return this.runAgain(run, reply.status);
-    const { footprint } = run.submission;
+  private onDecoded(job: Job, reply: TransactionReply): void {
+    if (reply.status === 'spans' || reply.status === 'unknown-script') return this.runAgain(job, reply.status);
+    const { footprint } = job.submission;
     const { near, router } = this.parts;
     if (near.isActive && (reply.hasChanges || reply.status === 'error') && footprint.mayWrite) {
       const isAnywhere = this.isStandalone && (footprint.spans || footprint.isOpen);
       near.noteAny(footprint.storeId, isAnywhere ? [...router.routes.outstanding.keys()] : [footprint.partition]);
     }
     const hasFailed = reply.status === 'error' && outcomeOf(reply) === 'aborted';
-    this.finish(run, hasFailed && run.ticket?.isRepeated === true ? errorReply(UNKNOWN_OUTCOME) : reply);
+    this.finish(job, hasFailed && job.ticket?.isRepeated === true ? errorReply(UNKNOWN_OUTCOME) : reply);
   }
 
-  private releaseTicket(run: Run): void {
-    if (run.ticket === undefined) return;
-    run.ticket.release();
-    run.ticket = undefined;
+  private releaseTicket(job: Job): void {
+    if (job.ticket === undefined) return;
+    job.ticket.release();
+    job.ticket = undefined;
   }
 
   /** Nothing has changed. The transaction runs across partitions or with its sources, before the client's later commands. */
-  private runAgain(run: Run, status: 'spans' | 'unknown-script'): void {
+  private runAgain(job: Job, status: 'spans' | 'unknown-script'): void {
     const { router } = this.parts;
-    const { session } = run.submission.origin;
-    const isPipelined = run.pipelinedAt > 0;
-    const isOvertaken = isPipelined && run.mayBeOvertaken && session.totalCommands > run.pipelinedAt;
-    if (status === 'spans') this.releaseTicket(run);
-    if (status === 'spans') this.pipelines.noteSpanning(run.submission);
-    if (run.isFinal || (status === 'spans' && isOvertaken)) return this.finish(run, errorReply(errorText('TRY_AGAIN')));
-    if (status === 'spans') run.isAcross = true;
-    else if (run.withSources === undefined) run.withSources = withSources(run.submission.items);
-    else return this.finish(run, errorReply(errorText('INTERNAL')));
-    if (run.endTask !== undefined) return this.start(run);
-    const isFenced = run.isInFlow && (isPipelined || status === 'unknown-script');
-    if (!isFenced) return this.startAlone(run);
+    const { session } = job.submission.origin;
+    const isPipelined = job.pipelinedAt > 0;
+    const isOvertaken = isPipelined && job.mayBeOvertaken && session.totalCommands > job.pipelinedAt;
+    if (status === 'spans') this.releaseTicket(job);
+    if (status === 'spans') this.pipelines.noteSpanning(job.submission);
+    if (job.isFinal || (status === 'spans' && isOvertaken)) return this.finish(job, errorReply(errorText('TRY_AGAIN')));
+    if (status === 'spans') job.isAcross = true;
+    else if (job.withSources === undefined) job.withSources = withSources(job.submission.items);
+    else return this.finish(job, errorReply(errorText('INTERNAL')));
+    if (job.endTask !== undefined) return this.start(job);
+    const isFenced = job.isInFlow && (isPipelined || status === 'unknown-script');
+    if (!isFenced) return this.startAlone(job);
     router.deferred.addTask(session.flow, {
       ordinal: router.answeredOrdinal,
       run: (done) => {
-        run.endTask = done;
-        this.start(run);
+        job.endTask = done;
+        this.start(job);
       },
     });
   }
 
-  private finish(run: Run, reply: TransactionReply): void {
-    if (reply.afterCommit.length > 0) this.publish(reply.afterCommit, run);
-    this.end(run, outcomeOf(reply), reply.replies, 0, reply.replies.length, this.parts.clock.monotonicMs());
+  private finish(job: Job, reply: TransactionReply): void {
+    if (reply.afterCommit.length > 0) this.publish(reply.afterCommit, job);
+    this.end(job, outcomeOf(reply), reply.replies, 0, reply.replies.length, this.parts.clock.monotonicMs());
   }
 
   private end(
-    run: Run,
+    job: Job,
     outcome: TransactionOutcome,
     buffer: Uint8Array,
     offset: number,
     length: number,
     nowMs: number,
   ): void {
-    const { submission } = run;
-    this.releaseTicket(run);
+    const { submission } = job;
+    this.releaseTicket(job);
     const isError =
       outcome === 'committed' ? submission.kind !== 'multi' && buffer[offset] === MINUS : outcome !== 'watch_failed';
-    this.record(run, outcome, isError ? errorWord(buffer, offset, length) : undefined, nowMs);
+    this.record(job, outcome, isError ? errorWord(buffer, offset, length) : undefined, nowMs);
     submission.onEnd(outcome, buffer, offset, length);
-    if (!run.isAcross && !run.isFinal) submission.release();
-    run.endTask?.();
-    if (run.pipelinedAt > 0) this.pipelines.remove(submission.origin.session);
-    if (run.isHolding) this.parts.connections.release(submission.origin.session);
+    if (!job.isAcross && !job.isFinal) submission.release();
+    job.endTask?.();
+    if (job.pipelinedAt > 0) this.pipelines.remove(submission.origin.session);
+    if (job.isHolding) this.parts.connections.release(submission.origin.session);
   }
 
   /** Runs the PUBLISH and SPUBLISH commands of scripts, whose ACL rules were checked when they were called, and passes on their reports. */
-  private publish(commands: Uint8Array, { submission, sampleWeight }: Run): void {
+  private publish(commands: Uint8Array, { submission, sampleWeight }: Job): void {
     const { pubsub, diagnostics } = this.parts;
     const { session } = submission.origin;
     const scanner = new RequestScanner();
@@ -440,7 +440,7 @@ export class Submitter {
 
   /** Counts the transaction as one call of the client's command. */
   private record(
-    { submission, isAcross }: Run,
+    { submission, isAcross }: Job,
     outcome: TransactionOutcome,
     error: string | undefined,
     nowMs: number,
