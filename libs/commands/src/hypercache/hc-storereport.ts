@@ -16,6 +16,7 @@ export const hcStorereport = defineStorageCommand({
   route: 'all',
   merge: 'nodes',
   ignoresEntries: true,
+  failsFast: true,
   flags: ['readonly', 'noscript'],
   group: 'store',
   since: 'hypercache',

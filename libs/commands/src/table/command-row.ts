@@ -239,6 +239,8 @@ export interface CommandRow {
   readonly needsStandalone?: true;
   /** The command reads no entries, so a node runs it even for partitions in which it holds no replica of the store. */
   readonly ignoresEntries?: true;
+  /** For the route `all`: the command waits for no failover, because operators need its answer most during an outage. */
+  readonly failsFast?: true;
   /** The read returns metadata that replicas lack, so it always runs on the primary. */
   readonly needsPrimary?: true;
   /**

@@ -37,6 +37,7 @@ const FIELDS: object = {
   readsSlot: undefined,
   needsStandalone: undefined,
   needsPrimary: undefined,
+  failsFast: undefined,
   absentReply: undefined,
   allowedWhileSubscribed: undefined,
   crossPartition: undefined,

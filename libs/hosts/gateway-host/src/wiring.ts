@@ -260,7 +260,6 @@ function wireDataPath(base: Base): DataPath {
     {
       slow: diagnostics.slow,
       isRead,
-      isReport: (commandId) => commands.byId(commandId)?.name === 'hc.storereport',
       maxPauseMs: () => member.pauses.limits.maxPauseMs,
       busyCommandOf: (nodeId) => {
         const report = member.pauses.unfinishedWorkOf(nodeId, clock.monotonicMs());

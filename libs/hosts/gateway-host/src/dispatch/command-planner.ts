@@ -156,19 +156,16 @@ export class CommandPlanner {
   planAll(request: UnkeyedRequest, routing: RoutingTable, among?: PartitionSet): void {
     const { command, sink, position, version, startedMs, writer } = request;
     const groups: ArrayLike<number>[] = [];
-    if (
-      routing.servingOf.some(
-        (node, partition) => node === NO_NODE && among?.has(partition) !== false && !this.router.mustWait(partition),
-      )
-    )
+    const waits = (partition: number): boolean => this.router.mustWait(partition, command.failsFast);
+    if (routing.servingOf.some((node, at) => node === NO_NODE && among?.has(at) !== false && !waits(at)))
       return answerError(request, 'CLUSTER_DOWN');
     for (let node = 0; node < routing.nodes.length; node++) {
       const partitions = routing.partitionsOf(node).filter((partition) => among?.has(partition) !== false);
       if (partitions.length === 0) continue;
       if (writer !== undefined) for (const partition of partitions) writer.noteWrite(partition);
-      const free = partitions.filter((partition) => !this.router.mustWait(partition));
+      const free = partitions.filter((partition) => !waits(partition));
       if (free.length > 0) groups.push(free);
-      for (const partition of partitions) if (this.router.mustWait(partition)) groups.push([partition]);
+      for (const partition of partitions) if (waits(partition)) groups.push([partition]);
     }
     if (!this.router.hasCapacity(groups.length)) return answerError(request, 'BUSY');
     if (groups.length === 1 && command.merge !== 'nodes')

@@ -24,7 +24,7 @@ export class Gather implements ReplySink {
   private bytes = 0;
 
   constructor(
-    private readonly command: Pick<StorageCommand, 'merge' | 'flags'>,
+    private readonly command: Pick<StorageCommand, 'merge' | 'flags' | 'failsFast'>,
     private readonly version: RespVersion,
     private readonly sink: ReplySink,
     private readonly position: number,
@@ -36,7 +36,7 @@ export class Gather implements ReplySink {
   ) {}
 
   get failsFast(): boolean {
-    return this.sink.failsFast === true;
+    return this.command.failsFast === true || this.sink.failsFast === true;
   }
 
   /** The last reply gives the duration of the whole command. */

@@ -41,6 +41,7 @@ import { DeferredOperations } from './deferred-operations.js';
 import { FailoverPause } from './failover-pause.js';
 import type { ReplySink, RunSink } from '../sessions/reply-sink.js';
 import { LostMessages } from './lost-messages.js';
+import { decideRetry, type RetryFacts } from './retry-policy.js';
 import type { RejectedPlan, EndedCommand, RouterEvents } from './router-events.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 
@@ -120,9 +121,9 @@ export class OperationRouter {
   }
 
   /** Whether the operation in `fields` would be held for this partition. */
-  mustWait(partition: number): boolean {
+  mustWait(partition: number, failsFast = false): boolean {
     if (this.routes.isHeld(partition)) return true;
-    if (this.linkFor(partition) !== undefined || this.events.isReport?.(this.fields.commandId) === true) return false;
+    if (failsFast || this.linkFor(partition) !== undefined) return false;
     return this.pause.expects(this.fields.storeId, partition, this.clock.monotonicMs());
   }
 
@@ -134,7 +135,7 @@ export class OperationRouter {
     if (this.routes.isHeld(partition)) return this.hold(slot, this.encodeRecord(partition));
     const link = this.linkFor(partition);
     if (link === undefined) {
-      if (sink.failsFast === true || !this.mustWait(partition)) return this.fail(slot, 'CLUSTER_DOWN');
+      if (!this.mustWait(partition, sink.failsFast)) return this.fail(slot, 'CLUSTER_DOWN');
       this.routes.hold(partition, 0);
       return this.hold(slot, this.encodeRecord(partition));
     }
@@ -352,7 +353,6 @@ export class OperationRouter {
   private mayWait(slot: number, nowMs: number): boolean {
     const { operations, pause } = this;
     if (!pause.isOn || operations.sinks[slot]?.failsFast === true) return false;
-    if (this.events.isReport?.(operations.commandIds[slot]) === true) return false;
     if (nowMs >= operations.startedMs[slot] + pause.maxPauseMs()) return false;
     return pause.expects(this.records.headerOf(slot).storeId, operations.partitions[slot], nowMs);
   }
@@ -367,28 +367,43 @@ export class OperationRouter {
 
   /** Holds a sent operation whose outcome is unknown, so that it is sent again. Returns false if that is not safe. */
   repeat(slot: number, nowMs: number): boolean {
-    const { operations, records, routes, pause } = this;
-    const { ticket, isRead } = operations.sinks[slot] as ReplySink;
+    const { operations, records, routes } = this;
+    const { ticket } = operations.sinks[slot] as ReplySink;
     const frame = operations.frames[slot] as InFlightFrame;
-    const commandId = operations.commandIds[slot];
-    if (ticket === undefined && isRead !== true && !this.events.isRead(commandId)) return false;
-    if (!this.mayWait(slot, nowMs) || commandId === this.events.busyCommandOf(frame.link.nodeId)) return false;
     const ordinal = operations.ordinals[slot];
-    const flow = operations.flows[slot];
     let isOvertaken = false;
     records.forEachPartition(slot, (each) => {
       const isPassed = routes.endedUpTo[each] > ordinal || routes.isOvertaken(each, ordinal);
-      isOvertaken ||=
-        isPassed && pause.mayBeOvertaken(flow, each, ordinal, ticket !== undefined, routes.endedUpTo[each]);
+      isOvertaken ||= isPassed && this.mayBeOvertaken(slot, each, ticket !== undefined);
     });
-    if (isOvertaken && ticket === undefined) return false;
+    const isUnsafe = operations.commandIds[slot] === this.events.busyCommandOf(frame.link.nodeId);
+    const [kind, mayWait] = [this.kindOf(slot), this.mayWait(slot, nowMs)];
+    const decision = decideRetry({ kind, mayHaveRun: true, needsFailover: true, mayWait, isOvertaken, isUnsafe });
+    if (decision === 'fail') return false;
     frame.isLost = true;
     this.prolong(slot, nowMs);
     const record = records.copyOf(slot);
-    ticket?.repeat(record, !isOvertaken);
+    ticket?.repeat(record, decision !== 'ask');
     if (ticket !== undefined) this.noteDoubt(slot, 'repeated');
     this.reject(slot, nowMs, record);
     return true;
+  }
+
+  private kindOf(slot: number): RetryFacts['kind'] {
+    const { ticket, isRead } = this.operations.sinks[slot] as ReplySink;
+    if (ticket !== undefined) return 'ticketed';
+    return isRead === true || this.events.isRead(this.operations.commandIds[slot]) ? 'read' : 'write';
+  }
+
+  private mayBeOvertaken(slot: number, partition: number, hasTicket: boolean): boolean {
+    const { flows, ordinals } = this.operations;
+    return this.pause.mayBeOvertaken(
+      flows[slot],
+      partition,
+      ordinals[slot],
+      hasTicket,
+      this.routes.endedUpTo[partition],
+    );
   }
 
   /** NOREPLICAS leaves the outcome unknown. Returns true if the operation is repeated instead of getting that reply. */
@@ -674,21 +689,17 @@ export class OperationRouter {
   private keepsOrder(slot: number, partition: number, record: Uint8Array, nowMs: number): boolean {
     const { operations, pause } = this;
     const { ticket } = operations.sinks[slot] as ReplySink;
-    const isRepeated = ticket?.isRepeated === true;
-    const ordinal = operations.ordinals[slot];
-    if (isRepeated && ticket.isExpired(nowMs)) return false;
-    if (!this.routes.isOvertaken(partition, ordinal) || operations.readPlaces[slot] === READ_PLACES.returned)
-      return true;
-    if (!pause.isOn) return false;
-    if (
-      pause.mayBeOvertaken(operations.flows[slot], partition, ordinal, isRepeated, this.routes.endedUpTo[partition])
-    ) {
-      if (isRepeated) ticket.repeat(record, false);
-      return isRepeated;
-    }
-    if (!this.events.isRead(operations.commandIds[slot]))
+    const [kind, mayHaveRun] = [this.kindOf(slot), ticket?.isRepeated === true];
+    const isPassed =
+      this.routes.isOvertaken(partition, operations.ordinals[slot]) &&
+      operations.readPlaces[slot] !== READ_PLACES.returned;
+    const isOvertaken = isPassed && this.mayBeOvertaken(slot, partition, mayHaveRun);
+    const isUnsafe = (mayHaveRun && ticket?.isExpired(nowMs) === true) || (isPassed && !pause.isOn);
+    const decision = decideRetry({ kind, mayHaveRun, needsFailover: false, mayWait: false, isOvertaken, isUnsafe });
+    if (decision === 'ask') ticket?.repeat(record, false);
+    if (decision === 'retry' && isPassed && !this.events.isRead(operations.commandIds[slot]))
       this.events.onWriteResent(this.records.headerOf(slot).storeId, [partition]);
-    return true;
+    return decision !== 'fail';
   }
 
   /** Returns the time that a node has for an operation whose timeout counts from `fromMs`. */

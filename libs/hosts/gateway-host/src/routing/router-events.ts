@@ -49,8 +49,6 @@ export interface RouterEvents {
   readonly slow: SlowOperations;
   /** Whether a command changes nothing, so that it may be retried even if its outcome is unknown. */
   isRead(commandId: number): boolean;
-  /** Whether a command is a report for operators, who need its answer most during an outage. It waits for no failover. */
-  isReport?(commandId: number): boolean;
   /** Returns `limits.max_pause_ms`. */
   maxPauseMs(): number;
   /** Returns the command with which a node was recently reported as busy. */
