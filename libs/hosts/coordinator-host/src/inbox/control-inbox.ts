@@ -123,8 +123,7 @@ export class ControlInbox {
   onMoveFinished(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
     if (this.isClosed) return;
     const report = this.decoded<MoveFinished>(decodeMoveFinished, bytes);
-    // Coordinators that were emptied or replaced do not know the move. Their refusal would unseal the partition.
-    if (report === undefined || this.isUnknown(report)) return;
+    if (report === undefined) return;
     const outcome = this.stateManager.apply({ type: 'FinishMove', report });
     if (!outcome.ok && 'blocked' in outcome) return;
     const { eventIndex, table } = this.stateManager.state;
@@ -174,10 +173,6 @@ export class ControlInbox {
   /** The sender accepts the first reply, so a coordinator of another cluster must not reply. */
   private isForeign({ clusterId }: { readonly clusterId: string }): boolean {
     return clusterId !== '' && clusterId !== this.publisher.table?.clusterId;
-  }
-
-  private isUnknown({ moveId }: MoveFinished): boolean {
-    return moveId > (this.stateManager.state.table?.tableVersion ?? 0);
   }
 
   private decoded<T>(decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T | undefined {
