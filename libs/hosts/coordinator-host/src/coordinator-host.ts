@@ -184,8 +184,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
       const details = { clusterId: request.clusterId };
       log.log('WARN', 'COORDINATOR', 'a request for changes of another cluster was left unanswered', { details });
     } else if (stateManager.isLeading) {
-      const run = (done: typeof onDone): void =>
-        carryOut(request, stateManager, this.coordinators, duties.lostNodes(this.nowMs()), done);
+      const run = (done: typeof onDone): void => carryOut(request, this.parts, duties.lostNodes(this.nowMs()), done);
       if (this.traces === undefined) run(onDone);
       else this.traces.traceChange(request, onDone, run);
     } else {

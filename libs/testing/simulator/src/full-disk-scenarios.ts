@@ -66,6 +66,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       stage.demand(play.writeMuch() === MANY_WRITES, 'writes were refused');
       play.fill(stage.seed % 2 === 0 ? NODES : ['st1']);
       play.crash('st2');
+      stage.demand(play.run('CLUSTER', 'FORGET', 'st2') !== 'OK', 'a node was forgotten beside an exhausted one');
       play.demandReads('ONE');
       const reply = play.run('CONSISTENCY', 'QUORUM', 'SET', 'other', 'v');
       stage.demand(reply === 'MISCONF' || reply === 'NOREPLICAS', `a write that one node has got ${reply}`);
