@@ -1,5 +1,5 @@
 /** What the launcher derives from the settings of its services. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadConfig } from '#libs/server/config';
@@ -39,7 +39,9 @@ describe("the login of the launcher's nats-server", () => {
     [true, ['--config', 'redis.conf'], {}],
     [true, ['--config', 'missing.conf'], {}],
   ])('is %s with %j and %j', (expected, flags, env) => {
+    chmodSync(folder, 0o755);
     expect(withNatsLogin(optionsOf(flags), folder, env).hasNatsLogin === true).toBe(expected);
+    expect(statSync(folder).mode & 0o777).toBe(expected ? 0o750 : 0o755);
   });
 
   it('is not used with NATS_URL', () => {

@@ -1,4 +1,5 @@
 /** Applies the settings of the services that also concern the launcher: ports that must differ, and the need for a NATS login. */
+import { chmodSync, statSync } from 'node:fs';
 import { clientsNeedLogin, ConfigError, HelpRequested, type HyperCacheConfig, loadConfig } from '#libs/server/config';
 import {
   ensureNatsPassword,
@@ -43,7 +44,7 @@ export function withConfiguredPorts(options: ClusterOptions, env = process.env):
   });
 }
 
-/** Protects the launcher's nats-server if clients need a login. Throws if the services would use other credentials there. */
+/** Protects the nats-server and the data folder if clients need a login. Throws if the services would use other credentials there. */
 export function withNatsLogin(options: ClusterOptions, dataDir: string, env = process.env): ClusterOptions {
   if (options.natsUrl !== undefined) return options;
   const settings = serviceSettings('gateway', options, env);
@@ -56,5 +57,17 @@ export function withNatsLogin(options: ClusterOptions, dataDir: string, env = pr
         'and the configuration file, or set NATS_URL to the server that they are for',
     );
   }
-  return { ...options, hasNatsLogin: true };
+  closeToOthers(dataDir);
+  return {
+    ...options,
+    hasNatsLogin: true,
+    hasChangeStream: serviceSettings('storage-node', options, env)?.changes.jetstream === true,
+  };
+}
+
+/** A folder of another user, or a shared one such as /tmp, keeps its mode. */
+function closeToOthers(folder: string): void {
+  const [stickyBit, othersBits] = [0o1000, 0o007];
+  const { mode, uid } = statSync(folder);
+  if (uid === process.getuid?.() && (mode & stickyBit) === 0) chmodSync(folder, mode & ~othersBits);
 }

@@ -44,6 +44,8 @@ export interface MemberOptions {
   readonly natsHost?: string;
   /** Whether NATS requires the generated logins in the data folder. */
   readonly hasNatsLogin?: boolean;
+  /** Whether change feeds go to JetStream. */
+  readonly hasChangeStream?: boolean;
   readonly logLevel: string;
   readonly replicationFactor?: number;
   readonly clusterId?: string | undefined;
@@ -80,7 +82,10 @@ const ID_PREFIXES: Readonly<Record<ServiceRole, string>> = {
 const serviceId = (role: ServiceRole, index: number): string => `${ID_PREFIXES[role]}-${index + 1}`;
 
 export function natsMember(program: string, options: MemberOptions, folders: ClusterFolders): MemberSettings {
-  const authorization = options.hasNatsLogin === true ? natsAuthorization(folders.data, options.name) : '';
+  const authorization =
+    options.hasNatsLogin === true
+      ? natsAuthorization(folders.data, options.name, options.hasChangeStream === true)
+      : '';
   return {
     role: 'nats',
     id: 'nats',

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** `services` has all rights. `changes` can only read the change feeds. */
+/** `services` has all rights. `changes` is for subscribers of the change feeds. */
 export type NatsUser = 'services' | 'changes';
 
 const PASSWORD_BYTES = 24;
@@ -49,18 +49,23 @@ export function natsLoginEnvironment(dataDir: string): NodeJS.ProcessEnv {
 }
 
 /** The `authorization` block of the server's configuration. */
-export function natsAuthorization(dataDir: string, cluster: string): string {
+export function natsAuthorization(dataDir: string, cluster: string, hasStream: boolean): string {
   const login = (user: NatsUser): object => ({ user, password: ensureNatsPassword(dataDir, user) });
-  const users = [login('services'), { ...login('changes'), permissions: subscriberPermissions(cluster) }];
+  const users = [login('services'), { ...login('changes'), permissions: subscriberPermissions(cluster, hasStream) }];
   // The default of 2 s for a login is too short while all services start on a small machine.
   return `authorization: ${JSON.stringify({ timeout: 30, users }, null, 2)}\n`;
 }
 
-/** Reading from JetStream takes requests, so a subscriber may manage consumers of the stream, but not the stream itself. */
-function subscriberPermissions(cluster: string): object {
+/**
+ * Reading from JetStream takes requests, so a subscriber may manage consumers of the stream. NATS does not check the subjects to
+ * which it sends replies and deliveries, so without a stream the subscriber may publish nothing.
+ */
+function subscriberPermissions(cluster: string, hasStream: boolean): object {
   const stream = `HC_${cluster}_changes`;
+  const subscribe = [`hc.${cluster}.v1.changes.>`, '_INBOX.>'];
+  if (!hasStream) return { subscribe, publish: { deny: ['>'] } };
   return {
-    subscribe: [`hc.${cluster}.v1.changes.>`, '_INBOX.>'],
+    subscribe,
     publish: [
       '$JS.API.INFO',
       '$JS.API.STREAM.NAMES',
