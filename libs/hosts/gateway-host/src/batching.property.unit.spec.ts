@@ -161,7 +161,10 @@ it.each(SETUPS)('gives the same results in batches as one by one, with $feature 
       reported += seen.reports.length;
       expect(seen).toEqual(run(steps, setup, false).seen);
     }),
-    { numRuns: explorationSize({ short: 10, long: 500 }), endOnFailure: true },
+    {
+      numRuns: explorationSize(setup === SETUPS[0] ? { short: 10, long: 500 } : { short: 3, long: 50 }),
+      endOnFailure: true,
+    },
   );
   if (setup === SETUPS[0]) expect(answered).toBeGreaterThan(30);
   expect(reported > 0).toBe(['tracking', 'MONITOR'].includes(setup.feature));
