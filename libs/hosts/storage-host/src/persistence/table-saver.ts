@@ -1,4 +1,4 @@
-import { type ClusterTable, lastRaise, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, hasSameRest, lastRaise, type RoutingTable } from '#libs/control/cluster';
 import { RetryClock } from '#libs/durability/event-log';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import type { SavedTable } from './saved-table.js';
@@ -89,7 +89,9 @@ export class TableSaver {
       if (error === undefined) {
         this.hasFailed = false;
         this.retry.succeeded();
-        if (isNeeded) this.release(newest);
+        // A superseded table applies so that a series of moves cannot starve the node. But it must not bring back old
+        // settings, which a standalone server shares with its gateway.
+        if (isNeeded && hasSameRest(table, this.table ?? table)) this.release(newest);
       } else {
         this.putOff(error);
         this.isAwaited = false;
