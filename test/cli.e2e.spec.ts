@@ -84,6 +84,7 @@ describe('hypercache', () => {
       'export',
       'backup',
       'restore',
+      'recover',
       'profile',
       'frames',
       'inspect',
