@@ -94,7 +94,14 @@ describe('the peak memory of a storage node', () => {
     const isTransferred = async (): Promise<boolean> =>
       (await total([first, second], /^hypercache_replication_copies_total/)) > 0 &&
       (await total([first, second], /^hypercache_replication_behind/)) === 0;
-    await until('the third node has its snapshots', isTransferred, STEP_LIMIT_MS);
+    await until('the third node has its snapshots', isTransferred, STEP_LIMIT_MS).catch(async (error) => {
+      for (const node of cluster.storageNodes) {
+        const samples = (await node.admin('/metrics')).body.match(/^hypercache_replication_(copies|behind).*/gm) ?? [];
+        const messages = node.log().map(({ message }) => message);
+        error.message += ['', ...samples, ...messages.slice(-5)].join('\n');
+      }
+      throw error;
+    });
     expectWithinAdvice();
   }, 400_000);
 });
