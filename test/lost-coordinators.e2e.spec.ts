@@ -50,7 +50,8 @@ const recover = (...args: string[]) => hypercache('recover', '--data-dir', scrip
 const outcome = (code: number, text: string | RegExp) => ({ code, text: expect.stringMatching(text) });
 const untilInfo = (text: RegExp) =>
   eventually(`CLUSTER INFO has ${text}`, async () => expect(await redis('CLUSTER', 'INFO')).toMatch(text), WAIT_MS);
-const untilHealthy = () => untilInfo(/cluster_state:ok.*coordinators:ok.*partitions_lagging:0/s);
+const untilHealthy = () =>
+  untilInfo(/cluster_state:ok.*coordinators:ok.*under_replicated:0.*changing_owners:0.*partitions_lagging:0/s);
 
 function removeFolders() {
   for (const id of COORDINATORS) rmSync(join(script.folder, id), { recursive: true });

@@ -168,6 +168,9 @@ export function serviceMembers(options: MemberOptions, folders: ClusterFolders, 
   ];
 }
 
+/** The cluster forms as soon as all nodes are ready. Without a slow one, it would start with too few replicas. */
+const FORMATION_DELAY_MS = 20_000;
+
 function clusterFlags(role: ServiceRole, options: MemberOptions): string[] {
   const { clusterId, replicationFactor = 1 } = options;
   const flags = ['--cluster', options.name, '--log-level', options.logLevel];
@@ -178,7 +181,7 @@ function clusterFlags(role: ServiceRole, options: MemberOptions): string[] {
   if (role === 'gateway' && options.sharedPort === true) flags.push('--reuse-port', 'true');
   if (role === 'coordinator') {
     const ids = Array.from({ length: options.coordinators }, (_, index) => serviceId('coordinator', index));
-    flags.push('--coordinators', ids.join(','));
+    flags.push('--coordinators', ids.join(','), '--cluster-formation-delay-ms', String(FORMATION_DELAY_MS));
   }
   return flags;
 }

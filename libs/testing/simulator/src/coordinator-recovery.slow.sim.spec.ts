@@ -116,6 +116,27 @@ describe('the recovery of coordinators', () => {
     expect(world.table.stores.at(-1).id).toBe(lastStoreId + 1);
   });
 
+  it.each([
+    ['stop', 100, 0],
+    ['start', 0, 900],
+  ])('keeps all replicas if the storage nodes %s one after the other', (_, stopGapMs, startGapMs) => {
+    const world = new World();
+    const { cluster } = world;
+    for (const name of NODES.slice(0, 2)) cluster.drainAndStop(name);
+    world.wait(stopGapMs);
+    cluster.drainAndStop('st3');
+    world.wait();
+    world.lose();
+    world.start(...NODES);
+    expect(world.recover().ok).toBe(true);
+    cluster.crash('st1');
+    const lacksOwner = () => world.table?.partitions.some(({ owners }) => owners.length < 3) === true;
+    expect(cluster.runUntil(lacksOwner, startGapMs)).toBe(false);
+    cluster.machine('st1').start();
+    expect(cluster.runUntil(lacksOwner, 3_000)).toBe(false);
+    world.expectData();
+  });
+
   it('needs every storage node that is not named as lost', () => {
     const world = new World();
     world.crash('st3');

@@ -32,6 +32,7 @@ export interface OwnerLags {
   /** Returns the ids of nodes that should lead only the partitions that no other owner can lead. */
   unfitNodes(): ReadonlySet<string>;
   isStopping(nodeId: string): boolean;
+  mayStopWithAll(nodeId: string): boolean;
   hasFullDisk(nodeId: string): boolean;
 }
 
@@ -154,7 +155,10 @@ export class StepFinder {
     if (missing.length > 0) return this.move(partition, ids, missing, surplus);
     const drained =
       ids.length > 1 ? surplus.find((id) => this.departures.isDraining(id) && this.isThere(id)) : undefined;
-    return drained === undefined ? undefined : this.removal(partition, ids, goal, drained, URGENCY.offDraining);
+    if (drained === undefined) return undefined;
+    // A cluster that stops as a whole must start again with all its replicas.
+    if (this.replicaLags.mayStopWithAll(drained)) return 'blocked';
+    return this.removal(partition, ids, goal, drained, URGENCY.offDraining);
   }
 
   /** Whether the node's process is about to stop, or has just done so, and may be back soon. */

@@ -69,6 +69,7 @@ const ALL_IN_SYNC: OwnerLags = {
   unfitNodes: () => new Set(),
   hasFullDisk: () => false,
   isStopping: () => false,
+  mayStopWithAll: () => false,
 };
 
 function ask(rebalancer: Rebalancer, state: ClusterState, lost: readonly string[] = [], limit = 16): readonly Step[] {

@@ -57,6 +57,7 @@ const NO_PEERS: OwnerLags = {
   unfitNodes: () => new Set(),
   hasFullDisk: () => false,
   isStopping: () => false,
+  mayStopWithAll: () => false,
 };
 
 function ask(rebalancer: Rebalancer, state: ClusterState, limit = PARTITIONS, only = false): readonly PlannedMove[] {

@@ -17,6 +17,13 @@ interface LagReport {
   readonly hasWrongTime: boolean;
 }
 
+interface ProcessReport {
+  readonly incarnation: number;
+  readonly atMs: number;
+  /** When the process first reported that it is about to stop. */
+  readonly stopsSinceMs: number | undefined;
+}
+
 export class ReplicaLags {
   /** By partition: its epoch, and the first table version in which this leader saw that epoch. */
   private epochs = new Uint32Array(0);
@@ -26,13 +33,16 @@ export class ReplicaLags {
   private readonly reports = new Map<string, LagReport>();
   /** By node id: the reachable process, and the first table version in which this leader saw it so. */
   private readonly present = new Map<string, { readonly incarnation: number; readonly sinceVersion: number }>();
-  /** The incarnation that reported that it is about to stop, by node id. */
-  private readonly stopping = new Map<string, number>();
+  /** The latest heartbeat of each node, by node id. */
+  private readonly processes = new Map<string, ProcessReport>();
   /** By node id, when the node last reported that its log refuses writes. Removed once the log has recovered. */
   private readonly refusedAtMs = new Map<string, number>();
   /** Those of these nodes that cannot log anything. The others can still start an epoch in their reserved space. */
   private readonly unwritable = new Set<string>();
   private readonly fullDisks = new Set<string>();
+
+  /** `jointStopMs`: how far apart the nodes of a stopping cluster may report their stops. */
+  constructor(private readonly jointStopMs = 0) {}
 
   /** Must be called with tables in order. Reports about a partition's earlier epochs then stop counting. */
   follow(table: ClusterTable): void {
@@ -58,7 +68,10 @@ export class ReplicaLags {
     else if (nowMs - (this.refusedAtMs.get(nodeId) ?? nowMs) >= COORDINATOR_BOUNDS.logRecoveryMs) {
       this.refusedAtMs.delete(nodeId);
     }
-    if (state === 'draining') this.stopping.set(nodeId, incarnation);
+    const known = this.processes.get(nodeId);
+    const sinceMs = known?.incarnation === incarnation ? known.stopsSinceMs : undefined;
+    const stopsSinceMs = sinceMs ?? (state === 'draining' ? nowMs : undefined);
+    this.processes.set(nodeId, { incarnation, atMs: nowMs, stopsSinceMs });
     if (replication === undefined) return;
     const { lagging, laggingCount, clockErrorMs } = replication;
     this.reports.set(nodeId, {
@@ -137,8 +150,22 @@ export class ReplicaLags {
    * operator.
    */
   isStopping(nodeId: string): boolean {
+    return this.processOf(nodeId)?.stopsSinceMs !== undefined;
+  }
+
+  /**
+   * Whether a draining node may be part of a stop of the whole cluster: it has only just begun to stop, or this leader has
+   * never heard its process.
+   */
+  mayStopWithAll(nodeId: string): boolean {
+    const report = this.processOf(nodeId);
+    return report === undefined || report.atMs - (report.stopsSinceMs ?? -Infinity) < this.jointStopMs;
+  }
+
+  private processOf(nodeId: string): ProcessReport | undefined {
+    const report = this.processes.get(nodeId);
     const node = this.table?.nodes.find((each) => each.nodeId === nodeId);
-    return node !== undefined && this.stopping.get(nodeId) === node.incarnation;
+    return report?.incarnation === node?.incarnation ? report : undefined;
   }
 
   /** Returns a bit mask of the lagging owners, or undefined if the primary has not reported it. */
@@ -159,7 +186,7 @@ export class ReplicaLags {
       for (const known of [
         this.reports,
         this.present,
-        this.stopping,
+        this.processes,
         this.refusedAtMs,
         this.unwritable,
         this.fullDisks,
