@@ -1,10 +1,9 @@
 // Bursts of requests and replies that exceed the ordinary send buffer of a NATS connection.
 import { setTimeout as wait } from 'node:timers/promises';
-import { withRaw } from './client-cases/target.js';
 import { ensureBuilt, HyperCacheCluster, temporaryFolder } from './support/hypercache.js';
 import { startNatsServer } from './support/nats-server.js';
 import { fileNeeds } from './support/prerequisites.js';
-import type { RawConnection } from './support/raw-connection.js';
+import { encoded, RawConnection } from './support/raw-connection.js';
 
 fileNeeds('nats-server');
 
@@ -37,18 +36,28 @@ describe('a cluster under a burst of 16 KiB values', () => {
     replyOf: (client: number, index: number) => string,
   ): Promise<string[]> {
     const wrong = new Set<string>();
-    const run = async (raw: RawConnection, client: number): Promise<void> => {
-      for (let index = 0; index < depth; index++) raw.send(...commandOf(client, index));
+    const read = async (raw: RawConnection, client: number): Promise<void> => {
       for (let index = 0; index < depth; index++) {
         const reply = await raw.next();
         if (reply !== replyOf(client, index)) wrong.add(JSON.stringify(reply).slice(0, 60));
       }
     };
-    await cluster.nats.freeze();
-    const clients = Array.from({ length: CLIENTS }, (_, client) =>
-      withRaw(cluster.gateways[client % gateways].ports.respPort, (raw) => run(raw, client)),
+    // Encoding takes seconds on a busy machine. A server that stayed frozen meanwhile would count as failed.
+    const pipelines = Array.from({ length: CLIENTS }, (_, client) =>
+      Buffer.concat(Array.from({ length: depth }, (_, index) => encoded(commandOf(client, index)))),
     );
-    await Promise.all([...clients, wait(300).then(() => cluster.nats.thaw())]);
+    const clients = await Promise.all(
+      pipelines.map((_, client) => RawConnection.open(cluster.gateways[client % gateways].ports.respPort)),
+    );
+    try {
+      await cluster.nats.freeze();
+      clients.forEach((raw, client) => raw.write(pipelines[client]));
+      await wait(300);
+      cluster.nats.thaw();
+      await Promise.all(clients.map(read));
+    } finally {
+      for (const raw of clients) raw.close();
+    }
     return [...wrong];
   }
 

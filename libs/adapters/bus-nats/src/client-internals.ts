@@ -14,7 +14,8 @@ export interface ClientInternals {
   readonly connected: boolean;
   /** Encoded and not yet handed to the socket. */
   readonly outbound: { readonly buffers: readonly Uint8Array[]; size(): number; reset(): void };
-  readonly heartbeats: { start(): void };
+  /** With `isStale`, too many pings are unanswered, and `cancel` also disconnects. */
+  readonly heartbeats: { start(): void; cancel(isStale?: boolean): void };
   /** The library creates a transport and a parser for each connection attempt. */
   readonly transport: { socket?: Socket | undefined; readonly isClosed: boolean; setupHandlers(): void };
   readonly parser: { parse(bytes: Uint8Array): void };
@@ -38,6 +39,7 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
     typeof internals.outbound.reset !== 'function' ||
     !Array.isArray(internals.outbound.buffers) ||
     typeof internals.heartbeats?.start !== 'function' ||
+    typeof internals.heartbeats.cancel !== 'function' ||
     typeof internals.transport?.socket?.writableLength !== 'number' ||
     typeof internals.transport.isClosed !== 'boolean' ||
     typeof internals.transport.setupHandlers !== 'function' ||
@@ -53,6 +55,19 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
 /** Returns the published bytes that the operating system has not accepted yet. */
 export function pendingBytes(internals: ClientInternals): number {
   return internals.outbound.size() + (internals.transport.socket?.writableLength ?? 0);
+}
+
+/** Makes the connection ask `isAlive` before it gives up a server that does not answer pings, and then leave at once. */
+export function takeOverStaleCheck(internals: ClientInternals, isAlive: () => boolean): void {
+  const { heartbeats } = internals;
+  const cancel = heartbeats.cancel.bind(heartbeats);
+  heartbeats.cancel = (isStale = false) => {
+    if (isStale && isAlive()) return heartbeats.start();
+    cancel(isStale);
+    // The library waits for the unwritten bytes before it reconnects, but a frozen or unreachable server never takes them.
+    const { socket } = internals.transport;
+    if (isStale && socket !== undefined && socket.writableLength > 0) socket.destroy();
+  };
 }
 
 /**

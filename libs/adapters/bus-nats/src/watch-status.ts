@@ -1,6 +1,6 @@
 import { errors, type NatsConnection } from '@nats-io/transport-node';
 import type { BusStatus } from '#libs/foundation/ports';
-import { clientInternals } from './client-internals.js';
+import { clientInternals, takeOverStaleCheck } from './client-internals.js';
 import type { NatsErrorKind } from './nats-options.js';
 
 export interface StatusListener {
@@ -19,6 +19,9 @@ export function watchStatus(connection: NatsConnection, listener: StatusListener
 async function follow(connection: NatsConnection, listener: StatusListener): Promise<void> {
   const internals = clientInternals(connection);
   let messagesAtPing = 0;
+  // The reply to a ping can wait behind a backlog in either direction. Arriving messages also prove that the server is alive.
+  const isAlive = (): boolean => connection.stats().inMsgs > messagesAtPing && internals.connected;
+  takeOverStaleCheck(internals, isAlive);
   for await (const status of connection.status()) {
     switch (status.type) {
       case 'disconnect':
@@ -30,13 +33,10 @@ async function follow(connection: NatsConnection, listener: StatusListener): Pro
       case 'ldm':
         listener.onLameDuck(status.server);
         break;
-      case 'ping': {
-        // After long work, the reply to a ping waits behind a backlog. Arriving messages also prove that the server is alive.
-        const { inMsgs } = connection.stats();
-        if (status.pendingPings > 1 && inMsgs > messagesAtPing && internals.connected) internals.heartbeats.start();
-        messagesAtPing = inMsgs;
+      case 'ping':
+        if (status.pendingPings > 1 && isAlive()) internals.heartbeats.start();
+        messagesAtPing = connection.stats().inMsgs;
         break;
-      }
       case 'staleConnection':
         listener.onError('stale-connection', new Error('the server does not answer pings'));
         break;

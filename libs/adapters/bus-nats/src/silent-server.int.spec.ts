@@ -1,0 +1,58 @@
+// A bus whose server completes the handshake and then reads nothing, as a frozen or overloaded one does.
+import { once } from 'node:events';
+import { createServer, type Server, type Socket } from 'node:net';
+import { until } from '../../../../test/support/until.js';
+import { connectNats, type NatsBus, type NatsOptions } from './index.js';
+
+const PAYLOAD = new Uint8Array(1_000_000);
+
+describe('nats bus with a server that does not read', () => {
+  const sockets: Socket[] = [];
+  let server: Server;
+  let bus: NatsBus;
+
+  async function open(options: Partial<NatsOptions>): Promise<void> {
+    server = createServer((socket) => {
+      sockets.push(socket.on('error', () => undefined));
+      socket.write(`INFO ${JSON.stringify({ version: '2.9.10', headers: true, max_payload: PAYLOAD.length })}\r\n`);
+      socket.on('data', (chunk) => chunk.includes('PING') && socket.pause().write('PONG\r\n'));
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    bus = await connectNats({ servers: [`127.0.0.1:${server.address().port}`], closeTimeoutMs: 50, ...options });
+  }
+
+  function fillSendBuffer(): void {
+    while (bus.publish('nobody', PAYLOAD));
+    expect(bus.pendingBytes).toBeGreaterThan(PAYLOAD.length);
+  }
+
+  afterEach(async () => {
+    server.close();
+    for (const socket of sockets.splice(0)) socket.destroy();
+    await bus.close();
+  });
+
+  it('reconnects although its send buffer is full', async () => {
+    await open({ pingIntervalMs: 100 });
+    fillSendBuffer();
+    await until('the bus has connected again', () => sockets.length > 1);
+  }, 30_000);
+
+  it('closes although its send buffer is full', async () => {
+    await open({ pingIntervalMs: 600_000 });
+    fillSendBuffer();
+    await bus.close();
+    expect(bus.status).toBe('closed');
+  });
+
+  it.each([1, 2])('takes a message after unanswered ping %d as a sign of life', async (count) => {
+    await open({ pingIntervalMs: 200 });
+    bus.subscribe('news', () => undefined);
+    const pings: number[] = [];
+    for await (const status of bus.connection.status()) {
+      if (status.type !== 'ping') break;
+      if (pings.push(status.pendingPings) === count) sockets[0].write('MSG news 1 0\r\n\r\n');
+    }
+    expect(pings.slice(count + 1)).toEqual([1, 2, 3]);
+  });
+});
