@@ -23,6 +23,8 @@ export class LastingSubscriptions {
   /** The connection that is being replaced, until it is drained. */
   private previous: NatsConnection | undefined;
   private filter: OverlapFilter | undefined;
+  /** The filter of an overlap that is about to begin. */
+  private nextFilter: OverlapFilter | undefined;
 
   /** `refusedWaitMs` is the delay before a rejected subscription is retried. */
   constructor(
@@ -42,6 +44,7 @@ export class LastingSubscriptions {
         this.transient.delete(subscription);
       },
       onMessage: (connection, received) => {
+        this.nextFilter?.onEarlier(id, received);
         if (this.filter === undefined) onMessage(received);
         else this.merge(id, connection, received, { subscription, onMessage });
       },
@@ -53,13 +56,24 @@ export class LastingSubscriptions {
     return subscription;
   }
 
+  /** Records the delivered messages until {@link beginOverlap} or {@link stopFiltering}. */
+  expectOverlap(): void {
+    this.nextFilter = new OverlapFilter();
+  }
+
   /** Repeats all subscriptions on `next`. The current connection keeps delivering until {@link endOverlap}. */
   beginOverlap(next: NatsConnection): void {
     takeOverSockets(next, (id) => this.isTransient(id));
     this.previous = this.connection;
     this.connection = next;
-    this.filter = new OverlapFilter();
+    this.filter = this.nextFilter ?? new OverlapFilter();
+    this.nextFilter = undefined;
     for (const subscription of this.wanted) subscription.openOn(next);
+  }
+
+  /** Call this before the previous connection is drained. */
+  beginDrain(): void {
+    this.filter?.forgetEarlier();
   }
 
   /** Call this once the previous connection is closed. */
@@ -71,7 +85,7 @@ export class LastingSubscriptions {
 
   /** Call this once no copy of a message from the overlap can arrive any more. */
   stopFiltering(): void {
-    this.filter = undefined;
+    this.filter = this.nextFilter = undefined;
   }
 
   /** Takes every error that the server has sent. */

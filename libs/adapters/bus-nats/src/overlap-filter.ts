@@ -10,6 +10,9 @@ import { crc32 } from '#libs/foundation/kernel';
 
 /** Maximum bytes that wait for the old connection. Above this, they are delivered although order may be lost. */
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
+const MAX_EARLIER_MESSAGES = 65_536;
+
+const skip = (): void => undefined;
 
 interface WaitingMessage {
   readonly bytes: number;
@@ -22,8 +25,20 @@ export class OverlapFilter {
   /** In order of arrival. */
   private readonly waiting = new Set<WaitingMessage>();
   private readonly waitingByFingerprint = new Map<string, WaitingMessage[]>();
+  /** The fingerprints of the messages from just before the overlap. A slow route can still bring them to the new server. */
+  private readonly earlier = new Set<string>();
   private waitingBytes = 0;
   private isReleased = false;
+
+  /** Records a message that is delivered before the new connection subscribes. */
+  onEarlier(subscriptionId: number, message: Msg): void {
+    if (this.earlier.size < MAX_EARLIER_MESSAGES) this.earlier.add(fingerprintOf(subscriptionId, message));
+  }
+
+  /** Call this before the old connection is drained. Until then, it delivers new messages that look like earlier ones. */
+  forgetEarlier(): void {
+    this.earlier.clear();
+  }
 
   onOld(subscriptionId: number, message: Msg, deliver: () => void): void {
     const fingerprint = fingerprintOf(subscriptionId, message);
@@ -40,7 +55,7 @@ export class OverlapFilter {
     const fingerprint = fingerprintOf(subscriptionId, message);
     if (this.count(fingerprint, -1) >= 0) return;
     if (this.isReleased) return deliver();
-    const waiting = { bytes: message.data.length, deliver };
+    const waiting = { bytes: message.data.length, deliver: this.earlier.has(fingerprint) ? skip : deliver };
     const same = this.waitingByFingerprint.get(fingerprint);
     if (same === undefined) this.waitingByFingerprint.set(fingerprint, [waiting]);
     else same.push(waiting);

@@ -10,6 +10,8 @@ import type { Outbox } from './outbox.js';
 const MOVE_TIMES = {
   /** The delay between attempts to reach another server. */
   retryMs: 500,
+  /** How long messages are recorded before the overlap, in case their copies reach the new server late. */
+  recordMs: 250,
   /** The interval between markers, and how long to wait for the first one to arrive. */
   markerMs: 20,
   firstMarkerLimitMs: 1_000,
@@ -67,15 +69,19 @@ export class ServerMove {
   }
 
   private async run(): Promise<void> {
-    const { client, outbox } = this.parts;
+    const { client, outbox, subscriptions } = this.parts;
     while (this.isToLeave(outbox.connection)) {
       const old = outbox.connection;
+      subscriptions.expectOverlap();
+      await this.pause(MOVE_TIMES.recordMs);
+      if (!this.isToLeave(old)) return subscriptions.stopFiltering();
       // The old server no longer accepts connections, so it can stay in the list for after its restart.
       const servers = old.getServers().map(({ listen }) => listen);
       const next = await connect({ ...client, servers }).catch(() => undefined);
       if (next === undefined) await this.pause(MOVE_TIMES.retryMs);
       else if (this.isToLeave(old)) await this.replace(old, next);
       else await next.close();
+      subscriptions.stopFiltering();
     }
   }
 
@@ -92,12 +98,12 @@ export class ServerMove {
     await wait(MOVE_TIMES.routeMs);
     outbox.resume(next);
     onSwitched();
+    subscriptions.beginDrain();
     await within(old.drain(), MOVE_TIMES.drainLimitMs).catch(() => undefined);
     const closed = old.close();
     subscriptions.endOverlap();
     await closed;
     await this.pause(MOVE_TIMES.filterMs);
-    subscriptions.stopFiltering();
   }
 
   /** Resolves once a message published on `from` has arrived on `to`, or after `limitMs`. */
