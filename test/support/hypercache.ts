@@ -139,6 +139,8 @@ export class HyperCacheCluster {
     const service = new ServiceProcess(role, id, this.folder, {
       NATS_URL: this.nats.url,
       HC_EXPECTED_STORAGE_NODES: String(storageNodes),
+      // A cluster that formed without a slow node would lack replicas at the first fault.
+      HC_CLUSTER_FORMATION_DELAY_MS: '60000',
       HC_CLUSTER_COORDINATORS: names.join(','),
       ...this.options.environment,
       ...environment,
