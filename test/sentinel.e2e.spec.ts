@@ -13,7 +13,8 @@ import { NO_SLOW_NODES } from './support/patience.js';
 import { describeWith } from './support/prerequisites.js';
 import { RawConnection } from './support/raw-connection.js';
 import { ROOT } from './support/source-tree.js';
-import { eventually } from './support/until.js';
+import { areAllThreadsStopped } from './support/stopped-threads.js';
+import { eventually, until } from './support/until.js';
 
 const PYTHON = '/usr/bin/python3';
 const REDIS_PY = { name: 'redis-py', isPresent: spawnSync(PYTHON, ['-c', 'import redis']).status === 0 };
@@ -55,6 +56,12 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
     return master;
   }
 
+  /** The master is first, so that the clients lose their Sentinel together with it. */
+  function sentinelsFrom(master) {
+    const gateways = [master, ...cluster.gateways.filter((gateway) => gateway !== master)];
+    return gateways.map((gateway) => ({ host, port: sentinelPortOf(gateway) }));
+  }
+
   beforeAll(async () => {
     const environment = {
       ...NO_SLOW_NODES,
@@ -66,10 +73,10 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
     };
     cluster = await startCluster({ storageNodes: 1, gateways: 3, environment });
     await cluster.whenReady();
-    // The master is first, so that the clients lose their Sentinel together with it.
-    const master = await agreedMaster();
-    const gateways = [master, ...cluster.gateways.filter((gateway) => gateway !== master)];
-    sentinels = gateways.map((gateway) => ({ host, port: sentinelPortOf(gateway) }));
+  }, LIMIT_MS);
+
+  beforeEach(async () => {
+    sentinels = sentinelsFrom(await agreedMaster());
   }, LIMIT_MS);
 
   afterEach(() => Promise.all(cleanups.splice(0).map((cleanup) => cleanup())));
@@ -151,6 +158,40 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
         const result = spawnSync(process.execPath, [...words, '--password', password, ...flags], { encoding: 'utf8' });
         expect(result).toMatchObject({ status: 0, stderr: '' });
       }
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'let ioredis and node-redis with timeouts leave a frozen master that is also their first Sentinel',
+    async () => {
+      const frozen = await agreedMaster();
+      const nodes = sentinelsFrom(frozen);
+      const ioredis = new Redis({
+        sentinels: nodes,
+        name,
+        password,
+        sentinelPassword,
+        sentinelCommandTimeout: 2_000,
+        socketTimeout: 5_000,
+      }).on('error', ignore);
+      const nodeRedis = createSentinel({
+        name,
+        sentinelRootNodes: nodes,
+        scanInterval: 10_000,
+        nodeClientOptions: { password },
+        sentinelClientOptions: { password: sentinelPassword, pingInterval: 1_000, socket: { socketTimeout: 3_000 } },
+      }).on('error', ignore);
+      cleanups.push(
+        () => frozen.signal('SIGCONT'),
+        () => ioredis.disconnect(),
+        () => nodeRedis.destroy(),
+      );
+      await Promise.all([ioredis.ping(), nodeRedis.connect()]);
+      frozen.signal('SIGSTOP');
+      await until('the master is frozen', () => areAllThreadsStopped(frozen.pid));
+      const infos = await Promise.all([ioredis, nodeRedis].map((client) => client.info('server')));
+      expect(infos.map(tcpPortIn)).not.toContain(frozen.ports.respPort);
     },
     LIMIT_MS,
   );
