@@ -85,6 +85,39 @@ describe('redirects', () => {
   });
 });
 
+describe.each([1, 3])('DBSIZE with %d replicas', (replicas) => {
+  it('counts exactly the advertised slots, or fails, while partitions move and a port has an old table', () => {
+    const { cluster, at, ask } = withPorts([1, 2, 3], replicas);
+    cluster.client().call(['MSET', ...KEYS.flatMap((key) => [key, 'v'])]);
+    const asked = [];
+    const askFor = (ms: number) => {
+      for (let passed = 0; passed < ms; passed += 50) {
+        for (const node of [1, 2, 3]) {
+          const ranges = ask(node, 'CLUSTER SLOTS').filter((range) => range[2][1] === 7000 + node);
+          const own = KEYS.map(slotOf).filter((slot) => ranges.some(([first, last]) => first <= slot && slot <= last));
+          const { post, socket } = at(node);
+          post('DBSIZE');
+          asked.push({ socket, whole: `:${own.length}\r\n` });
+        }
+        cluster.advance(50);
+      }
+    };
+    cluster.addStorage('s4');
+    cluster.controlBusOf('s1--port').setStatus('disconnected');
+    askFor(1_000);
+    cluster.controlBusOf('s1--port').setStatus('connected');
+    askFor(2_000);
+    expect(cluster.client().call('CLUSTER DRAIN s2')).toBe(OK);
+    askFor(3_000);
+    cluster.cutOff('s3', true);
+    askFor(4_000);
+    cluster.advance(5_000);
+    const counts = asked.map(({ socket, whole }) => [socket.take(), whole]).filter(([reply]) => reply[0] !== '-');
+    expect(counts.filter(([reply, whole]) => reply !== whole)).toEqual([]);
+    expect(new Set(counts.flat()).size).toBeGreaterThan(3);
+  });
+});
+
 describe.each([[[1, 2, 3]], [[1, 2]], [[2]]])('with ports on the nodes %j', (nodes) => {
   it('each key is counted, listed and flushed at the port that advertises its slot', () => {
     const { cluster, at, ask } = withPorts(nodes);
