@@ -124,6 +124,10 @@ export class MemberMonitor {
     return this.detector.silentMs(nodeId, nowMs);
   }
 
+  get busyMembers(): ReadonlySet<string> {
+    return this.busy;
+  }
+
   get counters(): MonitorCounters {
     return { probes: this.rounds.outcomes, holds: this.damping.holds, outages: this.guard.outages };
   }

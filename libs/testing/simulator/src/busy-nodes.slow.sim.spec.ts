@@ -231,6 +231,25 @@ describe('a busy member', () => {
     expect(replies).toEqual(['+OK']);
   });
 
+  it.each([
+    { replicas: 5, isSafe: true, restarts: false },
+    { replicas: 5, isSafe: false, restarts: false },
+    { replicas: 3, isSafe: true, restarts: true },
+  ])('does not delay a failover that the other owners can complete: %j', ({ replicas, isSafe, restarts }) => {
+    const { stage, cluster, send } = start({ replicas, isSafe, storageNodes: replicas, partitionCount: 32 });
+    stage.run(1_000);
+    const keys = Array.from({ length: 200 }, (_, i) => `k${i}`).filter((key) => cluster.primaryOf(key) === 'st1');
+    cluster.machine('st2').workFor(LONG_TURN_MS);
+    stage.run(500);
+    cluster.crash('st1');
+    stage.run(3_000);
+    if (restarts) cluster.machine('st1').start();
+    const replies = send(keys.map((key) => ['CONSISTENCY', 'QUORUM', 'SET', key, 'v']));
+    stage.run(3_000);
+    expect(replies).toEqual(keys.map(() => '+OK'));
+    expect(cluster.findings).toEqual([]);
+  });
+
   it('delays a promotion that needs it, without failing the promotion', () => {
     const { stage, cluster, writeAll } = start({ isSafe: true });
     cluster.machine('st2').workFor(15_000);

@@ -126,7 +126,9 @@ export class LeaderDuties {
 
   tick(nowMs: number): void {
     const { bus, stateManager, publisher, options } = this.parts;
-    stateManager.unfitNodes = this.replicaLags.unfitSuccessors();
+    // A busy candidate would not begin before its work ends, but it is a better choice than one with a lasting fault.
+    const unfit = this.replicaLags.unfitSuccessors();
+    stateManager.unfitNodes = unfit.size > 0 ? unfit : this.parts.registry.busyMembers;
     const { table } = stateManager.state;
     if (table === undefined) return;
     if (bus.status === 'connected') this.checkMembers(table, nowMs);
@@ -147,7 +149,11 @@ export class LeaderDuties {
   onDecided(events: readonly ClusterEvent[], nowMs: number): void {
     const { table } = this.parts.stateManager.state;
     if (table !== undefined) this.follow(table, nowMs);
-    for (const event of events) this.countIn(event);
+    for (const event of events) {
+      this.countIn(event);
+      if (table !== undefined && (event.type === 'NodeUp' || event.type === 'NodeRestarted'))
+        this.retries.onReturn(table, event.type === 'NodeUp' ? event.nodeId : event.node.nodeId, nowMs);
+    }
     this.rebalancing.onDecided(events, nowMs);
   }
 

@@ -3,6 +3,7 @@
  * restarts and returns.
  */
 import {
+  canAgree,
   emptyFolderText,
   isLive,
   isReachable,
@@ -192,7 +193,9 @@ export class Admission {
     if (!isCurrent && lacksFolder(table, heartbeat.nodeId, heartbeat)) return emptyFolderText(heartbeat.nodeId);
     const rolledBack = isCurrent ? undefined : this.positions.check(table, heartbeat);
     if (rolledBack !== undefined) return rolledBack;
-    if (known !== undefined && isReturning(known, isCurrent) && this.memberHealth.isHeld(known.nodeId, nowMs)) {
+    const isHeld =
+      known !== undefined && isReturning(known, isCurrent) && this.memberHealth.isHeld(known.nodeId, nowMs);
+    if (isHeld && !isNeededForFailover(table, known)) {
       if (isCurrent) this.listener.onMemberHeartbeat(heartbeat, nowMs);
       return 'it has come and gone too often, and is held back for a while';
     }
@@ -226,6 +229,18 @@ function unowned(count: number): readonly { readonly owners: readonly number[] }
 /** Returns true for a new process or a return after silence. A node that left gracefully may come back at once. */
 function isReturning({ status }: TableNode, isCurrent: boolean): boolean {
   return status !== 'left' && !(isCurrent && isLive(status));
+}
+
+/** Whether the node has a replica of a partition that has neither a primary nor a majority of live owners. */
+function isNeededForFailover({ nodes, partitions }: ClusterTable, node: TableNode): boolean {
+  const index = nodes.indexOf(node);
+  return partitions.some(
+    ({ owners, primary }) =>
+      owners.length > 1 &&
+      owners.includes(index) &&
+      !isReachable(nodes[primary].status) &&
+      !canAgree({ nodes }, owners),
+  );
 }
 
 function nodeOf(heartbeat: Heartbeat): TableNode {

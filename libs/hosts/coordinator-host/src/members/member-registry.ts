@@ -31,6 +31,10 @@ export class MemberRegistry {
     this.absences.onHeartbeat(nodeId, nowMs);
   }
 
+  get busyMembers(): ReadonlySet<string> {
+    return this.monitor.busyMembers;
+  }
+
   /** Monitors exactly the table's members. Members that are new to this process count as seen now. */
   follow(table: ClusterTable, nowMs: number): void {
     const present = new Set(table.nodes.map((node) => node.nodeId));

@@ -195,6 +195,20 @@ describe('a flapping storage node', () => {
     world.run(forMs + 2_000);
     expect([heldBack(), statusOf(world.table, 's1')]).toEqual([undefined, 'up']);
   });
+
+  it('is readmitted once no other owner can replace a failed primary', () => {
+    const world = settled();
+    const heldBack = () => world.heartbeat?.raft?.heldBack ?? [];
+    for (let starts = 0; starts < 6; starts++) {
+      for (const id of ['s2', 's3']) world.node(id).restart();
+      world.run(1_000);
+    }
+    world.runUntil(() => heldBack().length === 2, 20_000);
+    expect(Math.min(...heldBack().map(({ forMs }) => forMs))).toBeGreaterThan(10_000);
+    world.node('s1').kill();
+    world.run(7_000);
+    expect(world.table.partitions.filter(({ primary }) => world.table.nodes[primary].status !== 'up')).toHaveLength(0);
+  });
 });
 
 describe('a candidate that cannot start its epoch', () => {

@@ -3,7 +3,7 @@
  * next candidate usually does not share the cause. After that the delay doubles each time, so that a partition whose
  * owners cannot agree costs almost nothing.
  */
-import type { PromotionFailed } from '#libs/control/cluster';
+import type { ClusterTable, PromotionFailed } from '#libs/control/cluster';
 import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 const { firstRetryMs, longestRetryMs, forgetFailuresMs, maxTriedOwners } = COORDINATOR_BOUNDS;
@@ -43,6 +43,16 @@ export class PromotionRetries {
       dueMs: nowMs + delayMs(count),
       isPending: true,
     });
+  }
+
+  /** Resets the delays of a node's partitions, because their candidates may have failed for lack of that node. */
+  onReturn({ nodes, partitions }: ClusterTable, nodeId: string, nowMs: number): void {
+    for (const [partition, failures] of this.failures) {
+      const { owners, outgoing } = partitions[partition];
+      if (![...owners, ...outgoing].some((owner) => nodes[owner].nodeId === nodeId)) continue;
+      failures.dueMs = nowMs;
+      failures.count = 0;
+    }
   }
 
   /** Returns each due retry once. */
