@@ -90,6 +90,7 @@ export class Drain {
   /**
    * Counts the partitions that still need this node:
    * - those that it leads, or led until just now, because its successor may ask it for records;
+   * - those that are moving to it, because the coordinators may already have committed the move;
    * - those whose change of owners needs its agreement;
    * - those that cannot spare its replica, provided that another node can take it or enough others can agree without
    *   it.
@@ -105,9 +106,9 @@ export class Drain {
         owners.filter((owner) => owner !== self),
       );
     const isLeft = (partition: TablePartition, index: number): boolean => {
-      const { owners, outgoing, primary, epoch } = partition;
+      const { owners, outgoing, primary, epoch, movingTo } = partition;
       if (primary === self) this.led.add(index);
-      if (primary === self || outgoing.includes(self)) return true;
+      if (primary === self || movingTo === self || outgoing.includes(self)) return true;
       if (!owners.includes(self)) return false;
       if (this.led.has(index) && !this.parts.stores.hasSeenEpoch(index, epoch)) return true;
       return !canSpare(table, partition, self) && canGo(owners);

@@ -59,6 +59,19 @@ describe('a storage node that drains', () => {
     expect(isDrained()).toBe(true);
   });
 
+  it('waits for the outcome of a move to it, which may already be committed', () => {
+    const { bench, publish, drain, isDrained } = twoNodes();
+    for (const partition of [0, 1]) bench.plan(partition, { owner: 's2', epoch: 2 });
+    publish();
+    bench.plan(0, { movingTo: 's1', moveId: 1 });
+    publish();
+    drain();
+    expect(isDrained()).toBe(false);
+    bench.plan(0, { movingTo: undefined });
+    publish({ s1: 'draining' });
+    expect(isDrained()).toBe(true);
+  });
+
   it('continues if this node is briefly suspected', () => {
     const { bench, publish, drain, isDrained } = twoNodes();
     drain();
