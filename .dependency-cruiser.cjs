@@ -110,6 +110,7 @@ const PORT_USERS = inLibs([
   'durability/disk-reserve',
   'durability/event-log',
   'durability/ownership-files',
+  'durability/volatile-disk',
 ]);
 
 function groupRule([group, allowed]) {

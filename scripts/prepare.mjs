@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { build } from './lib/build.mjs';
 import { buildCacheLibrary } from './lib/cache-library.mjs';
 import { install, SKIP_PREPARE } from './lib/install.mjs';
+import { buildPackageRoot } from './lib/package-root.mjs';
 import { inRoot } from './lib/paths.mjs';
 
 const isPacking = ['pack', 'publish'].includes(process.env.npm_command);
@@ -15,6 +16,7 @@ if (process.env[SKIP_PREPARE] === undefined && (hasBuildTools || isPacking)) {
     if (!hasBuildTools) await install();
     await build();
     await buildCacheLibrary(inRoot('dist', 'cache'));
+    await buildPackageRoot(inRoot('dist', 'embedded'));
   } catch (error) {
     console.error(error.message);
     process.exit(1);

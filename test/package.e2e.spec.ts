@@ -6,6 +6,8 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
+  rmSync,
   symlinkSync,
   unlinkSync,
   writeFileSync,
@@ -92,6 +94,8 @@ describe('the package', () => {
       'dist/assets/swagger-ui-bundle.js',
       'dist/assets/swagger-ui.css',
       'dist/assets/third-party-licences.txt',
+      'dist/embedded/index.cjs',
+      'dist/embedded/index.d.cts',
       'dist/libs/server/launcher/src/parent-guard.js',
       'package.json',
     ]);
@@ -131,6 +135,24 @@ describe('the package', () => {
       })();`;
       const stdout = await installed.run(['node', '-e', script]).finally(() => unlinkSync(nest));
       expect(stdout).toBe('hello\n');
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it(
+    'writes no file without persistence, unless the data folder exists',
+    async () => {
+      const useOnce = async (...words: string[]) => {
+        const server = await installed.launch(['hypercache', 'start', ...FREE_PORTS, '--persistence', 'false']);
+        expect(await installed.redisCli(server.respPort, ...words)).toBe('OK');
+        expect(await server.stop()).toEqual([0, null]);
+      };
+      await useOnce('STORE', 'CREATE', 'kept');
+      expect(existsSync(join(project, 'data'))).toBe(false);
+      mkdirSync(join(project, 'data/standalone'), { recursive: true });
+      await useOnce('STORE', 'CREATE', 'kept');
+      await useOnce('SELECT', 'kept');
+      rmSync(join(project, 'data'), { recursive: true });
     },
     RUN_LIMIT_MS,
   );
@@ -250,6 +272,82 @@ describe('the package', () => {
         collector.close().closeAllConnections();
         await nats.stop();
       }
+    },
+    RUN_LIMIT_MS,
+  );
+});
+
+describe('a project that embeds the server', () => {
+  let folder: string;
+  const files = () => readdirSync(folder, { recursive: true }).filter((path) => !path.startsWith('node_modules'));
+  const tool = (path: string, ...args: string[]) =>
+    installed.run(['node', join(ROOT, 'node_modules', path), ...args], folder);
+
+  /** The processes that run in the project's folder. Only Linux lists them. */
+  const processes = () =>
+    (existsSync('/proc') ? readdirSync('/proc') : []).filter((pid) => {
+      try {
+        return readlinkSync(`/proc/${pid}/cwd`) === folder;
+      } catch {
+        return false;
+      }
+    });
+
+  beforeAll(() => {
+    folder = join(project, 'example');
+    cpSync(join(ROOT, 'examples/embedded-tests'), folder, { recursive: true });
+    for (const name of ['node_modules', 'tmp']) mkdirSync(join(folder, name));
+    for (const name of Object.keys(readJson('example/package.json').devDependencies))
+      symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
+  });
+
+  it.each([
+    ['oldest', 'node'],
+    ['current', process.execPath],
+  ])(
+    'runs the example and the README on the %s Node, and leaves no file or process',
+    async (_, node) => {
+      const before = files();
+      const run = (...args: string[]) =>
+        installed.run(['env', `TMPDIR=${folder}/tmp`, 'FORCE_COLOR=0', node, ...args], folder);
+      expect(await run('--test', '--test-reporter=tap')).toContain('# pass 2');
+      const readme = /```js\n(import \{ startServer[^`]+)/.exec(readText('README.md'))![1];
+      expect(await run('--input-type=module', '-e', readme)).toBe('null\n');
+      expect(files()).toEqual(before);
+      expect(processes()).toEqual([]);
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it(
+    'has types for both kinds of module, and works in Jest with fake timers',
+    async () => {
+      const source = `import { startServer } from 'hypercache';
+        export async function use(): Promise<number> {
+          await using server = await startServer({ settings: { limits: { max_clients: 5 } } });
+          await server.advanceTime(1);
+          return server.pid;
+        }`;
+      for (const name of ['use.cts', 'use.mts']) writeFileSync(join(folder, name), source);
+      await tool(
+        'typescript/bin/tsc',
+        ...'--strict --module node16 --target es2022 --lib es2022 use.cts use.mts'.split(' '),
+      );
+      const test = `it('stops the server', async () => {
+        jest.useFakeTimers();
+        const pid = await require('./use.cjs').use();
+        expect(() => process.kill(pid, 0)).toThrow('ESRCH');
+      });`;
+      writeFileSync(join(folder, 'in-jest.cjs'), test);
+      const config = {
+        testRegex: 'in-jest',
+        cacheDirectory: join(folder, 'tmp'),
+        testTimeout: RUN_LIMIT_MS,
+        transform: {},
+      };
+      expect(await tool('jest/bin/jest.js', '--json', '--config', JSON.stringify(config))).toContain(
+        '"numPassedTests":1',
+      );
     },
     RUN_LIMIT_MS,
   );

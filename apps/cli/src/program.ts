@@ -2,16 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, CommanderError } from 'commander';
-import { PACKAGE_ROOT } from '#libs/server/launcher';
-import { addAdminCommands } from './admin/admin-commands.js';
-import { addClusterCommand } from './cluster/cluster-command.js';
-import { addConfigCommand } from './config-command.js';
+import { PACKAGE_ROOT } from '#libs/server/service-process';
 import type { Invocation } from './invocation.js';
-import { addMigrationCommands } from './migration/migration-commands.js';
-import { addSanityCommand } from './sanity/sanity-command.js';
 import { addServiceCommands } from './service-commands.js';
 import { exitOnOutputError } from './tools/output-errors.js';
-import { addToolCommands } from './tools/tool-commands.js';
 import { USAGE_EXIT_CODE, UsageError } from './usage-error.js';
 
 function packageVersion(): string {
@@ -23,7 +17,7 @@ function printHelp(text: string): void {
   process.stdout.off('error', exitOnOutputError).on('error', exitOnOutputError).write(text);
 }
 
-function createProgram(invocation: Invocation): Command {
+async function createProgram(invocation: Invocation): Promise<Command> {
   const program = new Command('hypercache')
     .description('A Redis-compatible, event-sourced distributed cache.')
     .version(packageVersion(), '-v, --version', 'print the version')
@@ -41,12 +35,8 @@ function createProgram(invocation: Invocation): Command {
     });
   }
   addServiceCommands(program, invocation);
-  addClusterCommand(program, invocation);
-  addSanityCommand(program, invocation);
-  addAdminCommands(program, invocation);
-  addConfigCommand(program, invocation);
-  addMigrationCommands(program, invocation);
-  addToolCommands(program, invocation);
+  const runsService = program.commands.some((command) => command.name() === invocation.args[0]);
+  if (!runsService) (await import('./other-commands.js')).addOtherCommands(program, invocation);
   return program;
 }
 
@@ -63,7 +53,7 @@ async function usageProblems(error: unknown): Promise<readonly string[]> {
 /** Runs the command and returns its exit code. `npmScript` names the npm script that called it, if any. */
 export async function runProgram(args: readonly string[], npmScript?: string): Promise<number> {
   let exitCode = 0;
-  const program = createProgram({
+  const program = await createProgram({
     args,
     npmScript,
     baseFolder: npmScript === undefined ? process.cwd() : PACKAGE_ROOT,

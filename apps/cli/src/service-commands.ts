@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import type { Command } from 'commander';
-import { serviceArguments, serviceEnvironment, signalProcess, type ServiceRole } from '#libs/server/launcher';
+import { serviceArguments, serviceEnvironment, signalProcess, type ServiceRole } from '#libs/server/service-process';
 import { typedCommand, type Invocation } from './invocation.js';
 import { onStopSignal } from './stop-signals.js';
 

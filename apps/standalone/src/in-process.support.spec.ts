@@ -1,22 +1,13 @@
 import { createLogger } from '#libs/adapters/logger-pino';
 import { loadConfig } from '#libs/server/config';
-import { setUpRest } from '#libs/server/rest';
-import { inProcessBuses, type RunningService, startService } from '#libs/server/service';
-import { makeApi } from './api.js';
-import { StandaloneAppModule } from './standalone.module.js';
+import { type RunningService, startService } from '#libs/server/service';
+import { STANDALONE } from './definition.js';
 
 /** Starts a whole standalone service in this process, on free ports, and waits until it is ready. */
 export async function startInProcess(settings: Record<string, string>, argv: string[] = []): Promise<RunningService> {
   const env = { HC_RESP_PORT: '0', HC_HTTP_PORT: '0', HC_ADMIN_PORT: '0', HC_PARTITIONS: '4', ...settings };
   const service = await startService(
-    {
-      role: 'standalone',
-      connectBuses: inProcessBuses,
-      modules: [StandaloneAppModule],
-      hasBusControllers: true,
-      api: makeApi,
-      setUpApi: setUpRest,
-    },
+    STANDALONE,
     loadConfig({ argv, env, role: 'standalone' }),
     createLogger({ level: 'ERROR', bindings: { nodeId: 'test' } }),
   );

@@ -1,16 +1,13 @@
-import { setUpRest } from '#libs/server/rest';
-import { inProcessBuses, runService } from '#libs/server/service';
-import { makeApi } from './api.js';
+import { runService } from '#libs/server/service';
+import { EMBEDDED_SETTINGS_VARIABLE } from '#libs/server/service-process';
+import { STANDALONE } from './definition.js';
+import { attachToParent } from './embedded.js';
 import { greeting } from './greeting.js';
-import { StandaloneAppModule } from './standalone.module.js';
+
+const embeddedSettings = process.env[EMBEDDED_SETTINGS_VARIABLE];
 
 await runService({
-  role: 'standalone',
-  connectBuses: inProcessBuses,
+  ...STANDALONE,
   traceExporter: new URL('../../trace-exporter/src/main.js', import.meta.url),
-  modules: [StandaloneAppModule],
-  hasBusControllers: true,
-  api: makeApi,
-  setUpApi: setUpRest,
-  greeting,
+  ...(embeddedSettings === undefined ? { greeting } : attachToParent(embeddedSettings)),
 });

@@ -1,3 +1,4 @@
+import Module from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { useNativeChecksum } from './native-checksum.js';
 import { useNativeCopy } from './native-copy.js';
@@ -32,9 +33,12 @@ const PROMPT_COMPILER_CLEANUP_FLAG = '--no-maglev-destroy-on-background';
  * By default, V8 runs a full collection for every few tens of megabytes of discarded socket buffers. Counting them
  * within the heap's own limit halves these collections and reduced a storage node's CPU time per SET by a quarter.
  */
-export function tuneRuntime(): void {
+export function tuneRuntime({ setsFlags = true } = {}): void {
   useNativeCopy();
   useNativeChecksum();
+  if (!setsFlags) return;
+  // V8 accepts cached code only under the flags with which it was saved, and the next start loads it before this point.
+  (Module as { flushCompileCache?: () => void }).flushCompileCache?.();
   for (const flag of INLINING_FLAGS) setFlagsFromString(flag);
   const [major] = process.versions.node.split('.');
   if (Number(major) < SINCE_NODE) return;

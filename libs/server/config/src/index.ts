@@ -19,7 +19,7 @@ export {
   listenAddresses,
   type ListenAddress,
 } from './machine/listen-addresses.js';
-export { DEFAULT_CONFIG_FILE, loadConfig, type ConfigSources } from './load-config.js';
+export { DEFAULT_CONFIG_FILE, loadConfig, loadEmbeddedConfig, type ConfigSources } from './load-config.js';
 export { machineMemoryBytes, nodeMemoryBytes } from './machine/machine-memory.js';
 export { advisedMemoryBytes } from './machine/memory-advice.js';
 export { NatsConfig, NatsTlsConfig, usesTls } from './sections/nats-config.js';

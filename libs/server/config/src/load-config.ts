@@ -12,12 +12,13 @@ import { readEnvironment, type Environment } from './sources/environment-source.
 import { formatOf } from './sources/file-format.js';
 import { readFileText } from './sources/file-text.js';
 import type { HyperCacheConfig, Role } from './sections/hypercache-config.js';
-import { SourceBuilder, type Layer, type LayerValue } from './sources/layer.js';
+import { SourceBuilder, type Layer, type LayerValue, type Source } from './sources/layer.js';
 import { usesTls } from './sections/nats-config.js';
 import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
 import { reasonOf } from './sources/system-error.js';
+import { readTreeSource } from './sources/yaml-source.js';
 import { durableSettings } from './relations/store-relations.js';
 import { tracingDefaults } from './sections/tracing-config.js';
 
@@ -31,16 +32,46 @@ export interface ConfigSources {
 }
 
 export const DEFAULT_CONFIG_FILE = 'configs/hypercache.yaml';
+const DATA_DIR = 'persistence.data_dir';
 
 /** Throws ConfigError with all errors, or HelpRequested for `--help`. */
 export function loadConfig({ argv, env, role, commandName }: ConfigSources): HyperCacheConfig {
   const commandLine = readCommandLine(argv, role, commandName);
   const file = commandLine.configFile ?? (env['HC_CONFIG'] || undefined) ?? defaultFile();
-  const { layer, errors, warnings, storeDirectives } = combineSources({
+  const sources = combineSources({
     file: file === undefined ? { ...new SourceBuilder(), directives: [] } : readFile(file),
     environment: readEnvironment(env),
     flags: commandLine,
   });
+  const config = configOf(sources, role, file);
+  const { enabled, dataDir } = config.persistence;
+  // A folder from an earlier run may hold users and passwords, which must stay in force.
+  const hasFolder = sources.layer.has(DATA_DIR) || existsSync(dataDir);
+  config.origin = { ...config.origin, isDiskless: role === 'standalone' && !enabled && !hasFolder };
+  return config;
+}
+
+/** The configuration of an embedded server, which reads no file, variable or flag. Throws ConfigError. */
+export function loadEmbeddedConfig(settings: Readonly<Record<string, unknown>>): HyperCacheConfig {
+  const source = readTreeSource(settings, 'startServer');
+  const hasFolder = source.layer.has(DATA_DIR);
+  const defaults = readTreeSource(
+    { network: { resp_port: 0, http_port: 0, admin_port: 0 }, persistence: { enabled: hasFolder } },
+    'default of startServer',
+  );
+  const config = configOf({ ...source, layer: new Map([...defaults.layer, ...source.layer]) }, 'standalone');
+  if (config.persistence.enabled && !hasFolder)
+    throw new ConfigError(['persistence.enabled: needs the option dataDir']);
+  config.origin = { ...config.origin, isDiskless: !hasFolder };
+  return config;
+}
+
+function configOf(
+  source: Source & { storeDirectives?: readonly string[] },
+  role: Role,
+  file?: string,
+): HyperCacheConfig {
+  const { layer, errors, warnings, storeDirectives = [] } = source;
   const config = buildConfig([roleDefaults(role), tracingDefaults(layer), layer], { file, warnings: [] }, errors);
   const refused = role === 'standalone' ? durableSettings(config) : [];
   if (refused.length > 0) throw new ConfigError(refused.map((path) => `${path}: ${DURABLE_NEEDS_CLUSTER}`));
@@ -68,7 +99,7 @@ function carrierWarnings({ protocols, nats, tls }: HyperCacheConfig, role: Role)
 
 function roleDefaults(role: Role): Layer {
   const origin = `default of ${role}`;
-  const layer = new Map<string, LayerValue>([['persistence.data_dir', { value: join('data', role), origin }]]);
+  const layer = new Map<string, LayerValue>([[DATA_DIR, { value: join('data', role), origin }]]);
   if (role === 'standalone') {
     layer.set('logging.level', { value: 'WARN', origin });
     layer.set('cluster.expected_storage_nodes', { value: 1, origin });

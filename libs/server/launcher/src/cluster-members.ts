@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { MemberSettings, ProcessPorts } from './cluster-process.js';
 import { natsAuthorization, natsLoginEnvironment } from './nats-logins.js';
 import { NATS_ENVIRONMENT, NATS_HOST, natsArguments, reportedNatsPort } from './nats-server.js';
-import { serviceArguments, serviceEnvironment, type ServiceRole } from './service-process.js';
+import { serviceArguments, serviceEnvironment, type ServiceRole } from '#libs/server/service-process';
 
 export interface ClusterFolders {
   readonly data: string;

@@ -6,7 +6,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { failureText, lastWarning } from './process-log.js';
-import { signalProcess, type ServiceRole } from './service-process.js';
+import { signalProcess, type ServiceRole } from '#libs/server/service-process';
 
 const MIN_READY_POLL_MS = 20;
 /** Polling slows down to this interval, because a process may wait hours for an operator. */

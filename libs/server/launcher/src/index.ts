@@ -16,7 +16,5 @@ export {
 } from './cluster-process.js';
 export { ensureNatsPassword, natsLoginEnvironment, natsPasswordFile } from './nats-logins.js';
 export { findNatsServer, NATS_ENVIRONMENT, NATS_HOST } from './nats-server.js';
-export { NODE_FLAGS, NODE_TUNABLES } from './node-flags.js';
-export { PACKAGE_ROOT, PARENT_GUARD_URL } from './package-paths.js';
 export { flagHint, lastWarning } from './process-log.js';
-export { serviceArguments, serviceEnvironment, signalProcess, type ServiceRole } from './service-process.js';
+export * from '#libs/server/service-process';

@@ -31,6 +31,11 @@ export interface ServiceProcess {
 export interface RunOptions extends ServiceDefinition {
   /** Returns a banner to print on stdout once the service is ready. `startMs` is the time since process start. */
   readonly greeting?: (service: RunningService, startMs: number) => string;
+  /** Replaces the file, the environment and the flags. May throw ConfigError. */
+  readonly configure?: () => HyperCacheConfig;
+  readonly onReady?: (service: RunningService) => void;
+  /** Skips the tuning of V8 and the first collection, which cost more than a server in a test gains from them. */
+  readonly isShortLived?: boolean;
   /** A second signal within this time is treated as a duplicate of the first. */
   readonly sameSignalMs?: number;
 }
@@ -44,7 +49,7 @@ const FLUSH_LIMIT_MS = 1_000;
 const SAME_SIGNAL_MS = 1_000;
 
 export async function runService(options: RunOptions, host: ServiceProcess = process): Promise<void> {
-  tuneRuntime();
+  tuneRuntime({ setsFlags: !options.isShortLived });
   deprioritizeBackgroundThreads();
   const config = readConfig(options, host);
   if (config === undefined) return;
@@ -74,11 +79,11 @@ export async function runService(options: RunOptions, host: ServiceProcess = pro
   }
 }
 
-function readConfig({ role }: RunOptions, host: ServiceProcess): HyperCacheConfig | undefined {
+function readConfig({ role, configure }: RunOptions, host: ServiceProcess): HyperCacheConfig | undefined {
   // Set by the `hypercache` command, whose subcommands all report invalid input with the same exit code.
   const commandName = host.env['HYPERCACHE_COMMAND'];
   try {
-    return loadConfig({ argv: host.argv.slice(2), env: host.env, role, commandName });
+    return configure?.() ?? loadConfig({ argv: host.argv.slice(2), env: host.env, role, commandName });
   } catch (error) {
     if (error instanceof HelpRequested) {
       host.stdout.write(error.text);
@@ -105,8 +110,9 @@ async function announce(
   const file = host.env['HC_READY_FILE'] ?? '';
   if (file !== '') writeReadyFile(file, report);
   if (options.greeting !== undefined) host.stdout.write(options.greeting(service, startMs));
+  options.onReady?.(service);
   // Startup leaves about 15 MB of garbage on the heap.
-  collectGarbage(true);
+  if (!options.isShortLived) collectGarbage(true);
 }
 
 /** A storage node also gets time to transfer its partitions. */

@@ -4,7 +4,7 @@
  */
 import 'reflect-metadata';
 import { NestFactory } from '@nestjs/core';
-import type { DynamicModule, INestApplication, NestApplicationOptions, Type } from '@nestjs/common';
+import type { DynamicModule, INestApplicationContext, NestApplicationOptions, Type } from '@nestjs/common';
 import type { NestExpressApplication } from '@nestjs/platform-express';
 import { resolveNodeId, RuntimeConfig, type HyperCacheConfig, type Role } from '#libs/server/config';
 import { FilesDisk, FolderVolume } from '#libs/adapters/disk-files';
@@ -17,7 +17,8 @@ import { browserGuard, REST_APPLICATION_OPTIONS } from '#libs/server/rest';
 import { SystemClock, SystemProcessUsage, SystemRng, SystemTimers, TcpDialer } from '#libs/adapters/runtime-node';
 import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry-otel';
 import { DiskReserve, ReservedDisk } from '#libs/durability/disk-reserve';
-import type { TimerHandle } from '#libs/foundation/ports';
+import { VolatileDisk } from '#libs/durability/volatile-disk';
+import type { Clock, TimerHandle } from '#libs/foundation/ports';
 import { Pauses } from '#libs/hosts/cluster-member';
 import { GatewayAnswers } from '#libs/hosts/script-host';
 import { SharedCalls, subjectsOf } from '#libs/protocol/wire';
@@ -36,9 +37,10 @@ import { ListenerTls } from './listeners/listener-tls.js';
 import { LoggingBus } from './bus/logging-bus.js';
 import { chooseAddresses, chooseEndpoints } from './listeners/ports.js';
 import { readyReport, type ReadyReport } from './lifecycle/ready-report.js';
-import { SERVICE_CONTEXT, type ServiceContext } from './service-context.js';
+import type { ServiceContext } from './service-context.js';
 import { ServiceHealth } from './lifecycle/service-health.js';
 import { ServiceLifecycle } from './lifecycle/service-lifecycle.js';
+import { AdminModule } from './modules/admin.module.js';
 import { ServiceModule } from './modules/service.module.js';
 import { checkPortSharing } from './listeners/shared-port.js';
 import { SOFTWARE_VERSION } from './software-version.js';
@@ -48,6 +50,9 @@ import { whenReady } from './lifecycle/when-ready.js';
 
 /** How long requests on the admin port may still take after everything else has stopped. */
 const LAST_ANSWERS_MS = 1_000;
+
+/** Receives HTTP requests or bus messages. */
+type Listener = Pick<HttpListener, 'close'>;
 
 export interface ServiceDefinition {
   readonly role: Role;
@@ -61,9 +66,13 @@ export interface ServiceDefinition {
   /** Whether there are controllers with bus patterns. */
   readonly hasBusControllers: boolean;
   /** Creates the HTTP port's root module after the hosts, which `app` provides. Called only if REST is enabled. */
-  readonly api?: (context: ServiceContext, app: INestApplication) => Promise<DynamicModule>;
+  readonly api?: (context: ServiceContext, app: INestApplicationContext) => Promise<DynamicModule>;
   /** Configures the HTTP application before it listens. */
   readonly setUpApi?: (app: NestExpressApplication) => void;
+  /** Default: the system's clock. */
+  readonly clock?: Clock;
+  /** Whether the metrics include those of Node, which samples the event loop 100 times a second. Default: true. */
+  readonly hasProcessMetrics?: boolean;
   /** See {@link ServiceContext.stopProcess}. */
   readonly stopProcess?: () => void;
 }
@@ -101,7 +110,7 @@ export async function startService(
   const timers = new SystemTimers();
   const tracing = { ...telemetryOptions(config, definition.role, nodeId), logger };
   const telemetry = await createTelemetry(tracing, definition.traceExporter);
-  const clock = new SystemClock();
+  const clock = definition.clock ?? new SystemClock();
   const pauses = new Pauses(config.limits, definition.role === 'standalone');
   settings.onChange(({ limits }) => void (pauses.limits = limits));
   const extensionMs = (peer: string): number => pauses.extensionFor([peer], clock.monotonicMs());
@@ -133,7 +142,9 @@ export async function startService(
     carrier: buses.carrier,
     isNatsOpen: buses.isNatsOpen,
     ...(buses.streams !== undefined && { streams: buses.streams }),
-    disk: new ReservedDisk(new FilesDisk(config.persistence.dataDir), reserve),
+    disk: config.origin.isDiskless
+      ? new VolatileDisk({ runLater: (operation) => timers.endOfTurn(operation) })
+      : new ReservedDisk(new FilesDisk(config.persistence.dataDir), reserve),
     diskSpace: reserve,
     ...(ordered !== undefined && { ordered }),
     digests,
@@ -156,7 +167,11 @@ export async function startService(
     dialer: new TcpDialer(),
     logger,
     telemetry,
-    metrics: new MetricsRegistry({ node: nodeId, role: definition.role }),
+    metrics: new MetricsRegistry({
+      node: nodeId,
+      role: definition.role,
+      processMetrics: definition.hasProcessMetrics ?? true,
+    }),
     health: new ServiceHealth(),
     lifecycle: new ServiceLifecycle(logger),
     tools,
@@ -177,7 +192,7 @@ export async function startService(
     lockWhileRunning(context, reserve);
     addDataFolderMetrics(context.metrics, reserve);
   }
-  const listeners: HttpListener[] = [];
+  const listeners: Listener[] = [];
   try {
     await startApps(definition, context, listeners);
   } catch (error) {
@@ -216,6 +231,7 @@ function registerLastSteps(
 
 /** Gateways store nothing but their node id. */
 function keepsData({ role, config }: ServiceContext): boolean {
+  if (config.origin.isDiskless) return false;
   return role === 'coordinator' || role === 'standalone' || (role === 'storage-node' && config.persistence.enabled);
 }
 
@@ -234,31 +250,42 @@ function lockWhileRunning({ lifecycle, config, timers }: ServiceContext, reserve
   });
 }
 
-async function startApps(
-  definition: ServiceDefinition,
-  context: ServiceContext,
-  listeners: HttpListener[],
-): Promise<void> {
-  const { config, endpoints, control, logger, lifecycle } = context;
-  const admin = await createApp(ServiceModule.register(context, ...definition.modules), context);
-  admin.use(browserGuard(browserPolicy(config, 'admin'), () => false));
-  const adminListener = new HttpListener(admin, 'admin_port', context);
+async function startApps(definition: ServiceDefinition, context: ServiceContext, listeners: Listener[]): Promise<void> {
+  const { config, endpoints, lifecycle } = context;
+  const hosts = await createHosts(definition, context);
+  listeners.push({ close: () => hosts.close() });
+  const adminListener = new HttpListener('admin_port', context, async () => {
+    const admin = await createApp(ServiceModule.register(context, AdminModule), context);
+    admin.use(browserGuard(browserPolicy(config, 'admin'), () => false));
+    return admin;
+  });
   listeners.push(adminListener);
-  if (definition.hasBusControllers) {
-    const { BusTransport } = await import('./bus/bus-transport.js');
-    admin.connectMicroservice({ strategy: new BusTransport(control, subjectsOf(config.cluster.name), logger) });
-    await admin.startAllMicroservices();
-  }
   await adminListener.open();
   await lifecycle.start();
-  if (definition.api === undefined || endpoints.httpPort === 0) return;
-  const api = await createApp(await definition.api(admin.get<ServiceContext>(SERVICE_CONTEXT), admin), context);
-  const apiListener = new HttpListener(api, 'http_port', context);
+  const { api: makeApi, setUpApi } = definition;
+  if (makeApi === undefined || endpoints.httpPort === 0) return;
+  const apiListener = new HttpListener('http_port', context, async () => {
+    const api = await createApp(await makeApi(context, hosts), context);
+    setUpApi?.(api);
+    return api;
+  });
   listeners.push(apiListener);
-  definition.setUpApi?.(api);
   // Half of the shutdown timeout, as for Redis clients. The other half is for the later phases.
   lifecycle.onStop('close-listeners', 'HTTP', () => apiListener.close(config.limits.shutdownTimeoutMs / 2));
   await apiListener.open();
+}
+
+/** The hosts are an application of their own, so that they can run before the HTTP framework is loaded. */
+async function createHosts(definition: ServiceDefinition, context: ServiceContext): Promise<INestApplicationContext> {
+  const { config, control, logger } = context;
+  const module = ServiceModule.register(context, ...definition.modules);
+  const options = { logger: new RoutineAsDebug(logger), abortOnError: false };
+  if (!definition.hasBusControllers) return NestFactory.createApplicationContext(module, options);
+  const { BusTransport } = await import('./bus/bus-transport.js');
+  const strategy = new BusTransport(control, subjectsOf(config.cluster.name), logger);
+  const hosts = await NestFactory.createMicroservice(module, { ...options, strategy });
+  await hosts.listen();
+  return hosts;
 }
 
 /** Body parsing is off: the admin port takes no bodies, and REST stores them as received. */
@@ -281,7 +308,7 @@ class RoutineAsDebug extends NestLoggerAdapter {
 }
 
 /** The admin port closes last, so that it reports the service as alive but not ready until the end. */
-async function stopAll(context: ServiceContext, listeners: readonly HttpListener[]): Promise<void> {
+async function stopAll(context: ServiceContext, listeners: readonly Listener[]): Promise<void> {
   context.health.beginShutdown();
   await context.lifecycle.stop();
   await Promise.all(listeners.map((listener) => listener.close(LAST_ANSWERS_MS).catch(() => undefined)));

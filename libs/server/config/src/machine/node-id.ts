@@ -23,6 +23,7 @@ export function resolveNodeId(config: HyperCacheConfig, role: Role, host: string
     const suffix = `-${config.network.adminPort || `p${process.pid}`}`;
     return byHost.slice(0, MAX_NODE_ID_LENGTH - suffix.length) + suffix;
   }
+  if (config.origin.isDiskless) return byHost.slice(0, MAX_NODE_ID_LENGTH);
   const file = join(config.persistence.dataDir, FILE_NAME);
   const kept = readIfPresent(file);
   if (kept !== undefined) {

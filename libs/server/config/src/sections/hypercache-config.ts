@@ -116,6 +116,8 @@ export interface ConfigOrigin {
   readonly values: Layer;
   /** The Redis directives that set the limit or the policy of the store `default`. */
   readonly storeDirectives?: readonly string[];
+  /** Whether the server uses no data folder, and keeps even its stores' definitions, users and settings only in memory. */
+  readonly isDiskless?: boolean;
   /** Warnings to log, such as an environment variable that looks like a setting but is not one. */
   readonly warnings: readonly string[];
 }

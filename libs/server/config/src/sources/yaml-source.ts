@@ -18,6 +18,13 @@ export function readYamlSource(text: string, file: string): Source {
   return collector;
 }
 
+/** Reads an object that has the structure of the file. */
+export function readTreeSource(tree: Readonly<Record<string, unknown>>, origin: string): Source {
+  const collector = new LayerCollector(new Map(), origin);
+  collector.collect(tree, HyperCacheConfig, '');
+  return collector;
+}
+
 class LayerCollector extends SourceBuilder {
   constructor(
     private readonly origins: ReadonlyMap<string, string>,

@@ -1,5 +1,5 @@
 /** Connects a Nest application to the listening addresses. Nest alone can listen on only one address. */
-import type { Server } from 'node:http';
+import type { Socket } from 'node:net';
 import type { NestExpressApplication } from '@nestjs/platform-express';
 import { SocketServer } from '#libs/adapters/resp-listener';
 import type { ListenerTls } from './listener-tls.js';
@@ -10,16 +10,20 @@ export class HttpListener {
   private readonly server: SocketServer;
   private readonly tls: ListenerTls | undefined;
   private readonly isShared: boolean;
+  /** Many standalone servers get no HTTP request, so their plain ports create the application for the first connection. */
+  private readonly isLazy: boolean;
+  private loading: Promise<void> | undefined;
+  private app: NestExpressApplication | undefined;
   private closed: Promise<void> | undefined;
 
   constructor(
-    private readonly app: NestExpressApplication,
     private readonly setting: 'admin_port' | 'http_port',
-    { addresses, config, endpoints, settings, tls }: ServiceContext,
+    { addresses, config, endpoints, role, settings, tls }: ServiceContext,
+    private readonly createApp: () => Promise<NestExpressApplication>,
   ) {
-    const http: Server = app.getHttpServer();
     this.tls = setting === 'http_port' ? tls.rest : undefined;
     this.isShared = setting === 'http_port' && config.network.reusePort;
+    this.isLazy = role === 'standalone' && this.tls === undefined;
     this.server = new SocketServer({
       addresses,
       port: setting === 'http_port' ? endpoints.httpPort : endpoints.adminPort,
@@ -27,15 +31,13 @@ export class HttpListener {
       socket: { allowHalfOpen: true, noDelay: true },
       tls: this.tls?.serverOptions,
       hasCapacity: () => this.server.pendingHandshakes < settings.current.limits.maxClients,
-      onSocket: (socket) => http.emit('connection', socket),
+      onSocket: (socket) => this.accept(socket),
     });
   }
 
   /** Rejects with a StartError if the port cannot be used. */
   async open(): Promise<void> {
-    await this.app.init();
-    // On this event, the HTTP server starts to track connections, which its request timeouts and `close` depend on.
-    this.app.getHttpServer().emit('listening');
+    if (!this.isLazy) await this.load();
     await this.server
       .start()
       .catch((error: unknown) => Promise.reject(listenError(this.setting, error, this.isShared)));
@@ -46,7 +48,28 @@ export class HttpListener {
   close(limitMs: number): Promise<void> {
     this.tls?.stop();
     const limit = setTimeout(() => this.server.destroySockets(), limitMs);
-    this.closed ??= Promise.all([this.server.close(), this.app.close()]).then(() => undefined);
+    this.closed ??= Promise.all([this.server.close(), this.loading?.then(() => this.app?.close())]).then(
+      () => undefined,
+    );
     return this.closed.finally(() => clearTimeout(limit));
+  }
+
+  private accept(socket: Socket): void {
+    if (this.app !== undefined) return void this.app.getHttpServer().emit('connection', socket);
+    // Meanwhile the socket buffers its input, up to its high-water mark. It ends only if it has received nothing.
+    const drop = (): void => void socket.destroy();
+    socket.on('error', drop).on('end', drop);
+    void this.load().then(() => {
+      if (!socket.destroyed) this.accept(socket.off('error', drop).off('end', drop));
+    });
+  }
+
+  private load(): Promise<void> {
+    return (this.loading ??= this.createApp().then(async (app) => {
+      await app.init();
+      // On this event, the HTTP server starts to track connections, which its request timeouts and `close` depend on.
+      app.getHttpServer().emit('listening');
+      this.app = app;
+    }));
   }
 }

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import type { DynamicModule, INestApplication } from '@nestjs/common';
+import type { DynamicModule, INestApplicationContext } from '@nestjs/common';
 import type { RuntimeConfig } from '#libs/server/config';
 import { GatewayHost } from '#libs/hosts/gateway-host';
 import { RestModule, type RestGateway } from '#libs/server/rest';
@@ -9,7 +9,7 @@ import type { ServiceContext } from '../service-context.js';
 import { runTool } from '../tools/tool-client.js';
 
 /** Creates the REST module for the gateway host of `app`. */
-export function makeRest(context: ServiceContext, app: INestApplication): DynamicModule {
+export function makeRest(context: ServiceContext, app: INestApplicationContext): DynamicModule {
   const { config, settings, clock, telemetry, logger, softwareVersion } = context;
   return RestModule.register({
     gateway: restGateway(app.get<GatewayHost>(GatewayHost, { strict: false }), settings),

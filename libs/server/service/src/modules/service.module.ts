@@ -1,5 +1,4 @@
 import { Global, Module, type DynamicModule, type Type } from '@nestjs/common';
-import { AdminModule } from './admin.module.js';
 import {
   CONFIG,
   CONTROL_BUS,
@@ -12,7 +11,7 @@ import {
 import { ServiceHealth } from '../lifecycle/service-health.js';
 import { ServiceLifecycle } from '../lifecycle/service-lifecycle.js';
 
-/** The root module of a service. It provides the context to all modules, and serves health and metrics. */
+/** The root module of a service's hosts, and of its admin port. It provides the context to all modules. */
 @Global()
 @Module({})
 export class ServiceModule {
@@ -29,7 +28,7 @@ export class ServiceModule {
     ];
     return {
       module: ServiceModule,
-      imports: [AdminModule, ...imports],
+      imports: [...imports],
       providers,
       exports: providers.map(({ provide }) => provide),
     };

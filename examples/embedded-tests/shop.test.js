@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { after, test } from 'node:test';
+import { Queue, Worker } from 'bullmq';
+import { startServer } from 'hypercache';
+import { Redis } from 'ioredis';
+
+// BullMQ asks for a server that never evicts keys.
+const server = await startServer({ settings: { stores: [{ name: 'default', policy: 'noeviction' }] } });
+const redis = new Redis(server.url, { maxRetriesPerRequest: null });
+
+after(async () => {
+  await redis.quit();
+  await server.stop();
+});
+
+test('a worker totals an order', async (t) => {
+  const queue = new Queue('orders', { connection: redis });
+  const worker = new Worker('orders', async ({ data }) => data.price * data.count, { connection: redis });
+  t.after(() => Promise.all([worker.close(), queue.close()]));
+  const completed = once(worker, 'completed');
+  await queue.add('total', { price: 7, count: 6 });
+  const [, total] = await completed;
+  assert.equal(total, 42);
+});
+
+test('a session expires after an hour', async () => {
+  await redis.set('session', 'ada', 'EX', 3600);
+  await server.advanceTime(50 * 60_000);
+  assert.equal(await redis.get('session'), 'ada');
+  await server.advanceTime(11 * 60_000);
+  assert.equal(await redis.get('session'), null);
+});

@@ -1,0 +1,103 @@
+/** The child process of an embedded server. This file uses no timers and no clock, because the caller may have faked them. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import {
+  compatibilityFlags,
+  EMBEDDED_SETTINGS_VARIABLE,
+  PACKAGE_ROOT,
+  PARENT_GUARD_URL,
+} from '#libs/server/service-process';
+
+const PROGRAM = join(PACKAGE_ROOT, 'dist/apps/standalone/src/main.js');
+const MAX_REASON_LENGTH = 16_384;
+/** The parent's settings, loaders, debugger and tracing are not meant for the server. */
+const PARENT_VARIABLES = /^(HC_|OTEL_|NODE_OPTIONS$|WATCH_REPORT_DEPENDENCIES$)/;
+
+interface Waiter {
+  resolve(message: unknown): void;
+  reject(error: Error): void;
+}
+
+export class ServerProcess {
+  private readonly child: ChildProcess;
+  private readonly ended: Promise<Error>;
+  /** The callers that wait for a message, oldest first. */
+  private readonly waiters: Waiter[] = [];
+  private isEnding = false;
+
+  constructor(settings: object, printsLog: boolean) {
+    const inherited = Object.entries(process.env).filter(([name]) => !PARENT_VARIABLES.test(name));
+    const args = [...compatibilityFlags(process.versions.node), '--import', PARENT_GUARD_URL, PROGRAM];
+    this.child = spawn(process.execPath, args, {
+      // Node passes NODE_V8_COVERAGE on unless it is set here.
+      env: {
+        ...Object.fromEntries(inherited),
+        NODE_V8_COVERAGE: '',
+        [EMBEDDED_SETTINGS_VARIABLE]: JSON.stringify(settings),
+      },
+      stdio: ['ignore', printsLog ? 'inherit' : 'ignore', 'pipe', 'ipc'],
+      // Ctrl-C must reach only the parent, whose handler may still need the server.
+      detached: true,
+      windowsHide: true,
+    });
+    this.child.on('message', (message) => {
+      this.waiters.shift()?.resolve(message);
+      this.holdParent();
+    });
+    this.ended = reasonOfEnd(this.child).then((reason) => {
+      this.isEnding = true;
+      for (const waiter of this.waiters.splice(0)) waiter.reject(reason);
+      return reason;
+    });
+  }
+
+  get pid(): number {
+    return this.child.pid ?? 0;
+  }
+
+  /** Rejects with the reason if the process ends first. */
+  nextMessage(): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.waiters.push({ resolve, reject });
+      this.holdParent();
+    });
+  }
+
+  async setClockAhead(aheadMs: number): Promise<void> {
+    if (this.isEnding) throw new Error('The server has stopped');
+    // If the message cannot be sent, the end of the process rejects the call.
+    this.child.send(aheadMs, () => undefined);
+    await this.nextMessage();
+  }
+
+  /** Rejects if a graceful stop fails, because the data folder may then lack writes. */
+  async stop(isGraceful: boolean): Promise<void> {
+    const wasRunning = !this.isEnding;
+    this.isEnding = true;
+    this.holdParent();
+    if (!isGraceful) this.child.kill('SIGKILL');
+    else if (this.child.connected) this.child.disconnect();
+    const reason = await this.ended;
+    if (isGraceful && wasRunning && this.child.exitCode !== 0) throw reason;
+  }
+
+  /** The server keeps the parent alive only while the parent waits for it. */
+  private holdParent(): void {
+    const method = this.isEnding || this.waiters.length > 0 ? 'ref' : 'unref';
+    for (const handle of [this.child, this.child.channel, this.child.stderr as Socket | null]) handle?.[method]();
+  }
+}
+
+/** Does not use the child's `close` event, which Node omits after the parent has disconnected. */
+function reasonOfEnd(child: ChildProcess): Promise<Error> {
+  let output = '';
+  child.stderr?.setEncoding('utf8').on('data', (text) => (output = (output + text).slice(-MAX_REASON_LENGTH)));
+  const allOutput = new Promise((resolve) => child.stderr?.once('close', resolve));
+  return new Promise((resolve) => {
+    child.on('error', resolve).once('exit', (code, signal) => {
+      const fallback = `The server ended with ${signal ?? `exit code ${code}`}; the option "log" prints its log`;
+      resolve(allOutput.then(() => new Error(output.trim() || fallback)));
+    });
+  });
+}
