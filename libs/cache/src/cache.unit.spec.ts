@@ -43,6 +43,18 @@ describe('configuration', () => {
     expect(readConfig('redis://h/2').config).toEqual({ servers: ['h'], db: 2 });
   });
 
+  it('ignores the options of other backends', async () => {
+    const options = { l1: { maxItems: 1 }, timeout: '10s', store: 'web', db: 1, tls: true, readErrors: 'throw' };
+    expect(readConfig('memory://?consistency=all&ttl=1s', options).config).toEqual({ ttl: 1000 });
+    expect(readConfig('memcached', { maxItems: 1, poolSize: 2, consistency: 'all', changeFeed: true }).config).toEqual(
+      {},
+    );
+    const cache = createCache('memory://', { codec: 'lossless', l1: true });
+    await cache.set('day', new Date(0));
+    expect(await cache.get('day')).toEqual(new Date(0));
+    await cache.close();
+  });
+
   it('converts durations to milliseconds', () => {
     const options = { l1: { ttl: '1.1h', values: 'copy' }, circuitBreaker: { resetAfter: '2 s' }, lease: '1w' };
     expect(readConfig('memcacheds://h?ttl=5m&timeout=250ms&namespace=7d', options).config).toEqual({
@@ -63,7 +75,12 @@ describe('configuration', () => {
     ['etcd', {}, 'Expected memory'],
     [{}, {}, 'needs a backend type'],
     ['memory', 5, 'must be an object'],
-    ['memory', { l1: true }, 'Unknown option "l1"'],
+    ['memory', { l2: true }, 'Unknown option "l2"'],
+    ['memory', { l1: { size: 1 } }, 'Unknown option "l1.size"'],
+    ['memory', { timeout: 'soon' }, '"timeout" must be'],
+    ['memory://h', {}, 'no host'],
+    ['redis', { store: 'web' }, 'Unknown option "store"'],
+    ['hypercache', { db: 1 }, 'Unknown option "db"'],
     ['memory://?maxItems=1.5', {}, '"maxItems" must be'],
     ['memory://?constructor=1', {}, 'Unknown option "constructor"'],
     ['memory', { codec: { encode: String } }, '"codec" must be'],

@@ -96,6 +96,16 @@ const RULES: Record<BackendType | 'custom', Rules> = {
   custom: REMOTE,
 };
 
+const TUNING: Rules = { ...MEMORY, poolSize: RESP.poolSize, consistency: CONSISTENCY, changeFeed: BOOLEAN };
+
+/**
+ * A backend also accepts the options of other backends, so that a program can switch by URL alone. Only memory accepts those
+ * that say where the data is: a server that ignored `db` or `store` would mix entries that were meant to be apart.
+ */
+function acceptedBy(type: BackendType | 'custom'): Rules {
+  return { ...RULES[type], ...(type === 'memory' ? { ...RULES.redis, ...RULES.hypercache } : TUNING) };
+}
+
 /** Returns the backend type and the validated options. Explicit options override those of the URL. */
 export function readConfig(target: unknown, options: unknown = {}): { type: BackendType | 'custom'; config: Config } {
   if (!isObject(options)) throw new ConfigError('The options must be an object');
@@ -120,8 +130,11 @@ export function hasMethods(value: unknown, ...names: string[]): boolean {
   return isObject(value) && names.every((name) => typeof value[name] === 'function');
 }
 
-function validated(type: BackendType | 'custom', config: Options): { type: BackendType | 'custom'; config: Config } {
-  checkOptions(config, RULES[type], ConfigError);
+function validated(type: BackendType | 'custom', options: Options): { type: BackendType | 'custom'; config: Config } {
+  checkOptions(options, acceptedBy(type), ConfigError);
+  const config: Config = Object.fromEntries(
+    Object.entries(inMilliseconds(options, RULES[type])).filter(([name]) => Object.hasOwn(RULES[type], name)),
+  );
   if (config.cluster && config.db) throw new ConfigError('A Redis Cluster has only database 0');
   if (type === 'redis' && !config.cluster && (config.servers?.length ?? 1) > 1) {
     throw new ConfigError('Several Redis servers need the option "cluster"');
@@ -129,7 +142,7 @@ function validated(type: BackendType | 'custom', config: Options): { type: Backe
   if (type === 'memcached' && !config.username !== !config.password) {
     throw new ConfigError('Memcached needs both "username" and "password", or neither');
   }
-  return { type, config: inMilliseconds(config, RULES[type]) };
+  return { type, config };
 }
 
 function addressOf(text: unknown, defaultPort: number): Address | undefined {
@@ -146,8 +159,9 @@ function parseUrl(url: unknown): { type: BackendType; fields: Record<string, unk
     const schemes = [...SCHEMES.keys()].map((known) => `${known}://`).join(', ');
     throw new ConfigError(`Expected memory, redis, memcached, hypercache, or a valid URL that starts with ${schemes}`);
   }
+  if (type === 'memory' && (hosts || username || password)) throw new ConfigError('A memory URL has no host or login');
   const fields: Record<string, unknown> = {};
-  for (const [option, text] of new URLSearchParams(query)) fields[option] = valueOf(text, RULES[type][option]);
+  for (const [option, text] of new URLSearchParams(query)) fields[option] = valueOf(text, acceptedBy(type)[option]);
   if (scheme !== type) fields.tls = true;
   if (username) fields.username = unescape(username);
   if (password) fields.password = unescape(password);

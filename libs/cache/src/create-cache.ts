@@ -25,7 +25,7 @@ const DEFAULT_TIMEOUT_MS = 2000;
 const CODECS = { json: jsonCodec, lossless: losslessCodec, bytes: bytesCodec };
 const BACKENDS = { redis: RedisBackend, memcached: MemcachedBackend, hypercache: HyperCacheBackend };
 
-/** The options of any backend. Which of them apply depends on the URL, and is checked at run time. */
+/** The options of any backend. The URL decides which of them have an effect. */
 export type CacheConfig<V = unknown> = MemoryConfig<V> & RedisConfig<V> & HyperCacheConfig<V>;
 
 /**
@@ -43,7 +43,7 @@ export type CacheConfig<V = unknown> = MemoryConfig<V> & RedisConfig<V> & HyperC
  *
  * Any option with a text, number or boolean value can be a query parameter: `?namespace=shop&ttl=5m&l1=true`.
  */
-export function createCache<V = unknown>(type: 'memory', config?: MemoryConfig<V>): Cache<V>;
+export function createCache<V = unknown>(type: 'memory', config?: CacheConfig<V>): Cache<V>;
 export function createCache<V = unknown>(type: 'redis', config?: RedisConfig<V>): Cache<V>;
 export function createCache<V = unknown>(type: 'memcached', config?: MemcachedConfig<V>): Cache<V>;
 export function createCache<V = unknown>(type: 'hypercache', config?: HyperCacheConfig<V>): Cache<V>;
