@@ -48,6 +48,14 @@ async function openKey(key: string | Uint8Array): Promise<void> {
   await page.locator(`a[href$="key=${encoded}"][aria-current=true]`).waitFor();
 }
 
+/** Opens a key that the list may not show. */
+async function showKey(key: string): Promise<void> {
+  await page.evaluate(
+    `location.hash = '#/keys?store=default&database=0&key=${Buffer.from(key).toString('base64url')}'`,
+  );
+  await card('Selected key').getByRole('heading', { name: key, exact: true }).waitFor();
+}
+
 const commandInput = () => page.getByRole('combobox', { name: 'Command' });
 const keyRow = (text: string) => card('Keys').locator('.key-row').filter({ hasText: text });
 
@@ -337,6 +345,81 @@ describe('the console of a standalone server', () => {
     await run('DEL cart');
   });
 
+  scenario('edits a JSON document, and refuses invalid text and a changed value', async () => {
+    await run('JSON.SET order $ {"id":9223372036854775807,"items":[1,2]}');
+    await run('EXPIRE order 3600');
+    await showKey('order');
+    await button('Edit').click();
+    const text = await dialog().getByLabel('JSON').inputValue();
+    await submit('Save', { JSON: `${text},` });
+    await dialog().getByText('This is not valid JSON').waitFor();
+    await screenshot(page, 'document-editor');
+    await confirm('Save', { JSON: text.replace('items', 'lines') });
+    const showPath = async (path: string, shown: string) => {
+      await page.getByLabel('JSON path').fill(path);
+      await button('Show').click();
+      await card('Selected key').getByText(shown, { exact: true }).waitFor();
+    };
+    await showPath('$.lines[*]', '[ 1, 2 ]');
+    expect(await button('Edit').count()).toBe(0);
+    await showPath('$.lines[1]', '[ 2 ]');
+    await button('Edit').click();
+    expect(await dialog().getByLabel('JSON').inputValue()).toBe('2');
+    await run('JSON.SET order $.lines[1] 3');
+    await submit('Save', { JSON: '4' });
+    await dialog().getByText('has changed since').waitFor();
+    await run('JSON.SET order $.lines[1] 2');
+    await confirm('Save');
+    expect(await run('JSON.GET order')).toBe('{"id":9223372036854775807,"lines":[1,4]}');
+    expect(await run('TTL order')).toBeGreaterThan(0);
+    await run('DEL order');
+  });
+
+  scenario('searches large collections, in both orders', async () => {
+    const names = Array.from({ length: 3000 }, (_, index) => (index % 1400 === 7 ? `Rare-${index}` : `n-${index}`));
+    await redis.run('RPUSH', 'queue', ...names);
+    await redis.run('ZADD', 'ranks', ...names.flatMap((name, index) => [String(index), name]));
+    await redis.run('SADD', 'members', ...names);
+    const found = () =>
+      card('Selected key')
+        .getByText(/^Rare-/)
+        .allTextContents();
+    const rare = ['Rare-7', 'Rare-1407', 'Rare-2807'];
+    for (const [key, order] of [['members'], ['ranks', 'Highest first'], ['queue', 'Tail first']]) {
+      await showKey(key);
+      await page.getByLabel('Text in an element').fill('rARE');
+      await button('Find').click();
+      await page.getByText('Searched 3,000 elements.').waitFor();
+      expect((await found()).toSorted()).toEqual(rare.toSorted());
+      if (order === undefined) continue;
+      await button(order).click();
+      await eventually('the order is reversed', async () => expect(await found()).toEqual(rare.toReversed()), 60_000);
+    }
+    await screenshot(page, 'search');
+    await button('Edit', row('Selected key', 'Rare-1407')).click();
+    await confirm('Save', { Value: 'edited' });
+    expect(await run('LINDEX queue 1407')).toBe('edited');
+    await run('DEL queue ranks members');
+  });
+
+  scenario('shows field expiries, the settings of a Bloom filter, and the newest stream entry first', async () => {
+    await run('HSETEX codes EX 864000 FIELDS 1 pin 1');
+    await run('BF.RESERVE seen 0.001 5000');
+    for (const year of [2020, 2021]) await run(`XADD log ${Date.UTC(year, 5, 15)}-0 a b`);
+    await showKey('codes');
+    await row('Selected key', 'pin').getByText('10 d').waitFor();
+    await showKey('seen');
+    await row('Selected key', 'Error rate').getByText('0.1 %').waitFor();
+    await row('Selected key', 'Capacity').getByText('5,000').waitFor();
+    await showKey('log');
+    const firstRow = card('Selected key').locator('tbody tr').first();
+    await firstRow.getByText('2021-06-1').waitFor();
+    await screenshot(page, 'stream-times');
+    await button('Oldest first').click();
+    await firstRow.getByText('2020-06-1').waitFor();
+    await run('DEL codes seen log');
+  });
+
   scenario('browses keys as a tree, also by keyboard', async () => {
     await redis.run('MSET', `doc:${HTML_KEY}:a`, '1', Buffer.from('doc:é:b'), '2');
     await button('Tree').click();
@@ -563,7 +646,18 @@ describe('the console of a standalone server', () => {
       }
       await openKey('user:1');
       await row('History', 'Grace').waitFor();
+      const edits = page.getByRole('button', {
+        name: /^(New key|Set TTL|Delete|Edit|Upload|Add element|Remove|Restore)$/,
+      });
+      expect(await edits.count()).toBe(0);
+      await run('HSET viewed field shown');
+      await showKey('viewed');
+      await row('Selected key', 'shown').waitFor();
+      expect(await edits.count()).toBe(0);
+      await run('ACL SETUSER viewer +del');
+      await button('Refresh').click();
       await button('Delete').click();
+      await run('ACL SETUSER viewer -del');
       await submit('Delete key');
       await dialog().getByText('no permissions').waitFor();
       await confirm('Cancel');
@@ -619,6 +713,11 @@ describe('the console of a cluster', () => {
       return /^[1-9].*\/s \| .* p99 \| .* % \| .*iB$/.test(await figures());
     };
     await until('all four charts have a value', isCharted, 60_000);
+    for (const role of ['storage', 'gateway', 'coordinator'])
+      await row('Nodes', role)
+        .filter({ hasText: /MiB\d+ %/ })
+        .first()
+        .waitFor();
     await screenshot(page, 'cluster');
   });
 

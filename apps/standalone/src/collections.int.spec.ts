@@ -78,3 +78,34 @@ it('needs the rights of the command that reads the type', async () => {
   const replies = await Promise.all(['list', 'hash', 'set', 'zset'].map((key) => get(key, headers)));
   expect(replies.map(({ status }) => status)).toEqual([200, 403, 403, 403]);
 });
+
+it('reads sorted sets and streams from their end', async () => {
+  expect(await get('zset?reverse=true&count=1&cursor=1')).toMatchObject({ elements: [{ member: 'e298' }] });
+  expect(await get('stream?reverse=true&count=1')).toMatchObject({ elements: [{ id: '1-299' }], next_cursor: '1-298' });
+  expect(await get('stream?reverse=true&cursor=1-0')).toMatchObject({ elements: [{ id: '1-0' }], next_cursor: null });
+  expect(await get('set?reverse=true')).toMatchObject({ code: 'INVALID_REQUEST' });
+});
+
+it('adds the details that the user has a right to, and logs no refusal', async () => {
+  const lines = ['HSET h a 1 b 2', 'HEXPIRE h 3600 FIELDS 1 b', 'BF.RESERVE f 0.02 50 NONSCALING', 'ACL LOG RESET'];
+  lines.push('ACL SETUSER some on >pw %R~* ~h +@read +hdel -hpttl -bf.debug');
+  for (const line of lines) await redis.run(...line.split(' '));
+  const some = { authorization: `Basic ${btoa('some:pw')}` };
+  const ttls = async (headers) => (await get('h?field_ttls=true', headers)).elements.map((each) => each.ttl_ms);
+  const details = async (key, headers) =>
+    JSON.parse(
+      (await rest(service.report.httpPort, 'GET', `stores/default/metadata/${key}?details=true`, { headers })).body,
+    );
+  expect(await ttls({})).toEqual([null, expect.any(Number)]);
+  expect(await ttls(some)).toEqual([undefined, undefined]);
+  expect((await details('f', {})).bloom).toEqual({
+    capacity: 50,
+    items: 0,
+    filters: 1,
+    expansion: null,
+    error_rate: 0.02,
+  });
+  expect(await details('f', some)).toMatchObject({ allowed_writes: [], bloom: { error_rate: null } });
+  expect((await details('h', some)).allowed_writes).toEqual(['HDEL']);
+  expect(await redis.run('ACL', 'LOG')).toEqual([]);
+});

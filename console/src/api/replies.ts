@@ -109,6 +109,16 @@ export interface KeyMetadata {
   readonly ttl_ms: number | null;
   readonly length: number;
   readonly preview?: string;
+  readonly allowed_writes?: readonly string[];
+  readonly bloom?: BloomSettings;
+}
+
+export interface BloomSettings {
+  readonly capacity: number;
+  readonly items: number;
+  readonly filters: number;
+  readonly expansion: number | null;
+  readonly error_rate: number | null;
 }
 
 export interface CollectionPage {

@@ -25,9 +25,13 @@ interface Options {
 
 /**
  * A change of `id` discards the data and loads it again. Polling pauses while the tab is hidden, and stops on a 403,
- * because each refusal is written to the ACL log.
+ * because each refusal is written to the ACL log. A `load` of several requests ends early once `isWanted` returns false.
  */
-export function useResource<T>(id: string, load: () => Promise<T>, options: Options = {}): Resource<T> {
+export function useResource<T>(
+  id: string,
+  load: (isWanted: () => boolean) => Promise<T>,
+  options: Options = {},
+): Resource<T> {
   const { pollMs, revision, route } = options;
   const { routes } = use(SessionContext);
   const isAllowed = route === undefined || routes.includes(route);
@@ -43,7 +47,7 @@ export function useResource<T>(id: string, load: () => Promise<T>, options: Opti
     };
     const run = async (): Promise<void> => {
       try {
-        const data = await loadLatest();
+        const data = await loadLatest(() => isCurrent);
         if (isCurrent) setState({ id, data });
       } catch (error) {
         if (isCurrent) setState((old) => ({ id, data: old.id === id ? old.data : undefined, error: error as Error }));

@@ -2,6 +2,7 @@
 import type { CollectionEdit } from '../../api/keys.js';
 import type { CollectionType } from '../../api/replies.js';
 import { type Bytes, fromBase64, textOf, utf8 } from '../../data/bytes.js';
+import { formatMs, formatTime } from '../../data/format.js';
 
 export type Row = readonly Bytes[];
 
@@ -16,20 +17,32 @@ export interface CollectionKind {
   readonly change?: (row: Row, value: Bytes) => CollectionEdit;
   readonly remove: (row: Row) => CollectionEdit;
   readonly addNote?: string;
+  /** The names of the two orders, if the elements have one. */
+  readonly orders?: readonly [forward: string, reversed: string];
+  /** A column that is shown if an element of the page has a text for it. */
+  readonly note?: { readonly column: string; readonly text: (element: never) => string | undefined };
 }
 
 interface Field {
   readonly field: string;
   readonly value: string;
+  readonly ttl_ms?: number | null;
 }
 
 const edit = (command: string, ...words: Row): CollectionEdit => ({ command, arguments: words });
 const fieldRow = ({ field, value }: Field): Row => [fromBase64(field), fromBase64(value)];
 
+/** A client can choose any id, so one outside these years is not taken for a time. */
+function entryTime({ id }: { id: string }): string | undefined {
+  const ms = parseInt(id, 10);
+  return ms >= Date.UTC(1980, 0) && ms < Date.UTC(2200, 0) ? formatTime(ms) : undefined;
+}
+
 export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> = {
   hash: {
     columns: ['Field', 'Value'],
     row: fieldRow,
+    note: { column: 'Expires in', text: ({ ttl_ms: ttlMs }: Field) => (ttlMs == null ? undefined : formatMs(ttlMs)) },
     inputs: ['Field', 'Value'],
     add: (inputs) => edit('HSET', ...inputs),
     change: ([field], value) => edit('HSETEX', utf8('FXX'), utf8('KEEPTTL'), utf8('FIELDS'), utf8('1'), field, value),
@@ -38,6 +51,7 @@ export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> 
   },
   list: {
     columns: ['Index', 'Value'],
+    orders: ['Head first', 'Tail first'],
     row: (value: string, index) => [utf8(String(index)), fromBase64(value)],
     inputs: ['Value'],
     add: (inputs) => edit('RPUSH', ...inputs),
@@ -54,6 +68,7 @@ export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> 
   },
   zset: {
     columns: ['Member', 'Score'],
+    orders: ['Lowest first', 'Highest first'],
     row: ({ member, score }: { member: string; score: number | string }) => [fromBase64(member), utf8(String(score))],
     inputs: ['Member', 'Score'],
     add: ([member, score]) => edit('ZADD', score, member),
@@ -63,6 +78,8 @@ export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> 
   },
   stream: {
     columns: ['Id', 'Fields'],
+    orders: ['Oldest first', 'Newest first'],
+    note: { column: 'Time', text: entryTime },
     row: ({ id, fields }: { id: string; fields: Field[] }) => [utf8(id), ...fields.flatMap(fieldRow)],
     inputs: ['Field', 'Value'],
     add: (inputs) => edit('XADD', utf8('*'), ...inputs),

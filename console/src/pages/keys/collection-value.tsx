@@ -1,34 +1,23 @@
 /** Shows a hash, list, set, sorted set or stream one page at a time, and edits its elements. */
 import { type ReactNode, useState } from 'react';
 import { hasCode } from '../../api/client.js';
-import { type CollectionEdit, editCollection, getForKey, type KeyAddress } from '../../api/keys.js';
-import type { CollectionPage, CollectionType } from '../../api/replies.js';
+import { type CollectionEdit, editCollection, type KeyAddress } from '../../api/keys.js';
+import type { CollectionType } from '../../api/replies.js';
 import { useResource } from '../../api/use-resource.js';
 import { base64Of } from '../../data/bytes.js';
+import { counted } from '../../data/format.js';
 import { BytesField, BytesText, ExpandableBytes, fieldBytes, MAX_EDITED_BYTES } from '../../parts/bytes-text.js';
+import { Choice } from '../../parts/choice.js';
 import { Loaded } from '../../parts/feedback.js';
-import { DialogButton } from '../../parts/form.js';
+import { DialogButton, fieldText } from '../../parts/form.js';
 import { Table } from '../../parts/layout.js';
 import { COLLECTION_KINDS, type CollectionKind, type Row } from './collection-kinds.js';
+import { readPage, type Selection } from './collection-pages.js';
+import { MayWrite } from './may-write.js';
 import { Pager } from './pager.js';
 
-const PAGE_ELEMENTS = 50;
 const MAX_SHOWN_FIELDS = 20;
 const RETRY = 'Nothing was changed. Cancel, refresh and try again.';
-
-/** Falls back to a single element if a whole page is too large. */
-async function readPage(address: KeyAddress, type: CollectionType, cursor: string | undefined) {
-  const read = (count: number) =>
-    getForKey<CollectionPage>('collections', address, { cursor, count, element_encoding: 'base64' });
-  const page = await read(PAGE_ELEMENTS).catch((error: unknown) =>
-    hasCode(error, 'TOO_LARGE') ? read(1) : Promise.reject(error),
-  );
-  if (page.type !== type) throw new Error(`The key now holds a ${page.type}.`);
-  const rows = page.elements.map((element, index) =>
-    COLLECTION_KINDS[type].row(element as never, Number(cursor ?? 0) + index),
-  );
-  return { rows, next: page.next_cursor };
-}
 
 interface CollectionValueProps {
   readonly address: KeyAddress;
@@ -41,7 +30,14 @@ interface CollectionValueProps {
 export function CollectionValue({ address, type, revision, onChange }: CollectionValueProps): ReactNode {
   const kind = COLLECTION_KINDS[type];
   const [cursors, setCursors] = useState<readonly string[]>([]);
-  const page = useResource(cursors.join(), () => readPage(address, type, cursors.at(-1)), { revision });
+  const [view, setView] = useState({ search: '', isReversed: type === 'stream' });
+  const changeView = (change: Partial<typeof view>): void => {
+    setView({ ...view, ...change });
+    setCursors([]);
+  };
+  const load = (isWanted: () => boolean) => readPage({ address, type, ...view }, cursors.at(-1), isWanted);
+  const page = useResource(JSON.stringify([view, cursors]), load, { revision });
+  const noteColumns = kind.note && page.data?.elements.some(({ note }) => note) ? [kind.note.column] : [];
   const apply = async (edit: CollectionEdit, mustChange = false): Promise<void> => {
     const result = await editCollection(address, edit).catch((error: unknown) => {
       throw hasCode(error, 'PRECONDITION_FAILED')
@@ -55,10 +51,14 @@ export function CollectionValue({ address, type, revision, onChange }: Collectio
     apply(kind.add(kind.inputs.map((name) => fieldBytes(fields, name))));
   return (
     <>
+      <ViewControls kind={kind} isReversed={view.isReversed} onChange={changeView} />
       <Loaded resource={page}>
-        {({ rows }) => (
-          <Table columns={[...kind.columns, '']} empty="This page has no elements.">
-            {rows.map((row, index) => (
+        {({ elements }) => (
+          <Table
+            columns={[...kind.columns, ...noteColumns, '']}
+            empty={view.search === '' ? 'This page has no elements.' : 'No element matches.'}
+          >
+            {elements.map(({ row, note }, index) => (
               <tr key={`${index} ${base64Of(row[0].subarray(0, 32))}`}>
                 <td className={row.length === 1 ? 'wide' : 'name'}>
                   <ExpandableBytes bytes={row[0]} />
@@ -68,6 +68,7 @@ export function CollectionValue({ address, type, revision, onChange }: Collectio
                     {type === 'stream' ? <StreamFields words={row.slice(1)} /> : <ExpandableBytes bytes={row[1]} />}
                   </td>
                 )}
+                {noteColumns.length > 0 && <td className="nowrap">{note}</td>}
                 <td className="actions">
                   <ElementActions kind={kind} row={row} apply={apply} />
                 </td>
@@ -76,16 +77,53 @@ export function CollectionValue({ address, type, revision, onChange }: Collectio
           </Table>
         )}
       </Loaded>
+      {view.search !== '' && page.data && (
+        <p className="muted">
+          Searched {counted(page.data.searched, 'element')}.{' '}
+          {page.data.next !== null && 'The next page continues the search.'}
+        </p>
+      )}
       <div className="row between">
-        <DialogButton label="Add element" title="Add an element" confirm="Add" action={add}>
-          {kind.inputs.map((name) => (
-            <BytesField key={name} name={name} />
-          ))}
-          {kind.addNote && <p>{kind.addNote}</p>}
-        </DialogButton>
+        <MayWrite command={kind.add([]).command}>
+          <DialogButton label="Add element" title="Add an element" confirm="Add" action={add}>
+            {kind.inputs.map((name) => (
+              <BytesField key={name} name={name} />
+            ))}
+            {kind.addNote && <p>{kind.addNote}</p>}
+          </DialogButton>
+        </MayWrite>
         <Pager cursors={cursors} next={page.data?.next} onChange={setCursors} />
       </div>
     </>
+  );
+}
+
+interface ViewControlsProps {
+  readonly kind: CollectionKind;
+  readonly isReversed: boolean;
+  readonly onChange: (change: Partial<Pick<Selection, 'search' | 'isReversed'>>) => void;
+}
+
+function ViewControls({ kind: { orders }, isReversed, onChange }: ViewControlsProps): ReactNode {
+  return (
+    <form
+      className="row"
+      onSubmit={(event) => {
+        event.preventDefault();
+        onChange({ search: fieldText(new FormData(event.currentTarget), 'text') });
+      }}
+    >
+      <input name="text" aria-label="Text in an element" placeholder="Text in an element" spellCheck={false} />
+      <button>Find</button>
+      {orders && (
+        <Choice
+          label="Order"
+          options={orders}
+          value={orders[Number(isReversed)]}
+          onChange={(order) => onChange({ isReversed: order === orders[1] })}
+        />
+      )}
+    </form>
   );
 }
 
@@ -120,25 +158,29 @@ function ElementActions({ kind, row, apply }: ElementActionsProps): ReactNode {
   return (
     <>
       {change && row[1].length <= MAX_EDITED_BYTES && (
+        <MayWrite command={change(row, row[1]).command}>
+          <DialogButton
+            label="Edit"
+            title="Edit the element"
+            confirm="Save"
+            action={async (fields) => apply(change(row, fieldBytes(fields, columns[1])), true)}
+          >
+            {element}
+            <BytesField name={columns[1]} initial={row[1]} rows={6} />
+          </DialogButton>
+        </MayWrite>
+      )}
+      <MayWrite command={kind.remove(row).command}>
         <DialogButton
-          label="Edit"
-          title="Edit the element"
-          confirm="Save"
-          action={async (fields) => apply(change(row, fieldBytes(fields, columns[1])), true)}
+          label="Remove"
+          title="Remove this element?"
+          confirm="Remove"
+          isDestructive
+          action={() => apply(kind.remove(row))}
         >
           {element}
-          <BytesField name={columns[1]} initial={row[1]} rows={6} />
         </DialogButton>
-      )}
-      <DialogButton
-        label="Remove"
-        title="Remove this element?"
-        confirm="Remove"
-        isDestructive
-        action={() => apply(kind.remove(row))}
-      >
-        {element}
-      </DialogButton>
+      </MayWrite>
     </>
   );
 }

@@ -1,13 +1,14 @@
-/** Shows a JSON document, or the values at a path. A large document is loaded only by path. */
+/** Shows and edits a JSON document, or the values at a path. A large document is loaded only by path. */
 import { type ReactNode, useState } from 'react';
 import { type KeyAddress, sendForKey } from '../../api/keys.js';
 import { useResource } from '../../api/use-resource.js';
-import { type Bytes, shown } from '../../data/bytes.js';
+import { type Bytes, shown, textOf, utf8 } from '../../data/bytes.js';
 import { formatBytes } from '../../data/format.js';
 import { formattedJson } from '../../data/json.js';
 import { MAX_EDITED_BYTES, PREVIEW_BYTES } from '../../parts/bytes-text.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
-import { fieldText } from '../../parts/form.js';
+import { DialogButton, fieldText } from '../../parts/form.js';
+import { MayWrite } from './may-write.js';
 
 export const DOCUMENT_TYPE = 'ReJSON-RL';
 
@@ -16,9 +17,10 @@ interface DocumentValueProps {
   /** The document's size in memory. */
   readonly bytes: number;
   readonly revision: number;
+  readonly onChange: () => void;
 }
 
-export function DocumentValue({ address, bytes, revision }: DocumentValueProps): ReactNode {
+export function DocumentValue({ address, bytes, revision, onChange }: DocumentValueProps): ReactNode {
   const [path, setPath] = useState('');
   return (
     <>
@@ -35,30 +37,101 @@ export function DocumentValue({ address, bytes, revision }: DocumentValueProps):
       {path === '' && bytes > MAX_EDITED_BYTES ? (
         <Empty>This document is large. Enter a path to see a part of it, or a dot for its start.</Empty>
       ) : (
-        <DocumentText key={`${revision} ${path}`} address={address} path={path === '' ? '.' : path} />
+        <DocumentText
+          key={`${revision} ${path}`}
+          address={address}
+          path={path === '' ? '.' : path}
+          onChange={onChange}
+        />
       )}
     </>
   );
 }
 
-function DocumentText({ address, path }: { readonly address: KeyAddress; readonly path: string }): ReactNode {
-  const document = useResource('document', () => readDocument(address, path));
+interface DocumentPart {
+  readonly address: KeyAddress;
+  readonly path: string;
+  readonly onChange: () => void;
+}
+
+function DocumentText(part: DocumentPart): ReactNode {
+  const document = useResource('document', () => readDocument(part));
   return (
     <Loaded resource={document}>
-      {({ text, isCut }) => (
+      {({ text, isCut, value }) => (
         <>
           <pre tabIndex={0}>{text}</pre>
           {isCut && <p className="muted">Only the first {formatBytes(PREVIEW_BYTES)} are shown.</p>}
+          {value !== undefined && (
+            <MayWrite command="JSON.SET">
+              <DocumentEditor part={part} value={value} />
+            </MayWrite>
+          )}
         </>
       )}
     </Loaded>
   );
 }
 
-async function readDocument(address: KeyAddress, path: string): Promise<{ text: string; isCut: boolean }> {
+/** The text is sent as typed, because parsing would round large integers. */
+function DocumentEditor({ part, value }: { readonly part: DocumentPart; readonly value: string }): ReactNode {
+  const save = async (fields: FormData): Promise<void> => {
+    const body = fieldText(fields, 'json');
+    try {
+      JSON.parse(body);
+    } catch (error) {
+      throw new Error(`This is not valid JSON. ${(error as Error).message}`, { cause: error });
+    }
+    if ((await readDocument(part)).value !== value) {
+      throw new Error(
+        'The value has changed since it was loaded, so nothing was saved. Cancel, refresh and try again.',
+      );
+    }
+    const headers = { 'Content-Type': 'application/json', 'If-Match': '*' };
+    await sendForKey('PUT', 'documents', part.address, { query: { path: part.path }, body, headers });
+    part.onChange();
+  };
+  const indented = formattedJson(utf8(value));
+  return (
+    <div className="row">
+      <DialogButton
+        label="Edit"
+        title={part.path === '.' ? 'Edit the document' : `Edit ${part.path}`}
+        confirm="Save"
+        action={save}
+      >
+        <label>
+          JSON
+          <textarea
+            name="json"
+            aria-label="JSON"
+            defaultValue={indented ? textOf(indented) : value}
+            rows={16}
+            spellCheck={false}
+          />
+        </label>
+      </DialogButton>
+    </div>
+  );
+}
+
+async function readDocument({
+  address,
+  path,
+}: DocumentPart): Promise<{ text: string; isCut: boolean; value?: string }> {
   const response = await sendForKey('GET', 'documents', address, { query: { path } });
   const bytes: Bytes = new Uint8Array(await response.arrayBuffer());
   const isCut = bytes.length > MAX_EDITED_BYTES;
   const visible = isCut ? bytes.slice(0, PREVIEW_BYTES) : (formattedJson(bytes) ?? bytes);
-  return { text: shown(visible, isCut).text, isCut };
+  return { text: shown(visible, isCut).text, isCut, value: isCut ? undefined : onlyMatch(path, textOf(bytes)) };
+}
+
+/**
+ * Returns the text of the value if the path has exactly one, because a write replaces every match. A JSONPath replies
+ * with an array of its matches. A legacy path replies with the first, so it must be unable to have more.
+ */
+function onlyMatch(path: string, reply: string | undefined): string | undefined {
+  if (reply === undefined) return undefined;
+  if (!/^\$($|[.[])/.test(path)) return /[*?:,$]|\.\./.test(path) ? undefined : reply;
+  return (JSON.parse(reply) as unknown[]).length === 1 ? reply.slice(1, -1) : undefined;
 }

@@ -9,11 +9,13 @@ import { Allowed } from '../../parts/allowed.js';
 import { BytesText, PREVIEW_BYTES } from '../../parts/bytes-text.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
 import { DialogButton, fieldText } from '../../parts/form.js';
+import { BloomValue } from './bloom-value.js';
 import { isCollectionType } from './collection-kinds.js';
 import { CollectionValue } from './collection-value.js';
 import { DOCUMENT_TYPE, DocumentValue } from './document-value.js';
 import { KeyHistory } from './key-history.js';
 import { TypeBadge } from './key-rows.js';
+import { AllowedWrites, MayWrite } from './may-write.js';
 import { StreamGroups } from './stream-groups.js';
 import { readString, type StringEntry, StringValue } from './string-value.js';
 
@@ -29,7 +31,7 @@ async function readEntry(address: KeyAddress): Promise<Entry | null> {
     );
   }
   try {
-    const metadata = await getForKey<KeyMetadata>('metadata', address, { preview: PREVIEW_BYTES });
+    const metadata = await getForKey<KeyMetadata>('metadata', address, { preview: PREVIEW_BYTES, details: 'true' });
     return metadata.type === 'string' ? { ...metadata, string: await readString(address, metadata) } : metadata;
   } catch (error) {
     if (hasCode(error, 'NO_SUCH_KEY')) return null;
@@ -58,59 +60,62 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
     onListChange();
   };
   return (
-    <div className="stack">
-      <section className="card" aria-label="Selected key">
-        <header>
-          <h2>
-            <BytesText bytes={address.key} />
-          </h2>
-          <div className="row">
-            <button onClick={reload}>Refresh</button>
-            {entry.data && (
-              <KeyActions address={address} ttlMs={entry.data.ttl_ms} onChange={reload} onDelete={reloadAll} />
-            )}
-          </div>
-        </header>
-        <Loaded resource={entry}>
-          {(data) =>
-            data === null ? (
-              <Empty>This key does not exist.</Empty>
-            ) : (
-              <>
-                <p className="row">
-                  <TypeBadge type={data.type} />
-                  <span>
-                    {isCollectionType(data.type) ? counted(data.length, 'element') : formatBytes(data.length)}
-                  </span>
-                  <span className="muted">
-                    {data.ttl_ms === null ? 'No TTL' : `Expires in ${formatMs(data.ttl_ms)}`}
-                  </span>
-                </p>
-                {data.string && <StringValue address={address} entry={data.string} onChange={reload} />}
-                {data.type === DOCUMENT_TYPE && (
-                  <DocumentValue address={address} bytes={data.length} revision={revision} />
-                )}
-                {isCollectionType(data.type) && (
-                  <CollectionValue
-                    key={data.type}
-                    address={address}
-                    type={data.type}
-                    revision={revision}
-                    onChange={reload}
-                  />
-                )}
-              </>
-            )
-          }
-        </Loaded>
-      </section>
-      {entry.data?.type === 'stream' && <StreamGroups address={address} revision={revision} />}
-      {entry.data !== undefined && (
-        <Allowed route="GET stores/{store}/history/{key}">
-          <KeyHistory address={address} revision={revision} onRestore={reloadAll} />
-        </Allowed>
-      )}
-    </div>
+    <AllowedWrites value={entry.data?.allowed_writes ?? []}>
+      <div className="stack">
+        <section className="card" aria-label="Selected key">
+          <header>
+            <h2>
+              <BytesText bytes={address.key} />
+            </h2>
+            <div className="row">
+              <button onClick={reload}>Refresh</button>
+              {entry.data && (
+                <KeyActions address={address} ttlMs={entry.data.ttl_ms} onChange={reload} onDelete={reloadAll} />
+              )}
+            </div>
+          </header>
+          <Loaded resource={entry}>
+            {(data) =>
+              data === null ? (
+                <Empty>This key does not exist.</Empty>
+              ) : (
+                <>
+                  <p className="row">
+                    <TypeBadge type={data.type} />
+                    <span>
+                      {isCollectionType(data.type) ? counted(data.length, 'element') : formatBytes(data.length)}
+                    </span>
+                    <span className="muted">
+                      {data.ttl_ms === null ? 'No TTL' : `Expires in ${formatMs(data.ttl_ms)}`}
+                    </span>
+                  </p>
+                  {data.string && <StringValue address={address} entry={data.string} onChange={reload} />}
+                  {data.bloom && <BloomValue settings={data.bloom} />}
+                  {data.type === DOCUMENT_TYPE && (
+                    <DocumentValue address={address} bytes={data.length} revision={revision} onChange={reload} />
+                  )}
+                  {isCollectionType(data.type) && (
+                    <CollectionValue
+                      key={data.type}
+                      address={address}
+                      type={data.type}
+                      revision={revision}
+                      onChange={reload}
+                    />
+                  )}
+                </>
+              )
+            }
+          </Loaded>
+        </section>
+        {entry.data?.type === 'stream' && <StreamGroups address={address} revision={revision} />}
+        {entry.data !== undefined && (
+          <Allowed route="GET stores/{store}/history/{key}">
+            <KeyHistory address={address} revision={revision} onRestore={reloadAll} />
+          </Allowed>
+        )}
+      </div>
+    </AllowedWrites>
   );
 }
 
@@ -130,24 +135,28 @@ function KeyActions({ address, ttlMs, onChange, onDelete }: KeyActionsProps): Re
   };
   return (
     <>
-      <DialogButton label="Set TTL" title="Set the TTL" confirm="Save" action={setTtl}>
-        <p>The key is deleted when the time is up. Leave the field empty to remove the TTL.</p>
-        <label>
-          Seconds from now
-          <input name="seconds" type="number" min={1} defaultValue={ttlMs === null ? '' : Math.ceil(ttlMs / 1000)} />
-        </label>
-      </DialogButton>
-      <DialogButton
-        label="Delete"
-        title="Delete this key?"
-        confirm="Delete key"
-        isDestructive
-        action={() => sendForKey('DELETE', 'keys', address).then(onDelete)}
-      >
-        <p>
-          <BytesText bytes={address.key} /> is deleted from the store {address.store}.
-        </p>
-      </DialogButton>
+      <MayWrite command="PEXPIRE">
+        <DialogButton label="Set TTL" title="Set the TTL" confirm="Save" action={setTtl}>
+          <p>The key is deleted when the time is up. Leave the field empty to remove the TTL.</p>
+          <label>
+            Seconds from now
+            <input name="seconds" type="number" min={1} defaultValue={ttlMs === null ? '' : Math.ceil(ttlMs / 1000)} />
+          </label>
+        </DialogButton>
+      </MayWrite>
+      <MayWrite command="DEL">
+        <DialogButton
+          label="Delete"
+          title="Delete this key?"
+          confirm="Delete key"
+          isDestructive
+          action={() => sendForKey('DELETE', 'keys', address).then(onDelete)}
+        >
+          <p>
+            <BytesText bytes={address.key} /> is deleted from the store {address.store}.
+          </p>
+        </DialogButton>
+      </MayWrite>
     </>
   );
 }

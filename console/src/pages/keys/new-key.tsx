@@ -1,8 +1,10 @@
 /** Creates a key of any type with its first value. */
 import { type ReactNode, useState } from 'react';
-import { hasCode } from '../../api/client.js';
+import { get, hasCode } from '../../api/client.js';
 import { type Database, editCollection, getForKey, type KeyAddress, sendForKey } from '../../api/keys.js';
-import type { CollectionType } from '../../api/replies.js';
+import type { CollectionType, CommandDescription } from '../../api/replies.js';
+import { useMay } from '../../api/session.js';
+import { useResource } from '../../api/use-resource.js';
 import type { Bytes } from '../../data/bytes.js';
 import { BytesField, fieldBytes } from '../../parts/bytes-text.js';
 import { DialogButton } from '../../parts/form.js';
@@ -15,6 +17,9 @@ interface NewKeyProps {
 
 export function NewKey({ place, onCreate }: NewKeyProps): ReactNode {
   const [type, setType] = useState<'string' | CollectionType>('string');
+  const maySet = useMay('PUT stores/{store}/keys/{key}');
+  const mayCreate = useResource('rights', async () => maySet || mayCreateCollection());
+  if (!maySet && !mayCreate.data) return null;
   const inputs = type === 'string' ? ['Value'] : COLLECTION_KINDS[type].inputs;
   const create = async (fields: FormData): Promise<void> => {
     const address = { ...place, key: fieldBytes(fields, 'Key') };
@@ -42,6 +47,12 @@ export function NewKey({ place, onCreate }: NewKeyProps): ReactNode {
       ))}
     </DialogButton>
   );
+}
+
+async function mayCreateCollection(): Promise<boolean> {
+  const { commands } = await get<{ commands: CommandDescription[] }>('commands');
+  const names = Object.values(COLLECTION_KINDS).map((kind) => kind.add([]).command);
+  return commands.some(({ name, allowed }) => allowed && names.includes(name));
 }
 
 async function exists(address: KeyAddress): Promise<boolean> {

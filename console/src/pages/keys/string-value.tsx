@@ -10,6 +10,7 @@ import { BytesField, fieldBytes, MAX_EDITED_BYTES, PREVIEW_BYTES } from '../../p
 import { Choice } from '../../parts/choice.js';
 import { Empty, Failure } from '../../parts/feedback.js';
 import { DialogButton, useSubmission } from '../../parts/form.js';
+import { MayWrite } from './may-write.js';
 
 const DOWNLOAD_URL_LIFETIME_MS = 60_000;
 
@@ -59,27 +60,31 @@ export function StringValue({ address, entry: { bytes, etag }, onChange }: Strin
       {isEscaped && <p className="muted">Bytes that are not printable text are shown as \xNN.</p>}
       <div className="row">
         {!isCut && (
-          <DialogButton
-            label="Edit"
-            title="Edit the value"
-            confirm="Save"
-            action={async (fields) => replace(fieldBytes(fields, 'Value'))}
-          >
-            <BytesField name="Value" initial={bytes} rows={12} />
-          </DialogButton>
+          <MayWrite command="SET">
+            <DialogButton
+              label="Edit"
+              title="Edit the value"
+              confirm="Save"
+              action={async (fields) => replace(fieldBytes(fields, 'Value'))}
+            >
+              <BytesField name="Value" initial={bytes} rows={12} />
+            </DialogButton>
+          </MayWrite>
         )}
-        <DialogButton
-          label="Upload"
-          title="Replace the value with a file?"
-          confirm="Replace"
-          isDestructive
-          action={(fields) => replace(fields.get('file') as File)}
-        >
-          <label>
-            File
-            <input name="file" type="file" required />
-          </label>
-        </DialogButton>
+        <MayWrite command="SET">
+          <DialogButton
+            label="Upload"
+            title="Replace the value with a file?"
+            confirm="Replace"
+            isDestructive
+            action={(fields) => replace(fields.get('file') as File)}
+          >
+            <label>
+              File
+              <input name="file" type="file" required />
+            </label>
+          </DialogButton>
+        </MayWrite>
         <form className="inline" onSubmit={download.onSubmit}>
           <button aria-disabled={download.isBusy}>Download</button>
         </form>

@@ -2,10 +2,12 @@
 import type { ReactNode } from 'react';
 import { send } from '../../api/client.js';
 import type { Cluster, ClusterNode } from '../../api/replies.js';
+import { useMay } from '../../api/session.js';
 import { Allowed } from '../../parts/allowed.js';
 import { Badge } from '../../parts/feedback.js';
 import { DialogButton } from '../../parts/form.js';
 import { Table } from '../../parts/layout.js';
+import { NODE_STATE_ROUTE, NodeUsage } from './node-usage.js';
 import type { NodeColors } from './ring.js';
 
 const ACTIONS = [
@@ -40,12 +42,23 @@ interface NodeTableProps {
 }
 
 export function NodeTable({ cluster, colors, onChange }: NodeTableProps): ReactNode {
+  const showsUsage = useMay(NODE_STATE_ROUTE);
   const nodes = cluster.nodes.toSorted(
     (a, b) => b.role.localeCompare(a.role) || a.id.localeCompare(b.id, 'en', { numeric: true }),
   );
   return (
     <Table
-      columns={['Node', 'Role', 'State', 'Primaries', 'Replicas', 'Host', 'Version', '']}
+      columns={[
+        'Node',
+        'Role',
+        'State',
+        'Primaries',
+        'Replicas',
+        ...(showsUsage ? ['Memory', 'CPU'] : []),
+        'Host',
+        'Version',
+        '',
+      ]}
       empty="No node has joined yet."
     >
       {nodes.map((node) => (
@@ -63,6 +76,7 @@ export function NodeTable({ cluster, colors, onChange }: NodeTableProps): ReactN
           </td>
           <td>{colors.has(node.id) && node.partitions}</td>
           <td>{colors.has(node.id) && (node.copies ?? node.partitions) - node.partitions}</td>
+          {showsUsage && (['down', 'left'].includes(node.state) ? <td colSpan={2} /> : <NodeUsage id={node.id} />)}
           <td>
             {node.address.host} <span className="muted">{node.zone}</span>
           </td>

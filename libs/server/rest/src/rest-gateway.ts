@@ -69,6 +69,8 @@ export interface RestCaller {
   /** False once the credentials are no longer accepted. */
   isAdmitted(): boolean;
   isRestricted(): boolean;
+  /** Whether the user may run the command with these keys in the store. A refusal is not logged. */
+  allows(words: readonly Uint8Array[], store: string): boolean;
   /** Returns the NOPERM error line if the user may not run the command in the store. */
   refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
   /** Whether the user may run the command with some keys and stores. A refusal is not logged. */

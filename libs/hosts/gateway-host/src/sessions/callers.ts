@@ -11,6 +11,8 @@ export interface Caller {
   /** False once the caller's credentials are no longer accepted. */
   isAdmitted(): boolean;
   isRestricted(): boolean;
+  /** Whether the user may run the command with these keys in the store. A refusal is not logged. */
+  allows(words: readonly Uint8Array[], store: string): boolean;
   /** Returns the NOPERM error line if the user may not run the command in the store, and logs the refusal. */
   refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
   /** Whether the user may run the command with some keys and stores. A refusal is not logged. */
@@ -65,6 +67,11 @@ export class Callers {
       allowsStore: (store) => users.permissionsOf(name)?.allowsStore(store) !== false,
       allowsEntries: (store) => users.permissionsOf(name)?.allowsEntries(store) !== false,
       visibleKeys: () => users.permissionsOf(name),
+      allows: (words, store) => {
+        const request = requestOfWords(words);
+        const command = this.commands.lookup(request);
+        return command !== undefined && users.permissionsOf(name)?.denial(command, request, store, false) === undefined;
+      },
       mayRun: (words) => {
         const request = requestOfWords(words);
         const command = this.commands.lookup(request);

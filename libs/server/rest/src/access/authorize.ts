@@ -25,6 +25,12 @@ export function mayRun(request: RestRequest, words: Words): boolean {
   return callerOf(request).mayRun(bytesOfWords(words));
 }
 
+/** Whether {@link authorize} would accept the command. Nothing is written to the ACL log. */
+export function isAllowed(request: RestRequest, words: Words, store: string): boolean {
+  const caller = callerOf(request);
+  return caller.isAdmitted() && caller.allows(bytesOfWords(words), store);
+}
+
 function bytesOfWords(words: Words): readonly Uint8Array[] {
   return words.map((word) => (typeof word === 'string' ? utf8Bytes(word) : word));
 }

@@ -21,6 +21,7 @@ export const ALL_RIGHTS: RestCaller = {
   isAdmitted: () => true,
   isRestricted: () => false,
   refusalOf: () => undefined,
+  allows: () => true,
   mayRun: () => true,
   allowsStore: () => true,
   allowsEntries: () => true,

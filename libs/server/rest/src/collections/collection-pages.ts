@@ -14,6 +14,7 @@ export interface PageRequest {
   /** Undefined for the first page. */
   readonly cursor: string | undefined;
   readonly count: number;
+  readonly isReversed: boolean;
 }
 
 type Encode = (bytes: RespValue) => string;
@@ -28,6 +29,8 @@ export interface PageReader {
   readonly command: (request: PageRequest) => Words;
   readonly page: (reply: readonly RespValue[], request: PageRequest, encode: Encode) => Page;
 }
+
+export const REVERSIBLE_TYPES = ['zset', 'stream'];
 
 const NUMBER = /^\d{1,15}$/;
 
@@ -48,6 +51,20 @@ export function encoder(encoding: TextEncoding): Encode {
   return (value) => textOfBytes(bytesOf(value), encoding).value;
 }
 
+/** The command that reads the TTLs of the fields in a reply of HSCAN. */
+export function fieldTtlsCommand(key: Uint8Array, [, items]: readonly RespValue[]): Words {
+  const fields = itemsOf(items).filter((_, index) => index % 2 === 0);
+  return ['HPTTL', key, 'FIELDS', String(fields.length), ...fields.map(bytesOf)];
+}
+
+/** Leaves out the fields that have gone since the page was read. */
+export function withFieldTtls(fields: readonly unknown[], ttls: readonly RespValue[]): unknown[] {
+  return fields.flatMap((field, index) => {
+    const ttlMs = Number(ttls[index]);
+    return ttlMs === -2 ? [] : [{ ...(field as object), ttl_ms: ttlMs < 0 ? null : ttlMs }];
+  });
+}
+
 function scanned(name: string, elementsOf: (items: readonly RespValue[], encode: Encode) => unknown[]): PageReader {
   return {
     cursorPattern: NUMBER,
@@ -63,7 +80,14 @@ function scanned(name: string, elementsOf: (items: readonly RespValue[], encode:
 function ranked(name: string, options: Words, elementOf: (item: RespValue, encode: Encode) => unknown): PageReader {
   return {
     cursorPattern: NUMBER,
-    command: ({ key, cursor = '0', count }) => [name, key, String(+cursor), String(+cursor + count), ...options],
+    command: ({ key, cursor = '0', count, isReversed }) => [
+      name,
+      key,
+      String(+cursor),
+      String(+cursor + count),
+      ...(isReversed ? ['REV'] : []),
+      ...options,
+    ],
     page: (items, { cursor = '0', count }, encode) => ({
       elements: items.slice(0, count).map((item) => elementOf(item, encode)),
       next_cursor: items.length > count ? String(+cursor + count) : null,
@@ -71,8 +95,9 @@ function ranked(name: string, options: Words, elementOf: (item: RespValue, encod
   };
 }
 
-function streamCommand({ key, cursor = '-', count }: PageRequest): Words {
-  return ['XRANGE', key, cursor, '+', 'COUNT', String(count + 1)];
+function streamCommand({ key, cursor, count, isReversed }: PageRequest): Words {
+  const range = isReversed ? ['XREVRANGE', key, cursor ?? '+', '-'] : ['XRANGE', key, cursor ?? '-', '+'];
+  return [...range, 'COUNT', String(count + 1)];
 }
 
 function streamPage(entries: readonly RespValue[], { count }: PageRequest, encode: Encode): Page {

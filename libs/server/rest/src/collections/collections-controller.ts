@@ -1,8 +1,18 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
-import { authorize } from '../access/authorize.js';
+import { authorize, isAllowed } from '../access/authorize.js';
 import type { TextEncoding } from '../batch/batch-entries.js';
 import { CollectionEditBody, editResult } from './collection-edits.js';
-import { DEFAULT_PAGE_ELEMENTS, encoder, encodingOf, itemsOf, type Page, PAGE_READERS } from './collection-pages.js';
+import {
+  DEFAULT_PAGE_ELEMENTS,
+  encoder,
+  encodingOf,
+  fieldTtlsCommand,
+  itemsOf,
+  type Page,
+  PAGE_READERS,
+  REVERSIBLE_TYPES,
+  withFieldTtls,
+} from './collection-pages.js';
 import { conditionalListEdit } from './list-edits.js';
 import { decodedArguments } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
@@ -37,12 +47,19 @@ export class CollectionsController {
     if (cursor !== undefined && !reader.cursorPattern.test(cursor)) {
       throw invalidField('cursor', cursor, 'the next_cursor of the previous page');
     }
-    const wanted = { key, cursor, count: Number(query.count ?? DEFAULT_PAGE_ELEMENTS) };
+    const isReversed = query.reverse === 'true';
+    if (isReversed && !REVERSIBLE_TYPES.includes(type))
+      throw invalidField('reverse', 'true', 'only for a sorted set or a stream');
+    const wanted = { key, cursor, isReversed, count: Number(query.count ?? DEFAULT_PAGE_ELEMENTS) };
     const words = reader.command(wanted);
     authorize(request, words, store);
     const reply = await this.commands.run(target, words);
     const encoding = encodingOf(reply, query.element_encoding);
-    return { type, encoding, ...reader.page(itemsOf(reply), wanted, encoder(encoding)) };
+    const page = { type, encoding, ...reader.page(itemsOf(reply), wanted, encoder(encoding)) };
+    if (type !== 'hash' || query.field_ttls !== 'true' || page.elements.length === 0) return page;
+    const ttlWords = fieldTtlsCommand(key, itemsOf(reply));
+    if (!isAllowed(request, ttlWords, store)) return page;
+    return { ...page, elements: withFieldTtls(page.elements, itemsOf(await this.commands.run(target, ttlWords))) };
   }
 
   @Post()

@@ -2,13 +2,14 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Put, Req } from '@nestjs/common';
 import { latin1Text } from '#libs/foundation/kernel';
 import { IsInt, Max, Min } from '#libs/server/validation';
-import { authorize, callerOf } from '../access/authorize.js';
+import { authorize, callerOf, isAllowed } from '../access/authorize.js';
 import type { Words } from '../access/route-commands.js';
 import type { TextEncoding } from '../batch/batch-entries.js';
 import { textOfBytes } from '../batch/batch-text.js';
 import { DEFAULT_PAGE_ELEMENTS } from '../collections/collection-pages.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { databaseOf } from '../commands/database.js';
+import { type KeyDetails, keyDetails } from './key-details.js';
 import { KeyQuery, MetadataQuery, ScanQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
 import { failure } from '../problems/problem.js';
@@ -41,7 +42,7 @@ interface KeyPageReply {
   readonly next_cursor: string | null;
 }
 
-interface MetadataReply {
+interface MetadataReply extends Partial<KeyDetails> {
   readonly type: string;
   readonly ttl_ms: number | null;
   /** The bytes of a string, the elements of a collection, or the bytes in memory of a module type. */
@@ -90,7 +91,9 @@ export class KeyBrowsingController {
     const lengthWords = lengthCommand === undefined ? ['MEMORY', 'USAGE', key] : [lengthCommand, key];
     const ttlMs = Number(await run(['PTTL', key]));
     if (ttlMs === -2) throw noSuchKey();
-    const reply = { type, ttl_ms: ttlMs < 0 ? null : ttlMs, length: Number(await run(lengthWords)) };
+    const allows = (words: Words): boolean => isAllowed(request, words, store);
+    const details = query.details === 'true' && (await keyDetails(key, type, { allows, run }));
+    const reply = { type, ttl_ms: ttlMs < 0 ? null : ttlMs, length: Number(await run(lengthWords)), ...details };
     if (type !== 'string' || query.preview === undefined) return reply;
     const start = await run(['GETRANGE', key, '0', String(Number(query.preview) - 1)]);
     return { ...reply, preview: textOfBytes(start as Uint8Array, 'base64').value };

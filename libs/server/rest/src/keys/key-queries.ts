@@ -53,6 +53,14 @@ export class CollectionQuery extends HistoryQuery {
   @IsOptional()
   @IsIn(TEXT_ENCODINGS, { message: TEXT_ENCODINGS.join(' or ') })
   element_encoding?: TextEncoding;
+
+  @IsOptional()
+  @IsIn(['true', 'false'], { message: 'true or false' })
+  reverse?: string;
+
+  @IsOptional()
+  @IsIn(['true', 'false'], { message: 'true or false' })
+  field_ttls?: string;
 }
 
 export const MAX_PREVIEW_BYTES = 65_536;
@@ -68,6 +76,10 @@ export class MetadataQuery extends KeyQuery {
     { message: `an integer from 1 to ${MAX_PREVIEW_BYTES}` },
   )
   preview?: string;
+
+  @IsOptional()
+  @IsIn(['true', 'false'], { message: 'true or false' })
+  details?: string;
 }
 
 /** Query of a list whose length the client chooses. */

@@ -1,12 +1,17 @@
 /** The OpenAPI schemas of collection pages and consumer groups. */
 import { PAGE_READERS } from '../collections/collection-pages.js';
 import { MAX_LISTED_CONSUMERS, MAX_LISTED_GROUPS } from '../collections/groups-controller.js';
-import { choice, count, encoding, list, nullable, object, text } from './schema-parts.js';
+import { choice, count, encoding, list, nullable, object, text, TTL_LEFT } from './schema-parts.js';
 
-const FIELD = object('A field of a hash or of a stream entry.', {
-  field: text('Its name.'),
-  value: text('Its value.'),
-});
+const FIELD = object(
+  'A field of a hash or of a stream entry.',
+  {
+    field: text('Its name.'),
+    value: text('Its value.'),
+    ttl_ms: TTL_LEFT,
+  },
+  ['ttl_ms'],
+);
 const ELEMENT = {
   oneOf: [
     text('An element of a list, or a member of a set.'),

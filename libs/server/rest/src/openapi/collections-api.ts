@@ -49,6 +49,13 @@ export function describeCollections(): void {
       { type: 'integer', minimum: 1, maximum: MAX_PAGE_ELEMENTS, default: DEFAULT_PAGE_ELEMENTS },
       DEFAULT_PAGE_ELEMENTS,
     ),
+    query('reverse', 'Read a sorted set or a stream from its end.', { type: 'boolean', default: false }, false),
+    query(
+      'field_ttls',
+      'Add the TTL of each field of a hash, if the caller may run HPTTL.',
+      { type: 'boolean', default: false },
+      false,
+    ),
     query('element_encoding', 'The encoding of the elements.', encoding('The preferred encoding.'), 'utf8'),
     jsonResponse(200, 'The page', 'CollectionPage', PAGE),
     ...problemResponses(

@@ -1,6 +1,7 @@
 import { TYPE_NAMES } from '#libs/commands';
 import { EDIT_COMMANDS } from '../collections/collection-edits.js';
 import { MAX_ARGUMENTS } from '../commands/arguments-body.js';
+import { WRITE_COMMANDS } from '../keys/key-details.js';
 import { REST_BOUNDS } from '../rest-options.js';
 import { choice, count, encoding, KEY_FIELDS, list, nullable, object, text, TTL_LEFT } from './schema-parts.js';
 
@@ -17,8 +18,16 @@ export const KEY_BROWSING_SCHEMAS = {
       ttl_ms: TTL_LEFT,
       length: count('The bytes of a string, the elements of a collection, or the bytes in memory of another type.'),
       preview: { ...text('The first bytes of a string, in base64.'), contentEncoding: 'base64' },
+      allowed_writes: list(choice(WRITE_COMMANDS, 'A command.'), 'The changes that the caller may make to this key.'),
+      bloom: object('The settings of a Bloom filter, if the caller may run BF.INFO.', {
+        capacity: count('The items that its sub-filters can hold.'),
+        items: count('The items that were added.'),
+        filters: count('Its sub-filters.'),
+        expansion: nullable('integer', 'The growth from one sub-filter to the next; null if it does not grow.'),
+        error_rate: nullable('number', 'The rate of false positives; null without the right to BF.DEBUG.'),
+      }),
     },
-    ['preview'],
+    ['preview', 'allowed_writes', 'bloom'],
   ),
   Ttl: object('A time to live.', {
     ttl_ms: { type: 'integer', minimum: 1, maximum: REST_BOUNDS.maxTtlMs, description: 'Milliseconds from now.' },

@@ -19,6 +19,7 @@ export function processState(context: ServiceContext, table: ClusterTable | unde
       pid: process.pid,
       node_version: process.version,
       uptime_seconds: Math.floor(process.uptime()),
+      cpu_ms: context.processUsage.cpuMs(),
       rss_bytes: rss,
       heap_used_bytes: heapUsed,
       heap_total_bytes: heapTotal,

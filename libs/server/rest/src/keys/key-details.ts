@@ -1,0 +1,58 @@
+/** The optional part of a key's metadata: the changes that the caller may make, and the settings of a Bloom filter. */
+import { utf8Text } from '#libs/foundation/kernel';
+import type { RespValue } from '#libs/protocol/resp';
+import type { Words } from '../access/route-commands.js';
+import { EDIT_COMMANDS } from '../collections/collection-edits.js';
+
+/** The commands behind the routes that change one key. */
+export const WRITE_COMMANDS = [
+  'SET',
+  'DEL',
+  'PEXPIRE',
+  'PERSIST',
+  'JSON.SET',
+  'JSON.MERGE',
+  'JSON.DEL',
+  ...EDIT_COMMANDS,
+];
+
+interface BloomSettings {
+  readonly capacity: number;
+  readonly items: number;
+  readonly filters: number;
+  readonly expansion: number | null;
+  readonly error_rate: number | null;
+}
+
+export interface KeyDetails {
+  readonly allowed_writes: readonly string[];
+  readonly bloom?: BloomSettings;
+}
+
+interface Commands {
+  allows(words: Words): boolean;
+  run(words: Words): Promise<RespValue>;
+}
+
+export async function keyDetails(key: Uint8Array, type: string, commands: Commands): Promise<KeyDetails> {
+  const showsBloom = type === 'MBbloom--' && commands.allows(['BF.INFO', key]);
+  return {
+    allowed_writes: WRITE_COMMANDS.filter((name) => commands.allows([name, key])),
+    ...(showsBloom && { bloom: await bloomSettings(key, commands) }),
+  };
+}
+
+async function bloomSettings(key: Uint8Array, { allows, run }: Commands): Promise<BloomSettings> {
+  const info = new Map((await run(['BF.INFO', key])) as [string, RespValue][]);
+  const expansion = Number(info.get('Expansion rate')) || null;
+  const layers = allows(['BF.DEBUG', key]) ? ((await run(['BF.DEBUG', key])) as Uint8Array[]) : undefined;
+  // The first sub-filter of a filter that can grow has half of the error rate.
+  const factor = expansion === null ? 1 : 2;
+  return {
+    capacity: Number(info.get('Capacity')),
+    items: Number(info.get('Number of items inserted')),
+    filters: Number(info.get('Number of filters')),
+    expansion,
+    error_rate: layers === undefined ? null : factor * Number(utf8Text(layers[1]).split('ratio:')[1]),
+  };
+}
