@@ -5,8 +5,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
+import { join } from 'node:path';
 import type { Command } from 'commander';
-import { serviceArguments, serviceEnvironment, signalProcess, type ServiceRole } from '#libs/server/service-process';
+import {
+  PACKAGE_ROOT,
+  serviceArguments,
+  serviceEnvironment,
+  signalProcess,
+  type ServiceRole,
+} from '#libs/server/service-process';
 import { typedCommand, type Invocation } from './invocation.js';
 import { onStopSignal } from './stop-signals.js';
 
@@ -22,6 +29,12 @@ const SERVICE_COMMANDS: readonly ServiceCommand[] = [
   { name: 'storage-node', role: 'storage-node', summary: 'run a storage node of a cluster' },
   { name: 'coordinator', role: 'coordinator', summary: 'run a coordinator of a cluster' },
 ];
+
+/**
+ * Node's default folder is below the shared temporary folder, where another user could plant code. Node runs without the
+ * cache if this folder cannot be written.
+ */
+const NODE_COMPILE_CACHE = join(PACKAGE_ROOT, '.cache', 'compiled-server');
 
 /** Shells report death by a signal as this number plus the signal's number. */
 const SIGNAL_EXIT_BASE = 128;
@@ -43,7 +56,11 @@ export function addServiceCommands(program: Command, invocation: Invocation): vo
 /** Forwards stop signals to the service, and ends the way the service ended. */
 async function runService(role: ServiceCommand['role'], flags: readonly string[], command: string): Promise<number> {
   const child = spawn(process.execPath, serviceArguments(role, flags), {
-    env: { ...serviceEnvironment(process.env), HYPERCACHE_COMMAND: command },
+    env: {
+      ...(role === 'standalone' && { NODE_COMPILE_CACHE }),
+      ...serviceEnvironment(process.env),
+      HYPERCACHE_COMMAND: command,
+    },
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
   });
   // Ctrl-C also reaches the service directly. The service treats two signals within a second as one.

@@ -91,13 +91,14 @@ it('adds the details that the user has a right to, and logs no refusal', async (
   lines.push('ACL SETUSER some on >pw %R~* ~h +@read +hdel -hpttl -bf.debug');
   for (const line of lines) await redis.run(...line.split(' '));
   const some = { authorization: `Basic ${btoa('some:pw')}` };
-  const ttls = async (headers) => (await get('h?field_ttls=true', headers)).elements.map((each) => each.ttl_ms);
+  const ttls = async (headers) =>
+    Object.fromEntries((await get('h?field_ttls=true', headers)).elements.map((each) => [each.field, each.ttl_ms]));
   const details = async (key, headers) =>
     JSON.parse(
       (await rest(service.report.httpPort, 'GET', `stores/default/metadata/${key}?details=true`, { headers })).body,
     );
-  expect(await ttls({})).toEqual([null, expect.any(Number)]);
-  expect(await ttls(some)).toEqual([undefined, undefined]);
+  expect(await ttls({})).toEqual({ a: null, b: expect.any(Number) });
+  expect(await ttls(some)).toStrictEqual({ a: undefined, b: undefined });
   expect((await details('f', {})).bloom).toEqual({
     capacity: 50,
     items: 0,

@@ -38,7 +38,6 @@ export function attachToParent(settings: string): Partial<RunOptions> {
   return {
     clock,
     isShortLived: true,
-    hasProcessMetrics: false,
     configure: () => loadEmbeddedConfig(JSON.parse(settings)),
     onReady: (service) => send(reportOf(service)),
   };

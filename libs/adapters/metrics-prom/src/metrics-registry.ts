@@ -1,4 +1,4 @@
-import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { collectDefaultMetrics, type Counter, Gauge, Registry } from 'prom-client';
 import { ArrayHistogram, type ArrayHistogramOptions } from './array-histogram.js';
 import type { MetricText } from './metric-text.js';
 import { SampledCounter, type MetricSample, type SampledOptions } from './sampled-counter.js';
@@ -9,6 +9,8 @@ export interface MetricsRegistryOptions {
   readonly role: string;
   /** Whether to include process and Node.js metrics. Default true. */
   readonly processMetrics?: boolean;
+  /** Whether they begin with the first scrape, because sampling the event loop wakes the process 100 times a second. */
+  readonly defersProcessMetrics?: boolean;
 }
 
 export interface GaugeOptions extends SampledOptions {
@@ -39,9 +41,21 @@ export class MetricsRegistry {
   private readonly registry = new Registry();
   private readonly collectors: (() => void)[] = [];
 
-  constructor({ node, role, processMetrics = true }: MetricsRegistryOptions) {
+  constructor({ node, role, processMetrics = true, defersProcessMetrics = false }: MetricsRegistryOptions) {
     this.registry.setDefaultLabels({ node, role });
-    if (processMetrics) collectDefaultMetrics({ register: this.registry });
+    if (!processMetrics) return;
+    if (defersProcessMetrics) this.addCollector(() => this.addProcessMetrics());
+    else this.addProcessMetrics();
+  }
+
+  private addProcessMetrics(): void {
+    if (this.registry.getSingleMetric('process_cpu_seconds_total') !== undefined) return;
+    collectDefaultMetrics({ register: this.registry });
+    // prom-client counts CPU time only from now on.
+    const { user, system } = process.cpuUsage();
+    for (const [kind, micros] of Object.entries({ cpu_user: user, cpu_system: system, cpu: user + system })) {
+      (this.registry.getSingleMetric(`process_${kind}_seconds_total`) as Counter).inc(micros / 1e6);
+    }
     for (const name of MISNAMED_PROCESS_GAUGES) this.markUntyped(name);
   }
 

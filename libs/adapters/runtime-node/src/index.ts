@@ -11,3 +11,4 @@ export { SystemTimers } from './system-timers.js';
 export { TcpDialer } from './tcp-dialer.js';
 export { tuneRuntime } from './tune-runtime.js';
 export { zstdCodec } from './zstd-codec.js';
+export { CoalescedTimers } from './coalesced-timers.js';

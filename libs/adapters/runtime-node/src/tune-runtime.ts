@@ -36,9 +36,9 @@ const PROMPT_COMPILER_CLEANUP_FLAG = '--no-maglev-destroy-on-background';
 export function tuneRuntime({ setsFlags = true } = {}): void {
   useNativeCopy();
   useNativeChecksum();
-  if (!setsFlags) return;
   // V8 accepts cached code only under the flags with which it was saved, and the next start loads it before this point.
   (Module as { flushCompileCache?: () => void }).flushCompileCache?.();
+  if (!setsFlags) return;
   for (const flag of INLINING_FLAGS) setFlagsFromString(flag);
   const [major] = process.versions.node.split('.');
   if (Number(major) < SINCE_NODE) return;

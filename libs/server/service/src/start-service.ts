@@ -14,7 +14,14 @@ import { LuaScripts } from '#libs/adapters/scripts-lua';
 import { LevelOrderedStores } from '#libs/adapters/ordered-level';
 import { MetricsRegistry } from '#libs/adapters/metrics-prom';
 import { browserGuard, REST_APPLICATION_OPTIONS } from '#libs/server/rest';
-import { SystemClock, SystemProcessUsage, SystemRng, SystemTimers, TcpDialer } from '#libs/adapters/runtime-node';
+import {
+  CoalescedTimers,
+  SystemClock,
+  SystemProcessUsage,
+  SystemRng,
+  SystemTimers,
+  TcpDialer,
+} from '#libs/adapters/runtime-node';
 import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry-otel';
 import { DiskReserve, ReservedDisk } from '#libs/durability/disk-reserve';
 import { VolatileDisk } from '#libs/durability/volatile-disk';
@@ -71,8 +78,6 @@ export interface ServiceDefinition {
   readonly setUpApi?: (app: NestExpressApplication) => void;
   /** Default: the system's clock. */
   readonly clock?: Clock;
-  /** Whether the metrics include those of Node, which samples the event loop 100 times a second. Default: true. */
-  readonly hasProcessMetrics?: boolean;
   /** See {@link ServiceContext.stopProcess}. */
   readonly stopProcess?: () => void;
 }
@@ -107,7 +112,7 @@ export async function startService(
   const isStorage = definition.role === 'standalone' || definition.role === 'storage-node';
   const digests = isStorage ? await loadDigests() : undefined;
   const settings = new RuntimeConfig(config);
-  const timers = new SystemTimers();
+  const timers = definition.role === 'standalone' ? new CoalescedTimers() : new SystemTimers();
   const tracing = { ...telemetryOptions(config, definition.role, nodeId), logger };
   const telemetry = await createTelemetry(tracing, definition.traceExporter);
   const clock = definition.clock ?? new SystemClock();
@@ -170,7 +175,7 @@ export async function startService(
     metrics: new MetricsRegistry({
       node: nodeId,
       role: definition.role,
-      processMetrics: definition.hasProcessMetrics ?? true,
+      defersProcessMetrics: definition.role === 'standalone',
     }),
     health: new ServiceHealth(),
     lifecycle: new ServiceLifecycle(logger),

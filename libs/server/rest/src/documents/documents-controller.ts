@@ -1,9 +1,8 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Put, Req, Res } from '@nestjs/common';
-import type { Response } from 'express';
 import { CommandRunner } from '../commands/command-runner.js';
 import { preconditionFailed } from '../conditional/preconditions.js';
 import { BodyReader } from '../http/request-body.js';
-import type { RestRequest } from '../http/request-context.js';
+import type { RestRequest, RestResponse } from '../http/request-context.js';
 import { DocumentQuery } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { failure, invalidField } from '../problems/problem.js';
@@ -22,7 +21,7 @@ export class DocumentsController {
   ) {}
 
   @Get()
-  async get(@Param('store') store: string, @Req() request: RestRequest, @Res() response: Response): Promise<void> {
+  async get(@Param('store') store: string, @Req() request: RestRequest, @Res() response: RestResponse): Promise<void> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, DocumentQuery);
     const text = await this.commands.run(target, ['JSON.GET', key, readPath(query.path ?? ROOT)]);
     if (!(text instanceof Uint8Array)) throw failure('NO_SUCH_KEY', 'the store has no entry under this key');

@@ -11,6 +11,9 @@ import { parseTraceparent } from '#libs/adapters/telemetry-otel';
 import type { RestCaller } from '../rest-gateway.js';
 import { API_PREFIX, REST_BOUNDS, type RestOptions } from '../rest-options.js';
 
+/** In decorator metadata, the name `Response` would mean the global class, for which Node loads its whole HTTP client. */
+export type RestResponse = Response;
+
 /** The context that a request's commands pass on to the gateway and the storage nodes. */
 export interface RequestOrigin {
   /** Set if the request is sampled. */

@@ -1,5 +1,4 @@
 import { Controller, Delete, Get, Head, Inject, Param, Put, Req, Res } from '@nestjs/common';
-import type { Response } from 'express';
 import { type CommandTarget, CommandRunner } from '../commands/command-runner.js';
 import { writeConditionally } from '../conditional/conditional-write.js';
 import { quotedTag } from '../conditional/entity-tags.js';
@@ -17,7 +16,7 @@ import { GetQuery, KeyQuery, PutQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
 import { failure } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
-import type { RestRequest } from '../http/request-context.js';
+import type { RestRequest, RestResponse } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 
 const BYTES_TYPE = 'application/octet-stream';
@@ -34,12 +33,12 @@ export class KeysController {
 
   /** Must precede `get`, whose route would handle HEAD as well. */
   @Head()
-  async head(@Param('store') store: string, @Req() request: RestRequest, @Res() response: Response): Promise<void> {
+  async head(@Param('store') store: string, @Req() request: RestRequest, @Res() response: RestResponse): Promise<void> {
     await this.get(store, request, response);
   }
 
   @Get()
-  async get(@Param('store') store: string, @Req() request: RestRequest, @Res() response: Response): Promise<void> {
+  async get(@Param('store') store: string, @Req() request: RestRequest, @Res() response: RestResponse): Promise<void> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, GetQuery);
     if (query.at !== undefined) {
       const value = await this.valueAt(target, key, query.at);
@@ -66,7 +65,7 @@ export class KeysController {
   }
 
   @Put()
-  async put(@Param('store') store: string, @Req() request: RestRequest, @Res() response: Response): Promise<void> {
+  async put(@Param('store') store: string, @Req() request: RestRequest, @Res() response: RestResponse): Promise<void> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, PutQuery);
     const ttlHeader = request.headers['x-ttl-ms'];
     const expiry = expiryArguments(expiryOf(query, typeof ttlHeader === 'string' ? ttlHeader : undefined));
@@ -81,7 +80,11 @@ export class KeysController {
   }
 
   @Delete()
-  async delete(@Param('store') store: string, @Req() request: RestRequest, @Res() response: Response): Promise<void> {
+  async delete(
+    @Param('store') store: string,
+    @Req() request: RestRequest,
+    @Res() response: RestResponse,
+  ): Promise<void> {
     const { target, key } = keyRequestOf(this.commands, store, request, KeyQuery);
     await writeConditionally(this.preconditions(request), {
       read: () => this.readPrimary(target, key),
@@ -120,7 +123,7 @@ export class KeysController {
 }
 
 /** `no-cache` lets caches keep a value, but not serve it without asking. */
-function describeEntry(response: Response, entry: Entry): void {
+function describeEntry(response: RestResponse, entry: Entry): void {
   response.setHeader('ETag', quotedTag(entry.etag));
   response.setHeader('Cache-Control', 'private, no-cache');
   response.vary('Accept, Authorization');
@@ -130,7 +133,7 @@ function describeEntry(response: Response, entry: Entry): void {
 }
 
 /** For HEAD, Node omits the body. */
-function sendBytes(response: Response, type: string, bytes: Uint8Array): void {
+function sendBytes(response: RestResponse, type: string, bytes: Uint8Array): void {
   response.setHeader('Content-Type', type);
   response.setHeader('Content-Length', bytes.length);
   response.end(bytes);

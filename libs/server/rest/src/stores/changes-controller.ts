@@ -1,6 +1,5 @@
 /** Streams a store's changes as server-sent events, for EventSource in browsers and `curl -N`. */
 import { Controller, Get, Inject, Param, Query, Req, Res } from '@nestjs/common';
-import type { Response } from 'express';
 import { type ChangeId, ChangeReader, idText, parseId, readableChange } from '#libs/data/change-feed';
 import type { TableStore } from '#libs/control/cluster';
 import type { FeedOutcome } from '#libs/commands';
@@ -8,7 +7,7 @@ import { authorize, forbidden } from '../access/authorize.js';
 import { feedCommand } from '../access/route-commands.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { failure, invalidField } from '../problems/problem.js';
-import type { RestRequest } from '../http/request-context.js';
+import type { RestRequest, RestResponse } from '../http/request-context.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 
 /**
@@ -31,7 +30,7 @@ export class ChangesController {
     @Param('store') name: string,
     @Query('after') given: string | undefined,
     @Req() request: RestRequest,
-    @Res() response: Response,
+    @Res() response: RestResponse,
   ): Promise<void> {
     const store = this.commands.store(name);
     if (store.changes === 'off') throw failure('CONFLICT', `the store has no change feed; PATCH it with "changes"`);
@@ -62,7 +61,7 @@ export class ChangesController {
     response.end();
   }
 
-  private endWhenForbidden(request: RestRequest, response: Response, store: string): void {
+  private endWhenForbidden(request: RestRequest, response: RestResponse, store: string): void {
     if (isOver(response)) return;
     const stopWatching = this.options.gateway.callers.watch(() => {
       if (forbidden(request, feedCommand(store), store) === undefined) return;
@@ -76,14 +75,14 @@ export class ChangesController {
     store: TableStore,
     after: ChangeId | undefined,
     blockMs: number | undefined,
-    response: Response,
+    response: RestResponse,
   ): Promise<FeedOutcome> {
     const asked = { ranges: [{ store, after }], count: PIECE, blockMs, isGone: () => isOver(response) };
     return new Promise((resolve) => this.options.gateway.readFeeds(asked, resolve));
   }
 }
 
-function isOver(response: Response): boolean {
+function isOver(response: RestResponse): boolean {
   return response.destroyed || response.writableEnded;
 }
 
@@ -122,7 +121,7 @@ function eventsOf(changes: Uint8Array, store: string): string {
 }
 
 /** Resolves once the client has received the written data or has disconnected. */
-function drained(response: Response): Promise<void> {
+function drained(response: RestResponse): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       response.off('drain', finish);

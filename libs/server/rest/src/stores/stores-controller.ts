@@ -1,5 +1,4 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
-import type { Response } from 'express';
 import {
   DEFAULT_STORE_NAME,
   replicasOfNew,
@@ -12,7 +11,7 @@ import { authorize, callerOf } from '../access/authorize.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { ProblemException } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
-import { contextOf, type RequestOrigin, type RestRequest } from '../http/request-context.js';
+import { contextOf, type RequestOrigin, type RestRequest, type RestResponse } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { changesOf, FilterBody, filterOf, StoreBody, StoreChangesBody } from './store-body.js';
 import {
@@ -54,7 +53,7 @@ export class StoresController {
   }
 
   @Post()
-  async create(@Req() request: RestRequest, @Res({ passthrough: true }) response: Response): Promise<StoreReply> {
+  async create(@Req() request: RestRequest, @Res({ passthrough: true }) response: RestResponse): Promise<StoreReply> {
     const body = validated(StoreBody, await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes));
     authorize(request, ['STORE', 'CREATE', body.name], DEFAULT_STORE_NAME);
     const { type = 'general', filter, ...given } = changesOf(body);

@@ -6,6 +6,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { collectGarbage } from '#libs/adapters/runtime-node';
+import type { Timers } from '#libs/foundation/ports';
 
 const CHECK_INTERVAL_MS = 1_000;
 /** A collection is worthwhile once buffers exceed those left by the last one by this much. */
@@ -68,7 +69,7 @@ export class BufferGarbage {
 }
 
 /** Starts the checks, and returns a function that stops them. `storeBytes` returns the memory that the stores use. */
-export function watchBufferGarbage(storeBytes: () => number): () => void {
+export function watchBufferGarbage(timers: Timers, storeBytes: () => number): () => void {
   let before = performance.eventLoopUtilization();
   const garbage = new BufferGarbage({
     looseBytes: () => process.memoryUsage().arrayBuffers - storeBytes(),
@@ -80,9 +81,9 @@ export function watchBufferGarbage(storeBytes: () => number): () => void {
     },
     collect: () => collectGarbage(),
   });
-  const timers = [
-    setInterval(() => garbage.check(), CHECK_INTERVAL_MS).unref(),
-    setInterval(() => garbage.checkSurge(), SURGE_INTERVAL_MS).unref(),
+  const handles = [
+    timers.every(CHECK_INTERVAL_MS, () => garbage.check()),
+    timers.every(SURGE_INTERVAL_MS, () => garbage.checkSurge()),
   ];
-  return () => timers.forEach((timer) => clearInterval(timer));
+  return () => handles.forEach((handle) => handle.cancel());
 }

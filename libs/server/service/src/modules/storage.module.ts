@@ -86,7 +86,7 @@ function makeStorage(context: ServiceContext): StorageHost {
   host.onFailed = (error) => endProcess(error.message);
   lifecycle.onStart('recover', 'storage node', () => recoverStorage(host));
   lifecycle.onStart('start-hosts', 'storage node', async () => host.start());
-  const endWatch = watchBufferGarbage(() => host.nodeStores.memory.takenBytes);
+  const endWatch = watchBufferGarbage(context.timers, () => host.nodeStores.memory.takenBytes);
   lifecycle.onStop('stop-storage', 'garbage', async () => endWatch());
   lifecycle.onStop('stop-storage', 'storage node', async () => {
     await new Promise<void>((resolve) => host.drain(resolve));
