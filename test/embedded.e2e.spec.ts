@@ -62,6 +62,7 @@ slowly('expires keys and fields when the clock moves, but times out no client', 
     await server.advanceTime(19 * 365 * 24 * HOUR_MS);
     await eventually('the unread key is removed', async () => expect(await run(server, 'DBSIZE')).toBe(1));
     await run(server, 'RPUSH list x');
+    expect(await run(server, 'LLEN list')).toBe(0);
     expect(await popped).toEqual(['list', 'x']);
     expect(await idle.run('SET', 'b', '1', 'EX', '3600')).toBe('OK');
     expect(await idle.run('GET', 'b')).toBe('1');

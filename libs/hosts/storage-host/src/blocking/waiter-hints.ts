@@ -5,7 +5,7 @@
 import { ABSENT, EntryHeader, parseEntryBody } from '#libs/data/engine';
 import { type EventBatch, EventReader, type KeyedBody, readKeyedBody, tableByKind } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
-import type { Bus } from '#libs/foundation/ports';
+import type { Bus, Clock } from '#libs/foundation/ports';
 import { decodeWaiters, encodeWaiters, FRAME_TYPES, type Attempt, type Subjects } from '#libs/protocol/wire';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -41,6 +41,7 @@ export interface WaiterHintsParts {
   readonly nodeId: string;
   readonly isStandalone: boolean;
   readonly bus: Bus;
+  readonly clock: Clock;
   readonly subjects: Subjects;
   readonly stores: NodeStores;
   readonly keyspace: StorageKeyspace;
@@ -48,7 +49,7 @@ export interface WaiterHintsParts {
 }
 
 export class WaiterHints {
-  readonly registry = new WaiterRegistry();
+  readonly registry: WaiterRegistry;
   /** Each tick checks these lines again: they have an unanswered hint, depend on the time, or are not served. */
   private readonly unsettled = new Set<WaiterLine>();
   /** When each gateway incarnation last missed a hint. Until it responds again, none of its waiters delays others. */
@@ -63,7 +64,9 @@ export class WaiterHints {
   private readonly entry = new EntryHeader();
   private readonly keyed: KeyedBody = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
 
-  constructor(private readonly parts: WaiterHintsParts) {}
+  constructor(private readonly parts: WaiterHintsParts) {
+    this.registry = new WaiterRegistry(parts.clock);
+  }
 
   onGatewayActive(incarnation: number): void {
     this.silent.delete(incarnation);
@@ -113,7 +116,7 @@ export class WaiterHints {
       store.unloggedReplies.expire(nowMs);
     }
     for (const [incarnation, atMs] of silent) if (atMs + BOUNDS.waiterLeaseMs <= nowMs) silent.delete(incarnation);
-    registry.expire(nowMs);
+    registry.expire();
     for (const each of registry.hinted)
       if (each.hintedAtMs! + BOUNDS.hintTimeoutMs <= nowMs) registry.hinted.delete(each);
     for (const line of unsettled) if (line.size > 0) registry.changed.add(line);

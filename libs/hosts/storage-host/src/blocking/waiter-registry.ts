@@ -4,6 +4,7 @@
  */
 import { type BlockingForm, type Request, requestOfWords, wordsOf } from '#libs/commands';
 import { BOUNDS, crc32 } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
 import type { Attempt } from '#libs/protocol/wire';
 import type { OperationScope } from '../keyspace/operation-scope.js';
 import { keyName } from '../stores/key-name.js';
@@ -22,6 +23,9 @@ export class WaiterRegistry {
   /** In the order in which the leases end. */
   private readonly leases = new Set<Registration>();
   private bytes = 0;
+
+  /** Leases use the monotonic time, so that a jump of the wall clock does not end them. */
+  constructor(private readonly clock: Clock) {}
 
   get size(): number {
     return this.leases.size;
@@ -48,7 +52,7 @@ export class WaiterRegistry {
     const registration = this.find(attempt) ?? this.add(scope, form, attempt, request);
     if (registration === undefined) return false;
     registration.request = request;
-    registration.renewedAtMs = scope.nowMs;
+    registration.renewedAtMs = this.clock.monotonicMs();
     registration.hintedAtMs = undefined;
     registration.isLate = false;
     this.hinted.delete(registration);
@@ -64,7 +68,8 @@ export class WaiterRegistry {
     for (const registration of this.waiters.get(`${incarnation}:${waiter}`)?.values() ?? []) this.remove(registration);
   }
 
-  expire(nowMs: number): void {
+  expire(): void {
+    const nowMs = this.clock.monotonicMs();
     for (const registration of this.leases) {
       if (registration.renewedAtMs + BOUNDS.waiterLeaseMs > nowMs) return;
       this.remove(registration);

@@ -99,6 +99,7 @@ export class OperationIntake {
       nodeId: options.nodeId,
       isStandalone: options.isStandalone === true,
       bus: ports.data,
+      clock,
       subjects,
       stores: nodeStores,
       keyspace,
