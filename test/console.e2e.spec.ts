@@ -181,6 +181,15 @@ describe('the console of a standalone server', () => {
     expect(await run('MGET user:* user:1')).toEqual(['star', 'Other']);
   });
 
+  scenario('shows from when the history is complete', async () => {
+    const address = page.url();
+    await page.goto(new URL('#/stores?store=default', address).href);
+    await card('Settings of default')
+      .getByText(/The history is complete since \d{4}-/)
+      .waitFor();
+    await page.goto(address);
+  });
+
   scenario('shows HTML in keys, values and elements as text', async () => {
     await card('Keys').getByRole('link', { name: HTML_KEY }).click();
     await card('History').getByText(HTML_VALUE).waitFor();

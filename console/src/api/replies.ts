@@ -72,6 +72,10 @@ export interface StoreStatistics {
   readonly hits: number;
   readonly misses: number;
   readonly evicted: number;
+  /** 0 until every partition has a history. */
+  readonly history_since_ms: number;
+  readonly history_progress: number;
+  readonly history_bytes: number;
 }
 
 export interface Store {
@@ -169,6 +173,7 @@ export interface Restored {
   readonly deleted: number;
   readonly left: number;
   readonly skipped: number;
+  readonly skipped_keys?: readonly string[];
 }
 
 export interface SlowRequest {

@@ -4,7 +4,7 @@ import { get, send, storePath } from '../api/client.js';
 import type { Store, StoreStatistics } from '../api/replies.js';
 import { SessionContext } from '../api/session.js';
 import { usePolled, useResource } from '../api/use-resource.js';
-import { formatBytes, formatCount, formatPercent } from '../data/format.js';
+import { formatBytes, formatCount, formatPercent, formatTime } from '../data/format.js';
 import { Allowed } from '../parts/allowed.js';
 import { Badge, Failure, Loaded } from '../parts/feedback.js';
 import { DialogButton, fieldText } from '../parts/form.js';
@@ -63,9 +63,24 @@ export function StoresPage(): ReactNode {
           aside={<StoreActions key={selected.name} store={selected} onChange={stores.reload} />}
         >
           <SettingList store={selected} />
+          {selected.history_ms > 0 && (
+            <HistoryState statistics={statistics.data?.stores.find(({ store }) => store === selected.name)} />
+          )}
         </Card>
       )}
     </>
+  );
+}
+
+function HistoryState({ statistics }: { readonly statistics: StoreStatistics | undefined }): ReactNode {
+  if (statistics === undefined) return undefined;
+  const { history_since_ms: sinceMs, history_progress: progress, history_bytes: bytes } = statistics;
+  return (
+    <p className="notice">
+      {sinceMs === 0
+        ? `Keys cannot be restored yet: ${formatPercent(progress)} of the partitions have a history.`
+        : `The history is complete since ${formatTime(sinceMs)}, and takes ${formatBytes(bytes)} on all nodes.`}
+    </p>
   );
 }
 

@@ -136,7 +136,7 @@ export type { Request } from './arguments/request.js';
 export { inOptionWords } from './store/option-words.js';
 export { policyRows, type PolicyRow } from './store/store-policies.js';
 export { definitionFields, type Field, type FieldValue } from './store/definition-reply.js';
-export { LATENCY_UNIT_US, type StoreReport, type StoreValues } from './store/store-report.js';
+export { type HistoryValues, LATENCY_UNIT_US, type StoreReport, type StoreValues } from './store/store-report.js';
 export {
   filterStatistics,
   nearFilterStatistics,

@@ -46,8 +46,7 @@ export function KeyHistory({ address, revision, onRestore }: KeyHistoryProps): R
     const name = textOf(address.key);
     if (name === undefined) throw new Error('This key is not UTF-8. Restore it with RESTORE-TO in a Redis client.');
     const { set, deleted, left, skipped } = await restore(address, { to: String(atMs), match: literalPattern(name) });
-    if (skipped > 0)
-      throw new Error('Nothing was restored: the history does not keep the elements of large collections.');
+    if (skipped > 0) throw new Error('Nothing was restored: the history lacks the value of that version.');
     if (set + deleted + left === 0)
       throw new Error('Nothing was restored: the key is absent now, and so is that version, or it has expired.');
     onRestore();

@@ -9,8 +9,8 @@ interface RestoreKeysProps {
   readonly onRestore: () => void;
 }
 
-const summary = ({ set, deleted, left, skipped }: Restored): string =>
-  `${set} set, ${deleted} deleted, ${left} unchanged, ${skipped} skipped.`;
+const summary = ({ set, deleted, left, skipped, skipped_keys: names }: Restored): string =>
+  `${set} set, ${deleted} deleted, ${left} unchanged, ${skipped} skipped${names ? `: ${names.join(', ')}` : ''}.`;
 
 export function RestoreKeys({ place, onRestore }: RestoreKeysProps): ReactNode {
   const [preview, setPreview] = useState<{ readonly request: RestoreRequest; readonly counts: Restored }>();

@@ -20,6 +20,8 @@ export type RestoreMode = (typeof RESTORE_MODES)[number];
 export interface RestoreStep {
   readonly mode: RestoreMode;
   readonly database: number;
+  /** The database to write to, if it is another one. */
+  readonly into?: number | undefined;
   readonly atMs: number;
   /** Undefined matches all keys. */
   readonly pattern: Uint8Array | undefined;
@@ -32,12 +34,13 @@ export interface RestoreCounts {
   readonly deleted: number;
   /** Keys that already had the target state. */
   readonly left: number;
-  /** Large collections, whose earlier values are not retained. */
+  /** Keys whose value at that time is not in the history, and their names. */
   readonly skipped: number;
+  readonly skippedKeys: readonly Uint8Array[];
 }
 
 export interface RestoredPiece extends RestoreCounts {
-  /** Where the next batch starts, or undefined after the last batch. */
+  /** Where the next batch starts, or undefined after the last batch. It stays the same during a large value. */
   readonly next: Uint8Array | undefined;
 }
 

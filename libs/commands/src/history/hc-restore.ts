@@ -8,17 +8,18 @@ import { argumentIs, type Request } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { RESTORE_MODES } from './entry-history.js';
 import { NO_HISTORY } from './no-history.js';
+import { databaseArgument } from '../arguments/database-argument.js';
 
 /**
- * HC.RESTORE cursor mode time database pattern from: runs one piece of a RESTORE-TO in the cursor's partition. The
+ * HC.RESTORE cursor mode time database pattern from [into]: runs one piece of a RESTORE-TO in the cursor's partition. The
  * pattern and `from` are in hex, or `-` if absent. Returns where the next piece begins (nil after the last), and the
- * numbers of keys that were set, deleted, left and skipped. The cursor is declared as a key so that the operation can
- * wait.
+ * numbers of keys that were set, deleted, left and skipped, followed by the names of the skipped ones. The cursor is
+ * declared as a key so that the operation can wait.
  */
 export const hcRestore = defineStorageCommand({
   id: 977,
   name: 'hc.restore',
-  arity: 7,
+  arity: -7,
   route: 'cursor',
   flags: ['write', 'denyoom', 'noscript'],
   keys: ONE_KEY,
@@ -37,6 +38,7 @@ export const hcRestore = defineStorageCommand({
     { name: 'database', type: 'integer' },
     { name: 'pattern', type: 'string' },
     { name: 'from', type: 'string' },
+    { name: 'into', type: 'integer', optional: true },
   ],
   execute,
 });
@@ -50,16 +52,21 @@ function execute(context: StorageContext): Outcome {
   if (mode === undefined || pattern === 'malformed' || from === 'malformed') return fail(context, 'SYNTAX');
   if (atMs === undefined || atMs < 0 || database === undefined) return fail(context, 'NOT_AN_INTEGER');
   if (database < 0 || database >= DATABASE_COUNT) return fail(context, 'SYNTAX');
+  if (request.count > 8) return fail(context, 'SYNTAX');
+  const into = request.count === 8 ? databaseArgument(request, 7) : undefined;
+  if (into !== undefined && (into < 0 || !context.keyspace.hasDatabase(into)))
+    return failWith(context, 'ERR DB index is out of range');
   const entryHistory = context.history;
   if (entryHistory === undefined) return failWith(context, NO_HISTORY);
-  const answer = entryHistory.restore({ mode, atMs, database, pattern, from });
+  const answer = entryHistory.restore({ mode, atMs, database, into, pattern, from });
   if (answer === 'later') return 'wait-disk';
   if (!answer.ok) return failWith(context, answer.error);
-  const { next, set, deleted, left, skipped } = answer.value;
-  reply.arrayHeader(5);
+  const { next, set, deleted, left, skipped, skippedKeys } = answer.value;
+  reply.arrayHeader(5 + skippedKeys.length);
   if (next === undefined) reply.nullBulk();
   else reply.bulkText(hexText(next));
   for (const count of [set, deleted, left, skipped]) reply.integer(count);
+  for (const key of skippedKeys) reply.bulk(key);
   return 'done';
 }
 

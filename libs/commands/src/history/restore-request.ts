@@ -4,6 +4,8 @@ import type { RestoreCounts } from './entry-history.js';
 export interface RestoreRequest {
   readonly store: string;
   readonly database: number;
+  /** The database to write to, if it is another one. */
+  readonly into?: number | undefined;
   /** Given the storage nodes' current time, returns the time to restore to, or a complete error reply. */
   readonly atMs: (nowMs: number) => number | string;
   /** Undefined matches all keys. */

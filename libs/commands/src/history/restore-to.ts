@@ -1,5 +1,6 @@
 import { parseTime } from '#libs/data/history';
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { isUsed } from '#libs/control/cluster';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
@@ -9,10 +10,12 @@ import { argumentIs, argumentText, type Request } from '../arguments/request.js'
 import { FUTURE, MAX_AHEAD_MS, NO_TIME } from './no-history.js';
 import type { RestoreOutcome } from './restore-request.js';
 import { type Use } from '../table/request-uses.js';
+import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
 
 /**
- * RESTORE-TO time MATCH pattern [DRYRUN]: restores every matching key of the connection's database to its state at that
- * time. It has no time limit. Returns a map with the numbers of keys that were set, deleted, left and skipped.
+ * RESTORE-TO time MATCH pattern [INTO database] [DRYRUN]: restores every matching key of the connection's database to its
+ * state at that time. It has no time limit. Returns a map with the numbers of keys that were set, deleted, left and
+ * skipped, and with the names of the skipped ones if there are any.
  */
 export const restoreTo = defineGatewayCommand({
   id: 978,
@@ -24,10 +27,11 @@ export const restoreTo = defineGatewayCommand({
   uses,
   categories: ['keyspace', 'dangerous'],
   summary: 'Restores all matching keys to an earlier time, if their store keeps a history.',
-  complexity: 'O(N) where N is the number of versions in the history.',
+  complexity: 'O(N) where N is the size of the history of the keys that have the fixed prefix of the pattern.',
   arguments: [
     { name: 'time', type: 'string' },
     { name: 'pattern', type: 'pattern', token: 'MATCH' },
+    { name: 'database', type: 'integer', token: 'INTO', optional: true },
     word('DRYRUN', { optional: true }),
   ],
   run,
@@ -40,16 +44,26 @@ function uses(request: Request, selectedStore: string): readonly Use[] {
 
 function run(context: GatewayContext): void {
   const { request, session } = context;
-  const isDryRun = request.count === 5 && argumentIs(request, 4, 'dryrun');
-  const isSound = argumentIs(request, 2, 'match') && (request.count === 4 || isDryRun);
-  if (!isSound) return void fail(context, 'SYNTAX');
+  if (!argumentIs(request, 2, 'match')) return void fail(context, 'SYNTAX');
+  let isDryRun = false;
+  let into: number | undefined;
+  for (let i = 4; i < request.count; i++) {
+    if (!isDryRun && argumentIs(request, i, 'dryrun')) isDryRun = true;
+    else if (into === undefined && argumentIs(request, i, 'into') && i + 1 < request.count)
+      into = databaseArgument(request, ++i);
+    else return void fail(context, 'SYNTAX');
+  }
+  if (into !== undefined && isDatabaseError(into)) return void failWith(context, DATABASE_ERRORS[into]);
+  if (into !== undefined && !isUsed('largeHistories', context.cluster.featureLevel)) {
+    return void failWith(context, 'ERR INTO needs feature level 5: upgrade all members of the cluster');
+  }
   const time = argumentText(request, 1);
   if (parseTime(time, 0) === undefined) return void failWith(context, NO_TIME);
   const { store, database } = session;
   const error = patternError(request, 3);
   if (error !== undefined) return void failWith(context, error);
   const pattern = patternArgument(request, 3);
-  context.restoreTo({ store, database, atMs: (nowMs) => pastTime(time, nowMs), pattern, isDryRun }, replyOutcome);
+  context.restoreTo({ store, database, into, atMs: (nowMs) => pastTime(time, nowMs), pattern, isDryRun }, replyOutcome);
 }
 
 /** Histories use the storage nodes' time, which differs from the gateway's after clocks were set back. */
@@ -59,12 +73,19 @@ function pastTime(time: string, nowMs: number): number | string {
   return atMs > nowMs + MAX_AHEAD_MS ? FUTURE : Math.min(atMs, nowMs);
 }
 
-function replyOutcome(reply: ReplyWriter, { error, set, deleted, left, skipped, tookMs }: RestoreOutcome): void {
+function replyOutcome(
+  reply: ReplyWriter,
+  { error, set, deleted, left, skipped, skippedKeys, tookMs }: RestoreOutcome,
+): void {
   if (error !== undefined) return reply.error(error);
   const fields = { set, deleted, left, skipped, took_ms: tookMs };
-  reply.mapHeader(Object.keys(fields).length);
+  reply.mapHeader(Object.keys(fields).length + (skipped > 0 ? 1 : 0));
   for (const [name, value] of Object.entries(fields)) {
     reply.bulkText(name);
     reply.integer(value);
   }
+  if (skipped === 0) return;
+  reply.bulkText('skipped_keys');
+  reply.arrayHeader(skippedKeys.length);
+  for (const key of skippedKeys) reply.bulk(key);
 }

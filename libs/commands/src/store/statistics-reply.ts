@@ -51,6 +51,9 @@ export function statisticsFields(summary: StoreSummary): readonly Field[] {
     ['latency_p50_us', String(summary.latencyUs(0.5))],
     ['latency_p99_us', String(summary.latencyUs(0.99))],
     ['latency_p999_us', String(summary.latencyUs(0.999))],
+    ['history_since_ms', values.history_ready_shards < values.history_shards ? 0 : values.history_since_ms],
+    ['history_progress', ratioText(ratio(values.history_ready_shards, values.history_shards))],
+    ['history_bytes', values.history_bytes],
   ];
 }
 

@@ -48,10 +48,16 @@ export const STORE_VALUES = {
   filter_bypassed: 'sum',
   /** Memory pressure: 0 none, 1 cleaning, 2 background eviction, 3 writes must evict first. */
   pressure: 'max',
+  /** The shards that the node serves, those whose history has begun, and the time that all of those reach back to. */
+  history_shards: 'sum',
+  history_ready_shards: 'sum',
+  history_since_ms: 'max',
+  history_bytes: 'sum',
 } as const satisfies Record<string, 'sum' | 'max'>;
 
 export type StoreValueName = keyof typeof STORE_VALUES;
 export type StoreValues = Readonly<Record<StoreValueName, number>>;
+export type HistoryValues = Pick<StoreValues, Extract<StoreValueName, `history_${string}`>>;
 
 /** The statistics of one store on one storage node. */
 export interface StoreReport {

@@ -147,7 +147,15 @@ export class GatewayBench {
   readonly groupRequests: GroupRequest[] = [];
   groupOutcome: GroupOutcome = { ok: true, count: 1 };
   readonly restoreRequests: RestoreRequest[] = [];
-  restoreOutcome: RestoreOutcome = { set: 1, deleted: 2, left: 3, skipped: 0, tookMs: 4, error: undefined };
+  restoreOutcome: RestoreOutcome = {
+    set: 1,
+    deleted: 2,
+    left: 3,
+    skipped: 0,
+    skippedKeys: [],
+    tookMs: 4,
+    error: undefined,
+  };
   readonly eventRequests: EventsRequest[] = [];
   eventsOutcome: EventsOutcome = { ok: false, reason: 'no coordinator is reachable; ask again' };
   /** The nested commands that were run, and the reply that they receive. */

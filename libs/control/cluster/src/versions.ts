@@ -88,6 +88,8 @@ export const FEATURES = {
   failoverPauses: 4,
   /** Storage nodes save the whole cluster table, from which lost coordinators can be recovered. */
   coordinatorRecovery: 5,
+  /** Histories keep large collections and changed ranges of strings, and RESTORE-TO has the option INTO. */
+  largeHistories: 5,
   /** Stores with the option DURABLE. */
   durableStores: 5,
   /** Storage nodes report the replicas that have lost entries, so that gateways do not wait for them. */

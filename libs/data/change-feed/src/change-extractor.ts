@@ -2,7 +2,7 @@
  * Turns event records into changes for the stores that have a feed. Records arrive in their original batches, each with its hybrid
  * logical time. A change therefore gets the same id whether it is read from memory, from the log or from another node.
  */
-import { EventDecoder, EventReader, roleOfKind } from '#libs/data/events';
+import { EventDecoder, EventReader, isStagingKey, roleOfKind } from '#libs/data/events';
 import { type ByteWriter, MAX_REPLICATION_FACTOR } from '#libs/foundation/kernel';
 import { ChangeBuilder } from './change-builder.js';
 import { type ChangeId, placeInTime, sequenceOf } from './change-id.js';
@@ -133,7 +133,7 @@ export class ChangeExtractor {
     reader.advance();
     const hasValues = this.levels[reader.storeId] === FEED_LEVELS.values;
     builder.begin(reader, this.wallMs, sequenceOf(this.logical, place));
-    if (!decoder.decode(reader, hasValues)) return false;
+    if (!decoder.decode(reader, hasValues) || isStagingKey(records, builder.fields)) return false;
     if (hasNote) {
       reader.advance();
       decoder.decode(reader, hasValues);

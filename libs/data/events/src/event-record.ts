@@ -74,6 +74,8 @@ export class EventBatch {
   recordsCreation = true;
   /** Whether the cluster's feature level allows entryRangeSet records. */
   recordsRanges = true;
+  /** Whether it also allows them in stores with a history. */
+  recordsRangesForHistory = true;
   /** Whether the cluster's feature level allows collectionRelinked records. */
   recordsRelinks = true;
   /** Whether collections may be written. Every receiver of the records must then support them. */

@@ -45,7 +45,7 @@ export {
 export { isInTransaction, isJoinedToNext, isLastChange, joinRecords } from './joined-records.js';
 export { type KeptReply, readKeptReply, writeKeptReply } from './kept-reply.js';
 export { bodyWithRange, type RangeChange, readRangeChange, writeRangeChange } from './range-change.js';
-export { encodeRelinkSource, readRelinkSource } from './collection-relink.js';
+export { encodeRelinkSource, readRelinkSource, type RelinkSource } from './collection-relink.js';
 export { keyOfRecord, type RecordKey, withoutKeys } from './record-keys.js';
 export {
   type DecidedTransaction,
@@ -55,3 +55,4 @@ export {
   writeTransactionRecord,
 } from './transaction-record.js';
 export { isUnwatched, UNWATCHED } from './unwatched-records.js';
+export { isStagingKey, STAGING_DATABASE, stagingKey } from './staging-key.js';

@@ -16,9 +16,12 @@ import { entryPrefix, versionKey } from './history-keys.js';
 import type { Cleared } from './key-history.js';
 import { encodeExpiry, encodeLeftOut, encodeVersion, type VersionCause } from './key-version.js';
 import type { Moment } from './moment.js';
+import type { LinkKind } from './version-link.js';
 
 /** Receives what a {@link HistoryExtractor} finds. */
 export interface HistoryVisitor {
+  /** Whether all nodes can read the versions of large values. Otherwise those are recorded without contents. */
+  readonly keepsLargeValues: boolean;
   /** Whether the store keeps a history. */
   keeps(storeId: number): boolean;
   /** Receives a new version as the key and value to write to the ordered store. */
@@ -65,29 +68,21 @@ class VersionBuilder implements EventVisitor<void, number> {
     this.emit(record, entry, wallMs, version);
   }
 
-  /** A large collection is recorded once, without its value. */
   onCollectionUnit(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
-    if (!this.isRecorded(record) || record.detail !== FIRST_UNIT) return;
-    const entry = body.readEntry();
-    this.emit(record, entry, wallMs, encodeLeftOut(record.epoch, entry));
+    if (this.history.keepsLargeValues || record.detail === FIRST_UNIT) this.emitLink('unit', record, body, wallMs);
   }
 
-  /** Each change of a large collection is a version without a value. */
   onElementsChanged(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
-    if (!this.isRecorded(record)) return;
-    const entry = body.readEntry();
-    this.emit(record, entry, wallMs, encodeLeftOut(record.epoch, entry));
+    this.emitLink('elements', record, body, wallMs);
   }
 
   /** The removal of the source is a version of its own record. */
   onCollectionRelinked(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
-    this.onElementsChanged(record, body, wallMs);
+    this.emitLink('relinked', record, body, wallMs);
   }
 
-  /** A store with a history logs whole strings. This record can only be from just before the history was enabled. */
   onEntryRangeSet(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
-    if (!this.isRecorded(record)) return;
-    this.emit(record, body.readEntry(), wallMs, versionWithoutValue('left-out', record));
+    this.emitLink('range', record, body, wallMs);
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader, wallMs: number): void {
@@ -149,6 +144,16 @@ class VersionBuilder implements EventVisitor<void, number> {
   /** Snapshot records (group 0) are left out: a shard's new history starts from the entries in memory, which include them. */
   private isRecorded({ group, storeId }: EventRecord): boolean {
     return group > 0 && this.history.keeps(storeId);
+  }
+
+  private emitLink(kind: LinkKind, record: EventRecord, body: EntryBodyReader, wallMs: number): void {
+    if (!this.isRecorded(record)) return;
+    const { buffer, bodyOffset, bodyLength, epoch } = record;
+    const entry = body.readEntry();
+    const version = this.history.keepsLargeValues
+      ? encodeVersion(kind, epoch, buffer, bodyOffset, bodyLength)
+      : encodeLeftOut(epoch, entry);
+    this.emit(record, entry, wallMs, version);
   }
 
   private emit(record: EventRecord, key: KeyLocation, wallMs: number, version: Uint8Array): void {

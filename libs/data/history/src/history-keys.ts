@@ -5,10 +5,11 @@
  * |---|---|---|
  * | 0 mark | | how far the log has been read: log id, segment, bytes |
  * | 1 store | store | the time before which versions have been pruned |
- * | 2 shard | store, partition | the time since which the history is complete, and its size in bytes |
+ * | 2 shard | store, partition | the time since which the history is complete, its size in bytes, and whether all large collections have a base |
  * | 3 cleared | store, partition, moment | database |
  * | 4 version | store, partition, database, key length, key, moment (newest first) | see key-version.ts |
- * | 5 order | store, moment, partition | the key of a version; an index for finding the oldest versions |
+ * | 4 part | the key of a version, index | elements of that version's base; see past-value.ts |
+ * | 5 order | store, moment, partition, and unless the version is whole its role and size | the key of a version; an index for finding the oldest versions |
  */
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Moment } from './moment.js';
@@ -47,9 +48,24 @@ export function clearedKey(storeId: number, partition: number, moment: Moment): 
   return bytes;
 }
 
-/** Returns the key of a version in the index by time. */
-export function orderKey(storeId: number, partition: number, moment: Moment): Uint8Array {
-  const { bytes, view } = head('order', 5 + MOMENT_BYTES, storeId);
+/** What a version needs: nothing, its key's chain, another key's chain, or the version that has the value. */
+const ROLES = ['whole', 'change', 'relink', 'expiry'] as const;
+export type VersionRole = (typeof ROLES)[number];
+const ROLE_AT = 5 + MOMENT_BYTES;
+
+/** Returns the key of a version in the index by time. With the role and size, trimming need not read most changes. */
+export function orderKey(
+  storeId: number,
+  partition: number,
+  moment: Moment,
+  role: VersionRole = 'whole',
+  size = 0,
+): Uint8Array {
+  const { bytes, view } = head('order', role === 'whole' ? ROLE_AT : ROLE_AT + 5, storeId);
+  if (role !== 'whole') {
+    bytes[ROLE_AT] = ROLES.indexOf(role);
+    view.setUint32(ROLE_AT + 1, size);
+  }
   writeMoment(view, 3, moment);
   view.setUint16(3 + MOMENT_BYTES, partition);
   return bytes;
@@ -78,6 +94,31 @@ export function versionKey(prefix: Uint8Array, { ms, sequence }: Moment): Uint8A
   const view = new DataView(bytes.buffer);
   writeMoment(view, prefix.length, { ms: Number.MAX_SAFE_INTEGER - ms, sequence: Number.MAX_SAFE_INTEGER - sequence });
   return bytes;
+}
+
+/** Returns the key of one part of a version's base. Parts sort directly after their version. */
+export function partKey(version: Uint8Array, index: number): Uint8Array {
+  const bytes = new Uint8Array(version.length + 4);
+  bytes.set(version);
+  new DataView(bytes.buffer).setUint32(version.length, index);
+  return bytes;
+}
+
+export function partsOf(version: Uint8Array): KeyRange {
+  return { from: partKey(version, 0), to: keyAfterVersion(version) };
+}
+
+export function isPartKey(key: Uint8Array): boolean {
+  return key.length > prefixLength(key) + MOMENT_BYTES;
+}
+
+/** Returns a key between a version with all its parts and the next older version. `key` may be that of a part. */
+export function keyAfterVersion(key: Uint8Array): Uint8Array {
+  return partKey(key.subarray(0, prefixLength(key) + MOMENT_BYTES), HIGH - 1);
+}
+
+function prefixLength(key: Uint8Array): number {
+  return HEAD_BYTES + key[6] * 2 ** 24 + ((key[7] << 16) | (key[8] << 8) | key[9]);
 }
 
 /** Returns the range of an entry's versions from `latest` back to the oldest. */
@@ -130,10 +171,10 @@ export interface VersionPlace extends Moment {
   readonly key: Uint8Array;
 }
 
-/** Parses a version key. The result holds views of `bytes`. Throws DecodeError. */
+/** Parses the key of a version or a part. The result holds views of `bytes`. Throws DecodeError. */
 export function readVersionKey(bytes: Uint8Array): VersionPlace {
   if (bytes.length < HEAD_BYTES + MOMENT_BYTES || bytes[0] !== KINDS.version) throw new DecodeError('no version');
-  const end = bytes.length - MOMENT_BYTES;
+  const end = prefixLength(bytes);
   const { ms, sequence } = readMoment(bytes, end);
   return {
     prefix: bytes.subarray(0, end),
@@ -160,10 +201,21 @@ export function readCleared(bytes: Uint8Array): Moment {
   return readMoment(bytes, 5);
 }
 
-/** Returns the moment and partition of an order key. Throws DecodeError. */
-export function readOrder(bytes: Uint8Array): Moment & { readonly partition: number } {
-  const moment = readMoment(bytes, 3);
-  return { ...moment, partition: viewOf(bytes, 5 + MOMENT_BYTES).getUint16(3 + MOMENT_BYTES) };
+/** Parses an order key. Throws DecodeError. */
+export function readOrder(
+  key: Uint8Array,
+): Moment & { readonly partition: number; readonly role: VersionRole; readonly bytes: number } {
+  const hasRole = key.length > ROLE_AT;
+  const view = viewOf(key, hasRole ? ROLE_AT + 5 : ROLE_AT);
+  const { ms, sequence } = readMoment(key, 3);
+  const role = ROLES[hasRole ? key[ROLE_AT] : 0];
+  return {
+    ms,
+    sequence,
+    partition: view.getUint16(3 + MOMENT_BYTES),
+    role,
+    bytes: hasRole ? view.getUint32(ROLE_AT + 1) : 0,
+  };
 }
 
 function head(kind: KeyKind, length: number, storeId: number): { bytes: Uint8Array; view: DataView } {

@@ -3,6 +3,11 @@ export { HistoryExtractor, type HistoryVisitor } from './history-extractor.js';
 export {
   keyAfter,
   keyAfterEntry,
+  keyAfterVersion,
+  isPartKey,
+  partKey,
+  partsOf,
+  type VersionRole,
   clearedKey,
   databaseRange,
   entryPrefix,
@@ -30,6 +35,18 @@ export {
   historyRows,
   type HistoricalEntry,
 } from './key-history.js';
-export { encodeLeftOut, encodeVersion, isLive, type KeyVersion, readVersion } from './key-version.js';
+export {
+  encodeBase,
+  encodeLeftOut,
+  encodeString,
+  encodeVersion,
+  isLive,
+  type KeyVersion,
+  readVersion,
+  roleOf,
+} from './key-version.js';
 export { BEGINNING, isAfter, type Moment } from './moment.js';
 export { isoText, parseDuration, parseTime } from './times.js';
+export { KeySelection } from './key-selection.js';
+export { nextPart, PastValue, type StableCollection } from './past-value.js';
+export { isContinuation, stampBefore } from './version-link.js';

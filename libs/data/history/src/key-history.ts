@@ -1,6 +1,6 @@
 /** Combines a key's versions, newest first, with the flushes of its shard. */
 import { ALL_DATABASES } from '#libs/foundation/kernel';
-import { isLive, type KeyVersion } from './key-version.js';
+import { isLinkKind, isLive, type KeyVersion } from './key-version.js';
 import { isAfter, type Moment } from './moment.js';
 
 /** A flush of one database of a shard, or of all of them. */
@@ -14,7 +14,7 @@ export interface HistoricalEntry {
   readonly type: number;
   /** 0 if the entry had no expiry. */
   readonly expiresAtMs: number;
-  /** Undefined for a large collection, whose value is not recorded. */
+  /** Undefined for a large value, which must be replayed from its chain. */
   readonly value: Uint8Array | undefined;
 }
 
@@ -69,7 +69,7 @@ export function historyRows(
   database: number,
 ): readonly HistoryRow[] {
   return versions.flatMap((version, i): readonly HistoryRow[] => {
-    const cause = version.cause === 'left-out' ? 'set' : version.cause;
+    const cause = version.cause === 'left-out' || isLinkKind(version.cause) ? 'set' : version.cause;
     const row = { ...version, cause };
     const cleared = isLive(version.cause) ? clearedAfter(clears, database, version) : undefined;
     if (cleared === undefined || (i > 0 && isAfter(cleared, versions[i - 1]))) return [row];

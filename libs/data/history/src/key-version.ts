@@ -2,12 +2,14 @@
  * One version of an entry: what happened to it, and its contents afterwards.
  *
  * Value in the ordered store: format u8, cause u8, epoch u32, then the payload. For `set` and `found` the payload is the engine's entry
- * body, and for `left-out` that body without key and value; for `expire` it is the expiry (u64, 0 for none).
+ * body, and for `left-out` that body without key and value; for `expire` it is the expiry (u64, 0 for none). The other causes have an entry
+ * body whose value is a link; see version-link.ts.
  */
 import { encodeEntryBody, EntryHeader, parseEntryBody, type ValueType } from '#libs/data/engine';
 import { ByteWriter, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
-import { readVersionKey } from './history-keys.js';
+import { readVersionKey, type VersionRole } from './history-keys.js';
 import type { Moment } from './moment.js';
+import { isContinuation, type LinkKind, readLink, type VersionLink } from './version-link.js';
 
 /** `found`: the entry existed when the history began. `expire`: only the expiry changed. `left-out`: set to an unrecorded value. */
 export const VERSION_CAUSES = {
@@ -18,6 +20,11 @@ export const VERSION_CAUSES = {
   expire: 5,
   found: 6,
   'left-out': 7,
+  base: 8,
+  unit: 9,
+  elements: 10,
+  relinked: 11,
+  range: 12,
 } as const;
 export type VersionCause = keyof typeof VERSION_CAUSES;
 
@@ -39,7 +46,11 @@ export interface KeyVersion extends Moment {
   readonly valueLength: number;
   /** Undefined if this version stores no value. */
   readonly value: Uint8Array | undefined;
+  /** Present if the version is a part of a large value's chain. */
+  readonly link?: VersionLink | undefined;
 }
+
+type VersionHead = Pick<KeyVersion, 'epoch' | 'type' | 'expiresAtMs'>;
 
 /** Encodes a version. The range of `payload` is stored after the cause and the epoch. */
 export function encodeVersion(
@@ -58,10 +69,32 @@ export function encodeVersion(
 }
 
 /** Encodes a version of a large collection, with its type and expiry but without its elements. */
-export function encodeLeftOut(epoch: number, { database, type, expiresAtMs }: EntryHeader): Uint8Array {
+export function encodeLeftOut(epoch: number, { type, expiresAtMs }: Omit<VersionHead, 'epoch'>): Uint8Array {
+  return encodeWithoutKey('left-out', { epoch, type, expiresAtMs }, NO_BYTES);
+}
+
+/** Encodes a version of a large collection whose elements are in its parts. */
+export function encodeBase(base: VersionHead & Omit<Extract<VersionLink, { kind: 'base' }>, 'kind'>): Uint8Array {
+  const link = new ByteWriter();
+  link.u53(base.stamp);
+  link.u32(base.total);
+  link.u53(base.partBytes);
+  return encodeWithoutKey('base', base, link.written());
+}
+
+/** Encodes a version with a whole string. */
+export function encodeString(head: VersionHead, value: Uint8Array): Uint8Array {
+  return encodeWithoutKey('set', head, value);
+}
+
+function encodeWithoutKey(
+  cause: VersionCause,
+  { epoch, type, expiresAtMs }: VersionHead,
+  value: Uint8Array,
+): Uint8Array {
   const writer = new ByteWriter();
-  encodeEntryBody(writer, database, type as ValueType, expiresAtMs, NO_BYTES, 0, 0, NO_BYTES, 0, 0);
-  return encodeVersion('left-out', epoch, writer.buffer, 0, writer.length);
+  encodeEntryBody(writer, 0, type as ValueType, expiresAtMs, NO_BYTES, 0, 0, value, 0, value.length);
+  return encodeVersion(cause, epoch, writer.buffer, 0, writer.length);
 }
 
 export function encodeExpiry(epoch: number, expiresAtMs: number): Uint8Array {
@@ -80,6 +113,13 @@ export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
   const cause = CAUSES.get(bytes[1]);
   if (cause === undefined) throw new DecodeError('a version of unknown cause');
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (isLinkKind(cause)) {
+    parseEntryBody(bytes, HEAD_BYTES, bytes.length - HEAD_BYTES, header);
+    const { expiresAtMs, type } = header;
+    const link = readLink(cause, bytes, header, sequence);
+    const valueLength = link.kind === 'range' ? Math.max(link.previousLength, link.start + link.bytes.length) : 0;
+    return { ms, sequence, cause, epoch: view.getUint32(2), expiresAtMs, type, valueLength, value: undefined, link };
+  }
   const none = { expiresAtMs: 0, type: 0, valueLength: 0, value: undefined };
   const version = { ms, sequence, cause, epoch: view.getUint32(2), ...none };
   if (cause === 'expire') {
@@ -97,4 +137,15 @@ export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
 /** Whether the entry exists after a version with this cause. */
 export function isLive(cause: VersionCause): boolean {
   return cause !== 'deleted' && cause !== 'expired' && cause !== 'evicted';
+}
+
+export function isLinkKind(cause: VersionCause): cause is LinkKind {
+  return VERSION_CAUSES[cause] >= VERSION_CAUSES.base;
+}
+
+/** Returns the role of an encoded version. Throws DecodeError. */
+export function roleOf(key: Uint8Array, bytes: Uint8Array): VersionRole {
+  if (bytes[1] === VERSION_CAUSES.expire) return 'expiry';
+  if (bytes[1] === VERSION_CAUSES.relinked) return 'relink';
+  return bytes[1] > VERSION_CAUSES.base && isContinuation(readVersion(key, bytes).link) ? 'change' : 'whole';
 }

@@ -257,6 +257,7 @@ export class StorageHost {
     events.marksFlushes = isUsed('flushMarks', routing.table.featureLevel);
     events.joinsRecords = isUsed('transactions', routing.table.featureLevel);
     events.recordsCollections = isUsed('collections', routing.table.featureLevel);
+    events.recordsRangesForHistory = isUsed('largeHistories', routing.table.featureLevel);
     events.recordsRanges = isUsed('rangeEvents', routing.table.featureLevel);
     events.recordsRelinks = isUsed('relinkEvents', routing.table.featureLevel);
     events.recordsCreation = isUsed('creationEvents', routing.table.featureLevel);

@@ -65,6 +65,34 @@ describe('the history of a cluster’s entries', () => {
     expect(one.call('dbsize', 'get key:1')).toBe(':2\r\n$3\r\nnew\r\n');
   });
 
+  it('restores into another database, beside the present', () => {
+    const cluster = withHistory();
+    const client = cluster.client();
+    client.call('set a old', ['sadd', 'set', ...manyKeys(300)]);
+    cluster.advance(10);
+    const restore = `restore-to ${now(cluster)} match *`;
+    cluster.advance(10);
+    client.call('set a new', 'spop set 10');
+    for (const options of ['dryrun into 3', 'into 3'])
+      expect(fieldsOf(later(cluster, `${restore} ${options}`))).toMatchObject({ set: 2 });
+    expect(client.call('get a', 'scard set')).toBe('$3\r\nnew\r\n:290\r\n');
+    expect(client.call('select 3', 'get a', 'scard set')).toBe(`${OK}$3\r\nold\r\n:300\r\n`);
+    expect(client.call(`${restore} into 16`, `${restore} into`)).toBe(
+      '-ERR DB index is out of range\r\n-ERR syntax error\r\n',
+    );
+  });
+
+  it('shows in STORE INFO from when it is complete', () => {
+    const cluster = withHistory();
+    const info = (): Record<string, RespValue> => fieldsOf(later(cluster, 'store info default'));
+    const { history_since_ms: sinceMs, history_progress: progress } = info();
+    expect(progress).toBe('1.0000');
+    expect(later(cluster, `restore-to ${Number(sinceMs)} match *`)).toMatch(/^\*/);
+    expect(later(cluster, `restore-to ${Number(sinceMs) - 1} match *`)).toMatch(/^-TRIMMED/);
+    later(cluster, 'store alter default history off');
+    expect(info()).toMatchObject({ history_since_ms: 0, history_progress: '0.0000', history_bytes: 0 });
+  });
+
   it('tracks the current time after the clocks were set forward by an hour and back', () => {
     const cluster = withHistory();
     const { time } = cluster.network;

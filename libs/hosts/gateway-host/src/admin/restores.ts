@@ -17,6 +17,8 @@ const MAX_TRIES = 100;
 const RETRY_MS = 200;
 /** The errors after which a piece is retried. The piece either had no effect or is safe to repeat. */
 const RETRYABLE_ERROR = /^(TRYAGAIN|CLUSTERDOWN|TIMEOUT|BUSY|NOREPLICAS) /;
+/** The names of skipped keys are collected up to this size. Further keys are only counted. */
+const MAX_SKIPPED_BYTES = 1024 * 1024;
 
 export interface RestoresParts extends NodeClientParts {
   readonly clock: Clock;
@@ -43,7 +45,7 @@ export class Restores {
     const run = new RestoreJob(this.parts, this.nodeClient, request, isOver);
     const finish = (): void => {
       const tookMs = Math.round(clock.monotonicMs() - beganAtMs);
-      onOutcome({ ...run.counts, tookMs, error: run.error });
+      onOutcome({ ...run.counts, skippedKeys: run.skippedKeys, tookMs, error: run.error });
       onAnswer();
     };
     run.findTime(MAX_TRIES, () =>
@@ -62,7 +64,9 @@ export class Restores {
 
 class RestoreJob {
   readonly counts = { set: 0, deleted: 0, left: 0, skipped: 0 };
+  readonly skippedKeys: Uint8Array[] = [];
   error: string | undefined;
+  private skippedBytes = 0;
   private atMs = 0;
   private next = 0;
   private inProgress = 0;
@@ -107,10 +111,11 @@ class RestoreJob {
   private piece(mode: RestoreMode, partition: number, from: string, tries: number, done: () => void): void {
     if (this.isOver()) this.error ??= 'ERR the restore was broken off; the same command goes on with the rest';
     if (this.error !== undefined) return done();
-    const { store, database, pattern } = this.request;
+    const { store, database, into, pattern } = this.request;
     const cursor = String(partition * CURSOR_PREFIX_SPAN);
     const shown = pattern === undefined ? '-' : hexText(pattern);
     const words = ['HC.RESTORE', cursor, mode, String(this.atMs), String(database), shown, from];
+    if (into !== undefined) words.push(String(into));
     this.parts.run(store, words, (value) => {
       if (value instanceof RespError && RETRYABLE_ERROR.test(value.message) && tries > 0) {
         return void this.parts.timers.after(RETRY_MS, () => this.piece(mode, partition, from, tries - 1, done));
@@ -121,6 +126,11 @@ class RestoreJob {
       }
       const [next, ...counts] = value as readonly RespValue[];
       (['set', 'deleted', 'left', 'skipped'] as const).forEach((name, i) => (this.counts[name] += Number(counts[i])));
+      for (const key of counts.slice(4)) {
+        if (!(key instanceof Uint8Array) || this.skippedBytes >= MAX_SKIPPED_BYTES) break;
+        this.skippedKeys.push(Uint8Array.from(key));
+        this.skippedBytes += key.length;
+      }
       if (next instanceof Uint8Array) this.piece(mode, partition, latin1Text(next, 0, next.length), MAX_TRIES, done);
       else done();
     });

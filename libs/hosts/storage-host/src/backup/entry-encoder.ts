@@ -12,6 +12,7 @@ import {
   type ValueType,
 } from '#libs/data/engine';
 import { BOUNDS, type ByteWriter } from '#libs/foundation/kernel';
+import { isStagingKey } from '#libs/data/events';
 import type { StoreShards } from '../stores/store-shards.js';
 import { CUT_BOUNDS } from './cut-bounds.js';
 
@@ -48,6 +49,7 @@ export class EntryEncoder {
     const effectiveMs = store.effectiveExpiryMs(partition, ref);
     if (effectiveMs !== 0 && effectiveMs <= this.time.nowMs) return undefined;
     store.read(ref, entry);
+    if (isStagingKey(entry.buffer, entry)) return undefined;
     return {
       database: entry.database,
       type: entry.type,

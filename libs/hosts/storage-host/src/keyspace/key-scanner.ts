@@ -1,6 +1,7 @@
 import { ABSENT, type EntryRef, type EntryView } from '#libs/commands';
 import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
+import { isStagingKey } from '#libs/data/events';
 import type { OperationScope } from './operation-scope.js';
 
 /** Random picks before {@link KeyScanner.random} falls back to a linear search. */
@@ -70,7 +71,7 @@ export class KeyScanner {
   private isVisible(partition: number, ref: EntryRef): boolean {
     const { store, entry, database, nowMs } = this.scope;
     store.read(ref, entry);
-    return entry.database === database && !store.isExpired(partition, ref, nowMs);
+    return entry.database === database && !isStagingKey(entry.buffer, entry) && !store.isExpired(partition, ref, nowMs);
   }
 
   /** Returns the partition that holds entry number `rank`, counting through the operation's partitions in order. */

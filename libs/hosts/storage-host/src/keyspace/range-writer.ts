@@ -10,6 +10,11 @@ import type { KeyWriter, KeyWriterParts } from './key-writer.js';
 
 /** A string of at most this length is recorded whole, which also lets conflict resolution keep its changes. */
 const MAX_WHOLE_BYTES = 4 * 1024;
+/** For a history, one change in `length / BYTES_PER_RANGE` records the whole string, and at least one in MAX_RANGES. */
+const BYTES_PER_RANGE = 128;
+const MAX_RANGES = 65_536;
+/** Multiples of the golden ratio are spread evenly, even if a key gets only every nth sequence. */
+const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
 
 export class RangeWriter {
   private readonly entry = new EntryView();
@@ -37,14 +42,22 @@ export class RangeWriter {
   private mayRecordRange(keyIndex: number): boolean {
     const { scope, events, expiry } = this.parts;
     const { tier, definition } = scope.store;
-    // A history stores every value, and a replica of a tiered store may have the string on disk.
-    if (!events.recordsRanges || definition.historyMs > 0 || tier !== undefined) return false;
+    // A replica of a tiered store may have the string on disk.
+    if (!events.recordsRanges || tier !== undefined) return false;
+    if (definition.historyMs > 0 && (!events.recordsRangesForHistory || this.isBaseDue(keyIndex))) return false;
     if (this.entry.valueLength <= (definition.changes === 'values' ? MAX_CHANGE_VALUE_BYTES : MAX_WHOLE_BYTES))
       return false;
     // A range record keeps the expiry, but a lowered maximum TTL may have to shorten it.
     const partition = scope.partitionOf(keyIndex);
     const createdAtMs = expiry.creationTimeMs(partition, keyIndex);
     return expiry.forWrite(partition, keyIndex, KEEP_TTL, createdAtMs) === this.entry.expiresAtMs;
+  }
+
+  /** Bounds the ranges that GETAT has to replay, without a counter for each key. */
+  private isBaseDue(keyIndex: number): boolean {
+    const { scope } = this.parts;
+    const draw = (scope.store.sequenceIn(scope.partitionOf(keyIndex)) * GOLDEN_RATIO) % 1;
+    return draw * Math.min(this.entry.valueLength / BYTES_PER_RANGE, MAX_RANGES) < 1;
   }
 
   /** Returns false, with nothing changed, if the string needs a new block and memory must be freed for it. */

@@ -1,4 +1,4 @@
-import type { EntryHistory, Request } from '#libs/commands';
+import type { EntryHistory, HistoryValues, Request } from '#libs/commands';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { MovedHistories } from './moved-histories.js';
 
@@ -17,6 +17,8 @@ export interface EntryHistories extends MovedHistories {
   of(asked: AskedOperation): EntryHistory;
   /** Whether this node may still have to fetch history of the partition from other owners. */
   isArriving(partition: number): boolean;
+  /** Returns the state of a store's history in the partitions that this node serves. */
+  report(store: StoreShards): HistoryValues;
   /** Returns warnings for operators. */
   notices(): readonly string[];
 }

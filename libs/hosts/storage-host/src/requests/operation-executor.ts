@@ -109,7 +109,8 @@ export class OperationExecutor implements StorageContext {
   readonly nodeStats: () => MemberStats;
   readonly digests: Digests | undefined;
   readonly log: OperationLog;
-  readonly storeReports = (): readonly StoreReport[] => storeReports(this.nodeStores.byId.values());
+  readonly storeReports = (): readonly StoreReport[] =>
+    storeReports(this.nodeStores.byId.values(), this.nodeStores.entryHistory);
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
   private readonly attempts: AttemptRunner;
   isInScript = false;

@@ -1,15 +1,23 @@
-import type { StoreReport, StoreValues } from '#libs/commands';
+import type { HistoryValues, StoreReport, StoreValues } from '#libs/commands';
 import type { StoreFilter } from '#libs/data/filter';
 import type { StoreShards } from './store-shards.js';
 
 type FilterValueName = Extract<keyof StoreValues, `filter_${string}`>;
 
+const NO_HISTORY: HistoryValues = { history_shards: 0, history_ready_shards: 0, history_since_ms: 0, history_bytes: 0 };
+
 /** Returns this node's report on each of its stores. */
-export function storeReports(stores: Iterable<StoreShards>): readonly StoreReport[] {
-  return Array.from(stores, storeReport);
+export function storeReports(
+  stores: Iterable<StoreShards>,
+  histories: { report(store: StoreShards): HistoryValues } | undefined,
+): readonly StoreReport[] {
+  return Array.from(stores, (store) => storeReport(store, histories?.report(store) ?? NO_HISTORY));
 }
 
-function storeReport({ definition, engine, entries, tier, share, statistics, pressure }: StoreShards): StoreReport {
+function storeReport(
+  { definition, engine, entries, tier, share, statistics, pressure }: StoreShards,
+  history: HistoryValues,
+): StoreReport {
   const totals = engine.stats();
   return {
     name: definition.name,
@@ -38,6 +46,7 @@ function storeReport({ definition, engine, entries, tier, share, statistics, pre
       disk_hits: tier?.statistics.hits ?? 0,
       disk_errors: tier?.statistics.errors ?? 0,
       pressure,
+      ...history,
       ...filterValues(entries.filter),
     },
     latencyCounts: statistics.latency.counts,

@@ -67,7 +67,7 @@ describe('the history', () => {
     expect(rig.one('bf.mexists', 'small', 'old', 'new')).toBe('*2\r\n:1\r\n:0\r\n');
   });
 
-  it('shows the type of a collection, restores a packed one and counts a large one as skipped', () => {
+  it('shows the type of a collection, and restores a packed and a large one', () => {
     const rig = new HistoryRig();
     rig.run([
       ['hset', 'small', 'f', 'old'],
@@ -86,12 +86,12 @@ describe('the history', () => {
     );
     expect(rig.one('history', 'small', 'count', '1')).toMatch(/hash\r\n\$11\r\nvalue_bytes\r\n:\d+\r\n$/);
     expect(rig.one('getat', 'large', `${beforeMs}`)).toMatch(/^-WRONGTYPE/);
-    expect(rig.restore(beforeMs)).toEqual([1, 0, 0, 1]);
+    expect(rig.restore(beforeMs)).toEqual([2, 0, 0, 0]);
     expect(
       rig.run([
         ['hget', 'small', 'f'],
         ['hget', 'large', 'f0'],
       ]),
-    ).toEqual(['$3\r\nold\r\n', '$3\r\nnew\r\n']);
+    ).toEqual(['$3\r\nold\r\n', '$1\r\nv\r\n']);
   });
 });

@@ -21,6 +21,10 @@ export function partialStamp(stamp: number): number {
   return (stamp % (2 ** 53 - PARTIAL_STAMP_OFFSET)) + PARTIAL_STAMP_OFFSET;
 }
 
+export function isPartialStamp(stamp: number): boolean {
+  return stamp >= PARTIAL_STAMP_OFFSET;
+}
+
 /** Writes the records of one collection, which must not change until the last one is written. */
 export class UnitRecords {
   private readonly collections: Collections;

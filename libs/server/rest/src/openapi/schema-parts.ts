@@ -77,17 +77,27 @@ export const HISTORY_SCHEMAS = {
     {
       to: text('Unix milliseconds, ISO 8601, or a time before now such as `-10m`.'),
       match: text('A pattern that selects the keys; `*` for all.'),
+      into: count('The database of the store `default` to write to. By default, the keys are restored in place.'),
       dry_run: { type: 'boolean', description: 'Only count the keys, without changing them.' },
     },
-    ['dry_run'],
+    ['into', 'dry_run'],
   ),
-  Restored: object('The result of a restore or a dry run.', {
-    set: count('Keys that were set to their value at that time.'),
-    deleted: count('Keys deleted because they did not exist at that time.'),
-    left: count('Keys that needed no change.'),
-    skipped: count('Large collections, which the history does not keep.'),
-    took_ms: count('Milliseconds.'),
-  }),
+  Restored: object(
+    'The result of a restore or a dry run.',
+    {
+      set: count('Keys that were set to their value at that time.'),
+      deleted: count('Keys deleted because they did not exist at that time.'),
+      left: count('Keys that needed no change.'),
+      skipped: count('Keys whose value at that time is not in the history.'),
+      took_ms: count('Milliseconds.'),
+      skipped_keys: {
+        type: 'array',
+        items: { type: 'string' },
+        description: 'The names of the skipped keys, if there are any.',
+      },
+    },
+    ['skipped_keys'],
+  ),
 };
 
 /** The store fields that control what is kept of entries, and where. */

@@ -1,7 +1,7 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
-import { assert, utf8Text } from '#libs/foundation/kernel';
+import { assert, DATABASE_COUNT, utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
-import { IsBoolean, IsOptional, IsString } from '#libs/server/validation';
+import { IsBoolean, IsIn, IsOptional, IsString } from '#libs/server/validation';
 import { authorize } from '../access/authorize.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { databaseOf } from '../commands/database.js';
@@ -21,12 +21,18 @@ export class RestoreBody {
   match!: string;
 
   @IsOptional()
+  @IsIn(Array.from({ length: DATABASE_COUNT }, (_, database) => database), {
+    message: `an integer from 0 to ${DATABASE_COUNT - 1}`,
+  })
+  into?: number | null;
+
+  @IsOptional()
   @IsBoolean({ message: 'true or false' })
   dry_run?: boolean | null;
 }
 
 /** One of a key's versions: the fields of HISTORY, with the value in base64. */
-export type VersionReply = Readonly<Record<string, string | number | null>>;
+export type VersionReply = Readonly<Record<string, string | number | null | readonly string[]>>;
 
 /** Reads the history of entries, and restores earlier versions. */
 @Controller(`${API_PREFIX}/stores/:store`)
@@ -54,8 +60,9 @@ export class HistoryController {
     this.commands.store(store);
     const database = databaseOf(store, validated(DatabaseQuery, request.query).database);
     const json = await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes);
-    const { to, match, dry_run: isDryRun } = validated(RestoreBody, json);
+    const { to, match, into, dry_run: isDryRun } = validated(RestoreBody, json);
     const words = ['RESTORE-TO', to, 'MATCH', match, ...(isDryRun === true ? ['DRYRUN'] : [])];
+    if (typeof into === 'number') words.push('INTO', String(databaseOf(store, String(into))));
     authorize(request, words, store);
     return fieldsOf(await this.commands.run({ store, database, origin: contextOf(request).origin }, words));
   }
@@ -67,6 +74,7 @@ function fieldsOf(reply: RespValue): VersionReply {
   return Object.fromEntries(
     (reply as readonly (readonly [Uint8Array, RespValue])[]).map(([bytes, value]) => {
       const name = utf8Text(bytes);
+      if (Array.isArray(value)) return [name, (value as readonly Uint8Array[]).map((key) => utf8Text(key))];
       if (!(value instanceof Uint8Array)) return [name, value as number | null];
       return [name, name === 'value' ? Buffer.from(value).toString('base64') : utf8Text(value)];
     }),

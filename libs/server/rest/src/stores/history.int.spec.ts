@@ -49,6 +49,14 @@ describe('the history of entries over REST', () => {
     expect(await (await rest.fetch(`${STORE}/keys/a?at=4`)).json()).toMatchObject({ status: 409, code: 'NO_HISTORY' });
   });
 
+  it('restores into another database, and names the skipped keys', async () => {
+    rest.gateway.replies.push(map({ skipped: ':1\r\n', skipped_keys: `*1\r\n${bulk('big')}` }));
+    const { body } = await rest.post(`${STORE}/restore`, { to: '-1h', match: '*', into: 2 });
+    expect(body).toEqual({ skipped: 1, skipped_keys: ['big'] });
+    expect(lastCommand()).toEqual(['RESTORE-TO', '-1h', 'MATCH', '*', 'INTO', '2']);
+    expect((await rest.post(`${STORE}/restore`, { to: '-1h', match: '*', into: 16 })).status).toBe(400);
+  });
+
   it('restores the state of an earlier time', async () => {
     rest.gateway.replies.push(map({ set: ':3\r\n', deleted: ':1\r\n' }));
     const { status, body } = await rest.post(`${STORE}/restore`, { to: '-1h', match: 'user:*', dry_run: true });

@@ -1,37 +1,36 @@
 /**
- * Records a shard's initial state when its history begins: it scans the entries in memory in short steps. These
- * versions count as older than everything that the log adds meanwhile, so it does not matter when each entry is
+ * Records a shard's initial state when its history begins: it scans the entries in memory in short steps. Strings and
+ * packed collections count as older than everything that the log adds meanwhile, so it does not matter when each is
  * visited.
+ *
+ * A history from an earlier release or another node may lack the contents of large collections. Its shard is scanned for
+ * those alone.
  */
 import { EntryView, isCollectionRoot } from '#libs/data/engine';
 import { BEGINNING, encodeLeftOut, encodeVersion, entryPrefix, versionKey } from '#libs/data/history';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
-import type { Timers } from '#libs/foundation/ports';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
-import { type HistoryIndex, HistoryWrites, type StoreHistory } from './history-index.js';
+import { FoundCollections, type FoundCollectionsParts } from './found-collections.js';
+import { type HistoryIndex, HistoryWrites } from './history-index.js';
 import type { HistoryDisk } from './history-disk.js';
+import { ShardWriter } from './shard-writer.js';
+import { runTask, type Task } from './task.js';
 
-/** The bytes that one step writes. It may overrun by a few entries. */
-const STEP_BYTES = 64 * 1024;
+/** The limits of one step: bytes written, calls of the scan and frozen views. It may overrun by a few entries. */
+const STEP = { bytes: 64 * 1024, scans: 128, views: 64 };
 const SCAN_ENTRIES = 32;
 
 interface Walk {
-  readonly history: StoreHistory;
+  readonly writer: ShardWriter;
   readonly store: StoreShards;
-  readonly partition: number;
-  /** The shard's `resets` when the walk began. If its history is reset meanwhile, the walk starts again. */
-  readonly resets: number;
-  database: number;
-  prefix: number;
 }
 
-export interface FoundEntriesParts {
+export interface FoundEntriesParts extends FoundCollectionsParts {
   readonly disk: HistoryDisk;
   readonly historyIndex: HistoryIndex;
   readonly stores: NodeStores;
-  readonly timers: Timers;
   readonly state: NodeState;
   /** Returns the latest time of any event so far. */
   latestMs(): number;
@@ -41,81 +40,99 @@ export interface FoundEntriesParts {
 
 export class FoundEntries {
   private readonly entry = new EntryView();
-  private walk: Walk | undefined;
   private isBusy = false;
+  /** The current step, which may cover several small shards. */
+  private writes = new HistoryWrites();
+  private scans = 0;
 
   constructor(private readonly parts: FoundEntriesParts) {}
 
   step(): void {
-    if (this.isBusy) return;
-    const writes = new HistoryWrites();
-    while (writes.bytes < STEP_BYTES) {
-      this.walk = this.resume(this.walk) ?? this.next();
-      if (this.walk === undefined) break;
-      this.collect(this.walk, writes);
-    }
-    const changes = writes.finish();
-    if (changes.length === 0) return;
+    if (this.isBusy || this.next() === undefined) return;
     this.isBusy = true;
-    const { disk, timers } = this.parts;
-    disk.apply(changes, () => {
+    const { chains, timers } = this.parts;
+    runTask(chains.lock.hold(this.walkSome()), (error) => {
       this.isBusy = false;
-      timers.after(0, () => this.step());
+      if (error === undefined) timers.after(0, () => this.step());
     });
   }
 
-  /** Returns undefined if the walk is finished or obsolete. */
-  private resume(walk: Walk | undefined): Walk | undefined {
-    if (walk === undefined || walk.database === DATABASE_COUNT) return undefined;
-    const { history, store, partition, resets } = walk;
-    const { historyIndex, stores } = this.parts;
-    const isSame = historyIndex.stores.get(history.storeId) === history && stores.byId.get(history.storeId) === store;
-    return isSame && history.shards[partition].resets === resets ? walk : undefined;
+  /** Walks shards until one has ended a step, so that the lock is not held for long. */
+  private *walkSome(): Task {
+    const { writes } = this;
+    for (let walk = this.next(); walk !== undefined && writes === this.writes; walk = this.next())
+      yield* this.walk(walk);
+    yield* this.endStep();
   }
 
-  /** Finds a complete shard on this node whose history has not begun. */
+  /** Finds a complete shard on this node whose history has not begun, or may lack bases. */
   private next(): Walk | undefined {
-    const { historyIndex, stores } = this.parts;
+    const { historyIndex, stores, recorder } = this.parts;
     const { ownership } = this.parts.state;
     for (const history of historyIndex.stores.values()) {
       const store = stores.byId.get(history.storeId);
       if (store === undefined) continue;
       const partition = history.shards.findIndex(
-        ({ sinceMs, awaitsHistory }, each) =>
-          sinceMs === 0 &&
-          !awaitsHistory &&
+        ({ sinceMs, awaitsHistory, hasBases }, each) =>
+          (sinceMs === 0 ? !awaitsHistory : !hasBases && recorder.keepsLargeValues) &&
           ownership.isOwner(each) &&
           !this.parts.isInherited(each) &&
           stores.positions.incomplete[store.groupIn(each)] === 0,
       );
-      if (partition < 0) continue;
-      return { history, store, partition, resets: history.shards[partition].resets, database: 0, prefix: 0 };
+      if (partition >= 0) return { store, writer: new ShardWriter(this.parts, history, partition) };
     }
     return undefined;
   }
 
-  private collect(walk: Walk, writes: HistoryWrites): void {
-    const { history, store, partition, database } = walk;
-    if (store.count(partition, database) === 0) walk.prefix = -1;
-    else {
-      walk.prefix = store.engine.scan(partition, database, walk.prefix, SCAN_ENTRIES, (ref) => {
-        store.engine.read(ref, this.entry);
-        this.add(history, partition, writes);
-      });
+  private *walk(walk: Walk): Task {
+    const { store, writer } = walk;
+    const { shard, partition } = writer;
+    const { recorder, stores, latestMs } = this.parts;
+    const large = recorder.keepsLargeValues ? new FoundCollections(this.parts, store, writer) : undefined;
+    const hasEntries = store.count(partition) > 0 && (shard.sinceMs === 0 || store.engine.collections.usedBytes > 0);
+    try {
+      for (let prefix = hasEntries ? 0 : -1; prefix >= 0;) {
+        prefix = this.scan(walk, prefix, large);
+        const hasViews = (large?.pending ?? 0) >= (prefix < 0 ? 1 : STEP.views);
+        if (++this.scans < STEP.scans && this.writes.bytes < STEP.bytes && !hasViews) continue;
+        yield* this.endStep();
+        if (large !== undefined) yield* large.write();
+        if (!writer.isCurrent || stores.byId.get(writer.store.storeId) !== store) return;
+      }
+    } catch (error) {
+      // Another walk would find the versions of this one.
+      if (writer.isCurrent && shard.sinceMs === 0) recorder.end(writer.store, partition);
+      throw error;
+    } finally {
+      large?.end();
     }
-    if (walk.prefix >= 0) return;
-    walk.prefix = 0;
-    if (++walk.database < DATABASE_COUNT) return;
-    history.shards[partition].sinceMs = this.parts.latestMs();
-    writes.touch(history, partition);
+    shard.sinceMs ||= latestMs();
+    shard.hasBases = large !== undefined;
+    this.writes.touch(writer.store, partition);
   }
 
-  private add(history: StoreHistory, partition: number, writes: HistoryWrites): void {
+  private endStep(): Task {
+    const { writes } = this;
+    this.writes = new HistoryWrites();
+    this.scans = 0;
+    return this.parts.disk.write(writes.finish());
+  }
+
+  private scan({ store: { engine }, writer }: Walk, prefix: number, large: FoundCollections | undefined): number {
+    const { entry } = this;
+    return engine.scan(writer.partition, ALL_DATABASES, prefix, SCAN_ENTRIES, (ref) => {
+      engine.read(ref, entry);
+      if (large !== undefined && isCollectionRoot(entry.buffer, entry)) large.add(entry);
+      else if (writer.shard.sinceMs === 0) this.add(writer);
+    });
+  }
+
+  private add({ store, partition }: ShardWriter): void {
     const { database, buffer, keyOffset, keyLength, bodyOffset, bodyLength } = this.entry;
-    const prefix = entryPrefix(history.storeId, partition, database, buffer, keyOffset, keyLength);
+    const prefix = entryPrefix(store.storeId, partition, database, buffer, keyOffset, keyLength);
     const value = isCollectionRoot(buffer, this.entry)
       ? encodeLeftOut(0, this.entry)
       : encodeVersion('found', 0, buffer, bodyOffset, bodyLength);
-    writes.putVersion(history, partition, BEGINNING, { key: versionKey(prefix, BEGINNING), value });
+    this.writes.putVersion(store, partition, BEGINNING, { key: versionKey(prefix, BEGINNING), value });
   }
 }

@@ -11,6 +11,7 @@ import {
   type OrderedWrite,
   type Timers,
 } from '#libs/foundation/ports';
+import { runTask, type Task, waitFor } from './task.js';
 
 const NAME = 'history';
 /** The delay before a failed write is retried. */
@@ -89,6 +90,29 @@ export class HistoryDisk {
     });
   }
 
+  /** Like {@link read}, for a task. */
+  *page(range: OrderedRange, options: OrderedReadOptions): Task<readonly OrderedEntry[]> {
+    const result = yield* waitFor<DiskError | readonly OrderedEntry[]>((done) =>
+      this.store?.read(range, options, (error, entries) => done(error ?? entries)),
+    );
+    if (result instanceof Error) throw result;
+    return result;
+  }
+
+  /** Like {@link apply}, for a task. */
+  write(writes: readonly OrderedWrite[]): Task {
+    return waitFor((done) => this.apply(writes, done));
+  }
+
+  /** Runs a task that reads, and reports invalid data as {@link read} does. */
+  run<T>(task: Task<T>, done: (error: DiskError | undefined, value: T) => void): void {
+    runTask(task, (error, value) => {
+      if (error === undefined || error instanceof DiskError) return done(error, value);
+      this.logContent(error);
+      done(new DiskError('io', NAME, error.message), value);
+    });
+  }
+
   /** Queued writes still complete, unless the disk fails. */
   close(): void {
     this.isClosed = true;
@@ -140,4 +164,12 @@ export class HistoryDisk {
     if (error === undefined) this.logger.log('INFO', 'STORAGE_ENGINE', 'the history of entries is written again');
     else this.logger.log('ERROR', 'STORAGE_ENGINE', 'the history of entries cannot be written', { error });
   }
+}
+
+/** Whether a read ended because its range was exhausted. */
+export function isLastPage(entries: readonly OrderedEntry[], { maxEntries, maxBytes }: OrderedReadOptions): boolean {
+  return (
+    entries.length < maxEntries &&
+    entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0) < maxBytes
+  );
 }

@@ -3,11 +3,13 @@ import {
   type Cleared,
   clearedKey,
   isAfter,
+  isPartKey,
   type Moment,
   orderKey,
   rangeOf,
   readCleared,
   readShard,
+  roleOf,
   shardKey,
   storeKey,
 } from '#libs/data/history';
@@ -20,6 +22,10 @@ export class ShardHistory {
   /** The time from which the history is complete. 0 until its initial state has been recorded. */
   sinceMs = 0;
   bytes = 0;
+  /** Whether a scan has given every large collection a base. */
+  hasBases = false;
+  /** When a transfer to another node last read this history. */
+  sentAtMs = -Infinity;
   /** The flushes, oldest first. */
   clears: Cleared[] = [];
   /** How often the history has been reset. */
@@ -126,6 +132,7 @@ export class HistoryIndex {
     }
     shard.sinceMs = reader.u53();
     shard.bytes = reader.u53();
+    shard.hasBases = reader.remaining > 0 && reader.u53() === 1;
     store.bytes += shard.bytes;
   }
 }
@@ -137,6 +144,7 @@ function end(shard: ShardHistory): void {
   Object.assign(shard, {
     sinceMs: 0,
     bytes: 0,
+    hasBases: false,
     clears: [],
     resets: resets + 1,
     awaitsHistory: true,
@@ -151,11 +159,12 @@ export class HistoryWrites {
   private entries: { readonly shard: ShardHistory | undefined; readonly write: OrderedWrite }[] = [];
   private readonly touched = new Map<ShardHistory, Uint8Array>();
 
-  /** Adds a version and its entry in the time order. Initial versions have no such entry. */
+  /** Adds a version and its entry in the time order. Initial versions and parts have no such entry. */
   putVersion(store: StoreHistory, partition: number, moment: Moment, version: OrderedEntry): void {
     this.count(store, partition, sizeOfVersion(version), version);
-    if (moment.ms === 0) return;
-    const write = { key: orderKey(store.storeId, partition, moment), value: version.key };
+    if (moment.ms === 0 || isPartKey(version.key)) return;
+    const role = roleOf(version.key, version.value);
+    const write = { key: orderKey(store.storeId, partition, moment, role, sizeOfVersion(version)), value: version.key };
     this.entries.push({ shard: store.shards[partition], write });
   }
 
@@ -202,7 +211,10 @@ export class HistoryWrites {
   }
 
   finish(): readonly OrderedWrite[] {
-    const lines = Array.from(this.touched, ([{ sinceMs, bytes }, key]) => ({ key, value: numbers(sinceMs, bytes) }));
+    const lines = Array.from(this.touched, ([{ sinceMs, bytes, hasBases }, key]) => ({
+      key,
+      value: numbers(sinceMs, bytes, Number(hasBases)),
+    }));
     return [...this.entries.map(({ write }) => write), ...lines];
   }
 
@@ -217,7 +229,7 @@ export class HistoryWrites {
 }
 
 /** Returns the size of a version, including its entry in the time order. */
-function sizeOfVersion({ key, value }: OrderedEntry): number {
+export function sizeOfVersion({ key, value }: OrderedEntry): number {
   return 2 * key.length + value.length + ORDER_BYTES;
 }
 

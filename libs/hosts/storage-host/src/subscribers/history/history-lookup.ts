@@ -1,19 +1,21 @@
 import type { EntryHistory, HistoryAnswer, RestoredPiece, RestoreStep } from '#libs/commands';
 import { type HistoryRow, isoText, type HistoricalEntry } from '#libs/data/history';
 import { ERRORS, errorText, latin1Text } from '#libs/foundation/kernel';
-import type { DiskError } from '#libs/foundation/ports';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { keyName } from '../../stores/key-name.js';
 import type { AskedOperation } from '../../node/asked-operation.js';
 import type { HistoryIndex, StoreHistory } from './history-index.js';
 import type { LogRecorder } from './log-recorder.js';
-import type { HistoryPiece, HistoryReader } from './history-reader.js';
+import type { HistoryDisk } from './history-disk.js';
+import type { Task } from './task.js';
+import type { HistoryReader } from './history-reader.js';
 import type { Restoration } from './restoration.js';
 
 /** The most concurrent reads. Each holds a piece of a history in memory. */
 const MAX_READS = 256;
 
 export interface HistoryLookupParts {
+  readonly disk: HistoryDisk;
   readonly historyIndex: HistoryIndex;
   readonly recorder: LogRecorder;
   readonly reader: HistoryReader;
@@ -27,7 +29,7 @@ export interface HistoryLookupParts {
 }
 
 type Answer<T> = Exclude<HistoryAnswer<T>, 'later'>;
-type Done<T> = (error: DiskError | undefined, value: T) => void;
+type Read<T> = (store: StoreHistory) => Task<T>;
 
 /**
  * Serves storage commands that query history. The data must be read from disk, so the operation waits and runs again
@@ -48,30 +50,25 @@ export class HistoryLookup implements EntryHistory {
   versions(maxCount: number): HistoryAnswer<readonly HistoryRow[]> {
     const { partition, database } = this.asked;
     const key = this.firstKey();
-    return this.ask(undefined, (store, done) =>
-      this.parts.reader.versions({ store, partition, database }, key, maxCount, done),
-    );
+    return this.ask(undefined, (store) => this.parts.reader.versions({ store, partition, database }, key, maxCount));
   }
 
   entryAt(atMs: number): HistoryAnswer<HistoricalEntry | undefined> {
     const { partition, database } = this.asked;
     const key = this.firstKey();
-    return this.ask(atMs, (store, done) => this.parts.reader.entry({ store, partition, database }, key, atMs, done));
+    return this.ask(atMs, (store) => this.parts.reader.entry({ store, partition, database }, key, atMs));
   }
 
-  restore({ mode, database, atMs, pattern, from }: RestoreStep): HistoryAnswer<RestoredPiece> {
-    const { reader, restoration } = this.parts;
-    const { store: entries, partition, nowMs } = this.asked;
-    const found = this.ask<HistoryPiece>(atMs, (store, done) => {
-      if (mode === 'check') done(undefined, { entries: [], next: undefined });
-      else reader.piece({ store, partition, database }, from, atMs, done);
-    });
+  restore(step: RestoreStep): HistoryAnswer<RestoredPiece> {
+    const { restoration } = this.parts;
+    const { store, partition, nowMs } = this.asked;
+    const found = this.ask(step.atMs, (history) => restoration.open(history, partition, step));
     if (found === 'later' || !found.ok) return found;
-    return restoration.apply(found.value, { store: entries, partition, database, nowMs, pattern, mode });
+    return restoration.apply(found.value, { store, partition, nowMs, isDryRun: step.mode !== 'apply' }, step);
   }
 
   /** The history must reach back to `atMs`, both before and after the read. If it is undefined, any history will do. */
-  private ask<T>(atMs: number | undefined, read: (store: StoreHistory, done: Done<T>) => void): HistoryAnswer<T> {
+  private ask<T>(atMs: number | undefined, read: Read<T>): HistoryAnswer<T> {
     const { store, partition, database, request } = this.asked;
     const id = idOf(this.asked);
     if (this.ready?.id === id) return this.ready.answer as Answer<T>;
@@ -94,7 +91,7 @@ export class HistoryLookup implements EntryHistory {
     store: StoreShards,
     partition: number,
     atMs: number | undefined,
-    read: (store: StoreHistory, done: Done<T>) => void,
+    read: Read<T>,
     done: (answer: Answer<T>) => void,
   ): void {
     const { historyIndex, recorder } = this.parts;
@@ -107,7 +104,7 @@ export class HistoryLookup implements EntryHistory {
         if (history === undefined) return refuse(this.parts.whyNone(store));
         const fault = reachFault(history, partition, atMs);
         if (fault !== undefined) return refuse(fault);
-        read(history, (error, value) => {
+        this.parts.disk.run(read(history), (error, value) => {
           const lateFault = error === undefined ? reachFault(history, partition, atMs) : errorText('VALUE_UNREADABLE');
           if (lateFault === undefined) done({ ok: true, value });
           else refuse(lateFault);

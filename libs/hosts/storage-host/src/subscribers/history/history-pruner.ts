@@ -3,31 +3,28 @@
  * order, so the cost is proportional to the writes, not to the size of the history.
  */
 import {
-  keyAfterEntry,
   type Cleared,
   isAfter,
-  isLive,
+  keyAfter,
+  LATEST,
+  type Moment,
   rangeOf,
   readOrder,
-  readVersion,
   readVersionKey,
-  keyAfter,
 } from '#libs/data/history';
-import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
-import type { Logger, OrderedEntry } from '#libs/foundation/ports';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
+import type { Logger } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
-import { type HistoryIndex, HistoryWrites, type StoreHistory } from './history-index.js';
-import type { HistoryDisk } from './history-disk.js';
+import { HistoryWrites, type StoreHistory } from './history-index.js';
+import { waitFor } from './task.js';
+import { VersionTrimmer, type VersionTrimmerParts } from './version-trimmer.js';
 
-/** The versions per step. ENTRY bounds one read of a single entry's versions. */
+/** The versions per step. */
 const STEP = { maxEntries: 64, maxBytes: 256 * 1024 };
-const ENTRY = { maxEntries: 128, maxBytes: 1024 * 1024 };
 /** The most flushes that a shard keeps. The history before the oldest kept flush is pruned. */
 const MAX_CLEARS = 256;
 
-export interface HistoryPrunerParts {
-  readonly disk: HistoryDisk;
-  readonly historyIndex: HistoryIndex;
+export interface HistoryPrunerParts extends VersionTrimmerParts {
   readonly stores: NodeStores;
   readonly logger: Logger;
   nowMs(): number;
@@ -49,8 +46,11 @@ export class HistoryPruner {
   readonly tooLarge = new Map<number, { readonly usedBytes: number; readonly maxHistoryBytes: number }>();
   private isBusy = false;
   private sweep: Sweep | undefined;
+  private readonly trimmer: VersionTrimmer;
 
-  constructor(private readonly parts: HistoryPrunerParts) {}
+  constructor(private readonly parts: HistoryPrunerParts) {
+    this.trimmer = new VersionTrimmer(parts);
+  }
 
   /** Visits each store in turn, and continues while work remains. */
   step(): void {
@@ -64,7 +64,9 @@ export class HistoryPruner {
       this.isBusy = false;
       return;
     }
-    this.prune(store, (isMore) => this.stepOver(isMore ? [...others, store] : others));
+    const { disk, chains } = this.parts;
+    const task = chains.lock.hold(waitFor<boolean>((done) => this.prune(store, done)));
+    disk.run(task, (_error, isMore) => this.stepOver(isMore ? [...others, store] : others));
   }
 
   private prune(store: StoreHistory, done: (isMore: boolean) => void): void {
@@ -73,38 +75,18 @@ export class HistoryPruner {
     if (definition === undefined || historyIndex.stores.get(store.storeId) !== store) return done(false);
     if (this.sweep !== undefined) return this.resume(this.sweep, done);
     const isOver = store.bytes > definition.maxHistoryBytes;
-    const horizonMs = isOver ? Number.MAX_SAFE_INTEGER : nowMs() - definition.historyMs;
+    const horizonMs = isOver ? Number.MAX_SAFE_INTEGER : Math.max(nowMs() - definition.historyMs, excessFlushMs(store));
     disk.read(rangeOf('order', store.storeId), STEP, (error, entries) => {
       if (error !== undefined) return done(false);
       const due = entries.filter(({ key }) => readOrder(key).ms <= horizonMs);
-      const firstMs = due.length === 0 ? horizonMs : readOrder(due[0].key).ms;
-      this.sweep = sweepOf(store, firstMs);
+      // Versions before a flush come first, because they may relink a collection out of the flushed database.
+      this.sweep = sweepOf(store, due.length === 0 ? { ...LATEST, ms: horizonMs } : readOrder(due[0].key));
       if (this.sweep !== undefined) return this.resume(this.sweep, done);
-      if (due.length > 0) return this.drop(store, due, () => done(true));
+      if (due.length > 0)
+        return disk.run(this.trimmer.trim(store, due), (fault, isDone) => done(fault === undefined && isDone));
       if (isOver) this.giveUp(store);
       done(false);
     });
-  }
-
-  /** `due` is in time order. */
-  private drop(store: StoreHistory, due: readonly OrderedEntry[], done: () => void): void {
-    const { disk, historyIndex } = this.parts;
-    const writes = new HistoryWrites();
-    for (const { key } of due) writes.putOther({ key, value: undefined });
-    // An entry's latest due version leads to all its earlier ones.
-    const last = new Map(due.map((order) => [nameOf(order.value), order]));
-    let left = last.size;
-    const finish = (): void => {
-      if (--left > 0) return;
-      if (historyIndex.stores.get(store.storeId) !== store) return done();
-      store.floorMs = Math.max(store.floorMs, readOrder(due[due.length - 1].key).ms);
-      writes.putFloor(store);
-      disk.apply(writes.finish(), done);
-    };
-    for (const { key, value } of last.values()) {
-      const { partition } = readOrder(key);
-      new EarlierVersions(disk, store, partition, value, writes).drop(finish);
-    }
   }
 
   private resume(sweep: Sweep, done: (isMore: boolean) => void): void {
@@ -149,64 +131,16 @@ export class HistoryPruner {
   }
 }
 
-/** Finds the first shard whose oldest flush is before this time, or that has too many flushes. */
-function sweepOf(store: StoreHistory, beforeMs: number): Sweep | undefined {
-  const partition = store.shards.findIndex(
-    ({ clears }) => clears.length > MAX_CLEARS || (clears.length > 0 && clears[0].ms <= beforeMs),
-  );
+/** Returns the time of the latest flush that a shard has too many, or 0. */
+function excessFlushMs({ shards }: StoreHistory): number {
+  return shards.reduce((ms, { clears }) => Math.max(ms, clears.at(-MAX_CLEARS - 1)?.ms ?? 0), 0);
+}
+
+/** Finds the first shard whose oldest flush is not after this moment. */
+function sweepOf(store: StoreHistory, moment: Moment): Sweep | undefined {
+  const partition = store.shards.findIndex(({ clears }) => clears.length > 0 && !isAfter(clears[0], moment));
   if (partition < 0) return undefined;
   const { clears, resets } = store.shards[partition];
   const { from } = rangeOf('version', store.storeId, partition);
   return { store, partition, cleared: clears[0], resets, from };
-}
-
-/** Removes the versions of an entry that precede a given one. */
-class EarlierVersions {
-  /** Whether the earlier version that holds this version's value must be kept. */
-  private needsSource = false;
-  private readonly resets: number;
-
-  constructor(
-    private readonly disk: HistoryDisk,
-    private readonly store: StoreHistory,
-    private readonly partition: number,
-    private readonly version: Uint8Array,
-    private readonly writes: HistoryWrites,
-  ) {
-    this.resets = store.shards[partition].resets;
-  }
-
-  /** Does nothing if the version, and so all before it, has already been removed. */
-  drop(done: () => void, from = this.version): void {
-    const to = keyAfterEntry(readVersionKey(this.version).prefix);
-    this.disk.read({ from, to }, ENTRY, (error, entries) => {
-      const isVoid = error !== undefined || this.store.shards[this.partition].resets !== this.resets;
-      if (isVoid || entries.length === 0) return done();
-      if (from === this.version && !isSameKey(entries[0].key, from)) return done();
-      for (const entry of entries)
-        if (!this.isNeeded(entry)) this.writes.removeVersion(this.store, this.partition, entry);
-      this.drop(done, keyAfter(entries[entries.length - 1].key));
-    });
-  }
-
-  private isNeeded({ key, value }: OrderedEntry): boolean {
-    const { cause } = readVersion(key, value);
-    if (isSameKey(key, this.version)) {
-      this.needsSource = cause === 'expire';
-      return isLive(cause);
-    }
-    const isSource = this.needsSource && cause !== 'expire';
-    if (isSource) this.needsSource = false;
-    return isSource;
-  }
-}
-
-/** Returns the name of the entry that a version belongs to. */
-function nameOf(version: Uint8Array): string {
-  const { prefix } = readVersionKey(version);
-  return latin1Text(prefix, 0, prefix.length);
-}
-
-function isSameKey(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }

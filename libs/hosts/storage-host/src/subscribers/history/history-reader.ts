@@ -1,34 +1,46 @@
 /** Reads histories: the versions of a key, an entry as of a time, and all entries of a partition as of a time, piece by piece. */
+import type { RestoreStep } from '#libs/commands';
 import {
-  keyAfter,
-  keyAfterEntry,
   databaseRange,
   entryAt,
   entryPrefix,
+  type HistoricalEntry,
   type HistoryRow,
   historyRows,
+  isPartKey,
+  KeySelection,
   type KeyVersion,
   LATEST,
-  type HistoricalEntry,
   readVersion,
   readVersionKey,
-  versionsUpTo,
+  versionKey,
 } from '#libs/data/history';
-import type { DiskError, OrderedEntry } from '#libs/foundation/ports';
+import { VALUE_TYPE } from '#libs/data/engine';
+import { isStagingKey } from '#libs/data/events';
+import { DecodeError } from '#libs/foundation/kernel';
+import { globMatch } from '#libs/protocol/resp';
+import type { OrderedEntry } from '#libs/foundation/ports';
 import type { StoreHistory } from './history-index.js';
-import type { HistoryDisk } from './history-disk.js';
+import { type HistoryDisk, isLastPage } from './history-disk.js';
+import type { Task } from './task.js';
+import type { VersionChains } from './version-chains.js';
 
-/** The limits of one read of a single entry's versions. */
-const VERSIONS = { maxEntries: 32, maxBytes: 256 * 1024 };
 /** The limits of one piece of a scan over many entries. */
 const PIECE = { maxEntries: 128, maxBytes: 128 * 1024 };
+/** The limits of a read that seeks the next key with a prefix, and the most such reads for one piece. */
+const SEEK = { ...PIECE, maxEntries: 4 };
+const MAX_SEEKS = 32;
 /** When a key's versions are listed, only the length of a longer value is kept. */
 const MAX_LISTED_BYTES = 1024;
 
-type Callback<T> = (error: DiskError | undefined, result: T) => void;
+export interface PieceEntry {
+  readonly prefix: Uint8Array;
+  readonly key: Uint8Array;
+  readonly entry: HistoricalEntry | undefined;
+}
 
 export interface HistoryPiece {
-  readonly entries: readonly { readonly key: Uint8Array; readonly entry: HistoricalEntry | undefined }[];
+  readonly entries: readonly PieceEntry[];
   /** The start of the next piece. Undefined after the last. */
   readonly next: Uint8Array | undefined;
 }
@@ -41,78 +53,87 @@ export interface EntryPlace {
 }
 
 export class HistoryReader {
-  constructor(private readonly disk: HistoryDisk) {}
+  constructor(
+    private readonly disk: HistoryDisk,
+    private readonly chains: VersionChains,
+  ) {}
 
-  /** Reads at most `maxCount` versions, newest first. */
-  versions(place: EntryPlace, key: Uint8Array, maxCount: number, done: Callback<readonly HistoryRow[]>): void {
-    const { store, partition, database } = place;
-    const { from, to } = versionsUpTo(prefixOf(place, key), LATEST);
+  /** Reads at most `maxCount` versions, newest first. A collection that was written in units is listed once. */
+  *versions(place: EntryPlace, key: Uint8Array, maxCount: number): Task<readonly HistoryRow[]> {
     const found: KeyVersion[] = [];
-    const readOn = (begin: Uint8Array): void => {
-      this.disk.read({ from: begin, to }, VERSIONS, (error, entries) => {
-        if (error !== undefined) return done(error, []);
-        for (const entry of entries) found.push(listed(entry));
-        if (entries.length > 0 && found.length < maxCount) return readOn(keyAfter(entries[entries.length - 1].key));
-        const rows = historyRows(found, store.shards[partition].clears, database);
-        done(undefined, rows.slice(0, maxCount));
-      });
-    };
-    readOn(from);
-  }
-
-  entry(place: EntryPlace, key: Uint8Array, atMs: number, done: Callback<HistoricalEntry | undefined>): void {
-    this.entryOf(place, prefixOf(place, key), atMs, done);
-  }
-
-  /** Reads the entries of one database in a partition, starting at `from` or at the first. */
-  piece(place: EntryPlace, from: Uint8Array | undefined, atMs: number, done: Callback<HistoryPiece>): void {
-    const range = databaseRange(place.store.storeId, place.partition, place.database);
-    // `from` comes back from the requester, so it must be checked.
-    const isInside = from === undefined || range.from.every((byte, i) => from[i] === byte);
-    if (!isInside) return done(undefined, { entries: [], next: undefined });
-    this.disk.read({ from: from ?? range.from, to: range.to }, PIECE, (error, versions) => {
-      if (error !== undefined || versions.length === 0) return done(error, { entries: [], next: undefined });
-      const groups = groupsOf(versions);
-      const last = groups[groups.length - 1];
-      const { clears } = place.store.shards[place.partition];
-      const entries = groups.slice(0, -1).map(({ key, versions: own }) => {
-        const entry = entryAt(upTo(own, atMs), clears, place.database, atMs);
-        return { key, entry: entry === 'more' ? undefined : entry };
-      });
-      // The last entry may have more versions than this piece holds.
-      this.entryOf(place, last.prefix, atMs, (failure, entry) => {
-        entries.push({ key: last.key, entry });
-        done(failure, { entries, next: isWhole(versions) ? undefined : keyAfterEntry(last.prefix) });
-      });
+    yield* this.chains.search(versionKey(prefixOf(place, key), LATEST), ({ version }) => {
+      if (version.link?.kind !== 'unit' || version.link.index === 0) found.push(listed(version));
+      return found.length >= maxCount;
     });
+    return historyRows(found, place.store.shards[place.partition].clears, place.database).slice(0, maxCount);
   }
 
-  private entryOf(
-    { store, partition, database }: EntryPlace,
-    prefix: Uint8Array,
-    atMs: number,
-    done: Callback<HistoricalEntry | undefined>,
-  ): void {
-    const { from, to } = versionsUpTo(prefix, { ...LATEST, ms: atMs });
+  /** The result has the value of a string, but not that of a large collection. */
+  *entry(place: EntryPlace, key: Uint8Array, atMs: number): Task<HistoricalEntry | undefined> {
+    const prefix = prefixOf(place, key);
+    const entry = yield* this.entryOf(place, prefix, atMs);
+    if (entry?.type !== VALUE_TYPE.STRING || entry.value !== undefined) return entry;
+    return { ...entry, value: yield* this.chains.lock.hold(this.replayString(prefix, atMs)) };
+  }
+
+  /** Reads the matching entries of one database in a partition, starting at `from` or at the first. */
+  *piece(place: EntryPlace, { from, atMs, pattern }: RestoreStep): Task<HistoryPiece> {
+    const { store, partition, database } = place;
+    const range = databaseRange(store.storeId, partition, database);
+    const entries: PieceEntry[] = [];
+    // `from` comes back from the requester, so it must be checked.
+    if (from !== undefined && range.from.some((byte, i) => from[i] !== byte)) return { entries, next: undefined };
+    const selection = new KeySelection(range, pattern);
+    let next = from ?? selection.range.from;
+    let limits = selection.literal.length === 0 ? PIECE : SEEK;
+    for (let seeks = 0; seeks < MAX_SEEKS; seeks++) {
+      const versions = yield* this.disk.page({ from: next, to: selection.range.to }, limits);
+      const groups = groupsOf(versions);
+      const last = isLastPage(versions, limits) ? undefined : groups.at(-1);
+      for (const group of groups) {
+        const { key, prefix } = group;
+        if (pattern !== undefined && !globMatch(pattern, key, 0, key.length)) continue;
+        if (isStagingKey(key, { database, keyOffset: 0, keyLength: key.length })) continue;
+        // The last entry may have more versions than this page holds.
+        const entry =
+          group === last ? yield* this.entryOf(place, prefix, atMs) : entryIn(place, upTo(group.versions, atMs), atMs);
+        entries.push({ key, prefix, entry });
+      }
+      if (last === undefined) return { entries, next: undefined };
+      next = selection.after(last);
+      if (
+        limits === PIECE ||
+        entries.reduce((sum, { entry }) => sum + (entry?.value?.length ?? 0), 0) >= PIECE.maxBytes
+      )
+        break;
+      if (groups.length > 1 && groups.every(({ key }) => selection.compare(key) === 0)) limits = PIECE;
+    }
+    return { entries, next };
+  }
+
+  private *entryOf(place: EntryPlace, prefix: Uint8Array, atMs: number): Task<HistoricalEntry | undefined> {
     const found: KeyVersion[] = [];
-    const readOn = (begin: Uint8Array): void => {
-      this.disk.read({ from: begin, to }, { maxEntries: 1 + found.length, maxBytes: 1 }, (error, entries) => {
-        if (error !== undefined) return done(error, undefined);
-        for (const { key, value } of entries) found.push(readVersion(key, value));
-        const entry = entryAt(found, store.shards[partition].clears, database, atMs);
-        if (entry !== 'more') return done(undefined, entry);
-        if (entries.length === 0) return done(undefined, undefined);
-        readOn(keyAfter(entries[entries.length - 1].key));
-      });
-    };
-    readOn(from);
+    yield* this.chains.search(versionKey(prefix, { ...LATEST, ms: atMs }), ({ version }) => {
+      if (found.length === 0 || version.cause !== 'expire') found.push(version);
+      return entryAt(found, place.store.shards[place.partition].clears, place.database, atMs) !== 'more';
+    });
+    return entryIn(place, found, atMs);
+  }
+
+  private *replayString(prefix: Uint8Array, atMs: number): Task<Uint8Array | undefined> {
+    const chain = yield* this.chains.find(versionKey(prefix, { ...LATEST, ms: atMs }));
+    if (chain === undefined) throw new DecodeError('the history lacks the value of a string');
+    return (yield* this.chains.replay(chain)).bytes;
   }
 }
 
-/** Whether a piece ended because the range was exhausted. */
-function isWhole(entries: readonly OrderedEntry[]): boolean {
-  const bytes = entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-  return entries.length < PIECE.maxEntries && bytes < PIECE.maxBytes;
+function entryIn(
+  { store, partition, database }: EntryPlace,
+  versions: readonly KeyVersion[],
+  atMs: number,
+): HistoricalEntry | undefined {
+  const entry = entryAt(versions, store.shards[partition].clears, database, atMs);
+  return entry === 'more' ? undefined : entry;
 }
 
 interface Group {
@@ -129,8 +150,8 @@ function groupsOf(entries: readonly OrderedEntry[]): readonly Group[] {
     const last = groups.at(-1);
     const isSame =
       last?.prefix.length === place.prefix.length && place.prefix.every((byte, i) => byte === last.prefix[i]);
-    if (isSame) last.versions.push(readVersion(key, value));
-    else groups.push({ prefix: place.prefix, key: place.key, versions: [readVersion(key, value)] });
+    if (!isSame) groups.push({ prefix: place.prefix, key: place.key, versions: [] });
+    if (!isPartKey(key)) groups[groups.length - 1].versions.push(readVersion(key, value));
   }
   return groups;
 }
@@ -143,7 +164,10 @@ function prefixOf({ store, partition, database }: EntryPlace, key: Uint8Array): 
   return entryPrefix(store.storeId, partition, database, key, 0, key.length);
 }
 
-function listed({ key, value }: OrderedEntry): KeyVersion {
-  const version = readVersion(key, value);
-  return { ...version, value: version.valueLength > MAX_LISTED_BYTES ? undefined : version.value?.slice() };
+function listed(version: KeyVersion): KeyVersion {
+  return {
+    ...version,
+    link: undefined,
+    value: version.valueLength > MAX_LISTED_BYTES ? undefined : version.value?.slice(),
+  };
 }

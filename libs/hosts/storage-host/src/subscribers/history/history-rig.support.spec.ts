@@ -16,14 +16,17 @@ export interface RestoreOptions {
   readonly database?: number;
   readonly pattern?: string;
   readonly mode?: string;
+  readonly into?: number;
+  /** Receives the reply of each step. Returns true to abandon the restore. */
+  readonly onStep?: (reply: string) => boolean | void;
 }
 
 /** Restores one database to a time. Returns how many keys were set, deleted, unchanged and skipped, or the error. */
 export function restoreIn(
   bench: StorageBench,
-  nodeId: string,
+  nodeId: string | undefined,
   atMs: number,
-  { database = 0, pattern = '', mode = 'apply' }: RestoreOptions = {},
+  { database = 0, pattern = '', mode = 'apply', into, onStep }: RestoreOptions = {},
 ): readonly number[] | string {
   const totals = [0, 0, 0, 0];
   for (let partition = 0; partition < bench.partitionCount; partition++) {
@@ -31,7 +34,12 @@ export function restoreIn(
       const shown = pattern === '' ? '-' : hexText(latin1Bytes(pattern));
       const cursor = String(partition * CURSOR_SPAN);
       const command = ['hc.restore', cursor, mode, String(atMs), String(database), shown, from];
-      const [reply] = bench.gateway(nodeId, 100, `restore${++restores}`).call({ command, partition });
+      if (into !== undefined) command.push(String(into));
+      const gateway = bench.gateway(nodeId ?? bench.partitions[partition].owner, 100, `restore${++restores}`);
+      gateway.call({ command, partition });
+      for (let ms = 0; ms < 1_000 && gateway.replies.length === 0; ms++) bench.time.advance(1);
+      const reply: string = gateway.replies[0].text;
+      if (onStep?.(reply) === true) return totals;
       if (reply.startsWith('-')) return reply;
       const lines = reply.split('\r\n');
       from = lines[1] === '$-1' ? undefined : lines[2];

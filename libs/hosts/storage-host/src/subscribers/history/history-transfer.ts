@@ -87,6 +87,7 @@ export class HistoryTransfer implements OutgoingHistories {
     if (this.ranges.length === 0) return answer(undefined);
     const [{ outgoing, range }, ...others] = this.ranges;
     const { store, resets } = outgoing;
+    store.shards[this.partition].sentAtMs = this.parts.latestMs();
     disk.read(range, PIECE, (error, entries) => {
       const isVoid = historyIndex.stores.get(store.storeId) !== store || store.shards[this.partition].resets !== resets;
       if (error !== undefined || isVoid) {

@@ -2,7 +2,7 @@
  * Writes the histories of a node's stores asynchronously from its log. It reads piece by piece and saves its position
  * with each piece. So operations never wait for it, and a restart continues where the last process stopped.
  */
-import { factorInEpoch } from '#libs/control/cluster';
+import { factorInEpoch, isUsed } from '#libs/control/cluster';
 import type { EventLog, EventLogError, LogReader, LogReaderVisitor } from '#libs/durability/event-log';
 import { type Cleared, HistoryExtractor, type HistoryVisitor, MARK_KEY, type Moment } from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
@@ -128,6 +128,10 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   /** Changes that the log has lost are still applied in memory, so every history must start again. */
   onGap(): void {
     this.endAll('the log lacks something');
+  }
+
+  get keepsLargeValues(): boolean {
+    return isUsed('largeHistories', this.parts.stores.featureLevel);
   }
 
   keeps(storeId: number): boolean {

@@ -1,6 +1,6 @@
 /** The entry histories of a storage node, one for each store that enables it. Nothing is kept if no store does. */
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
-import type { EntryHistory } from '#libs/commands';
+import type { EntryHistory, HistoryValues } from '#libs/commands';
 import { MARK_KEY, rangeOf } from '#libs/data/history';
 import { errorText } from '#libs/foundation/kernel';
 import type { OrderedRange, OrderedStores } from '#libs/foundation/ports';
@@ -24,6 +24,7 @@ import type { HistoryTransfer } from './history-transfer.js';
 import { HistorySender } from './history-sender.js';
 import { HistoryReader } from './history-reader.js';
 import { Restoration } from './restoration.js';
+import { VersionChains } from './version-chains.js';
 
 /** The interval between pruning runs. */
 const PRUNE_MS = 1_000;
@@ -64,6 +65,7 @@ export class NodeHistory implements EntryHistories {
   private readonly inherited: InheritedHistories;
   private readonly sender: HistorySender;
   private readonly receiver: HistoryReceiver;
+  private readonly restoration: Restoration;
   private state: 'new' | 'unused' | 'opening' | 'open' | 'closed' = 'new';
   /** Operations that arrived before the history was open. The node's bound on waiting operations limits them. */
   private waiting: (() => void)[] = [];
@@ -75,7 +77,7 @@ export class NodeHistory implements EntryHistories {
     log: NodeLog,
     ordered: OrderedStores,
   ) {
-    const { ports, stores, hybridClock, state, shardTimeMs, wake } = parts;
+    const { ports, stores, hybridClock, state, shardTimeMs } = parts;
     const { timers, logger } = ports;
     const disk = new HistoryDisk(ordered, timers, logger);
     const historyIndex = new HistoryIndex(disk);
@@ -86,17 +88,17 @@ export class NodeHistory implements EntryHistories {
     this.inherited = new InheritedHistories({ disk, historyIndex, recorder, hybridClock, state });
     const latestMs = (): number => this.latestMs();
     const isInherited = (partition: number): boolean => this.inherited.isAwaited(partition);
-    const shared = { ...parts, ...ports, disk, historyIndex, recorder, latestMs, isInherited };
+    const chains = new VersionChains(disk, () => this.routing.table.hashSeed);
+    const reader = new HistoryReader(disk, chains);
+    const shared = { ...parts, ...ports, chains, reader, disk, historyIndex, recorder, latestMs, isInherited };
     this.sender = new HistorySender(shared);
     this.receiver = new HistoryReceiver(shared);
     this.found = new FoundEntries(shared);
-    this.pruner = new HistoryPruner({ disk, historyIndex, stores, logger, nowMs: shardTimeMs });
+    this.pruner = new HistoryPruner({ ...shared, nowMs: shardTimeMs });
+    this.restoration = new Restoration(shared);
     this.entryHistory = new HistoryLookup({
-      historyIndex,
-      recorder: this.recorder,
-      reader: new HistoryReader(disk),
-      restoration: new Restoration(stores.remover, stores.pressured),
-      wake,
+      ...shared,
+      restoration: this.restoration,
       whenOpen: (done) => this.whenOpen(done),
       whyNone: (store) => this.whyNone(store),
     });
@@ -104,6 +106,24 @@ export class NodeHistory implements EntryHistories {
 
   of(asked: AskedOperation): EntryHistory {
     return this.entryHistory.of(asked);
+  }
+
+  report(store: StoreShards): HistoryValues {
+    const history = this.historyIndex.stores.get(store.definition.id);
+    const values = {
+      history_shards: 0,
+      history_ready_shards: 0,
+      history_since_ms: 0,
+      history_bytes: history?.bytes ?? 0,
+    };
+    for (let partition = 0; partition < store.engine.partitionCount; partition++) {
+      if (!store.decides(partition)) continue;
+      const reachMs = history?.reachMs(partition);
+      values.history_shards++;
+      if (reachMs !== undefined) values.history_ready_shards++;
+      values.history_since_ms = Math.max(values.history_since_ms, reachMs ?? 0);
+    }
+    return values;
   }
 
   notices(): readonly string[] {
@@ -162,6 +182,7 @@ export class NodeHistory implements EntryHistories {
     this.prunedAtMs = nowMs;
     // A history that was abandoned as too large may fit again.
     this.followStores();
+    this.restoration.tick();
     this.pruner.step();
   }
 

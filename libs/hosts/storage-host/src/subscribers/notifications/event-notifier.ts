@@ -16,9 +16,11 @@ import {
   type EventRecord,
   type EventVisitor,
   FIRST_UNIT,
+  isStagingKey,
   type KeyedBody,
   type KeyedBodyReader,
   removalCauseOf,
+  STAGING_DATABASE,
 } from '#libs/data/events';
 import { assert, latin1Text } from '#libs/foundation/kernel';
 import type { KeyMutation } from '../../keyspace/key-mutation.js';
@@ -76,6 +78,11 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     const { writer } = this;
     const { keyIndex, names, classes } = mutation;
     const { buffer, offsets, lengths } = request;
+    if (
+      database === STAGING_DATABASE &&
+      isStagingKey(buffer, { database, keyOffset: offsets[keyIndex], keyLength: lengths[keyIndex] })
+    )
+      return;
     const space = this.spaceOf(store.definition.id, database);
     const publish = (eventClass: number, name: string): void => {
       if (writer.wants(eventClass)) writer.write(name, space, buffer, offsets[keyIndex], lengths[keyIndex]);
@@ -130,8 +137,9 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     this.publish(EVENT_CLASSES.generic, keyed.timeMs === 0 ? 'persist' : 'expire', record, keyed);
   }
 
-  onElementsChanged(): void {
-    // A mutation names its own notifications; see onMutated.
+  /** Only a restore writes this record without a mutation, which names its own notifications; see onMutated. */
+  onElementsChanged(record: EventRecord, body: EntryBodyReader, pass: Pass): void {
+    if (this.command?.name === 'hc.restore') this.onEntrySet(record, body, pass);
   }
 
   onShardCleared(): void {
@@ -205,7 +213,7 @@ export class EventNotifier implements EventVisitor<void, Pass> {
 
   private publish(eventClass: number, name: string, record: EventRecord, key: KeyLocation): void {
     const { writer } = this;
-    if (!writer.wants(eventClass)) return;
+    if (!writer.wants(eventClass) || isStagingKey(record.buffer, key)) return;
     writer.write(name, this.spaceOf(record.storeId, key.database), record.buffer, key.keyOffset, key.keyLength);
   }
 }

@@ -1,0 +1,21 @@
+/**
+ * A restore builds a large collection under a staging key, and then relinks it to its real key. A staging key is logged
+ * and replicated like any other, but scans, backups, change feeds and notifications leave it out.
+ */
+import { concatBytes, DATABASE_COUNT, equalBytes, latin1Bytes } from '#libs/foundation/kernel';
+import type { RecordKey } from './record-keys.js';
+
+export const STAGING_DATABASE = DATABASE_COUNT - 1;
+const PREFIX = latin1Bytes('\u0000\u00ffhc.staging:');
+
+export function stagingKey(name: string): Uint8Array {
+  return concatBytes([PREFIX, latin1Bytes(name)]);
+}
+
+export function isStagingKey(buffer: Uint8Array, key: RecordKey): boolean {
+  return (
+    key.database === STAGING_DATABASE &&
+    key.keyLength > PREFIX.length &&
+    equalBytes(buffer, key.keyOffset, PREFIX, 0, PREFIX.length)
+  );
+}

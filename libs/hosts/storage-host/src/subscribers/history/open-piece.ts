@@ -1,0 +1,100 @@
+/**
+ * A piece of a restore that takes several operations, because it has large values. The node keeps it between them, and
+ * replays the current entry's value meanwhile. Losing a piece costs only time: the gateway's cursor names that entry.
+ */
+import { LATEST, type PastValue, versionKey } from '#libs/data/history';
+import type { Timers } from '#libs/foundation/ports';
+import type { CollectionRestore } from './collection-restore.js';
+import type { HistoryPiece, PieceEntry } from './history-reader.js';
+import { runTask, type Task, waitFor } from './task.js';
+import type { VersionChains } from './version-chains.js';
+
+/** An operation waits this long for a replay. It then returns without progress, well within its deadline. */
+const WAIT_MS = 200;
+/** The pause before a blocked entry is tried again. */
+const BLOCKED_MS = 20;
+/** A longer chain keeps the lock until its value is restored, so that a node has one such value in memory. */
+const SHORT_CHAIN_BYTES = 256 * 1024;
+
+/** The state of one entry's large value. */
+export interface LargeValue {
+  past: PastValue | 'loading' | 'missing';
+  restore?: CollectionRestore;
+  unlock?: () => void;
+}
+
+export class OpenPiece {
+  large: LargeValue | undefined;
+  isBlocked = false;
+  usedAtMs = 0;
+  private index = 0;
+  private onLoaded: (() => void) | undefined;
+
+  constructor(
+    private readonly parts: { readonly chains: VersionChains; readonly timers: Timers },
+    private readonly piece: HistoryPiece,
+    private readonly atMs: number,
+  ) {}
+
+  get current(): PieceEntry | undefined {
+    return this.piece.entries.at(this.index);
+  }
+
+  /** Where the next operation continues. */
+  get next(): Uint8Array | undefined {
+    return this.current?.prefix ?? this.piece.next;
+  }
+
+  advance(): void {
+    this.release();
+    this.index++;
+  }
+
+  release(): void {
+    const { large } = this;
+    this.large = undefined;
+    large?.unlock?.();
+  }
+
+  /** Returns the current entry's large value. The first call starts its replay. */
+  load({ prefix }: PieceEntry): LargeValue {
+    if (this.large !== undefined) return this.large;
+    const large: LargeValue = { past: 'loading' };
+    this.large = large;
+    runTask(this.parts.chains.lock.hold(this.replay(prefix, large)), () => {
+      if (large.past === 'loading') this.settle(large, 'missing');
+    });
+    return large;
+  }
+
+  /** Calls back when another step may make progress. */
+  whenReady(done: () => void): void {
+    const { isBlocked } = this;
+    this.isBlocked = false;
+    if (!isBlocked && this.large?.past !== 'loading') return done();
+    const finish = (): void => {
+      timer.cancel();
+      this.onLoaded = undefined;
+      done();
+    };
+    const timer = this.parts.timers.after(isBlocked ? BLOCKED_MS : WAIT_MS, finish);
+    this.onLoaded = finish;
+  }
+
+  private *replay(prefix: Uint8Array, large: LargeValue): Task {
+    const { chains } = this.parts;
+    const chain = yield* chains.find(versionKey(prefix, { ...LATEST, ms: this.atMs }));
+    if (chain === undefined || this.large !== large) return;
+    this.settle(large, yield* chains.replay(chain));
+    if (this.large !== large || chain.baseBytes + chain.changeBytes <= SHORT_CHAIN_BYTES) return;
+    yield* waitFor((done) => {
+      // The next holder must not start inside the operation that finishes this value.
+      large.unlock = () => this.parts.timers.after(0, done);
+    });
+  }
+
+  private settle(large: LargeValue, past: LargeValue['past']): void {
+    large.past = past;
+    this.onLoaded?.();
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * Runs work of many disk steps as a generator. Promises would not be deterministic: a task continues inside the callback
+ * that it waits for.
+ */
+import { DecodeError } from '#libs/foundation/kernel';
+import { DiskError } from '#libs/foundation/ports';
+
+export type Task<T = void> = Generator<(resume: () => void) => void, T, void>;
+export type TaskError = DiskError | DecodeError;
+
+/** Suspends the task until `start` calls back. Later calls are ignored. */
+export function* waitFor<T = void>(start: (done: (value: T) => void) => void): Task<T> {
+  const results: T[] = [];
+  yield (resume) =>
+    start((value) => {
+      if (results.push(value) === 1) resume();
+    });
+  return results[0];
+}
+
+/** Calls back with the result, or with the error if the disk fails or has invalid data. */
+export function runTask<T>(task: Task<T>, done: (error: TaskError | undefined, value: T) => void): void {
+  let step: ReturnType<Task<T>['next']>;
+  try {
+    step = task.next();
+  } catch (error) {
+    if (!(error instanceof DiskError || error instanceof DecodeError)) throw error;
+    return done(error, undefined as T);
+  }
+  if (step.done === true) done(undefined, step.value);
+  else step.value(() => runTask(task, done));
+}
+
+/** Returns undefined if the task fails. */
+export function attempt<T>(task: Task<T>): Task<T | undefined> {
+  return waitFor((done) => runTask(task, (_error, value) => done(value)));
+}
+
+/** Runs tasks concurrently, until each has finished or failed. */
+export function* attemptAll(tasks: readonly Task[]): Task {
+  let left = tasks.length;
+  if (left === 0) return;
+  yield (resume) => {
+    const finish = (): void => (--left === 0 ? resume() : undefined);
+    for (const task of tasks) runTask(task, finish);
+  };
+}
+
+/** A fair lock. Its users bound their own number. */
+export class TaskLock {
+  /** The first one holds the lock. */
+  private readonly queue: (() => void)[] = [];
+
+  *hold<T>(task: Task<T>): Task<T> {
+    yield (resume) => (this.queue.push(resume) === 1 ? resume() : undefined);
+    try {
+      return yield* task;
+    } finally {
+      this.queue.shift();
+      this.queue.at(0)?.();
+    }
+  }
+}
