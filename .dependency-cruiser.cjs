@@ -49,6 +49,7 @@ const HOST_FOLDERS = {
     'memory',
     'types',
     'keyspace',
+    'search',
     'node',
     'snapshot',
     'backup',
@@ -80,7 +81,7 @@ const LIB = '^(libs/commands|libs/cache|libs/[^/]+/[^/]+)/src/';
 const LIB_INDEX = `${LIB}index\\.ts$`;
 const SPECS = '\\.(spec|contract)\\.ts$';
 const PURE = inLibs([...PURE_GROUPS, 'testing/linearizability']);
-const PURE_PACKAGES = '^node_modules/(@noble/hashes|@bufbuild/protobuf)/';
+const PURE_PACKAGES = '^node_modules/(@noble/hashes|@bufbuild/protobuf|porter2)/';
 /**
  * Packages that the build bundles into the programs. They are development dependencies, so that installing HyperCache does not
  * install their own dependencies, some of which run install scripts or declare a newer Node than they need.
@@ -99,6 +100,7 @@ const BUNDLED_PACKAGES = `^node_modules/${anyOf([
   'hash-wasm',
   'helmet',
   'pino',
+  'porter2',
   'rxjs',
   'yaml',
 ])}/`;

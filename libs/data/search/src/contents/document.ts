@@ -1,0 +1,42 @@
+/** What an index knows of one key, and how it reads the key's value. */
+
+/** The documents of one partition, by key. */
+export type Shard = Map<string, Document>;
+
+export interface Document {
+  /** Unique within the index. */
+  readonly id: number;
+  readonly key: string;
+  readonly partition: number;
+  readonly shard: Shard;
+  /** By field: its terms, numbers or points, or the slot of its vector. Undefined if the document lacks the field. */
+  readonly values: (readonly unknown[] | number | undefined)[];
+  /** The number of terms in all TEXT fields. */
+  termCount: number;
+  /** 0 if the key has no expiry. */
+  expiresAtMs: number;
+}
+
+/** A hash or a JSON document. An identifier is a field or a path. */
+export interface DocumentSource {
+  /** Returns the value of a hash field, or the parsed matches of a path. */
+  values(identifier: string): readonly unknown[];
+  /** Returns the first value, as a reply shows it. */
+  text(identifier: string): string | undefined;
+  forEach(visit: (name: string, value: string) => void): void;
+}
+
+/** A set of documents that a query can enumerate or test. */
+export interface Candidates {
+  /** An estimate of the number of documents that `each` visits. */
+  readonly size: number;
+  /** Visits every member once. It may also visit documents that fail the test. */
+  each(visit: (document: Document) => void): void;
+  test(document: Document): boolean;
+}
+
+/** The memory of an index. The part on the JavaScript heap is an estimate. */
+export interface Usage {
+  heapBytes: number;
+  vectorBytes: number;
+}

@@ -1,0 +1,151 @@
+/** Finds the leading hits of one node, and merges those of all nodes. Both use the same total order, so pages never overlap. */
+import { type Budget, checkRowCount, SEARCH_BOUNDS } from '../bounds.js';
+import type { Document, DocumentSource } from '../contents/document.js';
+import type { Selection } from '../language/requests.js';
+import { changeCase } from '../language/text.js';
+import { compareValues, parseNumber, type Row, sizeOf, type Value } from '../values.js';
+import { Matchers } from './matchers.js';
+import { type IndexView, visibleDocuments } from './view.js';
+
+/** Unsorted hits are collected up to this many, or twice the wanted number. */
+const MIN_BATCH = 64;
+/** Strings are sorted by this many leading bytes. */
+const MAX_SORTED_BYTES = 1024;
+/** The cost of reading a key, in the steps of a budget. */
+const OPEN_STEPS = 64;
+
+interface Rank {
+  readonly key: string;
+  readonly score: number;
+  /** The distance of KNN, or 0. */
+  readonly distance: number;
+  readonly sortValue: Value;
+}
+
+export interface Hit extends Rank {
+  readonly row: Row;
+}
+
+export interface Hits {
+  readonly total: number;
+  readonly hits: readonly Hit[];
+}
+
+type Ranked = Rank & { readonly document: Document };
+
+export function findHits(view: IndexView, selection: Selection, budget: Budget): Hits {
+  return new HitFinder(view, selection, budget).find();
+}
+
+export function mergeHits(parts: readonly Hits[], selection: Selection): Hits {
+  const { nearest } = selection.query;
+  let hits = parts.flatMap((part) => part.hits);
+  if (nearest !== undefined) hits = hits.sort(byRelevance).slice(0, nearest.count);
+  const total = nearest === undefined ? parts.reduce((sum, part) => sum + part.total, 0) : hits.length;
+  checkRowCount(Math.min(total, selection.wanted));
+  return { total, hits: hits.sort(orderOf(selection)).slice(0, selection.wanted) };
+}
+
+function byRelevance(a: Rank, b: Rank): number {
+  return a.distance - b.distance || b.score - a.score || (a.key < b.key ? -1 : 1);
+}
+
+function orderOf({ sortBy }: Selection): (a: Rank, b: Rank) => number {
+  if (sortBy === undefined) return byRelevance;
+  return (a, b) => compareValues(a.sortValue, b.sortValue, sortBy.isDescending) || (a.key < b.key ? -1 : 1);
+}
+
+class HitFinder {
+  private readonly matchers: Matchers;
+
+  constructor(
+    private readonly view: IndexView,
+    private readonly selection: Selection,
+    private readonly budget: Budget,
+  ) {
+    this.matchers = new Matchers(view.index, visibleDocuments(view, budget), budget);
+  }
+
+  find(): Hits {
+    const { query, wanted } = this.selection;
+    const matcher = this.matchers.root(query.filter);
+    const rank = (document: Document): Ranked => this.rank(document, matcher.score?.(document) ?? 0);
+    if (query.nearest !== undefined) {
+      const { clause, count } = query.nearest;
+      const vectors = count === 0 ? undefined : this.view.index.vectors.get(clause.field);
+      const found = vectors?.nearest(clause, Math.min(count, SEARCH_BOUNDS.maxRows + 1), matcher, this.budget) ?? [];
+      checkRowCount(found.length);
+      return { total: found.length, hits: found.map((document) => this.load(rank(document))) };
+    }
+    const order = orderOf(this.selection);
+    const leading: Ranked[] = [];
+    let last: Ranked | undefined;
+    let total = 0;
+    matcher.each((document) => {
+      if (!matcher.test(document)) return;
+      checkRowCount(Math.min(++total, wanted));
+      if (wanted === 0) return;
+      const ranked = rank(document);
+      if ((last !== undefined && order(ranked, last) > 0) || leading.push(ranked) < Math.max(MIN_BATCH, 2 * wanted))
+        return;
+      leading.sort(order).length = wanted;
+      last = leading[wanted - 1];
+    });
+    return {
+      total,
+      hits: leading
+        .sort(order)
+        .slice(0, wanted)
+        .map((ranked) => this.load(ranked)),
+    };
+  }
+
+  private rank(document: Document, score: number): Ranked {
+    const { query, sortBy } = this.selection;
+    return {
+      document,
+      key: document.key,
+      score: score * this.view.index.schema.score,
+      distance: query.nearest === undefined ? 0 : this.matchers.distance(query.nearest.clause, document)!,
+      sortValue: (sortBy && this.sortValue(document, sortBy.name)) ?? null,
+    };
+  }
+
+  private sortValue(document: Document, name: string): Value | undefined {
+    const clause = this.selection.query.distances.get(name);
+    if (clause !== undefined) return this.matchers.distance(clause, document);
+    const { type, flags, position, identifier } = this.view.index.schema.fields.get(name)!;
+    if (type === 'NUMERIC' && !flags.has('NOINDEX')) return (document.values[position] as number[] | undefined)?.[0];
+    const [value] = this.view.open(document).values(identifier).flat();
+    this.budget.spend(OPEN_STEPS);
+    if (value === undefined || typeof value === 'object') return undefined;
+    const text = String(value);
+    this.budget.spend(text.length);
+    if (type === 'NUMERIC') return parseNumber(text);
+    // A substring would keep the whole value in memory.
+    const start = text.length > MAX_SORTED_BYTES ? [...text.slice(0, MAX_SORTED_BYTES)].join('') : text;
+    return flags.has('SORTABLE') && !flags.has('UNF') && !flags.has('CASESENSITIVE') ? changeCase(start) : start;
+  }
+
+  private load({ document, key, score, distance, sortValue }: Ranked): Hit {
+    const { view, selection, budget } = this;
+    const { keyType, fields } = view.index.schema;
+    const row: Row = new Map();
+    const set = (name: string, value: Value | undefined): void => {
+      if (value === undefined || row.has(name)) return budget.spend(OPEN_STEPS);
+      budget.keep(name.length + sizeOf(value));
+      row.set(name, value);
+    };
+    let opened: DocumentSource | undefined;
+    budget.keep(key.length + sizeOf(sortValue));
+    for (const { source, name } of selection.columns) {
+      const clause = selection.query.distances.get(source);
+      if (clause !== undefined) set(name, this.matchers.distance(clause, document));
+      else if (source === '__key') set(name, key);
+      else if (keyType === 'JSON' && !fields.has(source) && source[0] !== '$') set(name, undefined);
+      else set(name, (opened ??= view.open(document)).text(fields.get(source)?.identifier ?? source));
+    }
+    if (selection.loadsAll) (opened ?? view.open(document)).forEach(set);
+    return { key, score, distance, sortValue, row };
+  }
+}

@@ -1,0 +1,225 @@
+/**
+ * Turns a query into matchers. An intersection enumerates only its smallest operand and tests the others, so the time of a
+ * selective query does not depend on the size of the index.
+ */
+import { assertNever } from '#libs/foundation/kernel';
+import { type Budget, quoted, SEARCH_BOUNDS, SearchError } from '../bounds.js';
+import type { Candidates, Document } from '../contents/document.js';
+import type { SearchIndex } from '../contents/search-index.js';
+import type { Term, Terms } from '../contents/term-index.js';
+import { METERS_PER_DEGREE, metersBetween, type Point } from '../language/points.js';
+import type { QueryNode, TermNode, VectorClause } from '../language/query.js';
+import type { Field } from '../language/schema.js';
+import { nearTo } from '../language/text.js';
+
+/** The constants of BM25: how fast a term's frequency saturates, and how much a document's length counts. */
+const K1 = 1.2;
+const B = 0.75;
+/** A union of more operands collects its documents once, instead of testing every operand for each. */
+const MAX_TESTED_OPERANDS = 16;
+/** Covers the rounding of a circle's latitudes. */
+const MARGIN_DEGREES = 1e-9;
+/** The memory of a term's matcher. */
+const MATCHER_BYTES = 256;
+
+export interface Matcher extends Candidates {
+  /** The document must have passed the test. Undefined if all scores are 0. */
+  readonly score?: ((document: Document) => number) | undefined;
+}
+
+export class Matchers {
+  constructor(
+    private readonly index: SearchIndex,
+    private readonly visible: Candidates,
+    private readonly budget: Budget,
+  ) {}
+
+  /** Matches the visible documents that satisfy the query. */
+  root(node: QueryNode): Matcher {
+    if (node.kind === 'all') return this.visible;
+    return this.intersection([this.visible, this.of(node)]);
+  }
+
+  distance({ field, vector }: VectorClause, document: Document): number | undefined {
+    const slot = document.values[field.position];
+    this.budget.spend(vector.length >> 3);
+    return typeof slot === 'number' ? this.index.vectors.get(field)!.distance(vector, slot) : undefined;
+  }
+
+  private of(node: QueryNode): Matcher {
+    switch (node.kind) {
+      case 'all':
+        return this.scan(() => true);
+      case 'and':
+        return this.intersection(node.children.map((child) => this.of(child)));
+      case 'or':
+        return this.union(node.children.map((child) => this.of(child)));
+      case 'not': {
+        const child = this.of(node.child);
+        return this.scan((document) => !child.test(document));
+      }
+      case 'optional': {
+        const { test, score } = this.of(node.child);
+        return { ...this.scan(() => true), score: score && ((document) => (test(document) ? score(document) : 0)) };
+      }
+      case 'weighted': {
+        const { score, ...child } = this.of(node.child);
+        return { ...child, score: score && ((document) => node.weight * score(document)) };
+      }
+      case 'term':
+        return this.union(
+          node.fields.flatMap((field) => this.expand(node, field).map((term) => this.term(term, field))),
+        );
+      case 'phrase':
+        return this.union(node.fields.map((field) => this.phrase(node.terms, field)));
+      case 'range': {
+        const { field, from, to } = node;
+        const isInside = (value: number): boolean =>
+          (from.isOpen ? value > from.value : value >= from.value) &&
+          (to.isOpen ? value < to.value : value <= to.value);
+        return this.between(field, from.value, to.value, isInside);
+      }
+      case 'circle': {
+        const { field, center, meters } = node;
+        const degrees = meters / METERS_PER_DEGREE + MARGIN_DEGREES;
+        const isInside = (point: Point): boolean => metersBetween(center, point) <= meters;
+        return this.between(field, center[1] - degrees, center[1] + degrees, isInside);
+      }
+      case 'vector-range':
+        return this.scan((document) => (this.distance(node.clause, document) ?? NaN) <= node.radius);
+      case 'missing':
+        return this.scan(({ values }) => values[node.field.position] === undefined);
+      case 'keys':
+        return this.scan(({ key }) => node.keys.has(key));
+      default:
+        return assertNever(node);
+    }
+  }
+
+  private scan(test: Matcher['test']): Matcher {
+    return { ...this.visible, test };
+  }
+
+  private intersection(operands: readonly Matcher[]): Matcher {
+    const bySize = operands.toSorted((a, b) => a.size - b.size);
+    const scores = operands.flatMap(({ score }) => score ?? []);
+    return {
+      size: bySize[0].size,
+      each: bySize[0].each,
+      test: (document) => {
+        this.budget.spend(bySize.length);
+        for (const operand of bySize) if (!operand.test(document)) return false;
+        return true;
+      },
+      score: scores.length > 1 ? (document) => scores.reduce((sum, score) => sum + score(document), 0) : scores[0],
+    };
+  }
+
+  private union(operands: readonly Matcher[]): Matcher {
+    if (operands.length === 1) return operands[0];
+    if (operands.length > MAX_TESTED_OPERANDS) return this.collected(operands);
+    const firstMatch = (document: Document): Matcher | undefined => {
+      this.budget.spend(operands.length);
+      return operands.find((operand) => operand.test(document));
+    };
+    const scored = operands.filter(({ score }) => score !== undefined);
+    const score = (document: Document): number =>
+      scored.reduce((sum, operand) => sum + (operand.test(document) ? operand.score!(document) : 0), 0);
+    return {
+      size: operands.reduce((sum, { size }) => sum + size, 0),
+      each(visit) {
+        for (const operand of operands) operand.each((document) => firstMatch(document) === operand && visit(document));
+      },
+      test: (document) => firstMatch(document) !== undefined,
+      score: scored.length > 0 ? score : undefined,
+    };
+  }
+
+  private collected(operands: readonly Matcher[]): Matcher {
+    const scores = new Map<Document, number>();
+    for (const { each, test, score } of operands) {
+      each((document) => {
+        if (!this.visible.test(document) || !test(document)) return;
+        if (!scores.has(document)) this.budget.keep(0);
+        scores.set(document, (scores.get(document) ?? 0) + (score?.(document) ?? 0));
+      });
+    }
+    return {
+      size: scores.size,
+      each: (visit) => scores.forEach((_, document) => visit(document)),
+      test: (document) => scores.has(document),
+      score: (document) => scores.get(document)!,
+    };
+  }
+
+  private expand({ text, match }: TermNode, field: Field): Term[] {
+    const index = this.index.terms.get(field)!;
+    this.budget.spend(text.length);
+    if (match === 'stem') return index.formsOf(text);
+    if (match === 'exact') return index.terms.has(text) ? [index.terms.get(text)!] : [];
+    const methods = { prefix: 'startsWith', suffix: 'endsWith', infix: 'includes' } as const;
+    const fits = typeof match === 'number' ? nearTo(text, match) : (other: string) => other[methods[match]](text);
+    const terms: Term[] = [];
+    for (const term of index.terms.values()) {
+      this.budget.spend(term.text.length);
+      if (fits(term.text) && terms.push(term) > SEARCH_BOUNDS.maxExpansions)
+        throw new SearchError(`ERR ${quoted(text)} expands to more than ${SEARCH_BOUNDS.maxExpansions} terms`);
+    }
+    return terms;
+  }
+
+  private term(term: Term, { type, weight }: Field): Matcher {
+    const { documentCount, termCount } = this.index;
+    const rarity = Math.log(1 + (documentCount - term.size + 0.5) / (term.size + 0.5));
+    const score = (document: Document): number => {
+      const frequency = weight * term.frequencyIn(document);
+      const relativeLength = (document.termCount * documentCount) / termCount;
+      return (rarity * frequency * (K1 + 1)) / (frequency + K1 * (1 - B + B * relativeLength));
+    };
+    this.budget.keep(MATCHER_BYTES);
+    return {
+      size: term.size,
+      each(visit) {
+        for (const document of term.documents()) visit(document);
+      },
+      test: (document) => term.frequencyIn(document) > 0,
+      score: type === 'TEXT' ? score : undefined,
+    };
+  }
+
+  private phrase(texts: readonly string[], field: Field): Matcher {
+    this.budget.keep(MATCHER_BYTES + texts.length);
+    const wanted = texts.map((text) => this.index.terms.get(field)!.terms.get(text));
+    if (!wanted.every((term) => term !== undefined)) return this.union([]);
+    const all = this.intersection(wanted.map((term) => this.term(term, field)));
+    const startsAt = (first: Term | null, at: number, terms: Terms): boolean => {
+      this.budget.spend(first === wanted[0] ? wanted.length : 1);
+      return first === wanted[0] && wanted.every((term, i) => terms[at + i] === term);
+    };
+    return {
+      ...all,
+      test: (document) => all.test(document) && (document.values[field.position] as Terms).some(startsAt),
+    };
+  }
+
+  private between<Item>(field: Field, from: number, to: number, isInside: (item: Item) => boolean): Matcher {
+    const numbers = this.index.numbers.get(field)!;
+    const itemsOf = ({ values }: Document): readonly Item[] => (values[field.position] as Item[] | undefined) ?? [];
+    return {
+      size: numbers.estimate(from, to),
+      each: (visit) => {
+        const seen = new Set<Document>();
+        numbers.each(from, to, (document) => {
+          this.budget.spend(1);
+          if (itemsOf(document).length > 1 && seen.size === seen.add(document).size) return;
+          visit(document);
+        });
+      },
+      test: (document) => {
+        const items = itemsOf(document);
+        this.budget.spend(items.length);
+        return items.some(isInside);
+      },
+    };
+  }
+}

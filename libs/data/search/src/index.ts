@@ -1,0 +1,12 @@
+export { Aggregation } from './aggregation/pipeline.js';
+export { Budget, checkRowCount, SEARCH_BOUNDS, SearchError, unsupported } from './bounds.js';
+export type { Document, DocumentSource } from './contents/document.js';
+export { SearchIndex } from './contents/search-index.js';
+export { findHits, type Hit, type Hits, mergeHits } from './execution/hits.js';
+export { someKeys, tagValues } from './execution/listings.js';
+export type { IndexView } from './execution/view.js';
+export { parseSearch, type SearchRequest, type Selection } from './language/requests.js';
+export { type Field, parseSchema, type Schema } from './language/schema.js';
+export { DEFAULT_STOP_WORDS } from './language/text.js';
+export { unknownArgument } from './language/word-reader.js';
+export { numberText, type Row, type Value } from './values.js';

@@ -1,0 +1,299 @@
+/**
+ * Parses the query language. In dialect 2, an intersection binds tighter than a union. In dialect 1 it is the reverse, except
+ * that consecutive words form one operand, also of a negation or a field. A part that has only stop words is undefined.
+ */
+import { quoted, SEARCH_BOUNDS, SearchError, unsupported } from '../bounds.js';
+import {
+  comparisonOf,
+  indexedField,
+  ofType,
+  rangeOf,
+  readCircle,
+  readVectorOption,
+  vectorClauseOf,
+} from './clauses.js';
+import { Cursor } from './cursor.js';
+import type { Query, QueryNode, TermNode, VectorClause } from './query.js';
+import type { Field, Schema } from './schema.js';
+import { changeCase, termsOf, unescaped } from './text.js';
+import { WordReader } from './word-reader.js';
+
+export interface QueryOptions {
+  dialect: number;
+  isVerbatim: boolean;
+  keepsStopWords: boolean;
+  /** The fields that a term without a field searches. */
+  textFields: readonly Field[];
+  readonly parameters: Map<string, string>;
+}
+
+type Part = QueryNode | undefined;
+
+const LETTER = String.raw`(?:[\w\x80-\xff]|\\[^])`;
+const NAME = String.raw`(?:${LETTER}|\.)+`;
+const TERM = new RegExp(String.raw`(\*?)(\$?${LETTER}+)(\*?)`, 'y');
+const PLAIN_TERM = new RegExp(String.raw`${LETTER}+(?![\w\x80-\xff\\*])`, 'y');
+const FUZZY = new RegExp(String.raw`(%{1,3})(\$?${LETTER}+)\1`, 'y');
+const FIELD_NAME = new RegExp(NAME, 'y');
+const DOUBLE_QUOTED = /"((?:[^"\\]|\\[^])*)"/y;
+const SINGLE_QUOTED = /'((?:[^'\\]|\\[^])*)'/y;
+const TAG = /(\*?)((?:[^|{}*\\ ]|\\[^]| +(?=[^ |}]))+)(\*?)/y;
+/** Punctuation without a meaning separates terms. */
+const PUNCTUATION = /(?:[!#&+,./<>?^`]|=(?!>))+/y;
+const END_OF_OPERANDS = /[)|]|=>|$/y;
+const MIN_AFFIX_CHARS = 2;
+const NOTHING: QueryNode = { kind: 'or', children: [] };
+const NO_WORDS: ReadonlySet<string> = new Set();
+
+export function parseQuery(text: string, schema: Schema, options: QueryOptions): Query {
+  const { maxQueryBytes } = SEARCH_BOUNDS;
+  if (text.length > maxQueryBytes) throw new SearchError(`ERR a query has at most ${maxQueryBytes} bytes`);
+  return new QueryParser(new Cursor(text), schema, options).query();
+}
+
+class QueryParser {
+  private readonly clauses: VectorClause[] = [];
+  private readonly stopWords: ReadonlySet<string>;
+  private substitutedBytes = 0;
+
+  constructor(
+    private readonly cursor: Cursor,
+    private readonly schema: Schema,
+    private readonly options: QueryOptions,
+  ) {
+    this.stopWords = options.keepsStopWords ? NO_WORDS : schema.stopWords;
+  }
+
+  query(): Query {
+    const { cursor } = this;
+    this.skipPunctuation();
+    const filter = (cursor.peek(/$/y) ? undefined : this.expression(this.options.textFields)) ?? NOTHING;
+    const nearest = cursor.take(/=>\s*\[/y) && this.nearest();
+    cursor.expect(/$/y);
+    const distances = new Map<string, VectorClause>();
+    for (const clause of this.clauses) {
+      if (clause.alias === undefined) continue;
+      if (distances.has(clause.alias) || this.schema.fields.has(clause.alias))
+        throw new SearchError(`Property ${quoted(clause.alias)} already exists in schema`);
+      distances.set(clause.alias, clause);
+    }
+    return { filter, nearest, distances };
+  }
+
+  private expression(fields: readonly Field[]): Part {
+    const operand = (): Part => this.operand(fields);
+    return this.options.dialect === 1
+      ? this.intersection(() => this.union(operand))
+      : this.union(() => this.intersection(operand));
+  }
+
+  private union(read: () => Part): Part {
+    const parts = [read()];
+    while (this.cursor.take(/\|/y)) parts.push(read());
+    return joined('or', parts);
+  }
+
+  private intersection(read: () => Part): Part {
+    const parts = [read()];
+    while (!this.cursor.peek(END_OF_OPERANDS)) parts.push(read());
+    return joined('and', parts);
+  }
+
+  private operand(fields: readonly Field[]): Part {
+    this.skipPunctuation();
+    let part = this.cursor.nested(() => this.atom(fields));
+    let weight = 1;
+    for (const [name, value] of this.attributes()) {
+      if (name === 'WEIGHT') weight = value.number(name);
+      else if (part?.kind === 'vector-range') readVectorOption(part.clause, name, value);
+      else throw unsupported(`the attribute ${quoted(name)}`);
+    }
+    if (weight !== 1) part &&= { kind: 'weighted', child: part, weight };
+    this.skipPunctuation();
+    return part;
+  }
+
+  private skipPunctuation(): void {
+    const { cursor, options } = this;
+    for (;;) {
+      const isPhrase = options.dialect > 1 && cursor.peek(SINGLE_QUOTED);
+      if (isPhrase || !(cursor.take(PUNCTUATION) ?? cursor.take(/'/y))) return;
+    }
+  }
+
+  private atom(fields: readonly Field[]): Part {
+    const { cursor } = this;
+    const sign = cursor.take(/[-~]/y)?.[0];
+    if (sign !== undefined) {
+      const child = this.operand(fields);
+      return child && { kind: sign === '-' ? 'not' : 'optional', child };
+    }
+    if (cursor.take(/\(/y)) return this.closed(this.expression(fields), /\)/y);
+    if (cursor.take(/@/y)) return this.withFields();
+    if (cursor.take(/ismissing\s*\(\s*@/iy)) return this.closed(this.missing(), /\)/y);
+    const hasOneField = fields.length === 1 && fields !== this.options.textFields;
+    if (hasOneField && cursor.take(/\{/y))
+      return this.closed(
+        this.union(() => this.tag(fields[0])),
+        /\}/y,
+      );
+    if (hasOneField && cursor.take(/\[/y)) return this.bracketed(fields[0]);
+    if (!cursor.peek(TERM) && cursor.take(/\*/y)) return { kind: 'all' };
+    for (const field of fields) ofType(field, 'TEXT');
+    return this.text(fields);
+  }
+
+  private closed(part: Part, end: RegExp): Part {
+    this.cursor.expect(end);
+    return part;
+  }
+
+  private field(): Field {
+    return indexedField(this.schema, unescaped(this.cursor.expect(FIELD_NAME)[0]));
+  }
+
+  private withFields(): Part {
+    const { cursor } = this;
+    const first = this.field();
+    const comparison = cursor.take(/([=!<>]=|[<>])\s*([-+$\w.]+)/y);
+    if (comparison) return comparisonOf(first, comparison[1], this.substituted(comparison[2]));
+    const fields = new Set([first]);
+    while (cursor.take(/\|/y)) fields.add(this.field());
+    cursor.expect(/:/y);
+    return this.operand([...fields].filter((each) => each.type !== 'TEXT' || this.options.textFields.includes(each)));
+  }
+
+  private missing(): QueryNode {
+    const field = this.field();
+    if (field.flags.has('INDEXMISSING')) return { kind: 'missing', field };
+    throw new SearchError(`ERR ismissing needs INDEXMISSING on the field ${quoted(field.name)}`);
+  }
+
+  private text(fields: readonly Field[]): Part {
+    const { cursor } = this;
+    const phrase = this.quotedText();
+    if (phrase === '') return this.empty(fields);
+    if (phrase !== undefined) {
+      const terms = termsOf(phrase, this.stopWords);
+      return terms.length === 0 ? undefined : { kind: 'phrase', fields, terms };
+    }
+    const fuzzy = cursor.take(FUZZY);
+    if (fuzzy) {
+      const text = changeCase(this.literal(fuzzy[2]));
+      if (text.length > SEARCH_BOUNDS.maxWordChars) throw cursor.error('the fuzzy term is too long');
+      return { kind: 'term', fields, text, match: fuzzy[1].length };
+    }
+    const isList = this.options.dialect === 1 && cursor.peek(PLAIN_TERM);
+    const parts = [this.term(fields)];
+    while (isList && cursor.peek(PLAIN_TERM)) parts.push(this.term(fields));
+    return joined('and', parts);
+  }
+
+  private quotedText(): string | undefined {
+    const { cursor } = this;
+    if (cursor.peek(/w'[^']*'/y)) throw unsupported("wildcard matching with w'...'");
+    return (cursor.take(DOUBLE_QUOTED) ?? cursor.take(SINGLE_QUOTED))?.[1];
+  }
+
+  private empty(fields: readonly Field[]): QueryNode {
+    if (fields.some(({ flags }) => flags.has('INDEXEMPTY'))) return { kind: 'term', fields, text: '', match: 'exact' };
+    throw this.cursor.error('an empty value needs INDEXEMPTY on the field');
+  }
+
+  private term(fields: readonly Field[]): Part {
+    const [, before, word, after] = this.cursor.expect(TERM);
+    this.skipPunctuation();
+    const text = changeCase(this.literal(word));
+    if (before !== '' || after !== '') return affixed({ fields, text }, before, after);
+    if (this.stopWords.has(text)) return undefined;
+    return { kind: 'term', fields, text, match: this.options.isVerbatim ? 'exact' : 'stem' };
+  }
+
+  private tag(field: Field): QueryNode {
+    const fields = [ofType(field, 'TAG')];
+    const inQuotes = this.quotedText();
+    const [, before, word, after] = inQuotes === undefined ? this.cursor.expect(TAG) : ['', '', inQuotes, ''];
+    const given = inQuotes === undefined ? this.literal(word) : unescaped(word);
+    const text = field.flags.has('CASESENSITIVE') ? given : changeCase(given);
+    if (before !== '' || after !== '') return affixed({ fields, text }, before, after);
+    return text === '' ? this.empty(fields) : { kind: 'term', fields, text, match: 'exact' };
+  }
+
+  private bracketed(field: Field): QueryNode {
+    const reader = this.wordsInBrackets();
+    let node: QueryNode;
+    if (field.type === 'GEO') node = readCircle(field, reader);
+    else if (field.type === 'VECTOR' && reader.accept('VECTOR_RANGE')) {
+      const radius = reader.number('VECTOR_RANGE', 0, Infinity);
+      node = { kind: 'vector-range', radius, clause: this.vectorClause(field, reader) };
+    } else {
+      const from = reader.word('a range');
+      node = rangeOf(field, from, reader.isDone ? from : reader.word('a range'));
+    }
+    if (!reader.isDone) throw this.cursor.error('too many values in brackets');
+    return node;
+  }
+
+  private nearest(): Query['nearest'] {
+    const reader = this.wordsInBrackets();
+    if (!reader.accept('KNN')) throw this.cursor.error('expected KNN');
+    const count = reader.integer('KNN');
+    const field = indexedField(this.schema, unescaped(reader.word('KNN').replace(/^@/, '')), 'VECTOR');
+    const clause = this.vectorClause(field, reader);
+    clause.alias = `__${field.name}_score`;
+    while (!reader.isDone) readVectorOption(clause, reader.keyword('KNN'), reader);
+    for (const [name, value] of this.attributes()) readVectorOption(clause, name, value);
+    return { clause, count };
+  }
+
+  private vectorClause(field: Field, reader: WordReader): VectorClause {
+    const clause = vectorClauseOf(field, reader.word('the vector'));
+    this.clauses.push(clause);
+    return clause;
+  }
+
+  private wordsInBrackets(): WordReader {
+    const words = this.cursor.expect(/([^\]]*)\]/y)[1].match(/[^ \t\r\n,]+/g) ?? [];
+    return new WordReader(words.map((word) => this.substituted(word)));
+  }
+
+  /** Reads `=>{$name: value; ...}`, if that follows. */
+  private attributes(): [name: string, value: WordReader][] {
+    const { cursor } = this;
+    const attributes: [string, WordReader][] = [];
+    if (!cursor.take(/=>\s*\{/y)) return attributes;
+    while (!cursor.take(/\}/y)) {
+      const [, name, value] = cursor.expect(/\$(\w+)\s*:\s*([^ \t\r\n;}]+)\s*;?/y);
+      attributes.push([name.toUpperCase(), new WordReader([this.substituted(value)])]);
+    }
+    return attributes;
+  }
+
+  private literal(word: string): string {
+    return word[0] === '$' ? this.substituted(word) : unescaped(word);
+  }
+
+  /** Replaces a parameter, which may follow the signs of a bound. */
+  private substituted(word: string): string {
+    const [, signs, name] = /^(\(?[-+]?)\$(.*)$/.exec(word) ?? [];
+    if (name === undefined) return word;
+    if (this.options.dialect === 1) throw this.cursor.error('parameters and vectors need DIALECT 2');
+    const value = this.options.parameters.get(name);
+    if (value === undefined) throw new SearchError(`No such parameter ${quoted(name)}`);
+    this.substitutedBytes += value.length;
+    if (this.substitutedBytes > SEARCH_BOUNDS.maxRequestBytes) throw this.cursor.error('the parameters are too long');
+    return signs + value;
+  }
+}
+
+function joined(kind: 'and' | 'or', parts: readonly Part[]): Part {
+  const children = parts.filter((part) => part !== undefined);
+  return children.length > 1 ? { kind, children } : children[0];
+}
+
+/** As in Redis, an affix of one character matches nothing. */
+function affixed(term: Pick<TermNode, 'fields' | 'text'>, before: string, after: string): QueryNode {
+  if (term.text.length < MIN_AFFIX_CHARS) return NOTHING;
+  if (before === '') return { kind: 'term', ...term, match: 'prefix' };
+  return { kind: 'term', ...term, match: after === '' ? 'suffix' : 'infix' };
+}

@@ -1,0 +1,137 @@
+/** The arguments of FT.SEARCH, and those that FT.AGGREGATE shares with it. The gateway and the storage nodes both parse them. */
+import { quoted, SEARCH_BOUNDS, SearchError, unsupported } from '../bounds.js';
+import { indexedField, rangeOf, readCircle } from './clauses.js';
+import { parseQuery, type QueryOptions } from './parse-query.js';
+import type { Query, QueryNode } from './query.js';
+import type { Schema } from './schema.js';
+import { unknownArgument, WordReader } from './word-reader.js';
+
+const DEFAULT_COUNT = 10;
+const LEFT_OUT = new Set(
+  'HIGHLIGHT SUMMARIZE SLOP INORDER EXPANDER EXPLAINSCORE PAYLOAD WITHPAYLOADS WITHCURSOR FORMAT'.split(' '),
+);
+
+export interface Column {
+  /** A field of the schema, a distance, a hash field or a JSON path. */
+  readonly source: string;
+  readonly name: string;
+}
+
+export interface SortKey {
+  readonly name: string;
+  readonly isDescending: boolean;
+}
+
+/** What each storage node contributes to a request. */
+export interface Selection {
+  readonly query: Query;
+  readonly runMs: number;
+  readonly sortBy: SortKey | undefined;
+  /** The number of leading hits that the gateway needs. */
+  readonly wanted: number;
+  readonly columns: readonly Column[];
+  /** Whether the whole document follows the columns. */
+  readonly loadsAll: boolean;
+}
+
+export interface SearchRequest extends Selection {
+  readonly offset: number;
+  readonly hasContent: boolean;
+  readonly withScores: boolean;
+  readonly withSortKeys: boolean;
+}
+
+export class CommonOptions implements QueryOptions {
+  dialect = 1;
+  isVerbatim = false;
+  keepsStopWords = false;
+  runMs: number = SEARCH_BOUNDS.defaultRunMs;
+  textFields: QueryOptions['textFields'];
+  readonly parameters = new Map<string, string>();
+
+  constructor({ fields }: Schema) {
+    this.textFields = [...fields.values()].filter(({ type, flags }) => type === 'TEXT' && !flags.has('NOINDEX'));
+  }
+
+  read(option: string, reader: WordReader): void {
+    if (option === 'DIALECT') this.dialect = Number(reader.choice(option, ['1', '2']));
+    else if (option === 'VERBATIM') this.isVerbatim = true;
+    else if (option === 'NOSTOPWORDS') this.keepsStopWords = true;
+    else if (option === 'TIMEOUT') this.runMs = Math.min(reader.integer(option) || Infinity, SEARCH_BOUNDS.maxRunMs);
+    else if (option === 'LANGUAGE') reader.choice(option, ['ENGLISH']);
+    else if (option === 'SCORER') reader.choice(option, ['BM25STD']);
+    else if (option === 'PARAMS') {
+      const pairs = new WordReader(reader.list(option));
+      while (!pairs.isDone) this.parameters.set(pairs.word(option), pairs.word(option));
+    } else if (option !== 'WITHCOUNT') throw LEFT_OUT.has(option) ? unsupported(option) : unknownArgument(option);
+  }
+}
+
+/** `words` begins with the query. */
+export function parseSearch(words: readonly string[], schema: Schema): SearchRequest {
+  const reader = new WordReader(words);
+  const text = reader.word('the query');
+  const common = new CommonOptions(schema);
+  const flags = new Set<string>();
+  const filters: QueryNode[] = [];
+  let [offset, count] = [0, DEFAULT_COUNT];
+  let returned: Column[] | undefined;
+  let sortBy: SortKey | undefined;
+  while (!reader.isDone) {
+    const option = reader.keyword('FT.SEARCH');
+    if (['NOCONTENT', 'WITHSCORES', 'WITHSORTKEYS'].includes(option)) flags.add(option);
+    else if (option === 'LIMIT') [offset, count] = [reader.integer(option), reader.integer(option)];
+    else if (option === 'RETURN') returned = readColumns(reader.list(option));
+    else if (option === 'SORTBY') sortBy = readSortKey(reader);
+    else if (['FILTER', 'GEOFILTER', 'INKEYS'].includes(option)) filters.push(readFilter(option, reader, schema));
+    else if (option === 'INFIELDS')
+      common.textFields = [...new Set(reader.list(option))].map((name) => indexedField(schema, name, 'TEXT'));
+    else common.read(option, reader);
+  }
+  let query = parseQuery(text, schema, common);
+  if (filters.length > 0) query = { ...query, filter: { kind: 'and', children: [query.filter, ...filters] } };
+  if (sortBy !== undefined && !schema.fields.has(sortBy.name) && !query.distances.has(sortBy.name))
+    throw unknownProperty(sortBy.name);
+  const hasContent = !flags.has('NOCONTENT') && returned?.length !== 0;
+  const implied = [...query.distances.keys(), ...(sortBy === undefined ? [] : [sortBy.name])];
+  return {
+    query,
+    runMs: common.runMs,
+    sortBy,
+    offset,
+    wanted: count === 0 ? 0 : offset + count,
+    columns: hasContent ? (returned ?? implied.map((name) => ({ source: name, name }))) : [],
+    loadsAll: hasContent && returned === undefined,
+    hasContent,
+    withScores: flags.has('WITHSCORES'),
+    withSortKeys: flags.has('WITHSORTKEYS'),
+  };
+}
+
+function readFilter(option: string, reader: WordReader, schema: Schema): QueryNode {
+  if (option === 'INKEYS') return { kind: 'keys', keys: new Set(reader.list(option)) };
+  if (option === 'GEOFILTER') return readCircle(indexedField(schema, reader.word(option), 'GEO'), reader);
+  return rangeOf(indexedField(schema, reader.word(option)), reader.word(option), reader.word(option));
+}
+
+export function readColumns(words: readonly string[]): Column[] {
+  const reader = new WordReader(words);
+  const columns: Column[] = [];
+  while (!reader.isDone) {
+    const source = reader.word('a field');
+    columns.push({ source, name: reader.accept('AS') ? reader.word('AS') : source });
+  }
+  return columns;
+}
+
+export function readSortKey(reader: WordReader): SortKey {
+  return { name: propertyName(reader.word('SORTBY')), isDescending: !reader.accept('ASC') && reader.accept('DESC') };
+}
+
+export function propertyName(word: string): string {
+  return word[0] === '@' ? word.slice(1) : word;
+}
+
+export function unknownProperty(name: string): SearchError {
+  return new SearchError(`Property ${quoted(name)} not loaded nor in schema`);
+}

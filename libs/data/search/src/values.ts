@@ -1,0 +1,46 @@
+/** The values of result rows, and their conversions. */
+export type Value = string | number | null | readonly Value[];
+export type Row = Map<string, Value>;
+
+const DECIMAL = /^[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?$/i;
+const INFINITE = /^[-+]?inf(inity)?$/i;
+const SHOWN_DIGITS = 12;
+
+export function parseNumber(text: string): number | undefined {
+  if (DECIMAL.test(text)) return Number(text);
+  if (!INFINITE.test(text)) return undefined;
+  return text[0] === '-' ? -Infinity : Infinity;
+}
+
+/** Formats a number as Redis's search does: integers in full, and others with twelve digits. */
+export function numberText(value: number, digits = SHOWN_DIGITS): string {
+  if (Number.isNaN(value)) return 'nan';
+  if (!Number.isFinite(value)) return value > 0 ? 'inf' : '-inf';
+  return String(Number.isInteger(value) ? value : Number(value.toPrecision(digits)));
+}
+
+/** As in Redis, an empty string counts as 0. */
+export function toNumber(value: Value): number | undefined {
+  if (typeof value === 'string') return value === '' ? 0 : parseNumber(value);
+  return typeof value === 'number' ? value : undefined;
+}
+
+/** The order of SORTBY. Missing values come last in both directions, and numbers are less than strings. */
+export function compareValues(a: Value, b: Value, isDescending = false): number {
+  if (a === null || b === null) return Number(a === null) - Number(b === null);
+  const order = typeof a === typeof b ? Number(a > b) - Number(a < b) : compareValues(typeof a, typeof b);
+  return isDescending ? -order : order;
+}
+
+/** Returns a string that only equal values share. */
+export function identityOf(value: Value): string {
+  if (typeof value === 'string') return `${value.length}:${value}`;
+  return typeof value === 'number' || value === null ? String(value) : `[${value.map(identityOf).join()}]`;
+}
+
+export function sizeOf(value: Value): number {
+  if (typeof value === 'string') return value.length;
+  return typeof value === 'number' || value === null
+    ? 8
+    : value.reduce<number>((sum, each) => sum + 8 + sizeOf(each), 0);
+}
